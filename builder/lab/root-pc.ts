@@ -38,7 +38,7 @@ export async function startRootPc(
         drives: debian.layers.map(disk),
         nics: [],
         shares,
-        kernel: debianKernel(debian, 'root-pc'),
+        kernel: debianKernel(debian, 'root-pc', supplies.accel),
         timeLimitSeconds,
       },
       supplies.qemu,

@@ -11,8 +11,10 @@ export function vmToolsOf(tools: Tools): VmTools {
   const command = tools.command('qemu-system-x86_64');
   const roms = ROM_FOLDERS.flatMap((folder) => ['-L', path.join(tools.root, folder)]);
   const modules = path.join(tools.root, 'usr/lib/x86_64-linux-gnu/qemu');
+  // An emulator spends a fifth of its time looking up what it has translated, in tables that are better off in huge pages.
+  const env = { QEMU_MODULE_DIR: modules, GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1' };
   return {
-    qemu: { file: command.file, args: [...command.args, ...roms], env: { QEMU_MODULE_DIR: modules } },
+    qemu: { file: command.file, args: [...command.args, ...roms], env },
     path: (inPackage) => tools.path(inPackage),
   };
 }

@@ -4,6 +4,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { makeSound } from '../../host/sound-squashfs.ts';
 import { labInitrd } from '../lab-initrd.ts';
 import type { LabKernel } from '../lab-kernel.ts';
+import { guestArguments } from '../guest-arguments.ts';
 import { startVm } from '../qemu.ts';
 import type { LabSupplies } from '../supplies.ts';
 import type { Drive } from '../types.ts';
@@ -65,7 +66,7 @@ async function runScripts(
   initrd: string,
   drives: readonly Drive[],
 ): Promise<void> {
-  const append = 'console=ttyS0 quiet random.trust_cpu=on panic=-1';
+  const append = `console=ttyS0 quiet random.trust_cpu=on panic=-1 ${guestArguments(supplies.accel)}`;
   await using vm = await startVm(
     {
       name: 'plumpos-configure',

@@ -3,6 +3,7 @@ import { LEAST_RAM_MB } from '#runtime/model/manifest.ts';
 import type { HeadImage } from '../head/head-image.ts';
 import { MASKED_UNITS } from '../head/packages.ts';
 import type { Medium } from '../boot-request.ts';
+import { guestArguments } from '../guest-arguments.ts';
 import { kernelFiles } from '../pxe-root.ts';
 import type { DirectKernel, Drive, Firmware, SwitchNic, VmSpec } from '../types.ts';
 import type { RoomImage } from './room-image.ts';
@@ -76,20 +77,19 @@ export function memoryOf(
   return wish;
 }
 
-/**
- * The cycle counter is the host's, measured by the guest against emulated clocks: on a busy host that came out wrong by a
- * factor of four, and with it every second of the guest. The HPET is slower to read, and right.
- */
-const CLOCK = 'tsc=unstable';
-
-/** A node as a virtual PC. Pure but for reading which kernels there are. */
+/** A node as a virtual PC. Reads which kernels there are, and this machine's clock. */
 export function nodeSpec(seat: Seat, nics: readonly SwitchNic[], choices: MachineChoices): VmSpec {
   const { image, firmware, medium, memoryMB, cpu, cpus, accel, timeLimitSeconds } = choices;
   const base = { name: seat.name, memoryMB, firmware, cpu: cpu ?? 'qemu64', cpus, accel, timeLimitSeconds };
   const disks: readonly Drive[] =
     choices.disk === undefined ? [] : [{ kind: 'disk', file: choices.disk, readonly: false }];
   if (medium === 'kernel') {
-    const append = [`plumpos.join=${image.join}`, `plumpos.hostname=${seat.name}`, CLOCK, choices.append];
+    const append = [
+      `plumpos.join=${image.join}`,
+      `plumpos.hostname=${seat.name}`,
+      guestArguments(accel),
+      choices.append,
+    ];
     const kernel = kernelFiles(image.pxe, append.join(' ').trim(), choices.kernel);
     return { ...base, drives: disks, nics, kernel };
   }
@@ -104,7 +104,7 @@ function bootNic(nic: SwitchNic, firmware: Firmware): SwitchNic {
   return { ...nic, bootIndex: 0, rom: firmware === 'bios' };
 }
 
-const HEAD_ARGS = `console=ttyS0 quiet net.ifnames=0 random.trust_cpu=on panic=10 systemd.show_status=false ${CLOCK}`;
+const HEAD_ARGS = 'console=ttyS0 quiet net.ifnames=0 random.trust_cpu=on panic=10 systemd.show_status=false';
 
 /** A head as a virtual PC: Debian's layers, and the programs of a head as its fourth disk. */
 export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadImage, choices: MachineChoices): VmSpec {
@@ -118,15 +118,20 @@ export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadIma
     accel,
     drives: [...debian.layers, image.head].map(disk),
     nics,
-    kernel: debianKernel(debian, seat.name),
+    kernel: debianKernel(debian, seat.name, accel),
     timeLimitSeconds,
   };
 }
 
 /** Starts the Debian of the lab, which has its layers as its first disks. */
-export function debianKernel({ vmlinuz, initrd }: HeadImage, name: string): DirectKernel {
+export function debianKernel(
+  { vmlinuz, initrd }: HeadImage,
+  name: string,
+  accel: MachineChoices['accel'],
+): DirectKernel {
   const masks = MASKED_UNITS.map((unit) => `systemd.mask=${unit}`);
-  return { vmlinuz, initrds: [initrd], append: [HEAD_ARGS, `plumpos.hostname=${name}`, ...masks].join(' ') };
+  const append = [HEAD_ARGS, guestArguments(accel), `plumpos.hostname=${name}`, ...masks].join(' ');
+  return { vmlinuz, initrds: [initrd], append };
 }
 
 export function disk(file: string): Drive {
