@@ -55,6 +55,7 @@ export function nicParts(nic: Nic, index: number): DeviceParts & { readonly netd
     id,
     netdev: `net-${id}`,
     mac: nic.mac,
+    ...(nic.mtu === undefined ? {} : { host_mtu: nic.mtu }),
     ...(nic.bootIndex === undefined ? {} : { bootindex: nic.bootIndex }),
     ...((nic.rom ?? nic.bootIndex !== undefined) ? {} : { romfile: '' }),
   };

@@ -29,6 +29,8 @@ interface NicBase {
   readonly bootIndex?: number;
   /** Give it its boot ROM (iPXE); by default only a card to boot from has one. */
   readonly rom?: boolean;
+  /** Bytes; a virtio card tells its driver. That of Ethernet by default. */
+  readonly mtu?: number | undefined;
 }
 
 /** A NIC on a switch of the lab: a unix socket that speaks length-prefixed Ethernet frames. */

@@ -4,12 +4,15 @@ import type { Server, Socket } from 'node:net';
 import type { Clock } from '../base/clock.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
+import { Queue } from '../base/queue.ts';
+import { overlayMtu } from '../core/overlay-mtu.ts';
 import { deriveKey } from '../model/derive-key.ts';
 import type { Endpoint } from '../model/member.ts';
 import { isWireGuardKey, OVERLAY_PREFIX_LENGTH, overlayAddress, overlayPrefix } from '../model/overlay-address.ts';
 import { PATHS } from '../model/paths.ts';
 import { PORTS } from '../model/ports.ts';
 import type { Check, NicStatus } from '../model/status.ts';
+import { readMtu } from '../system/links.ts';
 import { connectInside, listenInside, udpInside } from '../system/namespace-sockets.ts';
 import { type NetworkNamespace, openNamespace, removeNamespace } from '../system/netns.ts';
 import { setFilter } from '../system/overlay-filter.ts';
@@ -71,6 +74,8 @@ export interface OverlaySystem {
   readonly run: RunCommand;
   /** Sets a value of the kernel's in /proc/sys. */
   write(file: string, value: string): void;
+  /** Of a NIC, in bytes. */
+  readMtu(nic: string): number;
   /** Opens the namespace, making it where it is missing. */
   openNamespace(file: string): NetworkNamespace & Disposable;
   removeNamespace(file: string): void;
@@ -84,6 +89,7 @@ export const OVERLAY_NAMESPACE = '/run/netns/plumpos';
 const REAL: OverlaySystem = {
   run: runCommand,
   write: (file, value) => writeFileSync(file, value),
+  readMtu,
   openNamespace,
   removeNamespace,
   namespaceFile: OVERLAY_NAMESPACE,
@@ -102,7 +108,7 @@ export async function startOverlay(deps: OverlayDeps, signal: AbortSignal): Prom
   const prefix = overlayPrefix(deps.secret);
   const address = overlayAddress(prefix, keys.publicKey);
   try {
-    const up = await bringUp(system, keys, { prefix, address }, deps.log);
+    const up = await bringUp(system, keys, { prefix, address, mtu: mtuOver(deps.nics.list(), system) }, deps.log);
     return new RunningOverlay(deps, deps.secret, system, {
       ...up,
       self: { id: keys.publicKey, overlay: address, port: up.port },
@@ -117,6 +123,7 @@ interface Up {
   readonly namespace: NetworkNamespace & Disposable;
   readonly device: WireGuard;
   readonly port: number;
+  readonly mtu: number;
   /** Why the namespace has no packet filter. */
   readonly unfiltered: string | undefined;
 }
@@ -124,7 +131,7 @@ interface Up {
 async function bringUp(
   system: OverlaySystem,
   keys: WireGuardKeys,
-  { prefix, address }: { readonly prefix: string; readonly address: string },
+  { prefix, address, mtu }: { readonly prefix: string; readonly address: string; readonly mtu: number },
   log: Log,
 ): Promise<Up> {
   const namespace = system.openNamespace(system.namespaceFile);
@@ -137,8 +144,9 @@ async function bringUp(
     const left = namespace.fresh ? undefined : await device.read();
     // Same key and same address (the secret may have been changed): what a dead agent left goes on without a gap.
     const kept = left?.publicKey === keys.publicKey && left.port > 0 && (await device.hasAddress(address));
-    const spec = { keys, port: PORTS.wireguard, address, prefixLength: OVERLAY_PREFIX_LENGTH };
-    return { namespace, device, port: kept ? left.port : await device.create(spec), unfiltered };
+    const spec = { keys, port: PORTS.wireguard, address, prefixLength: OVERLAY_PREFIX_LENGTH, mtu };
+    if (kept) await device.setMtu(mtu);
+    return { namespace, device, port: kept ? left.port : await device.create(spec), mtu, unfiltered };
   } catch (error) {
     await device.remove();
     namespace[Symbol.dispose]();
@@ -156,6 +164,8 @@ class RunningOverlay implements Overlay {
   readonly #up: Up;
   readonly #peers: OverlayPeers;
   readonly #listening: Disposable;
+  readonly #mtuChanges = new Queue();
+  #mtu: number;
   #speak: (id: string) => void = () => {};
 
   constructor(deps: OverlayDeps, secret: Uint8Array, system: OverlaySystem, up: Up & { readonly self: OverlaySelf }) {
@@ -172,7 +182,25 @@ class RunningOverlay implements Overlay {
       clock: deps.clock,
       log: deps.log,
     });
-    this.#listening = deps.nics.onChange(() => this.#peers.nicsChanged());
+    this.#mtu = up.mtu;
+    this.#listening = deps.nics.onChange(() => {
+      this.#peers.nicsChanged();
+      this.#followMtu();
+    });
+    // A lease may have come while the interface was made.
+    this.#followMtu();
+  }
+
+  #followMtu(): void {
+    const { nics, log } = this.#deps;
+    const follow = async () => {
+      const mtu = mtuOver(nics.list(), this.#system);
+      if (mtu !== this.#mtu) await this.#up.device.setMtu(mtu);
+      this.#mtu = mtu;
+    };
+    this.#mtuChanges
+      .run(follow)
+      .catch((error: unknown) => log.warn('the overlay keeps its MTU', { error: messageOf(error) }));
   }
 
   setPeers(peers: readonly OverlayPeer[]): void {
@@ -225,6 +253,10 @@ class RunningOverlay implements Overlay {
     this.#system.removeNamespace(this.#system.namespaceFile);
     dropKeys(this.#system.keyFile);
   }
+}
+
+function mtuOver(nics: readonly NicStatus[], system: OverlaySystem): number {
+  return overlayMtu(nics.filter(({ address }) => address !== undefined).map(({ name }) => system.readMtu(name)));
 }
 
 /** Addresses on NICs that can be used now. */

@@ -35,6 +35,11 @@ export function readLinks(accept: (name: string) => boolean): Link[] {
     .toSorted((a, b) => a.index - b.index);
 }
 
+/** In bytes; 0 of one that has gone. */
+export function readMtu(name: string): number {
+  return Number(read(name, 'mtu'));
+}
+
 function read(name: string, file: string): string {
   try {
     return readFileSync(`${NET}/${name}/${file}`, 'latin1').trim();

@@ -6,8 +6,6 @@ import type { WireGuardKeys } from './wireguard-keys.ts';
 
 /** Name of the overlay's interface, on every member. */
 export const OVERLAY_DEVICE = 'plump0';
-/** Leaves room for WireGuard's own headers in a LAN's 1500 bytes, over IPv4 or IPv6. */
-const MTU = 1420;
 const PORTS_TRIED = 32;
 /** Not /dev/stdin: that is a link which somebody must have made at boot. */
 const STANDARD_INPUT = '/proc/self/fd/0';
@@ -48,6 +46,8 @@ export interface DeviceSpec {
   readonly port: number;
   readonly address: string;
   readonly prefixLength: number;
+  /** Bytes. */
+  readonly mtu: number;
 }
 
 /**
@@ -110,7 +110,7 @@ export class WireGuard {
     }
     const up = [
       'link set lo up',
-      `link set ${OVERLAY_DEVICE} mtu ${MTU}`,
+      `link set ${OVERLAY_DEVICE} mtu ${spec.mtu}`,
       // No duplicate address detection: the address follows from the key, and nobody else could use it.
       `addr replace ${spec.address}/${spec.prefixLength} dev ${OVERLAY_DEVICE} nodad`,
     ];
@@ -130,6 +130,11 @@ export class WireGuard {
       }
     }
     throw new PlumpError('PLUMP_SYSTEM', `UDP ports ${first} to ${first + PORTS_TRIED - 1} are all taken`);
+  }
+
+  /** In bytes. Connections that stand get no larger segments than they began with. */
+  async setMtu(mtu: number): Promise<void> {
+    await this.#inside('ip', ['link', 'set', OVERLAY_DEVICE, 'mtu', String(mtu)]);
   }
 
   /** Adds peers, or changes what is said of them; takes others away. */

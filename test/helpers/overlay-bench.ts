@@ -21,6 +21,8 @@ class FakeLinux {
   readonly commands: string[] = [];
   readonly inputs: string[] = [];
   readonly taken = new Set<number>();
+  /** Of NICs that have another one than Ethernet's. */
+  readonly mtus = new Map<string, number>();
   peers = new Map<string, { endpoint: string; psk: string; allowed: string }>();
   /** Bytes that came from each peer. */
   readonly received = new Map<string, number>();
@@ -122,6 +124,7 @@ export function bench(t: ExecutionContext): Bench {
           system: {
             run: linux.run,
             write: (file, value) => void linux.commands.push(`write ${value} ${file}`),
+            readMtu: (name) => linux.mtus.get(name) ?? 1500,
             openNamespace: (file) => ({ fresh: false, path: file, run: (action) => action(), [Symbol.dispose]() {} }),
             removeNamespace: (file) => void linux.commands.push(`remove ${file}`),
             namespaceFile: '/run/netns/plumpos',

@@ -21,6 +21,7 @@ const OPTIONS = {
   memory: { type: 'list', value: '[NAME=]MB', help: 'RAM of a machine (nodes 256, with UEFI 400; heads 768)' },
   nics: { type: 'integer', value: 'K', default: 1, min: 1, help: 'network cards of each, on K segments' },
   'one-segment': { type: 'flag', help: 'all cards on one segment' },
+  mtu: { type: 'list', value: '[NAME=]BYTES', help: "of a machine's cards; 9000 is jumbo frames (1500)" },
   kernel: { type: 'string', value: 'NAME', help: "the nodes' kernel, if the image has several" },
   cpu: { type: 'list', value: '[NAME=]MODEL', help: 'e.g. Nehalem, core2duo, max (qemu64)' },
   cpus: { type: 'list', value: '[NAME=]COUNT', help: 'how many processors a machine has (1)' },
@@ -64,14 +65,14 @@ export const upVerb = defineVerb({
 
 /** @throws PlumpError PLUMP_USAGE for what cannot be. What is for machines that are not there yet is told. */
 function checkSettings(settings: LabSettings, io: Io): void {
-  const { nodes, heads, wiring, memory, cpu, cpus, speed, disk } = settings;
+  const { nodes, heads, wiring, memory, cpu, cpus, speed, mtu, disk } = settings;
   checkChoices(settings);
   checkNumber('node', nodes);
   checkNumber('head', heads);
   const { memory: memoryIn } = perMachine(settings);
   const places = new Map(allSeats(wiring).map((one) => [one.name, one]));
   const isTaken = ({ kind, number }: Seat) => number <= (kind === 'node' ? nodes : heads);
-  for (const name of namesIn([...memory, ...cpu, ...cpus, ...speed, ...disk])) {
+  for (const name of namesIn([...memory, ...cpu, ...cpus, ...speed, ...mtu, ...disk])) {
     const place = places.get(name);
     if (place === undefined)
       throw new PlumpError('PLUMP_USAGE', `no machine of a room is called '${name}'`, {
@@ -95,7 +96,7 @@ function checkDisk(word: string): void {
 function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): LabSettings {
   const [nodes] = positionals;
   if (nodes === undefined) throw new PlumpError('PLUMP_USAGE', 'how many nodes?', { hint: 'plumpos lab up 2 --head' });
-  const { head, memory, cpu, cpus, speed, disk, firmware, medium, kernel, append, capture } = values;
+  const { head, memory, cpu, cpus, speed, mtu, disk, firmware, medium, kernel, append, capture } = values;
   const here = (file: string) => path.resolve(io.cwd, file);
   return {
     folder: labFolder(io.env),
@@ -109,6 +110,7 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     cpu,
     cpus,
     speed,
+    mtu,
     disk: disk.map((word) => word.replace(/(?<==).+$/, here)),
     firmware,
     medium,

@@ -20,11 +20,12 @@ export interface LabSettings {
   readonly firmware: Firmware;
   readonly medium: Medium;
   readonly kernel?: string | undefined;
-  /** These four as typed: VALUE or NAME=VALUE. */
+  /** These five as typed: VALUE or NAME=VALUE. */
   readonly memory: readonly string[];
   readonly cpu: readonly string[];
   readonly cpus: readonly string[];
   readonly speed: readonly string[];
+  readonly mtu: readonly string[];
   /** NAME=FILE. */
   readonly disk: readonly string[];
   /** File for every frame of the room. */
@@ -38,6 +39,7 @@ export interface PerMachine {
   readonly cpu: PerName<string>;
   readonly cpus: PerName<number>;
   readonly speed: PerName<number>;
+  readonly mtu: PerName<number>;
   readonly disk: PerName<string>;
 }
 
@@ -45,20 +47,17 @@ export interface PerMachine {
 const LEAST_MB = 64;
 /** Of QEMU's PC, as it is. */
 const MOST_CPUS = 8;
+/** From what every host of IPv4 takes to its largest packet (RFC 791 §3.1). */
+const MTU = { least: 576, most: 65_535 } as const;
 
 /** @throws PlumpError PLUMP_USAGE for a value that is none. */
-export function perMachine({
-  memory,
-  cpu,
-  cpus,
-  speed,
-  disk,
-}: Pick<LabSettings, 'memory' | 'cpu' | 'cpus' | 'speed' | 'disk'>): PerMachine {
+export function perMachine({ memory, cpu, cpus, speed, mtu, disk }: Pick<LabSettings, keyof PerMachine>): PerMachine {
   return {
     memory: perName('memory', memory, wholeNumber(LEAST_MB)),
     cpu: perName('cpu', cpu, (text) => (text === '' ? undefined : text)),
     cpus: perName('cpus', cpus, wholeNumber(1, MOST_CPUS)),
     speed: perName('speed', speed, share),
+    mtu: perName('mtu', mtu, wholeNumber(MTU.least, MTU.most)),
     disk: perName('disk', disk, (text) => (text === '' ? undefined : text)),
   };
 }

@@ -23,14 +23,14 @@ export class RoomNetwork {
     this.#folder = folder;
   }
 
-  /** Lays cables for a machine. */
-  async cables({ name, cards }: Pick<Seat, 'name' | 'cards'>): Promise<Cables> {
+  /** Lays cables for a machine. @param mtu of its cards, in bytes */
+  async cables({ name, cards }: Pick<Seat, 'name' | 'cards'>, mtu?: number): Promise<Cables> {
     const ports: PortSocket[] = [];
     for (const [i, card] of cards.entries()) {
       const ethernet = this.switches[card.segment] as Switch;
       ports.push(await openPort(ethernet, name, path.join(this.#folder, `${name}-${i}`)));
     }
-    const nics = cards.map(({ mac }, i): SwitchNic => ({ kind: 'switch', mac, socket: ports[i]?.path ?? '' }));
+    const nics = cards.map(({ mac }, i): SwitchNic => ({ kind: 'switch', mac, mtu, socket: ports[i]?.path ?? '' }));
     return { ports, nics };
   }
 

@@ -33,6 +33,7 @@ export interface RoomOptions {
   readonly cpu: PerName<string>;
   readonly cpus: PerName<number>;
   readonly speed: PerName<number>;
+  readonly mtu: PerName<number>;
   /** File of a node's disk, which it may write to like any PC. */
   readonly disk: PerName<string>;
   /** Every VM is killed after this time. */
@@ -139,7 +140,7 @@ export class Room implements AsyncDisposable {
   }
 
   async #place(one: Seat, { append = '', noJoin = false }: Addition): Promise<Machine> {
-    const { ports, nics } = await this.#network.cables(one);
+    const { ports, nics } = await this.#network.cables(one, this.options.mtu(one.name));
     const { image, supplies } = this.options;
     const choices = this.#choices(one, append);
     const debian = one.kind === 'head' ? (this.#debian as Promise<HeadImage>) : undefined;

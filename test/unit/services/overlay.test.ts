@@ -3,7 +3,7 @@ import path from 'node:path';
 import test from 'ava';
 import { overlayAddress, overlayPrefix } from '#runtime/model/overlay-address.ts';
 import type { Overlay } from '#runtime/services/overlay.ts';
-import { bench, peer, SECRET } from '../../helpers/overlay-bench.ts';
+import { bench, nic, peer, SECRET } from '../../helpers/overlay-bench.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
 const PREFIX = overlayPrefix(SECRET);
@@ -35,6 +35,23 @@ test('plump0 is made in the main namespace, moved, given its address, filtered, 
   t.false(
     linux.commands.some((command) => command.includes(key)),
     'no key in arguments',
+  );
+});
+
+test('the overlay has jumbo frames while all cards in use have them, and never less than fits an ordinary frame', async (t) => {
+  const room = bench(t);
+  const { linux } = room;
+  linux.mtus.set('eth0', 9000).set('eth1', 1400);
+  await room.start();
+  t.regex(linux.inputs.join(''), /^link set plump0 mtu 8920$/m);
+  for (const others of [[], [nic('eth1', '10.1.0.1')], []]) {
+    room.nics = [nic('eth0', '10.0.0.1'), ...others];
+    room.nicsChanged();
+    await room.settle();
+  }
+  t.deepEqual(
+    linux.commands.filter((command) => command.includes('mtu')),
+    ['ip link set plump0 mtu 1420', 'ip link set plump0 mtu 8920'],
   );
 });
 
