@@ -10,7 +10,15 @@ import { HEAD_TREE } from './head-tree.ts';
 const UNITS = '/etc/systemd/system';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
 const SEARCH_PATH = `${HEAD_TREE}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
-const AGENT = [`${HEAD_TREE}/bin/node`, '--disable-warning=ExperimentalWarning', `${HEAD_TREE}/agent.cjs`, '--head'];
+/** The agent mostly waits: V8's compilers and helper threads cost it more CPU than they save, and 30 MB once it has moved some jobs. */
+const INTERPRETED = ['--no-opt', '--no-maglev', '--no-sparkplug', '--single-threaded'];
+const AGENT = [
+  `${HEAD_TREE}/bin/node`,
+  ...INTERPRETED,
+  '--disable-warning=ExperimentalWarning',
+  `${HEAD_TREE}/agent.cjs`,
+  '--head',
+];
 const RELAY = [`${HEAD_TREE}/bin/relay`];
 
 /** How agent and relay are kept running on a head: each on its own, since every byte of a job passes the relay. */
