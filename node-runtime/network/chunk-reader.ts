@@ -11,16 +11,12 @@ export class ChunkReader {
   }
 
   async exactly(length: number): Promise<Buffer> {
-    while (this.#have.length < length) {
-      const more = await this.#chunks.next();
-      if (more.done) throw this.#early();
-      this.#have = Buffer.concat([this.#have, more.value]);
-    }
+    while (this.#have.length < length) await this.#more();
     return this.#take(length);
   }
 
   async atMost(length: number): Promise<Buffer> {
-    if (this.#have.length === 0) this.#have = await this.exactly(1).then((first) => Buffer.concat([first, this.#have]));
+    while (this.#have.length === 0) await this.#more();
     return this.#take(Math.min(length, this.#have.length));
   }
 
@@ -29,6 +25,14 @@ export class ChunkReader {
     for (let more = await this.#chunks.next(); !more.done; more = await this.#chunks.next())
       if (more.value.length > 0) return false;
     return true;
+  }
+
+  /** All memory of a job passes here: a chunk is copied only where a piece begins in the one before. */
+  async #more(): Promise<void> {
+    const more = await this.#chunks.next();
+    if (more.done) throw this.#early();
+    const chunk = Buffer.from(more.value.buffer, more.value.byteOffset, more.value.length);
+    this.#have = this.#have.length === 0 ? chunk : Buffer.concat([this.#have, chunk]);
   }
 
   #take(length: number): Buffer {

@@ -20,7 +20,7 @@ type AnyIterable<T> = Iterable<T> | AsyncIterable<T>;
 const LONGEST_NAME = 200;
 /** u16le length of the name, u64le size; no name: the end. */
 const HEAD_BYTES = 10;
-const LEAST_PIECE = 64 * 1024;
+const LEAST_PIECE = 32 * 1024;
 
 /**
  * Files as one stream: for each a head, its name, its bytes; then an empty head. What has the name of the file before it is
@@ -38,7 +38,7 @@ async function* gathered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
     waiting.push(chunk);
     bytes += chunk.length;
     if (bytes < LEAST_PIECE) continue;
-    yield Buffer.concat(waiting);
+    yield waiting.length === 1 ? chunk : Buffer.concat(waiting);
     waiting = [];
     bytes = 0;
   }
