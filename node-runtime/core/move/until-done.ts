@@ -8,8 +8,8 @@ const AGAIN_MS = 1000;
 const MOST_FAILURES = 20;
 
 /**
- * Asks a host for what the job cannot go on without, until it is done or the job has ended; a host that is silent, or busy
- * with another, is asked without end. `between` is done before each further question.
+ * Asks a host for what the job cannot go on without, until it is done or the job has ended; a host that is silent, busy with
+ * another or without room for its notes is asked without end. `between` is done before each further question.
  * @throws what the host says when it refuses, or fails again and again
  */
 export async function untilDone(
@@ -24,7 +24,7 @@ export async function untilDone(
       return;
     } catch (error) {
       const code = error instanceof PlumpError ? error.code : undefined;
-      const waits = code === 'PLUMP_UNREACHABLE' || code === 'PLUMP_BUSY';
+      const waits = code === 'PLUMP_UNREACHABLE' || code === 'PLUMP_BUSY' || code === 'PLUMP_DISK';
       if (code === 'PLUMP_REFUSED' || (!waits && ++failures >= MOST_FAILURES)) throw error;
       await sleep(home.clock, AGAIN_MS, home.stop);
       await between();

@@ -135,6 +135,16 @@ export class Guest {
     this.stop = new AbortController();
   }
 
+  /** Writes its first record, or leaves nothing. @throws PlumpError PLUMP_DISK, PLUMP_SYSTEM */
+  begin(): void {
+    try {
+      this.#save();
+    } catch (error) {
+      rmSync(this.paths.folder, { recursive: true, force: true });
+      throw error;
+    }
+  }
+
   /** Notes a step; what is noted survives the agent. Whoever still has something to say of one that was removed is too late. */
   note(change: Partial<GuestRecord>): void {
     if (change.state === 'running' && COMING.includes(this.#record.state)) this.since = this.world.clock.now();

@@ -63,7 +63,7 @@ export class Guests implements HostOps, ImageReceiver {
     if (want.source !== undefined) fillKernelCache();
     const blank = { images: false, unlocked: false, stopped: [], state: 'reserved' } as const;
     const guest = new Guest(this.#world, { ref, token: want.token, want, ...blank });
-    guest.note({});
+    guest.begin();
     this.#guests.set(nameOf(ref), guest);
     this.onCome?.();
   }

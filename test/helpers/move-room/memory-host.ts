@@ -38,7 +38,7 @@ type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'>;
 export interface HostFault {
   readonly on: keyof HostOps | 'receive' | 'receiveMemory';
   /** `hangs`: until the deadline for it; `is slow`: it is done after minutes. */
-  readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow';
+  readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow' | 'has no room';
 }
 
 /** What a host has around it in the room. */
@@ -330,6 +330,7 @@ export class MemoryHost implements HostOps {
     if (fault === undefined || slow) done();
     if (this.epoch !== epoch) await NEVER;
     if (fault === 'is refused') throw refused(`${operation} is refused`);
+    if (fault === 'has no room') throw new PlumpError('PLUMP_DISK', `no room for ${operation}`);
     if (fault !== undefined && !slow) throw new PlumpError('PLUMP_TOOL', `${operation} ${fault}`);
   }
 }

@@ -52,6 +52,13 @@ for (const what of ['fails', 'hangs', 'is refused'] as const)
     }
   });
 
+test('a job waits at a target that has no room for its notes after the decision, and goes on when there is some', async (t) => {
+  for (const journey of JOURNEYS) {
+    const hosts = Array.from({ length: 60 }, () => ({ on: 'go', what: 'has no room', member: journey.to }) as const);
+    t.deepEqual(await play(journey, { hosts }), ['moved'], `${journey.from} → ${journey.to}`);
+  }
+});
+
 const RESTORE_FAILS = ({ to }: Journey): Faults => ({ hosts: [{ on: 'restore', what: 'fails', member: to }] });
 
 test('a job whose way back does not work at once goes on all the same', async (t) => {
