@@ -1,6 +1,7 @@
 import { dlopen } from 'node:ffi';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../base/errors.ts';
+import { Queue } from '../base/queue.ts';
 import { Remembered } from '../base/remembered.ts';
 import { type NetworkNamespace, openNamespace, removeNamespace } from './netns.ts';
 import type { RunCommand } from './run-command.ts';
@@ -46,6 +47,10 @@ export class JobLinks {
   readonly #run: RunCommand;
   /** Tables that packets of a device are led to. */
   readonly #rules = new Remembered(async () => parseRules(await this.#ip(this.#overlay, ['-4', 'rule', 'show'])));
+  /** Jobs that come at the same time want the same tunnel. */
+  readonly #tunnelWork = new Queue();
+  /** Known to be whole: an agent may have been killed while it made one. */
+  readonly #tunnels = new Set<string>();
 
   constructor(overlay: NetworkNamespace, self: string, run: RunCommand) {
     this.#overlay = overlay;
@@ -110,27 +115,36 @@ export class JobLinks {
   /** The tunnel to a member, made where it is missing. */
   async tunnel(member: string): Promise<string> {
     const name = tunnelName(member);
-    if (this.#names().includes(name)) return name;
-    await this.#batch(
-      this.#overlay,
-      // Made inside: a tunnel made elsewhere and moved would look for its peer there (evidence f6 §4).
-      `link add ${name} type ip6tnl mode ip4ip6 local ${this.#self} remote ${member} encaplimit none`,
-      `link set ${name} mtu ${MTU} up`,
-    );
+    await this.#tunnelWork.run(async () => {
+      if (!this.#tunnels.has(name)) await this.#makeTunnel(name, member);
+      this.#tunnels.add(name);
+    });
+    return name;
+  }
+
+  async #makeTunnel(name: string, member: string): Promise<void> {
+    // Made inside: a tunnel made elsewhere and moved would look for its peer there (evidence f6 §4).
+    const add = `link add ${name} type ip6tnl mode ip4ip6 local ${this.#self} remote ${member} encaplimit none`;
+    if (!this.#names().includes(name)) await this.#batch(this.#overlay, add);
     const index = this.#indexOf(name);
     await this.#batch(
       this.#overlay,
+      `link set ${name} mtu ${MTU} up`,
       `route replace default dev ${name} table ${TO_PEER + index}`,
       ...(await this.#rule(name, TO_JOBS + index)),
     );
-    return name;
   }
 
   /** Takes the tunnels to all other members away. */
   async keepTunnels(members: readonly string[]): Promise<void> {
     const kept = new Set(members.map(tunnelName));
     const old = this.#names().filter((name) => TUNNEL.test(name) && !kept.has(name));
-    for (const name of old) await this.#batch(this.#overlay, `link del ${name}`, ...(await this.#forgetRules(name)));
+    await this.#tunnelWork.run(async () => {
+      for (const name of old) {
+        this.#tunnels.delete(name);
+        await this.#batch(this.#overlay, `link del ${name}`, ...(await this.#forgetRules(name)));
+      }
+    });
   }
 
   /** At home: where the address' packets go. A cable that is not plugged in yet leads nowhere; {@link plug} sees to it. */
