@@ -1,5 +1,6 @@
 import { JobLinks } from './job-links.ts';
 import { loadJobModules } from './job-modules.ts';
+import { reachServers } from './lost-servers.ts';
 import { type NetworkNamespace, openNamespace } from './netns.ts';
 import { nftLibrary } from './nft.ts';
 import { OverlayGate } from './overlay-gate.ts';
@@ -21,6 +22,7 @@ export interface JobNetwork {
 export async function openJobNetwork(file: string, self: string): Promise<JobNetwork & Disposable> {
   await loadJobModules(runCommand);
   const namespace = openNamespace(file);
+  await reachServers(namespace);
   return {
     self,
     namespace,

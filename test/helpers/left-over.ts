@@ -12,6 +12,7 @@ const LOOK = [
   'pidof criu | sed "s/^/criu /"',
   '/usr/bin/ip -n plumpos -o link | grep -o " v[0-9a-f]*-[0-9]*" | sed "s/^/cable/"',
   '/usr/bin/ip -n plumpos -4 route show table all | grep -o "198[.]18[.][0-9.]*" | sed "s/^/route to /"',
+  '/usr/bin/ip -n plumpos -6 route show type blackhole',
   'ls /run/plumpos/relay 2>/dev/null | sed -n -e "s/^in-/entry of the relay &/p" -e "s/^out-/entry of the relay &/p"',
   'ls /run/plumpos/jobs /var/lib/plumpos/jobs 2>/dev/null | sed -n "s/[.]json.*/ in the journal/p"',
   'grep -o "\\"state\\":\\"[a-z]*\\"" /run/plumpos/exports.json 2>/dev/null | grep -v closed | sed "s/^/export with /"',
@@ -25,7 +26,7 @@ const WAIT_SECONDS = 180;
 /** What is still on the members when every job is over, at once or after much too long. */
 export async function leftOver(
   lab: LabUnderTest,
-  { home, nodes }: { readonly home: string; readonly nodes: readonly string[] },
+  { home, nodes }: { readonly home?: string; readonly nodes: readonly string[] },
 ): Promise<string[]> {
   const ofMember = async (member: string): Promise<string[]> => {
     const script = [...LOOK, member === home ? LOOK_AT_HOME : LOOK_AT_NODE, 'true'].join('; ');
@@ -33,5 +34,5 @@ export async function leftOver(
     const text = await lab.until(look, (found) => found === '', WAIT_SECONDS);
     return text.split('\n').flatMap((line) => (line === '' ? [] : [`${line} on ${member}`]));
   };
-  return (await Promise.all([home, ...nodes].map(ofMember))).flat();
+  return (await Promise.all([home ?? [], nodes].flat().map(ofMember))).flat();
 }

@@ -13,7 +13,11 @@ export interface Held {
 const FORGET_MS = 120_000;
 
 /** Has nobody any use for this guest, so that its host ends it? Pure. */
-export function isForsaken({ state, orphanMs, heldMs, homeSilentMs }: Held): boolean {
-  if (state === 'reserved' && heldMs > FORGET_MS) return true;
+export function isForsaken(held: Held): boolean {
+  return (held.state === 'reserved' && held.heldMs > FORGET_MS) || isOrphan(held);
+}
+
+/** Is its home gone for good, as far as this guest is concerned? Pure. */
+export function isOrphan({ orphanMs, homeSilentMs }: Held): boolean {
   return homeSilentMs > (orphanMs ?? FORGET_MS);
 }

@@ -8,6 +8,7 @@ import type { HomeOps, HostOps, ImageReceiver, SendImages } from '../../model/gu
 import { prepareGuestsCgroup, removeGuestsCgroup } from '../../system/guest-cgroup.ts';
 import { IdentifierGate } from '../../system/identifier-gate.ts';
 import type { JobNetwork } from '../../system/job-network.ts';
+import { giveUpServer } from '../../system/lost-servers.ts';
 import { Guests } from './guests.ts';
 import type { GuestWorld } from './guest.ts';
 import { GuestWatch } from './watch-guests.ts';
@@ -56,7 +57,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
       imagesLackRoom: (bytes, promised) => imagesLackRoom(bytes, promised, availableBytes()),
     },
   );
-  const watch = new GuestWatch({ ...options, guests });
+  const watch = new GuestWatch({ ...options, guests, giveUpFiles: (home) => giveUpServer(namespace, home, clock) });
   return Object.assign(guests, {
     async [Symbol.asyncDispose]() {
       watch[Symbol.dispose]();

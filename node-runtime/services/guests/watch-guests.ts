@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
-import { isForsaken } from '../../core/jobs/forsaken.ts';
+import { type Held, isForsaken, isOrphan } from '../../core/jobs/forsaken.ts';
 import type { Log } from '../../base/log.ts';
 import type { GuestExit, GuestRef } from '../../model/guest.ts';
 import { clearAgainMs } from '../../core/jobs/clear-again.ts';
@@ -16,6 +16,8 @@ export interface GuestWatchDeps {
   homeOf(member: string): HomeOps;
   /** Milliseconds since a member was last heard; Infinity when it left or was booted again. */
   silentMs(member: string): number;
+  /** Whatever waits for the files of this home fails. */
+  giveUpFiles(home: string): Promise<void>;
   /** A guest ended by itself. */
   ended?(ref: GuestRef): void;
   readonly clock: Clock;
@@ -61,16 +63,16 @@ export class GuestWatch implements Disposable {
     const { state } = guest.record;
     guest.catchUp();
     if (state === 'running' && !guest.cgroup.populated) this.#during(guest, () => this.#ended(guest));
-    else if (this.#isForsaken(guest)) {
+    else if (isForsaken(this.#held(guest))) {
       this.#deps.log.warn('nobody wants a guest any more: it is ended', { job: guest.ref.id, home: guest.ref.home });
       this.#during(guest, () => this.#drop(guest));
     }
   }
 
-  #isForsaken({ record: { state, spec }, ref, since, atHome }: Guest): boolean {
+  #held({ record: { state, spec }, ref, since, atHome }: Guest): Held {
     const { clock, silentMs } = this.#deps;
     const homeSilentMs = atHome ? 0 : silentMs(ref.home);
-    return isForsaken({ state, orphanMs: spec?.orphanMs, heldMs: clock.now() - since, homeSilentMs });
+    return { state, orphanMs: spec?.orphanMs, heldMs: clock.now() - since, homeSilentMs };
   }
 
   async #ended(guest: Guest): Promise<void> {
@@ -84,7 +86,7 @@ export class GuestWatch implements Disposable {
   /** Until home has heard it, or does not want it any more: it is in our list so long. Home takes for lost what is not. */
   async #tell(guest: Guest, exit: GuestExit): Promise<void> {
     const { clock, homeOf } = this.#deps;
-    while (!this.#closed && !this.#isForsaken(guest)) {
+    while (!this.#closed && !isForsaken(this.#held(guest))) {
       try {
         return await homeOf(guest.ref.home).exited(guest.ref, exit);
       } catch (error) {
@@ -96,8 +98,13 @@ export class GuestWatch implements Disposable {
     }
   }
 
+  /** The guests of a home share their way to its files: that is given up when none of them waits for that home any more. */
   async #drop(guest: Guest): Promise<void> {
-    await this.#deps.guests.discard(guest.ref);
+    const { guests, giveUpFiles } = this.#deps;
+    const { home } = guest.ref;
+    const ofHome = [guest, ...guests.all().filter(({ ref }) => ref.home === home)];
+    const isGone = guest.record.spec !== undefined && ofHome.every((one) => isOrphan(this.#held(one)));
+    await Promise.all([guests.discard(guest.ref), isGone && giveUpFiles(home)]);
   }
 
   #during(guest: Guest, work: () => Promise<void>): void {

@@ -37,6 +37,7 @@ async function tellings(...answers: readonly (PlumpError | undefined)[]): Promis
       giveAway: async () => ({ outcome: 'stays' }),
     }),
     silentMs: () => 0,
+    giveUpFiles: async () => {},
     clock,
     log,
   });
@@ -72,6 +73,7 @@ test('a guest that does not go is tried again ever more rarely', async (t) => {
     },
     homeOf: () => ({ exited: async () => {}, takeAway: async () => {}, giveAway: async () => ({ outcome: 'stays' }) }),
     silentMs: () => Number.POSITIVE_INFINITY,
+    giveUpFiles: async () => {},
     clock,
     log,
   });
@@ -80,4 +82,30 @@ test('a guest that does not go is tried again ever more rarely', async (t) => {
     clock.pass(1000);
   }
   t.true(tries > 10 && tries < 25, `${tries} times in an hour`);
+});
+
+test('the files of a silent home are given up when the last of its guests is, and not before', async (t) => {
+  const clock = new VirtualClock();
+  const begun = clock.now();
+  let held = [10_000, 60_000].map((orphanMs, generation) => {
+    const record = { state: 'dumped', spec: { orphanMs } };
+    return { ref: { ...ref, generation }, record, since: 0, atHome: false, catchUp: () => {} } as unknown as Guest;
+  });
+  const givenUp: string[] = [];
+  using _ = new GuestWatch({
+    guests: {
+      all: () => held,
+      discard: async (gone) => ((held = held.filter((one) => one.ref !== gone)), {}),
+      onCome: undefined,
+    },
+    homeOf: () => t.fail('nothing is told to it'),
+    silentMs: () => clock.now() - begun,
+    giveUpFiles: async (home) => void givenUp.push(home),
+    clock,
+    log,
+  });
+  clock.pass(50_000);
+  t.deepEqual([held.length, givenUp], [1, []]);
+  clock.pass(20_000);
+  t.deepEqual([held.length, givenUp], [0, [ref.home]]);
 });
