@@ -22,6 +22,7 @@ enum stream_type {
 	STREAM_WINDOW = 'W', /* u16le rows, columns, x pixels, y pixels */
 	STREAM_BYE = 'B',    /* everything has arrived: shim may end */
 	STREAM_QUIET = 'Q',  /* from root on the host: shim closes all its connections */
+	STREAM_UNSAVED = 'U', /* from root on the host: arg = error with which home refused to save something; EXITED tells it */
 	/* Shim to deputy. */
 	STREAM_STOPPED = 'T', /* arg = the signal that stopped the program, 0 continued */
 	STREAM_MODE = 'R',    /* arg: how the program reads its terminal, bits of stream_mode */
@@ -53,7 +54,7 @@ enum channel {
 enum {
 	STREAM_HEAD = 16,
 	STREAM_LONGEST = 65536,
-	STREAM_PIECE = 16384, /* we send no longer ones */
+	STREAM_PIECE = 61440, /* we send no longer ones: a relay passes it on in one go */
 };
 
 struct stream_frame {

@@ -90,6 +90,8 @@ static void serve_newcomer(void)
 	int got = stream_read(&newcomer, &frame);
 	if (got > 0 && frame.type == STREAM_QUIET)
 		stream_open(&client, -1);
+	if (got > 0 && frame.type == STREAM_UNSAVED)
+		refused = frame.arg;
 	if (got != 0 && (got < 0 || greet(&frame) < 0))
 		stream_open(&newcomer, -1);
 }
@@ -139,8 +141,9 @@ static int is_over(void)
 	static int flushed;
 	if (!program.exited || !program.alone || !channels_drained())
 		return 0;
-	if (!flushed)
-		refused = flush_files();
+	int error = flushed ? 0 : flush_files();
+	if (error != 0)
+		refused = error;
 	return flushed = 1;
 }
 

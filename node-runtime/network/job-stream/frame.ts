@@ -21,6 +21,8 @@ const TYPES = {
   bye: 0x42,
   /** To the shim, from root on its host: it closes all its connections. */
   quiet: 0x51,
+  /** To the shim, from root on its host; arg: the error with which home refused to save something, to be told at the end. */
+  unsaved: 0x55,
   /** To the deputy; arg: the signal that stopped the program, 0: it goes on. */
   stopped: 0x54,
   /** To the deputy; arg: how the program reads its terminal, 1: it waits for keys, 2: not by lines, 4: hidden, 8: ^C is a key. */

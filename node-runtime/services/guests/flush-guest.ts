@@ -1,8 +1,10 @@
+import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { textOf } from '../../base/byte-text.ts';
 import { sleep } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { isServed } from '../../core/jobs/home-mounts.ts';
+import { encodeJobFrame } from '../../network/job-stream/frame.ts';
 import { runCommand } from '../../system/run-command.ts';
 import { runShim } from '../../system/shim.ts';
 import type { Guest } from './guest.ts';
@@ -10,6 +12,7 @@ import type { Guest } from './guest.ts';
 const FLUSH_MS = 60_000;
 /** A folder its user may pass, but not read; or one that is gone at home, and with it the name of what is mounted there. */
 const CLOSED: ReadonlySet<number> = new Set([constants.errno.EACCES, constants.errno.ENOENT]);
+const NO_ROOM: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
 /** Of a job that is killed: home may have fallen silent, or refuse it by now. */
 const LAST_FLUSH_MS = 5000;
 
@@ -23,11 +26,24 @@ export async function flushGuest(guest: Guest): Promise<void> {
   const once = () => flush(folders);
   // One that took too long has not been in vain: the kernel writes on.
   const first = await once().catch(once);
+  const unsaved = first.find(({ errno }) => NO_ROOM.has(errno));
+  if (unsaved !== undefined) await tellUnsaved(guest, unsaved.errno);
   const wrong = first.length === 0 ? [] : await once();
-  const refusal = wrong.find(({ errno }) => !CLOSED.has(errno));
+  const refusal = unsaved ?? wrong.find(({ errno }) => !CLOSED.has(errno));
   if (refusal !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `what it wrote cannot be saved at home: ${refusal.text}`);
   if (wrong.length > 0) await runCommand('sync', [], { timeoutMs: FLUSH_MS });
+}
+
+/**
+ * The kernel has dropped what home had no room for, and says so once. The job's pid 1 reads this when it goes on here, takes it along
+ * wherever it moves later, and tells it at the end.
+ */
+function tellUnsaved({ paths }: Guest, errno: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const stream = connect(paths.socket).on('error', reject);
+    stream.resume().end(encodeJobFrame('unsaved', { arg: errno }), resolve);
+  });
 }
 
 /** What went wrong, as the kernel says it. Busybox' sync(1) would not tell. */

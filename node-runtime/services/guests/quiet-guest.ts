@@ -1,12 +1,12 @@
 import { connect } from 'node:net';
 import type { QuietRecord } from '../../model/guest.ts';
 import { PlumpError } from '../../base/errors.ts';
+import { encodeJobFrame } from '../../network/job-stream/frame.ts';
 import { relayClose } from '../../system/relay-control.ts';
 import type { TaskStatus } from '../../model/task.ts';
 import { readTask } from '../../system/task-facts.ts';
 import type { Guest } from './guest.ts';
 
-const STREAM_HEAD = 16;
 /** A shim that is traced, or has no memory, does not answer; whoever waits for it could not even let the job go on. */
 const CLOSE_MS = 10_000;
 
@@ -46,9 +46,7 @@ function closeStream(socket: string, stop: AbortSignal): Promise<void> {
       reject(new PlumpError('PLUMP_TIMEOUT', 'the pid 1 of the job does not answer'));
     };
     signal.addEventListener('abort', givenUp, { once: true });
-    const bytes = Buffer.alloc(STREAM_HEAD);
-    bytes.write('Q', 0, 'latin1');
-    stream.on('connect', () => stream.write(bytes));
+    stream.on('connect', () => stream.write(encodeJobFrame('quiet')));
     stream.on('error', () => resolve());
     stream.on('close', () => resolve());
     stream.resume();
