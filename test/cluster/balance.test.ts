@@ -6,6 +6,7 @@ import type { JobPlan } from '../soak/migrate/kinds.ts';
 import { judge } from '../soak/migrate/verdict.ts';
 import { killAgent } from '../helpers/agents.ts';
 import { jobFile } from '../helpers/job-scripts.ts';
+import { equallyFast, JUMBO_FRAMES } from '../helpers/jobs-room.ts';
 import { LabUnderTest } from '../helpers/lab.ts';
 import { hpcTests } from './balance/hpc-tests.ts';
 import { type Counts, countsOf, endLoops, jobsOf, Loops, startLoops } from '../helpers/loops.ts';
@@ -24,10 +25,11 @@ const USUAL_MOVE_MS = 7000;
 const HELD_S = 8;
 
 test.before(async () => {
-  await lab.up('2', '--head', '--cpus', 'head=1', '--memory', `n1=${SMALL_MB}`, '--memory', `n2=${ROOMY_MB}`);
+  const memory = ['--memory', `n1=${SMALL_MB}`, '--memory', `n2=${ROOMY_MB}`];
+  // The node that joins later has ordinary frames, and gets its jobs all the same.
+  await lab.up('2', '--head', ...memory, ...JUMBO_FRAMES, '--mtu', 'n3=1500');
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
-  // What emulated PCs measure of themselves on a busy machine differs by half.
-  for (const name of ['head', 'n1', 'n2']) await ctl(name, 'setspeed', '1000');
+  await equallyFast(lab, ['head', 'n1', 'n2']);
   await lab.ok('copy', jobFile('loop.py'), 'head:/home/alice/loop.py');
 });
 

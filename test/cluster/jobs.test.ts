@@ -6,7 +6,7 @@ import { playTogether } from '../helpers/faulty-move/play.ts';
 import { judge } from '../helpers/faulty-move/verdict.ts';
 import { WORST } from '../helpers/faulty-move/worst.ts';
 import { inPython, jobFile, script } from '../helpers/job-scripts.ts';
-import { disksForHome, onlyJob, upForJobs } from '../helpers/jobs-room.ts';
+import { disksForHome, onlyJob, randomAddresses, upForJobs } from '../helpers/jobs-room.ts';
 import { LabUnderTest } from '../helpers/lab.ts';
 import { leftOver } from '../helpers/left-over.ts';
 import { NodeDisks } from '../helpers/node-disks.ts';
@@ -36,6 +36,11 @@ const jobThere = () => onlyJob(lab, 60);
 /** The words of `plumpos migrate` among what it printed, and the others. */
 const withMoves = (lines: readonly string[]) => lines.filter((line) => line.includes(' moved from '));
 const withoutMoves = (lines: readonly string[]) => lines.filter((line) => !line.includes(' moved from '));
+
+test.serial('the first programs of a home on a node all start, though they come at the same time', async (t) => {
+  const { stdout, stderr } = await asAlice('for i in 1 2 3 4; do plumpos run --on n1 echo there & done; wait');
+  t.is(stdout, 'there\n'.repeat(4), stderr);
+});
 
 test.serial('a program on another node has the host name, user, folder, input and status of home', async (t) => {
   const command =
@@ -117,6 +122,7 @@ test.serial('the pid that a program elsewhere writes down is good at home', asyn
 test.serial(
   'awk, perl, python3, Node.js, threads and a tree move from home to n1, n2 and home again, and go on',
   async (t) => {
+    await using _ = await randomAddresses(lab);
     const { status, stdout, stderr } = await asAlice(script('round-trip.sh'));
     t.is(status, 0, stderr);
     const lines = stdout.trim().split('\n');
@@ -214,12 +220,9 @@ hostTests(lab);
 
 test.serial('a build with a shell that places each command makes the same objects, on all machines', async (t) => {
   await lab.ok('copy', await upstreamTarball('lua5.4'), 'head:/home/alice/lua.tar');
-  // Some of them here: on an emulated PC a compiler takes seconds.
-  const objects = 'lapi lcode ldo lgc llex lobject ltable lvm'.split(' ');
-  const text = `OBJECTS='${objects.map((name) => `${name}.o`).join(' ')}'; ${script('make.sh')}`;
-  const { status, stdout, stderr } = await asAlice(text);
+  const { status, stdout, stderr } = await asAlice(script('make.sh'));
   t.is(status, 0, stderr);
-  t.is(stdout, `the same objects: ${objects.length}\n3\n`, stderr);
+  t.is(stdout, 'the same objects: 34\n3\n', stderr);
 });
 
 test.serial('no job leaves anything behind on any machine', async (t) => {

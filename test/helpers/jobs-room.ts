@@ -7,14 +7,34 @@ import { jobsOf } from './loops.ts';
 /** A node holds its image in RAM; what is left is for guests. */
 const NODE_MB = 448;
 
+/** Options of `lab up`. An emulated PC pays by the packet: with these files, streams and memory go twice as fast. */
+export const JUMBO_FRAMES = ['--mtu', '9000'];
+
 /**
  * A head, where jobs are at home, and nodes with room for them. Its jobs move when a test moves them, and not by themselves.
  * @param more options of `lab up`
  */
 export async function upForJobs(lab: LabUnderTest, nodes: readonly string[], ...more: string[]): Promise<void> {
   const memory = nodes.flatMap((name) => ['--memory', `${name}=${NODE_MB}`]);
-  await lab.up(`${nodes.length}`, '--head', '--cpus', 'head=2', ...more, ...memory);
+  await lab.up(`${nodes.length}`, '--head', '--cpus', 'head=2', ...JUMBO_FRAMES, ...more, ...memory);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
+  await equallyFast(lab, ['head', ...nodes]);
+}
+
+/** What emulated PCs measure of themselves on a busy machine differs by half. */
+export async function equallyFast(lab: LabUnderTest, names: readonly string[]): Promise<void> {
+  await Promise.all(names.map((name) => lab.on(name, 'plumpos', 'ctl', 'setspeed', '1000')));
+}
+
+/** Until this is disposed programs in the room lie at random addresses, as on real PCs (builder/lab/guest-arguments.ts). */
+export async function randomAddresses(lab: LabUnderTest): Promise<AsyncDisposable> {
+  const file = '/proc/sys/kernel/randomize_va_space';
+  const before = await lab.on('head', 'cat', file);
+  const set = async (value: string) => {
+    for (const { name } of await lab.list()) await lab.on(name, 'sh', '-c', `echo ${value} >${file}`);
+  };
+  await set('2');
+  return { [Symbol.asyncDispose]: () => set(before) };
 }
 
 /** Alice's only job at the head, once it runs; undefined when it does not. */

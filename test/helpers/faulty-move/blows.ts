@@ -11,9 +11,10 @@ const FILL: Readonly<Record<Store, string>> = {
   run: 'dd if=/dev/zero of=/run/full bs=64k',
   images: 'for folder in /run/plumpos/guests/*/img; do dd if=/dev/zero of=$folder/full bs=64k; done',
   memory: [
-    'mkdir -p /tmp/full && mount -t tmpfs -o size=100% full /tmp/full; i=0',
+    // Of a tmpfs the kernel would swap out more and more, and kill the shell in the end.
+    'mkdir -p /tmp/full && mount -t ramfs full /tmp/full; i=0',
     "while [ $(awk '/^MemAvailable/ { print $2 }' /proc/meminfo) -gt 50000 ] && [ $((i += 1)) -lt 600 ]",
-    'do dd if=/dev/urandom of=/tmp/full/$i bs=1M count=1; done',
+    'do dd if=/dev/zero of=/tmp/full/$i bs=1M count=2; done',
   ].join('; '),
 };
 const EMPTY = 'rm -f /run/full /run/plumpos/guests/*/img/full; umount /tmp/full; true';

@@ -6,15 +6,14 @@ import type { Outcome } from './verdict.ts';
 
 /** Each counts to its output and to a file until it is told to end; the second has a lock on that file. */
 const SHELL = `sh -c 'i=0; until [ -e go ]; do i=$((i+1)); echo $i; echo $i >>count; sleep 1; done; exit 7'`;
-const WITH_LOCK = `import fcntl, os, sys, time
-file, number = open('count', 'a', 1), 0
-fcntl.lockf(file, fcntl.LOCK_EX)
-while not os.path.exists('go'):
-    number += 1
-    print(number, flush=True)
-    file.write('%d\\n' % number)
-    time.sleep(1)
-sys.exit(7)
+const WITH_LOCK = `use Fcntl;
+open my $file, '>>', 'count' or die $!;
+fcntl $file, F_SETLKW, my $whole = pack('s x30', F_WRLCK) or die $!;
+for (my $number = 1; !-e 'go'; $number++) {
+    syswrite $_, "$number\\n" or die $! for *STDOUT, $file;
+    sleep 1;
+}
+exit 7;
 `;
 const START_SECONDS = 180;
 /** Longer than a host may be silent. */
@@ -43,11 +42,13 @@ export class Counter {
     this.#end.catch(() => {});
   }
 
-  /** Starts it, and brings it to n1. @param name of its folder */
-  static async start(lab: LabUnderTest, trial: Trial, name: string): Promise<Counter> {
-    const program = trial.locks ? 'python3 counts.py' : SHELL;
-    const folder = `rm -rf ${name}; mkdir ${name}; cd ${name}; cat >counts.py <<'END'\n${WITH_LOCK}END\n`;
-    const end = lab.as('head', 'alice', `${folder} plumpos run --home ${trial.options ?? ''} -- ${program} ${name}`);
+  /** Starts it on n1; every second one comes there by a move, as what was restored has more around it. @param index among those of its round */
+  static async start(lab: LabUnderTest, trial: Trial, index: number): Promise<Counter> {
+    const name = `trial${index}`;
+    const where = index % 2 === 0 ? '--on n1' : '--home';
+    const program = trial.locks ? 'perl counts.pl' : SHELL;
+    const folder = `rm -rf ${name}; mkdir ${name}; cd ${name}; cat >counts.pl <<'END'\n${WITH_LOCK}END\n`;
+    const end = lab.as('head', 'alice', `${folder} plumpos run ${where} ${trial.options ?? ''} -- ${program} ${name}`);
     // Nobody may be waiting for it when the room is taken away.
     end.catch(() => {});
     const look = async () => (await jobsOf(lab)).find(({ argv, state }) => state === 'running' && argv.includes(name));
@@ -56,8 +57,10 @@ export class Counter {
     // A program that is only being loaded has no lock yet.
     const counts = () => lab.as('head', 'alice', `cat ${name}/count`);
     await lab.until(counts, ({ stdout }) => stdout !== '', START_SECONDS);
-    const { status, stderr } = await migrate(lab, job.pid, 'n1');
-    if (status !== 0) throw new Error(`the job does not come to n1: ${stderr}`);
+    if (job.host !== 'n1') {
+      const { status, stderr } = await migrate(lab, job.pid, 'n1');
+      if (status !== 0) throw new Error(`the job does not come to n1: ${stderr}`);
+    }
     return new Counter(lab, trial, { name, pid: job.pid, end });
   }
 

@@ -69,7 +69,7 @@ export async function playHeld(
   blow: Blow,
   trials: readonly HeldTrial[],
 ): Promise<readonly Outcome[]> {
-  await lab.on('head', 'plumpos', 'ctl', 'set', 'moves', `${trials.length}`);
+  await lab.answer('head', '/v1/ctl', { body: { moves: trials.length } });
   return playThrough(lab, trials, async (counters) => {
     const moves: Promise<Move>[] = [];
     for (const [index, { pid }] of counters.entries()) {
@@ -101,7 +101,7 @@ async function playThrough(
   goesWrong: (counters: readonly Counter[]) => Promise<Moved>,
 ): Promise<readonly Outcome[]> {
   try {
-    const counters = await Promise.all(trials.map((trial, index) => Counter.start(lab, trial, `trial${index}`)));
+    const counters = await Promise.all(trials.map((trial, index) => Counter.start(lab, trial, index)));
     const moved = await goesWrong(counters);
     if (trials.some(({ fate }) => fate === 'ends with home')) {
       const left = await leftOver(lab, ROOM);
