@@ -7,6 +7,7 @@ import { SHIM } from './native-program.ts';
 export type ShimRecord = readonly [key: string, value: string];
 
 const MOST_OUTPUT = 4 * 2 ** 20;
+const LAST_WORDS_MS = 1000;
 
 /** How the shim ended, and what it said. */
 export interface ShimEnd {
@@ -49,11 +50,10 @@ export function runShim({
     const env = { PATH: process.env['PATH'] ?? '' };
     const more = channel ? (['pipe'] as const) : [];
     const child = spawn(program, [...args], { stdio: ['pipe', 'pipe', 'pipe', ...more], cwd: '/', env });
-    const kill = () => {
-      child.kill('SIGKILL');
-      // Its children may hang where nothing can end them, with its output open.
-      child.once('exit', () => [child.stdout, child.stderr].forEach((stream) => void stream.destroy()));
-    };
+    const kill = () => void child.kill('SIGKILL');
+    // The children of one that failed or was killed, by whomever, may hang with its output open.
+    const hangUp = () => [child.stdout, child.stderr].forEach((stream) => void stream.destroy());
+    child.once('exit', (status) => status !== 0 && setTimeout(hangUp, LAST_WORDS_MS).unref());
     const timer = setTimeout(kill, timeoutMs);
     channel?.(child.stdio[3] as Duplex, () => timer.refresh());
     signal?.addEventListener('abort', kill, { once: true });

@@ -7,3 +7,9 @@ test('a shim that takes too long is over, whatever its children do with its outp
   t.is(end.status, undefined);
   t.true(performance.now() - begun < 15_000);
 });
+
+test('a shim that somebody else has killed is over before its children are, and its words are heard', async (t) => {
+  const script = '(sleep 20; echo late) & echo words; kill -9 $$';
+  const end = await runShim({ program: '/bin/sh', args: ['-c', script], timeoutMs: 60_000 });
+  t.deepEqual(end, { status: undefined, out: 'words\n', err: '' });
+});
