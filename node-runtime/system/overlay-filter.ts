@@ -16,8 +16,8 @@ export const FILTER_SETS = {
 
 /** Interface of the way out of a job's network at home. */
 export const HOME_EXIT = 'psl0';
-/** More connections of one member to one NFS listener than a client makes. */
-const NFS_CONNECTIONS = 3;
+/** More connections of one member to one NFS listener than a client makes, with those that it lost to a loose cable just before. */
+const NFS_CONNECTIONS = 8;
 /** IPv4 in IPv6: the tunnels of jobs' packets. */
 const IPIP = 4;
 const OUTER = `{ "pj*", "v*", "${HOME_EXIT}" }`;

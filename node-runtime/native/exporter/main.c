@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sched.h>
 #include <stdio.h>
@@ -38,6 +39,17 @@ static void write_file(const char *path, const char *text)
 	close(fd);
 }
 
+/*
+ * A host that is cut off gives its connection up, and makes another. nfsd would keep the old one for ten minutes, and it counts against
+ * what a member may have (system/overlay-filter.ts): so it is reset after half a minute of silence. Connections inherit this.
+ */
+static int keep_alive(int fd)
+{
+	int on = 1, seconds = 10, probes = 2;
+	return setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on) || setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds) ||
+	       setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds) || setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+}
+
 static int open_socket(const char *port, const char *address)
 {
 	int on = 1, fd = socket(AF_INET6, SOCK_STREAM, IPPROTO_TCP);
@@ -46,7 +58,7 @@ static int open_socket(const char *port, const char *address)
 	if (number < 1 || inet_pton(AF_INET6, address, &at.sin6_addr) != 1)
 		errno = EINVAL;
 	else if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-	         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on) == 0 &&
+	         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on) == 0 && keep_alive(fd) == 0 &&
 	         bind(fd, (struct sockaddr *)&at, sizeof at) == 0 && listen(fd, 64) == 0)
 		return fd;
 	fail(port);

@@ -6,7 +6,12 @@ import type { Guest } from './guest.ts';
 
 type Locks = QuietRecord['locks'];
 
-const LOCKS_MS = 30_000;
+const LIST_MS = 30_000;
+/**
+ * A lock is changed by a system call that is put into the task, and waits for home's server. A shim that is killed meanwhile leaves
+ * the task with foreign code and registers: so it waits until home answers, or the guest is ended. This is the longest a timer can be.
+ */
+const CHANGE_MS = 2 ** 31 - 1;
 /** System calls that wait for a lock: fcntl and flock (x86-64). */
 const WAITS = /^(72|73) /;
 
@@ -52,7 +57,7 @@ export function waitsForLock(guest: Guest): boolean {
 
 async function shim(guest: Guest, verb: 'locks' | 'unlock' | 'relock', input = '') {
   const pids = guest.cgroup.pids().map(String);
-  return await runShim({ args: [verb, ...pids], input, timeoutMs: LOCKS_MS });
+  return await runShim({ args: [verb, ...pids], input, timeoutMs: verb === 'locks' ? LIST_MS : CHANGE_MS });
 }
 
 function parse(text: string): Locks {

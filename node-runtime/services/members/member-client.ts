@@ -140,7 +140,8 @@ export class MemberClient implements Disposable {
       } catch (error) {
         // A connection kept from before may have been closed meanwhile; every operation may be repeated.
         if (error instanceof PlumpError && error.code !== 'PLUMP_UNREACHABLE') throw error;
-        if (!sent.reusedSocket || !again || signal.aborted) throw this.#unreachable(member, error);
+        if (signal.aborted) throw this.#unreachable(member, signal.reason);
+        if (!sent.reusedSocket || !again) throw this.#unreachable(member, error);
       }
     }
   }

@@ -56,6 +56,8 @@ export function allCases(): readonly Case[] {
     ...PAIRS.map((pair) => made({ machine: 'n1', operation: 'host.cantmove' }, cut(pair))),
     // The target waits for a lock of the source's, which cannot be told to give it back, until home's server takes it from that.
     made({ machine: 'head', operation: 'home.unlock' }, cut(['n1'])),
+    // The source is in the middle of giving it back, for longer than anybody waits for an answer.
+    made({ machine: 'n1', operation: 'host.unlock' }, cut(['head', 'n1'], 60)),
     ...AT_HOME.flatMap((operation) => {
       const when: Place = { machine: 'head', operation };
       return [made(when, agent('head')), made(when, power('head'))];
