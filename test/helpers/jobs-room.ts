@@ -26,12 +26,12 @@ export async function equallyFast(lab: LabUnderTest, names: readonly string[]): 
   await Promise.all(names.map((name) => lab.on(name, 'plumpos', 'ctl', 'setspeed', '1000')));
 }
 
-/** Until this is disposed programs in the room lie at random addresses, as on real PCs (builder/lab/guest-arguments.ts). */
+/** Until this is disposed programs that start at the head lie at random addresses, as on real PCs (builder/lab/guest-arguments.ts). */
 export async function randomAddresses(lab: LabUnderTest): Promise<AsyncDisposable> {
   const file = '/proc/sys/kernel/randomize_va_space';
   const before = await lab.on('head', 'cat', file);
   const set = async (value: string) => {
-    for (const { name } of await lab.list()) await lab.on(name, 'sh', '-c', `echo ${value} >${file}`);
+    await lab.on('head', 'sh', '-c', `echo ${value} >${file}`);
   };
   await set('2');
   return { [Symbol.asyncDispose]: () => set(before) };
