@@ -33,6 +33,8 @@ export class GuestWatch implements Disposable {
   readonly #busy = new Set<Guest>();
   /** How long each was waited for that did not go. */
   readonly #waits = new WeakMap<Guest, number>();
+  /** Homes whose files are being given up: once is enough for all their guests. */
+  readonly #givingUp = new Set<string>();
   #timer: Disposable | undefined;
   #closed = false;
 
@@ -100,11 +102,17 @@ export class GuestWatch implements Disposable {
 
   /** The guests of a home share their way to its files: that is given up when none of them waits for that home any more. */
   async #drop(guest: Guest): Promise<void> {
-    const { guests, giveUpFiles } = this.#deps;
+    const { guests } = this.#deps;
     const { home } = guest.ref;
     const ofHome = [guest, ...guests.all().filter(({ ref }) => ref.home === home)];
     const isGone = guest.record.spec !== undefined && ofHome.every((one) => isOrphan(this.#held(one)));
-    await Promise.all([guests.discard(guest.ref), isGone && giveUpFiles(home)]);
+    await Promise.all([guests.discard(guest.ref), isGone && this.#giveUp(home)]);
+  }
+
+  async #giveUp(home: string): Promise<void> {
+    if (this.#givingUp.has(home)) return;
+    this.#givingUp.add(home);
+    await this.#deps.giveUpFiles(home).finally(() => this.#givingUp.delete(home));
   }
 
   #during(guest: Guest, work: () => Promise<void>): void {

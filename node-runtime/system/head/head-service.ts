@@ -10,7 +10,7 @@ import { HEAD_TREE } from './head-tree.ts';
 const UNITS = '/etc/systemd/system';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
 const SEARCH_PATH = `${HEAD_TREE}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
-/** The agent mostly waits: V8's compilers and helper threads cost it more CPU than they save, and 30 MB once it has moved some jobs. */
+/** The agent mostly waits: V8's compilers and helper threads cost it more CPU than they save (measured on emulated PCs). */
 const INTERPRETED = ['--no-opt', '--no-maglev', '--no-sparkplug', '--single-threaded'];
 const AGENT = [
   `${HEAD_TREE}/bin/node`,

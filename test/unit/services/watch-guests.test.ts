@@ -84,10 +84,10 @@ test('a guest that does not go is tried again ever more rarely', async (t) => {
   t.true(tries > 10 && tries < 25, `${tries} times in an hour`);
 });
 
-test('the files of a silent home are given up when the last of its guests is, and not before', async (t) => {
+test('the files of a silent home are given up once, when the last of its guests is, and not before', async (t) => {
   const clock = new VirtualClock();
   const begun = clock.now();
-  let held = [10_000, 60_000].map((orphanMs, generation) => {
+  let held = [10_000, 60_000, 60_000].map((orphanMs, generation) => {
     const record = { state: 'dumped', spec: { orphanMs } };
     return { ref: { ...ref, generation }, record, since: 0, atHome: false, catchUp: () => {} } as unknown as Guest;
   });
@@ -105,7 +105,7 @@ test('the files of a silent home are given up when the last of its guests is, an
     log,
   });
   clock.pass(50_000);
-  t.deepEqual([held.length, givenUp], [1, []]);
+  t.deepEqual([held.length, givenUp], [2, []]);
   clock.pass(20_000);
   t.deepEqual([held.length, givenUp], [0, [ref.home]]);
 });
