@@ -23,10 +23,13 @@ export class Tools {
   readonly root: string;
   /** The packages inside, for the record. */
   readonly packages: readonly DebReference[];
+  /** They were unpacked just now, not found in the cache. */
+  readonly areNew: boolean;
 
-  constructor(root: string, packages: readonly DebReference[]) {
+  constructor(root: string, packages: readonly DebReference[], areNew: boolean) {
     this.root = root;
     this.packages = packages;
+    this.areNew = areNew;
   }
 
   /** A file of one of the packages, e.g. `usr/lib/ISOLINUX/isolinux.bin`. @throws PlumpError PLUMP_TOOL when it is not there */
@@ -78,7 +81,8 @@ export async function toolTree(cache: string, apt: AptRoot, set: ToolSet, signal
   const packages = 'exact' in definition ? await apt.exact(definition.exact) : await apt.closure(definition);
   const identity = hash('sha256', ['links', 'copyright', ...packages.map((deb) => deb.hash)].join('\n')).slice(0, 16);
   const tree = path.join(trees, `${set}-${identity}`);
-  if (apt.fresh || !existsSync(tree)) await unpackDebs(await apt.fetch(packages), tree, NOT_UNPACKED);
+  const areNew = apt.fresh || !existsSync(tree);
+  if (areNew) await unpackDebs(await apt.fetch(packages), tree, NOT_UNPACKED);
   await touch([tree]);
-  return new Tools(tree, packages);
+  return new Tools(tree, packages, areNew);
 }

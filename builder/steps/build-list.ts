@@ -41,13 +41,14 @@ export function buildList(context: BuildContext): Step[] {
   ];
 }
 
-async function openTools(context: BuildContext, report: StepReport): Promise<undefined> {
+async function openTools(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cacheFolder: cache, signal } = context;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const sources = debianSources({ suite: plan.suite, mirror, keyring });
   context.apt = await AptRoot.open({ cache, sources, signal, fresh, notice: (text) => report.notice(text) });
   context.tools = await toolTree(cache, context.apt, 'image', signal);
   context.signed = await toolTree(cache, context.apt, 'signed', signal);
+  return context.tools.areNew || context.signed.areNew ? 'new packages' : undefined;
 }
 
 async function makeKernels(context: BuildContext, report: StepReport): Promise<string | undefined> {
