@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000;
 const KEPT_DAYS = { steps: 14, trees: 30, unpacked: 30, debs: 30, sources: 30 } as const;
 
 /** Work folders have such names; those of a build that was killed stay behind, and go after a day. */
-const WORK = /^\.(build|work|fetch)-|\.[A-Za-z0-9]{6}(\.old)?$/;
+const WORK = /^\.(build|work|fetch)-|\.[A-Za-z0-9]{6}$/;
 
 /** Removes from a cache what nobody asked for of late, and what killed builds left behind. */
 export async function sweepCache(cache: string, now: number = Date.now()): Promise<void> {

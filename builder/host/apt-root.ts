@@ -195,6 +195,8 @@ export class AptRoot {
       const got = new Set(await readdir(work));
       for (const deb of missing) {
         if (!got.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt did not deliver ${deb.file}`);
+        // It comes with the date of its upload, and a sweep of the cache goes by dates.
+        await touch([path.join(work, deb.file)]);
         await rename(path.join(work, deb.file), this.#pathOf(deb));
       }
     } finally {

@@ -1,6 +1,7 @@
 import { existsSync, globSync, lstatSync, readlinkSync } from 'node:fs';
-import { mkdtemp, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
+import { touch } from '../cache/touch.ts';
 import { run } from './exec.ts';
 
 /**
@@ -11,20 +12,23 @@ import { run } from './exec.ts';
  */
 export async function unpackDebs(debs: readonly string[], folder: string, drop: readonly string[] = []): Promise<void> {
   const work = await mkdtemp(`${folder}.`);
-  const old = `${work}.old`;
+  // dpkg-deb gives its target the date of the package: another command's sweep of the cache would take that for long forgotten.
+  const fresh = path.join(work, 'new');
   try {
-    for (const deb of debs) await run('dpkg-deb', ['-x', deb, work]);
-    for (const name of drop.flatMap((pattern) => globSync(pattern, { cwd: work })))
-      await rm(path.join(work, name), { recursive: true, force: true });
-    await makeLinksRelative(work);
+    await mkdir(fresh);
+    for (const deb of debs) await run('dpkg-deb', ['-x', deb, fresh]);
+    for (const name of drop.flatMap((pattern) => globSync(pattern, { cwd: fresh })))
+      await rm(path.join(fresh, name), { recursive: true, force: true });
+    await makeLinksRelative(fresh);
+    await touch([fresh]);
     // Another build may be using the one that is there: it is replaced in a moment.
-    if (existsSync(folder)) await rename(folder, old);
-    await rename(work, folder).catch((error: NodeJS.ErrnoException) => {
+    if (existsSync(folder)) await rename(folder, path.join(work, 'old'));
+    await rename(fresh, folder).catch((error: NodeJS.ErrnoException) => {
       // Another process made the same folder meanwhile: equally good.
       if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
     });
   } finally {
-    for (const one of [work, old]) await rm(one, { recursive: true, force: true });
+    await rm(work, { recursive: true, force: true });
   }
 }
 

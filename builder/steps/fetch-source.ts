@@ -24,7 +24,9 @@ export async function fetchSource(
     try {
       const refused = await apt.downloadSource(name, version, work);
       if (refused.length > 0) return refused.join(', ');
-      for (const file of await readdir(work)) await rename(path.join(work, file), path.join(store, file));
+      const fetched = await readdir(work);
+      await touch(fetched.map((file) => path.join(work, file)));
+      for (const file of fetched) await rename(path.join(work, file), path.join(store, file));
     } finally {
       await rm(work, { recursive: true, force: true });
     }

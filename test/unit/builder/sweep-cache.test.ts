@@ -1,8 +1,10 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
+import { execa } from 'execa';
 import { sweepCache } from '#builder/cache/sweep-cache.ts';
+import { unpackDebs } from '#builder/host/unpack-deb.ts';
 
 const DAY = 86_400;
 
@@ -38,4 +40,30 @@ test('a cache loses what nobody asked for of late, and what killed builds left; 
   await sweepCache(cache, now);
   for (const name of kept) t.true(existsSync(path.join(cache, name)), `${name} is gone`);
   for (const name of gone) t.false(existsSync(path.join(cache, name)), `${name} is still there`);
+});
+
+/** A package of the year 2003 with one file, which is called as it is. */
+async function oldPackage(folder: string, name: string): Promise<string> {
+  const root = path.join(folder, name);
+  mkdirSync(path.join(root, 'DEBIAN'), { recursive: true });
+  writeFileSync(path.join(root, 'DEBIAN/control'), `Package: ${name}\nVersion: 1\nArchitecture: all\n`);
+  writeFileSync(path.join(root, name), '');
+  await execa('dpkg-deb', ['--nocheck', '--build', root, `${root}.deb`], { env: { SOURCE_DATE_EPOCH: '1050000000' } });
+  return `${root}.deb`;
+}
+
+test('old packages that another command is unpacking are not swept away under it', async (t) => {
+  const cache = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(cache, { recursive: true, force: true }));
+  const names = ['first', 'second', 'third'];
+  const debs = await Promise.all(names.map((name) => oldPackage(cache, name)));
+  const tree = path.join(cache, 'trees/vm-0123456789abcdef');
+  mkdirSync(path.dirname(tree));
+  let isOver = false;
+  const sweeps = async () => {
+    while (!isOver) await sweepCache(cache);
+  };
+  await Promise.all([unpackDebs(debs, tree).finally(() => (isOver = true)), sweeps()]);
+  await sweepCache(cache);
+  t.deepEqual(readdirSync(tree), names);
 });
