@@ -1,22 +1,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { readTextScreen } from '#builder/lab/text-screen.ts';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
 import type { Status } from '#runtime/model/status.ts';
 import { withBoot } from '../helpers/boots.ts';
+import { screenWith } from '../helpers/node-screen.ts';
 
 const late = () => AbortSignal.timeout(300_000);
-
-async function screenWith(vm: Vm, pattern: RegExp): Promise<string> {
-  for (const limit = late(); ; await wait(300)) {
-    const screen = (await readTextScreen(vm.qmp)).join('\n');
-    if (pattern.test(screen) || limit.aborted) return screen;
-  }
-}
 
 /** Everything a card sends and receives, as bytes of a capture file. */
 async function capture(vm: Vm, netdev: string): Promise<Disposable & { bytes(): Buffer }> {
@@ -42,9 +34,9 @@ test('without a DHCP server: a plain message, an address typed at the node; a la
     await typeText(vm.qmp, 'a');
     await screenWith(vm, /Network card/);
     await typeText(vm.qmp, 'eth0\n10.9.8.7/24\n\n');
-    t.regex(await screenWith(vm, /Done/), /Done\./);
+    await screenWith(vm, /Done\.\s+Press a key\./);
     await typeText(vm.qmp, 'x');
-    t.regex(await screenWith(vm, /10\.9\.8\.7/), /10\.9\.8\.7 +\(eth0: fixed address\)/);
+    t.regex(await screenWith(vm, /address +10\.9\.8\.7.*\)/), /10\.9\.8\.7 +\(eth0: fixed address\)/);
     t.like((await status()).nics[0], { state: 'static', address: '10.9.8.7', prefix: 24 });
 
     t.regex(await sh("echo '40 10.9.8.1 10' >/tmp/map && setpe -w -f /tmp/map && showmap"), /My Node-Id: 0x002e/);
