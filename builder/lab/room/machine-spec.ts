@@ -106,9 +106,15 @@ function bootNic(nic: SwitchNic, firmware: Firmware): SwitchNic {
 
 const HEAD_ARGS = 'console=ttyS0 quiet net.ifnames=0 random.trust_cpu=on panic=10 systemd.show_status=false';
 
+/** What the heads of a room start from. */
+export interface HeadDisks extends HeadImage {
+  /** A tar file. */
+  readonly programs: string;
+}
+
 /** A head as a virtual PC: Debian's layers, and the programs of a head as its fourth disk. */
-export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadImage, choices: MachineChoices): VmSpec {
-  const { image, memoryMB, cpu, cpus, accel, timeLimitSeconds } = choices;
+export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadDisks, choices: MachineChoices): VmSpec {
+  const { memoryMB, cpu, cpus, accel, timeLimitSeconds } = choices;
   return {
     name: seat.name,
     memoryMB,
@@ -116,7 +122,7 @@ export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadIma
     cpu: cpu ?? 'qemu64',
     cpus,
     accel,
-    drives: [...debian.layers, image.head].map(disk),
+    drives: [...debian.layers, debian.programs].map(disk),
     nics,
     kernel: debianKernel(debian, seat.name, accel),
     timeLimitSeconds,

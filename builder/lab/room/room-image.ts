@@ -1,4 +1,4 @@
-import { open, stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { openIso } from '../../formats/iso.ts';
@@ -11,9 +11,8 @@ export interface RoomImage {
   readonly iso: string;
   /** TFTP root beside it. */
   readonly pxe: string;
-  /** Programs of a head, and their size in bytes. */
+  /** Programs of a head. */
   readonly head: string;
-  readonly headBytes: number;
   /** Join code of the cluster. */
   readonly join: string;
   /** Has the ISO it, too? Without, only nodes that are told it by network or by QEMU join by themselves. */
@@ -30,8 +29,7 @@ export async function readRoomImage(iso: string, keyFile: string): Promise<RoomI
   const pxe = path.join(out, 'pxe');
   await checkPxe(pxe, iso, image);
   const head = path.join(out, 'head.tar.zst');
-  const headBytes = (await stat(head).catch(() => undefined))?.size ?? 0;
-  return { iso, pxe, head, headBytes, ...(await joinCode(iso, keyFile)) };
+  return { iso, pxe, head, ...(await joinCode(iso, keyFile)) };
 }
 
 async function joinCode(iso: string, keyFile: string): Promise<Pick<RoomImage, 'join' | 'joinInIso'>> {

@@ -2,16 +2,24 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Medium } from '../boot-request.ts';
-import { type HeadImage, headImage } from '../head/head-image.ts';
+import { headImage } from '../head/head-image.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';
 import { startInfra } from '../infra/infra-vm.ts';
 import { type LabKernel, labKernel } from '../lab-kernel.ts';
 import type { LabSupplies } from '../supplies.ts';
 import { kernelFiles } from '../pxe-root.ts';
 import type { Firmware, Vm } from '../types.ts';
-import { headIsUp, joinHead } from './head-join.ts';
+import { headIsUp, headPrograms, joinHead } from './head-join.ts';
 import { Machine } from './machine.ts';
-import { checkChoices, checkJoins, headSpec, type MachineChoices, memoryOf, nodeSpec } from './machine-spec.ts';
+import {
+  checkChoices,
+  checkJoins,
+  type HeadDisks,
+  headSpec,
+  type MachineChoices,
+  memoryOf,
+  nodeSpec,
+} from './machine-spec.ts';
 import { RoomNetwork } from './network.ts';
 import type { PerName } from './per-name.ts';
 import type { RoomImage } from './room-image.ts';
@@ -64,7 +72,7 @@ export class Room implements AsyncDisposable {
   readonly #stop = new AbortController();
   /** The room's server, once it serves. */
   readonly infra: Promise<Vm>;
-  #debian: Promise<HeadImage> | undefined;
+  #debian: Promise<HeadDisks> | undefined;
 
   private constructor(options: RoomOptions, kernel: LabKernel) {
     this.options = options;
@@ -105,7 +113,7 @@ export class Room implements AsyncDisposable {
     const { nodes, heads, append = '' } = addition;
     checkChoices({ ...this.options, append });
     const seats = [...this.#free('head', heads), ...this.#free('node', nodes)];
-    if (heads > 0) this.#debian ??= headImage(this.options.supplies, this.#kernel);
+    if (heads > 0) this.#debian ??= this.#headDisks();
     const added: Machine[] = [];
     for (const one of seats) added.push(await this.#place(one, addition));
     await this.start(added);
@@ -133,6 +141,12 @@ export class Room implements AsyncDisposable {
     await this.#owned.disposeAsync();
   }
 
+  async #headDisks(): Promise<HeadDisks> {
+    const { supplies, image, folder } = this.options;
+    const debian = await headImage(supplies, this.#kernel);
+    return { ...debian, programs: await headPrograms(image, folder) };
+  }
+
   #free(kind: Seat['kind'], count: number): Seat[] {
     const taken = this.machines.filter((one) => one.seat.kind === kind).length;
     checkNumber(kind, taken + count);
@@ -143,7 +157,7 @@ export class Room implements AsyncDisposable {
     const { ports, nics } = await this.#network.cables(one, this.options.mtu(one.name));
     const { image, supplies } = this.options;
     const choices = this.#choices(one, append);
-    const debian = one.kind === 'head' ? (this.#debian as Promise<HeadImage>) : undefined;
+    const debian = one.kind === 'head' ? (this.#debian as Promise<HeadDisks>) : undefined;
     const machine = new Machine({
       seat: one,
       ports,

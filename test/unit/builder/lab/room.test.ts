@@ -82,7 +82,7 @@ test('what would never reach a node, or never boot, is refused before anything s
   t.notThrows(() => checkChoices(choices));
   t.throws(() => checkChoices({ ...choices, append: 'quiet' }), { message: /--append does not reach nodes .* cd/ });
   t.notThrows(() => checkChoices({ ...choices, append: 'quiet', medium: 'kernel' }));
-  const image = { iso: 'x.iso', pxe: '', head: '', headBytes: 0, join: 'code', joinInIso: false };
+  const image = { iso: 'x.iso', pxe: '', head: '', join: 'code', joinInIso: false };
   for (const medium of ['cd', 'usb'] as const) t.throws(() => checkJoins(image, medium), { code: 'PLUMP_KEY' });
   for (const medium of ['kernel', 'pxe'] as const) t.notThrows(() => checkJoins(image, medium));
   t.notThrows(() => checkJoins({ ...image, joinInIso: true }, 'cd'));
