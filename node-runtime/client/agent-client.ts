@@ -1,4 +1,5 @@
 import { request } from 'node:http';
+import { connect } from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '../base/errors.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { NodeView } from '../model/member.ts';
@@ -78,7 +79,13 @@ function call(method: string, path: string, { body, ms = ANSWER_MS, signal }: Ca
       reject(
         signal?.aborted === true ? (signal.reason as Error) : error instanceof PlumpError ? error : noAgent(error),
       );
-    const options = { socketPath: PATHS.agentSocket, method, path, timeout: ms };
+    // Without http's pool of connections, which is a tenth of all that a short verb does.
+    const options = {
+      createConnection: () => connect({ path: PATHS.agentSocket, timeout: ms }),
+      method,
+      path,
+      timeout: ms,
+    };
     const sent = request({ ...options, ...(signal && { signal }) }, (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { completionScript } from '../base/completion.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { manPage } from '../base/man-page.ts';
@@ -46,6 +45,7 @@ export const joinVerb = defineVerb({
 
 /** One line of standard input: what stands on the command line is seen by every user of this machine, and in sudo's log. */
 async function readCode(io: Io): Promise<string> {
+  const { createInterface } = await import('node:readline');
   const lines = createInterface({ input: process.stdin, terminal: false });
   try {
     const line = await Promise.race([once(lines, 'line', { signal: io.signal }), once(lines, 'close')]);
