@@ -7,6 +7,11 @@ import { capacity, type Strain } from './slowness.ts';
 export interface ClusterEstimate {
   /** CPU wanted per reference CPU, over all members: 100 = one CPU-bound process each. */
   readonly mean: number;
+  /**
+   * The mean if those of the sample that have too much stood for nobody else; the same where all are known. They are talked about more than
+   * others, so that thousands of members may seem twice as busy as they are, and jobs piled up by that may have no move left to get away.
+   */
+  readonly leastMean: number;
   /** How many members are a job or more under the mean. */
   readonly under: number;
   /** Members that one of the sample stands for. */
@@ -34,8 +39,17 @@ export function estimateCluster(
   const ownCapacity = capacity(own);
   const restCapacity = all.seen === 0 ? rest * ownCapacity : scale * all.capacity;
   const work = own.work + all.crowdedWork + scale * all.work;
-  const mean = work / (ownCapacity + all.crowdedCapacity + restCapacity);
-  return { mean, scale: Math.max(1, scale), ...countExtremes(view, now, mostAgeMs, mean, Math.max(1, scale)) };
+  const allCapacity = ownCapacity + all.crowdedCapacity + restCapacity;
+  const mean = work / allCapacity;
+  const each = Math.max(1, scale);
+  const { under, excess, usualLoad } = sampleExtremes(view, now, mostAgeMs, mean);
+  return {
+    mean,
+    leastMean: mean - ((each - 1) * (all.work - usualLoad * all.capacity)) / allCapacity,
+    scale: each,
+    under: each * under,
+    excess: each * excess + crowdedExcess(view.crowded, now, mostAgeMs, mean),
+  };
 }
 
 interface Sum {
@@ -66,13 +80,14 @@ function sum(view: LoadView, now: number, mostAgeMs: number): Sum {
   return all;
 }
 
-function countExtremes(
+/** `usualLoad`: the mean of those that have not too much. */
+function sampleExtremes(
   { sample, crowded }: LoadView,
   now: number,
   mostAgeMs: number,
   mean: number,
-  scale: number,
-): Pick<ClusterEstimate, 'under' | 'excess'> {
+): Pick<ClusterEstimate, 'under' | 'excess'> & { readonly usualLoad: number } {
+  const usual = { work: 0, capacity: 0 };
   let under = 0;
   let excess = 0;
   for (let slot = 0; slot < sample.size; slot++) {
@@ -81,8 +96,12 @@ function countExtremes(
     const above = sample.get(slot, FIELD.work) - mean * sample.capacityAt(slot);
     if (above <= -100) under++;
     if (above >= 100) excess += above;
+    else {
+      usual.work += sample.get(slot, FIELD.work);
+      usual.capacity += sample.capacityAt(slot);
+    }
   }
-  return { under: under * scale, excess: excess * scale + crowdedExcess(crowded, now, mostAgeMs, mean) };
+  return { under, excess, usualLoad: usual.capacity === 0 ? mean : usual.work / usual.capacity };
 }
 
 function crowdedExcess(crowded: EntryTable, now: number, mostAgeMs: number, mean: number): number {

@@ -54,7 +54,8 @@ export function roomFor(wanted: RoomWanted, there: RoomThere, settings: BalanceS
 function shareOf(wanted: RoomWanted, { own, estimate }: RoomThere, settings: BalanceSettings): number {
   const { weight } = wanted;
   const mean = Math.min(wanted.mean, estimate.mean);
-  const share = delegation(wanted.from, own, mean, settings) * mean * capacity(own);
+  const times = delegation(wanted.from, own, mean, settings);
+  const share = (times > 1 ? times * mean : Math.min(mean, estimate.leastMean)) * capacity(own);
   const room = Math.floor(Math.ceil(share / weight - ROUNDING) - own.work / weight);
   const idle = Math.floor((100 * own.cpus - own.work) / weight);
   return Math.max(room, idle);
