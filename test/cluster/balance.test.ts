@@ -9,6 +9,7 @@ import { jobFile } from '../helpers/job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES } from '../helpers/jobs-room.ts';
 import { LabUnderTest } from '../helpers/lab.ts';
 import { hpcTests } from './balance/hpc-tests.ts';
+import { refusalTests } from './balance/refusal-tests.ts';
 import { type Counts, countsOf, endLoops, jobsOf, Loops, startLoops } from '../helpers/loops.ts';
 
 /** What is claimed of the balancer, in one room: a PC with its own jobs, a small node and one with room. */
@@ -115,6 +116,7 @@ test.serial('what a program used long ago counts for as long as setdecay says, w
 });
 
 hpcTests(lab);
+refusalTests(lab);
 
 test.serial('prove: both nodes have worked, by the balancer alone, and every result is right', async (t) => {
   const words = 'plumpos prove --seconds 40 --per-cpu 0 --json'.split(' ');

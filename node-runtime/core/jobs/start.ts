@@ -36,26 +36,32 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
   }
   const places = await placesNow(home, job);
   const order = placesFor(home, job, places, refusals);
-  const refused: string[] = [];
-  for (const { place, room } of await balanced(home, job, order)) {
+  const refused = new Set<string>();
+  const tries = await balanced(home, job, order);
+  const promiser = tries.find(({ room }) => room !== undefined)?.place;
+  for (const { place, room } of tries) {
     if (job.end !== undefined) break;
     home.placing.add(job);
     home.waiting.set(job, place.overlay);
     try {
       await choose(home, job, place);
-      if (!(await reserved(home, job, room, refusals))) continue;
+      if (!(await reserved(home, job, room, refusals))) {
+        // Its promise may have lapsed; refusing once more, asked as all others are, it has broken it.
+        if (place === promiser && room === undefined) refused.add(place.overlay);
+        continue;
+      }
     } finally {
       home.placing.delete(job);
       home.waiting.delete(job);
     }
     const started = await tryStart(home, job, refusals);
     if (started !== undefined) {
-      // What nobody can start is not the fault of those who had room for it.
-      for (const member of refused) home.balance?.startEnded(member, false);
+      // What nobody can start is not the fault of those who had room for it; and many that it refuses at once are one refusal.
+      for (const member of refused) if (home.balance?.allows(member)) home.balance.startEnded(member, false);
       home.balance?.startEnded(place.overlay, true);
       return started;
     }
-    refused.push(place.overlay);
+    refused.add(place.overlay);
   }
   throw new PlumpError('PLUMP_REFUSED', job.end?.text ?? whyNowhere(refusals));
 }

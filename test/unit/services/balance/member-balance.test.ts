@@ -277,20 +277,21 @@ test('what starves elsewhere is told, and left there where no job is to move by 
   t.deepEqual(all.counts(), { home: 0, n1: 2 });
 });
 
-test('a member that promises room and refuses the program is left alone for a while', async (t) => {
-  const all = new BalancedRoom('n1');
-  await all.room.clock.passGently(5000);
-  const { host } = all.room.member('n1');
-  await all.start('best', 1);
-  // It is asked again, since promised room may have lapsed.
-  for (let i = 0; i < 2; i++) host.faults.push({ on: 'start', what: 'is refused' });
-  t.true(all.at('home').allows(host.overlay));
-  await all.start('best', 1);
-  t.deepEqual(host.faults, []);
-  t.false(all.at('home').allows(host.overlay));
-  await all.room.clock.passGently(20_000);
-  t.true(all.at('home').allows(host.overlay));
-});
+for (const on of ['reserve', 'start'] as const)
+  test(`a member that promises room and refuses to ${on} the program is left alone for a while`, async (t) => {
+    const all = new BalancedRoom('n1');
+    await all.room.clock.passGently(5000);
+    const { host } = all.room.member('n1');
+    await all.start('best', 1);
+    // It is asked again, since promised room may have lapsed.
+    for (let i = 0; i < 2; i++) host.faults.push({ on, what: 'is refused' });
+    t.true(all.at('home').allows(host.overlay));
+    await all.start('best', 1);
+    t.deepEqual(host.faults, []);
+    t.false(all.at('home').allows(host.overlay));
+    await all.room.clock.passGently(20_000);
+    t.true(all.at('home').allows(host.overlay));
+  });
 
 test('a program that does not want the CPU does not starve', async (t) => {
   const all = new BalancedRoom('n1');
