@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { Listeners } from '../base/listeners.ts';
 import type { Check, NicStatus } from '../model/status.ts';
 import { isEthernetLike } from '../system/ethernet-like.ts';
+import { readBytes } from '../system/read-text.ts';
 
 const LOOK_MS = 1000;
 
@@ -100,7 +100,7 @@ export function observedChecks({ nics, leftOut }: Observed): Check[] {
 
 function carrier(name: string): boolean {
   try {
-    return readFileSync(`/sys/class/net/${name}/carrier`, 'latin1').trim() === '1';
+    return readBytes(`/sys/class/net/${name}/carrier`).trim() === '1';
   } catch {
     return false;
   }

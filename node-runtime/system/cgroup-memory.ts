@@ -3,7 +3,7 @@
  * tmpfs, what waits in their sockets, their stacks in the kernel and their page tables. Everything else are copies of
  * files, which the kernel drops when somebody needs the room, and which do not move.
  */
-const OWN = new Set(['anon', 'shmem', 'sock', 'kernel_stack', 'pagetables']);
+const OWN = /(?<=^(?:anon|shmem|sock|kernel_stack|pagetables) )\d+$/gm;
 
 /**
  * Bytes that have to be somewhere while the processes live, and that a move takes along.
@@ -11,7 +11,6 @@ const OWN = new Set(['anon', 'shmem', 'sock', 'kernel_stack', 'pagetables']);
  * @param swapped text of memory.swap.current: what lies in the swap moves, too
  */
 export function ownMemory(stat: string, swapped: string): number {
-  const lines = stat.split('\n').map((line) => line.split(' '));
-  const own = lines.filter(([name = '']) => OWN.has(name));
-  return own.reduce((sum, [, bytes]) => sum + (Number(bytes) || 0), Number(swapped) || 0);
+  const own: readonly string[] = stat.match(OWN) ?? [];
+  return own.reduce((sum, bytes) => sum + Number(bytes), Number(swapped) || 0);
 }

@@ -1,4 +1,4 @@
-import { readAscii } from './read-text.ts';
+import { readText } from './read-text.ts';
 
 /** USER_HZ: what /proc/stat counts in. */
 const TICKS_PER_SECOND = 100;
@@ -17,7 +17,7 @@ interface CpuTimes {
 
 /** CPU time that everything on this machine wanted so far: what ran, and what waited for a CPU where the kernel has /proc/schedstat. */
 export function cpuTimes(): CpuTimes {
-  return parseCpuTimes(readAscii('/proc/schedstat'), readAscii('/proc/stat'));
+  return parseCpuTimes(readText('/proc/schedstat'), readText('/proc/stat'));
 }
 
 /**
@@ -44,7 +44,7 @@ export interface TaskTimes {
 
 /** Zeros when it has ended, or the kernel does not tell. @param tid host's id of a thread */
 export function taskTimes(tid: number): TaskTimes {
-  return parseTaskTimes(readAscii(`/proc/${tid}/schedstat`));
+  return parseTaskTimes(readText(`/proc/${tid}/schedstat`));
 }
 
 /** @param text of /proc/TID/schedstat: time on a CPU, time waited for one (ns), number of turns */

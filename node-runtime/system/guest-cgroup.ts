@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Clock, sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { ownMemory } from './cgroup-memory.ts';
+import { readText } from './read-text.ts';
 
 /** Bounds of what a guest may use. */
 export interface CgroupLimits {
@@ -55,7 +56,7 @@ export class GuestCgroup {
    */
   #weighAll(own = Infinity): void {
     const all = path.dirname(this.folder);
-    const before = read(`${all}/${NICE}`).trim();
+    const before = readText(`${all}/${NICE}`).trim();
     if (before === '') return;
     const least = own < Number(before) ? own : leastNice(all, Number(before));
     if (least === undefined || least === Number(before)) return;
@@ -148,7 +149,7 @@ export class GuestCgroup {
   }
 
   #read(file: string): string {
-    return read(`${this.folder}/${file}`);
+    return readText(`${this.folder}/${file}`);
   }
 
   #limit(file: string, value: string): void {
@@ -168,21 +169,12 @@ export class GuestCgroup {
 function leastNice(folder: string, bound: number): number | undefined {
   let least: number | undefined;
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const text = entry.isDirectory() ? read(`${folder}/${entry.name}/${NICE}`) : '';
+    const text = entry.isDirectory() ? readText(`${folder}/${entry.name}/${NICE}`) : '';
     if (text === '') continue;
     least = Math.min(least ?? Infinity, Number(text));
     if (least <= bound) break;
   }
   return least;
-}
-
-function read(file: string): string {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    // Gone meanwhile, or a controller this machine has not.
-    return '';
-  }
 }
 
 /** The folder all guests' cgroups are in, with what can be limited in them. */

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
+import { readBytes } from './read-text.ts';
 
 /** A network card as the kernel shows it. */
 export interface Link {
@@ -42,7 +43,7 @@ export function readMtu(name: string): number {
 
 function read(name: string, file: string): string {
   try {
-    return readFileSync(`${NET}/${name}/${file}`, 'latin1').trim();
+    return readBytes(`${NET}/${name}/${file}`).trim();
   } catch {
     // `carrier` of a card that is down, or a card that has just gone.
     return '';

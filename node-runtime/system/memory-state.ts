@@ -1,10 +1,10 @@
-import { readAscii } from './read-text.ts';
+import { readText } from './read-text.ts';
 
 const MB_KB = 1024;
 
 /** Memory of this machine now. */
 export function memoryState(): ReturnType<typeof parseMemoryState> {
-  return parseMemoryState(readAscii('/proc/meminfo'), readAscii('/proc/pressure/memory'));
+  return parseMemoryState(readText('/proc/meminfo'), readText('/proc/pressure/memory'));
 }
 
 /**

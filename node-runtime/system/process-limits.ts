@@ -1,5 +1,6 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import type { JobSpec } from '../model/job-spec.ts';
+import { readBytes } from './read-text.ts';
 
 type Limits = JobSpec['rlimits'];
 
@@ -12,7 +13,7 @@ const REAL_TIME = [1, 2, 6];
 
 /** Limits of a process by the kernel's word; each line of /proc/PID/limits has the number of its resource. */
 export function readLimits(pid: number): Limits {
-  return parseLimits(readFileSync(`/proc/${pid}/limits`, 'latin1'));
+  return parseLimits(readBytes(`/proc/${pid}/limits`));
 }
 
 /** The text of /proc/PID/limits. */
@@ -34,7 +35,7 @@ export function isRealTime(pid: number): boolean {
 }
 
 function schedulingOf(file: string): { readonly nice: number; readonly policy: number } {
-  const stat = readFileSync(file, 'latin1');
+  const stat = readBytes(file);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return { nice: Number(fields[16]), policy: Number(fields[38]) };
 }

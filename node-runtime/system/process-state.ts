@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import os from 'node:os';
+import { readBytes } from './read-text.ts';
 
 /** A living process. */
 export interface ProcessState {
@@ -16,7 +16,7 @@ const CHILD_BIT = 1 << (os.constants.signals.SIGCHLD - 1);
 /** Undefined when there is none, or only what is left of it until its parent looks. */
 export function processState(pid: number): ProcessState | undefined {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+    const stat = readBytes(`/proc/${pid}/stat`);
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [state, start, blocked] = [fields[0], fields[19], fields[29]];
     if (state === 'Z' || state === 'X' || start === undefined) return undefined;

@@ -1,18 +1,22 @@
 import { readFileSync } from 'node:fs';
 
-/** A file of the kernel's that is plain ASCII; empty when it is not there. Quicker than {@link readText}, for what is read every second. */
-export function readAscii(file: string): string {
-  return read(file, 'utf8');
+const UTF8 = { encoding: 'utf8' } as const;
+const NOT_ASCII = /[\x80-\uffff]/;
+
+/**
+ * A file of the kernel's as bytes, one character each. Node.js reads UTF-8 in one call, and all else through buffers of its own at
+ * several times the cost; nearly all of these files are plain ASCII, and many are read every second.
+ * @throws Error as readFileSync
+ */
+export function readBytes(file: string): string {
+  const text = readFileSync(file, UTF8);
+  return NOT_ASCII.test(text) ? readFileSync(file, 'latin1') : text;
 }
 
-/** A file of the kernel's as bytes, one character each; empty when it is not there, or has just gone. */
+/** {@link readBytes}; empty when it is not there, or has just gone. */
 export function readText(file: string): string {
-  return read(file, 'latin1');
-}
-
-function read(file: string, encoding: 'utf8' | 'latin1'): string {
   try {
-    return readFileSync(file, encoding);
+    return readBytes(file);
   } catch {
     return '';
   }

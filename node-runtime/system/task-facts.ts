@@ -1,5 +1,6 @@
-import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import type { TaskStatus } from '../model/task.ts';
+import { readBytes } from './read-text.ts';
 
 /** Namespaces a task can be in, by their names in /proc/PID/ns. */
 const NAMESPACES = ['net', 'mnt', 'pid', 'ipc', 'uts', 'user'] as const;
@@ -8,7 +9,7 @@ export type Namespaces = Readonly<Record<(typeof NAMESPACES)[number], string>>;
 /** One process; undefined when it has ended meanwhile. */
 export function readTask(hostPid: number): TaskStatus | undefined {
   try {
-    return parseStatus(hostPid, readFileSync(`/proc/${hostPid}/status`, 'latin1'));
+    return parseStatus(hostPid, readBytes(`/proc/${hostPid}/status`));
   } catch {
     return undefined;
   }

@@ -11,9 +11,10 @@ export interface HpcFile {
 
 /** Files of one folder: a line for each value. */
 export function filesIn(folder: string, values: Readonly<Record<string, string | number>>, owner?: number): HpcFile[] {
-  const written = owner === undefined ? {} : { owner };
-  return Object.entries(values).map(([name, value]) => {
-    return { path: `${folder}/${name}`, text: value === '' ? '' : `${value}\n`, ...written };
+  return Object.keys(values).map((name) => {
+    const path = `${folder}/${name}`;
+    const text = values[name] === '' ? '' : `${values[name]}\n`;
+    return owner === undefined ? { path, text } : { path, text, owner };
   });
 }
 

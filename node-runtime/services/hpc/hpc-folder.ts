@@ -48,6 +48,8 @@ export class HpcFolder implements Disposable {
   readonly #shown = new Map<string, Shown>();
   readonly #folders = new Map<string, FSWatcher | undefined>();
   readonly #touched = new Map<string, Disposable>();
+  /** The last {@link show} failed on its way. */
+  #isHalfDone = false;
 
   /** @param written somebody wrote that word; the file shows what is again with the next {@link show} */
   constructor(root: string, clock: Clock, written: (path: string, word: string) => void) {
@@ -60,17 +62,28 @@ export class HpcFolder implements Disposable {
 
   /** Makes the files be these. */
   show(files: readonly HpcFile[]): void {
-    const wanted = new Map(files.map((file) => [file.path, file]));
-    const folders = new Set(files.map((file) => path.dirname(file.path)));
-    for (const folder of this.#folders.keys()) if (!folders.has(folder)) this.#removeFolder(folder);
-    for (const [name] of this.#shown) if (!wanted.has(name)) this.#remove(name);
-    for (const file of files) {
+    const changed = files.filter(({ path: name, text, owner }) => {
+      const shown = this.#shown.get(name);
+      return shown?.text !== text || shown.owner !== owner;
+    });
+    const added = changed.filter((file) => !this.#shown.has(file.path));
+    if (this.#shown.size + added.length !== files.length || this.#isHalfDone) this.#removeOthers(files);
+    const toWatch = this.#isHalfDone ? files : changed;
+    this.#isHalfDone = true;
+    for (const file of changed) {
       const shown = this.#shown.get(file.path);
-      if (shown?.text === file.text && shown.owner === file.owner) continue;
       this.#put(file, shown === undefined || shown.owner !== file.owner);
     }
     // A folder is watched when all of it is there: what we wrote first would wake us.
-    for (const { path: name, owner } of files) if (owner !== undefined) this.#watch(path.dirname(name));
+    for (const { path: name, owner } of toWatch) if (owner !== undefined) this.#watch(path.dirname(name));
+    this.#isHalfDone = false;
+  }
+
+  #removeOthers(files: readonly HpcFile[]): void {
+    const wanted = new Set(files.map((file) => file.path));
+    const folders = new Set(files.map((file) => path.dirname(file.path)));
+    for (const folder of this.#folders.keys()) if (!folders.has(folder)) this.#removeFolder(folder);
+    for (const name of this.#shown.keys()) if (!wanted.has(name)) this.#remove(name);
   }
 
   [Symbol.dispose](): void {
@@ -94,7 +107,7 @@ export class HpcFolder implements Disposable {
   }
 
   #write({ path: name, text, owner }: HpcFile, fresh: boolean): void {
-    const at = path.join(this.#root, name);
+    const at = `${this.#root}/${name}`;
     // Only root writes to what nobody may write to.
     if (!IS_ROOT && !fresh) chmodSync(at, 0o644);
     const fd = openSync(at, O_WRONLY | O_CREAT | O_NOFOLLOW, 0o600);
@@ -103,9 +116,7 @@ export class HpcFolder implements Disposable {
         fchmodSync(fd, owner === undefined ? 0o444 : 0o644);
         if (owner !== undefined && IS_ROOT) fchownSync(fd, owner, -1);
       }
-      const bytes = Buffer.from(text);
-      if (bytes.length > 0) writeSync(fd, bytes, 0, bytes.length, 0);
-      ftruncateSync(fd, bytes.length);
+      ftruncateSync(fd, writeSync(fd, text));
       this.#shown.set(name, { text, owner, writtenMs: fstatSync(fd).mtimeMs });
     } finally {
       closeSync(fd);
@@ -172,7 +183,7 @@ export class HpcFolder implements Disposable {
   #removeFolder(folder: string): void {
     this.#folders.get(folder)?.close();
     this.#folders.delete(folder);
-    for (const name of this.#shown.keys()) if (path.dirname(name) === folder) this.#shown.delete(name);
+    for (const name of this.#shown.keys()) if (name.startsWith(`${folder}/`)) this.#shown.delete(name);
     rmSync(path.join(this.#root, folder), { recursive: true, force: true });
   }
 }
