@@ -227,7 +227,7 @@ export class Sender {
       const member = host.randomMember();
       if (member !== undefined && member !== self && mayBe(member)) others.push(member);
     }
-    const stuck = reason === 'load' && this.#vain >= this.#patience(ready) && own.work >= 1.5 * mean * capacity(own);
+    const stuck = reason === 'load' && this.#vain >= STUCK && own.work >= 1.5 * mean * capacity(own);
     const why = stuck ? 'stuck' : reason;
     const question = { reason: why, jobs: ready.length, weight, memoryMB, mean: Math.round(mean) };
     this.#asking = this.#asker.ask(best, others, question, (grants) => {
@@ -248,12 +248,6 @@ export class Sender {
     const ready = this.#ready.slice(0, most);
     const one = ready[(this.#vain - 1) % ready.length];
     return one === undefined ? ready : ready.filter((job) => job.weight <= one.weight && job.needMB <= one.needMB);
-  }
-
-  /** Rounds in vain after which it insists. That gets jobs room beyond the taker's share, where those on their last move would have to stay. */
-  #patience(jobs: readonly JobFacts[]): number {
-    const { clock, settings } = this.#context;
-    return jobs.every(({ movedMs }) => clock.now() - movedMs < settings.hopWindowMs) ? 2 * STUCK : STUCK;
   }
 
   /** Nobody had room: asking on and on would only keep them all from what they do. */
