@@ -5,6 +5,8 @@ import { capacity, type Strain } from './slowness.ts';
 
 /** What a member reckons of the whole cluster. A hint: good to a few percent, and wrong where members lie. */
 export interface ClusterEstimate {
+  /** There are so many. */
+  readonly members: number;
   /** CPU wanted per reference CPU, over all members: 100 = one CPU-bound process each. */
   readonly mean: number;
   /**
@@ -14,6 +16,8 @@ export interface ClusterEstimate {
   readonly leastMean: number;
   /** How many members are a job or more under the mean. */
   readonly under: number;
+  /** How many are half a job or more under it: about so many look for work. */
+  readonly seekers: number;
   /** Members that one of the sample stands for. */
   readonly scale: number;
   /** Work that is where the mean is exceeded by a job or more, above that mean. */
@@ -42,12 +46,14 @@ export function estimateCluster(
   const allCapacity = ownCapacity + all.crowdedCapacity + restCapacity;
   const mean = work / allCapacity;
   const each = Math.max(1, scale);
-  const { under, excess, usualLoad } = sampleExtremes(view, now, mostAgeMs, mean);
+  const { under, seekers, excess, usualLoad } = sampleExtremes(view, now, mostAgeMs, mean);
   return {
+    members,
     mean,
     leastMean: mean - ((each - 1) * (all.work - usualLoad * all.capacity)) / allCapacity,
     scale: each,
     under: each * under,
+    seekers: each * seekers,
     excess: each * excess + crowdedExcess(view.crowded, now, mostAgeMs, mean),
   };
 }
@@ -86,22 +92,24 @@ function sampleExtremes(
   now: number,
   mostAgeMs: number,
   mean: number,
-): Pick<ClusterEstimate, 'under' | 'excess'> & { readonly usualLoad: number } {
+): Pick<ClusterEstimate, 'under' | 'seekers' | 'excess'> & { readonly usualLoad: number } {
   const usual = { work: 0, capacity: 0 };
   let under = 0;
+  let seekers = 0;
   let excess = 0;
   for (let slot = 0; slot < sample.size; slot++) {
     const member = sample.memberAt(slot, now, mostAgeMs);
     if (member === undefined || crowded.slotOf(member) >= 0) continue;
     const above = sample.get(slot, FIELD.work) - mean * sample.capacityAt(slot);
     if (above <= -100) under++;
+    if (above <= -50) seekers++;
     if (above >= 100) excess += above;
     else {
       usual.work += sample.get(slot, FIELD.work);
       usual.capacity += sample.capacityAt(slot);
     }
   }
-  return { under, excess, usualLoad: usual.capacity === 0 ? mean : usual.work / usual.capacity };
+  return { under, seekers, excess, usualLoad: usual.capacity === 0 ? mean : usual.work / usual.capacity };
 }
 
 function crowdedExcess(crowded: EntryTable, now: number, mostAgeMs: number, mean: number): number {

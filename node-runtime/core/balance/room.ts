@@ -54,7 +54,7 @@ export function roomFor(wanted: RoomWanted, there: RoomThere, settings: BalanceS
 function shareOf(wanted: RoomWanted, { own, estimate }: RoomThere, settings: BalanceSettings): number {
   const { weight } = wanted;
   const mean = Math.min(wanted.mean, estimate.mean);
-  const times = delegation(wanted.from, own, mean, settings);
+  const times = delegation(wanted.from, own, { mean, members: estimate.members }, settings);
   const share = (times > 1 ? times * mean : Math.min(mean, estimate.leastMean)) * capacity(own);
   const room = Math.floor(Math.ceil(share / weight - ROUNDING) - own.work / weight);
   const idle = Math.floor((100 * own.cpus - own.work) / weight);
@@ -66,11 +66,18 @@ function shareOf(wanted: RoomWanted, { own, estimate }: RoomThere, settings: Bal
  * takers spread that further. It is what lets ten thousand members share out in a minute what was started on one of them, at the
  * price of a second move for some jobs. 1 in every room of some hundred PCs.
  */
-export function delegation(from: Strain, to: Strain, mean: number, settings: BalanceSettings): number {
+export function delegation(
+  from: Strain,
+  to: Strain,
+  { mean, members }: Pick<ClusterEstimate, 'mean' | 'members'>,
+  settings: BalanceSettings,
+): number {
   const { askBytes, bytesPerSecond, gossipReserve, offersPerSecond, drainS, mostDelegation } = settings;
   const takersPerSecond = (bytesPerSecond - gossipReserve) / askBytes + offersPerSecond;
   const excess = from.work - mean * capacity(from);
-  const drained = takersPerSecond * drainS * Math.max(100, mean * capacity(to));
+  // Towards the end the others are nearly full: what is left fills up half of them.
+  const each = Math.min(mean * capacity(to), excess / (members / 2));
+  const drained = takersPerSecond * drainS * Math.max(100, each);
   return Math.min(mostDelegation, Math.max(1, excess / drained));
 }
 

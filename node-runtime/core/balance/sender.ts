@@ -18,6 +18,8 @@ const MANY_JOBS = 64;
 const MOST_DOUBLINGS = 5;
 /** After so many it insists. */
 const STUCK = 3;
+/** Members for each one that is known, in a large cluster. */
+const MANY_UNKNOWN = 2;
 /** PSI looks back ten seconds; the next guest is not sent before the first can be felt (ms). */
 const RELIEF_MS = 3000;
 /** Part of a job by which a share may be more than a whole one and still counts as one. */
@@ -203,18 +205,19 @@ export class Sender {
   /** Room that was offered counts up to the share its owner should have: it may have known this member as it was seconds ago. */
   #isWithinShare(weight: number, { seq, there }: Grant, mean: number): boolean {
     if (seq < OFFER || there.work + weight <= 100 * there.cpus) return true;
-    const most = delegation(this.#context.measured(), there, mean, this.#context.settings) * mean * capacity(there);
+    const cluster = { mean, members: this.#context.host.members() };
+    const most = delegation(this.#context.measured(), there, cluster, this.#context.settings) * mean * capacity(there);
     return there.work + weight <= 100 * Math.ceil(most / 100 - ROUNDING);
   }
 
   #ask(reason: AskReason, missing: number): void {
-    const { host, settings, self } = this.#context;
+    const { host, settings, self, clock } = this.#context;
     const ready = this.#wanted(Math.min(missing, MOST_JOBS));
     const weight = Math.ceil(Math.max(1, ...ready.map((job) => job.weight)));
     const memoryMB = Math.ceil(Math.max(0, ...ready.map((job) => job.needMB)));
     const own = this.#context.measured();
     // How many a member takes is about its share: asking more members than needed leaves room reserved for nothing.
-    const { mean } = this.#context.estimate();
+    const { mean, scale } = this.#context.estimate();
     const each = Math.max(1, Math.floor(mean / weight));
     const rounds = Math.max(1, Math.ceil(missing / each / (settings.askBest + settings.askRandom)));
     const asked = Math.min(MOST_ASKED, rounds * (settings.askBest + settings.askRandom));
@@ -228,7 +231,9 @@ export class Sender {
       if (member !== undefined && member !== self && mayBe(member)) others.push(member);
     }
     const stuck = reason === 'load' && this.#vain >= STUCK && own.work >= 1.5 * mean * capacity(own);
-    const why = stuck ? 'stuck' : reason;
+    // Insisting gets room beyond the taker's share, where a job on its last move would have to stay. Among many another one has room soon.
+    const mayWait = scale >= MANY_UNKNOWN && ready.every((job) => clock.now() - job.movedMs < settings.hopWindowMs);
+    const why = stuck && !mayWait ? 'stuck' : reason;
     const question = { reason: why, jobs: ready.length, weight, memoryMB, mean: Math.round(mean) };
     this.#asking = this.#asker.ask(best, others, question, (grants) => {
       this.#asking = false;

@@ -59,12 +59,12 @@ export class Taker {
     const estimate = this.#context.estimate();
     const crowded = this.#chooseCrowded(own, estimate);
     if (crowded === undefined) return;
-    const { under, excess, mean } = estimate;
+    const { seekers, excess, mean } = estimate;
     // All that are under the mean together should make so many offers as the crowded can use, and no more: each of these gets its part
     // of them by what it has too much.
     const above = Math.max(100, crowded.strain.work - mean * capacity(crowded.strain));
     const part = Math.min(1, above / Math.max(100, excess));
-    if (random() * part * Math.max(1, under) > settings.offersPerSecond) return;
+    if (random() * part * Math.max(1, seekers) > settings.offersPerSecond) return;
     this.#offeredMs = now;
     const jobs = this.#room({
       reason: 'load',

@@ -14,7 +14,7 @@ function room(wanted: Partial<RoomWanted> = {}, there: Partial<RoomThere> = {}):
       own: pc(0),
       freeMB: 4096,
       incoming: 0,
-      estimate: { mean: 400, leastMean: 400, under: 13, excess: 5200, scale: 1 },
+      estimate: { members: 14, mean: 400, leastMean: 400, under: 13, seekers: 13, excess: 5200, scale: 1 },
       betterKnown: false,
       ...there,
     },

@@ -80,6 +80,16 @@ test('the mean of a cluster is reckoned from a sample, its crowded member counte
   t.true(Math.abs(excess - 399_500) < 100, `${excess}`);
 });
 
+test('crowded members in the sample, who are talked about most, do not raise what others are filled up to', (t) => {
+  const view = viewOf();
+  for (let member = 1; member <= 40; member++) view.take(entry(member, member % 2 === 0 ? 3000 : 100), 0, known);
+  const among = (members: number) =>
+    estimateCluster(view, { work: 100, cpus: 1, speed: 10_000 }, members, 0, BALANCE.mostAgeMs);
+  const [large, small] = [among(3200), among(30)];
+  t.true(large.mean > 1000 && large.leastMean < 150, JSON.stringify(large));
+  t.is(small.leastMean, small.mean, 'where all are known');
+});
+
 test('members that died, or were never heard of, are not known', (t) => {
   const view = viewOf();
   view.take(join(entry(1, 0), entry(5, 0)), 0, (member) => member !== 5);
