@@ -33,10 +33,8 @@ function asAlice(text: string) {
 
 const jobThere = () => onlyJob(lab, 60);
 
-/** A script that calls `move`. */
-const moving = (name: string) => script('move.sh') + script(name);
-
-/** What was printed but the lines that tell of moves. */
+/** The words of `plumpos migrate` among what it printed, and the others. */
+const withMoves = (lines: readonly string[]) => lines.filter((line) => line.includes(' moved from '));
 const withoutMoves = (lines: readonly string[]) => lines.filter((line) => !line.includes(' moved from '));
 
 test.serial('the first programs of a home on a node all start, though they come at the same time', async (t) => {
@@ -125,7 +123,7 @@ test.serial(
   'awk, perl, python3, Node.js, threads and a tree move from home to n1, n2 and home again, and go on',
   async (t) => {
     await using _ = await randomAddresses(lab);
-    const { status, stdout, stderr } = await asAlice(moving('round-trip.sh'));
+    const { status, stdout, stderr } = await asAlice(script('round-trip.sh'));
     t.is(status, 0, stderr);
     const lines = stdout.trim().split('\n');
     t.deepEqual(
@@ -157,7 +155,11 @@ test.serial(
       ['n2', 'head'],
     ])
       t.is(lines.filter((line) => line.includes(` moved from ${from} to ${to}: `)).length, 6, `${from} to ${to}`);
-    t.is(stdout.match(/CRIU froze it for [1-9]\d* ms/g)?.length, 3, 'awk is moved by the command');
+    const frozen = withMoves(lines).map((line) => Number(/CRIU froze it for (\d+) ms/.exec(line)?.[1]));
+    t.true(
+      frozen.every((ms) => ms > 0),
+      `${frozen}`,
+    );
   },
 );
 
@@ -165,7 +167,7 @@ test.serial(
   'memory, semaphores and queues, files, locks, sockets, timers and children of a program move with it',
   async (t) => {
     await lab.ok('copy', jobFile('kinds.py'), 'head:/home/alice/kinds.py');
-    const { status, stdout, stderr } = await asAlice(moving('kinds.sh'));
+    const { status, stdout, stderr } = await asAlice(script('kinds.sh'));
     t.is(status, 0, `${stdout}${stderr}`);
     const lines = stdout.trim().split('\n');
     t.deepEqual(withoutMoves(lines), ['holds 22', 'looked 0', 'looked 1', 'looked 2', 'looked 3'], stderr);
@@ -180,7 +182,7 @@ test.serial('a shell on another node is worked with in a terminal, and is moved 
 });
 
 test.serial('nobody outside notices that a server, which calls out itself, is moved ten times', async (t) => {
-  const { status, stdout, stderr } = await lab.exec('head', ['sh', '-c', moving('published.sh')]);
+  const { status, stdout, stderr } = await lab.exec('head', ['sh', '-c', script('published.sh')]);
   t.is(status, 0, `${stdout}${stderr}`);
   t.is(stdout.match(/ moved from \w+ to \w+: /g)?.length, 10, stdout);
   t.regex(stdout, /^all answered\ncalled by home, once\nthe port is free again\nlistens on 127\.0\.0\.1:8080$/m);

@@ -15,11 +15,10 @@ export function killAgent(isHead: boolean): string {
 export async function faultyAgents(lab: LabUnderTest, names: readonly string[]): Promise<void> {
   const folder = lab.file('faulty-agents');
   if (!existsSync(folder)) await bundle(root, folder, true);
-  const give = async (name: string) => {
+  for (const name of names) {
     await lab.ok('copy', path.join(folder, 'agent.cjs'), `${name}:/usr/lib/plumpos/agent.cjs`);
     await lab.on(name, 'sh', '-c', killAgent(name.startsWith('head')));
-  };
-  await Promise.all(names.map(give));
+  }
 }
 
 /** One place where an agent fails. */
