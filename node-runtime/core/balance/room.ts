@@ -63,7 +63,7 @@ function shareOf(wanted: RoomWanted, { own, estimate }: RoomThere, settings: Bal
 
 /**
  * A member that has so much to give away that questions and offers would take it minutes gives each taker more than its share; the
- * takers spread that further. It is what lets ten thousand members share out in a minute what was started on one of them, at the
+ * takers spread that further. It is what lets ten thousand members share out in 85 s what was started on one of them, at the
  * price of a second move for some jobs. 1 in every room of some hundred PCs.
  */
 export function delegation(
