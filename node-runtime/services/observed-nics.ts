@@ -4,7 +4,7 @@ import { PlumpError } from '../base/errors.ts';
 import { Listeners } from '../base/listeners.ts';
 import type { Check, NicStatus } from '../model/status.ts';
 import { isEthernetLike } from '../system/ethernet-like.ts';
-import { readBytes } from '../system/read-text.ts';
+import { readText } from '../system/read-text.ts';
 
 const LOOK_MS = 1000;
 
@@ -99,9 +99,5 @@ export function observedChecks({ nics, leftOut }: Observed): Check[] {
 }
 
 function carrier(name: string): boolean {
-  try {
-    return readBytes(`/sys/class/net/${name}/carrier`).trim() === '1';
-  } catch {
-    return false;
-  }
+  return readText(`/sys/class/net/${name}/carrier`).trim() === '1';
 }

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
-import { readBytes } from './read-text.ts';
+import { readText } from './read-text.ts';
 
 /** A network card as the kernel shows it. */
 export interface Link {
@@ -41,13 +41,9 @@ export function readMtu(name: string): number {
   return Number(read(name, 'mtu'));
 }
 
+/** Empty: `carrier` of a card that is down, or a card that has just gone. */
 function read(name: string, file: string): string {
-  try {
-    return readBytes(`${NET}/${name}/${file}`).trim();
-  } catch {
-    // `carrier` of a card that is down, or a card that has just gone.
-    return '';
-  }
+  return readText(`${NET}/${name}/${file}`).trim();
 }
 
 function driverOf(name: string): string {

@@ -23,7 +23,7 @@ done
 `;
 
 /**
- * The programs of a head as a plain tar file in the room's folder: an emulated PC would spend a fifth of its start on decompressing them.
+ * The programs of a head as a plain tar file in the room's folder: an emulated PC is slow at decompressing them.
  * @throws PlumpError PLUMP_IMAGE
  */
 export async function headPrograms({ head }: RoomImage, folder: string): Promise<string> {
