@@ -138,16 +138,16 @@ export class MemberClient implements Disposable {
       try {
         return await answerOf(sent);
       } catch (error) {
-        // A connection kept from before may have been closed meanwhile; every operation may be repeated.
-        if (error instanceof PlumpError && error.code !== 'PLUMP_UNREACHABLE') throw error;
+        if (error instanceof PlumpError) throw error;
         if (signal.aborted) throw this.#unreachable(member, signal.reason);
+        // A connection kept from before may have been closed meanwhile; every operation may be repeated.
         if (!sent.reusedSocket || !again) throw this.#unreachable(member, error);
       }
     }
   }
 
   #unreachable(member: string, cause: unknown): PlumpError {
-    if (cause instanceof PlumpError && cause.code !== 'PLUMP_UNREACHABLE') return cause;
+    if (cause instanceof PlumpError) return cause;
     const message = `${this.#deps.nameOf(member)} does not answer (${messageOf(cause)})`;
     return new PlumpError('PLUMP_UNREACHABLE', message, { cause });
   }
@@ -190,11 +190,13 @@ function answerOf(sent: ReturnType<typeof request>): Promise<unknown> {
 
 function refusal(error: unknown): PlumpError {
   const { code, message } = (error ?? {}) as { code?: unknown; message?: unknown };
-  const known = typeof code === 'string' && Object.hasOwn(ERROR_CODES, code);
-  return new PlumpError(
-    known ? (code as ErrorCode) : 'PLUMP_PROTOCOL',
-    plain(String(message ?? 'refused').slice(0, 4096)),
-  );
+  return new PlumpError(codeOfRefusal(code), plain(String(message ?? 'refused').slice(0, 4096)));
+}
+
+function codeOfRefusal(code: unknown): ErrorCode {
+  // Who says so has answered: it has waited in vain for a third one, and asked again it would wait again.
+  if (code === 'PLUMP_UNREACHABLE') return 'PLUMP_TIMEOUT';
+  return typeof code === 'string' && Object.hasOwn(ERROR_CODES, code) ? (code as ErrorCode) : 'PLUMP_PROTOCOL';
 }
 
 /** Without anything a terminal would obey: it is shown to users. */

@@ -90,6 +90,21 @@ test('a refusal comes back with its reason, nonsense is refused, and who does no
   client[Symbol.dispose]();
 });
 
+test('a source that does not reach the target is not called silent itself, nor made to try twice', async (t) => {
+  const message = 'n2 does not answer (it fell silent)';
+  let tries = 0;
+  const { client, server } = await member({
+    send: () => (tries++, Promise.reject(new PlumpError('PLUMP_UNREACHABLE', message))),
+  });
+  // In a move the connection is one that was used before.
+  await client.load('::1');
+  const sending = client.host('::1').send(ref, { overlay: '::2', generation: 3, token });
+  await t.throwsAsync(sending, { code: 'PLUMP_TIMEOUT', message });
+  t.is(tries, 1);
+  client[Symbol.dispose]();
+  await server[Symbol.asyncDispose]();
+});
+
 test('images go as one stream to whoever waits for them, and a wrong token is refused', async (t) => {
   const { received, client, server } = await member({});
   async function* images() {
