@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -9,6 +8,7 @@ import { prepareGuestsCgroup, removeGuestsCgroup } from '../../system/guest-cgro
 import { IdentifierGate } from '../../system/identifier-gate.ts';
 import type { JobNetwork } from '../../system/job-network.ts';
 import { giveUpServer } from '../../system/lost-servers.ts';
+import { availableBytes } from '../../system/memory-state.ts';
 import { Guests } from './guests.ts';
 import type { GuestWorld } from './guest.ts';
 import { GuestWatch } from './watch-guests.ts';
@@ -69,9 +69,4 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
 
 function hostState({ cpuFlags }: GuestsOptions): HostState {
   return { cpuFlags, availableBytes: availableBytes() };
-}
-
-function availableBytes(): number {
-  const kb = /^MemAvailable:\s+(\d+) kB$/m.exec(readFileSync('/proc/meminfo', 'latin1'))?.[1];
-  return Number(kb ?? 0) * 1024;
 }
