@@ -10,8 +10,12 @@ declare const PLUMPOS_FAULTS: boolean;
 const FILE = '/run/plumpos/fault';
 const LOOK_MS = 50;
 
-/** Operations that something may happen before and after, where tests want it. */
-export function withFaults<T extends object>(side: 'home' | 'host', operations: T): T {
+/**
+ * Operations that something may happen before and after, where tests want it.
+ * @param side `home` asks; `host` has the message, before its gate: one that is held there is one that comes late; `guests` are behind
+ * the gate, where an operation can fail but never waits: held there it would be done after the end of its move
+ */
+export function withFaults<T extends object>(side: 'home' | 'host' | 'guests', operations: T): T {
   return typeof PLUMPOS_FAULTS !== 'undefined' && PLUMPOS_FAULTS ? faulty(side, operations) : operations;
 }
 

@@ -115,7 +115,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const hosting = { ...hostingOf(deps), homeOf, ended, moved: guestMoves(deps.events, self, nameOf) };
   const guests = services.use(startGuests({ ...common, ...hosting, send: client.sendImages }));
   let leaving = false;
-  const host = withPromises(withFaults('host', guests), () => balance);
+  const host = withPromises(withFaults('guests', guests), () => balance);
   const gate = new GuestGate(host, (home) => {
     if (leaving) return LEAVES;
     return home === self ? undefined : closedTo(deps, 'takes no guests (plumpos ctl noblock)');
@@ -203,7 +203,7 @@ function makeHome(
       journal,
       memory: memoryOf(deps),
       relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
-      host: (member) => withFaults('home', member === self ? gate.for(self) : client.host(member)),
+      host: (member) => withFaults('home', member === self ? withFaults('host', gate.for(self)) : client.host(member)),
       members,
       places: () => places.get(),
       settings: () => settings.forHome(),
@@ -299,15 +299,15 @@ function serveMembers(
   };
   return startMemberServer({
     listenTcp: (server, port) => deps.overlay.listenTcp(server, port),
-    host: (sender) => gate.for(sender),
+    host: (sender) => withFaults('host', gate.for(sender)),
     home: (sender) => home.opsFor(sender),
     load,
     wall: () => deps.clock.wall(),
     keep,
-    images: {
+    images: withFaults<ImageReceiver>('host', {
       receiveMemory: (ref, ...rest) => wanted(ref, () => guests.receiveMemory(ref, ...rest)),
       receive: (ref, ...rest) => wanted(ref, () => guests.receive(ref, ...rest)),
-    },
+    }),
     log: deps.log,
   });
 }

@@ -9,7 +9,7 @@ const STARTS = 8;
 export function refusalTests(lab: LabUnderTest): void {
   test.serial('an idle member that refuses every program is asked less and less, and all of them run', async (t) => {
     await Promise.all([faultyAgents(lab, ['n1']), lab.on('n2', 'plumpos', 'ctl', 'block')]);
-    const always = Array.from({ length: 100 }, (_, k) => ({ place: 'host.reserve', action: `fail ${k}` }));
+    const always = Array.from({ length: 100 }, (_, k) => ({ place: 'guests.reserve', action: `fail ${k}` }));
     const refusals = async () => (await lab.exec('n1', ['cat', '/run/plumpos/fault.done'])).stdout.length;
     /** Starts one, and tells whether n1 was asked for it. */
     const isAsked = async () => {

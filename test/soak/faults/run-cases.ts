@@ -14,6 +14,7 @@ const CASE_SECONDS = 900;
 const RENEW_SECONDS = 1500;
 const RENEW_TRIES = 3;
 const LINES_SHOWN = 15;
+const GUEST_STATES = `grep -Hos '"state":"[a-z]*"' /run/plumpos/guests/*/record.json`;
 
 export interface RunOptions {
   /** Folder of the room. */
@@ -101,7 +102,7 @@ async function within<T>(
   }
 }
 
-/** The last words of every agent, for whoever has to find out. */
+/** The last words of every agent, and how far its guests are, for whoever has to find out. */
 async function showLogs({ room, say }: RunOptions): Promise<void> {
   for (const machine of MACHINES) {
     const log =
@@ -109,7 +110,7 @@ async function showLogs({ room, say }: RunOptions): Promise<void> {
         ? `journalctl -u plumpos -o cat -n ${LINES_SHOWN}`
         : `tail -n ${LINES_SHOWN} /run/plumpos/agent.log`;
     await using lab = new LabUnderTest(room, AbortSignal.timeout(60_000));
-    const { stdout } = await lab.exec(machine, ['sh', '-c', log]).catch(() => ({ stdout: '' }));
+    const { stdout } = await lab.exec(machine, ['sh', '-c', `${log}; ${GUEST_STATES}`]).catch(() => ({ stdout: '' }));
     for (const line of stdout.split('\n').filter(Boolean)) say(`        ${machine}: ${line}`);
   }
 }
