@@ -55,6 +55,8 @@ async function resultsOf(round: Round, options: RunOptions): Promise<readonly Re
   try {
     const outcomes = await within(options, limit, async (lab) => {
       await settled(lab);
+      // A head of the lab that was off has forgotten that only the soak moves its jobs.
+      await lab.answer('head', '/v1/ctl', { body: { stay: true } });
       return playRound(lab, round);
     });
     return round.map((one, index) => {
