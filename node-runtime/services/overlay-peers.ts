@@ -213,12 +213,11 @@ export class OverlayPeers implements Disposable {
     known.path = choice.path;
     if (choice.set && actual && known.met && peer.endpoints.length > 1)
       known.trial = { until: now + TRIAL_MS, received: actual.received };
-    if (choice.set && path.current !== undefined)
-      this.#deps.log.info('peer is reached another way', {
-        peer: peer.id,
-        from: actual?.endpoint ?? path.current,
-        to: endpointText(choice.set),
-      });
+    const from = actual?.endpoint ?? path.current;
+    const to = choice.set && endpointText(choice.set);
+    // The only way to a silent peer is set again and again: that is no news.
+    if (to !== undefined && path.current !== undefined && to !== from)
+      this.#deps.log.info('peer is reached another way', { peer: peer.id, from, to });
     return choice.set;
   }
 
