@@ -97,18 +97,24 @@ async function runTogether(kinds: readonly Kind[], match: string | undefined, ta
 async function runKind(kind: Kind, match: string | undefined, tally: Tally, io: Io): Promise<void> {
   const { concurrency, hangMinutes, nice } = KINDS[kind];
   const from = performance.now();
+  let last = from;
+  const add = (outcome: Untimed) => {
+    const now = performance.now();
+    tally.add({ ...outcome, kind, seconds: (now - last) / 1000 });
+    last = now;
+  };
   if (kind === 'lint') {
     if (match === undefined)
-      for await (const check of runChecks(root, io.signal)) tally.add({ ...check, kind, notes: check.output });
+      for await (const check of runChecks(root, io.signal)) add({ ...check, notes: check.output });
   } else {
     const files = globSync(`test/${kind}/**/*.test.ts`, { cwd: root }).toSorted();
-    const onResult = (result: TapResult) => tally.add(outcomeOf(kind, result));
+    const onResult = (result: TapResult) => add(outcomeOf(result));
     const run = { files, match, concurrency, hangMinutes, signal: io.signal, onResult };
     const isRoots = kind === 'integration' && process.getuid?.() !== 0;
     const lost = isRoots
       ? await runInPcs(run, tally.report, io)
       : await runAva({ ...run, start: avaHere(root, io.signal, nice) });
-    for (const notes of lost) tally.add({ kind, name: 'every test file loads and ends', passed: false, notes });
+    for (const notes of lost) add({ name: 'every test file loads and ends', passed: false, notes });
   }
   tally.report.kind(kind, (performance.now() - from) / 1000);
 }
@@ -150,9 +156,11 @@ function halves(files: readonly string[], most: number): readonly (readonly stri
   return parts.map((part) => part.files);
 }
 
-function outcomeOf(kind: Kind, { name, passed, skipped, notes }: TapResult): TestOutcome {
-  if (skipped) return { kind, name, passed: false, notes: 'a skipped test proves nothing; remove it or mend it' };
-  return { kind, name, passed, notes: notes.join('\n') };
+type Untimed = Omit<TestOutcome, 'kind' | 'seconds'>;
+
+function outcomeOf({ name, passed, skipped, notes }: TapResult): Untimed {
+  if (skipped) return { name, passed: false, notes: 'a skipped test proves nothing; remove it or mend it' };
+  return { name, passed, notes: notes.join('\n') };
 }
 
 /** Counts what is reported. */

@@ -8,6 +8,8 @@ export interface TestOutcome {
   readonly passed: boolean;
   /** What it had to say: why it failed, above all. */
   readonly notes: string;
+  /** Since the one before it of its kind ended: a room that starts counts for its first test. */
+  readonly seconds: number;
 }
 
 /** Who is told how a run of tests goes. */
@@ -25,8 +27,8 @@ export interface TestReport {
 export function jsonReport(io: Io): TestReport {
   const say = (event: string, more: object) => io.out(`${JSON.stringify({ event, ...more })}\n`);
   return {
-    test: ({ kind, name, passed, notes }) =>
-      say('test', { kind, name, passed, ...(passed ? {} : { notes: notes.trimEnd() }) }),
+    test: ({ kind, name, passed, notes, seconds }) =>
+      say('test', { kind, name, passed, seconds: Math.round(seconds), ...(passed ? {} : { notes: notes.trimEnd() }) }),
     kind: (kind, seconds) => say('kind', { kind, seconds: Math.round(seconds) }),
     notice: (text) => say('notice', { text }),
     result: (passed, failed, seconds) =>
@@ -38,14 +40,17 @@ export function jsonReport(io: Io): TestReport {
   };
 }
 
+/** Of a test that took so long it is said: that is where a run's time goes. */
+const LONG_S = 10;
+
 /** For people: a line a test as they come, failures in full, and once more at the end in short. */
 export function textReport(io: Io): TestReport {
   const failures: TestOutcome[] = [];
   return {
     test: (outcome) => {
-      const { kind, name, passed, notes } = outcome;
+      const { kind, name, passed, notes, seconds } = outcome;
       if (!passed) failures.push(outcome);
-      io.err(`${passed ? 'ok    ' : 'FAILED'} ${kind}: ${name}`);
+      io.err(`${passed ? 'ok    ' : 'FAILED'} ${kind}: ${name}${seconds < LONG_S ? '' : ` (${seconds.toFixed(0)} s)`}`);
       if (!passed && notes.trim() !== '') io.err(notes.trimEnd().replace(/^/gm, '       '));
     },
     kind: (name, seconds) => io.err(`-- ${name}: ${seconds.toFixed(0)} s`),

@@ -18,8 +18,14 @@ function recorder() {
   return { io, out, err };
 }
 
-const GOOD = { kind: 'unit', name: 'a lease is renewed', passed: true, notes: '# 3 packets' };
-const BAD = { kind: 'boot', name: 'BIOS CD', passed: false, notes: '  message: not ready\n# a console\n' };
+const GOOD = { kind: 'unit', name: 'a lease is renewed', passed: true, notes: '# 3 packets', seconds: 0.2 };
+const BAD = {
+  kind: 'boot',
+  name: 'BIOS CD',
+  passed: false,
+  notes: '  message: not ready\n# a console\n',
+  seconds: 41.7,
+};
 
 test('a program that runs the tests gets an object for each, and the result as the last', (t) => {
   const { io, out, err } = recorder();
@@ -31,8 +37,15 @@ test('a program that runs the tests gets an object for each, and the result as t
   t.deepEqual(
     out.map((line) => JSON.parse(line) as unknown),
     [
-      { event: 'test', kind: 'unit', name: 'a lease is renewed', passed: true },
-      { event: 'test', kind: 'boot', name: 'BIOS CD', passed: false, notes: '  message: not ready\n# a console' },
+      { event: 'test', kind: 'unit', name: 'a lease is renewed', passed: true, seconds: 0 },
+      {
+        event: 'test',
+        kind: 'boot',
+        name: 'BIOS CD',
+        passed: false,
+        seconds: 42,
+        notes: '  message: not ready\n# a console',
+      },
       { event: 'notice', text: 'in a virtual PC' },
       { event: 'kind', kind: 'boot', seconds: 61 },
       { event: 'result', ok: false, passed: 1, failed: 1, seconds: 61 },
@@ -49,7 +62,7 @@ test('who runs the tests sees each, failures again at the end, and the sum as th
   report.result(1, 1, 90);
   t.deepEqual(err, [
     'ok     unit: a lease is renewed',
-    'FAILED boot: BIOS CD',
+    'FAILED boot: BIOS CD (42 s)',
     '         message: not ready\n       # a console',
     'failed: boot: BIOS CD\n         message: not ready',
     '-- 1.5 minutes',
