@@ -58,7 +58,7 @@ export function withoutPredecessors<T extends Pick<NodeView, 'name' | 'macs' | '
 }
 
 /** Protocol of the overlay's messages. A member with another one is listed as incompatible and never used. */
-export const PROTOCOL = 2;
+export const PROTOCOL = 3;
 
 /** One row of `plumpos nodes --json`. Of load only what this member has heard. */
 export interface NodeView extends MemberEntry, Partial<NodeLoad> {

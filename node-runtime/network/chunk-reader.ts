@@ -11,28 +11,32 @@ export class ChunkReader {
   }
 
   async exactly(length: number): Promise<Buffer> {
-    while (this.#have.length < length) await this.#more();
+    while (this.#have.length < length) if (!(await this.#more())) throw this.#early();
     return this.#take(length);
   }
 
-  async atMost(length: number): Promise<Buffer> {
-    while (this.#have.length === 0) await this.#more();
-    return this.#take(Math.min(length, this.#have.length));
+  /** So many bytes, in pieces as they come. */
+  async *pieces(length: number): AsyncGenerator<Buffer> {
+    for (let left = length; left > 0; ) {
+      if (this.#have.length === 0 && (await this.ended())) throw this.#early();
+      const piece = this.#take(Math.min(left, this.#have.length));
+      left -= piece.length;
+      yield piece;
+    }
   }
 
   async ended(): Promise<boolean> {
-    if (this.#have.length > 0) return false;
-    for (let more = await this.#chunks.next(); !more.done; more = await this.#chunks.next())
-      if (more.value.length > 0) return false;
-    return true;
+    while (this.#have.length === 0) if (!(await this.#more())) return true;
+    return false;
   }
 
-  /** All memory of a job passes here: a chunk is copied only where a piece begins in the one before. */
-  async #more(): Promise<void> {
+  /** All memory of a job passes here: a chunk is copied only where a piece begins in the one before. @returns false at the end */
+  async #more(): Promise<boolean> {
     const more = await this.#chunks.next();
-    if (more.done) throw this.#early();
+    if (more.done) return false;
     const chunk = Buffer.from(more.value.buffer, more.value.byteOffset, more.value.length);
     this.#have = this.#have.length === 0 ? chunk : Buffer.concat([this.#have, chunk]);
+    return true;
   }
 
   #take(length: number): Buffer {

@@ -20,32 +20,12 @@ type AnyIterable<T> = Iterable<T> | AsyncIterable<T>;
 const LONGEST_NAME = 200;
 /** u16le length of the name, u64le size; no name: the end. */
 const HEAD_BYTES = 10;
-const LEAST_PIECE = 32 * 1024;
 
 /**
  * Files as one stream: for each a head, its name, its bytes; then an empty head. What has the name of the file before it is
  * more of that file.
  */
-export function encodeFiles(files: AnyIterable<StreamedFile>): AsyncGenerator<Uint8Array> {
-  return gathered(encoded(files));
-}
-
-/** Most images are smaller than their head: many of them go in one piece. */
-async function* gathered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let waiting: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    waiting.push(chunk);
-    bytes += chunk.length;
-    if (bytes < LEAST_PIECE) continue;
-    yield waiting.length === 1 ? chunk : Buffer.concat(waiting);
-    waiting = [];
-    bytes = 0;
-  }
-  yield Buffer.concat(waiting);
-}
-
-async function* encoded(files: AnyIterable<StreamedFile>): AsyncGenerator<Uint8Array> {
+export async function* encodeFiles(files: AnyIterable<StreamedFile>): AsyncGenerator<Uint8Array> {
   for await (const file of files) {
     yield Buffer.concat([head(file.name.length, file.size), Buffer.from(file.name, 'latin1')]);
     let left = file.size;
@@ -70,14 +50,10 @@ export async function decodeFiles(stream: AsyncIterable<Uint8Array>, sink: FileS
     const length = bytes.readUInt16LE(0);
     if (length === 0) break;
     if (length > LONGEST_NAME) throw refuse('a name is too long');
-    let left = Number(bytes.readBigUInt64LE(2));
-    if (!Number.isSafeInteger(left)) throw refuse('a file is too long');
-    await sink.begin((await reader.exactly(length)).toString('latin1'), left);
-    while (left > 0) {
-      const chunk = await reader.atMost(left);
-      left -= chunk.length;
-      await sink.write(chunk);
-    }
+    const size = Number(bytes.readBigUInt64LE(2));
+    if (!Number.isSafeInteger(size)) throw refuse('a file is too long');
+    await sink.begin((await reader.exactly(length)).toString('latin1'), size);
+    for await (const piece of reader.pieces(size)) await sink.write(piece);
   }
   if (!(await reader.ended())) throw refuse('there is more than announced');
 }

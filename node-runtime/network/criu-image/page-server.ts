@@ -116,17 +116,7 @@ function pagemapFile({ name, entries }: Pagemap): StreamedFile {
 }
 
 function pagesFile({ pagesName: name }: Pagemap, size: number, reader: ChunkReader): StreamedFile {
-  return {
-    name,
-    size,
-    async *content() {
-      for (let left = size; left > 0; ) {
-        const chunk = await reader.atMost(left);
-        left -= chunk.length;
-        yield chunk;
-      }
-    },
-  };
+  return { name, size, content: () => reader.pieces(size) };
 }
 
 function damaged(why: string): PlumpError {

@@ -16,6 +16,7 @@ import {
   TIME_CALL,
 } from '../../model/member-api.ts';
 import { PORTS } from '../../model/ports.ts';
+import { packed } from '../../network/packed-stream.ts';
 
 /** How other members are reached. */
 export interface MemberClientDeps {
@@ -85,7 +86,7 @@ export class MemberClient implements Disposable {
     const refused = new AbortController();
     answered.catch(() => refused.abort());
     // What ends the sending ends the request: the answer says how it went.
-    pipeline(Readable.from(images, { objectMode: false }), sent, { signal: refused.signal }).catch(() => {});
+    pipeline(Readable.from(packed(images), { objectMode: false }), sent, { signal: refused.signal }).catch(() => {});
     try {
       await answered;
     } catch (cause) {

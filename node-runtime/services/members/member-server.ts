@@ -16,6 +16,7 @@ import {
   TIME_CALL,
 } from '../../model/member-api.ts';
 import { PORTS } from '../../model/ports.ts';
+import { unpacked } from '../../network/packed-stream.ts';
 import { SenderBounds } from './sender-bounds.ts';
 
 /** What a member offers the others. `sender` is the overlay address that asks: WireGuard vouches for it. */
@@ -101,7 +102,7 @@ async function takeImages(
   const given = { home: where.get('home'), id: where.get('id'), generation: Number(where.get('generation')) };
   const token = tokenText(where.get('token') ?? undefined, 'token');
   const receive = where.get('part') === 'memory' ? images.receiveMemory : images.receive;
-  await receive.call(images, decodeGuestRef(given, 'images'), sender, token, body);
+  await receive.call(images, decodeGuestRef(given, 'images'), sender, token, unpacked(body));
   return undefined;
 }
 

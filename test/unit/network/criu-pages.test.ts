@@ -2,6 +2,7 @@ import test from 'ava';
 import { imageEntries } from '#runtime/network/criu-image/entries.ts';
 import { pageImages } from '#runtime/network/criu-image/page-server.ts';
 import { readFields } from '#runtime/network/criu-image/protobuf.ts';
+import { inPieces } from '../../helpers/in-pieces.ts';
 
 const [OPEN, PARENT, ADD, FORCE_CLOSE] = [4, 5, 6, 0x1024];
 const [PRESENT, LAZY] = [4, 2];
@@ -19,10 +20,6 @@ function command(number: number, { flags = 0, pages = 0, address = 0n, target = 
 const page = (letter: string, count = 1) => Buffer.alloc(4096 * count, letter);
 const task = (pid: number) => (BigInt(pid) << 8n) | 1n;
 const shared = (id: number) => (BigInt(id) << 8n) | 2n;
-
-async function* inPieces(bytes: Buffer, size: number): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
-}
 
 /** What comes of a stream: the files, their parts put together, and what was answered. */
 async function taken(stream: readonly Buffer[], pieces = 1000) {

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { decodeFiles, encodeFiles, type StreamedFile } from '#runtime/network/image-stream.ts';
+import { inPieces } from '../../helpers/in-pieces.ts';
 
 function file(name: string, content: Buffer): StreamedFile {
   return {
@@ -15,10 +16,6 @@ async function collect(stream: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of stream) chunks.push(chunk);
   return Buffer.concat(chunks);
-}
-
-async function* inPieces(bytes: Buffer, size: number): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
 async function decoded(stream: AsyncIterable<Uint8Array>): Promise<Record<string, string>> {

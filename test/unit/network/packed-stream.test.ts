@@ -1,0 +1,46 @@
+import { randomBytes } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
+import { zstdCompressSync } from 'node:zlib';
+import test from 'ava';
+import { packed, unpacked } from '#runtime/network/packed-stream.ts';
+import { inPieces } from '../../helpers/in-pieces.ts';
+
+const MEMORY = Buffer.alloc(3_000_000, 'a program has much that is alike; ');
+
+function block(kind: number, bytes: Buffer, length = bytes.length): Buffer {
+  const head = Buffer.from([0, 0, 0, 0, kind]);
+  head.writeUInt32LE(length);
+  return Buffer.concat([head, bytes]);
+}
+
+test('what is packed comes out as it went in, however it is cut on either side', async (t) => {
+  const mixed = Buffer.concat([MEMORY, randomBytes(700_001), MEMORY]);
+  for (const bytes of [mixed, MEMORY.subarray(0, 2 ** 19), Buffer.from('x'), Buffer.alloc(0)])
+    for (const size of [1009, 65_536, 10_000_000]) {
+      const sent = await buffer(packed(inPieces(bytes, size)));
+      t.true((await buffer(unpacked(inPieces(sent, size)))).equals(bytes), `${bytes.length} by ${size}`);
+    }
+});
+
+test('memory is less on its way, also behind noise, and noise is hardly more', async (t) => {
+  const sent = async (...parts: Buffer[]) => (await buffer(packed(inPieces(Buffer.concat(parts), 65_536)))).length;
+  const noise = randomBytes(3_000_000);
+  t.true((await sent(MEMORY)) < MEMORY.length / 10);
+  t.true((await sent(noise)) < 1.001 * noise.length);
+  t.true((await sent(noise, MEMORY, MEMORY)) < noise.length + MEMORY.length);
+});
+
+test('nonsense, a stream that ends early and a block that would take much memory are refused', async (t) => {
+  const bad = {
+    'no frame': block(1, Buffer.from('no frame of zstd')),
+    'another kind': block(2, Buffer.from('x')),
+    'too long': block(0, Buffer.alloc(2 ** 20)),
+    'cut short': block(0, Buffer.from('x'), 2),
+    'half a head': Buffer.alloc(3),
+    'a bomb': block(1, zstdCompressSync(Buffer.alloc(300_000))),
+    // RFC 8878, 3.1.1.
+    'a window of 1 GB': block(1, Buffer.from('28b52ffd00a0010000', 'hex')),
+  };
+  for (const [name, bytes] of Object.entries(bad))
+    await t.throwsAsync(buffer(unpacked(inPieces(bytes, 65_536))), { code: 'PLUMP_PROTOCOL' }, name);
+});
