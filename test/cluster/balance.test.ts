@@ -31,7 +31,7 @@ test.before(async () => {
   await lab.up('2', '--head', ...memory, ...JUMBO_FRAMES, '--mtu', 'n3=1500');
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
   await equallyFast(lab, ['head', 'n1', 'n2']);
-  await lab.ok('copy', jobFile('loop.py'), 'head:/home/alice/loop.py');
+  await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
 });
 
 test.after.always(() => lab[Symbol.asyncDispose]());

@@ -7,8 +7,8 @@ import { jobsOf } from './loops.ts';
 /** A node holds its image in RAM; what is left is for guests. */
 const NODE_MB = 448;
 
-/** Options of `lab up`. An emulated PC pays by the packet: with these files, streams and memory go twice as fast. */
-export const JUMBO_FRAMES = ['--mtu', '9000'];
+/** Options of `lab up`. An emulated PC pays by the packet, and no cable limits the size of those of a lab. */
+export const JUMBO_FRAMES = ['--mtu', '64000'];
 
 /**
  * A head, where jobs are at home, and nodes with room for them. Its jobs move when a test moves them, and not by themselves.

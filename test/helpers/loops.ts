@@ -46,9 +46,9 @@ export class Loops implements AsyncDisposable {
   }
 }
 
-/** Starts so many of loop.py, which compute until {@link endLoops}; tells what all of them printed. @param options of `plumpos run` */
+/** Starts so many of loop.awk, which compute until {@link endLoops}; tells what all of them printed. @param options of `plumpos run` */
 export function startLoops(lab: LabUnderTest, count: number, options: string): Promise<string> {
-  const run = `plumpos run ${options} -- python3 loop.py </dev/null >out.$i`;
+  const run = `plumpos run ${options} -- awk -f loop.awk </dev/null >out.$i`;
   const script = `rm -f go out.*; for i in $(seq ${count}); do ${run} & done; wait; cat out.*`;
   const done = lab.as('head', USER, script);
   done.catch(() => {});

@@ -5,7 +5,7 @@ import type { LabUnderTest } from '../../helpers/lab.ts';
 const STILL_MS = 20_000;
 const SPREAD_SECONDS = 300;
 
-/** openMosix' files in a room of a head, n1 and n2 that are equally fast, and with alice's loop.py. */
+/** openMosix' files in a room of a head, n1 and n2 that are equally fast, and with alice's loop.awk. */
 export function hpcTests(lab: LabUnderTest): void {
   const asAlice = (text: string) => lab.as('head', 'alice', text);
   const shell = (name: string, text: string) => lab.exec(name, ['sh', '-c', text]);
@@ -72,7 +72,7 @@ export function hpcTests(lab: LabUnderTest): void {
     await asAlice(`echo 1 >/run/hpc/${pid}/lock`);
     const locked = await lab.until(jobs, (all) => all.some((job) => job.pid === pid && job.locked === true));
     t.is(locked.find((job) => job.pid === pid)?.locked, true);
-    const guest = /^home=head .*python3 loop\.py$/m;
+    const guest = /^home=head .*awk -f loop\.awk$/m;
     const guests = async () => (await shell('n2', 'cat /run/hpc/remote/*/identity')).stdout;
     t.regex(await lab.until(guests, (text) => guest.test(text)), guest);
     t.true(Number(await textOf('head', `nodes/${n2}/load`)) > 0);
