@@ -273,6 +273,25 @@ test('starts from many homes at once do not all go to the same member', (t) => {
   t.is(new Set(places).size, 4, places.join(' '));
 });
 
+test('starts from one home at once are shared out as if they had come one by one', (t) => {
+  for (const cpus of [
+    [2, 1, 1],
+    [1, 1, 1],
+    [2, 2, 1],
+  ]) {
+    const room = new BalanceRoom(cpus.length);
+    for (const [handle, count] of cpus.entries()) room.at(handle).cpus = count;
+    room.clock.pass(5000);
+    const shares = cpus.map((count) => 2 * count);
+    for (let id = shares.reduce((a, b) => a + b); id > 0; id--)
+      room.at(0).balancer.place({ weight: 100, memoryMB: 16, mayBeOn: undefined }, ({ member }) => {
+        room.at(member).jobs.push(jobFacts(id));
+      });
+    room.clock.pass(3);
+    t.deepEqual(room.counts(), shares);
+  }
+});
+
 test('a dead member is asked for nothing and holds nothing', (t) => {
   const room = roomWith([8, 0, 0]);
   room.clock.pass(1500);
