@@ -1,4 +1,7 @@
-/** Pieces of the length that is asked for, out of chunks of any length. */
+/**
+ * Pieces of the length that is asked for, out of chunks of any length. Nothing of a chunk is kept once the next one is asked for, and
+ * so a piece is good until the next one is.
+ */
 export class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   readonly #early: () => Error;
@@ -10,9 +13,13 @@ export class ChunkReader {
     this.#early = early;
   }
 
+  /** All memory of a job passes here: it is copied only where it lies in several chunks. */
   async exactly(length: number): Promise<Buffer> {
-    while (this.#have.length < length) if (!(await this.#more())) throw this.#early();
-    return this.#take(length);
+    if (this.#have.length >= length) return this.#take(length);
+    const whole = Buffer.allocUnsafe(length);
+    let filled = 0;
+    for await (const piece of this.pieces(length)) filled += piece.copy(whole, filled);
+    return whole;
   }
 
   /** So many bytes, in pieces as they come. */
@@ -26,17 +33,12 @@ export class ChunkReader {
   }
 
   async ended(): Promise<boolean> {
-    while (this.#have.length === 0) if (!(await this.#more())) return true;
+    while (this.#have.length === 0) {
+      const more = await this.#chunks.next();
+      if (more.done) return true;
+      this.#have = Buffer.from(more.value.buffer, more.value.byteOffset, more.value.length);
+    }
     return false;
-  }
-
-  /** All memory of a job passes here: a chunk is copied only where a piece begins in the one before. @returns false at the end */
-  async #more(): Promise<boolean> {
-    const more = await this.#chunks.next();
-    if (more.done) return false;
-    const chunk = Buffer.from(more.value.buffer, more.value.byteOffset, more.value.length);
-    this.#have = this.#have.length === 0 ? chunk : Buffer.concat([this.#have, chunk]);
-    return true;
   }
 
   #take(length: number): Buffer {

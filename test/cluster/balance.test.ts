@@ -194,7 +194,7 @@ test.serial('a job that grows on a small node moves before the OOM killer acts',
   t.true(went.status === 0 || went.stderr.includes('it is on n1 already'), went.stderr);
   await asAlice('touch grow');
   const { status, stdout, stderr } = await job;
-  t.is(status, 0, stderr);
+  t.is(status, 0, `${stderr}${(await lab.events('head', seq)).map(({ text }) => text).join('\n')}`);
   t.is(stdout, `${megabytes} True\n`);
   const moves = (await movesAfter(seq)).map(({ fields }) => `${fields['from']} ${fields['why'] ?? 'by hand'}`);
   t.true(moves.includes('n1 memory'), moves.join(', '));

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '../../base/errors.ts';
+import { freeNow } from '../../base/free-now.ts';
 import type { ImageTarget } from '../../model/guest.ts';
 import type { SendImages } from '../../model/guest-ops.ts';
 import { encodeFiles, type StreamedFile } from '../../network/image-stream.ts';
@@ -64,9 +65,12 @@ export class MemoryOut {
   }
 }
 
+/** A chunk is good until the next one is asked for. */
 async function* beating(stream: AsyncIterable<Uint8Array>, alive: () => void): AsyncGenerator<Uint8Array> {
   for await (const chunk of stream) {
     alive();
     yield chunk;
+    // Where it is a part of something larger, the rest may be what comes next.
+    if (chunk.length === chunk.buffer.byteLength) freeNow(chunk);
   }
 }

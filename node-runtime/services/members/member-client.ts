@@ -1,7 +1,5 @@
 import { Agent, type ClientRequest, request } from 'node:http';
 import type { Socket } from 'node:net';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { ERROR_CODES, type ErrorCode, messageOf, PlumpError } from '../../base/errors.ts';
 import type { HomeOps, HostOps, SendImages } from '../../model/guest-ops.ts';
 import type { MemberLoad } from '../../model/guest.ts';
@@ -16,7 +14,7 @@ import {
   TIME_CALL,
 } from '../../model/member-api.ts';
 import { PORTS } from '../../model/ports.ts';
-import { packed } from '../../network/packed-stream.ts';
+import { writePacked } from '../../network/packed-stream.ts';
 
 /** How other members are reached. */
 export interface MemberClientDeps {
@@ -82,17 +80,19 @@ export class MemberClient implements Disposable {
     const pulse = this.#pulse(to.overlay, stop);
     endWhenStalled(sent, part === 'memory' ? PACKING_MS : STALLED_MS);
     const answered = answerOf(sent);
-    // Who refuses them says so before the last has come.
-    const refused = new AbortController();
-    answered.catch(() => refused.abort());
     // What ends the sending ends the request: the answer says how it went.
-    pipeline(Readable.from(packed(images), { objectMode: false }), sent, { signal: refused.signal }).catch(() => {});
+    writePacked(images, (bytes) => written(sent, bytes)).then(
+      () => sent.end(),
+      (error: Error) => sent.destroy(error),
+    );
     try {
       await answered;
     } catch (cause) {
       throw this.#unreachable(to.overlay, stop.signal.aborted ? stop.signal.reason : cause);
     } finally {
       clearInterval(pulse);
+      // Who refuses them says so before the last has come.
+      sent.destroy();
     }
   };
 
@@ -164,6 +164,18 @@ export class MemberClient implements Disposable {
   }
 }
 
+/** Ends when the kernel has all of it. A request that is closed does not always say so to who writes. */
+function written(sent: ClientRequest, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const closed = () => reject(new Error('the connection is closed'));
+    sent.once('close', closed).write(bytes, (error) => {
+      sent.off('close', closed);
+      if (error) reject(error);
+      else resolve();
+    });
+  });
+}
+
 function answerOf(sent: ReturnType<typeof request>): Promise<unknown> {
   return new Promise((resolve, reject) => {
     sent.on('error', reject);
@@ -208,11 +220,11 @@ function plain(text: string): string {
 /** Ends a request whose bytes do not get away any more, or that has had none for `mostMs`. */
 function endWhenStalled(sent: ClientRequest, mostMs: number): void {
   let idleMs = 0;
-  let written = 0;
+  let before = 0;
   const look = () => {
     const { bytesWritten = 0 } = sent.socket ?? {};
-    if (bytesWritten > written) idleMs = 0;
-    written = bytesWritten;
+    if (bytesWritten > before) idleMs = 0;
+    before = bytesWritten;
     const isStuck = sent.writableLength > 0 || (sent.socket?.writableLength ?? 0) > 0;
     idleMs += STALLED_MS;
     if (isStuck || idleMs >= mostMs) sent.destroy(new Error('nothing moves any more'));
