@@ -24,17 +24,19 @@ const KINDS = {
 
 type Kind = keyof typeof KINDS;
 
+/** Kinds that run one after the other. */
+type Lane = readonly Kind[];
+
+const isRoot = process.getuid?.() === 0;
+
 /**
- * The order they run in: what fails fastest comes first. Boots wait for one emulated PC, and leave builds
- * enough of the CPUs; integration tests do not where they run in PCs themselves.
+ * The order they run in: what fails fastest comes first, and the lanes of a stage run side by side. Integration tests wait most of the
+ * time and leave builds enough of the CPUs, unless they run in PCs themselves.
  */
-const ORDER: readonly (readonly Kind[])[] = [
-  ['lint'],
-  ['unit'],
-  ['fuzz'],
-  ['integration'],
-  ['boot', 'build'],
-  ['cluster'],
+const STAGES: readonly (readonly Lane[])[] = [
+  [['lint', 'unit', 'fuzz']],
+  ...(isRoot ? [[['integration', 'boot'], ['build']] as const] : ([[['integration']], [['boot'], ['build']]] as const)),
+  [['cluster']],
 ];
 
 const root = path.resolve(import.meta.dirname, '../..');
@@ -58,8 +60,8 @@ export const testVerb = defineVerb({
     try {
       const kinds = chooseKinds(positionals);
       if (kinds.some((kind) => KINDS[kind].needsImage)) await buildHere(root, io);
-      for (const group of ORDER) {
-        const chosen = group.filter((kind) => kinds.includes(kind));
+      for (const stage of STAGES) {
+        const chosen = stage.map((lane) => lane.filter((kind) => kinds.includes(kind)));
         await runTogether(chosen, values.match, tally, io);
       }
     } catch (error) {
@@ -81,10 +83,12 @@ function chooseKinds(words: readonly string[]): readonly Kind[] {
 }
 
 /** Should one of them be unable to go on, the others are stopped. */
-async function runTogether(kinds: readonly Kind[], match: string | undefined, tally: Tally, io: Io): Promise<void> {
+async function runTogether(lanes: readonly Lane[], match: string | undefined, tally: Tally, io: Io): Promise<void> {
   const stop = new AbortController();
   const signal = AbortSignal.any([io.signal, stop.signal]);
-  const runs = kinds.map((kind) => runKind(kind, match, tally, { ...io, signal }));
+  const runs = lanes.map(async (lane) => {
+    for (const kind of lane) await runKind(kind, match, tally, { ...io, signal });
+  });
   try {
     await Promise.all(runs);
   } catch (error) {
@@ -110,7 +114,7 @@ async function runKind(kind: Kind, match: string | undefined, tally: Tally, io: 
     const files = globSync(`test/${kind}/**/*.test.ts`, { cwd: root }).toSorted();
     const onResult = (result: TapResult) => add(outcomeOf(result));
     const run = { files, match, concurrency, hangMinutes, signal: io.signal, onResult };
-    const isRoots = kind === 'integration' && process.getuid?.() !== 0;
+    const isRoots = kind === 'integration' && !isRoot;
     const lost = isRoots
       ? await runInPcs(run, tally.report, io)
       : await runAva({ ...run, start: avaHere(root, io.signal, nice) });
