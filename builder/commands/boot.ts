@@ -9,7 +9,7 @@ import { type BootRequest, checkBootRequest } from '../lab/boot-request.ts';
 import type { ReachedPhase } from '../lab/boot-watch.ts';
 import { attachTerminal } from '../lab/attach-terminal.ts';
 import { chooseAccelerator } from '../lab/kvm-probe.ts';
-import { readOwnImage } from '../lab/own-image.ts';
+import { readFirstKernel, readOwnImage } from '../lab/own-image.ts';
 import { openVmTools } from '../lab/vm-tools.ts';
 
 const OPTIONS = {
@@ -76,7 +76,7 @@ async function powerOn(input: Input, onPhase: (reached: ReachedPhase) => void): 
   checkBootRequest(request);
   await readOwnImage(request.iso);
   const tools = await openVmTools({ env: io.env, signal: io.signal, notice: (text) => io.err(text) });
-  const accel = await chooseAccelerator(tools, cacheFolder(io.env), io.env);
+  const accel = await chooseAccelerator(tools, cacheFolder(io.env), io.env, () => readFirstKernel(request.iso));
   io.signal.throwIfAborted();
   return bootImage({ ...request, accel }, tools, onPhase);
 }

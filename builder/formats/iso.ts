@@ -7,15 +7,15 @@ export interface IsoImage {
   readonly volume: string;
   /** Bytes the whole image has. */
   readonly size: number;
-  /** Reads a file by its path (`plumpos/id`), at most 64 KiB of it; undefined where there is none. */
-  file(path: string): Promise<Buffer | undefined>;
+  /** A file by its path, no more than its first `most` bytes (64 kB); undefined where there is none. */
+  file(path: string, most?: number): Promise<Buffer | undefined>;
 }
 
 const SECTOR = 2048;
 const PRIMARY_AT = 16 * SECTOR;
 /** A folder bigger than this is none of ours. */
 const LARGEST_FOLDER = 1024 * 1024;
-const LARGEST_FILE = 64 * 1024;
+const SMALL_FILE = 64 * 1024;
 
 interface Extent {
   readonly start: number;
@@ -31,18 +31,23 @@ export async function openIso(read: ReadAt): Promise<IsoImage | undefined> {
   return {
     volume: head.toString('latin1', 40, 72).trimEnd(),
     size: head.readUInt32LE(80) * SECTOR,
-    file: (path) => readFileAt(read, root, path.split('/')),
+    file: (path, most = SMALL_FILE) => readFileAt(read, root, path.split('/'), most),
   };
 }
 
-async function readFileAt(read: ReadAt, root: Extent, names: readonly string[]): Promise<Buffer | undefined> {
+async function readFileAt(
+  read: ReadAt,
+  root: Extent,
+  names: readonly string[],
+  most: number,
+): Promise<Buffer | undefined> {
   let at: Extent | undefined = root;
   for (const name of names) {
     if (!at?.folder || at.length > LARGEST_FOLDER) return undefined;
     at = findEntry(Buffer.from(await read(at.start, at.length)), name);
   }
   if (at === undefined || at.folder) return undefined;
-  return Buffer.from(await read(at.start, Math.min(at.length, LARGEST_FILE)));
+  return Buffer.from(await read(at.start, Math.min(at.length, most)));
 }
 
 /** Records do not cross a sector's end: a zero length says "go on at the next sector". */

@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { avaFolder, type StartAva } from '../host/ava.ts';
 import { toolTree } from '../host/tool-tree.ts';
 import { chooseAccelerator } from './kvm-probe.ts';
+import { labKernel } from './lab-kernel.ts';
 import { startRootPc } from './root-pc.ts';
 import { openSupplies } from './supplies.ts';
 
@@ -30,7 +32,8 @@ export async function startAvaPc(
   },
 ): Promise<AvaPc> {
   const supplies = await openSupplies(options);
-  const accel = await chooseAccelerator(supplies.qemu, supplies.cacheFolder, options.env);
+  const kernel = async () => readFile((await labKernel(supplies)).vmlinuz);
+  const accel = await chooseAccelerator(supplies.qemu, supplies.cacheFolder, options.env, kernel);
   // What tests compile with; in the PC nothing can be fetched.
   await toolTree(supplies.cacheFolder, supplies.apt, 'libc', options.signal);
   const folders = [root, supplies.cacheFolder, ...APT].filter((folder) => existsSync(folder));

@@ -5,73 +5,74 @@ import path from 'node:path';
 import { endsWithUs } from '../host/ends-with-us.ts';
 import type { VmTools } from './types.ts';
 
-const DEADLINE_MS = 4000;
-/** QEMU's isa-debug-exit ends with (value << 1) | 1. */
-const ALIVE = 0x10;
-const ALIVE_STATUS = (ALIVE << 1) | 1;
-const EXIT_PORT = 0xf4;
+const DEADLINE_MS = 10_000;
+/** What Linux says when it has come as far as it can without a root; `panic=-1` then ends QEMU. */
+const LAST_WORDS = 'Unable to mount root fs';
 
-/** A boot sector whose only act is to write {@link ALIVE} to {@link EXIT_PORT}: mov al, imm8; out imm8, al; jmp $. */
-function bootSector(): Buffer {
-  const sector = Buffer.alloc(512);
-  sector.set([0xb0, ALIVE, 0xe6, EXIT_PORT, 0xeb, 0xfe]);
-  sector.set([0x55, 0xaa], 510);
-  return sector;
-}
+/** Gives the bytes of a bzImage that knows the serial line. */
+export type ProbeKernel = () => Promise<Uint8Array>;
 
 /**
- * Does an accelerator really run a guest? /dev/kvm may exist and hang everything that is started with it, so a guest
- * of one sector is booted and must answer within the deadline.
+ * Does an accelerator really run Linux? /dev/kvm may exist and hang everything that is started with it, or run the firmware and a
+ * boot sector and nothing more. So a kernel is started, and must come to its end within the deadline.
  */
-export async function acceleratorWorks(tools: VmTools, accel: string, deadlineMs = DEADLINE_MS): Promise<boolean> {
+export async function acceleratorWorks(
+  tools: VmTools,
+  accel: string,
+  kernel: ProbeKernel,
+  deadlineMs = DEADLINE_MS,
+): Promise<boolean> {
   const folder = await mkdtemp(path.join(os.tmpdir(), 'plumpos-probe-'));
   try {
-    const disk = path.join(folder, 'sector');
-    await writeFile(disk, bootSector());
-    const words = ['-accel', accel, '-nodefaults', '-display', 'none', '-m', '16', '-no-reboot', '-no-user-config'];
-    const drive = ['-drive', `file=${disk},format=raw,if=ide,readonly=off`];
-    const exit = ['-device', `isa-debug-exit,iobase=0x${EXIT_PORT.toString(16)},iosize=0x1`];
-    return (await statusWithin(tools, [...words, ...drive, ...exit], deadlineMs)) === ALIVE_STATUS;
+    const file = path.join(folder, 'vmlinuz');
+    await writeFile(file, await kernel());
+    const words = ['-accel', accel, '-nodefaults', '-display', 'none', '-m', '256', '-no-reboot', '-no-user-config'];
+    const linux = ['-serial', 'stdio', '-kernel', file, '-append', 'console=ttyS0 quiet panic=-1'];
+    return (await consoleWithin(tools, [...words, ...linux], deadlineMs)).includes(LAST_WORDS);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-/** A QEMU stuck in the kernel does not even die by SIGKILL: it is not waited for longer than the deadline. */
-function statusWithin(tools: VmTools, words: readonly string[], deadlineMs: number): Promise<number | null> {
+/** All that it said, or nothing where it does not end. A QEMU stuck in the kernel does not even die by SIGKILL: it is not waited for. */
+function consoleWithin(tools: VmTools, words: readonly string[], deadlineMs: number): Promise<string> {
   const [file, ...argv] = endsWithUs([tools.qemu.file, ...tools.qemu.args, ...words], 'KILL');
-  const child = spawn(file, argv, { stdio: 'ignore', env: { ...process.env, ...tools.qemu.env }, detached: true });
+  const env = { ...process.env, ...tools.qemu.env };
+  const child = spawn(file, argv, { stdio: ['ignore', 'pipe', 'ignore'], env, detached: true });
+  let said = '';
+  child.stdout.setEncoding('latin1').on('data', (text: string) => void (said += text));
   return new Promise((resolve) => {
     const timer = setTimeout(() => {
       child.kill('SIGKILL');
+      child.stdout.destroy();
       child.unref();
-      resolve(null);
+      resolve('');
     }, deadlineMs);
-    const done = (status: number | null) => {
+    const done = () => {
       clearTimeout(timer);
-      resolve(status);
+      resolve(said);
     };
-    child.once('error', () => done(null));
-    child.once('exit', done);
+    child.once('error', done).once('close', done);
   });
 }
 
 /**
- * The accelerator for VMs on this machine: kvm where it runs a guest, otherwise tcg. Asked once per boot of the
+ * The accelerator for VMs on this machine: kvm where it runs Linux, otherwise tcg. Asked once per boot of the
  * machine, the answer is kept in `cache`. PLUMPOS_ACCEL=tcg|kvm overrides.
  */
 export async function chooseAccelerator(
   tools: VmTools,
   cache: string,
   env: Readonly<Record<string, string | undefined>>,
+  kernel: ProbeKernel,
 ): Promise<'tcg' | 'kvm'> {
   const wish = env['PLUMPOS_ACCEL'];
   if (wish === 'tcg' || wish === 'kvm') return wish;
-  const file = path.join(cache, 'accelerator');
+  const file = path.join(cache, 'linux-accelerator');
   const boot = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => 'unknown')).trim();
   const [keptBoot, kept] = (await readFile(file, 'utf8').catch(() => '')).split(/\s+/);
   if (keptBoot === boot && (kept === 'tcg' || kept === 'kvm')) return kept;
-  const accel = (await acceleratorWorks(tools, 'kvm')) ? 'kvm' : 'tcg';
+  const accel = (await acceleratorWorks(tools, 'kvm', kernel)) ? 'kvm' : 'tcg';
   await mkdir(cache, { recursive: true });
   await writeFile(file, `${boot} ${accel}\n`);
   return accel;

@@ -36,6 +36,17 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
   return { id, kernels: [...menu.matchAll(/^LABEL (\S+)/gm)].map(([, name = '']) => name) };
 }
 
+const LARGEST_KERNEL = 256 * 2 ** 20;
+
+/** The bzImage that an image starts by itself. @throws PlumpError PLUMP_IMAGE */
+export async function readFirstKernel(iso: string): Promise<Uint8Array> {
+  const [name] = (await readOwnImage(iso)).kernels;
+  await using file = await open(iso);
+  const kernel = await (await openIso(readAt(file)))?.file(`boot/${name}/vmlinuz`, LARGEST_KERNEL);
+  if (kernel === undefined) throw new PlumpError('PLUMP_IMAGE', `${iso} lacks the first kernel of its menu`);
+  return kernel;
+}
+
 /** @throws PlumpError PLUMP_IMAGE when a TFTP root was not built together with the image */
 export async function checkPxe(pxe: string, iso: string, image: OwnImage): Promise<void> {
   const id = await readFile(path.join(pxe, 'plumpos/id'), 'utf8').catch(() => undefined);

@@ -5,6 +5,7 @@ import { openTools } from '#builder/host/open-tools.ts';
 import { bootImage, type Boot } from '#builder/lab/boot-image.ts';
 import type { BootRequest } from '#builder/lab/boot-request.ts';
 import { chooseAccelerator } from '#builder/lab/kvm-probe.ts';
+import { readFirstKernel } from '#builder/lab/own-image.ts';
 import { vmToolsOf } from '#builder/lab/vm-tools.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { makePcDisk, type PcDisk, writesTo } from './pc-disk.ts';
@@ -12,6 +13,9 @@ import { makePcDisk, type PcDisk, writesTo } from './pc-disk.ts';
 const root = path.resolve(import.meta.dirname, '../..');
 /** Where the image under test lies: what `./plumpos build` made. */
 export const finalFolder = process.env['PLUMPOS_FINAL'] ?? path.join(root, 'final');
+
+/** The bzImage of the image under test. */
+export const imageKernel = () => readFirstKernel(path.join(finalFolder, 'plumpos.iso'));
 
 const options = { env: process.env, notice: () => {} };
 const MOST_AT_ONCE = 2;
@@ -87,7 +91,12 @@ function driveOf(disk: PcDisk) {
 }
 
 async function accelerator(): Promise<'tcg' | 'kvm'> {
-  return chooseAccelerator(vmToolsOf(await openTools('vm', options)), cacheFolder(process.env), process.env);
+  return chooseAccelerator(
+    vmToolsOf(await openTools('vm', options)),
+    cacheFolder(process.env),
+    process.env,
+    imageKernel,
+  );
 }
 
 function alive(boot: Boot): boolean {
