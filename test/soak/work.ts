@@ -1,6 +1,7 @@
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { inPython, script } from '../helpers/job-scripts.ts';
+import { LabUnderTest } from '../helpers/lab.ts';
 import { upstreamTarball } from '../helpers/upstream-tarball.ts';
 import { roomOf } from './common/room.ts';
 import { runSoak, teller } from './common/soak-program.ts';
@@ -23,7 +24,9 @@ const workSoak = defineVerb({
   },
   async run({ values: { megabytes, moves, builds }, io }) {
     const { say } = teller(io);
-    await using lab = await roomOf(['n1', 'n2'], io);
+    await using room = await roomOf(['n1', 'n2'], io);
+    // A build takes minutes: Ctrl-C does not wait for it.
+    await using lab = new LabUnderTest(room.folder, io.signal);
     const asAlice = async (text: string) => {
       const end = await lab.as('head', 'alice', text);
       io.signal.throwIfAborted();
