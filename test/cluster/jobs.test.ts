@@ -97,7 +97,7 @@ const FIRST = "$(grep -l '^NSpid:.*[0-9][[:space:]]1$' /proc/[0-9]*/status | gre
 test.serial(
   'what goes through a program that is moved twenty times comes back whole, and what it passes needs less than 1 MB of memory',
   async (t) => {
-    const stream = asAlice(`rm -f sent over; touch go; ${inPython('stream.py', STREAM_BYTES, MOVES)}`);
+    const stream = asAlice(`rm -f sent over; ${inPython('stream.py', STREAM_BYTES, MOVES)}`);
     await lab.on('head', 'sh', '-c', 'until [ -e /home/alice/sent ]; do sleep 0.5; done');
     const pid = (await jobThere())?.pid;
     const seen = [await resident('head', `${pid} $(pidof relay)`), await resident('n1', `${FIRST} $(pidof relay)`)];

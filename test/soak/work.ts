@@ -35,7 +35,7 @@ const workSoak = defineVerb({
     };
     say(`${megabytes} MB, ${moves} moves`);
     const bytes = megabytes * MEGABYTE;
-    const stream = `rm -f sent; touch go over; ${inPython('stream.py', bytes, moves)}`;
+    const stream = `rm -f sent; touch over; ${inPython('stream.py', bytes, moves)}`;
     const wrong: string[] = [];
     const check = (what: string, printed: string, right: string) => {
       say(`${what}: ${printed.replaceAll('\n', ', ')}`);
