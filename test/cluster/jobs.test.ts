@@ -220,12 +220,9 @@ hostTests(lab);
 
 test.serial('a build with a shell that places each command makes the same objects, on all machines', async (t) => {
   await lab.ok('copy', await upstreamTarball('lua5.4'), 'head:/home/alice/lua.tar');
-  // Some of them, all at once so that every machine gets one. All 34 take emulated PCs four minutes: `soak work` makes those.
-  const objects = 'lapi lcode ldo lgc llex lobject ltable lvm'.split(' ').map((name) => `${name}.o`);
-  const text = `OBJECTS='${objects.join(' ')}' JOBS=${objects.length}; ${script('make.sh')}`;
-  const { status, stdout, stderr } = await asAlice(text);
+  const { status, stdout, stderr } = await asAlice(script('make.sh'));
   t.is(status, 0, stderr);
-  t.is(stdout, `the same objects: ${objects.length}\n3\n`, stderr);
+  t.is(stdout, 'the same objects: 34\n3\n', stderr);
 });
 
 test.serial('no job leaves anything behind on any machine', async (t) => {
