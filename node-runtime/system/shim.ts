@@ -9,6 +9,12 @@ export type ShimRecord = readonly [key: string, value: string];
 const MOST_OUTPUT = 4 * 2 ** 20;
 const LAST_WORDS_MS = 1000;
 
+/**
+ * A CRIU whose memory is no longer taken has so long to give its dump up by itself (ms). Only then are the tasks sure to be as they
+ * were: it changes their registers and code for moments, and nobody else could put them back. One that takes longer waits for something.
+ */
+export const GIVE_UP_MS = 10_000;
+
 /** How the shim ended, and what it said. */
 export interface ShimEnd {
   readonly status: number | undefined;
@@ -34,7 +40,8 @@ export interface ShimCall {
 
 /**
  * Runs the shim to its end. It is killed after the time given, or when `signal` aborts; what it became by then
- * (CRIU, which has children in the job's cgroup) is the caller's to clear away.
+ * (CRIU, which has children in the job's cgroup) is the caller's to clear away. One with a `channel` is not killed at once
+ * when `signal` aborts: that is closed, and it has {@link GIVE_UP_MS} more.
  */
 export function runShim({
   args,
@@ -54,10 +61,16 @@ export function runShim({
     // The children of one that failed or was killed, by whomever, may hang with its output open.
     const hangUp = () => [child.stdout, child.stderr].forEach((stream) => void stream.destroy());
     child.once('exit', (status) => status !== 0 && setTimeout(hangUp, LAST_WORDS_MS).unref());
-    const timer = setTimeout(kill, timeoutMs);
+    let timer = setTimeout(kill, timeoutMs);
     channel?.(child.stdio[3] as Duplex, () => timer.refresh());
-    signal?.addEventListener('abort', kill, { once: true });
-    if (signal?.aborted) kill();
+    const giveUp = () => {
+      if (!channel) return kill();
+      child.stdio[3]?.destroy();
+      clearTimeout(timer);
+      timer = setTimeout(kill, GIVE_UP_MS);
+    };
+    signal?.addEventListener('abort', giveUp, { once: true });
+    if (signal?.aborted) giveUp();
     const said = { out: '', err: '' };
     const take = (name: 'out' | 'err') => (chunk: string) => {
       if (said[name].length < MOST_OUTPUT) said[name] += chunk;
@@ -67,7 +80,7 @@ export function runShim({
     child.stderr.setEncoding('latin1').on('data', take('err'));
     const done = () => {
       clearTimeout(timer);
-      signal?.removeEventListener('abort', kill);
+      signal?.removeEventListener('abort', giveUp);
     };
     child.on('error', (cause) => {
       done();

@@ -9,7 +9,6 @@
  */
 #define _GNU_SOURCE
 #include <asm/ioctls.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,6 +16,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../common/raw-call.h"
 #include "../shim/launch.h"
 
 /* Out of the way of all descriptors that pid 1 has, and of CRIU's own. */
@@ -30,22 +30,6 @@ char *getenv(const char *name);
 
 /* Both ends, while CRIU has not opened them. */
 static int master = -1, slave = -1;
-
-static long call(long number, long a, long b, long c, long d)
-{
-	long result;
-	register long fourth __asm__("r10") = d;
-	__asm__ volatile("syscall" : "=a"(result) : "a"(number), "D"(a), "S"(b), "d"(c), "r"(fourth) : "rcx", "r11", "memory");
-	return result;
-}
-
-static long or_errno(long result)
-{
-	if (result >= 0 || result < -4095)
-		return result;
-	errno = (int)-result;
-	return -1;
-}
 
 static int is_first(void)
 {

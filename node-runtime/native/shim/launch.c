@@ -23,7 +23,6 @@
 #include "seal.h"
 
 enum { FD_RESTORE_NET = 9 }; /* as criu is told */
-#define RESTORE_TTY "restore-tty.so"
 
 static int report_to;
 
@@ -179,17 +178,25 @@ int launch(struct spec *spec, char **words)
 	return printf("started %d\n", first) < 0;
 }
 
-/* CRIU has a library of ours loaded, which lies beside this program (restore-tty.so): tasks get their terminal back by it. */
-static void with_terminal(const char *terminal)
+/* CRIU has a library of ours loaded, which lies beside this program. */
+static void preload(const char *library)
 {
 	char path[4096];
-	ssize_t length = readlink("/proc/self/exe", path, sizeof path - sizeof RESTORE_TTY);
+	ssize_t length = readlink("/proc/self/exe", path, sizeof path - strlen(library) - 1);
 	char *name = length < 0 ? NULL : memrchr(path, '/', (size_t)length);
 	if (name == NULL)
-		fail(RESTORE_TTY);
-	strcpy(name + 1, RESTORE_TTY);
-	if (setenv("LD_PRELOAD", path, 1) < 0 || setenv("PLUMPOS_TERMINAL", terminal, 1) < 0)
-		fail(RESTORE_TTY);
+		fail(library);
+	strcpy(name + 1, library);
+	if (setenv("LD_PRELOAD", path, 1) < 0)
+		fail(library);
+}
+
+/* Tasks get their terminal back. */
+static void with_terminal(const char *terminal)
+{
+	preload("restore-tty.so");
+	if (setenv("PLUMPOS_TERMINAL", terminal, 1) < 0)
+		fail("terminal");
 }
 
 /* Home's files, and of this machine what a restore needs. */
@@ -208,6 +215,9 @@ static void enter_seal(const struct spec *spec)
 int restore(struct spec *spec, char **words)
 {
 	report_to = STDERR_FILENO;
+	/* Of a dump. Asked before anything is opened, which would get that number. */
+	if (fcntl(FD_PAGES, F_GETFD) >= 0)
+		preload("dump-pipes.so");
 	/* Of a restore: whoever stays outside is not the job's, and is not in its cgroup. */
 	if (spec->mounts.count > 0 && (spec->root == NULL || seal_pids() < 0))
 		fail("pid namespace");
@@ -230,8 +240,7 @@ int restore(struct spec *spec, char **words)
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		fail("rights");
 	/* A dump whose memory nobody takes is to fail, and to let go of the tasks. */
-	if (fcntl(FD_PAGES, F_GETFD) >= 0)
-		signal(SIGPIPE, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
 	execvp(words[0], words);
 	fail(words[0]);
 	return 1;

@@ -9,7 +9,7 @@ import { dumpArgs } from '../../system/criu/criu-args.ts';
 import { readFrozenMs } from '../../system/criu/dump-statistics.ts';
 import { makeImageRoom, removeMounts } from '../../system/guest-dev.ts';
 import { nameSharedFiles } from '../../system/shared-files.ts';
-import { runShim } from '../../system/shim.ts';
+import { runShim, type ShimEnd } from '../../system/shim.ts';
 import { namespaceInode, readHeldPaths } from '../../system/task-facts.ts';
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
@@ -65,9 +65,9 @@ export async function dumpGuest(guest: Guest, ways: DumpWays): Promise<DumpRecor
     signal,
     channel: (stream, alive) => memory.begin(stream, alive),
   });
-  const memoryBytes = await memory.ended(end.status === 0);
+  const memoryBytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
   if (end.status !== 0)
-    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump it: ${errorsOf(`${paths.images}/dump.log`) || end.err}`);
+    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump it: ${whyFailed(end, `${paths.images}/dump.log`)}`);
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);
   guest.note({ state: 'dumped', images: true, dump, target: ways.to.overlay });
@@ -90,8 +90,13 @@ async function stopAnew(guest: Guest): Promise<void> {
   }
 }
 
-/** What CRIU's log says went wrong, in one line. */
-export function errorsOf(log: string): string {
+/** Why a CRIU that wrote this log did not come to its end, in one line. */
+export function whyFailed({ status, err }: ShimEnd, log: string): string {
+  if (status === undefined) return 'it was killed, or took too long';
+  return errorsOf(log) || err || `it ended with status ${status}`;
+}
+
+function errorsOf(log: string): string {
   try {
     const lines = readFileSync(log, 'latin1').split('\n');
     const errors = lines.filter((line) => line.includes('Error') && !NO_ERROR.test(line));

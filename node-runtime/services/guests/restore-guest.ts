@@ -13,7 +13,7 @@ import { removeMounts } from '../../system/guest-dev.ts';
 import { openNamespace } from '../../system/netns.ts';
 import { runShim, type ShimEnd, type ShimRecord } from '../../system/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
-import { errorsOf } from './dump-guest.ts';
+import { whyFailed } from './dump-guest.ts';
 import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
 import { isStopped, tasksOf } from './quiet-guest.ts';
@@ -77,10 +77,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
     }),
   );
   if (end.status !== 0)
-    throw new PlumpError(
-      'PLUMP_REFUSED',
-      `CRIU cannot restore it: ${errorsOf(`${paths.images}/restore.log`) || end.err}`,
-    );
+    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot restore it: ${whyFailed(end, `${paths.images}/restore.log`)}`);
   await untilStopped(guest);
   // CRIU would tell the number that it has where CRIU is.
   const first = tasksOf(guest).find(({ pid }) => pid === 1);

@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { errorsOf } from '#runtime/services/guests/dump-guest.ts';
+import { whyFailed } from '#runtime/services/guests/dump-guest.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
-function shown(t: ExecutionContext, lines: readonly string[]): string {
+function shown(t: ExecutionContext, lines: readonly string[], killed = false): string {
   const log = path.join(folderWith(t, []), 'dump.log');
   writeFileSync(log, lines.join('\n'));
-  return errorsOf(log);
+  return whyFailed({ status: killed ? undefined : 1, out: '', err: '' }, log);
 }
 
 test("what CRIU's log always has as errors is not told as the reason", (t) => {
@@ -22,4 +22,9 @@ test("what CRIU's log always has as errors is not told as the reason", (t) => {
 
 test('a task that ends while it is restored is', (t) => {
   t.is(shown(t, ['(00.310) Error (criu/cr-restore.c:1480): 8 exited, status=1']), '8 exited, status=1');
+});
+
+test('one that was killed, or says nothing, has a reason all the same', (t) => {
+  t.is(shown(t, [], true), 'it was killed, or took too long');
+  t.is(shown(t, []), 'it ended with status 1');
 });

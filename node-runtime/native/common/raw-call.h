@@ -1,0 +1,25 @@
+/* System calls without a C library, for what is loaded into CRIU: of the one that it is linked with nothing is asked but where errno is. */
+#ifndef COMMON_RAW_CALL_H
+#define COMMON_RAW_CALL_H
+
+#include <errno.h>
+
+/* The result, or -errno. */
+static inline long call(long number, long a, long b, long c, long d)
+{
+	long result;
+	register long fourth __asm__("r10") = d;
+	__asm__ volatile("syscall" : "=a"(result) : "a"(number), "D"(a), "S"(b), "d"(c), "r"(fourth) : "rcx", "r11", "memory");
+	return result;
+}
+
+/* As a C library returns it: -1 with errno. */
+static inline long or_errno(long result)
+{
+	if (result >= 0 || result < -4095)
+		return result;
+	errno = (int)-result;
+	return -1;
+}
+
+#endif

@@ -1,0 +1,60 @@
+/*
+ * Loaded into CRIU for a dump. A task writes its own memory into pipes that CRIU hands to it (criu/pie/parasite.c). When CRIU
+ * is killed just then, such a pipe has no reader: the task gets SIGPIPE, and dies of it as soon as it goes on (pipe(7)). So
+ * it is handed the pipe open for both reading and writing, and is a reader itself for as long as it has it.
+ */
+#define _GNU_SOURCE
+#include <fcntl.h>
+#include <stddef.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include "../common/raw-call.h"
+
+#define OWN_FDS "/proc/self/fd/"
+enum { DIGITS_MOST = 10 };
+
+/* The descriptor that a message carries; NULL where it has none, or several. */
+static int *carried(const struct msghdr *message)
+{
+	struct cmsghdr *control = CMSG_FIRSTHDR(message);
+	if (control == NULL || control->cmsg_level != SOL_SOCKET || control->cmsg_type != SCM_RIGHTS)
+		return NULL;
+	return control->cmsg_len == CMSG_LEN(sizeof(int)) ? (int *)CMSG_DATA(control) : NULL;
+}
+
+static int writes_to_pipe(int fd)
+{
+	struct stat file;
+	if (call(SYS_fstat, fd, (long)&file, 0, 0) < 0 || !S_ISFIFO(file.st_mode))
+		return 0;
+	return (call(SYS_fcntl, fd, F_GETFL, 0, 0) & O_ACCMODE) == O_WRONLY;
+}
+
+/* A new descriptor of the same pipe; negative where there is none. */
+static int both_ways(int fd)
+{
+	char path[sizeof OWN_FDS + DIGITS_MOST] = OWN_FDS;
+	char *end = path + sizeof OWN_FDS;
+	for (int rest = fd / 10; rest > 0; rest /= 10)
+		end++;
+	for (; end >= path + sizeof OWN_FDS; fd /= 10)
+		*--end = (char)('0' + fd % 10);
+	return (int)call(SYS_openat, AT_FDCWD, (long)path, O_RDWR | O_CLOEXEC, 0);
+}
+
+/* Where the pipe cannot be opened anew, CRIU goes on as it would without us. */
+ssize_t sendmsg(int socket, const struct msghdr *message, int flags)
+{
+	int *fd = carried(message);
+	int both = fd != NULL && writes_to_pipe(*fd) ? both_ways(*fd) : -1;
+	if (both < 0)
+		return or_errno(call(SYS_sendmsg, socket, (long)message, flags, 0));
+	int given = *fd;
+	*fd = both;
+	long sent = call(SYS_sendmsg, socket, (long)message, flags, 0);
+	*fd = given;
+	call(SYS_close, both, 0, 0, 0);
+	return or_errno(sent);
+}
