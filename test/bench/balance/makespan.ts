@@ -4,8 +4,11 @@ import type { Head } from '../heads-room.ts';
 import { HeadsRoom } from '../heads-room.ts';
 import { hostText } from '../host-text.ts';
 
-/** Together less than two CPUs of the host: each head gets its share. */
-const SPEEDS: Readonly<Record<string, number>> = { head: 0.6, head2: 0.4, head3: 0.3, head4: 0.2 };
+/**
+ * Together less than two CPUs of the host: each head gets its share. With 0.2 of an emulated CPU a Debian PC has too little for
+ * its own start, and answers so late that the others call it dead again and again.
+ */
+const SPEEDS: Readonly<Record<string, number>> = { head: 0.6, head2: 0.45, head3: 0.35, head4: 0.3 };
 const HEAD_MB = 1024;
 const JOBS = 24;
 /** A loop takes so long at home, by a first trial (s). */
