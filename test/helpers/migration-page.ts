@@ -13,7 +13,8 @@ the same words:
     4711  n1    cantmove: the CPU of n4 lacks avx2                    awk BEGIN {…
     4712  n1    cantmove: device /dev/snd/pcmC0D0p (play, pid 4712)   play song
 
-A dump that fails all the same leaves the job running where it is. \`plumpos ps --why --json\` has the reasons as \`why\` and those of the other members
+A dump that fails all the same leaves the job running where it is (but see [a CRIU that root kills](soak.md#plumpos-soak-faults)).
+\`plumpos ps --why --json\` has the reasons as \`why\` and those of the other members
 as \`members\`.
 
 This page is written by the tests from test/helpers/migration-rows.ts; the last column names the test that shows a row. "not shown yet": it should
