@@ -1,6 +1,7 @@
 import { VERSIONS_PER_SECOND } from '../core/balance/balance-context.ts';
 import type { BalanceHost } from '../core/balance/balance-host.ts';
 import type { JobFacts } from '../core/balance/job-choice.ts';
+import type { MoveCost } from '../core/balance/move-cost.ts';
 import type { Handle, LoadMessage } from '../model/load-message.ts';
 import type { MakeAgent, MemberAgent } from './member-agent.ts';
 import type { MemberGroup } from './scenario.ts';
@@ -124,8 +125,9 @@ export class SimMember implements BalanceHost {
     return Math.max(0, -this.freeMB());
   }
 
-  moveCost(): { readonly fixedS: number; readonly linkMBs: number } {
-    return this.#world.moveCost;
+  /** A simulated move takes no CPU time from other jobs. */
+  moveCost(): MoveCost {
+    return { ...this.#world.moveCost, cpuS: 0 };
   }
 
   outgoing(): { readonly count: number; readonly memoryMB: number } {

@@ -44,6 +44,8 @@ export class BalanceRoom {
   readonly members: RoomMember[] = [];
   /** As `job id: from → to`. */
   readonly moves: string[] = [];
+  /** What members think that a move takes from other jobs, in seconds of the reference CPU. */
+  moveCpuS = 0;
   readonly #random: () => number;
   readonly #settings: BalanceSettings;
 
@@ -97,7 +99,7 @@ export class BalanceRoom {
       speed: () => member.speed,
       freeMB: () => member.memoryMB - member.jobs.reduce((sum, job) => sum + job.memoryMB, 0),
       shortMB: () => member.shortMB,
-      moveCost: () => ({ fixedS: 1, linkMBs: 100 }),
+      moveCost: () => ({ fixedS: 1, linkMBs: 100, cpuS: this.moveCpuS }),
       outgoing: () => ({ count: member.flying, memoryMB: 0 }),
       move: (job, to, seq) => this.#move(self, job, to, seq),
     };

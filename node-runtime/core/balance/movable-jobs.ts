@@ -3,11 +3,12 @@ import type { BalanceContext } from './balance-context.ts';
 import { type JobFacts, LEAST_WEIGHT, mayLeave } from './job-choice.ts';
 import { movePays, moveSeconds } from './move-cost.ts';
 import { betterOff, type Strain } from './slowness.ts';
-import { knownRoom } from './targets.ts';
+import { type KnownRoom, knownRoom } from './targets.ts';
 
 /**
  * Jobs that may leave now. One that nobody with room could take, as far as is known, would only keep the others from leaving: it is
- * too heavy or too large for all of them, or must not be there. Those are left out, unless there are no others.
+ * too heavy or too large for all of them, or must not be there. Those are left out, unless there are no others. One that has
+ * room and for which the move does not pay yet is left out in any case: nobody is asked for room that would not be used.
  */
 export function* movableJobs(context: BalanceContext, reason: AskReason): Iterable<JobFacts> {
   const { host, knobs, self, leaving, clock, settings } = context;
@@ -18,14 +19,15 @@ export function* movableJobs(context: BalanceContext, reason: AskReason): Iterab
   let fits = false;
   for (const job of host.jobs()) {
     if ((!leaving && knobs.lstay && job.home === self) || !mayLeave(job, reason, now, settings)) continue;
-    const takes = ({ member, there, freeMB }: (typeof rooms)[number]) =>
+    const takes = ({ member, there, freeMB }: KnownRoom) =>
       job.needMB <= freeMB &&
       job.mayBeOn?.(member) !== false &&
-      (reason !== 'load' || gains(context, job, from, there));
-    if (rooms.length === 0 || rooms.some(takes)) {
+      (reason !== 'load' || betterOff(from, there, job.weight, settings));
+    const isWorth = (room: KnownRoom) => takes(room) && (reason !== 'load' || pays(context, job, from, room.there));
+    if (rooms.length === 0 || rooms.some(isWorth)) {
       fits = true;
       yield job;
-    } else unfit.push(job);
+    } else if (!rooms.some(takes)) unfit.push(job);
   }
   if (!fits) yield* unfit;
 }
@@ -37,13 +39,13 @@ export function strainFor(context: BalanceContext, reason: AskReason): Strain {
 }
 
 /** Would the job get further there, the move included? */
-export function gains({ clock, host, settings }: BalanceContext, job: JobFacts, from: Strain, there: Strain): boolean {
-  if (!betterOff(from, there, job.weight, settings)) return false;
+export function gains(context: BalanceContext, job: JobFacts, from: Strain, there: Strain): boolean {
+  return betterOff(from, there, job.weight, context.settings) && pays(context, job, from, there);
+}
+
+function pays({ clock, host, settings }: BalanceContext, job: JobFacts, from: Strain, there: Strain): boolean {
+  const cost = host.moveCost();
   const ageS = (clock.now() - job.startedMs) / 1000;
-  return movePays(
-    from,
-    there,
-    { weight: job.weight, ageS, moveS: moveSeconds(job.memoryMB, host.moveCost()) },
-    settings,
-  );
+  const moveS = moveSeconds(job.memoryMB, cost);
+  return movePays(from, there, { weight: job.weight, ageS, moveS, cpuS: cost.cpuS }, settings);
 }

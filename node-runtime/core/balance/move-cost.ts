@@ -1,34 +1,38 @@
 import type { BalanceSettings } from './settings.ts';
-import { slowness, type Strain } from './slowness.ts';
+import { hasIdleCpu, slowness, type Strain } from './slowness.ts';
 
-/** What a move costs the job that moves. */
+/** What a move costs the job that moves, and the jobs at both ends of it. */
 export interface MoveCost {
   /** Seconds without the transfer: freeze, restore, questions (measured: the last moves of this member). */
   readonly fixedS: number;
   /** What the way between the two carries, MB/s. */
   readonly linkMBs: number;
+  /** CPU time that both ends spend on it together, in seconds of the reference CPU. */
+  readonly cpuS: number;
 }
 
 /** Seconds a move takes, in which the job does not get on. */
-export function moveSeconds(memoryMB: number, { fixedS, linkMBs }: MoveCost): number {
+export function moveSeconds(memoryMB: number, { fixedS, linkMBs }: Omit<MoveCost, 'cpuS'>): number {
   return fixedS + memoryMB / linkMBs;
 }
 
 /**
  * Does a move pay? A job that has lived for so long is expected to live as long again (Harchol-Balter and Downey 1996); in that time
- * it must get further there, the move included, than here.
+ * it must get further there, the move included, than here. From one busy CPU to another a move gets no more work done, it only shares it
+ * out better: then the job must also gain as much as the move takes from all others.
  * @param from with the job, `to` without it.
  */
 export function movePays(
   from: Strain,
   to: Strain,
-  job: { readonly weight: number; readonly ageS: number; readonly moveS: number },
+  job: { readonly weight: number; readonly ageS: number; readonly moveS: number; readonly cpuS: number },
   { leastHorizonS }: Pick<BalanceSettings, 'leastHorizonS'>,
 ): boolean {
   const horizon = Math.max(leastHorizonS, job.ageS);
   const here = 100 / slowness(from.work, from.cpus, from.speed);
   const there = 100 / slowness(to.work + job.weight, to.cpus, to.speed);
-  return (horizon - job.moveS) * there > horizon * here;
+  const gainedS = (((horizon - job.moveS) * there - horizon * here) * job.weight) / 100;
+  return gainedS > (hasIdleCpu(to) ? 0 : job.cpuS);
 }
 
 /** How many more moves may begin: bounded in number and in the time all their images together take the link. */

@@ -36,6 +36,11 @@ export function hasOneTooMany({ work, cpus }: Omit<Strain, 'speed'>, weight: num
   return work - (1 - ROUNDING) * weight >= 100 * cpus;
 }
 
+/** Has one of its CPUs next to nothing to do? */
+export function hasIdleCpu({ work, cpus }: Omit<Strain, 'speed'>): boolean {
+  return work + (1 - ROUNDING) * 100 <= 100 * cpus;
+}
+
 /**
  * Is a job of `weight` (100 = one CPU) better off there? It must gain something to speak of. And it counts for more at the target than
  * it is (the margin), so that what was gained is not lost again with the next small change; but not where it leaves a CPU that others

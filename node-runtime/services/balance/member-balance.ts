@@ -267,7 +267,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   moveCost(): MoveCost {
-    return this.#past.cost;
+    return this.#past.costAt(this.speed());
   }
 
   outgoing(): { readonly count: number; readonly memoryMB: number } {

@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { MoveCost } from '../../core/balance/move-cost.ts';
+import { STANDARD_SPEED } from '../../model/speed.ts';
 
 /** What a wired LAN of PCs carries through WireGuard, as long as nothing else was seen, and the bounds of what may be (MB/s). */
 const LINK_MBS = 50;
@@ -9,6 +10,8 @@ const MOST_MBS = 1000;
 const USUAL_S = 1;
 const LEAST_S = 0.2;
 const MOST_S = 30;
+/** No move takes less of the reference CPU (s): measured, 5 s on emulated PCs of a tenth of its speed. */
+const LEAST_CPU_S = 0.5;
 const KEPT = 3 / 4;
 /** What was seen is worth half after so long: jobs that seem too dear to move would never show that they are not. */
 const HALF_LIFE_MS = 600_000;
@@ -24,7 +27,13 @@ export class MoveCosts {
     this.#clock = clock;
   }
 
-  get now(): MoveCost {
+  /** Freezing and restoring keep a CPU busy at one end or the other. @param speed of this member's; 10 000 = the reference */
+  at(speed: number): MoveCost {
+    const times = this.now;
+    return { ...times, cpuS: Math.max(LEAST_CPU_S, (times.fixedS * speed) / STANDARD_SPEED) };
+  }
+
+  get now(): Omit<MoveCost, 'cpuS'> {
     const worth = 0.5 ** ((this.#clock.now() - this.#seenMs) / HALF_LIFE_MS);
     const secondsPerMB = worth * this.#secondsPerMB + (1 - worth) / LINK_MBS;
     return { fixedS: worth * this.#fixedS + (1 - worth) * USUAL_S, linkMBs: 1 / secondsPerMB };

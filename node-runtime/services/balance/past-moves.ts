@@ -18,8 +18,9 @@ export class PastMoves {
     this.#costs = new MoveCosts(clock);
   }
 
-  get cost(): MoveCost {
-    return this.#costs.now;
+  /** @param speed of this member's CPUs; 10 000 = the reference */
+  costAt(speed: number): MoveCost {
+    return this.#costs.at(speed);
   }
 
   restOf(ref: GuestRef): Rest {

@@ -91,11 +91,21 @@ test('a reservation counts until it is used, given back, or over', (t) => {
 });
 
 test('a move pays when the job gets further there than here in the time it is expected to live', (t) => {
-  const job = { weight: 100, ageS: 1, moveS: 1 };
+  const job = { weight: 100, ageS: 1, moveS: 1, cpuS: 0 };
   t.true(movePays(pc(300), pc(100), job, BALANCE));
   t.false(movePays(pc(300), pc(100), { ...job, moveS: 6 }, BALANCE), 'a gigabyte over a slow line does not');
   t.true(movePays(pc(300), pc(100), { ...job, moveS: 6, ageS: 60 }, BALANCE), 'unless it has run for long');
   t.is(moveSeconds(200, { fixedS: 0.3, linkMBs: 100 }), 2.3);
+});
+
+test('between busy CPUs a job must gain what its move takes from the others, for an idle one it need not', (t) => {
+  const slow = (work: number) => pc(work, 1, 500);
+  const job = { weight: 100, ageS: 60, moveS: 10, cpuS: 0.5 };
+  t.true(movePays(slow(600), slow(300), { ...job, cpuS: 0 }, BALANCE));
+  t.false(movePays(slow(600), slow(300), job, BALANCE));
+  t.true(movePays(slow(600), slow(300), { ...job, ageS: 300 }, BALANCE), 'one that lives long gains it');
+  t.true(movePays(pc(600), pc(300), { ...job, moveS: 0.5 }, BALANCE), 'and so does one on fast PCs');
+  t.true(movePays(slow(200), slow(0), { ...job, cpuS: 100 }, BALANCE));
 });
 
 test('moves in flight are bounded in number and in the time their images take', (t) => {

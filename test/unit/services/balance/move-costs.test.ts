@@ -37,3 +37,10 @@ test('what was seen long ago is forgotten: a link that was slow may be a fast on
   clock.pass(3_600_000);
   t.true(costs.now.linkMBs > 25, JSON.stringify(costs.now));
 });
+
+test('a slow PC knows before its first move that moves take much of its CPU, and learns when they take more', (t) => {
+  const costs = new MoveCosts(new VirtualClock());
+  t.is(costs.at(500).cpuS, 0.5);
+  for (let i = 0; i < 20; i++) costs.saw(25, 1);
+  t.true(about(costs.at(500).cpuS, 1.25));
+});
