@@ -9,11 +9,21 @@ import type { Mover } from './mover.ts';
 /** How long it is known where jobs move (ms). */
 const MOVES_MS = 100;
 
-/** Home takes back what starves elsewhere, and believes the host no more that let it. */
+/** Who lets jobs starve again so soon after one was taken from it loses all of them (ms). */
+const WARNED_MS = 120_000;
+
+/**
+ * Home takes back what starves elsewhere, and believes the host no more that let it. One job first, and the others when they starve on
+ * after that: what held a host up may be over by then, and the moves of all its jobs would hold it up for longer.
+ */
 export class Starvation {
   readonly #home: HomeContext;
   readonly #mover: Mover;
   readonly #shares = new FairShare();
+  /** Hosts from which the first job is being taken. */
+  readonly #first = new Set<string>();
+  /** Hosts from which one was taken, and when. */
+  readonly #warnedMs = new Map<string, number>();
   /** Members to or from which jobs of ours move, and when that was looked at. */
   #moving: ReadonlySet<string | undefined> = new Set();
   #lookedMs = Number.NEGATIVE_INFINITY;
@@ -32,7 +42,8 @@ export class Starvation {
     const most = job.spec.limits.cpuPercent;
     const share = said === undefined || most === undefined ? said : Math.min(said, most / 100);
     const life = `${job.host} ${job.generation}`;
-    if (this.#shares.saw(job.id, life, clock.now(), view, share)) void this.#takeBack(job);
+    if (this.#shares.saw(job.id, life, clock.now(), view, share) && !this.#first.has(job.host))
+      void this.#takeBack(job);
   }
 
   forget(job: Job): void {
@@ -52,7 +63,7 @@ export class Starvation {
   }
 
   async #takeBack(job: Job): Promise<void> {
-    const { balance, event, contacts, self, settings } = this.#home;
+    const { balance, clock, event, contacts, self, settings } = this.#home;
     const { host, pinned, deputy } = job;
     const name = contacts.name(host);
     const text = `${name} says it has CPU time, and job ${deputy.pid} waits for it there`;
@@ -60,10 +71,20 @@ export class Starvation {
     // Several jobs there, or one that cannot leave at once, are one and the same lie.
     if (balance?.allows(host) === true) balance.starved(host);
     if (settings().stay || pinned.length > 0 || !mayBeOn(this.#home, job, self)) return;
+    const isFirst = !this.#isWarned(host);
+    if (isFirst) this.#first.add(host);
     try {
       await this.#mover.moveAfter(job, () => (job.host === host ? { member: self } : undefined));
     } catch (error) {
       event('job.trouble', messageOf(error));
     }
+    if (isFirst) this.#first.delete(host);
+    this.#warnedMs.set(host, clock.now());
+  }
+
+  #isWarned(host: string): boolean {
+    const now = this.#home.clock.now();
+    for (const [one, atMs] of this.#warnedMs) if (now - atMs > WARNED_MS) this.#warnedMs.delete(one);
+    return this.#warnedMs.has(host);
   }
 }

@@ -10,8 +10,8 @@ const MOST_MBS = 1000;
 const USUAL_S = 1;
 const LEAST_S = 0.2;
 const MOST_S = 30;
-/** No move takes less of the reference CPU (s): measured, 5 s on emulated PCs of a tenth of its speed. */
-const LEAST_CPU_S = 0.5;
+/** Of the reference CPU, at least (s). Measured on emulated PCs of a tenth of its speed and less: half of this where they are idle, more where busy. */
+const LEAST_CPU_S = 1;
 const KEPT = 3 / 4;
 /** What was seen is worth half after so long: jobs that seem too dear to move would never show that they are not. */
 const HALF_LIFE_MS = 600_000;

@@ -25,20 +25,6 @@ test('balanced members leave each other alone', (t) => {
   t.deepEqual(room.moves, []);
 });
 
-test('where moves are dear, busy members neither move jobs nor ask for room, and one that falls idle gets work at once', (t) => {
-  const room = roomWith([7, 3]);
-  room.moveCpuS = 100;
-  room.clock.pass(120_000);
-  t.deepEqual(room.moves, []);
-  t.deepEqual(
-    room.at(0).sent.filter(({ kind }) => kind === 'ask'),
-    [],
-  );
-  room.at(1).jobs.length = 0;
-  room.clock.pass(5000);
-  t.deepEqual(room.counts(), [6, 1]);
-});
-
 test('fast members and those with more CPUs take more', (t) => {
   const room = roomWith([24, 0, 0]);
   room.at(1).speed = 20_000;

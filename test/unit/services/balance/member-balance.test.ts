@@ -259,12 +259,31 @@ test('a member that says it is idle and lets programs wait loses them to their h
   all.room.member('n1').host.starves = true;
   await all.start('home', 4);
   const starved = () => all.room.events.filter((event) => event.startsWith('job.starved'));
-  await all.room.clock.passGently(45_000);
+  await all.room.clock.passGently(60_000);
   t.regex(`${starved()[0]}`, /^job\.starved: n1 says it has CPU time, and job \d+ waits for it there$/);
   t.deepEqual(all.counts(), { home: 2, n1: 0, n2: 2 });
   const before = starved().length;
   await all.room.clock.passGently(600_000);
   t.true(starved().length - before <= 4, `it is tried again ever more rarely: ${starved().length}`);
+});
+
+test('a host that was held up for a while loses one job, and one that goes on so loses all', async (t) => {
+  const takenBack = async (recovers: boolean) => {
+    const all = new BalancedRoom('n1');
+    const { host } = all.room.member('n1');
+    await all.start('home', 8);
+    await all.room.clock.passGently(120_000);
+    t.is(all.counts()['n1'], 4);
+    // It seems idle then, and would be given more.
+    all.knobs.set('n1', { block: true });
+    host.starves = true;
+    for (let s = 0; s < 60 && all.counts()['n1'] === 4; s++) await all.room.clock.passGently(1000);
+    host.starves = !recovers;
+    await all.room.clock.passGently(35_000);
+    return all.room.events.filter((event) => event.startsWith('job.starved')).length;
+  };
+  t.is(await takenBack(true), 1);
+  t.is(await takenBack(false), 4);
 });
 
 test('what starves elsewhere is told, and left there where no job is to move by itself', async (t) => {

@@ -40,7 +40,7 @@ test('what was seen long ago is forgotten: a link that was slow may be a fast on
 
 test('a slow PC knows before its first move that moves take much of its CPU, and learns when they take more', (t) => {
   const costs = new MoveCosts(new VirtualClock());
-  t.is(costs.at(500).cpuS, 0.5);
+  t.is(costs.at(500).cpuS, 1);
   for (let i = 0; i < 20; i++) costs.saw(25, 1);
-  t.true(about(costs.at(500).cpuS, 1.25));
+  t.true(about(costs.at(1000).cpuS, 2.5));
 });
