@@ -34,6 +34,8 @@ const REST_GRAIN = 50;
  * What goes on for longer than this (ms) is a load like any other.
  */
 const MOST_HELD_MS = 10_000;
+/** But not while one and the same job has been coming or going for so long (ms): that is one slow move, and ends with it. */
+const SLOW_TRANSIT_MS = 5000;
 /** Nor do jobs leave for what has not gone on for so long (ms): it may be over before they are gone. */
 const LASTING_MS = 10_000;
 /** Between two readings; a shorter time says nothing (ms). */
@@ -47,6 +49,8 @@ interface Metered<T> {
   /** What of the whole member's CPU time in between was its (ms). */
   readonly usedMs: number;
   readonly waitedMs: number;
+  /** For how long it has been seen in transit without a break (ms). */
+  readonly transitMs: number;
 }
 
 /** CPU time of a member so far. */
@@ -146,6 +150,7 @@ export class JobMeters<T extends JobReading> {
   }
 
   #takeRest(now: number, transit: boolean, rest: number): void {
+    if (this.#jobs.values().some(({ transitMs }) => transitMs >= SLOW_TRANSIT_MS)) this.#restMs = now;
     const isHeld = transit && now - this.#restMs < MOST_HELD_MS;
     if (!isHeld) this.#restMs = now;
     this.#rest = isHeld ? Math.min(rest, this.#rest) : rest;
@@ -192,12 +197,13 @@ function metered<T extends JobReading>(
   // A compiler of a make is there for a moment: what it waited for is gone with it, and was as much as for others.
   const goneMs = reading.ranMs === undefined ? 0 : Math.max(0, usedMs - since(before?.reading.ranMs, reading.ranMs));
   const waitedMs = since(before?.reading.waitedMs, reading.waitedMs) + goneMs * queue;
+  const transitMs = before?.reading.inTransit === true && reading.inTransit ? before.transitMs + ms : 0;
   // While it was frozen or on its way it wanted nothing that could be seen.
   if (before?.reading.runs !== true || !reading.runs)
-    return { reading, wanted: undefined, weight: UNMEASURED, usedMs, waitedMs };
+    return { reading, wanted: undefined, weight: UNMEASURED, usedMs, waitedMs, transitMs };
   const wanted = Math.min(reading.most ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
   const old = before.wanted === undefined ? wanted : before.weight;
-  return { reading, wanted, weight: decayedUse(old, wanted, reading.hints, decay), usedMs, waitedMs };
+  return { reading, wanted, weight: decayedUse(old, wanted, reading.hints, decay), usedMs, waitedMs, transitMs };
 }
 
 /** A task that has come since then has all of its time since then. */

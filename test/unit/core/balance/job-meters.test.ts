@@ -91,7 +91,7 @@ test('what a job used before it went is not mistaken for something else', (t) =>
   t.is(meters.work(all), 150, 'but then something else computes');
 });
 
-test('what it takes to move a job is no load, unless it does not end', (t) => {
+test('what it takes to move a job is no load however slow the move, unless jobs come without end', (t) => {
   const meters = new JobMeters();
   const moved = (state: { runs?: boolean; inTransit?: boolean }) => [reading('a', 0), { ...reading('b', 0), ...state }];
   let cpuMs = 0;
@@ -108,10 +108,14 @@ test('what it takes to move a job is no load, unless it does not end', (t) => {
   t.is(rest(), 0, 'it has gone');
   for (const at of [4, 5]) meters.update(1000 * at, [reading('a', 0)], whole((cpuMs += 1000)));
   t.is(rest(), 100, 'something else computes');
-  for (let at = 6; at < 15; at++) second(at, { runs: false, inTransit: true }, 2000);
-  t.is(rest(), 100, 'another comes');
-  second(15, { runs: false, inTransit: true }, 2000);
-  t.is(rest(), 200, 'and comes, and comes');
+  for (let at = 6; at <= 60; at++) second(at, { runs: false, inTransit: true }, 2000);
+  t.is(rest(), 100, 'another comes, and takes a minute for it');
+  const another = (at: number) =>
+    meters.update(1000 * at, [{ ...reading(`${at}`, 0), runs: false, inTransit: true }], whole((cpuMs += 3000)));
+  for (let at = 61; at < 70; at++) another(at);
+  t.is(rest(), 100, 'one comes every second');
+  another(70);
+  t.is(rest(), 200, 'and that goes on');
 });
 
 test('what else computes is passing until it has gone on for ten seconds', (t) => {
