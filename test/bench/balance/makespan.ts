@@ -13,7 +13,8 @@ const HEAD_MB = 1024;
 const JOBS = 24;
 /** A loop takes so long at home, by a first trial (s). */
 const LOOP_S = 60;
-const TRIAL_ROUNDS = 500_000;
+/** Some seconds: a trial of half a second made loops of 38 s in one run, and of 78 s in another. */
+const TRIAL_ROUNDS = 5_000_000;
 
 /**
  * How long 24 equal jobs take on four PCs of unequal speed, started at once on one of them, as a multiple of the ideal; beside
