@@ -32,7 +32,7 @@ export function movePays(
   const here = 100 / slowness(from.work, from.cpus, from.speed);
   const there = 100 / slowness(to.work + job.weight, to.cpus, to.speed);
   const gainedS = (((horizon - job.moveS) * there - horizon * here) * job.weight) / 100;
-  return gainedS > (hasIdleCpu(to) ? 0 : job.cpuS);
+  return gainedS > (hasIdleCpu(to, 100) ? 0 : job.cpuS);
 }
 
 /** How many more moves may begin: bounded in number and in the time all their images together take the link. */

@@ -36,9 +36,9 @@ export function hasOneTooMany({ work, cpus }: Omit<Strain, 'speed'>, weight: num
   return work - (1 - ROUNDING) * weight >= 100 * cpus;
 }
 
-/** Has one of its CPUs next to nothing to do? */
-export function hasIdleCpu({ work, cpus }: Omit<Strain, 'speed'>): boolean {
-  return work + (1 - ROUNDING) * 100 <= 100 * cpus;
+/** Is there idle CPU for a job of that weight (100 = one CPU), or nearly? */
+export function hasIdleCpu({ work, cpus }: Omit<Strain, 'speed'>, weight: number): boolean {
+  return work + (1 - ROUNDING) * weight <= 100 * cpus;
 }
 
 /**
@@ -55,6 +55,6 @@ export function betterOff(
 ): boolean {
   const here = slowness(from.work, from.cpus, from.speed);
   if (slowness(to.work + weight, to.cpus, to.speed) * leastGain > here) return false;
-  if (hasOneTooMany(from, weight) && to.work + (1 - ROUNDING) * weight <= 100 * to.cpus) return true;
+  if (hasOneTooMany(from, weight) && hasIdleCpu(to, weight)) return true;
   return slowness(to.work + margin * weight, to.cpus, to.speed) < here;
 }
