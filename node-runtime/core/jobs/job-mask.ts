@@ -19,10 +19,13 @@ export function maskOf(only: readonly number[] | undefined, not: readonly number
   return { filter: true, allow: only !== undefined, nodes: [...new Set(nodes)] };
 }
 
-/** The same with members as people name them. @throws PlumpError for a name that is none, or of several */
+/** The same with members as people name them. @throws PlumpError for a name that is none, or of several; when the one takes away all of the other */
 export function maskOfNames(members: readonly NodeView[], { only, not }: Names): JobMask {
   const numbers = (words: Names['only']) => words?.map((word) => findNode(members, word).number);
-  return maskOf(numbers(only), numbers(not));
+  const mask = maskOf(numbers(only), numbers(not));
+  if (mask.nodes.length === 0 && only !== undefined && not !== undefined)
+    throw leavesNobody(`--only ${only.join(',')} --not ${not.join(',')}`);
+  return mask;
 }
 
 /** Words of `--only` and `--not`. */
@@ -38,7 +41,11 @@ interface Names {
 export function checkMask(mask: JobMask, members: readonly Numbered[]): void {
   const living = members.filter(isLiving);
   if (!mask.filter || living.some(({ number }) => maskAllows(mask, number))) return;
-  throw new PlumpError('PLUMP_USAGE', `${maskText(mask, members)} leaves no member that the job may be on`, {
+  throw leavesNobody(maskText(mask, members));
+}
+
+function leavesNobody(words: string): PlumpError {
+  return new PlumpError('PLUMP_USAGE', `${words} leaves no member that the job may be on`, {
     hint: "'plumpos nodes' lists the members",
   });
 }

@@ -1,6 +1,7 @@
 import test from 'ava';
-import { checkMask, maskAllows, maskOf, maskText } from '#runtime/core/jobs/job-mask.ts';
+import { checkMask, maskAllows, maskOf, maskOfNames, maskText } from '#runtime/core/jobs/job-mask.ts';
 import { NO_MASK } from '#runtime/model/job-mask.ts';
+import { memberEntry } from '../../../helpers/member-room.ts';
 
 const members = [
   { number: 1, name: 'head', state: 'alive' },
@@ -28,4 +29,13 @@ test('a mask that leaves nobody who lives is refused in one sentence', (t) => {
   ] as const)
     t.throws(() => checkMask(maskOf(only, not), members), { code: 'PLUMP_USAGE', message });
   t.is(maskText(NO_MASK, members), '');
+});
+
+test('--not that takes away all of --only is refused in the words that were typed', (t) => {
+  const views = members.map((one) => ({ ...memberEntry(one.number), ...one, addresses: [], self: false, silentMs: 0 }));
+  t.deepEqual(maskOfNames(views, { only: ['head', 'n1'], not: ['n1'] }).nodes, [1]);
+  t.throws(() => maskOfNames(views, { only: ['n1'], not: ['head', '0x0002'] }), {
+    code: 'PLUMP_USAGE',
+    message: '--only n1 --not head,0x0002 leaves no member that the job may be on',
+  });
 });
