@@ -24,6 +24,7 @@ const MOST_REMEMBERED = 4096;
 export class Contacts {
   readonly #clock: Clock;
   readonly #heard = new Map<string, number>();
+  readonly #heardLate = new Map<string, number>();
   readonly #memory: MemberMemory;
   readonly #seen: Map<string, SeenMember>;
   #members: readonly NodeView[] = [];
@@ -36,6 +37,18 @@ export class Contacts {
 
   heard(member: string): void {
     this.#heard.set(member, this.#clock.now());
+    this.#heardLate.delete(member);
+  }
+
+  /** It answered, but so late that nothing can be asked of it: it stays silent for all but {@link lifelessMs}. */
+  heardLate(member: string): void {
+    this.#heardLate.set(member, this.#clock.now());
+  }
+
+  /** Since it last answered, however late. */
+  lifelessMs(member: string): number {
+    const late = this.#heardLate.get(member);
+    return late === undefined ? this.silentMs(member) : this.#clock.now() - late;
   }
 
   /** Since it last answered; counted from the first question for one never heard. */

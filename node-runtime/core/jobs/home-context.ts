@@ -68,6 +68,8 @@ export interface HomeDeps {
   readonly memory: MemberMemory;
   readonly relay: RelayTable;
   host(member: string): HostOps;
+  /** Asks a member for any answer, and waits for it much longer than for others. @throws PlumpError PLUMP_UNREACHABLE when none comes */
+  signOfLife(member: string): Promise<void>;
   /** Everybody, this member too. */
   members(): readonly NodeView[];
   /** Every member jobs could be on, with its load now. */

@@ -31,6 +31,7 @@ export class HostWatch {
   readonly #home: HomeContext;
   readonly #settledAt = new Map<string, number>();
   readonly #asking = new Set<string>();
+  readonly #awaited = new Set<string>();
   readonly #paying = new Set<string>();
   /** Members asked once since they came: what an agent before us left there is found. */
   readonly #looked = new Set<string>();
@@ -85,9 +86,23 @@ export class HostWatch {
       this.#looked.add(member);
       this.#compare(member, views, askedAt);
     } catch {
-      // Its silence is judged by the clock.
+      void this.#awaitLife(member);
     } finally {
       this.#asking.delete(member);
+    }
+  }
+
+  /** An overworked host answers each question after it was given up, while its jobs run well: one at a time is left open for it. */
+  async #awaitLife(member: string): Promise<void> {
+    if (this.#awaited.has(member)) return;
+    this.#awaited.add(member);
+    try {
+      await this.#home.signOfLife(member);
+      this.#home.contacts.heardLate(member);
+    } catch {
+      // Its silence is judged by the clock.
+    } finally {
+      this.#awaited.delete(member);
     }
   }
 
@@ -132,7 +147,7 @@ export class HostWatch {
     const { contacts } = this.#home;
     const name = contacts.name(job.host);
     const fate = contacts.fate(job.host);
-    const silent = contacts.silentMs(job.host);
+    const silent = contacts.lifelessMs(job.host);
     if (fate === 'rebooted') this.#end(job, `its host ${name} was rebooted`);
     else if (fate === 'left') this.#end(job, `its host ${name} left the cluster`);
     else if (silent >= job.wish.lostTtlMs)

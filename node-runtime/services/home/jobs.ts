@@ -204,6 +204,7 @@ function makeHome(
       memory: memoryOf(deps),
       relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
       host: (member) => withFaults('home', member === self ? withFaults('host', gate.for(self)) : client.host(member)),
+      signOfLife: async (member) => (member === self ? undefined : client.signOfLife(member)),
       members,
       places: () => places.get(),
       settings: () => settings.forHome(),

@@ -30,6 +30,8 @@ const MOST_SOCKETS = 32;
 /** A member that does not answer so often in a row while it works for us has gone. */
 const PING_MS = 7000;
 const MOST_MISSED = 2;
+/** Who answers within this time lives, though nobody can work with it. */
+const LIFE_MS = 90_000;
 /** Images that do not get on for so long never arrive. */
 const STALLED_MS = 20_000;
 /** CRIU may have nothing to send for so long: it packs what lies in /dev/shm. */
@@ -60,6 +62,11 @@ export class MemberClient implements Disposable {
 
   async time(member: string): Promise<number> {
     return (await this.#call(member, 'time', TIME_CALL, [])) as number;
+  }
+
+  /** Ends with any answer, also a very late one. @throws PlumpError PLUMP_UNREACHABLE when none comes */
+  async signOfLife(member: string): Promise<void> {
+    await this.#ask(member, 'time', [], AbortSignal.timeout(LIFE_MS));
   }
 
   async keep(member: string, own: Keepsake): Promise<Keepsake | undefined> {

@@ -5,7 +5,7 @@ import type { HomeDeps, RelayTable } from '#runtime/core/jobs/home-context.ts';
 import { Home } from '#runtime/core/jobs/home.ts';
 import type { Job } from '#runtime/core/jobs/job.ts';
 import type { StartAnswer } from '#runtime/core/jobs/launch.ts';
-import type { HomeKernel, HomeOps, HostOps } from '#runtime/model/guest-ops.ts';
+import type { HomeKernel, HomeOps } from '#runtime/model/guest-ops.ts';
 import type { SweepReport } from '#runtime/model/job.ts';
 import { expelGuests } from '#runtime/services/home/sweep.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';
@@ -19,7 +19,8 @@ import type { RoomOptions } from './room-options.ts';
 import { placesOf, type RoomMember, viewsOf } from './room-member.ts';
 import { SentSignals } from './sent-signals.ts';
 import { jobsIn, nobodyYet, type Program, SETTINGS, startRequest } from './start-request.ts';
-import { atHome, failsOnce, homeOverWire, type MessageFault, mortal, overWire, unlessItBreaks } from './wire.ts';
+import { waysToHosts } from './ways-to-hosts.ts';
+import { failsOnce, homeOverWire, type MessageFault, mortal, unlessItBreaks } from './wire.ts';
 
 const TICK_MS = 500;
 /** As services/home/jobs.ts gives guests to leave. */
@@ -266,17 +267,12 @@ export class MoveRoom {
 
   #deps(alive: () => boolean): Omit<HomeDeps, 'clock'> {
     const self = this.homeAddress;
-    const world = {
+    const room = {
       clock: this.clock,
-      reaches: (host: MemoryHost) => this.reaches('home', host.name) && this.members.get(host.overlay)?.host === host,
+      members: this.members,
+      hears: (name: string) => this.reaches('home', name),
       point: (label: string) => this.#point(label),
       takeFault: () => this.#takeFault(),
-    };
-    const host = (member: string): HostOps => {
-      const found = this.members.get(member);
-      if (found === undefined) throw new Error(`no member ${member}`);
-      const door = () => found.gate.for(self);
-      return mortal(member === self ? atHome(world, door(), alive) : overWire(world, found.host, door), alive);
     };
     return {
       self,
@@ -293,7 +289,7 @@ export class MoveRoom {
       ),
       memory: this.files.memory,
       relay: mortal(failsOnce(this.deputies.relay(), this.failing), alive),
-      host,
+      ...waysToHosts(room, self, alive),
       members: () => viewsOf([...this.members.values()], this.homeAddress),
       places: () => Promise.resolve(placesOf([...this.members.values()], this.homeAddress)),
       settings: () => this.settings,

@@ -15,6 +15,8 @@ export interface RoomMember {
   left: boolean;
   /** The others are not sure that it lives. */
   doubted: boolean;
+  /** Its agent answers only after so long, which no question waits for but that for a sign of life. */
+  lateMs?: number | undefined;
   gate: GuestGate;
   /** Features of its CPU, where those are not the usual. */
   cpuFlags?: readonly string[];

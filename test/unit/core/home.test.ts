@@ -199,6 +199,38 @@ test('a job given up beside another of its user: that one waits until the copy i
   t.deepEqual(room.files.wrong, []);
 });
 
+test('a host that answers everything too late keeps its jobs for as long as it does answer', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1', { lostTtlMs: 60_000 });
+  room.member('n1').lateMs = 30_000;
+  await room.clock.passGently(600_000);
+  t.deepEqual([room.home.view(job).state, job.end], ['lost', undefined]);
+  room.member('n1').lateMs = undefined;
+  await room.clock.passGently(10_000);
+  t.is(room.home.view(job).state, 'running');
+  room.member('n1').lateMs = 30_000;
+  await room.clock.passGently(100_000);
+  room.powerOff('n1');
+  await room.clock.passGently(65_000);
+  t.is(job.end?.status, 125);
+  t.regex(job.end?.text ?? '', /^its host n1 has been silent for 6\d s$/);
+  t.deepEqual(room.files.wrong, []);
+});
+
+test('a host that answers too late cannot kill a copy that was given up: nothing of that user is written from there', async (t) => {
+  const room = new MoveRoom();
+  const forgotten = await room.run('n1', { pid: 5001 });
+  await room.run('n1', { pid: 5002 });
+  room.member('n1').lateMs = 8000;
+  await room.clock.passGently(30_000);
+  await room.outcome(room.home.forget(forgotten));
+  for (let second = 0; second < 60; second++) {
+    t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
+    await room.clock.passGently(1000);
+  }
+  t.deepEqual(room.files.wrong, []);
+});
+
 test('a job whose deputy was killed has ended, as far as anybody can tell', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1', { pid: 6001 });

@@ -1,0 +1,38 @@
+import { sleep } from '#runtime/base/clock.ts';
+import { PlumpError } from '#runtime/base/errors.ts';
+import type { HomeDeps } from '#runtime/core/jobs/home-context.ts';
+import type { MemoryHost } from './memory-host.ts';
+import type { RoomMember } from './room-member.ts';
+import { atHome, mortal, overWire, type WireWorld } from './wire.ts';
+
+/** The room, as far as home's messages pass it. */
+interface Room extends Omit<WireWorld, 'reaches'> {
+  readonly members: ReadonlyMap<string, RoomMember>;
+  /** Does home's agent hear that of this member? */
+  hears(name: string): boolean;
+}
+
+/** How the agent of home at `self` reaches the members, for as long as it is alive. */
+export function waysToHosts(room: Room, self: string, alive: () => boolean): Pick<HomeDeps, 'host' | 'signOfLife'> {
+  const { clock, members } = room;
+  const isThere = (host: MemoryHost) => room.hears(host.name) && members.get(host.overlay)?.host === host;
+  const reaches = (host: MemoryHost) => isThere(host) && members.get(host.overlay)?.lateMs === undefined;
+  const world = { ...room, reaches };
+  const find = (member: string): RoomMember => {
+    const found = members.get(member);
+    if (found === undefined) throw new Error(`no member ${member}`);
+    return found;
+  };
+  return {
+    host: (member) => {
+      const found = find(member);
+      const door = () => found.gate.for(self);
+      return mortal(member === self ? atHome(world, door(), alive) : overWire(world, found.host, door), alive);
+    },
+    signOfLife: async (member) => {
+      const { host, lateMs = 0 } = find(member);
+      await sleep(clock, lateMs);
+      if (!isThere(host)) throw new PlumpError('PLUMP_UNREACHABLE', 'no answer');
+    },
+  };
+}
