@@ -5,6 +5,8 @@ const MODULUS = 65_521;
 
 /** A trial this long tells how fast a machine loops, whatever starting a program takes (s). */
 const TRIAL_S = 2;
+/** The last trial is this part of a loop, where that is longer: a machine that shares its host is not equally fast in all seconds. */
+const TRIAL_PART = 1 / 10;
 const FIRST_ROUNDS = 50_000;
 
 /**
@@ -34,8 +36,10 @@ export function loopResult(rounds: number): number {
  */
 export async function roundsFor(seconds: number, time: (rounds: number) => Promise<number>): Promise<number> {
   const enough = Math.min(TRIAL_S, seconds / 4);
-  for (let rounds = FIRST_ROUNDS; ; rounds *= 4) {
-    const took = await time(rounds);
-    if (took >= enough) return Math.max(1, Math.round((rounds / took) * seconds));
-  }
+  let rounds = FIRST_ROUNDS;
+  let took = await time(rounds);
+  while (took < enough) took = await time((rounds *= 4));
+  const roundsIn = (wanted: number) => Math.max(1, Math.round((rounds / took) * wanted));
+  if (2 * took < TRIAL_PART * seconds) took = await time((rounds = roundsIn(TRIAL_PART * seconds)));
+  return roundsIn(seconds);
 }

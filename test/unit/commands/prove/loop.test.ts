@@ -18,6 +18,8 @@ test('a loop is made to take so many seconds, by a trial that is long enough to 
     return 0.1 + rounds / 1_000_000;
   };
   const rounds = await roundsFor(120, slow);
-  t.true(rounds > 110_000_000 && rounds < 120_000_000, `${rounds}`);
-  t.deepEqual(tried, [50_000, 200_000, 800_000, 3_200_000]);
+  t.true(rounds > 118_000_000 && rounds < 120_000_000, `${rounds}`);
+  t.deepEqual(tried.splice(0), [50_000, 200_000, 800_000, 3_200_000, 11_636_364]);
+  await roundsFor(40, slow);
+  t.deepEqual(tried, [50_000, 200_000, 800_000, 3_200_000], 'for a short one that was long enough');
 });
