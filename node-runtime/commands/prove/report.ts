@@ -65,7 +65,7 @@ export function reportOf(plan: ProvePlan, seconds: number, rounds: number, measu
     },
     ...(both === undefined ? {} : { ofIdeal: rounded(both.ideal / both.many) }),
     runs: Object.fromEntries(Object.entries(runs).map(([name, run]) => [name, roundedRun(run)])),
-    remarks: [...remarksOf(plan), ...(busy ? [busyRemark(plan)] : [])],
+    remarks: [...remarksOf(plan), ...(busy ? [busyRemark(plan)] : []), ...unsteadyRemarks(plan, ceiling)],
   };
 }
 
@@ -95,6 +95,13 @@ export function reportText(report: ProveReport): string {
 function busyRemark({ expected }: ProvePlan): string {
   const least = (IDLE_SHARE * expected).toFixed(2);
   return `the ceiling is below ${least}: something else ran on these machines, or on the host they share`;
+}
+
+/** By hand each CPU of home still has a loop: no more can be gained than it had loops before. */
+function unsteadyRemarks({ loops, home }: ProvePlan, ceiling: number): string[] {
+  const most = loops / home.cpus;
+  if (IDLE_SHARE * ceiling <= most) return [];
+  return [`no ceiling can be above ${most.toFixed(2)}: ${home.name} was not equally fast in all runs, try again`];
 }
 
 function plotLine(name: string, value: number, most: number, more: string): string {

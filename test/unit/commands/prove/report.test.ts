@@ -72,3 +72,9 @@ test('a ceiling below 1.9 is a busy host, and a wrong result is named', (t) => {
   t.regex(text, /^note: the ceiling is below 1\.90: something else ran on these machines, or on the host they share$/m);
   t.notRegex(text, /every result/);
 });
+
+test('a ceiling well above what can be is called a machine whose speed has changed', (t) => {
+  const remarks = (seconds: number) => reportOf(plan, 120, 1_000_000, { ...measured, byHand: phase(seconds) }).remarks;
+  t.deepEqual(remarks(117), []);
+  t.deepEqual(remarks(104), ['no ceiling can be above 2.00: n1 was not equally fast in all runs, try again']);
+});
