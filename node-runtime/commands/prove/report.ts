@@ -101,7 +101,8 @@ function busyRemark({ expected }: ProvePlan): string {
 function unsteadyRemarks({ loops, home }: ProvePlan, ceiling: number): string[] {
   const most = loops / home.cpus;
   if (IDLE_SHARE * ceiling <= most) return [];
-  return [`no ceiling can be above ${most.toFixed(2)}: ${home.name} was not equally fast in all runs, try again`];
+  const why = `${home.name} was slower while it held all loops, so the speed-up is too high, too`;
+  return [`the ceiling is above ${most.toFixed(2)}: ${why}`];
 }
 
 function plotLine(name: string, value: number, most: number, more: string): string {

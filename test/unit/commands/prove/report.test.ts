@@ -73,8 +73,10 @@ test('a ceiling below 1.9 is a busy host, and a wrong result is named', (t) => {
   t.notRegex(text, /every result/);
 });
 
-test('a ceiling well above what can be is called a machine whose speed has changed', (t) => {
+test('a ceiling well above what can be is told, and what it means for the speed-up', (t) => {
   const remarks = (seconds: number) => reportOf(plan, 120, 1_000_000, { ...measured, byHand: phase(seconds) }).remarks;
   t.deepEqual(remarks(117), []);
-  t.deepEqual(remarks(104), ['no ceiling can be above 2.00: n1 was not equally fast in all runs, try again']);
+  t.deepEqual(remarks(104), [
+    'the ceiling is above 2.00: n1 was slower while it held all loops, so the speed-up is too high, too',
+  ]);
 });
