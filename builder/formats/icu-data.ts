@@ -22,7 +22,7 @@ export interface IcuTrim {
 }
 
 const FEWEST_ITEMS = 500;
-const MOST_ITEMS = 20_000;
+const MAX_ITEMS = 20_000;
 
 /**
  * Trims the ICU common data embedded in a program to its root and English resources, in place: the table of contents is packed,
@@ -76,7 +76,7 @@ function readTable(program: Buffer, start: number): IcuTable | undefined {
   const base = start + headerSize;
   if (!isHeader || base + 4 > program.length) return undefined;
   const count = program.readUInt32LE(base);
-  if (count < FEWEST_ITEMS || count > MOST_ITEMS || base + 4 + 8 * count > program.length) return undefined;
+  if (count < FEWEST_ITEMS || count > MAX_ITEMS || base + 4 + 8 * count > program.length) return undefined;
   const offsets = Array.from({ length: count }, (_, i) => ({
     nameOffset: program.readUInt32LE(base + 4 + 8 * i),
     dataOffset: program.readUInt32LE(base + 8 + 8 * i),

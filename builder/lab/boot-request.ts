@@ -1,5 +1,5 @@
 import { PlumpError } from '#runtime/base/errors.ts';
-import { LEAST_RAM_MB } from '#runtime/model/manifest.ts';
+import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 import type { Drive, Firmware, InitrdPart, Nic, VmSpec } from './types.ts';
 
 /** How an image reaches a virtual PC. `kernel`: handed over by QEMU, without any loader. */
@@ -58,7 +58,7 @@ export function checkBootRequest(request: BootRequest): void {
       'with Secure Boot the firmware starts signed loaders only: --medium kernel has none',
       'choose --medium cd',
     );
-  const least = medium === 'kernel' ? UEFI_LEAST_MB : LEAST_RAM_MB.uefi;
+  const least = medium === 'kernel' ? UEFI_MIN_MB : MIN_RAM_MB.uefi;
   if (firmware !== 'bios' && request.memoryMB < least)
     throw usage(
       `with ${request.memoryMB} MB the virtual PC does not get past its UEFI firmware and menu`,
@@ -68,7 +68,7 @@ export function checkBootRequest(request: BootRequest): void {
 }
 
 /** Of OVMF (evidence f1 §2): below, the screen stays black. */
-const UEFI_LEAST_MB = 112;
+const UEFI_MIN_MB = 112;
 const WHERE_APPEND = 'it works with --firmware bios, with --medium pxe and with --medium kernel';
 
 /** The virtual PC for a request. Pure. */

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { shownPath } from '../render/shown-path.ts';
 import type { BuildOptions } from '../plan/build-options.ts';
 import { secretPlaces } from '../plan/build-plan.ts';
-import { LEAST_RAM_MB } from '#runtime/model/manifest.ts';
+import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 import { type BuildContext, made } from '../steps/build-context.ts';
 
 /** What a finished build says: for people, and as data. */
@@ -21,7 +21,7 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
     iso,
     image: made(context, 'identity').slice(0, 16),
     sizes,
-    minimumRamMB: LEAST_RAM_MB,
+    minimumRamMB: MIN_RAM_MB,
     seconds: Math.round(seconds * 10) / 10,
   };
   const shown = shownPath(iso, plan.cwd);
@@ -31,7 +31,7 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
     ...Object.entries(sizes)
       .filter(([name]) => name !== 'iso')
       .map(([name, size]) => `  ${name.padEnd(28)} ${megabytes(size).padStart(9)}`),
-    `Least RAM of a node: ${LEAST_RAM_MB.cd} MB from CD or USB stick, ${LEAST_RAM_MB.pxe} MB from the network (BIOS); ${LEAST_RAM_MB.uefi} MB with UEFI.`,
+    `Least RAM of a node: ${MIN_RAM_MB.cd} MB from CD or USB stick, ${MIN_RAM_MB.pxe} MB from the network (BIOS); ${MIN_RAM_MB.uefi} MB with UEFI.`,
     ...secretLines(plan.options, shownPath(plan.keyFile, plan.cwd)),
     ...shellLines(plan.options),
     '',

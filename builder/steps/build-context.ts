@@ -3,8 +3,28 @@ import type { AptRoot } from '../host/apt-root.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import type { BuildPlan } from '../plan/build-plan.ts';
 import type { RootTree } from '../plan/root-tree.ts';
-import type { KernelPart } from './kernel-part.ts';
+import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
+import type { KernelSource } from '../plan/kernel-sources.ts';
+import type { ModuleFile } from './pack-modules.ts';
+import type { PreparedKernel } from './prepare-kernels.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
+
+/** A kernel ready for the medium. */
+export interface KernelPart {
+  readonly name: string;
+  readonly release: string;
+  readonly form: KernelSource['form'];
+  /** Where it came from, for messages and the manifest. */
+  readonly source: string;
+  /** Name of the finished part in the cache: changes with everything it is made of. */
+  readonly identity: string;
+  readonly image: string;
+  readonly modules: string;
+  readonly initrdModules: readonly ModuleFile[];
+  readonly config: PreparedKernel['config'];
+  readonly findings: readonly KernelFinding[];
+  readonly why: string | undefined;
+}
 
 /** What the steps of a build hand on to each other. A field is there once the step that makes it has run. */
 export interface BuildContext {

@@ -33,7 +33,7 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
 
 /**
  * @param out folder for agent.cjs and tools.cjs.
- * @param faults lets tests say where something is to fail (node-runtime/services/faults.ts).
+ * @param faults lets tests say where something is to fail (node-runtime/rpc/faults.ts).
  */
 export async function bundle(root: string, out: string, faults: boolean) {
   return build({

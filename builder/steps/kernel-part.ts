@@ -9,26 +9,9 @@ import type { StepInputs } from '../cache/step-cache.ts';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
 import { checkKernelName, nameFromRelease, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
-import { type BuildContext, made } from './build-context.ts';
+import { type BuildContext, type KernelPart, made } from './build-context.ts';
 import { chosenModules, type ModuleFile, squashModules } from './pack-modules.ts';
-import { type PreparedKernel, prepareKernel } from './prepare-kernels.ts';
-
-/** A kernel ready for the medium. */
-export interface KernelPart {
-  readonly name: string;
-  readonly release: string;
-  readonly form: KernelSource['form'];
-  /** Where it came from, for messages and the manifest. */
-  readonly source: string;
-  /** Name of the finished part in the cache: changes with everything it is made of. */
-  readonly identity: string;
-  readonly image: string;
-  readonly modules: string;
-  readonly initrdModules: readonly ModuleFile[];
-  readonly config: PreparedKernel['config'];
-  readonly findings: readonly KernelFinding[];
-  readonly why: string | undefined;
-}
+import { prepareKernel } from './prepare-kernels.ts';
 
 /** In the folder of a finished part: its files on the node, for the manifest. */
 export const FILE_LIST = 'files.json';

@@ -8,7 +8,8 @@ import { hashFile } from '../cache/hash-files.ts';
 import { openIso } from '../formats/iso.ts';
 import { readAt } from '../host/read-at.ts';
 import { type BuildContext, made } from './build-context.ts';
-import { type KernelPart, FILE_LIST } from './kernel-part.ts';
+import type { KernelPart } from './build-context.ts';
+import { FILE_LIST } from './kernel-part.ts';
 import { SECURE_BOOT_CHAIN } from './make-iso.ts';
 import { kernelPackage } from './manifest-packages.ts';
 

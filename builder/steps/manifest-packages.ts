@@ -4,7 +4,7 @@ import type { ManifestPackage } from '#runtime/model/manifest.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { bundledPackages } from './bundle-runtime.ts';
-import type { KernelPart } from './kernel-part.ts';
+import type { KernelPart } from './build-context.ts';
 import { LOADERS, SIGNED_LOADERS } from './licences.ts';
 import type { MediumParts } from './make-iso.ts';
 import { debianPackage, loaderPackages, npmPackages } from './source-packages.ts';

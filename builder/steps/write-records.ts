@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { LEAST_RAM_MB, type Manifest, type ManifestFile } from '#runtime/model/manifest.ts';
+import { MIN_RAM_MB, type Manifest, type ManifestFile } from '#runtime/model/manifest.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import { renderSbom } from '../render/sbom.ts';
 import { type BuildContext, made } from './build-context.ts';
@@ -29,7 +29,7 @@ export async function writeRecords(
     secureBoot: parts.secureBoot,
     kernels: made(context, 'kernels').map(({ name, release, form }) => ({ name, release, form })),
     sizes: await partSizes(parts, path.join(folder, 'plumpos.iso')),
-    minimumRamMB: LEAST_RAM_MB,
+    minimumRamMB: MIN_RAM_MB,
     packages: await allPackages(context, parts),
     files: [
       ...(await nodeFiles(context)),

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { messageOf, PlumpError } from './errors.ts';
 import { nearest } from './nearest.ts';
 import type { OptionTable } from './options.ts';
-import { strangersPath } from './trusted-path.ts';
+import { findUntrustedPath } from './trusted-path.ts';
 
 const NAME = 'plumpos.config.json';
 
@@ -21,7 +21,7 @@ export function readConfigFile(
   const file = path.join(cwd, NAME);
   const text = textOf(file);
   if (text === undefined) return {};
-  if (strangersPath([file]) !== undefined)
+  if (findUntrustedPath([file]) !== undefined)
     throw wrong(`${file} is somebody else's, who is not to tell root what to do`, 'go to another folder');
   const all = asObject(parse(text, file), `${file} must be an object of verbs`);
   refuseUnknown(Object.keys(all), verbs, (name) => `${file}: there is no verb '${name}'`);

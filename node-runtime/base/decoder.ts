@@ -16,8 +16,8 @@ type FromShape<S extends Shape> = {
 } & { readonly [K in OptionalKeys<S>]?: Exclude<Decoded<S[K]>, undefined> };
 
 /** Texts from outside are no longer than this unless their decoder says otherwise. */
-const MOST_TEXT = 4096;
-const MOST_ITEMS = 65_536;
+const MAX_TEXT = 4096;
+const MAX_ITEMS = 65_536;
 
 /** An object with exactly these fields; those made with {@link optional} may be missing. */
 export function object<const S extends Shape>(shape: S): Decoder<FromShape<S>> {
@@ -35,7 +35,7 @@ export function object<const S extends Shape>(shape: S): Decoder<FromShape<S>> {
 }
 
 /** A list; longer than `most` is refused. */
-export function list<T>(item: Decoder<T>, most = MOST_ITEMS): Decoder<readonly T[]> {
+export function list<T>(item: Decoder<T>, most = MAX_ITEMS): Decoder<readonly T[]> {
   return (value, where) => {
     if (!Array.isArray(value) || value.length > most) throw refuse(where, `a list of at most ${most}`, value);
     return value.map((one, index) => item(one, `${where}[${index}]`));
@@ -66,7 +66,7 @@ export function optional<T>(decode: Decoder<T>): Decoder<T | undefined> {
 }
 
 /** A text; `pattern` must match all of it. */
-export function text({ most = MOST_TEXT, pattern }: { most?: number; pattern?: RegExp } = {}): Decoder<string> {
+export function text({ most = MAX_TEXT, pattern }: { most?: number; pattern?: RegExp } = {}): Decoder<string> {
   return (value, where) => {
     if (typeof value !== 'string' || value.length > most) throw refuse(where, `a text of at most ${most}`, value);
     if (pattern !== undefined && !pattern.test(value)) throw refuse(where, `like ${pattern.source}`, value);

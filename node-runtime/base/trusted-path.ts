@@ -9,7 +9,7 @@ const STICKY = 0o1000;
  * called sudo, nor the owner of the program that runs. Undefined: there is none, or this is not root. What is not there counts as
  * trusted: its folder says who could put it there.
  */
-export function strangersPath(paths: readonly string[]): string | undefined {
+export function findUntrustedPath(paths: readonly string[]): string | undefined {
   if (process.getuid?.() !== 0) return undefined;
   const known = [
     { uid: 0, gid: 0 },

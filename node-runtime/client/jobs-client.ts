@@ -1,7 +1,15 @@
 import { textOf } from '../base/byte-text.ts';
 import { amount, boolean, choice, integer, list, object, optional, text, type Decoder } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
-import type { HostedView, JobView, MoveReport, PlaceView, SteerWords, SweepReport, WhyView } from '../model/job.ts';
+import type {
+  HostedView,
+  JobView,
+  MoveReport,
+  PlaceView,
+  JobPolicyRequest,
+  SweepReport,
+  WhyView,
+} from '../model/job.ts';
 
 /** Jobs as the verbs see them: everything is asked of the agent of this machine. */
 export interface JobsClient {
@@ -13,7 +21,7 @@ export interface JobsClient {
   signal(pid: number, signal: number): Promise<void>;
   nice(pid: number, nice: number): Promise<void>;
   /** Locks it, masks it, says what kind of job it is. */
-  steer(pid: number, change: SteerWords): Promise<void>;
+  steer(pid: number, change: JobPolicyRequest): Promise<void>;
   forget(pid: number): Promise<void>;
   /** The job as it is after some seconds at the latest. */
   wait(pid: number): Promise<JobView>;

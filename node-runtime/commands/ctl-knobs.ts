@@ -1,6 +1,6 @@
 import { PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
-import { MOST_INTERVAL_S } from '../model/decay.ts';
+import { MAX_INTERVAL_S } from '../model/decay.ts';
 import { findNode } from '../model/find-node.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 import { speedOf } from './ctl-speed.ts';
@@ -36,7 +36,7 @@ export const CTL_KNOBS: Readonly<Record<string, (words: Words, show: Show) => Pr
 
 /** A decay a person typed: INTERVAL in seconds, or that with SLOW and FAST in parts of 1000. @throws PlumpError PLUMP_USAGE */
 export function decayOf([interval, slow, fast]: Words): Readonly<Record<string, number>> {
-  const decaySeconds = numberOf(interval, 1, MOST_INTERVAL_S);
+  const decaySeconds = numberOf(interval, 1, MAX_INTERVAL_S);
   if (slow === undefined && fast === undefined) return { decaySeconds };
   const [slowDecay, fastDecay] = [numberOf(slow, 0, 1000), numberOf(fast, 0, 1000)];
   return { decaySeconds, slowDecay, fastDecay };
@@ -49,7 +49,7 @@ function numberOf(word: string | undefined, least: number, most: number): number
     'PLUMP_USAGE',
     `plumpos ctl setdecay: ${word === undefined ? 'a number is missing' : `'${word}' cannot be`}`,
     {
-      hint: `setdecay INTERVAL [SLOW FAST]: seconds from 1 to ${MOST_INTERVAL_S}, and parts of 1000 that are left after so long`,
+      hint: `setdecay INTERVAL [SLOW FAST]: seconds from 1 to ${MAX_INTERVAL_S}, and parts of 1000 that are left after so long`,
     },
   );
 }

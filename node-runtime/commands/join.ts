@@ -4,13 +4,13 @@ import path from 'node:path';
 import { completionScript } from '../base/completion.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { manPage } from '../base/man-page.ts';
-import { pathsFrom, strangersPath } from '../base/trusted-path.ts';
+import { pathsFrom, findUntrustedPath } from '../base/trusted-path.ts';
 import { defineVerb, type Io, type Program } from '../base/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode, encodeJoinCode } from '../model/join-code.ts';
 import { lanPorts } from '../model/ports.ts';
 import { PATHS } from '../model/paths.ts';
-import { readKeyFile } from '../system/key-file.ts';
+import { readKeyFile } from '../linux/key-file.ts';
 import { waitJoined } from './wait-joined.ts';
 
 const OPTIONS = {
@@ -73,7 +73,7 @@ function findSecret(key: string | undefined, code: string | undefined, io: Io): 
   if (key !== undefined) return readKeyFile(path.resolve(io.cwd, key));
   const here = path.join(io.cwd, 'cluster.key');
   if (!existsSync(here)) return undefined;
-  const strange = strangersPath(pathsFrom(io.cwd, here));
+  const strange = findUntrustedPath(pathsFrom(io.cwd, here));
   if (strange === undefined) return readKeyFile(here);
   throw new PlumpError('PLUMP_KEY', `${here}: somebody else can change ${strange}, and whose cluster that is`, {
     hint: `if it is right all the same: --key ${here}`,
@@ -101,7 +101,7 @@ async function becomeHead(
     throw new PlumpError('PLUMP_NO_AGENT', 'the agent of this node does not answer', {
       hint: 'it is started again by itself',
     });
-  const { installHead, isHead } = await import('../system/head/head-install.ts');
+  const { installHead, isHead } = await import('../head/head-install.ts');
   if (isHead()) return await wakeUp(secret, io);
   if (secret === undefined)
     throw new PlumpError('PLUMP_KEY', `there is no key: no ${path.join(io.cwd, 'cluster.key')}`, {
@@ -109,7 +109,7 @@ async function becomeHead(
     });
   const file = process.argv[1] ?? '';
   const checkout = path.dirname(path.dirname(file));
-  const { findHeadTree } = await import('../system/head/head-tree.ts');
+  const { findHeadTree } = await import('../head/head-tree.ts');
   const source = findHeadTree(file, [...new Set([io.cwd, checkout])]);
   const { version, commands: names = [] } = program;
   const help = { completion: completionScript(program), manPage: manPage(program) };
@@ -118,7 +118,7 @@ async function becomeHead(
 
 /** A head whose agent does not answer. Without systemd nobody else starts it after a reboot. */
 async function wakeUp(secret: Uint8Array | undefined, io: Io): Promise<void> {
-  const { headSecret, wakeHead } = await import('../system/head/head-install.ts');
+  const { headSecret, wakeHead } = await import('../head/head-install.ts');
   if (secret !== undefined && !Buffer.from(secret).equals(headSecret()))
     throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, of a cluster with another key', {
       hint: "'sudo plumpos leave' first, to join another cluster",
@@ -137,7 +137,7 @@ async function adviseFirewall(io: Io): Promise<void> {
     .nodes()
     .catch(() => []);
   const self = nodes.find((node) => node.self);
-  const { blockingFirewall } = await import('../system/firewall.ts');
+  const { blockingFirewall } = await import('../overlay/linux/firewall.ts');
   const blocking = await blockingFirewall(lanPorts(self?.endpoints[0]?.port));
   if (blocking === undefined) return;
   io.err(`${blocking.text}: other members cannot reach it. To let them in:`);

@@ -5,8 +5,8 @@ import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '../model/join-code.ts';
 import { PATHS } from '../model/paths.ts';
-import { readKeyFile, readKeyFileIfThere, writeKeyFile } from '../system/key-file.ts';
-import { readNodeConfig } from '../system/node-config-file.ts';
+import { readKeyFile, readKeyFileIfThere, writeKeyFile } from '../linux/key-file.ts';
+import { readNodeConfig } from '../linux/node-config-file.ts';
 
 /** `plumpos key`: the cluster secret as a join code. */
 export const keyVerb = defineVerb({

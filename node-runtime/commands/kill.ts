@@ -1,6 +1,6 @@
+import pLimit from 'p-limit';
 import os from 'node:os';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
-import { someAtOnce } from '../base/some-at-once.ts';
 import { defineVerb, type Io, type Verb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { pidOf } from './pid-word.ts';
@@ -51,7 +51,7 @@ async function sendAll(verb: string, words: readonly string[], signal: number, i
       () => [],
       (error: unknown) => [error],
     );
-  const errors = (await someAtOnce(pids, SENT_AT_ONCE, send)).flat();
+  const errors = (await pLimit(SENT_AT_ONCE).map(pids, send)).flat();
   if (pids.length === 1 && errors.length === 1) throw errors[0];
   for (const error of errors) io.err(`plumpos: ${messageOf(error)}`);
   return errors.length === 0 ? EXIT.done : errors.length < pids.length ? EXIT.partly : EXIT.failed;

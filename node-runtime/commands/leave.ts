@@ -18,7 +18,7 @@ export const leaveVerb = defineVerb({
       io.out(values.json ? `${JSON.stringify({ left: true, kind })}\n` : `${text}\n`);
     if (process.getuid?.() !== 0)
       throw new PlumpError('PLUMP_DENIED', 'only root can leave the cluster', { hint: 'sudo plumpos leave' });
-    const { isHead, removeHead } = await import('../system/head/head-install.ts');
+    const { isHead, removeHead } = await import('../head/head-install.ts');
     if (isHead()) {
       await removeHead();
       say('head', 'left: everything the join put on this machine is gone');

@@ -1,9 +1,9 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { AgentClient } from '../client/agent-client.ts';
-import { isMove, MOST_MOVES, moveLines } from '../model/moves.ts';
+import { isMove, MAX_MOVES, moveLines } from '../model/moves.ts';
 
 /** An agent that went may be back so soon (ms). */
-const AGAIN_MS = 1000;
+const RETRY_DELAY_MS = 1000;
 
 /** Tells of the moves so far, and again with each that happens, until the signal aborts; an agent that was started anew is followed again. */
 export async function followMoves(
@@ -16,13 +16,13 @@ export async function followMoves(
     try {
       for await (const event of agent.follow(0, signal)) {
         if (!isMove(event)) continue;
-        moves = [...moves, ...moveLines([event])].slice(-MOST_MOVES);
+        moves = [...moves, ...moveLines([event])].slice(-MAX_MOVES);
         changed(moves);
       }
     } catch {
       // That nobody answers is seen by the question for members.
     }
-    await pause(AGAIN_MS, signal);
+    await pause(RETRY_DELAY_MS, signal);
   }
 }
 

@@ -29,8 +29,8 @@ const TITLES: Readonly<Record<BarKind, string>> = {
 };
 const KEYS = 'l load  s speed  m memory  u utilisation  d dead  t totals  q quit';
 /** Moves that are shown where there is room, and where members want it. */
-const MOST_MOVES = 8;
-const LEAST_MOVES = 3;
+const MAX_MOVES = 8;
+const MIN_MOVES = 3;
 /** With fewer lines there are members only. */
 const ROWS_FOR_KEYS = 4;
 const ROWS_FOR_MOVES = 10;
@@ -78,6 +78,6 @@ function totalsLine(nodes: readonly NodeView[]): string {
 /** After an empty line, so many as there is room beside the members: a few always, in a window of some height. */
 function moveLines(moves: readonly string[], rows: number, room: number): string[] {
   if (moves.length === 0 || rows < ROWS_FOR_MOVES) return [];
-  const most = Math.min(MOST_MOVES, Math.max(LEAST_MOVES, room - 1));
+  const most = Math.min(MAX_MOVES, Math.max(MIN_MOVES, room - 1));
   return ['', ...moves.slice(-most)].map((line) => line.replace(/\p{Cc}/gu, ' '));
 }

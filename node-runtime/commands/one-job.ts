@@ -6,7 +6,7 @@ import { AGENT_AWAY_MS, agentClient } from '../client/agent-client.ts';
 import { PATHS } from '../model/paths.ts';
 import { pidOf } from './pid-word.ts';
 
-const AGAIN_MS = 1000;
+const RETRY_DELAY_MS = 1000;
 
 /** `plumpos renice NICE PID`. */
 export const reniceVerb = defineVerb({
@@ -58,7 +58,7 @@ async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise
     } catch (error) {
       const isAway = error instanceof PlumpError && (error.code === 'PLUMP_NO_AGENT' || error.code === 'PLUMP_BUSY');
       if (!isAway || clock.now() > end || !existsSync(PATHS.run)) throw error;
-      await sleep(clock, AGAIN_MS, signal);
+      await sleep(clock, RETRY_DELAY_MS, signal);
     }
 }
 

@@ -1,5 +1,5 @@
+import pLimit from 'p-limit';
 import { EXIT, messageOf } from '../base/errors.ts';
-import { someAtOnce } from '../base/some-at-once.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { HostedView, JobView, WhyView } from '../model/job.ts';
@@ -38,7 +38,7 @@ export const psVerb = defineVerb({
       io.out(values.json ? `${JSON.stringify(all)}\n` : jobsText(all));
       return EXIT.done;
     }
-    const rows = await someAtOnce(all, ASKED_AT_ONCE, async (job) => {
+    const rows = await pLimit(ASKED_AT_ONCE).map(all, async (job) => {
       const silent = (error: unknown): WhyView => ({ reasons: [messageOf(error)], members: [] });
       const { reasons, members } = await jobs.why(job.pid).catch(silent);
       return { ...job, why: reasons, members };
@@ -115,10 +115,10 @@ function startText(started: string): string {
   return `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
 }
 
-const MOST_COMMAND = 60;
+const MAX_COMMAND = 60;
 
 /** A command line without anything that would move the cursor. */
 export function commandText(command: string): string {
   const readable = withoutControls(command);
-  return readable.length > MOST_COMMAND ? `${readable.slice(0, MOST_COMMAND - 1)}\u2026` : readable;
+  return readable.length > MAX_COMMAND ? `${readable.slice(0, MAX_COMMAND - 1)}\u2026` : readable;
 }

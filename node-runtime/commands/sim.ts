@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { defineVerb, type Io } from '../base/verb.ts';
-import type { Scenario } from '../simulator/scenario.ts';
-import type { SimResult } from '../simulator/sim-result.ts';
+import type { Scenario } from '../balance/simulator/scenario.ts';
+import type { SimResult } from '../balance/simulator/sim-result.ts';
 import { tableText } from '../terminal/table.ts';
 
 /** With more members a run takes longer than one waits without a word. */
@@ -31,7 +31,7 @@ export const simVerb = defineVerb({
   examples: ['plumpos sim --nodes 14 --jobs 56', 'plumpos sim --scenario evening --seed 7 --json'],
   options: OPTIONS,
   run: async ({ values, io }) => {
-    const { playMosix, playOurs } = await import('../simulator/play.ts');
+    const { playMosix, playOurs } = await import('../balance/simulator/play.ts');
     const scenario = await scenarioOf(values, io.cwd);
     const members = scenario.members.reduce((sum, { count }) => sum + count, 0);
     if (members > MANY)
@@ -49,10 +49,10 @@ async function scenarioOf(
   values: { readonly scenario: string | undefined; readonly nodes: number; readonly jobs: number },
   cwd: string,
 ): Promise<Scenario> {
-  const { allOnOne, SCENARIOS } = await import('../simulator/scenarios.ts');
+  const { allOnOne, SCENARIOS } = await import('../balance/simulator/scenarios.ts');
   if (values.scenario === undefined) return allOnOne(values.nodes, values.jobs);
   if (Object.hasOwn(SCENARIOS, values.scenario)) return (SCENARIOS[values.scenario] as () => Scenario)();
-  const { readScenario } = await import('../simulator/scenario-file.ts');
+  const { readScenario } = await import('../balance/simulator/scenario-file.ts');
   return readScenario(textOf(path.resolve(cwd, values.scenario), Object.keys(SCENARIOS)), values.scenario);
 }
 

@@ -3,7 +3,7 @@ import { PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { Status } from '../model/status.ts';
 
-const LOOK_MS = 300;
+const POLL_INTERVAL_MS = 300;
 
 /**
  * Waits until the agent of this machine is in the cluster.
@@ -12,14 +12,14 @@ const LOOK_MS = 300;
 export async function waitJoined(seconds: number, signal: AbortSignal): Promise<Status> {
   let last: Status | undefined;
   const agent = agentClient();
-  for (let waited = 0; waited < seconds * 1000; waited += LOOK_MS) {
+  for (let waited = 0; waited < seconds * 1000; waited += POLL_INTERVAL_MS) {
     signal.throwIfAborted();
     last = await agent.status().catch((error: unknown) => {
       if (error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT') return undefined;
       throw error;
     });
     if (last?.phase === 'joined') return last;
-    await wait(LOOK_MS, undefined, { signal });
+    await wait(POLL_INTERVAL_MS, undefined, { signal });
   }
   const why = last?.checks.filter(({ ok }) => !ok).map(({ text }) => text) ?? ['the agent does not answer'];
   throw new PlumpError(

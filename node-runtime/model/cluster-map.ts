@@ -12,7 +12,7 @@ export interface MapLine {
 
 const HIGHEST = 0xffff;
 /** More members than one could list by hand; each is sought on the network. */
-const MOST_MEMBERS = 4096;
+const MAX_MEMBERS = 4096;
 
 /**
  * Reads a map file as openMosix had it (HOWTO §4.4.2): `NUMBER ADDRESS-OR-NAME COUNT` a line, `ALIAS` in the place of the
@@ -56,7 +56,7 @@ export function mapNumbers(lines: readonly MapLine[]): Map<string, number> {
       if (numbers.has(address)) throw bad(`the map has ${address} twice`);
       numbers.set(address, number + i);
     }
-    if (numbers.size > MOST_MEMBERS) throw bad(`the map has more than ${MOST_MEMBERS} members`);
+    if (numbers.size > MAX_MEMBERS) throw bad(`the map has more than ${MAX_MEMBERS} members`);
   }
   return numbers;
 }

@@ -7,7 +7,7 @@ export interface Decay {
   readonly fast: number;
 }
 
-export const MOST_INTERVAL_S = 3600;
+export const MAX_INTERVAL_S = 3600;
 
 /** What holds where nothing was set: a second; fifteen sixteenths, a quarter. */
 export const DECAY: Decay = { intervalS: 1, slow: 938, fast: 250 };

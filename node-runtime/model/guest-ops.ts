@@ -1,12 +1,12 @@
 import type {
   DumpRecord,
-  GiveAway,
-  Given,
+  OffloadRequest,
+  OffloadResult,
   GuestExit,
   GuestRef,
   GuestView,
   ImageTarget,
-  QuietRecord,
+  QuiesceRecord,
   Reservation,
   Started,
 } from './guest.ts';
@@ -27,7 +27,7 @@ export interface HostOps {
   /** Why it cannot move, in the old words, looked at now; empty when it can. */
   cantmove(ref: GuestRef): Promise<readonly string[]>;
   /** f7 step 3: byte stream closed, network down; it still runs. */
-  quiet(ref: GuestRef, move: number): Promise<QuietRecord>;
+  quiet(ref: GuestRef, move: number): Promise<QuiesceRecord>;
   /** Steps 4 and 5: the memory goes straight to the target. From its success on the guest stays stopped until home answers, however long. */
   dump(ref: GuestRef, to: ImageTarget): Promise<DumpRecord>;
   /** Step 6: all other images. */
@@ -130,5 +130,5 @@ export interface HomeOps {
   /** This member wants to be rid of its guest (expel, leaving): done when it is gone. Rejects with the reason. */
   takeAway(ref: GuestRef): Promise<void>;
   /** The balancer of this member found a better place for its guest. Home decides, moves it, and tells how it went. */
-  giveAway(ref: GuestRef, place: GiveAway): Promise<Given>;
+  giveAway(ref: GuestRef, place: OffloadRequest): Promise<OffloadResult>;
 }

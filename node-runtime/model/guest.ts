@@ -59,12 +59,12 @@ const lock = object({
 });
 
 /** What is noted when a job falls quiet (f7 step 3). */
-export const decodeQuietRecord = object({
+export const decodeQuiesceRecord = object({
   /** Tasks (pids inside) that were stopped before and stay so. */
   stopped: list(integer(1)),
   locks: list(lock),
 });
-export type QuietRecord = Decoded<typeof decodeQuietRecord>;
+export type QuiesceRecord = Decoded<typeof decodeQuiesceRecord>;
 
 /** A task as it was when it left; a restored one that differs is not let run. */
 const taskFacts = object({
@@ -77,7 +77,7 @@ const taskFacts = object({
 
 /** What a source reports with its dump: compared at the target, and by home when the job comes home. */
 export const decodeDumpRecord = object({
-  quiet: decodeQuietRecord,
+  quiet: decodeQuiesceRecord,
   bytes: integer(),
   /** Freeze as CRIU reports it. */
   frozenMs: amount,
@@ -137,29 +137,29 @@ export type GuestExit = Decoded<typeof decodeGuestExit>;
 
 /** Why a balancer moves a job: see `AskReason` of model/load-message. */
 const GIVE_REASONS = ['load', 'memory', 'leave'] as const;
-export type GiveReason = (typeof GIVE_REASONS)[number];
+export type OffloadReason = (typeof GIVE_REASONS)[number];
 
 /** A host's balancer found another place for a guest. */
-export const decodeGiveAway = object({
+export const decodeOffloadRequest = object({
   /** Overlay address of the member that holds room for it. */
   to: overlayAddressText,
   /** The number under which it does. */
   room: integer(0, 2 ** 32 - 1),
   why: choice(...GIVE_REASONS),
 });
-export type GiveAway = Decoded<typeof decodeGiveAway>;
+export type OffloadRequest = Decoded<typeof decodeOffloadRequest>;
 
 /**
  * What became of it: it moved; it stays because home or the job wants so; home has its hands full now; it was begun and
  * failed at the target; or was given up, which may be anybody's fault.
  */
-export const decodeGiven = object({
+export const decodeOffloadResult = object({
   outcome: choice('moved', 'stays', 'busy', 'failed', 'aborted'),
   /** The move was begun: the room that was held for it is used up. */
   begun: optional(boolean),
   text: optional(text({ most: 1024, pattern: NO_CONTROLS })),
 });
-export type Given = Decoded<typeof decodeGiven>;
+export type OffloadResult = Decoded<typeof decodeOffloadResult>;
 
 /** Where images go. */
 export const decodeImageTarget = object({

@@ -49,9 +49,9 @@ const terminal = object({
 });
 
 /** Processes and threads of a job, unless its user's own limit is lower. */
-export const MOST_TASKS = 4096;
+export const MAX_TASKS = 4096;
 /** File systems a job can have of its home. */
-export const MOST_MOUNTS = 256;
+export const MAX_MOUNTS = 256;
 
 /** One real mount of home below /, as every host mounts it, in order (parents first). */
 const decodeHomeMount = object({
@@ -116,7 +116,7 @@ export const decodeJobSpec = object({
   terminal: optional(terminal),
   /** Signals its caller ignores, as hexadecimal bits: bit n - 1 is signal n. */
   ignore: optional(text({ most: 16, pattern: /^[0-9a-f]+$/ })),
-  mounts: list(decodeHomeMount, MOST_MOUNTS),
+  mounts: list(decodeHomeMount, MAX_MOUNTS),
   /** It never leaves home: it sees everything that is mounted there, also what no host could follow (FUSE …). */
   stays: boolean,
   /** Missing: on home's own root, without NFS (only a first start at home). */

@@ -38,7 +38,7 @@ export interface JobView {
 }
 
 /** What can be said of a job that runs: words as its user types them. */
-export interface SteerWords {
+export interface JobPolicyRequest {
   readonly locked?: boolean;
   /** With neither list: it may be everywhere. */
   readonly mask?: { readonly only?: readonly string[] | undefined; readonly not?: readonly string[] | undefined };

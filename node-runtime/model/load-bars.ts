@@ -20,7 +20,7 @@ interface Bar {
 }
 
 /** A bar shorter than this says nothing: then the value stands alone. */
-const LEAST_BAR = 4;
+const MIN_BAR = 4;
 
 /**
  * A line a member, by its number: its name, a bar, the value. Characters any screen has, no line longer than there is room for; when not
@@ -45,13 +45,13 @@ export function loadBars(
 function barLines(nodes: readonly NodeView[], kind: BarKind, scale: number, columns: number): string[] {
   const rows = nodes.map((node) => ({ label: labelOf(node), bar: barOf(node, kind), words: wordsOf(node) }));
   const longest = Math.max(0, ...rows.map(({ label }) => label.length));
-  const name = Math.min(longest, Math.max(LEAST_BAR, Math.floor(columns / 3)));
+  const name = Math.min(longest, Math.max(MIN_BAR, Math.floor(columns / 3)));
   const value = Math.max(0, ...rows.map(({ bar }) => bar?.value.length ?? 0));
   const width = columns - name - value - 3;
   return rows.map(({ label, bar, words }) => {
     const start = `${label.slice(0, name).padEnd(name)}  `;
     if (bar === undefined) return start + words;
-    if (width < LEAST_BAR) return start + bar.value;
+    if (width < MIN_BAR) return start + bar.value;
     return `${start}${drawn(bar, scale, width).padEnd(width)} ${bar.value.padStart(value)}`;
   });
 }

@@ -1,17 +1,17 @@
 import { boolean, type Decoded, integer, object, optional } from '../base/decoder.ts';
-import { MOST_SPEED, STANDARD_SPEED } from './speed.ts';
+import { MAX_SPEED, STANDARD_SPEED } from './speed.ts';
 
 /** Bounds of what gossip carries: an answer is no larger. */
 const MOST = 2 ** 31 - 1;
-const MOST_CPUS = 65_535;
+const MAX_CPUS = 65_535;
 
 /** What a member says of its load: its gossip carries it, and it answers it when it is asked. */
 export const decodeLoadFigures = object({
   /** CPU wanted: 100 = one CPU-bound process. */
   work: integer(0, MOST),
   /** Of one CPU; 10 000 = the reference. */
-  speed: integer(1, MOST_SPEED),
-  cpus: integer(1, MOST_CPUS),
+  speed: integer(1, MAX_SPEED),
+  cpus: integer(1, MAX_CPUS),
   /** Memory a new job could have, MB. */
   freeMB: integer(0, MOST),
   /** It takes no guests. */

@@ -83,7 +83,7 @@ const BODY_BYTES = { push: 0, pull: 0, ask: 17, grant: 10, release: 6 } as const
 /** IPv6 and UDP headers, which belong to what a message costs. */
 const PACKET_BYTES = 48;
 /** Most entries in one message. */
-export const MOST_ENTRIES = Math.floor((LOAD_DATAGRAM_BYTES - HEAD_BYTES) / ENTRY_BYTES);
+export const MAX_ENTRIES = Math.floor((LOAD_DATAGRAM_BYTES - HEAD_BYTES) / ENTRY_BYTES);
 
 /** Bytes of a message inside the overlay, headers included. */
 export function messageBytes(message: LoadMessage): number {

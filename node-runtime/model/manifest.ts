@@ -38,7 +38,7 @@ export interface Manifest {
   readonly kernels: readonly { readonly name: string; readonly release: string; readonly form: string }[];
   /** Bytes by part of the ISO. */
   readonly sizes: Readonly<Record<string, number>>;
-  readonly minimumRamMB: typeof LEAST_RAM_MB;
+  readonly minimumRamMB: typeof MIN_RAM_MB;
   readonly packages: readonly ManifestPackage[];
   readonly files: readonly ManifestFile[];
 }
@@ -47,4 +47,4 @@ export interface Manifest {
  * RAM in MB with which a node reaches `joined`, as measured (docs/benchmarks.md) and 16 MB more. With UEFI the firmware and GRUB want
  * more than the node.
  */
-export const LEAST_RAM_MB = { cd: 144, pxe: 240, uefi: 400 } as const;
+export const MIN_RAM_MB = { cd: 144, pxe: 240, uefi: 400 } as const;

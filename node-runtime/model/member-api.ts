@@ -1,14 +1,14 @@
 import { choice, type Decoder, integer, list, nothing, tuple } from '../base/decoder.ts';
 import {
   decodeDumpRecord,
-  decodeGiveAway,
-  decodeGiven,
+  decodeOffloadRequest,
+  decodeOffloadResult,
   decodeGuestExit,
   decodeGuestRef,
   decodeGuestView,
   decodeImageTarget,
   decodeMemberLoad,
-  decodeQuietRecord,
+  decodeQuiesceRecord,
   decodeReasons,
   decodeReservation,
   decodeStarted,
@@ -33,7 +33,7 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   reserve: { args: tuple(ref, decodeReservation), ...done, ms: 5000 },
   start: { args: tuple(ref, decodeJobSpec, tokenText), value: decodeStarted, ms: 30_000 },
   cantmove: { args: tuple(ref), value: decodeReasons, ms: 30_000 },
-  quiet: { args: tuple(ref, move), value: decodeQuietRecord, ms: 20_000 },
+  quiet: { args: tuple(ref, move), value: decodeQuiesceRecord, ms: 20_000 },
   // As long as images get on: those of a large job take their time on a slow network.
   dump: { args: tuple(ref, decodeImageTarget), value: decodeDumpRecord, ms: 21_600_000 },
   send: { args: tuple(ref, decodeImageTarget), ...done, ms: 21_600_000 },
@@ -57,7 +57,7 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
 export const HOME_CALLS: Readonly<Record<keyof HomeOps, MemberCall>> = {
   exited: { args: tuple(ref, decodeGuestExit), ...done, ms: 10_000 },
   takeAway: { args: tuple(ref), ...done, ms: 900_000 },
-  giveAway: { args: tuple(ref, decodeGiveAway), value: decodeGiven, ms: 900_000 },
+  giveAway: { args: tuple(ref, decodeOffloadRequest), value: decodeOffloadResult, ms: 900_000 },
 };
 
 /** What anybody may ask a member. */

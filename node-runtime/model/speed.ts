@@ -1,8 +1,8 @@
 import { type Decoded, integer, object, optional, text } from '../base/decoder.ts';
 
 /** Bounds of a speed: what is slower is no PC, and what is faster has no room in the load messages of members. */
-export const LEAST_SPEED = 10;
-export const MOST_SPEED = 65_535;
+export const MIN_SPEED = 10;
+export const MAX_SPEED = 65_535;
 
 /** Speed of the reference CPU (MOSIX's STD_SPD). */
 export const STANDARD_SPEED = 10_000;
@@ -30,7 +30,7 @@ export interface CoreRates {
   readonly shared?: Rates;
 }
 
-const worth = integer(LEAST_SPEED, MOST_SPEED);
+const worth = integer(MIN_SPEED, MAX_SPEED);
 
 /** What a machine was measured to be; 10 000 = the reference of docs/balance.md. */
 const decodeMeasuredSpeed = object({
@@ -45,8 +45,8 @@ const decodeMeasuredSpeed = object({
 export type MeasuredSpeed = Decoded<typeof decodeMeasuredSpeed>;
 
 /** What is kept for the next agent; `boot`: the boot id of the machine at that time. */
-export const decodeKeptSpeed = object({ boot: text(), measured: decodeMeasuredSpeed });
-export type KeptSpeed = Decoded<typeof decodeKeptSpeed>;
+export const decodeStoredSpeed = object({ boot: text(), measured: decodeMeasuredSpeed });
+export type StoredSpeed = Decoded<typeof decodeStoredSpeed>;
 
 /** Answer of GET /v1/speed. */
 export const decodeSpeedView = object({

@@ -1,9 +1,9 @@
 import { cpus, loadavg } from 'node:os';
 import { messageOf } from '#runtime/base/errors.ts';
-import { playMosix, playOurs } from '#runtime/simulator/play.ts';
-import type { Scenario } from '#runtime/simulator/scenario.ts';
-import { allOnOne, SCENARIOS } from '#runtime/simulator/scenarios.ts';
-import type { SimResult } from '#runtime/simulator/sim-result.ts';
+import { playMosix, playOurs } from '#runtime/balance/simulator/play.ts';
+import type { Scenario } from '#runtime/balance/simulator/scenario.ts';
+import { allOnOne, SCENARIOS } from '#runtime/balance/simulator/scenarios.ts';
+import type { SimResult } from '#runtime/balance/simulator/sim-result.ts';
 import { cpu } from './balance/cpu.ts';
 import { detection } from './balance/detection.ts';
 import { makespan } from './balance/makespan.ts';
@@ -14,7 +14,7 @@ import { benchValues } from './bench-values.ts';
 
 const SIZES = [14, 100, 200, 400, 800, 1600, 3200, 6400, 10_000];
 /** The rule of MOSIX is not played on more members: it does not get there in the time given. */
-const MOST_MOSIX = 400;
+const MAX_MOSIX = 400;
 
 const OPTIONS = {
   most: { type: 'integer', min: 14, default: 10_000, help: 'members of the largest cluster played' },
@@ -61,7 +61,7 @@ function growth(): void {
   for (const size of SIZES.filter((one) => one <= values.most)) {
     const scenario = allOnOne(size, 4 * size);
     row(scenario, 'PlumpOS', playOurs);
-    if (size <= MOST_MOSIX) row(scenario, 'MOSIX', playMosix);
+    if (size <= MAX_MOSIX) row(scenario, 'MOSIX', playMosix);
   }
 }
 

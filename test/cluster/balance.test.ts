@@ -17,7 +17,7 @@ import { type Counts, countsOf, endLoops, jobsOf, Loops, startLoops } from '../h
 const lab = new LabUnderTest();
 const SMALL_MB = 256;
 const ROOMY_MB = 512;
-/** A gossip period of the balancer (core/balance/settings.ts). */
+/** A gossip period of the balancer (balance/core/settings.ts). */
 const PERIOD_MS = 1000;
 const PERIODS_TO_HAVE_WORK = 15;
 /** Of a small job, between emulated PCs that have their CPUs for themselves. */

@@ -2,9 +2,9 @@ import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { LeaseTerms } from '#runtime/model/dhcp.ts';
 import { isHostAddress } from '#runtime/model/ipv4.ts';
-import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/network/dhcp/arp.ts';
-import { decodeReply } from '#runtime/network/dhcp/codec.ts';
-import { UdhcpcReader } from '#runtime/network/dhcp/udhcpc-event.ts';
+import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/nic/wire/arp.ts';
+import { decodeReply } from '#runtime/nic/wire/codec.ts';
+import { UdhcpcReader } from '#runtime/nic/wire/udhcpc-event.ts';
 import { dhcpReply, dotted } from '../helpers/dhcp-reply.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 

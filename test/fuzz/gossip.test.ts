@@ -1,7 +1,7 @@
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Message, Update } from '#runtime/model/gossip-message.ts';
-import { decodeDatagram, encodeDatagram } from '#runtime/network/gossip/datagram.ts';
+import { decodeDatagram, encodeDatagram } from '#runtime/membership/wire/datagram.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 import { MemberRoom, memberEntry } from '../helpers/member-room.ts';
 

@@ -1,12 +1,12 @@
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { deriveKey } from '#runtime/model/derive-key.ts';
-import { MOST_ENDPOINTS, SERVICE } from '#runtime/network/ssdp/announcement.ts';
-import { decodeAnnouncement } from '#runtime/network/ssdp/decode.ts';
-import { FloodGate } from '#runtime/network/ssdp/flood-gate.ts';
-import { ReplayTable } from '#runtime/network/ssdp/replay-table.ts';
-import { isSignedWith, sign } from '#runtime/network/ssdp/signature.ts';
-import { noCounts, verify } from '#runtime/network/ssdp/verifier.ts';
+import { MAX_ENDPOINTS, SERVICE } from '#runtime/discovery/wire/announcement.ts';
+import { decodeAnnouncement } from '#runtime/discovery/wire/decode.ts';
+import { RateLimiter } from '#runtime/discovery/wire/rate-limiter.ts';
+import { ReplayTable } from '#runtime/discovery/wire/replay-table.ts';
+import { isSignedWith, sign } from '#runtime/discovery/wire/signature.ts';
+import { noCounts, verify } from '#runtime/discovery/wire/verifier.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 import { announcementLines, signedMessage } from '../helpers/ssdp-message.ts';
 
@@ -26,7 +26,7 @@ test('garbage on port 1900 is never believed and never a crash', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   const counts = noCounts();
-  const gate = new FloodGate({ total: INPUTS, perSender: INPUTS });
+  const gate = new RateLimiter({ total: INPUTS, perSender: INPUTS });
   const verifier = { key, ownBootId: 'OWNOWNOWNOW', replays: new ReplayTable(), now: () => 0 };
   for (let i = 0; i < INPUTS; i++) {
     const seed = seeds[i % seeds.length] as Buffer;
@@ -54,7 +54,7 @@ test('what a member with the right key may send is decoded to what the types pro
       const sound =
         port > 0 &&
         port < 65536 &&
-        endpoints.length <= MOST_ENDPOINTS &&
+        endpoints.length <= MAX_ENDPOINTS &&
         endpoints.every(({ prefix }) => prefix > 0 && prefix <= 32) &&
         Number.isSafeInteger(seq) &&
         name.length > 0 &&

@@ -1,7 +1,7 @@
-import { Balancer } from '#runtime/core/balance/balancer.ts';
-import type { BalanceHost } from '#runtime/core/balance/balance-host.ts';
-import type { JobFacts } from '#runtime/core/balance/job-choice.ts';
-import { BALANCE, type BalanceSettings } from '#runtime/core/balance/settings.ts';
+import { Balancer } from '#runtime/balance/core/balancer.ts';
+import type { BalanceHost } from '#runtime/balance/core/balance-host.ts';
+import type { JobFacts } from '#runtime/balance/core/job-choice.ts';
+import { BALANCE, type BalanceSettings } from '#runtime/balance/core/settings.ts';
 import type { Handle, LoadMessage } from '#runtime/model/load-message.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';

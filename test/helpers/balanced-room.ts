@@ -1,10 +1,10 @@
-import { type Knobs, OPEN_KNOBS } from '#runtime/core/balance/knobs.ts';
+import { type Knobs, OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
 import { DECAY } from '#runtime/model/decay.ts';
-import type { Job } from '#runtime/core/jobs/job.ts';
+import type { Job } from '#runtime/job/core/job.ts';
 import { makeLog } from '#runtime/base/log.ts';
-import { type GuestReading, guestKey } from '#runtime/services/balance/guest-readings.ts';
-import { MemberBalance } from '#runtime/services/balance/member-balance.ts';
-import { withPromises } from '#runtime/services/balance/promised-room.ts';
+import { type GuestReading, guestKey } from '#runtime/balance/guest-readings.ts';
+import { MemberBalance } from '#runtime/balance/member-balance.ts';
+import { withReservations } from '#runtime/balance/reserved-capacity.ts';
 import type { MemoryGuest, MemoryHost } from './move-room/memory-host.ts';
 import { MoveRoom } from './move-room/move-room.ts';
 import { viewsOf } from './move-room/room-member.ts';
@@ -46,7 +46,7 @@ export class BalancedRoom {
           starved: (by) => at('home').starved(by),
           startEnded: (by, done) => at('home').startEnded(by, done),
         },
-        door: (host) => withPromises(host, () => at(host.name)),
+        door: (host) => withReservations(host, () => at(host.name)),
       },
     });
     for (const name of ['home', ...hosts]) this.#balances.set(name, this.#balanceOf(this.room.member(name).host));

@@ -18,13 +18,13 @@ export const finalFolder = process.env['PLUMPOS_FINAL'] ?? path.join(root, 'fina
 export const imageKernel = () => readFirstKernel(path.join(finalFolder, 'plumpos.iso'));
 
 const options = { env: process.env, notice: () => {} };
-const MOST_AT_ONCE = 2;
+const MAX_AT_ONCE = 2;
 let running = 0;
 const waiting: (() => void)[] = [];
 
 /** No more virtual machines at once than a small machine has CPUs: more only makes all of them late. */
 export async function turn(): Promise<Disposable> {
-  if (running >= MOST_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
+  if (running >= MAX_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
   running++;
   const done = () => {
     running--;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isSignedWith } from '#runtime/network/ssdp/signature.ts';
+import { isSignedWith } from '#runtime/discovery/wire/signature.ts';
 
 /** Frames of a pcap file as builder/lab/switch writes them; the last one may still be under way. */
 export function* framesOf(file: string): Generator<Buffer> {

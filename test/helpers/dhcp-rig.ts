@@ -1,4 +1,4 @@
-import { DhcpMachine, type Lease } from '#runtime/core/dhcp/machine.ts';
+import { DhcpMachine, type Lease } from '#runtime/nic/core/machine.ts';
 import type { DhcpRequest, LeaseTerms } from '#runtime/model/dhcp.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

@@ -19,8 +19,8 @@ import path from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
-import { encodeJobFrame } from '#runtime/network/job-stream/frame.ts';
-import { type PeerCredentials, peerCredentials } from '#runtime/system/peer-credentials.ts';
+import { encodeJobFrame } from '#runtime/job/wire/frame.ts';
+import { type PeerCredentials, peerCredentials } from '#runtime/linux/peer-credentials.ts';
 import { FOUND_FOLDER, nativePrograms, sanitizedPrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
 

@@ -19,7 +19,7 @@ export type { Ended } from './lab-exec.ts';
 const root = path.resolve(import.meta.dirname, '../..');
 /** No test takes this long on any machine, and no part of a soak; it only ends what would never end. */
 const LIMIT_SECONDS = 14_400;
-const LOOK_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 /** Verbs of `plumpos lab` that only ask the room. */
 const QUICK = new Set(['list', 'add', 'copy', 'cut', 'mend', 'kill', 'off', 'start']);
@@ -179,7 +179,7 @@ export class LabUnderTest implements AsyncDisposable {
     for (;;) {
       const value = await look();
       if (good(value) || performance.now() > end) return value;
-      await this.pause(LOOK_MS);
+      await this.pause(POLL_INTERVAL_MS);
     }
   }
 

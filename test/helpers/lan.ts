@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { type NetworkNamespace, openNamespace, removeNamespace } from '#runtime/system/netns.ts';
-import { type RunCommand, runCommand } from '#runtime/system/run-command.ts';
+import { type NetworkNamespace, openNamespace, removeNamespace } from '#runtime/linux/netns.ts';
+import { type RunCommand, runCommand } from '#runtime/linux/run-command.ts';
 
 // `npm` puts programs of packages first in PATH, one of them called nft.
 process.env['PATH'] = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

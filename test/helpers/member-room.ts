@@ -1,7 +1,7 @@
 import type { Clock } from '#runtime/base/clock.ts';
-import { Membership } from '#runtime/core/membership/membership.ts';
-import type { MembershipEvent } from '#runtime/core/membership/membership-event.ts';
-import { LAN, type Settings } from '#runtime/core/membership/settings.ts';
+import { Membership } from '#runtime/membership/core/membership.ts';
+import type { MembershipEvent } from '#runtime/membership/core/membership-event.ts';
+import { LAN, type Settings } from '#runtime/membership/core/settings.ts';
 import type { Message, Update } from '#runtime/model/gossip-message.ts';
 import { type MemberEntry, type MemberState, PROTOCOL } from '#runtime/model/member.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';

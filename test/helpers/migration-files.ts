@@ -1,4 +1,14 @@
-import type { MigrationRow } from './migration-rows.ts';
+/** A row of docs/migration.md: something a program has or is, and whether it moves with it. */
+export interface MigrationRow {
+  readonly what: string;
+  readonly moves: 'yes' | 'no';
+  /** Within which bounds; of what does not move: the words of `plumpos ps --why`, in backquotes. */
+  readonly how: string;
+  /** The answer of openMosix' documents; empty where they give none. */
+  readonly openMosix: string;
+  /** Title of the test that shows it. What moves is claimed only once there is one. */
+  readonly test?: string;
+}
 
 export const PINNED = 'what pins a job to its home is known from its start on';
 export const TOLD = 'what is told of a program with';

@@ -1,5 +1,6 @@
 import path from 'node:path';
-import type { MigrationChapter, MigrationRow } from './migration-rows.ts';
+import type { MigrationRow } from './migration-files.ts';
+import type { MigrationChapter } from './migration-rows.ts';
 
 const HEAD = `# What moves, and what does not
 

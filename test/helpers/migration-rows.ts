@@ -1,16 +1,4 @@
-import { FILES, KINDS, PINNED, TOLD } from './migration-files.ts';
-
-/** A row of docs/migration.md: something a program has or is, and whether it moves with it. */
-export interface MigrationRow {
-  readonly what: string;
-  readonly moves: 'yes' | 'no';
-  /** Within which bounds; of what does not move: the words of `plumpos ps --why`, in backquotes. */
-  readonly how: string;
-  /** The answer of openMosix' documents; empty where they give none. */
-  readonly openMosix: string;
-  /** Title of the test that shows it. What moves is claimed only once there is one. */
-  readonly test?: string;
-}
+import { FILES, KINDS, type MigrationRow, PINNED, TOLD } from './migration-files.ts';
 
 /** What belongs together. */
 export interface MigrationChapter {

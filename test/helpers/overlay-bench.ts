@@ -7,9 +7,9 @@ import { Listeners } from '#runtime/base/listeners.ts';
 import { makeLog } from '#runtime/base/log.ts';
 import { overlayAddress, overlayPrefix } from '#runtime/model/overlay-address.ts';
 import type { NicStatus } from '#runtime/model/status.ts';
-import { type Overlay, startOverlay } from '#runtime/services/overlay.ts';
-import type { RunCommand } from '#runtime/system/run-command.ts';
-import { keysOf, newKeys } from '#runtime/system/wireguard-keys.ts';
+import { type Overlay, startOverlay } from '#runtime/overlay/overlay.ts';
+import type { RunCommand } from '#runtime/linux/run-command.ts';
+import { keysOf, newKeys } from '#runtime/overlay/linux/wireguard-keys.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export const SECRET = Buffer.alloc(32, 1);

@@ -3,9 +3,10 @@ import { Listeners } from '#runtime/base/listeners.ts';
 import { makeLog } from '#runtime/base/log.ts';
 import { PROTOCOL } from '#runtime/model/member.ts';
 import type { NicStatus } from '#runtime/model/status.ts';
-import { type Discovery, type DiscoveryNicStats, type SeenPeer, startDiscovery } from '#runtime/services/discovery.ts';
-import { openDeviceSocket } from '#runtime/system/device-socket.ts';
-import { newKeys } from '#runtime/system/wireguard-keys.ts';
+import type { DiscoveryNicStats } from '#runtime/discovery/discovery-checks.ts';
+import { type Discovery, type SeenPeer, startDiscovery } from '#runtime/discovery/discovery.ts';
+import { openDeviceSocket } from '#runtime/linux/device-socket.ts';
+import { newKeys } from '#runtime/overlay/linux/wireguard-keys.ts';
 import type { Lan, LanHost } from './lan.ts';
 
 /** The protocol's clock, ten times as fast: its waits are what these tests would spend their time on. */

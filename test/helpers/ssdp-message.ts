@@ -1,6 +1,6 @@
 import { PROTOCOL } from '#runtime/model/member.ts';
-import { SERVICE } from '#runtime/network/ssdp/announcement.ts';
-import { sign } from '#runtime/network/ssdp/signature.ts';
+import { SERVICE } from '#runtime/discovery/wire/announcement.ts';
+import { sign } from '#runtime/discovery/wire/signature.ts';
 
 /** A key pair's public half, made up: 43 base64 digits that 32 bytes can give. */
 export const SOME_KEY = `${'AbCdEfGhIjKlMnOpQrStUvWxYz0123456789+/AbCd'}8=`;

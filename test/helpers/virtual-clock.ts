@@ -1,4 +1,4 @@
-import { VirtualClock as SimulatedClock } from '#runtime/simulator/virtual-clock.ts';
+import { VirtualClock as SimulatedClock } from '#runtime/balance/simulator/virtual-clock.ts';
 
 /** The simulator's clock for code that waits for promises, too. */
 export class VirtualClock extends SimulatedClock {

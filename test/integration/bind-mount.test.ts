@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { readMounts } from '#runtime/system/mount-table.ts';
-import { bindMount, mount, unmount } from '#runtime/system/mounts.ts';
+import { readMounts } from '#runtime/linux/mount-table.ts';
+import { bindMount, mount, unmount } from '#runtime/linux/mounts.ts';
 
 /** Of mount(2): as systemd makes everything. */
 const SHARED = 1 << 20;

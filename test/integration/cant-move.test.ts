@@ -5,8 +5,8 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { type HeldTasks, whatHolds } from '#runtime/services/guests/cant-move.ts';
-import { openedByRoot } from '#runtime/services/guests/refused-files.ts';
+import { type HeldTasks, whatHolds } from '#runtime/host/cant-move.ts';
+import { openedByRoot } from '#runtime/host/refused-files.ts';
 import { compileC } from '../helpers/compile-c.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 

@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { closeHpcMount, openHpcMount } from '#runtime/system/hpc-mount.ts';
-import { readMounts } from '#runtime/system/mount-table.ts';
+import { closeHpcMount, openHpcMount } from '#runtime/linux/hpc-mount.ts';
+import { readMounts } from '#runtime/linux/mount-table.ts';
 
 test('the folder of the old files is a small file system that goes without a trace, also after an agent that was killed', (t) => {
   const room = mkdtempSync(path.join(tmpdir(), 'plumpos-hpc-'));

@@ -12,7 +12,7 @@ import {
   type JobFrame,
   JobFrameReader,
   readOffsets,
-} from '#runtime/network/job-stream/frame.ts';
+} from '#runtime/job/wire/frame.ts';
 import { JobRoom } from '../helpers/job-room.ts';
 
 // Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.

@@ -1,7 +1,7 @@
 import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import test from 'ava';
-import { terminalReadAt } from '#runtime/system/terminal-use.ts';
+import { terminalReadAt } from '#runtime/balance/linux/terminal-use.ts';
 import { JobRoom } from '../helpers/job-room.ts';
 import { Terminal } from '../helpers/terminal.ts';
 

@@ -8,13 +8,13 @@ import { openTools } from '#builder/host/open-tools.ts';
 import { systemClock } from '#runtime/base/clock.ts';
 import { makeLog } from '#runtime/base/log.ts';
 import { NFS_PORTS, PORTS } from '#runtime/model/ports.ts';
-import { startOverlay } from '#runtime/services/overlay.ts';
-import { connectInside, listenInside, udpInside } from '#runtime/system/namespace-sockets.ts';
-import { openNamespace, removeNamespace } from '#runtime/system/netns.ts';
-import { nftProgram } from '#runtime/system/nft.ts';
-import { setFilter } from '#runtime/system/overlay-filter.ts';
-import { OverlayGate } from '#runtime/system/overlay-gate.ts';
-import { type RunCommand, runCommand } from '#runtime/system/run-command.ts';
+import { startOverlay } from '#runtime/overlay/overlay.ts';
+import { connectInside, listenInside, udpInside } from '#runtime/overlay/linux/namespace-sockets.ts';
+import { openNamespace, removeNamespace } from '#runtime/linux/netns.ts';
+import { nftProgram } from '#runtime/linux/nft.ts';
+import { setFilter } from '#runtime/overlay/linux/overlay-filter.ts';
+import { OverlayFirewall } from '#runtime/overlay/linux/overlay-firewall.ts';
+import { type RunCommand, runCommand } from '#runtime/linux/run-command.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
 
 const PREFIX = 'fd00:1:2:0';
@@ -134,7 +134,7 @@ test('NFS is open to the member it was opened to, a few connections at a time; c
     for (const socket of accepted) socket.destroy();
     server.close();
   });
-  const gate = new OverlayGate(nftProgram(await withNft(two)));
+  const gate = new OverlayFirewall(nftProgram(await withNft(two)));
   await gate.openNfs(`${PREFIX}::7`, NFS_PORTS.last);
   t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), "another member's gate");
   for (const _ of [1, 2]) await gate.openNfs(`${PREFIX}::1`, NFS_PORTS.last);
@@ -153,7 +153,7 @@ test('NFS is open to the member it was opened to, a few connections at a time; c
 test("a job's address belongs to the interfaces it was placed at", async (t) => {
   await using lan = await Lan.make();
   const [one] = await pair(lan);
-  const gate = new OverlayGate(nftProgram(await withNft(one)));
+  const gate = new OverlayFirewall(nftProgram(await withNft(one)));
   await gate.placeJob('198.18.1.5', ['v0a0b0c0d-1']);
   await gate.placeJob('198.18.1.6', ['v0a0b0c0e-1', 'pj000100020003']);
   await gate.placeJob('198.18.1.5', ['pj000100020003']);

@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { removeFolder } from '#runtime/system/head/remove-folder.ts';
-import { bindMount } from '#runtime/system/mounts.ts';
+import { removeFolder } from '#runtime/head/remove-folder.ts';
+import { bindMount } from '#runtime/linux/mounts.ts';
 
 test('leaving deletes nothing through a mount that a killed agent left', (t) => {
   const room = mkdtempSync(path.join(tmpdir(), 'plumpos-leave-'));

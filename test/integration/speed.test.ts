@@ -3,9 +3,9 @@ import path from 'node:path';
 import test from 'ava';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import type { Rates, SpeedView } from '#runtime/model/speed.ts';
-import { calibrate } from '#runtime/system/calibrate.ts';
-import { readCpus } from '#runtime/system/cpu-topology.ts';
-import { runCommand } from '#runtime/system/run-command.ts';
+import { calibrate } from '#runtime/balance/linux/calibrate.ts';
+import { readCpus } from '#runtime/balance/linux/cpu-topology.ts';
+import { runCommand } from '#runtime/linux/run-command.ts';
 import { HomeRoom } from '../helpers/home-room.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 

@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { systemClock } from '#runtime/base/clock.ts';
 import { deriveKey } from '#runtime/model/derive-key.ts';
-import { MOST_READ } from '#runtime/network/ssdp/nic-ssdp.ts';
-import { openDeviceSocket } from '#runtime/system/device-socket.ts';
+import { MAX_READ } from '#runtime/discovery/wire/nic-ssdp.ts';
+import { openDeviceSocket } from '#runtime/linux/device-socket.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
 import { member, OURS, SPEED, SsdpMember, THEIRS } from '../helpers/ssdp-member.ts';
 import { announcementLines, signedMessage } from '../helpers/ssdp-message.ts';
@@ -256,7 +256,7 @@ test('10 000 announcements at once, garbage and port 0: the member lives, believ
   t.log(JSON.stringify(counts));
   t.true(counts.overBudget > counts.otherKey, 'most of what was read was dropped before the signature was computed');
   // A slow PC does not get to shout faster than is read.
-  t.true(counts.muted > 0 || perSecond < 2 * MOST_READ, `and much was not even read, of ${perSecond} a second`);
+  t.true(counts.muted > 0 || perSecond < 2 * MAX_READ, `and much was not even read, of ${perSecond} a second`);
   t.true(counts.unsigned >= 10 && counts.portZero > 0);
   t.is(one.seen.size, 1);
 });

@@ -5,8 +5,8 @@ import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labFolder } from '../../lab/control/lab-folder.ts';
 
-const LOOK_MS = 20;
-const MOST_LOOKS = 500;
+const POLL_INTERVAL_MS = 20;
+const MAX_LOOKS = 500;
 
 /** `plumpos lab down`: everything off, and nothing left. */
 export const downVerb = defineVerb({
@@ -17,7 +17,7 @@ export const downVerb = defineVerb({
   async run({ values, io }) {
     const folder = labFolder(io.env);
     const { pid } = (await askLab(folder, { verb: 'down' }, io.signal)) as { pid: number };
-    for (let i = 0; i < MOST_LOOKS && (existsSync(folder) || runs(pid)); i++) await wait(LOOK_MS);
+    for (let i = 0; i < MAX_LOOKS && (existsSync(folder) || runs(pid)); i++) await wait(POLL_INTERVAL_MS);
     if (values.json) io.out(`${JSON.stringify({ down: true })}\n`);
     return EXIT.done;
   },

@@ -4,7 +4,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
 import { privateFolder } from '../room/private-folder.ts';
-import { Room } from '../room/room.ts';
+import { Lab } from '../room/room.ts';
 import { readRoomImage } from '../room/room-image.ts';
 import { untilTogether } from '../room/settled.ts';
 import { openSupplies } from '../supplies.ts';
@@ -53,7 +53,7 @@ export async function holdRoom(
 class Desk {
   readonly stop: AbortSignal;
   readonly #down = new AbortController();
-  readonly #room = Promise.withResolvers<Room>();
+  readonly #room = Promise.withResolvers<Lab>();
   readonly #closed = Promise.withResolvers<void>();
   readonly #listeners: Set<(text: string) => void>;
 
@@ -68,7 +68,7 @@ class Desk {
     for (const listener of this.#listeners) listener(text);
   }
 
-  open(room: Room): void {
+  open(room: Lab): void {
     this.#room.resolve(room);
   }
 
@@ -116,8 +116,8 @@ async function occupy(
   return stack.move();
 }
 
-async function openRoom(settings: LabSettings, env: NodeJS.ProcessEnv, desk: Desk): Promise<Room> {
+async function openRoom(settings: LabSettings, env: NodeJS.ProcessEnv, desk: Desk): Promise<Lab> {
   const image = await readRoomImage(settings.iso, settings.keyFile);
   const supplies = await openSupplies({ env, signal: desk.stop, notice: (text) => desk.notice(text) });
-  return await Room.open({ ...settings, ...perMachine(settings), image, supplies });
+  return await Lab.open({ ...settings, ...perMachine(settings), image, supplies });
 }

@@ -44,18 +44,18 @@ export interface PerMachine {
 }
 
 /** Less does not even unpack the initrd. */
-const LEAST_MB = 64;
+const MIN_MB = 64;
 /** Of QEMU's PC, as it is. */
-const MOST_CPUS = 8;
+const MAX_CPUS = 8;
 /** From what every host of IPv4 takes to its largest packet (RFC 791 §3.1). */
 const MTU = { least: 576, most: 65_535 } as const;
 
 /** @throws PlumpError PLUMP_USAGE for a value that is none. */
 export function perMachine({ memory, cpu, cpus, speed, mtu, disk }: Pick<LabSettings, keyof PerMachine>): PerMachine {
   return {
-    memory: perName('memory', memory, wholeNumber(LEAST_MB)),
+    memory: perName('memory', memory, wholeNumber(MIN_MB)),
     cpu: perName('cpu', cpu, (text) => (text === '' ? undefined : text)),
-    cpus: perName('cpus', cpus, wholeNumber(1, MOST_CPUS)),
+    cpus: perName('cpus', cpus, wholeNumber(1, MAX_CPUS)),
     speed: perName('speed', speed, share),
     mtu: perName('mtu', mtu, wholeNumber(MTU.least, MTU.most)),
     disk: perName('disk', disk, (text) => (text === '' ? undefined : text)),

@@ -2,7 +2,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { FRAME } from '../frames.ts';
 import { cutOff, mendAll } from '../room/faults.ts';
 import type { Machine, MachineState } from '../room/machine.ts';
-import type { Room } from '../room/room.ts';
+import type { Lab } from '../room/room.ts';
 import { untilTogether } from '../room/settled.ts';
 import type { Vm } from '../types.ts';
 import { attachConsole, attachProgram } from './attach.ts';
@@ -32,7 +32,7 @@ const READY_MS = 60_000;
 type Answers = { [V in Exclude<RequestVerb, 'down'>]: (request: RequestOf<V>, wire: Wire) => Promise<unknown> };
 
 /** What a room answers to each request but `down`. */
-export function roomAnswers(room: Room, signal: AbortSignal): (request: LabRequest, wire: Wire) => Promise<unknown> {
+export function roomAnswers(room: Lab, signal: AbortSignal): (request: LabRequest, wire: Wire) => Promise<unknown> {
   const machines = (names: readonly string[]) => names.map((name) => room.machine(name));
   const views = (some: readonly Machine[]) => some.map(viewOf);
   const answers: Answers = {
@@ -83,7 +83,7 @@ export function roomAnswers(room: Room, signal: AbortSignal): (request: LabReque
 }
 
 /** The room's own server can be looked into like a machine. */
-async function vmOf(room: Room, name: string): Promise<Vm> {
+async function vmOf(room: Lab, name: string): Promise<Vm> {
   return name === 'room' ? await room.infra : room.machine(name).vm;
 }
 

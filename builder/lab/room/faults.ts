@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine } from './machine.ts';
-import type { Room } from './room.ts';
+import type { Lab } from './room.ts';
 
 /** Cuts a machine off: silently, or (`carrier`) with the cable out, so that its cards see no link. */
 export async function cutOff(machine: Machine, carrier: boolean): Promise<void> {
@@ -10,7 +10,7 @@ export async function cutOff(machine: Machine, carrier: boolean): Promise<void> 
 }
 
 /** Mends everything that was cut. */
-export async function mendAll(room: Room): Promise<void> {
+export async function mendAll(room: Lab): Promise<void> {
   room.network.mendPairs();
   for (const machine of room.machines) {
     for (const port of machine.ports) port.fault({ cut: false, loss: 0, delayMs: 0 });

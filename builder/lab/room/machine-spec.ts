@@ -1,5 +1,5 @@
 import { PlumpError } from '#runtime/base/errors.ts';
-import { LEAST_RAM_MB } from '#runtime/model/manifest.ts';
+import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 import type { HeadImage } from '../head/head-image.ts';
 import { MASKED_UNITS } from '../head/packages.ts';
 import type { Medium } from '../boot-request.ts';
@@ -71,9 +71,9 @@ export function memoryOf(
   { firmware, medium }: Pick<MachineChoices, 'firmware' | 'medium'>,
 ): number {
   const uefi = kind === 'node' && firmware !== 'bios';
-  if (wish === undefined) return uefi ? LEAST_RAM_MB.uefi : DEFAULT_MB[kind];
-  if (uefi && medium !== 'kernel' && wish < LEAST_RAM_MB.uefi)
-    throw usage(`${name} does not get past its UEFI firmware with ${wish} MB`, `give it ${LEAST_RAM_MB.uefi} or more`);
+  if (wish === undefined) return uefi ? MIN_RAM_MB.uefi : DEFAULT_MB[kind];
+  if (uefi && medium !== 'kernel' && wish < MIN_RAM_MB.uefi)
+    throw usage(`${name} does not get past its UEFI firmware with ${wish} MB`, `give it ${MIN_RAM_MB.uefi} or more`);
   return wish;
 }
 

@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -25,7 +26,6 @@ import type { PerName } from './per-name.ts';
 import type { RoomImage } from './room-image.ts';
 import { allSeats, checkNumber, type Seat, seat, segmentsOf, type Wiring } from './seats.ts';
 import { packTftpRoot } from './tftp-files.ts';
-import { Turnstile } from './turnstile.ts';
 
 /** How a room is. */
 export interface RoomOptions {
@@ -62,13 +62,13 @@ export interface Addition {
 const STARTING_AT_ONCE = 2;
 
 /** A room of PCs on one network with a DHCP server. Disposing it switches everything off at once. */
-export class Room implements AsyncDisposable {
+export class Lab implements AsyncDisposable {
   readonly options: RoomOptions;
   readonly #network: RoomNetwork;
   readonly #kernel: LabKernel;
   readonly #machines = new Map<string, Machine>();
   readonly #owned = new AsyncDisposableStack();
-  readonly #turnstile = new Turnstile(STARTING_AT_ONCE);
+  readonly #limitStarts = pLimit(STARTING_AT_ONCE);
   readonly #stop = new AbortController();
   /** The room's server, once it serves. */
   readonly infra: Promise<Vm>;
@@ -78,16 +78,16 @@ export class Room implements AsyncDisposable {
     this.options = options;
     this.#kernel = kernel;
     this.#network = new RoomNetwork(segmentsOf(options.wiring), options.folder);
-    this.infra = this.#turnstile.pass(() => this.#startInfra());
+    this.infra = this.#limitStarts(() => this.#startInfra());
     this.infra.catch(() => {});
   }
 
   /** An empty room: its switches, and its server starting. */
-  static async open(options: RoomOptions): Promise<Room> {
+  static async open(options: RoomOptions): Promise<Lab> {
     checkChoices({ ...options, append: '' });
     checkJoins(options.image, options.medium);
     if (options.medium === 'kernel') kernelFiles(options.image.pxe, '', options.kernel);
-    return new Room(options, await labKernel(options.supplies));
+    return new Lab(options, await labKernel(options.supplies));
   }
 
   /** Every machine there ever was, on or off. */
@@ -125,7 +125,7 @@ export class Room implements AsyncDisposable {
     const { supplies } = this.options;
     const signal = AbortSignal.any([this.#stop.signal, supplies.signal]);
     const starting = machines.map((machine) =>
-      this.#turnstile.pass(async () => {
+      this.#limitStarts(async () => {
         signal.throwIfAborted();
         await machine.start(signal);
         supplies.notice(`${machine.name} is up after ${machine.upAfter} s`);

@@ -3,22 +3,22 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { PATHS } from '#runtime/model/paths.ts';
 import type { Machine } from './machine.ts';
-import type { Room } from './room.ts';
+import type { Lab } from './room.ts';
 
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * Waits until all members of the room see each other alive; those that left, or are cut off, are not waited for.
  * @throws PlumpError PLUMP_LAB saying who does not see whom.
  */
-export async function untilTogether(room: Room, limitMs: number, signal: AbortSignal): Promise<void> {
+export async function untilTogether(room: Lab, limitMs: number, signal: AbortSignal): Promise<void> {
   if (room.network.hasCutPairs) return;
   const end = performance.now() + limitMs;
   for (;;) {
     const problem = whoMisses(await viewsOf(room.machines.filter(isReachable)));
     if (problem === undefined) return;
     if (performance.now() > end) throw new PlumpError('PLUMP_LAB', `the room is not one cluster: ${problem}`);
-    await wait(LOOK_MS, undefined, { signal });
+    await wait(POLL_INTERVAL_MS, undefined, { signal });
   }
 }
 

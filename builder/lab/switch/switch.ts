@@ -34,7 +34,7 @@ export interface SwitchDeps {
 }
 
 /** A machine that does not read loses frames, as on a real wire, instead of filling our memory. */
-const MOST_WAITING = 2 * 1024 * 1024;
+const MAX_WAITING = 2 * 1024 * 1024;
 const NO_FAULTS: Faults = { cut: false, loss: 0, delayMs: 0 };
 
 /** A learning Ethernet switch: frames in, frames out, and every fault a cable can have. No sockets here: see switch-socket.ts. */
@@ -96,7 +96,7 @@ export class Switch {
 
   #deliver(from: SwitchPort, to: SwitchPort, frame: Buffer): void {
     const { cut, loss, delayMs } = to.faults;
-    if (cut || to.sink.waiting > MOST_WAITING || this.#cutPairs.has(pairOf(from.owner, to.owner))) return;
+    if (cut || to.sink.waiting > MAX_WAITING || this.#cutPairs.has(pairOf(from.owner, to.owner))) return;
     if (loss > 0 && this.#deps.random() < loss) return;
     if (delayMs === 0) return to.sink.send(frame);
     const kept = Buffer.from(frame);

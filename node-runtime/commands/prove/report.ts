@@ -38,7 +38,7 @@ export interface ProveReport {
 const IDLE_SHARE = 0.95;
 const PLOT_WIDTH = 40;
 /** Jobs whose ways are told in the plot. */
-const MOST_WAYS = 4;
+const MAX_WAYS = 4;
 
 export function reportOf(plan: ProvePlan, seconds: number, rounds: number, measured: Experiment): ProveReport {
   const { held, balanced, byHand, many, idealSeconds: ideal } = measured;
@@ -112,8 +112,8 @@ function plotLine(name: string, value: number, most: number, more: string): stri
 
 function waysOf(run: PhaseRun | undefined): string {
   const ways = (run?.jobs ?? []).map(({ ran }) => ran.join(' > '));
-  const more = ways.length > MOST_WAYS ? [`and ${ways.length - MOST_WAYS} more`] : [];
-  return [...ways.slice(0, MOST_WAYS), ...more].join(', ');
+  const more = ways.length > MAX_WAYS ? [`and ${ways.length - MAX_WAYS} more`] : [];
+  return [...ways.slice(0, MAX_WAYS), ...more].join(', ');
 }
 
 /** How many loops were at last on which member. */

@@ -36,7 +36,7 @@ export interface LoopDeps {
   readonly signal: AbortSignal;
 }
 
-const LOOK_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 /** Whoever does not end by SIGTERM is killed. */
 const PATIENCE_MS = 10_000;
 
@@ -62,7 +62,7 @@ export async function runLoops(
   ended.catch(() => {});
   try {
     while (!over) {
-      await Promise.race([ended, wait(LOOK_MS)]);
+      await Promise.race([ended, wait(POLL_INTERVAL_MS)]);
       signal.throwIfAborted();
       if (!over) for (const job of await agent.jobs.list()) loops.find(({ name }) => isNamed(job.argv, name))?.see(job);
     }

@@ -17,7 +17,7 @@ struct state {
 
 void state_init(struct state *state);
 
-/* Whoever changes a kernel changes what 10 000 means: core/balance/calibration.ts has the reference's rounds per millisecond. */
+/* Whoever changes a kernel changes what 10 000 means: balance/core/calibration.ts has the reference's rounds per millisecond. */
 void run_rounds(enum kernel kernel, struct state *state, int rounds);
 
 #endif

@@ -23,16 +23,16 @@
 #include "kernels.h"
 
 enum {
-	CORES_MOST = 8,
-	THREADS_MOST = 64,
+	MAX_CORES = 8,
+	MAX_THREADS = 64,
 	SLICE_MS = 180,
 	/* A slice that was cut short says nothing below this. */
-	SLICE_LEAST_MS = 20,
+	MIN_SLICE_MS = 20,
 	ALONE_SLICES = 3,
 	SHARED_SLICES = 2,
-	/* Between two looks at the clock at first, doubled until it is LOOK_MS: a look is not for nothing, and no CPU's share of it the same. */
+	/* Between two looks at the clock at first, doubled until it is POLL_INTERVAL_MS: a look is not for nothing, and no CPU's share of it the same. */
 	CHUNK_FIRST = 1000,
-	LOOK_MS = 1,
+	POLL_INTERVAL_MS = 1,
 	/* A machine so busy that a slice does not come to its end: each has its own time, or the last ones would have none. */
 	SLICE_WALL_MS = 1500,
 	/* Who works has the right of way. */
@@ -48,8 +48,8 @@ struct thread {
 	double alone[KERNELS], shared[KERNELS];
 };
 
-static struct thread threads[THREADS_MOST];
-static int thread_count, core_count, siblings[CORES_MOST];
+static struct thread threads[MAX_THREADS];
+static int thread_count, core_count, siblings[MAX_CORES];
 static pthread_barrier_t barrier;
 /* One of those that run has had its slice: the others would be alone from now on. */
 static int over;
@@ -72,11 +72,11 @@ static double slice(enum kernel kernel, struct state *state)
 		run_rounds(kernel, state, chunk);
 		rounds += chunk;
 		now = thread_ms();
-		if (now - before < LOOK_MS)
+		if (now - before < POLL_INTERVAL_MS)
 			chunk *= 2;
 	}
 	__atomic_store_n(&over, 1, __ATOMIC_RELAXED);
-	return now - start < SLICE_LEAST_MS ? 0 : rounds / (now - start);
+	return now - start < MIN_SLICE_MS ? 0 : rounds / (now - start);
 }
 
 /* All threads come here together; only those that take part run. */
@@ -115,7 +115,7 @@ static int add_core(char *word)
 	for (char *rest = word;; rest++) {
 		char *begin = rest;
 		long cpu = strtol(begin, &rest, 10);
-		if (rest == begin || cpu < 0 || cpu >= CPU_SETSIZE || thread_count == THREADS_MOST)
+		if (rest == begin || cpu < 0 || cpu >= CPU_SETSIZE || thread_count == MAX_THREADS)
 			return 0;
 		threads[thread_count++] = (struct thread){ .core = core, .cpu = (int)cpu, .first = begin == word };
 		siblings[core]++;
@@ -164,7 +164,7 @@ static void print_core(int core)
 int main(int argc, char **argv)
 {
 	for (int i = 1; i < argc; i++)
-		if (core_count == CORES_MOST || !add_core(argv[i])) {
+		if (core_count == MAX_CORES || !add_core(argv[i])) {
 			fprintf(stderr, "calibrate: '%s' is no core\n", argv[i]);
 			return 2;
 		}

@@ -12,7 +12,7 @@
 
 #include "io.h"
 
-enum { HEAD = 128, PATH_MOST = 4096 };
+enum { HEAD = 128, MAX_PATH = 4096 };
 
 static int is_folder(const char *path)
 {
@@ -23,7 +23,7 @@ static int is_folder(const char *path)
 int find_program(const char *name, const char *search, char *path, size_t room)
 {
 	int error = ENOENT;
-	char place[PATH_MOST];
+	char place[MAX_PATH];
 	if (*name == 0 || strlen(name) >= room)
 		return ENOENT;
 	strcpy(path, name);
@@ -115,7 +115,7 @@ static void explain(const char *path, struct exec_failure *failure)
 void exec_program(char **argv, char **env, struct exec_failure *failure)
 {
 	const char *search = NULL;
-	char path[PATH_MOST] = "";
+	char path[MAX_PATH] = "";
 	for (char **next = env; *next != NULL; next++)
 		if (strncmp(*next, "PATH=", 5) == 0)
 			search = *next + 5;

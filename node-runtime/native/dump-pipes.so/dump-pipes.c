@@ -13,7 +13,7 @@
 #include "../common/raw-call.h"
 
 #define OWN_FDS "/proc/self/fd/"
-enum { DIGITS_MOST = 10 };
+enum { MAX_DIGITS = 10 };
 
 /* The descriptor that a message carries; NULL where it has none, or several. */
 static int *carried(const struct msghdr *message)
@@ -35,7 +35,7 @@ static int writes_to_pipe(int fd)
 /* A new descriptor of the same pipe; negative where there is none. */
 static int both_ways(int fd)
 {
-	char path[sizeof OWN_FDS + DIGITS_MOST] = OWN_FDS;
+	char path[sizeof OWN_FDS + MAX_DIGITS] = OWN_FDS;
 	char *end = path + sizeof OWN_FDS;
 	for (int rest = fd / 10; rest > 0; rest /= 10)
 		end++;

@@ -41,7 +41,7 @@ static void write_file(const char *path, const char *text)
 
 /*
  * A host that is cut off gives its connection up, and makes another. nfsd would keep the old one for ten minutes, and it counts against
- * what a member may have (system/overlay-filter.ts): so it is reset after half a minute of silence. Connections inherit this.
+ * what a member may have (overlay/linux/overlay-filter.ts): so it is reset after half a minute of silence. Connections inherit this.
  */
 static int keep_alive(int fd)
 {

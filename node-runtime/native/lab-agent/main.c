@@ -16,7 +16,7 @@
 #include "../common/clock.h"
 #include "session.h"
 
-enum { SESSIONS_MOST = 200, HOST_ABSENT_MS = 100, TICK_MS = 50 };
+enum { MAX_SESSIONS = 200, HOST_ABSENT_MS = 100, TICK_MS = 50 };
 
 static struct session *sessions;
 static int session_count;
@@ -66,7 +66,7 @@ static void hello(int port, const struct frame *frame)
 static void begin(int port, const struct frame *frame)
 {
 	struct session *session = NULL;
-	if (session_count < SESSIONS_MOST && frame->length > 0)
+	if (session_count < MAX_SESSIONS && frame->length > 0)
 		session = frame->type == FRAME_EXEC ? session_exec(port, frame) : session_connect(port, frame);
 	else
 		frame_send(port, frame->id, FRAME_EXIT, "\176\0\0\0", 4);
@@ -107,7 +107,7 @@ static int move_all(int port)
 /* Waits for anything to do; 1 when the port has something, -1 when its host is gone. */
 static int wait_for_work(int port, int child_signal)
 {
-	static struct pollfd fds[2 + 3 * SESSIONS_MOST];
+	static struct pollfd fds[2 + 3 * MAX_SESSIONS];
 	struct signalfd_siginfo info;
 	int count = 2, lingering = 0;
 	fds[0] = (struct pollfd){ .fd = port, .events = POLLIN };

@@ -16,7 +16,7 @@
 #include "../common/io.h"
 #include "spawn.h"
 
-enum { WORDS_MOST = 1024, TERMINAL_GRACE_MS = 100, PIPE_HOLDS = 128 * 1024 };
+enum { MAX_WORDS = 1024, TERMINAL_GRACE_MS = 100, PIPE_HOLDS = 128 * 1024 };
 
 static void tell_exit(int port, uint32_t id, int status)
 {
@@ -48,7 +48,7 @@ static struct session *session_new(uint32_t id)
 
 struct session *session_exec(int port, const struct frame *frame)
 {
-	char *argv[WORDS_MOST + 1];
+	char *argv[MAX_WORDS + 1];
 	int count = 0;
 	struct session *session = session_new(frame->id);
 	if (session == NULL) {
@@ -56,10 +56,10 @@ struct session *session_exec(int port, const struct frame *frame)
 		return NULL;
 	}
 	char *end = (char *)frame->payload + frame->length;
-	for (char *word = (char *)frame->payload + 1; word < end && count < WORDS_MOST; word += strlen(word) + 1)
+	for (char *word = (char *)frame->payload + 1; word < end && count < MAX_WORDS; word += strlen(word) + 1)
 		argv[count++] = word;
 	argv[count] = NULL;
-	if (count == 0 || count == WORDS_MOST)
+	if (count == 0 || count == MAX_WORDS)
 		return refuse(port, session, "exec", E2BIG);
 	int flags = frame->payload[0];
 	int error = spawn_program(session, argv, flags);

@@ -16,10 +16,10 @@
 
 enum {
 	FAILED = 125, /* PlumpOS itself, not the program */
-	RETRY_MOST_MS = 2000,
+	MAX_RETRY_MS = 2000,
 	AGENT_ABSENT_MS = 60000,
 	SAY_MS = 2000, /* an agent that is started again takes less */
-	LINE_MOST = 1024,
+	MAX_LINE = 1024,
 };
 
 /* An agent that goes away meanwhile is no reason to die of SIGPIPE. */
@@ -46,7 +46,7 @@ static int send_request(int fd, const struct text *request)
 /* One line without its end; -1 when the agent is gone. */
 static int read_line(int fd, char *line)
 {
-	for (int length = 0; length < LINE_MOST; length++) {
+	for (int length = 0; length < MAX_LINE; length++) {
 		if (read_some(fd, line + length, 1) != 1)
 			return -1;
 		if (line[length] == '\n') {
@@ -86,7 +86,7 @@ static void say(const char *text)
 /* Until it is decided: 0 and the job, a status, or -1 when the agent went away before that. */
 static int hear(int fd, struct job *job)
 {
-	char line[LINE_MOST];
+	char line[MAX_LINE];
 	while (read_line(fd, line) >= 0) {
 		char *text = cut_at(line, ' ');
 		if (text == NULL)
@@ -127,7 +127,7 @@ static int unknown(void)
 int ask_run(const struct text *request, struct job *job, int patient)
 {
 	int asked = 0, pause = 200;
-	for (int waited = 0; waited < AGENT_ABSENT_MS; waited += pause, pause = 2 * pause < RETRY_MOST_MS ? 2 * pause : RETRY_MOST_MS) {
+	for (int waited = 0; waited < AGENT_ABSENT_MS; waited += pause, pause = 2 * pause < MAX_RETRY_MS ? 2 * pause : MAX_RETRY_MS) {
 		int status = ask_once(request, job, &asked);
 		if (status != -1)
 			return status == ASK_NOBODY && asked ? unknown() : status;
@@ -154,7 +154,7 @@ int no_agent(void)
 void ask_ended(const struct job *job, int wait_status, int patient)
 {
 	struct text request = { 0 };
-	char line[LINE_MOST];
+	char line[MAX_LINE];
 	text_record(&request, "verb=ended");
 	text_record(&request, "id=%s", job->id);
 	text_record(&request, "token=%s", job->token);
@@ -166,7 +166,7 @@ void ask_ended(const struct job *job, int wait_status, int patient)
 			close(fd);
 		if (heard || tries == 1)
 			break;
-		pause_ms(RETRY_MOST_MS);
+		pause_ms(MAX_RETRY_MS);
 	}
 	free(request.bytes);
 }

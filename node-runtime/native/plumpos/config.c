@@ -11,7 +11,7 @@
 
 #define FILE_NAME "plumpos.config.json"
 
-enum { FILE_MOST = 1 << 20, DEEPEST = 64, BAD_CONFIGURATION = 78 };
+enum { MAX_FILE = 1 << 20, DEEPEST = 64, BAD_CONFIGURATION = 78 };
 
 static void (*taker)(const char *name, const char *value);
 static int no_object;
@@ -185,7 +185,7 @@ void config_read(void (*take)(const char *name, const char *value))
 	int fd = open(FILE_NAME, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return;
-	char *text = read_whole(fd, FILE_MOST, &length); /* stays: options point into it */
+	char *text = read_whole(fd, MAX_FILE, &length); /* stays: options point into it */
 	int wrong = text == NULL || strlen(text) != length ? CONFIG_NO_JSON : config_parse(text, take);
 	close(fd);
 	if (wrong == 0)

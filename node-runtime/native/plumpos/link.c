@@ -12,7 +12,7 @@
 #include "../common/records.h"
 #include "../common/unix.h"
 
-enum { PAUSE_MS = 50, PAUSE_MOST_MS = 1000 };
+enum { PAUSE_MS = 50, MAX_PAUSE_MS = 1000 };
 
 void link_drop(struct link *link)
 {
@@ -20,7 +20,7 @@ void link_drop(struct link *link)
 	if (link->answered || link->pause == 0)
 		link->pause = PAUSE_MS;
 	link->again = monotonic_ms() + link->pause;
-	link->pause = 2 * link->pause < PAUSE_MOST_MS ? 2 * link->pause : PAUSE_MOST_MS;
+	link->pause = 2 * link->pause < MAX_PAUSE_MS ? 2 * link->pause : MAX_PAUSE_MS;
 	link->answered = 0;
 }
 

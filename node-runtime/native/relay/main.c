@@ -50,7 +50,7 @@ static struct pair *accept_one(int listener)
 /* `close ID`: none of its connections is left when that is answered. */
 static void control(int fd)
 {
-	char line[LINE_MOST];
+	char line[MAX_LINE];
 	ssize_t n = read_some(fd, line, sizeof line - 1);
 	if (n > 6) {
 		line[n] = 0;
@@ -83,7 +83,7 @@ static void sweep(void)
 		}
 		link = &pair->next;
 	}
-	if (strangers > STRANGERS_MOST) {
+	if (strangers > MAX_STRANGERS) {
 		struct pair *pair = *oldest;
 		*oldest = pair->next;
 		pair_free(pair);

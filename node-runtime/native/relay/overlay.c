@@ -53,7 +53,7 @@ static int follow(char *line)
 
 int overlay_listener(void)
 {
-	char line[LINE_MOST];
+	char line[MAX_LINE];
 	struct stat state;
 	if (stat(RELAY_FOLDER "/listen", &state) < 0)
 		return listener;

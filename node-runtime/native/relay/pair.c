@@ -74,7 +74,7 @@ static void not_now(struct pair *pair)
 
 static void begin(struct pair *pair, const struct route *route)
 {
-	char text[LINE_MOST + 8];
+	char text[MAX_LINE + 8];
 	memcpy(pair->id, route->id, sizeof pair->id);
 	if (route->kind == ROUTE_LOCAL) {
 		/* The job's user can stop who should accept: with a full backlog nobody here waits for him. */

@@ -22,9 +22,9 @@ struct pair {
 	struct in6_addr home;  /* of a relay: where it came from */
 	long deadline;         /* monotonic ms, until it is open */
 	char id[16];
-	char line[LINE_MOST];  /* the greeting, then the answer of the relay over there */
+	char line[MAX_LINE];  /* the greeting, then the answer of the relay over there */
 	size_t length;
-	char greeting[LINE_MOST];
+	char greeting[MAX_LINE];
 };
 
 /* NULL when there is no memory for it; the descriptor is closed then. */

@@ -38,7 +38,7 @@ static int read_entry(const char *direction, const char *id, char *line)
 		return -1;
 	snprintf(path, sizeof path, RELAY_FOLDER "/%s-%s", direction, id);
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : read_some(fd, line, LINE_MOST - 1);
+	ssize_t n = fd < 0 ? -1 : read_some(fd, line, MAX_LINE - 1);
 	if (fd >= 0)
 		close(fd);
 	if (n <= 0)
@@ -71,7 +71,7 @@ static struct route to_peer(struct route route, char *place)
 
 struct route route_out(char *line, uid_t user)
 {
-	char entry[LINE_MOST], *given[2], *words[4];
+	char entry[MAX_LINE], *given[2], *words[4];
 	struct route route = { .kind = ROUTE_REFUSED };
 	split(line, given, 2);
 	if (read_entry("out", given[0], entry) < 0 || split(entry, words, 4) < 3)
@@ -91,7 +91,7 @@ struct route route_out(char *line, uid_t user)
 
 struct route route_in(char *line, const struct in6_addr *from)
 {
-	char entry[LINE_MOST], *given[3], *words[4];
+	char entry[MAX_LINE], *given[3], *words[4];
 	struct in6_addr home;
 	struct route route = { .kind = ROUTE_REFUSED };
 	split(line, given, 3);

@@ -10,8 +10,8 @@
 struct route {
 	enum { ROUTE_REFUSED, ROUTE_LOCAL, ROUTE_PEER, ROUTE_WAIT, ROUTE_OVER } kind;
 	char id[16];
-	char text[LINE_MOST];        /* local: path of the shim's socket; over: `STATUS TEXT` */
-	char greeting[LINE_MOST];    /* peer: what to say to its relay */
+	char text[MAX_LINE];        /* local: path of the shim's socket; over: `STATUS TEXT` */
+	char greeting[MAX_LINE];    /* peer: what to say to its relay */
 	struct sockaddr_in6 address; /* peer: where that is, without its port */
 };
 

@@ -18,7 +18,7 @@ enum {
 	SMALL_PIPE = 4096,
 	LARGE_PIPE = 65536,
 	MODE_LASTS_MS = 2000,
-	MODE_LOOK_MS = 200, /* through /proc */
+	MODE_POLL_MS = 200, /* through /proc */
 };
 
 struct source sources[CHANNELS];
@@ -198,7 +198,7 @@ int channels_mode(int ask)
 	struct termios state;
 	if (sinks[CHANNEL_KEYS].fd < 0 || tcgetattr(FD_MASTER, &state) < 0)
 		return 0;
-	if (ask == ASK_READERS && (now < looked || now - looked >= MODE_LOOK_MS)) {
+	if (ask == ASK_READERS && (now < looked || now - looked >= MODE_POLL_MS)) {
 		looked = now;
 		if (others_read(FD_MASTER))
 			read_at = now;

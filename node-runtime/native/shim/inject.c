@@ -15,7 +15,7 @@
 
 enum {
 	RED_ZONE = 512, /* below the stack pointer: not ours */
-	STOPS_MOST = 8, /* a stopped task reports its stop again before it takes a step */
+	MAX_STOPS = 8, /* a stopped task reports its stop again before it takes a step */
 };
 
 static const unsigned char SYSCALL[8] = { 0x0f, 0x05, 0xcc, 0xcc, 0xcc, 0xcc, 0xcc, 0xcc };
@@ -47,7 +47,7 @@ static long step(pid_t pid, struct user_regs_struct before, int fd, struct flock
 	regs.rdx = place;
 	long result = -EIO;
 	int ready = ptrace(PTRACE_POKETEXT, pid, before.rip, word) == 0 && ptrace(PTRACE_SETREGS, pid, 0, &regs) == 0;
-	for (int tries = 0; ready && tries < STOPS_MOST && regs.rip == before.rip; tries++)
+	for (int tries = 0; ready && tries < MAX_STOPS && regs.rip == before.rip; tries++)
 		ready = ptrace(PTRACE_SINGLESTEP, pid, 0, 0) == 0 && waitpid(pid, &status, __WALL) == pid && WIFSTOPPED(status) &&
 		        ptrace(PTRACE_GETREGS, pid, 0, &regs) == 0;
 	if (ready && regs.rip != before.rip)

@@ -29,7 +29,7 @@ static int with_spec(int (*run)(struct spec *spec, char **words), char **words, 
 	static struct spec spec;
 	size_t length;
 	syscall(SYS_close_range, kept + 1, ~0U, 0);
-	char *text = read_whole(STDIN_FILENO, SPEC_MOST, &length);
+	char *text = read_whole(STDIN_FILENO, MAX_SPEC, &length);
 	const char *wrong = text == NULL ? "(too long)" : spec_parse(&spec, text, length);
 	if (wrong == NULL)
 		return run(&spec, words);

@@ -24,7 +24,7 @@
 
 /* For statx(2), which the C library does not know: ask the server, for what stat(2) tells. */
 enum { FORCE_SYNC = 0x2000, BASIC_STATS = 0x7ff, STATX_BYTES = 256 };
-enum { MOST_LOOKED = 256, FIRST_WORDS = 5 };
+enum { MAX_LOOKED = 256, FIRST_WORDS = 5 };
 
 int files_as_user(const struct spec *spec)
 {
@@ -142,7 +142,7 @@ static void look_anew(char *const *words)
 {
 	char folder[4096] = "";
 	look_at(".");
-	for (int i = 0; words[i] != NULL && i < MOST_LOOKED; i++) {
+	for (int i = 0; words[i] != NULL && i < MAX_LOOKED; i++) {
 		const char *slash = strrchr(words[i], '/');
 		size_t length = slash == NULL ? 0 : (size_t)(slash - words[i]);
 		if (*words[i] == '-')

@@ -22,7 +22,7 @@ static int add(struct words *words, char *word)
 static int add_group(struct spec *spec, const char *text)
 {
 	long group = read_number(text, UINT32_MAX - 1L);
-	if (group < 0 || spec->group_count == GROUPS_MOST)
+	if (group < 0 || spec->group_count == MAX_GROUPS)
 		return -1;
 	spec->groups[spec->group_count++] = (gid_t)group;
 	return 0;
@@ -34,7 +34,7 @@ static int add_limit(struct spec *spec, char *text)
 	char *soft = cut_at(text, ':');
 	char *hard = soft == NULL ? NULL : cut_at(soft, ':');
 	long resource = read_number(text, RLIM_NLIMITS - 1);
-	if (hard == NULL || resource < 0 || spec->limit_count == LIMITS_MOST)
+	if (hard == NULL || resource < 0 || spec->limit_count == MAX_LIMITS)
 		return -1;
 	long most = read_number(hard, INT64_MAX), least = read_number(soft, INT64_MAX);
 	struct rlimit value = { least < 0 ? RLIM_INFINITY : (rlim_t)least, most < 0 ? RLIM_INFINITY : (rlim_t)most };

@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 
-enum { GROUPS_MOST = 1024, LIMITS_MOST = 16, SPEC_MOST = 16 * 1024 * 1024 };
+enum { MAX_GROUPS = 1024, MAX_LIMITS = 16, MAX_SPEC = 16 * 1024 * 1024 };
 
 struct words {
 	char **at; /* NULL behind the last */
@@ -21,9 +21,9 @@ struct limit {
 struct spec {
 	char *netns, *overlayns, *cgroup, *root, *host, *cwd, *socket, *tty;
 	uid_t uid;
-	gid_t gid, groups[GROUPS_MOST];
+	gid_t gid, groups[MAX_GROUPS];
 	size_t group_count;
-	struct limit limits[LIMITS_MOST];
+	struct limit limits[MAX_LIMITS];
 	size_t limit_count;
 	long pid, umask;
 	int nice;

@@ -12,7 +12,7 @@ const LOOPS = 5;
 /** All of them are where they belong by then, and then it is looked so long, so often. */
 const SPREAD_MS = 90_000;
 const WATCH_MS = 180_000;
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 /** A line for each so many rounds. */
 const ROUNDS = 200_000;
 
@@ -39,7 +39,7 @@ export async function shares(): Promise<void> {
   const end = performance.now() + WATCH_MS;
   let before = await look(lab, pids);
   while (performance.now() < end) {
-    await lab.pause(LOOK_MS);
+    await lab.pause(POLL_INTERVAL_MS);
     const now = await look(lab, pids);
     for (const [pid, { host, lines }] of now) {
       const then = before.get(pid);

@@ -6,7 +6,7 @@ const ALIVE = MACHINES.map((name) => `${name} alive`);
 /** Nothing takes as long; a machine that was emulated slowly is late. */
 const SETTLE_SECONDS = 300;
 
-/** Shell scripts that leave no room. What is left of all memory is what a host keeps for itself (core/jobs/host-rules.ts). */
+/** Shell scripts that leave no room. What is left of all memory is what a host keeps for itself (host/core/host-rules.ts). */
 const FILL: Readonly<Record<Store, string>> = {
   run: 'dd if=/dev/zero of=/run/full bs=64k',
   images: 'for folder in /run/plumpos/guests/*/img; do dd if=/dev/zero of=$folder/full bs=64k; done',

@@ -19,7 +19,7 @@ import {
 import type { Outcome } from './verdict.ts';
 
 const ROOM = { home: 'head', nodes: ['n1', 'n2'] } as const;
-const LOOK_MS = 300;
+const POLL_INTERVAL_MS = 300;
 const LOOKS_AFTER = 20;
 
 type Move = Awaited<ReturnType<typeof migrate>>;
@@ -189,7 +189,7 @@ async function untilThere(
   // The agent may have struck in the last moment, and a machine takes a while to be off.
   for (let looks = 0; looks < LOOKS_AFTER; looks += end === undefined ? 0 : 1) {
     if (await isThere()) return;
-    await lab.pause(LOOK_MS);
+    await lab.pause(POLL_INTERVAL_MS);
   }
   throw new Error(`the move ended before ${place.operation}: ${end?.stderr.trim() || 'it succeeded'}`);
 }

@@ -1,4 +1,4 @@
-import type { Job } from '#runtime/core/jobs/job.ts';
+import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
 
 /** What should be true of a job in a room when everything has settled. */

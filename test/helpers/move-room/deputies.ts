@@ -1,5 +1,5 @@
-import type { RelayTable } from '#runtime/core/jobs/home-context.ts';
-import type { Job } from '#runtime/core/jobs/job.ts';
+import type { RelayTable } from '#runtime/home/core/home-context.ts';
+import type { Job } from '#runtime/job/core/job.ts';
 
 /** What a deputy says and ends with. */
 interface Told {

@@ -1,6 +1,6 @@
 import os from 'node:os';
-import type { Job } from '#runtime/core/jobs/job.ts';
-import { bringHome } from '#runtime/services/home/sweep.ts';
+import type { Job } from '#runtime/job/core/job.ts';
+import { bringHome } from '#runtime/agent/sweep.ts';
 import { MoveRoom } from './move-room.ts';
 
 /** Members between which a job is on its way. */

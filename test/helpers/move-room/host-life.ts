@@ -7,7 +7,7 @@ import type { RoomMember } from './room-member.ts';
 
 const { SIGKILL } = os.constants.signals;
 
-/** What hosts see to by themselves: guests that have ended, and those nobody wants any more (services/guests/watch-guests.ts). */
+/** What hosts see to by themselves: guests that have ended, and those nobody wants any more (host/watch-guests.ts). */
 export class HostLife {
   /** Jobs whose program has nothing more to do. */
   readonly finished = new Set<string>();

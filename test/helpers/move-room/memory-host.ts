@@ -2,7 +2,7 @@ import os from 'node:os';
 import type { Clock } from '#runtime/base/clock.ts';
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { isForsaken } from '#runtime/core/jobs/forsaken.ts';
+import { isAbandoned } from '#runtime/host/core/abandoned.ts';
 import type { DumpRecord, GuestExit, GuestRef, GuestView, ImageTarget, Reservation } from '#runtime/model/guest.ts';
 import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
@@ -297,7 +297,7 @@ export class MemoryHost implements HostOps {
     for (const { ref, spec, state, since } of this.guests.values()) {
       const heldMs = this.#world.clock.now() - since;
       if (state === 'over') ended.push(ref);
-      const forsaken = isForsaken({ state, orphanMs: spec?.orphanMs, heldMs, homeSilentMs: homeSilentMs(ref.home) });
+      const forsaken = isAbandoned({ state, orphanMs: spec?.orphanMs, heldMs, homeSilentMs: homeSilentMs(ref.home) });
       if (forsaken) await this.discard(ref);
     }
     return ended;

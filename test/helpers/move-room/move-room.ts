@@ -1,13 +1,13 @@
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { GuestGate } from '#runtime/core/jobs/guest-gate.ts';
-import type { HomeDeps, RelayTable } from '#runtime/core/jobs/home-context.ts';
-import { Home } from '#runtime/core/jobs/home.ts';
-import type { Job } from '#runtime/core/jobs/job.ts';
-import type { StartAnswer } from '#runtime/core/jobs/launch.ts';
+import { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
+import type { HomeDeps, RelayTable } from '#runtime/home/core/home-context.ts';
+import { Home } from '#runtime/home/core/home.ts';
+import type { Job } from '#runtime/job/core/job.ts';
+import type { StartAnswer } from '#runtime/home/core/launch.ts';
 import type { HomeKernel, HomeOps } from '#runtime/model/guest-ops.ts';
 import type { SweepReport } from '#runtime/model/job.ts';
-import { expelGuests } from '#runtime/services/home/sweep.ts';
+import { expelGuests } from '#runtime/agent/sweep.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 import { Deputies } from './deputies.ts';
@@ -23,9 +23,9 @@ import { waysToHosts } from './ways-to-hosts.ts';
 import { failsOnce, homeOverWire, type MessageFault, mortal, unlessItBreaks } from './wire.ts';
 
 const TICK_MS = 500;
-/** As services/home/jobs.ts gives guests to leave. */
+/** As agent/jobs.ts gives guests to leave. */
 const LEAVE_MS = 5000;
-const MOST_MS = 15 * 60_000;
+const MAX_MS = 15 * 60_000;
 /** A home, its machine and other members in memory; everything in virtual time. */
 export class MoveRoom {
   readonly clock = new VirtualClock();
@@ -145,7 +145,7 @@ export class MoveRoom {
 
   /** Lets time pass until nothing is wrong any more, at most some minutes more than anything may take; tells what is. */
   async settled(look: () => Promise<readonly string[]>): Promise<readonly string[]> {
-    const limit = this.clock.now() + MOST_MS;
+    const limit = this.clock.now() + MAX_MS;
     let wrong = await look();
     while (wrong.length > 0 && this.clock.now() < limit) {
       await this.clock.passGently(10_000);
@@ -232,9 +232,9 @@ export class MoveRoom {
     this.members.set(overlay, member);
   }
 
-  #gate(member: RoomMember): GuestGate {
+  #gate(member: RoomMember): HostRequestGuard {
     const door = this.#options.balance?.door(member.host) ?? member.host;
-    return new GuestGate(door, () => (member.leaving ? 'leaves the cluster' : undefined));
+    return new HostRequestGuard(door, () => (member.leaving ? 'leaves the cluster' : undefined));
   }
 
   /** Home, as a host reaches it. */

@@ -1,4 +1,4 @@
-import type { MemberMemory, SeenMember } from '#runtime/core/jobs/contacts.ts';
+import type { MemberMemory, SeenMember } from '#runtime/home/core/host-liveness.ts';
 
 /** What agents of a home hand on to each other, in memory. */
 export class RememberedMembers implements MemberMemory {

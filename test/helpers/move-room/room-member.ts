@@ -1,5 +1,5 @@
-import type { GuestGate } from '#runtime/core/jobs/guest-gate.ts';
-import type { Place } from '#runtime/core/jobs/placement.ts';
+import type { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
+import type { Candidate } from '#runtime/home/core/placement.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../member-room.ts';
 import type { MemoryHost } from './memory-host.ts';
@@ -17,11 +17,11 @@ export interface RoomMember {
   doubted: boolean;
   /** Its agent answers only after so long, which no question waits for but that for a sign of life. */
   lateMs?: number | undefined;
-  gate: GuestGate;
+  gate: HostRequestGuard;
   /** Features of its CPU, where those are not the usual. */
   cpuFlags?: readonly string[];
   /** What it tells of itself as a place for jobs, where that is not the usual. */
-  place: Partial<Place>;
+  place: Partial<Candidate>;
 }
 
 /** The members as gossip lists them. */
@@ -41,7 +41,7 @@ export function viewsOf(members: readonly RoomMember[], homeAddress: string): No
 }
 
 /** The members as places for jobs: those that answer. */
-export function placesOf(members: readonly RoomMember[], homeAddress: string): Place[] {
+export function placesOf(members: readonly RoomMember[], homeAddress: string): Candidate[] {
   return members
     .filter(({ power, left, doubted }) => power && !left && !doubted)
     .map(({ host, leaving, place, cpuFlags = ['sse2'] }) => ({

@@ -1,4 +1,4 @@
-import type { HomeBalance } from '#runtime/core/jobs/home-context.ts';
+import type { HomeBalance } from '#runtime/home/core/home-context.ts';
 import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { MemoryHost } from './memory-host.ts';
 

@@ -1,5 +1,5 @@
 import type { PlumpError } from '#runtime/base/errors.ts';
-import type { Job } from '#runtime/core/jobs/job.ts';
+import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
 
 interface Sent {

@@ -1,6 +1,6 @@
-import type { HomeSettings } from '#runtime/core/jobs/home-context.ts';
-import type { StartRequest } from '#runtime/core/jobs/new-job.ts';
-import type { Job, Wish } from '#runtime/core/jobs/job.ts';
+import type { HomeSettings } from '#runtime/home/core/home-context.ts';
+import type { StartRequest } from '#runtime/home/core/new-job.ts';
+import type { Job, JobOptions } from '#runtime/job/core/job.ts';
 import type { JobMask } from '#runtime/model/job-mask.ts';
 import { jobSpec } from '../job-spec.ts';
 
@@ -33,7 +33,7 @@ const NEVER = new AbortController().signal;
 
 /** What its deputy asks for. */
 export function startRequest(
-  where: Wish['where'],
+  where: JobOptions['where'],
   { argv = ['awk'], lostTtlMs = 120_000, pid = 4711, nomig = false, mask, withdrawn = NEVER }: Program = {},
 ): StartRequest {
   return {

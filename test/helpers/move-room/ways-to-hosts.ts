@@ -1,6 +1,6 @@
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import type { HomeDeps } from '#runtime/core/jobs/home-context.ts';
+import type { HomeDeps } from '#runtime/home/core/home-context.ts';
 import type { MemoryHost } from './memory-host.ts';
 import type { RoomMember } from './room-member.ts';
 import { atHome, mortal, overWire, type WireWorld } from './wire.ts';

@@ -10,7 +10,7 @@ import type { Move, Tally } from './report.ts';
 /** A member, with its CPUs. */
 type Cpus = ReadonlyMap<string, number>;
 
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** The agent keeps a thousand events. */
 const EVENTS_S = 60;
 /** Whoever has not ended so long after the last start never will. */
@@ -63,7 +63,7 @@ export class Mix {
       await this.#look(cpus);
       if (now >= this.#eventsAt + EVENTS_S) await this.#takeEvents();
       if ((now >= end && this.#live.size === 0) || now >= end + LAST_S) break;
-      await wait(LOOK_MS, undefined, { signal });
+      await wait(POLL_INTERVAL_MS, undefined, { signal });
     }
     for (const id of this.#live.keys()) await this.#conclude(id);
     await this.#takeEvents();

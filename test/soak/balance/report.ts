@@ -32,14 +32,14 @@ export interface BalanceReport {
 }
 
 const MINUTE_MS = 60_000;
-const MOST_IN_A_MINUTE = 2;
+const MAX_IN_A_MINUTE = 2;
 const PERIOD_S = 1;
-const MOST_IDLE_PERIODS = 2;
+const MAX_IDLE_PERIODS = 2;
 
 export function reportOf({ moves, verdicts, idle }: Tally, seed: number, seconds: number): BalanceReport {
   const most = mostInAMinute(moves);
   const slowestMoveS = Math.max(0, ...moves.map(({ totalMs }) => totalMs)) / 1000;
-  const mostSeconds = MOST_IDLE_PERIODS * PERIOD_S + slowestMoveS;
+  const mostSeconds = MAX_IDLE_PERIODS * PERIOD_S + slowestMoveS;
   const fates = (fate: Verdict['fate']) => verdicts.filter((verdict) => verdict.fate === fate).length;
   const wrong = verdicts.flatMap((verdict) => ('why' in verdict ? [`a job is ${verdict.fate}: ${verdict.why}`] : []));
   const gone = fates('gone') > 0 ? [`${fates('gone')} jobs are gone, though no power was cut`] : [];
@@ -53,7 +53,7 @@ export function reportOf({ moves, verdicts, idle }: Tally, seed: number, seconds
     idle: { member, seconds: idleS, mostSeconds },
     jobs: { right: fates('right'), gone: fates('gone'), lost: fates('lost'), doubled: fates('doubled') },
     failed: [
-      ...(most > MOST_IN_A_MINUTE ? [`a job moved ${most} times within a minute`] : []),
+      ...(most > MAX_IN_A_MINUTE ? [`a job moved ${most} times within a minute`] : []),
       ...(idleS > mostSeconds
         ? [
             `${member} was idle for ${idleS.toFixed(1)} s while another was crowded: ${mostSeconds.toFixed(1)} s at most`,

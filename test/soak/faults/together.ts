@@ -5,7 +5,7 @@ import type { Case } from './cases.ts';
 export type Round = readonly Case[];
 
 /** Moves that hold at once. With more of them the first would be asked for again before the blow comes. */
-const MOST_HELD = 3;
+const MAX_HELD = 3;
 
 /** Blows from outside, which find every move that holds where it is. */
 const FOR_ALL = ['agent', 'relay', 'power', 'cut'];
@@ -15,7 +15,7 @@ export function together(cases: readonly Case[]): readonly Round[] {
   const alike = Map.groupBy(cases, (one) =>
     mayHold(one) ? JSON.stringify([one.blow, one.options, sideOf(one)]) : one.name,
   );
-  return [...alike.values()].flatMap((group) => spread(group, Math.ceil(group.length / MOST_HELD)));
+  return [...alike.values()].flatMap((group) => spread(group, Math.ceil(group.length / MAX_HELD)));
 }
 
 /** Can its move hold beside others until the blow comes? Not where it waits for the lock that the blow takes from all of them. */

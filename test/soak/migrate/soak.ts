@@ -12,7 +12,7 @@ import { judge } from './verdict.ts';
 const MOVES_AT_ONCE = 2;
 /** Asked while something is broken; the others wait until it is mended. */
 const MOVES_IN_A_FAULT = 5;
-const LOOK_MS = 3000;
+const POLL_INTERVAL_MS = 3000;
 const STEP_MS = 300;
 /** A job that cannot be asked to move for so long is passed over. */
 const READY_SECONDS = 300;
@@ -84,7 +84,7 @@ export class Soak {
         }
         if (this.#slots[slot] === undefined && !this.#closing) await this.#start(slot);
       }
-      await wait(LOOK_MS, undefined, { signal: this.#options.signal });
+      await wait(POLL_INTERVAL_MS, undefined, { signal: this.#options.signal });
     }
   }
 

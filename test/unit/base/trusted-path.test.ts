@@ -3,12 +3,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import test from 'ava';
-import { pathsFrom, strangersPath } from '#runtime/base/trusted-path.ts';
+import { pathsFrom, findUntrustedPath } from '#runtime/base/trusted-path.ts';
 
 const STRANGER = 61_001;
 
 test('root takes nothing from a folder or file that a stranger may change; in /tmp his own only are his', (t) => {
-  if (process.getuid?.() !== 0) return t.is(strangersPath(['/tmp']), undefined, 'who is not root needs no protection');
+  if (process.getuid?.() !== 0)
+    return t.is(findUntrustedPath(['/tmp']), undefined, 'who is not root needs no protection');
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-trust-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'final/head');
@@ -16,15 +17,15 @@ test('root takes nothing from a folder or file that a stranger may change; in /t
   writeFileSync(file, '');
   const paths = pathsFrom(folder, file);
   t.deepEqual(paths, [folder, path.dirname(file), file]);
-  t.is(strangersPath(paths), undefined);
+  t.is(findUntrustedPath(paths), undefined);
   chmodSync(folder, 0o777);
-  t.is(strangersPath(paths), folder);
+  t.is(findUntrustedPath(paths), folder);
   chmodSync(folder, 0o1777);
-  t.is(strangersPath(paths), undefined);
+  t.is(findUntrustedPath(paths), undefined);
   chownSync(path.dirname(file), STRANGER, STRANGER);
-  t.is(strangersPath(paths), path.dirname(file));
+  t.is(findUntrustedPath(paths), path.dirname(file));
   chownSync(path.dirname(file), 0, STRANGER);
   chmodSync(path.dirname(file), 0o775);
-  t.is(strangersPath(paths), path.dirname(file), 'by its group');
+  t.is(findUntrustedPath(paths), path.dirname(file), 'by its group');
   return undefined;
 });

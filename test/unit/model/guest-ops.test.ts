@@ -4,7 +4,7 @@ import {
   decodeGuestRef,
   decodeGuestView,
   decodeReservation,
-  decodeQuietRecord,
+  decodeQuiesceRecord,
   decodeReasons,
   decodeStarted,
 } from '#runtime/model/guest.ts';
@@ -57,7 +57,7 @@ test('guests, reservations and records of dumps are decoded as strictly', (t) =>
   t.throws(() => decodeReservation({ ...want, token: 'A'.repeat(32) }, 'want'), { code: 'PLUMP_PROTOCOL' });
   const lock = { inside: 5, fd: 3, kind: 'fcntl', mode: 'write', start: 0, end: -1, file: '8:1:42' };
   const quiet = { stopped: [5], locks: [lock] };
-  t.deepEqual(decodeQuietRecord(clone(quiet), 'quiet'), quiet as never);
+  t.deepEqual(decodeQuiesceRecord(clone(quiet), 'quiet'), quiet as never);
   const nfs = { port: 22_000, root: '/1000', identifier: 'x-u1000' };
   t.deepEqual(decodeNfsAccess(clone(nfs), 'nfs'), nfs);
   const dump = { quiet, bytes: 9, frozenMs: 1.5, tasks: [{ pid: 5, name: 'awk', stopped: false, files: ['/x'] }] };

@@ -2,7 +2,7 @@ import { isIPv6 } from 'node:net';
 import test from 'ava';
 import { deriveKey } from '#runtime/model/derive-key.ts';
 import { overlayAddress, overlayPrefix } from '#runtime/model/overlay-address.ts';
-import { newKeys } from '#runtime/system/wireguard-keys.ts';
+import { newKeys } from '#runtime/overlay/linux/wireguard-keys.ts';
 
 test('one secret gives one prefix, and members with it are neighbours', (t) => {
   const secret = Buffer.alloc(32, 7);

@@ -2,8 +2,8 @@
 
 # With less beside the kernel (and the root, where the boot loader has put that into RAM) nothing can start: the agent
 # loads its program anew for ever, or the kernel panics (measured: a PC of 116 MB; one of 122 MB joins). What a node needs to be of
-# use is more: LEAST_RAM_MB of node-runtime/model/manifest.ts, which the screen names.
-LEAST_KB=74000
+# use is more: MIN_RAM_MB of node-runtime/model/manifest.ts, which the screen names.
+MIN_KB=74000
 # What a node needs beside the copy of its root to run well.
 RESERVE_KB=160000
 
@@ -20,7 +20,7 @@ check_memory() {
 	fi
 	loaded=$(du -sk /medium)
 	kb=$(($(memory_kb MemTotal) - ${loaded%%[!0-9]*}))
-	[ $kb -ge $LEAST_KB ] && return
+	[ $kb -ge $MIN_KB ] && return
 	fail "this machine has too little RAM: $((kb / 1024)) MB are left beside the kernel" \
 		"PlumpOS needs a machine with at least 144 MB (240 MB when it starts by network)."
 }

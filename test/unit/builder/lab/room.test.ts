@@ -5,7 +5,6 @@ import { perName, share, wholeNumber } from '#builder/lab/room/per-name.ts';
 import { allSeats, seat } from '#builder/lab/room/seats.ts';
 import { makeBootMenu } from '#builder/plan/boot-menu.ts';
 import { renderMenu } from '#builder/render/menus.ts';
-import { Turnstile } from '#builder/lab/room/turnstile.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 
 test('an option may be for all machines, and another one for one of them', (t) => {
@@ -55,26 +54,6 @@ test('with all cards on one segment only the first has an address of its own', (
       [0, undefined],
     ],
   );
-});
-
-test('a turnstile lets so many through at a time, the others in their order, also when one fails', async (t) => {
-  const turnstile = new Turnstile(2);
-  const begun: number[] = [];
-  const ends = [1, 2, 3, 4].map(() => Promise.withResolvers<void>());
-  const passed = ends.map((end, i) =>
-    turnstile.pass(async () => {
-      begun.push(i + 1);
-      await end.promise;
-    }),
-  );
-  const settled = Promise.allSettled(passed);
-  t.deepEqual(begun, [1, 2]);
-  ends[1]?.reject(new Error('no'));
-  await t.throwsAsync(passed[1] as Promise<void>);
-  t.deepEqual(begun, [1, 2, 3]);
-  for (const end of ends) end.resolve();
-  await settled;
-  t.deepEqual(begun, [1, 2, 3, 4]);
 });
 
 test('what would never reach a node, or never boot, is refused before anything starts', (t) => {

@@ -1,0 +1,66 @@
+import { FIELD, type Handle } from '../../model/load-message.ts';
+import type { BalanceContext } from './balance-context.ts';
+import { betterOff, slowness, type CpuDemand } from './slowness.ts';
+
+/** An entry of this age counts as twice as slow (ms). */
+const DOUBT_MS = 10_000;
+
+/** A member where there may be room, as far as is known. */
+export interface KnownCapacity {
+  readonly member: Handle;
+  readonly there: CpuDemand;
+  readonly freeMB: number;
+  readonly ageMs: number;
+}
+
+/** Known members where a job of that weight would be better off, and that may be asked. */
+export function knownCapacity(context: BalanceContext, from: CpuDemand, weight: number): KnownCapacity[] {
+  const { view, settings, clock } = context;
+  const now = clock.now();
+  const here = slowness(from.work, from.cpus, from.speed);
+  const found: KnownCapacity[] = [];
+  for (let slot = 0; slot < view.sample.size; slot++) {
+    const member = view.sample.memberAt(slot, now, settings.maxAgeMs);
+    if (member === undefined || view.sample.slownessAt(slot) >= here || !view.sample.isOpen(slot)) continue;
+    const there = view.sample.strainAt(slot);
+    if (!betterOff(from, there, weight, settings) || !context.isWorthAsking(member)) continue;
+    const freeMB = view.sample.get(slot, FIELD.freeMB) - settings.spareMB;
+    found.push({ member, there, freeMB, ageMs: view.sample.ageAt(slot, now) });
+  }
+  return found;
+}
+
+/** Known members where a job of that weight and size would be better off, and may be, least slowed down first; at most `most`. */
+export function bestKnown(
+  context: BalanceContext,
+  from: CpuDemand,
+  job: { readonly weight: number; readonly memoryMB: number },
+  most: number,
+  mayBeOn: (member: Handle) => boolean = () => true,
+): Handle[] {
+  // What was heard long ago is less likely to hold; among equals chance decides, or all senders ask the same ones.
+  const doubt = (ageMs: number) => 1 + ageMs / DOUBT_MS + context.random() / 100;
+  return knownCapacity(context, from, job.weight)
+    .filter(({ member, freeMB }) => freeMB >= job.memoryMB && mayBeOn(member))
+    .map(({ member, there, ageMs }) => {
+      return { member, slow: slowness(there.work + job.weight, there.cpus, there.speed) * doubt(ageMs) };
+    })
+    .toSorted((a, b) => a.slow - b.slow)
+    .slice(0, most)
+    .map(({ member }) => member);
+}
+
+/** Is somebody known who is so much less crowded than this member that jobs should rather go there? */
+export function knowsBetter(context: BalanceContext, own: CpuDemand, weight: number): boolean {
+  const { view, settings, trust, clock } = context;
+  const now = clock.now();
+  const here = slowness(own.work + weight, own.cpus, own.speed);
+  for (let slot = 0; slot < view.sample.size; slot++) {
+    const member = view.sample.memberAt(slot, now, settings.maxAgeMs);
+    if (member === undefined || view.sample.slownessAt(slot) >= here || !view.sample.isOpen(slot)) continue;
+    const there = view.sample.strainAt(slot);
+    if (slowness(there.work + weight, there.cpus, there.speed) * settings.minGain >= here) continue;
+    if (trust.trusts(member, now)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,78 @@
+import os from 'node:os';
+import type { Clock } from '../base/clock.ts';
+import type { Log } from '../base/log.ts';
+import { VERSIONS_PER_SECOND } from './core/balance-context.ts';
+import { CLOSED_KNOBS, type Knobs } from './core/knobs.ts';
+import { STANDARD_SPEED } from '../model/speed.ts';
+import type { HomeOps } from '../model/guest-ops.ts';
+import type { NodeView } from '../model/member.ts';
+import { cpuTimes } from './linux/cpu-times.ts';
+import { memoryState } from '../linux/memory-state.ts';
+import type { Guest } from '../host/guest.ts';
+import type { SettingsFile } from '../settings/job-settings.ts';
+import type { Overlay } from '../overlay/overlay.ts';
+import { readGuests } from './guest-readings.ts';
+import { openLoadSocket } from './load-socket.ts';
+import { MemberBalance } from './member-balance.ts';
+
+/** What the balancer of this machine needs. */
+export interface StartBalanceDeps {
+  readonly overlay: Pick<Overlay, 'self' | 'udpSocket'>;
+  members(): readonly NodeView[];
+  guests(): readonly Guest[];
+  /** Where jobs of this home are: overlay addresses. */
+  hosts(): ReadonlySet<string>;
+  homeOf(member: string): HomeOps;
+  readonly settings: SettingsFile;
+  /** Of one CPU; 10 000 = the reference. Undefined until it is known: nothing comes or goes so long. */
+  speed(): number | undefined;
+  /** Why no guests can come; undefined: they can. */
+  unfit(): string | undefined;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** How many CPUs there are changes hardly ever. */
+const LOOKS_FOR_CPUS = 10;
+
+/** Runs the balancer of this machine on the overlay. */
+export function startBalance(deps: StartBalanceDeps): MemberBalance {
+  const { overlay, members, guests, hosts, homeOf, settings, clock, log } = deps;
+  const socket = openLoadSocket(overlay, log, (from, bytes) => balance.receive(from, bytes));
+  // Asked dozens of times a second; the system reads the quotas of our cgroups for each answer.
+  let [cpus, looks] = [os.availableParallelism(), 0];
+  const balance = new MemberBalance({
+    self: overlay.self.overlay,
+    members,
+    read: () => {
+      const cpu = cpuTimes();
+      if (++looks % LOOKS_FOR_CPUS === 0) cpus = os.availableParallelism();
+      return { cpu, memory: memoryState(), guests: readGuests(guests(), clock, cpu.waits) };
+    },
+    cpus: () => cpus,
+    speed: () => deps.speed() ?? STANDARD_SPEED,
+    knobs: () => (deps.speed() === undefined ? CLOSED_KNOBS : knobsOf(settings, deps.unfit())),
+    decay: () => settings.decay(),
+    moves: () => settings.get().moves,
+    send: socket.send,
+    close: () => socket[Symbol.dispose](),
+    hosts,
+    homeOf,
+    // The overlay's key, and with it the name of this member, lives as long as the boot.
+    firstVersion: 1 + Math.floor(VERSIONS_PER_SECOND * os.uptime()),
+    clock,
+    random: Math.random,
+    log,
+  });
+  return balance;
+}
+
+function knobsOf(settings: SettingsFile, unfit: string | undefined): Knobs {
+  const { stay, lstay, brought, block, quiet } = settings.get();
+  return {
+    stay: stay === true,
+    lstay: lstay === true || brought === true,
+    block: block === true || unfit !== undefined,
+    quiet: quiet === true,
+  };
+}

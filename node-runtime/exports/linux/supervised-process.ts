@@ -1,0 +1,121 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { openSync, closeSync, rmSync } from 'node:fs';
+import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
+import { processState } from '../../linux/process-state.ts';
+import { readText } from '../../linux/read-text.ts';
+import { replaceFile } from '../../linux/replace-file.ts';
+
+/** A helper process that outlives the agent. */
+export interface SupervisedProcessSpec {
+  readonly file: string;
+  readonly args: readonly string[];
+  /** Where its pid and start time are kept, so that the next agent finds it; `.log` beside it is what it says. */
+  readonly pidFile: string;
+  /** Starts it: may enter a namespace around it. */
+  readonly around?: <T>(action: () => T) => T;
+  /** Called whenever it was started again, since it forgot everything. */
+  readonly restarted?: () => void;
+}
+
+const POLL_INTERVAL_MS = 1000;
+const SIGTERM_WAIT_MS = 3000;
+
+/**
+ * Keeps one helper process running: starts it, or takes over the one a dead agent left, and starts it again when it is gone.
+ * Disposing ends it.
+ */
+export class SupervisedProcess implements AsyncDisposable {
+  readonly #spec: SupervisedProcessSpec;
+  readonly #clock: Clock;
+  readonly #log: Log;
+  #timer: Disposable | undefined;
+  /** It was started by this process, which learns of its end. One that was taken over is looked at. */
+  #isOurs = false;
+  #closed = false;
+
+  constructor(spec: SupervisedProcessSpec, clock: Clock, log: Log) {
+    this.#spec = spec;
+    this.#clock = clock;
+    this.#log = log;
+    if (leftRunning(spec.pidFile) === undefined) this.#start();
+    this.#watch();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closed = true;
+    this.#timer?.[Symbol.dispose]();
+    const pid = leftRunning(this.#spec.pidFile);
+    if (pid !== undefined) await end(pid, this.#spec.pidFile, this.#clock);
+    rmSync(this.#spec.pidFile, { force: true });
+    rmSync(`${this.#spec.pidFile}.log`, { force: true });
+  }
+
+  #start(): void {
+    const { file, args, pidFile, around = (action) => action() } = this.#spec;
+    const out = openSync(`${pidFile}.log`, 'w', 0o600);
+    const child: ChildProcess = around(() =>
+      spawn(file, [...args], { detached: true, stdio: ['ignore', out, out], cwd: '/' }),
+    );
+    closeSync(out);
+    child.on('error', (error) => this.#log.error(`${file} does not start`, { error: error.message }));
+    child.unref();
+    const pid = child.pid ?? 0;
+    try {
+      replaceFile(pidFile, `${pid} ${processState(pid)?.start ?? ''}`, 0o600);
+    } catch (error) {
+      // The next agent would not find it, and start another.
+      child.kill('SIGKILL');
+      throw error;
+    }
+    this.#isOurs = true;
+    const ended = () => {
+      this.#isOurs = false;
+      this.#watch();
+    };
+    child.once('exit', ended);
+    child.once('error', ended);
+  }
+
+  #startAgain(): void {
+    try {
+      this.#start();
+    } catch (error) {
+      return this.#log.warn(`${this.#spec.file} cannot be started yet`, { error: messageOf(error) });
+    }
+    this.#spec.restarted?.();
+  }
+
+  #watch(): void {
+    if (this.#isOurs || this.#closed) return;
+    this.#timer?.[Symbol.dispose]();
+    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
+      if (leftRunning(this.#spec.pidFile) === undefined) {
+        this.#log.warn(`${this.#spec.file} ended and is started again`, { said: lastWords(this.#spec.pidFile) });
+        this.#startAgain();
+      }
+      this.#watch();
+    });
+  }
+}
+
+/** The process of a pid file, if it is still the same one. */
+function leftRunning(pidFile: string): number | undefined {
+  const [pid, start] = readText(pidFile).split(' ');
+  const now = processState(Number(pid))?.start;
+  return now !== undefined && now === start ? Number(pid) : undefined;
+}
+
+async function end(pid: number, pidFile: string, clock: Clock): Promise<void> {
+  process.kill(pid, 'SIGTERM');
+  const limit = clock.now() + SIGTERM_WAIT_MS;
+  while (leftRunning(pidFile) !== undefined) {
+    if (clock.now() > limit) process.kill(pid, 'SIGKILL');
+    await new Promise<void>((resolve) => void clock.after(20, resolve));
+  }
+}
+
+function lastWords(pidFile: string): string {
+  return readText(`${pidFile}.log`).trim().split('\n').slice(-3).join(' | ');
+}

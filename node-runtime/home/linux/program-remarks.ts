@@ -1,0 +1,30 @@
+import { statSync } from 'node:fs';
+import { dlopen } from 'node:ffi';
+import { textOf } from '../../base/byte-text.ts';
+import { withFileOn } from './file-on-mount.ts';
+
+const SETUID = 0o4000;
+const SETGID = 0o2000;
+
+const { functions: libc } = dlopen(null, {
+  getxattr: { arguments: ['string', 'string', 'pointer', 'u64'], return: 'i64' },
+});
+
+/**
+ * What is worth saying of a program before it is started: a right it will not have.
+ * @param name as its caller calls it
+ * @param file where it is; bytes, one character each
+ * @param mount the file system of this machine's that it is on, if links do not lead it elsewhere; bytes, too
+ */
+export function programRemarks(name: string, file: string, mount: string): string[] {
+  const right = withFileOn(textOf(mount), textOf(file), rightOf);
+  return right === undefined ? [] : [`${name} ${right}: in a job it runs without that right`];
+}
+
+function rightOf(file: string): string | undefined {
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0;
+  if (mode & SETUID) return 'is setuid';
+  if (mode & SETGID) return 'is setgid';
+  // Room for nothing: the answer is how long the value is, or that there is none.
+  return libc.getxattr(file, 'security.capability', null, 0n) > 0n ? 'has file capabilities' : undefined;
+}

@@ -1,0 +1,26 @@
+import { boolean, integer, list, object, text } from '../base/decoder.ts';
+import type { Log } from '../base/log.ts';
+import { messageOf } from '../base/errors.ts';
+import type { MemberMemory } from './core/host-liveness.ts';
+import { saveState, loadState } from '../linux/state-file.ts';
+
+const decode = list(object({ overlay: text(), macs: list(text()), booted: integer(), name: text(), left: boolean }));
+
+/** Members as this machine has seen them since it was started, in a file for the next agent. */
+export function memberFile(file: string, log: Log): MemberMemory {
+  return {
+    load() {
+      return new Map((loadState(file, decode, log) ?? []).map(({ overlay, ...seen }) => [overlay, seen]));
+    },
+    keep(members) {
+      try {
+        saveState(
+          file,
+          [...members].map(([overlay, seen]) => ({ overlay, ...seen })),
+        );
+      } catch (error) {
+        log.warn(`what is known of members cannot be kept: ${messageOf(error)}`);
+      }
+    },
+  };
+}

@@ -1,0 +1,172 @@
+import { once } from 'node:events';
+import { chmodSync, rmSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { textOf } from '../base/byte-text.ts';
+import { messageOf, PlumpError } from '../base/errors.ts';
+import type { StartAnswer } from './core/launch.ts';
+import { type DeputyRequest, decodeDeputyRequest, type RunRequest } from './wire/decode.ts';
+import { type Caller, callerOf } from './linux/caller.ts';
+
+/** What the server does with deputies' requests. */
+export interface RunServerDeps {
+  readonly socketPath: string;
+  /** @param say tells the caller something before the answer: `queued` or `note` */
+  run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
+  ended(id: string, token: string, status: number): void;
+}
+
+/** A line for the caller's terminal. */
+export type Say = (word: 'queued' | 'note', text: string) => void;
+
+const MAX_REQUEST = 8 * 2 ** 20;
+/** More than the queue holds: each waiting deputy keeps one. */
+const MAX_CONNECTIONS = 8192;
+/** Of one user, so that she can neither fill this member's memory nor keep others out. */
+const MAX_OF_ONE = { connections: 4500, bytes: 128 * 2 ** 20 } as const;
+/** The word that a job has ended is short, and gets in all the same. */
+const WORD = { connections: 500, bytes: 1024 } as const;
+/** A deputy has its request ready. */
+const REQUEST_MS = 60_000;
+const NOEXEC_STATUS = 126;
+const NOTFOUND_STATUS = 127;
+const FAILED_STATUS = 125;
+const ENOENT = 2;
+const ENOTDIR = 20;
+
+/** Serves run.sock: `plumpos run` of any user on this machine asks here. */
+export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposable> {
+  rmSync(deps.socketPath, { force: true });
+  const held = new Map<number, Held>();
+  const server = createServer({ allowHalfOpen: true }, (socket) => void serve(deps, socket, held));
+  server.maxConnections = MAX_CONNECTIONS;
+  server.listen(deps.socketPath);
+  await once(server, 'listening');
+  chmodSync(deps.socketPath, 0o666);
+  const open = new Set<Socket>();
+  server.on('connection', (socket) => {
+    open.add(socket);
+    socket.on('close', () => open.delete(socket));
+  });
+  return {
+    async [Symbol.asyncDispose]() {
+      const closed = once(server, 'close');
+      server.close();
+      for (const socket of open) socket.destroy();
+      await closed;
+    },
+  };
+}
+
+/** What a user's connections hold here. */
+interface Held {
+  connections: number;
+  bytes: number;
+}
+
+/** Counts a connection, and what comes by it, until it is closed. Root is not bounded. @throws PlumpError PLUMP_BUSY */
+function holdFor(uid: number, socket: Socket, all: Map<number, Held>): (bytes: number) => void {
+  const own = all.get(uid) ?? { connections: 0, bytes: 0 };
+  let mine = 0;
+  const isTooMuch = () => {
+    const isWord = mine <= WORD.bytes;
+    const most = MAX_OF_ONE.connections + (isWord ? WORD.connections : 0);
+    return uid !== 0 && (own.connections > most || (!isWord && own.bytes > MAX_OF_ONE.bytes));
+  };
+  all.set(uid, own);
+  own.connections++;
+  socket.on('close', () => {
+    own.connections--;
+    own.bytes -= mine;
+    if (own.connections === 0) all.delete(uid);
+  });
+  const add = (bytes: number) => {
+    mine += bytes;
+    own.bytes += bytes;
+    if (isTooMuch()) throw new PlumpError('PLUMP_BUSY', 'too many programs of yours wait here already');
+  };
+  add(0);
+  return add;
+}
+
+async function serve(deps: RunServerDeps, socket: Socket, held: Map<number, Held>): Promise<void> {
+  const gone = new AbortController();
+  socket.on('error', () => {});
+  socket.on('close', () => gone.abort(new PlumpError('PLUMP_STOPPED', 'the caller went away')));
+  const say = (word: string, text: string) => void socket.write(`${word} ${text.replaceAll('\n', ' ')}\n`);
+  try {
+    const caller = callerOf(socket);
+    const request = await readRequest(socket, holdFor(caller.user.uid, socket, held));
+    // Nothing more is said by a deputy; its end shows that it has withdrawn.
+    socket.on('end', () => socket.destroy()).resume();
+    await perform(deps, caller, request, gone.signal, say);
+  } catch (error) {
+    say('fail', `${FAILED_STATUS} ${sentence(error)}`);
+  }
+  socket.end();
+}
+
+async function perform(
+  deps: RunServerDeps,
+  caller: Caller,
+  request: DeputyRequest,
+  withdrawn: AbortSignal,
+  say: (word: string, text: string) => void,
+): Promise<void> {
+  if ('ended' in request) {
+    const { id, token, waitStatus } = request.ended;
+    deps.ended(id, token, shellStatus(waitStatus));
+    return say('ok', '');
+  }
+  const answer = await deps.run(caller, request.run, withdrawn, say);
+  if ('job' in answer) return say('ok', `${answer.job.id} ${answer.job.deputy.token}`);
+  const { exec = 0, text = 'it cannot be started' } = answer.exec;
+  const program = request.run.program.argv[0] ?? '';
+  const absent = exec === ENOENT || exec === ENOTDIR;
+  say('fail', `${absent ? NOTFOUND_STATUS : NOEXEC_STATUS} ${printable(program)}: ${text}`);
+}
+
+/** The deputy prints one line: what can be done stands in brackets. */
+function sentence(error: unknown): string {
+  const hint = error instanceof PlumpError ? error.hint : undefined;
+  return hint === undefined ? messageOf(error) : `${messageOf(error)} (${hint})`;
+}
+
+/** A status as wait(2) gives it, as a shell says it. */
+function shellStatus(waitStatus: number): number {
+  const signal = waitStatus & 0x7f;
+  return signal === 0 ? (waitStatus >> 8) & 0xff : 128 + signal;
+}
+
+function printable(bytes: string): string {
+  return textOf(bytes).slice(0, 256);
+}
+
+/** One request: its length, then records. */
+async function readRequest(socket: Socket, hold: (bytes: number) => void): Promise<DeputyRequest> {
+  const whole = Promise.withResolvers<Buffer>();
+  const chunks: Buffer[] = [];
+  let length = 0;
+  let wanted = 4;
+  const take = (chunk: Buffer) => {
+    try {
+      hold(chunk.length);
+    } catch (error) {
+      return whole.reject(error);
+    }
+    chunks.push(chunk);
+    length += chunk.length;
+    if (wanted === 4 && length >= 4) wanted += Buffer.concat(chunks).readUInt32LE(0);
+    if (wanted > 4 + MAX_REQUEST)
+      whole.reject(new PlumpError('PLUMP_REFUSED', 'arguments and environment are too long'));
+    else if (wanted > 4 && length >= wanted) whole.resolve(Buffer.concat(chunks).subarray(4, wanted));
+  };
+  const short = () => whole.reject(new PlumpError('PLUMP_PROTOCOL', 'the request was cut short'));
+  socket.on('data', take).once('end', short).once('close', short);
+  const timer = setTimeout(short, REQUEST_MS);
+  try {
+    return decodeDeputyRequest(await whole.promise);
+  } finally {
+    clearTimeout(timer);
+    socket.off('data', take).off('end', short).off('close', short);
+  }
+}

@@ -1,0 +1,35 @@
+import type { Clock } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
+import type { Log } from '../base/log.ts';
+import type { JobLinks } from '../job/linux/job-links.ts';
+
+const SWEEP_MS = 3_600_000;
+
+/**
+ * Every boot gives a member another overlay address, and jobs' packets another tunnel: those that lead nowhere any more go, once an
+ * hour. @param needed overlay addresses of all members, and of all that have to do with a job
+ */
+export function sweepTunnels(
+  { clock, log }: { readonly clock: Clock; readonly log: Log },
+  links: Pick<JobLinks, 'keepTunnels'>,
+  needed: () => readonly string[],
+): Disposable {
+  let timer: Disposable | undefined;
+  let isOver = false;
+  const later = () => {
+    if (isOver) return;
+    timer = clock.after(SWEEP_MS, () => {
+      links
+        .keepTunnels(needed())
+        .catch((error: unknown) => log.warn('old tunnels are left', { error: messageOf(error) }))
+        .finally(later);
+    });
+  };
+  later();
+  return {
+    [Symbol.dispose]() {
+      isOver = true;
+      timer?.[Symbol.dispose]();
+    },
+  };
+}

@@ -1,0 +1,107 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync, readdirSync, readlinkSync } from 'node:fs';
+import path from 'node:path';
+import type { Clock } from '../base/clock.ts';
+import { readText } from './read-text.ts';
+
+/** A network card as the kernel shows it. */
+export interface Link {
+  readonly name: string;
+  readonly mac: string;
+  readonly index: number;
+  readonly driver: string;
+  /** Cable plugged in and the other end there; only known once the card is up. */
+  readonly carrier: boolean;
+}
+
+const ETHERNET = '1';
+const NET = '/sys/class/net';
+
+/** A device behind it and no antenna: a card of the machine itself, not a bridge or a tunnel. */
+export function isWiredNic(name: string): boolean {
+  return existsSync(`${NET}/${name}/device`) && !existsSync(`${NET}/${name}/phy80211`);
+}
+
+/** All Ethernet cards `accept` takes, in the kernel's order. */
+export function readLinks(accept: (name: string) => boolean): Link[] {
+  return readdirSync(NET)
+    .filter((name) => name !== 'lo' && read(name, 'type') === ETHERNET && accept(name))
+    .map((name) => ({
+      name,
+      mac: read(name, 'address'),
+      index: Number(read(name, 'ifindex')),
+      driver: driverOf(name),
+      carrier: read(name, 'carrier') === '1',
+    }))
+    .toSorted((a, b) => a.index - b.index);
+}
+
+/** In bytes; 0 of one that has gone. */
+export function readMtu(name: string): number {
+  return Number(read(name, 'mtu'));
+}
+
+/** Empty: `carrier` of a card that is down, or a card that has just gone. */
+function read(name: string, file: string): string {
+  return readText(`${NET}/${name}/${file}`).trim();
+}
+
+function driverOf(name: string): string {
+  try {
+    return path.basename(readlinkSync(`${NET}/${name}/device/driver`));
+  } catch {
+    return '';
+  }
+}
+
+const GATHER_MS = 50;
+const START_RETRY_MS = 2000;
+/** What changes before the watcher listens, or while it is gone, is seen by looking all the same. */
+const LOOK_AT_FIRST_MS = [100, 300, 1000, 2000];
+const POLL_INTERVAL_MS = 10_000;
+
+/**
+ * Calls back, once per burst, whenever a link may have changed. `ip -j monitor` prints no JSON (evidence f3 §5): it is a
+ * trigger only.
+ */
+export function watchLinks(clock: Clock, changed: () => void): Disposable {
+  const timers = new Set<Disposable>();
+  let gathering = false;
+  let child: ChildProcess | undefined;
+  const after = (ms: number, action: () => void) => {
+    const timer = clock.after(ms, () => {
+      timers.delete(timer);
+      action();
+    });
+    timers.add(timer);
+  };
+  const gather = () => {
+    if (gathering) return;
+    gathering = true;
+    after(GATHER_MS, () => {
+      gathering = false;
+      changed();
+    });
+  };
+  const begin = () => {
+    child = spawn('ip', ['-o', 'monitor', 'link'], { stdio: ['ignore', 'pipe', 'ignore'] });
+    child.stdout?.on('data', gather);
+    child.on('error', () => {});
+    child.on('close', () => child && after(START_RETRY_MS, begin));
+    for (const ms of LOOK_AT_FIRST_MS) after(ms, changed);
+  };
+  const lookNowAndThen = () => {
+    changed();
+    after(POLL_INTERVAL_MS, lookNowAndThen);
+  };
+  begin();
+  after(POLL_INTERVAL_MS, lookNowAndThen);
+  return {
+    [Symbol.dispose]: () => {
+      const last = child;
+      child = undefined;
+      last?.kill('SIGKILL');
+      for (const timer of timers) timer[Symbol.dispose]();
+    },
+  };
+}

@@ -1,0 +1,129 @@
+import path from 'node:path';
+import type { Clock } from '../base/clock.ts';
+import { integer, list, object, text } from '../base/decoder.ts';
+import { messageOf, PlumpError } from '../base/errors.ts';
+import type { Log } from '../base/log.ts';
+import { ReplicaStore, MAX_KEPT } from './core/replica-store.ts';
+import { replicaHolders } from './core/replica-holders.ts';
+import { type OwnState, untouched, withKept, withSet } from './core/own-replica.ts';
+import { decodeSettingsReplica, type SettingsReplica } from '../model/settings-replica.ts';
+import type { NodeView } from '../model/member.ts';
+import { saveState, loadState } from '../linux/state-file.ts';
+import type { EventRing } from '../events/events.ts';
+import type { SettingsFile } from './job-settings.ts';
+
+/** What it takes to keep settings over reboots. */
+export interface SettingsReplicationDeps {
+  readonly settings: SettingsFile;
+  readonly stateFolder: string;
+  /** Names this boot. */
+  readonly boot: string;
+  members(): readonly NodeView[];
+  /** Tells a member what is to be kept, by its overlay address; the answer is what it knows better. */
+  tell(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly events: Pick<EventRing, 'publish'>;
+}
+
+const POLL_INTERVAL_MS = 2000;
+/** Members told at once. */
+const MAX_TOLD = 4;
+
+const decodeKept = list(decodeSettingsReplica, MAX_KEPT);
+const decodeOwn = object({ version: integer(), boot: text(), touched: list(text(), 100) });
+
+/**
+ * Settings of machines without a disk come back to them after a reboot from the members that keep them: this member's, if it is such a
+ * machine, and those of others that it keeps.
+ */
+export class SettingsReplication implements Disposable {
+  readonly #deps: SettingsReplicationDeps;
+  readonly #keeper: ReplicaStore;
+  readonly #file: string;
+  #own: OwnState;
+  /** What each member was told last. */
+  readonly #told = new Map<string, string>();
+  readonly #telling = new Set<string>();
+  #timer: Disposable | undefined;
+
+  constructor(deps: SettingsReplicationDeps) {
+    const { stateFolder, boot, log } = deps;
+    this.#deps = deps;
+    this.#file = path.join(stateFolder, 'own-settings.json');
+    this.#own = loadState(this.#file, decodeOwn, log) ?? untouched(boot);
+    const kept = path.join(stateFolder, 'keepsakes.json');
+    this.#keeper = new ReplicaStore(loadState(kept, decodeKept, log) ?? [], (all) => saveState(kept, all));
+    deps.settings.onSet = (keys) => this.#change(withSet(this.#own, keys, boot));
+    this.#look();
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.[Symbol.dispose]();
+    this.#deps.settings.onSet = undefined;
+  }
+
+  /** What another member wants kept. @throws PlumpError PLUMP_DENIED */
+  exchange(sender: string, given: SettingsReplica): SettingsReplica | undefined {
+    const macs = this.#deps.members().find(({ overlay }) => overlay === sender)?.macs ?? [];
+    return this.#keeper.exchange(given, macs);
+  }
+
+  #look(): void {
+    const { clock, members } = this.#deps;
+    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#look());
+    const all = members();
+    const self = all.find((one) => one.self);
+    const mac = self?.macs[0];
+    if (self?.kind !== 'node' || mac === undefined) return;
+    const keepers = replicaHolders(mac, all);
+    for (const told of this.#told.keys()) if (!all.some(({ overlay }) => overlay === told)) this.#told.delete(told);
+    for (const { overlay } of keepers)
+      if (this.#told.get(overlay) !== this.#name() && !this.#telling.has(overlay) && this.#telling.size < MAX_TOLD)
+        void this.#tell(overlay, mac);
+  }
+
+  async #tell(member: string, mac: string): Promise<void> {
+    const { settings, log } = this.#deps;
+    const { version, boot } = this.#own;
+    const name = this.#name();
+    this.#telling.add(member);
+    try {
+      const better = await this.#deps.tell(member, { mac, version, boot, settings: JSON.stringify(settings.kept()) });
+      this.#told.set(member, name);
+      if (better !== undefined) this.#take(better, member);
+    } catch (error) {
+      // An older member does not know the question.
+      if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#told.set(member, name);
+      log.debug('settings could not be exchanged', { member, error: messageOf(error) });
+    } finally {
+      this.#telling.delete(member);
+    }
+  }
+
+  #take(kept: SettingsReplica, member: string): void {
+    const { settings, boot, events, members } = this.#deps;
+    const parsed = { ...kept, settings: JSON.parse(kept.settings) as Readonly<Record<string, unknown>> };
+    const now = withKept(this.#own, settings.kept(), parsed, boot);
+    if (now === undefined) return;
+    settings.restore(now.settings);
+    this.#change(now.state);
+    const from = members().find(({ overlay }) => overlay === member)?.name ?? member;
+    const names = Object.keys(settings.kept()).join(', ');
+    events.publish(
+      'settings.back',
+      `settings of this machine came back from ${from}: ${names || 'none'}`,
+      settings.kept(),
+    );
+  }
+
+  #change(state: OwnState): void {
+    this.#own = state;
+    saveState(this.#file, state);
+  }
+
+  /** What tells this state from others. */
+  #name(): string {
+    return `${this.#own.version} ${this.#own.boot}`;
+  }
+}

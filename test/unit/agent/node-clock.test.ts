@@ -1,0 +1,86 @@
+import test, { type ExecutionContext } from 'ava';
+import { PlumpError } from '#runtime/base/errors.ts';
+import { makeLog } from '#runtime/base/log.ts';
+import type { NodeView } from '#runtime/model/member.ts';
+import { NodeClock } from '#runtime/agent/node-clock.ts';
+import { VirtualClock } from '../../helpers/virtual-clock.ts';
+
+const log = makeLog({ write: () => {}, wall: () => 0 });
+
+const HOUR = 3_600_000;
+const now = Date.UTC(2026, 5, 1);
+
+/** A node whose wall clock is `behindMs` behind that of the heads. */
+function node(t: ExecutionContext, behindMs: number) {
+  const clock = new VirtualClock();
+  const state = { behindMs, busy: false, answers: true, done: [] as string[], heads: ['ada'] };
+  const right = () => now + clock.now();
+  const wall = () => right() - state.behindMs;
+  const set = (to: number) => {
+    state.behindMs = Math.round(right() - to);
+    state.done.push('set');
+  };
+  const nodeClock = new NodeClock({
+    members: () =>
+      state.heads.map(
+        (name) => ({ name, id: name, overlay: name, kind: 'head', state: 'alive', self: false }) as NodeView,
+      ),
+    async ask() {
+      if (!state.answers) throw new PlumpError('PLUMP_UNREACHABLE', 'silent');
+      return right();
+    },
+    busy: () => state.busy,
+    clear: () => void state.done.push('clear'),
+    async renew(change) {
+      state.done.push('leave');
+      change();
+      state.done.push('join');
+    },
+    set,
+    slew: (ms) => void state.done.push(`slew ${ms}`),
+    clock: { now: () => clock.now(), wall, after: (ms, action) => clock.after(ms, action) },
+    log,
+    publish: (type, text) => void state.done.push(`${type}: ${text}`),
+  });
+  t.teardown(() => nodeClock[Symbol.dispose]());
+  return { clock, state, nodeClock };
+}
+
+test('a PC whose battery is empty has the time of the head soon after it has joined, and is a new member then', async (t) => {
+  const { clock, state } = node(t, 20 * 365 * 24 * HOUR);
+  await clock.passGently(2000);
+  t.deepEqual(state.done, ['leave', 'set', 'join', 'clock.set: the clock was 7300 d behind ada, and is set']);
+  t.is(state.behindMs, 0);
+  await clock.passGently(HOUR);
+  t.is(state.done.length, 4, 'that was all');
+});
+
+test('while a job runs here the clock does not jump: it is told, and set when the job has ended', async (t) => {
+  const { clock, state, nodeClock } = node(t, -2 * HOUR);
+  state.busy = true;
+  await clock.passGently(30_000);
+  t.deepEqual(state.done, ['clear'], 'guests are sent away, once');
+  t.is(nodeClock.unfit, 'waits for its clock to be set');
+  t.deepEqual(nodeClock.checks(), [
+    { name: 'clock', ok: false, text: '2 h ahead of ada; it is set as soon as no job is here' },
+  ]);
+  state.busy = false;
+  await clock.passGently(10_000);
+  t.is(state.behindMs, 0);
+  t.deepEqual(nodeClock.checks(), []);
+});
+
+test('a few seconds are made up for without a jump where a job is; a head that comes later is followed, too', async (t) => {
+  const { clock, state } = node(t, 3000);
+  state.heads = [];
+  state.busy = true;
+  await clock.passGently(HOUR);
+  t.deepEqual(state.done, []);
+  state.heads = ['ada'];
+  state.answers = false;
+  await clock.passGently(10_000);
+  t.deepEqual(state.done, []);
+  state.answers = true;
+  await clock.passGently(10_000);
+  t.deepEqual(state.done, ['slew 3000']);
+});

@@ -1,0 +1,46 @@
+import test from 'ava';
+import { MoveCosts } from '#runtime/balance/move-costs.ts';
+import { VirtualClock } from '../../helpers/virtual-clock.ts';
+
+/** What a member thinks that a move of so many MB takes, after it has seen these moves. */
+function thought(memoryMB: number, seen: readonly number[], took: (memoryMB: number) => number): number {
+  const costs = new MoveCosts(new VirtualClock());
+  for (let i = 0; i < 10; i++) for (const size of seen) costs.saw(took(size), size);
+  const { fixedS, linkMBs } = costs.now;
+  return fixedS + memoryMB / linkMBs;
+}
+
+const about = (seconds: number, expected: number) => Math.abs(seconds - expected) < 0.15 * expected;
+
+test('what a move takes is learned from the last ones, of slow links and fast ones, of slow PCs and fast ones', (t) => {
+  const slowLink = (mb: number) => 1 + mb / 12.5;
+  t.true(about(thought(500, [500], slowLink), slowLink(500)));
+  t.true(about(thought(500, [16, 500, 30], slowLink), slowLink(500)));
+  const fastLink = (mb: number) => 0.5 + mb / 900;
+  t.true(about(thought(3000, [16, 500, 3000], fastLink), fastLink(3000)));
+  const slowPc = (mb: number) => 12 + mb / 50;
+  t.true(about(thought(16, [16], slowPc), slowPc(16)));
+});
+
+test('one move that took very long does not make all others seem hopeless', (t) => {
+  const costs = new MoveCosts(new VirtualClock());
+  costs.saw(100_000, 500);
+  costs.saw(100_000, 1);
+  t.true(costs.now.linkMBs > 3 && costs.now.fixedS < 10, JSON.stringify(costs.now));
+});
+
+test('what was seen long ago is forgotten: a link that was slow may be a fast one now', (t) => {
+  const clock = new VirtualClock();
+  const costs = new MoveCosts(clock);
+  for (let i = 0; i < 10; i++) costs.saw(150, 300);
+  t.true(costs.now.linkMBs < 3);
+  clock.pass(3_600_000);
+  t.true(costs.now.linkMBs > 25, JSON.stringify(costs.now));
+});
+
+test('a slow PC knows before its first move that moves take much of its CPU, and learns when they take more', (t) => {
+  const costs = new MoveCosts(new VirtualClock());
+  t.is(costs.at(500).cpuS, 1);
+  for (let i = 0; i < 20; i++) costs.saw(25, 1);
+  t.true(about(costs.at(1000).cpuS, 2.5));
+});

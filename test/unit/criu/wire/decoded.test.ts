@@ -1,0 +1,96 @@
+import test from 'ava';
+import { checkImages } from '#runtime/host/core/image-check.ts';
+import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '#runtime/criu/wire/decoded.ts';
+import { withoutMounts } from '#runtime/criu/wire/without-mounts.ts';
+import { CRIU_HEAD } from '../../../helpers/criu-head.ts';
+
+function varint(value: number): Buffer {
+  const bytes: number[] = [];
+  for (; value >= 128; value = Math.floor(value / 128)) bytes.push((value % 128) | 128);
+  return Buffer.from([...bytes, value]);
+}
+const number = (field: number, value: number) => Buffer.concat([varint(field * 8), varint(value)]);
+const part = (field: number, ...parts: Buffer[]) => {
+  const body = Buffer.concat(parts);
+  return Buffer.concat([varint(field * 8 + 2), varint(body.length), body]);
+};
+const text = (field: number, value: string) => part(field, Buffer.from(value));
+const image = (...entries: Buffer[]) =>
+  Buffer.concat([
+    CRIU_HEAD,
+    ...entries.flatMap((entry) => {
+      const length = Buffer.alloc(4);
+      length.writeUInt32LE(entry.length);
+      return [length, entry];
+    }),
+  ]);
+/** A core image of a thread with these user ids, groups and effective capabilities. */
+const core = (uid: number, groups: readonly number[], effective = 0) =>
+  image(
+    part(
+      5,
+      part(
+        10,
+        ...[1, 3, 5, 7].map((field) => number(field, uid)),
+        ...[2, 4, 6, 8].map((field) => number(field, 1000)),
+        number(11, effective),
+        ...groups.map((group) => number(14, group)),
+      ),
+    ),
+  );
+const mount = (kind: number, path: string, external: boolean) =>
+  Buffer.concat([number(1, kind), text(7, path), ...(external ? [text(18, 'm1')] : [])]);
+
+const user = { uid: 1000, gid: 1000, groups: [1000, 2000] };
+const paths = ['/', '/tmp', '/proc'];
+const handed = new Map([['/tmp', 'm1']]);
+const mounts = mountsIn(image(mount(0, '/', false), mount(16, '/tmp', true), mount(1, '/proc', false)));
+
+test('rights and mounts are read out of images, and an honest image passes', (t) => {
+  const rights = rightsIn(core(1000, [1000, 2000]));
+  t.deepEqual(rights, [{ uids: Array(4).fill(1000), gids: Array(4).fill(1000), groups: [1000, 2000], capable: false }]);
+  t.deepEqual(mounts[1], { kind: 16, path: '/tmp', key: 'm1' });
+  t.deepEqual(checkImages(rights, mounts, user, paths, handed), []);
+});
+
+test("root, another's groups, capabilities and foreign mounts are refused before CRIU sees them", (t) => {
+  const check = (bytes: Buffer, seen = mounts) => checkImages(rightsIn(bytes), seen, user, paths, handed).join();
+  t.regex(check(core(0, [])), /another user/);
+  t.regex(check(core(1000, [42])), /another user/);
+  t.regex(check(core(1000, [], 2 ** 31)), /capabilities/);
+  t.regex(check(image()), /no task/);
+  t.regex(check(core(1000, []), [...mounts, { kind: 3, path: '/mnt', key: undefined }]), /\/mnt was not mounted/);
+  t.regex(check(core(1000, []), [{ kind: 3, path: '/tmp', key: undefined }]), /\/tmp is of kind 3/);
+});
+
+test('a mount that is handed in bears its own name only, and no number stands twice in an image', (t) => {
+  const check = (seen: typeof mounts) => checkImages(rightsIn(core(1000, [])), seen, user, paths, handed).join();
+  const disk = { kind: 16, path: '/tmp', key: 'CRIU:EXTERNAL_DEV' };
+  t.regex(check([disk]), /\/tmp is of kind 16/, 'CRIU would mount a disk of this machine');
+  t.regex(check([{ kind: 1, path: '/proc', key: 'm1' }]), /\/proc/);
+  const twice = Buffer.concat([mount(1, '/proc', false), text(7, '/etc')]);
+  t.throws(() => mountsIn(image(twice)), { code: 'PLUMP_PROTOCOL' });
+  t.throws(() => mountsIn(image(Buffer.concat([mount(1, '/proc', false), number(13, 1)]))), { code: 'PLUMP_PROTOCOL' });
+  t.throws(() => namespacesIn(image(Buffer.concat([number(8, 5), number(8, 1)]))), { code: 'PLUMP_PROTOCOL' });
+});
+
+test('an image that CRIU would read as one of its first version, and it differently, is refused', (t) => {
+  const first = core(0, []).subarray(4);
+  t.throws(() => rightsIn(Buffer.concat([first.subarray(0, 4), core(1000, []).subarray(8)])), {
+    code: 'PLUMP_PROTOCOL',
+  });
+  const ids = (net: number) => part(3, number(5, 1), number(6, net), number(7, 3), number(8, 4), number(9, 5));
+  const inventory = (...entry: Buffer[]) => image(Buffer.concat(entry)).subarray(4);
+  t.deepEqual(rootNamespacesIn(inventory(ids(2))), [[1, 2, 3, 4, 5]]);
+  t.throws(() => rootNamespacesIn(inventory(ids(2), ids(9))), { code: 'PLUMP_PROTOCOL' }, 'CRIU would take the last');
+});
+
+test('mounts that home has no more are taken out of an image, and nothing else', (t) => {
+  const all = image(mount(0, '/', false), mount(16, '/media/stick', true), mount(1, '/proc', false));
+  const left = withoutMounts(all, new Set(['/media/stick', '/else']));
+  t.deepEqual(
+    mountsIn(left).map(({ path }) => path),
+    ['/', '/proc'],
+  );
+  t.deepEqual(withoutMounts(all, new Set()), all);
+});

@@ -1,0 +1,47 @@
+import test from 'ava';
+import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+
+const leftOver = (room: MoveRoom) => room.events.filter((event) => event.startsWith('job.left-over'));
+
+test('a copy that its member cannot clear away is told once; nothing of its user is opened there, and nobody waits for it', async (t) => {
+  const room = new MoveRoom();
+  const { host } = room.member('n1');
+  const job = await room.run('n1', { pid: 1001 });
+  for (let i = 0; i < 30; i++) host.faults.push({ on: 'discard', what: 'is refused' });
+  room.deputies.kill(job);
+  await room.clock.passGently(60_000);
+  t.is(leftOver(room).length, 1, leftOver(room).join('\n'));
+  const begun = room.clock.now();
+  await t.throwsAsync(room.run('n1', { pid: 1002 }), { message: /a copy of another job must go there first/ });
+  t.true(room.clock.now() - begun < 5000);
+  t.is(room.kernel.access.get(`1000 ${host.overlay}`), 'fenced');
+  host.faults.length = 0;
+  await room.clock.passGently(600_000);
+  t.deepEqual([room.copies(), [...room.kernel.access], [...room.journal]], [[], [], []]);
+  t.is(room.hostName(await room.run('n1', { pid: 1003 })), 'n1');
+});
+
+test('home lets a member write for a job that is to come only when the copy of another one is gone from there', async (t) => {
+  const room = new MoveRoom();
+  const { host } = room.member('n1');
+  const job = await room.run('n1', { pid: 1001 });
+  const other = await room.run('n2', { pid: 1002 });
+  const { grant } = room.kernel;
+  const granted: string[] = [];
+  room.kernel.grant = (member, user) => {
+    granted.push(member);
+    return grant.call(room.kernel, member, user);
+  };
+  for (let i = 0; i < 3; i++) host.faults.push({ on: 'discard', what: 'is refused' });
+  room.deputies.kill(job);
+  while (job.end === undefined) await room.clock.passGently(50);
+  const move = () => room.home.move(other, { member: host.overlay });
+  const refused = t.throwsAsync(move(), { message: /a copy of another job must go there first/ });
+  await room.clock.passGently(10_000);
+  await refused;
+  t.deepEqual(granted, []);
+  await room.clock.passGently(60_000);
+  const moved = move();
+  await room.clock.passGently(60_000);
+  t.is((await moved).to, 'n1');
+});

@@ -1,0 +1,41 @@
+import test from 'ava';
+import { jobLimits } from '#runtime/job/core/job-limits.ts';
+import { parseLimits, readLimits } from '#runtime/job/linux/process-limits.ts';
+
+const INFINITY = String(2n ** 64n - 1n);
+
+test('a job has the limits that its caller wants, and no more than the kernel lets her have', (t) => {
+  const caller = [
+    { resource: 7, soft: '1024', hard: '4096' },
+    { resource: 8, soft: '8388608', hard: '8388608' },
+  ];
+  const limits = (resource: number, soft: string, hard: string) =>
+    jobLimits([{ resource, soft, hard }], caller).find((limit) => limit.resource === resource);
+  t.deepEqual(limits(7, '512', '2048'), { resource: 7, soft: '512', hard: '2048' });
+  t.deepEqual(limits(8, INFINITY, INFINITY), { resource: 8, soft: '8388608', hard: '8388608' });
+  t.is(limits(9, '1', INFINITY), undefined, 'the kernel knows no such limit');
+  t.deepEqual(jobLimits([], caller), caller, 'who wants none has those of her own, not those of the agent');
+});
+
+test('no job comes before the programs of the PC it is on, even if its caller might', (t) => {
+  const caller = [13, 14].map((resource) => ({ resource, soft: '40', hard: INFINITY }));
+  t.deepEqual(jobLimits(caller, caller), [
+    { resource: 13, soft: '20', hard: '20' },
+    { resource: 14, soft: '0', hard: '0' },
+  ]);
+});
+
+test('limits are read as the kernel tells them', (t) => {
+  const text = [
+    'Limit                     Soft Limit           Hard Limit           Units     ',
+    'Max cpu time              unlimited            unlimited            seconds   ',
+    'Max file size             18446744073709551614 unlimited            bytes     ',
+    'Max data size             0                    99                   ',
+  ];
+  t.deepEqual(parseLimits(`${text.join('\n')}\n`), [
+    { resource: 0, soft: INFINITY, hard: INFINITY },
+    { resource: 1, soft: '18446744073709551614', hard: INFINITY },
+    { resource: 2, soft: '0', hard: '99' },
+  ]);
+  t.is(readLimits(process.pid).length, 16);
+});

@@ -1,0 +1,16 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import test from 'ava';
+import { readText } from '#runtime/linux/read-text.ts';
+
+test('a file is read byte for byte, be it ASCII, UTF-8 or neither; one that is not there is empty', (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const file = path.join(folder, 'file');
+  t.is(readText(file), '');
+  for (const bytes of ['plain\0\n', 'm\xc3\xa9moire', 'm\xe9moire', '\xef\xbb\xbfmarked']) {
+    writeFileSync(file, bytes, 'latin1');
+    t.is(readText(file), bytes);
+  }
+});
