@@ -203,7 +203,7 @@ export class Home implements Disposable {
   }
 
   move(job: Job, to: Destination | 'home'): Promise<MoveReport> {
-    return this.#mover.move(job, to === 'home' ? { member: this.#context.self } : to);
+    return this.#mover.moveOnRequest(job, to === 'home' ? { member: this.#context.self } : to);
   }
 
   /** Jobs that are elsewhere, or about to be. */

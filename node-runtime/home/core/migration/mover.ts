@@ -25,6 +25,8 @@ export class Mover {
   readonly #home: HomeContext;
   readonly #gates = new Map<string, FairSemaphore>();
   readonly #asked = new Set<string>();
+  /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
+  readonly #requested = new Set<string>();
   /** The last moves, oldest first. */
   readonly reports: MoveReport[] = [];
 
@@ -38,7 +40,34 @@ export class Mover {
    */
   async move(job: Job, to: Destination): Promise<MoveReport> {
     checkStill(job);
-    if (this.#moves(job)) throw new PlumpError('PLUMP_BUSY', `${job.deputy.pid} is being moved already`);
+    if (this.#isTaken(job)) throw alreadyMoving(job);
+    return await this.#moveNow(job, to);
+  }
+
+  /**
+   * Moves a job for `plumpos migrate`. A user cannot foresee an automatic migration, so the request waits for it. If
+   * that migration takes the job where the user wants it, its report is the answer.
+   * @throws PlumpError as {@link move} does, but PLUMP_BUSY only while the job starts or another request is under way
+   */
+  async moveOnRequest(job: Job, to: Destination): Promise<MoveReport> {
+    checkStill(job);
+    if (this.#requested.has(job.id)) throw alreadyMoving(job);
+    this.#requested.add(job.id);
+    try {
+      const lastReport = () => this.reports.findLast(({ id }) => id === job.id);
+      const before = lastReport();
+      while (job.end === undefined && this.#moves(job))
+        await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+      checkStill(job);
+      const report = lastReport();
+      if (report !== undefined && report !== before && (to === 'best' || to.member === job.host)) return report;
+      return await this.#moveNow(job, to);
+    } finally {
+      this.#requested.delete(job.id);
+    }
+  }
+
+  async #moveNow(job: Job, to: Destination): Promise<MoveReport> {
     this.#asked.add(job.id);
     try {
       const targets = await this.#targets(job, to);
@@ -58,10 +87,14 @@ export class Mover {
    */
   async moveAfter(job: Job, where: () => Destination | undefined): Promise<void> {
     const { clock, stop } = this.#home;
-    while (job.end === undefined && (job.state === 'starting' || this.#moves(job)))
+    while (job.end === undefined && (job.state === 'starting' || this.#isTaken(job)))
       await sleep(clock, POLL_INTERVAL_MS, stop);
     const to = job.end === undefined ? where() : undefined;
     if (to !== undefined) await this.move(job, to);
+  }
+
+  #isTaken(job: Job): boolean {
+    return this.#moves(job) || this.#requested.has(job.id);
   }
 
   #moves(job: Job): boolean {
@@ -196,6 +229,10 @@ export class Mover {
 /** As /proc/PID/cantmove had it. */
 function inOldWords(reason: string): string {
   return `cantmove: ${reason}`;
+}
+
+function alreadyMoving(job: Job): PlumpError {
+  return new PlumpError('PLUMP_BUSY', `${job.deputy.pid} is being moved already`);
 }
 
 function checkStill(job: Job): void {
