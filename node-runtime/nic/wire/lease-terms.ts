@@ -1,6 +1,14 @@
 import type { DhcpRoute, LeaseTerms } from '../../model/dhcp.ts';
 import { isHostAddress } from '../../model/ipv4.ts';
-import { addressOption, malformed, numberOption, OPTION, type RawOptions, textOption } from './options.ts';
+import {
+  addressBytes,
+  addressOption,
+  malformed,
+  numberOption,
+  OPTION,
+  type RawOptions,
+  textOption,
+} from './options.ts';
 
 const FOR_EVER = 0xffffffff;
 /** Shorter ones are a server's mistake: it would be asked every few seconds. */
@@ -28,8 +36,8 @@ export function leaseTerms(address: string, options: RawOptions): LeaseTerms {
     ntp: addressOption(options, OPTION.ntp).filter(isHostAddress),
     ...(domain !== undefined && /^[\w.-]+$/.test(domain) ? { domain } : {}),
     ...(hostname === undefined ? {} : { hostname }),
-    // 576 is the least a host must be able to receive; servers have been seen to send 0.
-    ...(mtu !== undefined && mtu >= 576 ? { mtu } : {}),
+    // Misconfigured routers send 0 or 576, the IPv4 minimum. Debian's dhclient-script and dracut ignore these too.
+    ...(mtu !== undefined && mtu > 576 ? { mtu } : {}),
   };
 }
 
@@ -76,10 +84,16 @@ function classlessRoutes(bytes: Buffer): DhcpRoute[] {
     if (width > 32 || at + significant + 4 > bytes.length) throw malformed('option 121 is cut short');
     const destination = [...bytes.subarray(at, at + significant), 0, 0, 0, 0].slice(0, 4).join('.');
     at += significant;
-    routes.push({ to: `${destination}/${width}`, via: [...bytes.subarray(at, at + 4)].join('.') });
+    routes.push({ to: networkCidr(destination, width), via: [...bytes.subarray(at, at + 4)].join('.') });
     at += 4;
   }
   return routes;
+}
+
+/** Returns `NETWORK/PREFIX` with the host bits cleared, as RFC 3442 requires. The kernel rejects a route that has them. */
+export function networkCidr(destination: string, prefix: number): string {
+  const bytes = addressBytes(destination).map((byte, i) => byte & (0xff00 >> Math.min(8, Math.max(0, prefix - 8 * i))));
+  return `${bytes.join('.')}/${prefix}`;
 }
 
 /** The host's own label of a name; undefined for what cannot be a host name. */

@@ -1,6 +1,6 @@
 import type { DhcpRoute, LeaseTerms } from '../../model/dhcp.ts';
 import { isDotted, isHostAddress } from '../../model/ipv4.ts';
-import { hostLabel, renewalTimes, SHORTEST_LEASE_SECONDS } from './lease-terms.ts';
+import { hostLabel, networkCidr, renewalTimes, SHORTEST_LEASE_SECONDS } from './lease-terms.ts';
 
 /**
  * A script for busybox's DHCP client that prints what it is told: the event and the environment, NUL after each part. When
@@ -70,6 +70,6 @@ function routesOf(classless: string | undefined, routers: readonly string[]): Dh
   if (classless === undefined) return routers.slice(0, 1).map((via) => ({ to: '0.0.0.0/0', via }));
   const pairs = classless.matchAll(/([\d.]+)\/(\d{1,2}) ([\d.]+)/g);
   return [...pairs].flatMap(([, to = '', length, via = '']) =>
-    isDotted(to) && isDotted(via) && Number(length) <= 32 ? [{ to: `${to}/${length}`, via }] : [],
+    isDotted(to) && isDotted(via) && Number(length) <= 32 ? [{ to: networkCidr(to, Number(length)), via }] : [],
   );
 }

@@ -225,3 +225,19 @@ test("what busybox's client tells its script is read, in pieces too; what it can
     },
   ]);
 });
+
+test('an MTU of 576 or less is ignored', (t) => {
+  const mtuFor = (mtu: number) => terms({ options: { 26: [mtu >> 8, mtu & 255] } }).mtu;
+  t.deepEqual([0, 576, 577, 9000].map(mtuFor), [undefined, undefined, 577, 9000]);
+});
+
+test('the host bits of a classless route are cleared', (t) => {
+  const via = dotted('10.10.0.1');
+  const option = [25, 129, 210, 177, 132, ...via, 9, 10, 255, ...via, 32, 10, 1, 2, 3, ...via];
+  t.deepEqual(
+    terms({ options: { 121: option } }).routes.map(({ to }) => to),
+    ['129.210.177.128/25', '10.128.0.0/9', '10.1.2.3/32'],
+  );
+  const output = ['plumpos-event=bound', 'ip=10.0.0.7', 'staticroutes=10.9.255.0/20 10.0.0.1', 'plumpos-end\0'];
+  t.like(new UdhcpcReader().read(output.join('\0'))[0], { terms: { routes: [{ to: '10.9.240.0/20' }] } });
+});
