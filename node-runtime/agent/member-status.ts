@@ -8,10 +8,16 @@ import type { Cluster } from './cluster.ts';
 import { type AgentIdentity, ownName, usableNics } from '../membership/own-facts.ts';
 import type { NicSource } from './cluster-session.ts';
 
+/** NICs that are present but cannot be used. */
+interface UnusableNics {
+  /** On a head: the wired NICs that have a cable but no IPv4 address. */
+  unaddressed?(): readonly string[];
+}
+
 /** What the status is made from. */
 export interface StatusDeps {
   readonly identity: AgentIdentity;
-  readonly nics: NicSource;
+  readonly nics: NicSource & UnusableNics;
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Checks of the machine itself (a head's firewall). */
@@ -70,7 +76,7 @@ export function statusOf(deps: StatusDeps): Status {
       ...configChecks(config),
       ...networkChecks(kind, nics.list()),
       ...deps.moreChecks(),
-      ...cluster.checks(),
+      ...withUnaddressedNics(cluster.checks(), nics.unaddressed?.() ?? []),
     ]),
     members: views.filter(isLiving).length,
   };
@@ -81,6 +87,19 @@ export function configChecks({ unknownRole }: Pick<NodeConfig, 'unknownRole'>): 
   if (unknownRole === undefined) return [];
   const text = `plumpos.role=${unknownRole} is no role (${ROLES.join(', ')}): single is used`;
   return [{ name: 'config', ok: false, text }];
+}
+
+/**
+ * Names a head's unaddressed NICs when discovery hears no member. The typical case is a laptop on Wi-Fi whose cable
+ * leads to a switch without a DHCP server: the nodes take link-local addresses, and the laptop's port gets none.
+ */
+export function withUnaddressedNics(checks: readonly Check[], unaddressed: readonly string[]): readonly Check[] {
+  if (unaddressed.length === 0) return checks;
+  const cause = `${unaddressed.join(', ')} ${unaddressed.length === 1 ? 'has' : 'have'} a cable but no IPv4 address`;
+  const advice = "if no DHCP server is there, choose 'link-local' (169.254.0.0/16) in this PC's network settings";
+  return checks.map((check) =>
+    check.name === 'multicast' && !check.ok ? { ...check, text: `${cause}: ${advice}; ${check.text}` } : check,
+  );
 }
 
 function clockCheck(clock: Clock): Check {

@@ -5,6 +5,7 @@ import { Listeners } from '../base/listeners.ts';
 import type { Check, NicStatus } from '../model/status.ts';
 import { isEthernetLike } from '../linux/ethernet-like.ts';
 import { readText } from '../linux/read-text.ts';
+import { unaddressedNics } from './linux/unusable-nics.ts';
 
 const POLL_INTERVAL_MS = 1000;
 
@@ -22,6 +23,13 @@ export class ObservedNics implements AsyncDisposable {
 
   list(): readonly NicStatus[] {
     return this.#observed.nics;
+  }
+
+  /** Lists the wired NICs that have a cable but no IPv4 address. */
+  unaddressed(): readonly string[] {
+    const { nics, leftOut } = this.#observed;
+    // An address with a label is listed as `eth0:1`.
+    return unaddressedNics([...nics.map(({ name }) => name), ...leftOut].map((name) => name.replace(/:.*/, '')));
   }
 
   checks(): Check[] {

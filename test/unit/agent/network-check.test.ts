@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { NicStatus } from '#runtime/model/status.ts';
-import { networkCheck } from '#runtime/agent/member-status.ts';
+import { networkCheck, withUnaddressedNics } from '#runtime/agent/member-status.ts';
 
 function nic(name: string, state: string, address?: string): NicStatus {
   const card = { name, mac: '02:00:00:00:00:01', driver: 'e1000', carrier: state !== 'no-link', state };
@@ -33,3 +33,17 @@ for (const [what, nics, ok, text] of [
   test(`status says about the network: ${what}`, (t) => {
     t.deepEqual(networkCheck(nics), { name: 'network', ok, text });
   });
+
+test('a head that hears no member names its NIC that has a cable but no address', (t) => {
+  const silent = { name: 'multicast', ok: false, text: 'nobody is heard on wlan0' } as const;
+  t.regex(
+    withUnaddressedNics([silent], ['eth0'])[0]?.text ?? '',
+    /^eth0 has a cable but no IPv4 address: .*link-local.*; nobody is heard on wlan0$/,
+  );
+  t.deepEqual(withUnaddressedNics([silent], []), [silent]);
+  const unrelated = [
+    { ...silent, ok: true },
+    { ...silent, name: 'key' },
+  ] as const;
+  t.deepEqual(withUnaddressedNics(unrelated, ['eth0']), unrelated);
+});
