@@ -12,6 +12,8 @@ import type { NicSource } from './cluster-session.ts';
 interface UnusableNics {
   /** On a head: the wired NICs that have a cable but no IPv4 address. */
   unaddressed?(): readonly string[];
+  /** On a node: the PCI IDs of the NICs that have no driver. */
+  driverless?(): readonly string[];
 }
 
 /** What the status is made from. */
@@ -55,6 +57,7 @@ export function statusOf(deps: StatusDeps): Status {
   const { config, facts, kind } = identity;
   const views = cluster.views();
   const self = views.find((view) => view.self);
+  const driverless = nics.driverless?.() ?? [];
   return {
     phase: phaseOf({ cluster, nics, stopping: () => deps.stopping() }),
     id: cluster.session?.id ?? '',
@@ -71,10 +74,11 @@ export function statusOf(deps: StatusDeps): Status {
     uptimeSeconds: Math.round(os.uptime()),
     speed: deps.speed(),
     nics: [...nics.list()],
+    ...(driverless.length > 0 ? { driverlessNics: driverless } : {}),
     checks: orderedChecks([
       clockCheck(clock),
       ...configChecks(config),
-      ...networkChecks(kind, nics.list()),
+      ...networkChecks(kind, nics.list(), driverless),
       ...deps.moreChecks(),
       ...withUnaddressedNics(cluster.checks(), nics.unaddressed?.() ?? []),
     ]),
@@ -109,15 +113,22 @@ function clockCheck(clock: Clock): Check {
 }
 
 /** A head without any interface of use says why by itself. */
-function networkChecks(kind: Status['kind'], nics: readonly NicStatus[]): Check[] {
-  return kind === 'head' && nics.length === 0 ? [] : [networkCheck(nics)];
+function networkChecks(kind: Status['kind'], nics: readonly NicStatus[], driverless: readonly string[]): Check[] {
+  return kind === 'head' && nics.length === 0 ? [] : [networkCheck(nics, driverless)];
 }
 
-/** The check `network`: which cards have an address, or why none has. */
-export function networkCheck(nics: readonly NicStatus[]): Check {
+/**
+ * The check `network`: which NICs have an address, or why none has. A NIC without a driver is always named, but the check
+ * passes as long as another NIC works.
+ */
+export function networkCheck(nics: readonly NicStatus[], driverless: readonly string[] = []): Check {
   const usable = usableNics(nics);
   const text = usable.length > 0 ? usable.map(addressText).join(', ') : noAddress(nics);
-  return { name: 'network', ok: usable.length > 0, text };
+  const check = { name: 'network', ok: usable.length > 0, text } as const;
+  if (driverless.length === 0) return check;
+  const advice = "build the image with --all-modules, or with --kernel and a kernel from Debian's backports";
+  const noDriver = `no driver for the NIC with PCI ID ${driverless.join(', ')}: ${advice}`;
+  return { ...check, text: nics.length === 0 ? noDriver : `${text}; ${noDriver}` };
 }
 
 function addressText({ name, address, state }: NicStatus): string {

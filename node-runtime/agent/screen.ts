@@ -8,6 +8,7 @@ import { replaceFile } from '../linux/replace-file.ts';
 const ROWS = 20;
 const COLUMNS = 78;
 const MOVES = 3;
+const INDENT = '    ';
 /** Load is told in steps: a room where nothing happens has a screen that is not drawn again. */
 const LOAD_STEP = 10;
 
@@ -43,8 +44,9 @@ function coarse(node: NodeView): NodeView {
   return node.load === undefined ? node : { ...node, load: Math.round(node.load / LOAD_STEP) * LOAD_STEP };
 }
 
-function addressLines({ nics }: Status): string[] {
+function addressLines({ nics, driverlessNics = [] }: Status): string[] {
   const lines = nics.map((nic) => `${nic.address ?? 'none yet'}  (${nic.name}: ${nicStateText(nic)})`);
+  lines.push(...driverlessNics.map((id) => `none  (no driver for the NIC with PCI ID ${id})`));
   const shown = lines.length > 0 ? lines.slice(0, 6) : ['no network card found'];
   return shown.map((line, i) => `  ${(i === 0 ? 'address' : '').padEnd(8)}  ${line}`);
 }
@@ -77,7 +79,9 @@ function wrap(text: string): string[] {
   const [first = '', rest = ''] = [text.slice(0, COLUMNS), text.slice(COLUMNS)];
   if (rest === '') return [first];
   const cut = first.lastIndexOf(' ');
-  return [first.slice(0, cut), `    ${text.slice(cut + 1)}`];
+  // A word that is longer than a line cannot be wrapped, and is cut off.
+  if (cut < INDENT.length) return [first];
+  return [first.slice(0, cut), ...wrap(`${INDENT}${text.slice(cut + 1)}`)];
 }
 
 /** Loads and ages (how long a member has been silent) change without an event. */

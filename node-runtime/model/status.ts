@@ -48,6 +48,8 @@ export interface Status {
   /** Of one CPU; 10 000 = the reference. */
   readonly speed: number;
   readonly nics: readonly NicStatus[];
+  /** The PCI IDs (`vendor:device`) of a node's NICs that have no driver. Absent when there are none. */
+  readonly driverlessNics?: readonly string[];
   readonly checks: readonly Check[];
   readonly members: number;
 }

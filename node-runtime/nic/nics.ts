@@ -6,6 +6,7 @@ import type { NodeConfig } from '../model/node-config.ts';
 import { parseStaticAddress } from '../model/static-address.ts';
 import type { Check, NicStatus } from '../model/status.ts';
 import { isWiredNic, type Link, readLinks, watchLinks } from '../linux/links.ts';
+import { driverlessNics } from './linux/unusable-nics.ts';
 import { ManagedNic, type NicPlan } from './managed-nic.ts';
 import type { NicDeps } from './nic-deps.ts';
 import { NicPlans } from './nic-plans.ts';
@@ -48,6 +49,11 @@ export class Nics implements AsyncDisposable {
   /** In the kernel's order. */
   list(): readonly NicStatus[] {
     return [...this.#nics.values()].map((nic) => nic.status());
+  }
+
+  /** Lists the PCI IDs of the NICs that have no driver. */
+  driverless(): readonly string[] {
+    return driverlessNics();
   }
 
   /** What is wrong with the addresses somebody asked for. */

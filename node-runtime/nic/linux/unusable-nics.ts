@@ -21,6 +21,22 @@ export function unaddressedNics(addressed: readonly string[], sysfs: string = '/
   });
 }
 
+/** The PCI class of Ethernet controllers. Wi-Fi adapters have another one. */
+const ETHERNET_CLASS = '0x0200';
+
+/**
+ * Lists the PCI IDs (`vendor:device`) of Ethernet controllers that no driver is bound to. This includes a chip revision
+ * that its driver rejects when it probes the device.
+ */
+export function driverlessNics(sysfs: string = '/sys/bus/pci/devices'): string[] {
+  const ids = entries(sysfs).flatMap((slot) => {
+    const read = (file: string) => readText(path.join(sysfs, slot, file)).trim();
+    if (!read('class').startsWith(ETHERNET_CLASS) || existsSync(path.join(sysfs, slot, 'driver'))) return [];
+    return [`${read('vendor')}:${read('device')}`.replaceAll('0x', '')];
+  });
+  return [...new Set(ids)];
+}
+
 /** Returns no entries for a directory that does not exist, because a device can disappear at any time. */
 function entries(directory: string): string[] {
   try {

@@ -47,3 +47,13 @@ test('a head that hears no member names its NIC that has a cable but no address'
   ] as const;
   t.deepEqual(withUnaddressedNics(unrelated, ['eth0']), unrelated);
 });
+
+test('a NIC without a driver is named by its PCI ID, and fails the check only if no other NIC works', (t) => {
+  const alone = networkCheck([], ['10ec:8126']);
+  t.false(alone.ok);
+  t.regex(alone.text, /^no driver for the NIC with PCI ID 10ec:8126: .*--kernel.*backports$/);
+  t.like(networkCheck([nic('eth0', 'BOUND', '10.0.0.7')], ['10ec:8126']), {
+    ok: true,
+    text: `eth0 10.0.0.7; ${alone.text}`,
+  });
+});

@@ -4,6 +4,7 @@ import path from 'node:path';
 import test from 'ava';
 import type { NodeView } from '#runtime/model/member.ts';
 import type { Status } from '#runtime/model/status.ts';
+import { networkCheck } from '#runtime/agent/member-status.ts';
 import { Screen, screenText } from '#runtime/agent/screen.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
@@ -96,4 +97,12 @@ test('the latest moves stand at the bottom of a node’s screen, and leave the o
     '            12:00:04  d',
     '',
   ]);
+});
+
+test('the screen shows the PCI ID of a NIC without a driver, and the whole advice', (t) => {
+  const nics = [{ name: 'eth0', mac: '', driver: 'e1000', carrier: false, state: 'no-link' }];
+  const check = networkCheck(nics, ['10ec:8126']);
+  const screen = screenText({ ...STATUS, nics, driverlessNics: ['10ec:8126'], checks: [check] }, []);
+  t.regex(screen, /^ {12}none {2}\(no driver for the NIC with PCI ID 10ec:8126\)$/m);
+  t.true(screen.replaceAll('\n    ', ' ').includes(`! ${check.text}\n`), screen);
 });

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { unaddressedNics } from '#runtime/nic/linux/unusable-nics.ts';
+import { driverlessNics, unaddressedNics } from '#runtime/nic/linux/unusable-nics.ts';
 
 function sysfsWith(t: ExecutionContext, devices: Record<string, Record<string, string>>): string {
   const root = mkdtempSync(path.join(os.tmpdir(), 'plumpos-sysfs-'));
@@ -29,4 +29,16 @@ test('only a wired NIC with a carrier and no address on or above it is reported 
   });
   t.deepEqual(unaddressedNics(['addressed', 'vlan7'], sysfs), ['bare']);
   t.deepEqual(unaddressedNics(['addressed'], sysfs), ['bare', 'bonded']);
+});
+
+test('only Ethernet controllers without a driver are reported, each PCI ID once', (t) => {
+  const realtek = { class: '0x020000', vendor: '0x10ec', device: '0x8126' };
+  const sysfs = sysfsWith(t, {
+    '0000:01:00.0': realtek,
+    '0000:02:00.0': realtek,
+    '0000:03:00.0': { class: '0x020000', vendor: '0x8086', device: '0x125c', driver: '' },
+    '0000:04:00.0': { class: '0x028000', vendor: '0x8086', device: '0x2723' },
+  });
+  t.deepEqual(driverlessNics(sysfs), ['10ec:8126']);
+  t.deepEqual(driverlessNics(path.join(sysfs, 'no-pci-bus')), []);
 });
