@@ -1,5 +1,5 @@
 import { type Knobs, OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
-import { DECAY } from '#runtime/model/decay.ts';
+import { DECAY, type Decay } from '#runtime/model/decay.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 import { makeLog } from '#runtime/base/log.ts';
 import { type GuestReading, guestKey } from '#runtime/balance/guest-readings.ts';
@@ -31,6 +31,10 @@ export class BalancedRoom {
   readonly totalMs = new Map<string, number>();
   /** MB free, where it is not plenty. */
   readonly freeMB = new Map<string, number>();
+  /** IDs of the jobs that sleep instead of computing. */
+  readonly sleeping = new Set<string>();
+  /** The `setdecay` setting of every member. */
+  decay: Decay = DECAY;
   readonly #balances = new Map<string, MemberBalance>();
   readonly #spent = new Map<string, Spent>();
 
@@ -89,7 +93,7 @@ export class BalancedRoom {
       cpus: () => 1,
       speed: () => 10_000,
       knobs: () => ({ ...OPEN_KNOBS, quiet: this.quiet.has(name), ...this.knobs.get(name) }),
-      decay: () => DECAY,
+      decay: () => this.decay,
       moves: () => room.settings.movesPerMember,
       send: (to, bytes) =>
         void room.clock.after(1, () => {
@@ -131,7 +135,9 @@ export class BalancedRoom {
   /** All that run on a member share its CPU, and wait for it in between; where they starve nothing is seen of them. */
   #compute(): void {
     for (const { host } of this.room.members.values()) {
-      const running = host.starves ? [] : [...host.guests.values()].filter(({ runs }) => runs);
+      const running = host.starves
+        ? []
+        : [...host.guests.values()].filter(({ runs, ref }) => runs && !this.sleeping.has(ref.id));
       for (const { ref } of running) {
         const spent = this.#spent.get(guestKey(ref)) ?? { used: 0, waited: 0 };
         spent.used += (STEP_MS / running.length) * (0.97 + 0.06 * this.room.random());

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { maskOf } from '#runtime/home/core/job-mask.ts';
 import type { Job } from '#runtime/job/core/job.ts';
+import { DECAY, type Decay } from '#runtime/model/decay.ts';
 import { BalancedRoom } from '../../helpers/balanced-room.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 
@@ -311,6 +312,28 @@ for (const on of ['reserve', 'start'] as const)
     await all.room.clock.passGently(20_000);
     t.true(all.at('home').allows(host.overlay));
   });
+
+/** A slowdecay job computes for 5 s and then sleeps for a minute beside two locked jobs. Returns the final counts. */
+async function countsWithSleeper(decay: Decay): Promise<Record<string, number>> {
+  const all = new BalancedRoom('n1');
+  all.decay = decay;
+  all.knobs.set('home', { stay: true });
+  const sleeper = await all.room.run('home', { pid: 1 });
+  Object.assign(sleeper.wish, { hints: ['slowdecay'] });
+  await all.room.outcome(all.room.home.steer(sleeper, {}));
+  await all.room.clock.passGently(5000);
+  all.sleeping.add(sleeper.id);
+  for (const pid of [2, 3]) await all.room.run('home', { pid, nomig: true });
+  await all.room.clock.passGently(60_000);
+  all.knobs.delete('home');
+  await all.room.clock.passGently(30_000);
+  return all.counts();
+}
+
+test('setdecay: a sleeping slowdecay job is migrated for its earlier CPU use only under a long decay', async (t) => {
+  t.deepEqual(await countsWithSleeper({ intervalS: 3600, slow: 938, fast: 250 }), { home: 2, n1: 1 });
+  t.deepEqual(await countsWithSleeper(DECAY), { home: 3, n1: 0 });
+});
 
 test('a program that does not want the CPU does not starve', async (t) => {
   const all = new BalancedRoom('n1');
