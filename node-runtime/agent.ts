@@ -63,11 +63,11 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const onChange = () => watch?.check();
   // A machine that belongs to somebody takes guests when its owner says so.
   const settings = new SettingsFile(path.join(stateFolder, 'settings.json'), values.head ? { block: true } : {});
-  const speed = machineSpeed(stateFolder, settings, publish);
+  const speed = services.use(machineSpeed(stateFolder, settings, clock, publish));
   void speed.begin();
   let nodeClock: NodeClock | undefined;
   const unfit = () => nodeClock?.unfit;
-  const startJobs = jobStarter({ settings, stateFolder, clock, log, events, speed: () => speed.known(), unfit });
+  const startJobs = jobStarter({ settings, stateFolder, clock, log, events, speed, unfit });
   const cluster = services.use(
     await Cluster.start({ identity, nics, clock, log, events, onChange, stateFolder, startJobs }, stop),
   );

@@ -29,7 +29,7 @@ import { nodeLoad } from '../balance/core/node-load.ts';
 import type { MemberBalance } from '../balance/member-balance.ts';
 import { MemberLoads } from '../balance/member-loads.ts';
 import { withReservations } from '../balance/reserved-capacity.ts';
-import { startBalance } from '../balance/start-balance.ts';
+import { startBalance, type StartBalanceDeps } from '../balance/start-balance.ts';
 import { startHomeKernel } from '../exports/home-kernel.ts';
 import type { Guests } from '../host/guests.ts';
 import { type GuestsOptions, startGuests } from '../host/start-guests.ts';
@@ -60,8 +60,7 @@ export interface JobsDeps {
   readonly settings: SettingsFile;
   /** Folder of what is kept: on a disk where there is one. */
   readonly stateFolder: string;
-  /** Speed of one CPU, once it is known; 10 000 = the reference. */
-  speed(): number | undefined;
+  readonly speed: StartBalanceDeps['speed'];
   /** Why this member takes no guests now, whatever its owner allows; undefined when it does. */
   unfit(): string | undefined;
   readonly clock: Clock;

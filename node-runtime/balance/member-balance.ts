@@ -4,7 +4,7 @@ import type { Log } from '../base/log.ts';
 import type { BalanceHost } from './core/balance-host.ts';
 import { Balancer } from './core/balancer.ts';
 import type { JobFacts } from './core/job-choice.ts';
-import { JobMeters } from './core/job-meters.ts';
+import { JobMeters, type MachineCpu } from './core/job-meters.ts';
 import { CLOSED_KNOBS, type Knobs } from './core/knobs.ts';
 import { MemoryGrowth } from './core/memory-growth.ts';
 import { type MemoryState, shortMemory } from './core/memory-pressure.ts';
@@ -30,8 +30,7 @@ import { PastMoves } from './past-moves.ts';
 
 /** What is read of this machine once a second. */
 export interface MachineReading {
-  /** CPU time of all of it so far (ms), and whether what waited for a CPU is part of it. */
-  readonly cpu: { readonly ms: number; readonly waits: boolean };
+  readonly cpu: MachineCpu;
   readonly memory: MemoryState;
   readonly guests: readonly GuestReading[];
 }

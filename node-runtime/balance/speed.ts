@@ -1,47 +1,69 @@
+// The CPU speed of this machine: measured at boot, corrected while the machine is idle, or set by the user.
 import path from 'node:path';
+import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Fields } from '../base/log.ts';
-import { kindsOfCores, measuredSpeed } from './core/calibration.ts';
-import { STANDARD_SPEED } from '../model/speed.ts';
-import { decodeStoredSpeed, type StoredSpeed, type MeasuredSpeed, type SpeedView } from '../model/speed.ts';
-import { calibrate } from './linux/calibrate.ts';
-import { readCpus } from './linux/cpu-topology.ts';
 import { bootId } from '../linux/boot-id.ts';
 import { saveState, readState } from '../linux/state-file.ts';
+import {
+  decodeStoredSpeed,
+  type MeasuredSpeed,
+  type SpeedView,
+  STANDARD_SPEED,
+  type StoredSpeed,
+} from '../model/speed.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
+import { kindsOfCores, measuredSpeed } from './core/calibration.ts';
+import { Recalibration, type RecalibrationDeps } from './core/recalibration.ts';
+import { calibrate } from './linux/calibrate.ts';
+import { cpuTimes } from './linux/cpu-times.ts';
+import { readCpus } from './linux/cpu-topology.ts';
 
-/** What the speed is made from. */
-export interface SpeedDeps {
-  /** Where what was measured is kept for the next agent. */
+/** A repeated measurement must exceed the current one by this factor to replace it. A smaller gain is noise. */
+const MIN_CORRECTION = 1.05;
+
+export interface SpeedDeps extends Omit<RecalibrationDeps, 'recalibrate'> {
+  /** The file that stores the measurement across agent restarts. */
   readonly file: string;
-  /** This boot of the machine. */
+  /** The kernel's boot ID. */
   readonly boot: string;
-  /** What was set by hand. */
+  /** Holds the speed that the user set, if any. */
   readonly settings: Pick<SettingsFile, 'get' | 'set'>;
   measure(): Promise<MeasuredSpeed>;
   publish(event: string, text: string, fields?: Fields): void;
 }
 
-/** How fast one CPU of this machine is: measured once a boot, or set by hand. 10 000 = the reference. */
-export class Speed {
+/** The speed of one CPU of this machine, where 10 000 is the reference CPU. */
+export class Speed implements Disposable {
   readonly #deps: SpeedDeps;
-  #kept: StoredSpeed | undefined;
-  #running: Promise<void> | undefined;
+  readonly #recalibration: Recalibration;
+  #stored: StoredSpeed | undefined;
+  #running: Promise<MeasuredSpeed> | undefined;
+  #endedMs = Number.NEGATIVE_INFINITY;
   #begun = false;
 
   constructor(deps: SpeedDeps) {
     this.#deps = deps;
-    this.#kept = readKept(deps.file);
+    this.#stored = readStored(deps.file);
+    this.#recalibration = new Recalibration({ ...deps, recalibrate: () => this.#recalibrate() });
   }
 
-  /** With all CPUs busy. The reference's until it was ever measured. */
+  /** Returns the speed of one CPU while all are busy, or the reference speed if it was never measured or set. */
   speed(): number {
-    return this.#deps.settings.get().speed ?? this.#kept?.measured.speed ?? STANDARD_SPEED;
+    return this.#deps.settings.get().speed ?? this.#stored?.measured.speed ?? STANDARD_SPEED;
   }
 
-  /** The speed once it was measured or set, or cannot be: who takes one for the reference that is none draws every job, or none. */
+  /**
+   * Returns the speed once it is set or the first measurement has ended. The balancer waits for this, because a member
+   * that wrongly advertises the reference speed attracts either every job or none.
+   */
   known(): number | undefined {
     return this.#begun || this.#deps.settings.get().speed !== undefined ? this.speed() : undefined;
+  }
+
+  /** Returns when the last measurement ended, or Infinity while one runs. Its CPU use must not count as load. */
+  measuringUntilMs(): number {
+    return this.#running === undefined ? this.#endedMs : Number.POSITIVE_INFINITY;
   }
 
   view(): SpeedView {
@@ -49,56 +71,77 @@ export class Speed {
     return {
       speed: this.speed(),
       ...(set === undefined ? {} : { set }),
-      ...(this.#kept === undefined ? {} : { measured: this.#kept.measured }),
+      ...(this.#stored === undefined ? {} : { measured: this.#stored.measured }),
     };
   }
 
-  /** Measures where that was not done since the machine was booted. Done when the speed is known, or never will be; does not throw. */
+  /** Measures the speed unless that was done since boot, then schedules the repeated measurements. Never throws. */
   async begin(): Promise<void> {
     try {
-      if (this.#kept?.boot !== this.#deps.boot) await this.#measure();
+      if (this.#stored?.boot !== this.#deps.boot) this.#adopt(await this.#measure());
     } catch (error) {
       this.#deps.publish('speed.unknown', `the speed of this machine is taken as ${this.speed()}: ${messageOf(error)}`);
-    } finally {
-      this.#begun = true;
     }
+    this.#begun = true;
+    this.#recalibration.start();
   }
 
-  /** Measures anew; what was set by hand holds no longer. @throws PlumpError as {@link calibrate} */
+  /**
+   * Measures now and adopts the result even if it is lower. Clears a speed that the user set.
+   * @throws PlumpError as {@link calibrate} does
+   */
   async tune(): Promise<SpeedView> {
-    await this.#measure();
+    this.#adopt(await this.#measure());
     this.#deps.settings.set({ speed: undefined });
     return this.view();
   }
 
-  /** One at a time: two would measure each other. */
-  #measure(): Promise<void> {
-    this.#running ??= this.#take().finally(() => {
+  [Symbol.dispose](): void {
+    this.#recalibration[Symbol.dispose]();
+  }
+
+  /** Interference can only lower a measurement, so the highest one since boot is the most accurate. */
+  async #recalibrate(): Promise<void> {
+    if (this.#deps.settings.get().speed !== undefined) return;
+    const measured = await this.#measure();
+    const best = this.#stored?.boot === this.#deps.boot ? this.#stored.measured.speed : 0;
+    if (measured.speed > MIN_CORRECTION * best) this.#adopt(measured);
+  }
+
+  /** Concurrent callers share one measurement, because two would slow each other down. */
+  #measure(): Promise<MeasuredSpeed> {
+    this.#running ??= this.#deps.measure().finally(() => {
       this.#running = undefined;
+      this.#endedMs = this.#deps.clock.now();
     });
     return this.#running;
   }
 
-  async #take(): Promise<void> {
-    const { file, boot, measure, publish } = this.#deps;
-    const measured = await measure();
-    this.#kept = { boot, measured };
-    saveState(file, this.#kept);
+  #adopt(measured: MeasuredSpeed): void {
+    // Another caller that shared this measurement has adopted it already.
+    if (measured === this.#stored?.measured) return;
+    const { file, boot, publish } = this.#deps;
+    this.#stored = { boot, measured };
+    saveState(file, this.#stored);
     publish('speed.measured', `the speed of this machine is ${measured.speed}`, { ...measured });
   }
 }
 
-/** The speed of the machine this runs on. */
+/** Creates the {@link Speed} of the machine that this agent runs on. */
 export function machineSpeed(
-  stateFolder: string,
+  stateDirectory: string,
   settings: SpeedDeps['settings'],
+  clock: Clock,
   publish: SpeedDeps['publish'],
 ): Speed {
   return new Speed({
-    file: path.join(stateFolder, 'speed.json'),
+    file: path.join(stateDirectory, 'speed.json'),
     boot: bootId(),
     settings,
     measure: measureMachine,
+    cpuMs: () => cpuTimes().ms,
+    clock,
+    random: Math.random,
     publish,
   });
 }
@@ -108,8 +151,8 @@ async function measureMachine(): Promise<MeasuredSpeed> {
   return measuredSpeed(kinds, await calibrate(kinds.map(({ cpus }) => cpus)));
 }
 
-/** A damaged file is as good as none: it is measured again. */
-function readKept(file: string): StoredSpeed | undefined {
+/** A damaged file is treated as missing, so the speed is measured again. */
+function readStored(file: string): StoredSpeed | undefined {
   try {
     return readState(file, decodeStoredSpeed);
   } catch {

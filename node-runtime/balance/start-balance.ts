@@ -14,6 +14,7 @@ import type { Overlay } from '../overlay/overlay.ts';
 import { readGuests } from './guest-readings.ts';
 import { openLoadSocket } from './load-socket.ts';
 import { MemberBalance } from './member-balance.ts';
+import type { Speed } from './speed.ts';
 
 /** What the balancer of this machine needs. */
 export interface StartBalanceDeps {
@@ -24,8 +25,8 @@ export interface StartBalanceDeps {
   hosts(): ReadonlySet<string>;
   homeOf(member: string): HomeOps;
   readonly settings: SettingsFile;
-  /** Of one CPU; 10 000 = the reference. Undefined until it is known: nothing comes or goes so long. */
-  speed(): number | undefined;
+  /** No job arrives or leaves until the speed is known. */
+  readonly speed: Pick<Speed, 'known' | 'measuringUntilMs'>;
   /** Why no guests can come; undefined: they can. */
   unfit(): string | undefined;
   readonly clock: Clock;
@@ -45,13 +46,13 @@ export function startBalance(deps: StartBalanceDeps): MemberBalance {
     self: overlay.self.overlay,
     members,
     read: () => {
-      const cpu = cpuTimes();
+      const cpu = { ...cpuTimes(), measuringUntilMs: deps.speed.measuringUntilMs() };
       if (++looks % LOOKS_FOR_CPUS === 0) cpus = os.availableParallelism();
       return { cpu, memory: memoryState(), guests: readGuests(guests(), clock, cpu.waits) };
     },
     cpus: () => cpus,
-    speed: () => deps.speed() ?? STANDARD_SPEED,
-    knobs: () => (deps.speed() === undefined ? CLOSED_KNOBS : knobsOf(settings, deps.unfit())),
+    speed: () => deps.speed.known() ?? STANDARD_SPEED,
+    knobs: () => (deps.speed.known() === undefined ? CLOSED_KNOBS : knobsOf(settings, deps.unfit())),
     decay: () => settings.decay(),
     moves: () => settings.get().moves,
     send: socket.send,

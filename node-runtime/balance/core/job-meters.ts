@@ -54,12 +54,14 @@ interface Metered<T> {
 }
 
 /** CPU time of a member so far. */
-interface WholeCpu {
+export interface MachineCpu {
   readonly ms: number;
   /** Is what was waited for part of it? */
   readonly waits: boolean;
   /** That part. */
   readonly waitedMs?: number;
+  /** When the last speed measurement ended; Infinity while one runs. */
+  readonly measuringUntilMs?: number;
 }
 
 /**
@@ -85,7 +87,7 @@ export class JobMeters<T extends JobReading> {
     this.#decay = decay;
   }
 
-  update(now: number, readings: readonly T[], cpu: WholeCpu): void {
+  update(now: number, readings: readonly T[], cpu: MachineCpu): void {
     const ms = now - this.#atMs;
     if (ms < MIN_MS) return;
     const before = this.#jobs;
@@ -94,7 +96,8 @@ export class JobMeters<T extends JobReading> {
     this.#jobs = new Map(
       readings.map((reading) => [reading.key, metered(before.get(reading.key), reading, ms, decay, queue)]),
     );
-    if (Number.isFinite(ms)) this.#takeRest(now, this.#isTransit(before), this.#restIn(ms, cpu, before));
+    if (Number.isFinite(ms))
+      this.#takeRest(now, this.#isTransit(before), this.#withoutCalibration(this.#restIn(ms, cpu, before), cpu));
     else this.#restMs = now;
     this.#atMs = now;
     this.#cpuMs = cpu.ms;
@@ -143,10 +146,15 @@ export class JobMeters<T extends JobReading> {
   }
 
   /** How long tasks of this member waited for each millisecond that they had, since the last reading. */
-  #waitedPerMs({ ms, waitedMs = 0 }: WholeCpu): number {
+  #waitedPerMs({ ms, waitedMs = 0 }: MachineCpu): number {
     const waited = Math.max(0, waitedMs - this.#cpuWaitedMs);
     const ran = ms - this.#cpuMs - waited;
     return ran > 0 ? waited / ran : 0;
+  }
+
+  /** A speed measurement is not load, so background demand cannot rise in an interval that overlaps one. */
+  #withoutCalibration(rest: number, { measuringUntilMs = Number.NEGATIVE_INFINITY }: MachineCpu): number {
+    return measuringUntilMs > this.#atMs ? Math.min(rest, this.#rest) : rest;
   }
 
   #takeRest(now: number, transit: boolean, rest: number): void {
@@ -167,7 +175,7 @@ export class JobMeters<T extends JobReading> {
   }
 
   /** What was no job's. Jobs that have gone take with them what they used last: as much as there is more than before, at most all they wanted. */
-  #restIn(ms: number, cpu: WholeCpu, before: ReadonlyMap<string, Metered<T>>): number {
+  #restIn(ms: number, cpu: MachineCpu, before: ReadonlyMap<string, Metered<T>>): number {
     let ofJobs = 0;
     for (const { usedMs, waitedMs } of this.#jobs.values()) ofJobs += usedMs + (cpu.waits ? waitedMs : 0);
     const rest = Math.max(0, (100 * (cpu.ms - this.#cpuMs - ofJobs)) / ms);

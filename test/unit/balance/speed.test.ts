@@ -1,44 +1,69 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { MeasuredSpeed } from '#runtime/model/speed.ts';
 import { SettingsFile } from '#runtime/settings/job-settings.ts';
 import { Speed } from '#runtime/balance/speed.ts';
 import { folderWith } from '../../helpers/folder-with.ts';
+import { VirtualClock } from '../../helpers/virtual-clock.ts';
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
 
 const measured = (speed: number): MeasuredSpeed => ({ speed, integer: speed, float: speed, alone: speed });
 
-/** A machine whose agent may be started again, and which may be booted again. */
+/** A machine that can be rebooted and whose agent can be restarted. */
 class Machine {
-  readonly folder: string;
+  readonly directory: string;
+  readonly settings: SettingsFile;
+  readonly clock = new VirtualClock();
   readonly events: string[] = [];
+  /** When each measurement started. */
+  readonly measurements: number[] = [];
   boot = 'first';
-  /** What would be measured; undefined: it fails. */
-  real: number | undefined = 7000;
-  measurements = 0;
+  /** The result of the next measurement; undefined makes it fail. */
+  result: number | undefined = 7000;
+  /** How long a measurement takes. */
+  durationMs = 0;
+  /** One CPU is busy from boot until this time. */
+  busyUntilMs = 0;
 
   constructor(t: ExecutionContext) {
-    this.folder = folderWith(t, []);
+    this.directory = folderWith(t, []);
+    this.settings = new SettingsFile(path.join(this.directory, 'settings.json'), {});
   }
 
-  agent(): Speed {
-    const settings = new SettingsFile(path.join(this.folder, 'settings.json'), {});
-    const file = path.join(this.folder, 'speed.json');
-    const measure = async () => {
-      this.measurements++;
-      if (this.real === undefined) throw new PlumpError('PLUMP_BUSY', 'too busy');
-      return measured(this.real);
-    };
-    return new Speed({ file, boot: this.boot, settings, measure, publish: (type) => this.events.push(type) });
+  agent(random = () => 0.5): Speed {
+    const { boot, settings, clock } = this;
+    return new Speed({
+      file: path.join(this.directory, 'speed.json'),
+      boot,
+      settings,
+      clock,
+      random,
+      measure: () => this.#measure(),
+      cpuMs: () => Math.min(clock.now(), this.busyUntilMs) + 0.1 * clock.now(),
+      publish: (type) => this.events.push(type),
+    });
   }
 
-  setByHand(speed: number): void {
-    new SettingsFile(path.join(this.folder, 'settings.json'), {}).set({ speed });
+  async startedAgent(random?: () => number): Promise<Speed> {
+    const speed = this.agent(random);
+    await speed.begin();
+    return speed;
+  }
+
+  async #measure(): Promise<MeasuredSpeed> {
+    this.measurements.push(this.clock.now());
+    if (this.durationMs > 0) await sleep(this.clock, this.durationMs);
+    if (this.result === undefined) throw new PlumpError('PLUMP_BUSY', 'too busy');
+    return measured(this.result);
   }
 }
 
-test('a machine is taken for the reference until it was measured', async (t) => {
+test('a machine has the reference speed until it is measured', async (t) => {
   const machine = new Machine(t);
   const speed = machine.agent();
   t.deepEqual(speed.view(), { speed: 10_000 });
@@ -49,47 +74,129 @@ test('a machine is taken for the reference until it was measured', async (t) => 
   t.deepEqual(machine.events, ['speed.measured']);
 });
 
-test('the next agent knows the speed; after a boot it is measured anew, and the old one holds until then', async (t) => {
+test('a restarted agent reuses the speed; after a reboot the old speed applies until it is measured', async (t) => {
   const machine = new Machine(t);
-  await machine.agent().begin();
-  const next = machine.agent();
-  await next.begin();
-  t.is(next.speed(), 7000);
-  t.is(machine.measurements, 1);
-  Object.assign(machine, { boot: 'second', real: 6000 });
+  await machine.startedAgent();
+  t.is((await machine.startedAgent()).speed(), 7000);
+  t.is(machine.measurements.length, 1);
+  Object.assign(machine, { boot: 'second', result: 6000 });
   const booted = machine.agent();
   t.is(booted.speed(), 7000);
   await booted.begin();
   t.is(booted.speed(), 6000);
 });
 
-test('what was set by hand holds whatever is measured, until somebody tunes', async (t) => {
+test('a speed set by the user overrides the measurement until tune', async (t) => {
   const machine = new Machine(t);
-  machine.setByHand(1234);
-  const speed = machine.agent();
-  await speed.begin();
+  machine.settings.set({ speed: 1234 });
+  const speed = await machine.startedAgent();
+  await machine.clock.passGently(DAY_MS);
   t.like(speed.view(), { speed: 1234, set: 1234, measured: measured(7000) });
+  t.is(machine.measurements.length, 1, 'no CPU time is spent on a result that would not be used');
   t.deepEqual(await speed.tune(), { speed: 7000, measured: measured(7000) });
   t.is(machine.agent().speed(), 7000);
 });
 
-test('a machine that cannot be measured is told of and goes on; whoever asks for it is told why', async (t) => {
+test('a failed measurement is an event at boot and an error for tune', async (t) => {
   const machine = new Machine(t);
-  machine.real = undefined;
-  const speed = machine.agent();
-  await speed.begin();
-  t.is(speed.speed(), 10_000);
+  machine.result = undefined;
+  t.is((await machine.startedAgent()).speed(), 10_000);
   t.deepEqual(machine.events, ['speed.unknown']);
-  machine.setByHand(1234);
+  machine.settings.set({ speed: 1234 });
   await t.throwsAsync(machine.agent().tune(), { code: 'PLUMP_BUSY' });
   t.is(machine.agent().speed(), 1234);
 });
 
-test('two who measure at a time are one measurement, and a damaged file is none', async (t) => {
+test('concurrent callers share one measurement, and a damaged file is ignored', async (t) => {
   const machine = new Machine(t);
-  writeFileSync(path.join(machine.folder, 'speed.json'), '{"boot":"first","measured":{"speed":0}}');
+  writeFileSync(path.join(machine.directory, 'speed.json'), '{"boot":"first","measured":{"speed":0}}');
   const speed = machine.agent();
   await Promise.all([speed.begin(), speed.tune()]);
-  t.is(machine.measurements, 1);
+  t.is(machine.measurements.length, 1);
+  t.deepEqual(machine.events, ['speed.measured']);
   t.is(speed.speed(), 7000);
+});
+
+test('a speed stored by 7.0.0-alpha.1 loads, and corrects itself if a busy host made it too low', async (t) => {
+  const machine = new Machine(t);
+  const stored = '{"boot":"first","measured":{"speed":162,"integer":300,"float":87,"alone":162}}';
+  writeFileSync(path.join(machine.directory, 'speed.json'), stored);
+  machine.result = 398;
+  const speed = await machine.startedAgent();
+  t.is(speed.known(), 162);
+  await machine.clock.passGently(2 * MINUTE_MS);
+  t.is(speed.known(), 398);
+  machine.result = 1000;
+  await machine.clock.passGently(2 * MINUTE_MS);
+  t.is(speed.known(), 1000);
+  t.is(machine.agent().speed(), 1000, 'the correction is stored');
+  t.deepEqual(machine.events, ['speed.measured', 'speed.measured']);
+});
+
+test('a lower, barely higher or failed repetition changes nothing; tune can lower the speed', async (t) => {
+  const machine = new Machine(t);
+  const speed = await machine.startedAgent();
+  for (const result of [undefined, 7200, 3000]) {
+    machine.result = result;
+    await machine.clock.passGently(DAY_MS);
+    t.is(speed.speed(), 7000);
+  }
+  t.deepEqual(machine.events, ['speed.measured']);
+  t.is((await speed.tune()).speed, 3000);
+});
+
+test('a measurement that failed at boot is retried, and replaces the speed of an earlier boot', async (t) => {
+  const machine = new Machine(t);
+  (await machine.startedAgent())[Symbol.dispose]();
+  Object.assign(machine, { boot: 'second', result: undefined });
+  const speed = await machine.startedAgent();
+  await machine.clock.passGently(2 * MINUTE_MS);
+  machine.result = 2000;
+  await machine.clock.passGently(2 * MINUTE_MS);
+  t.is(speed.speed(), 2000);
+});
+
+test('repetitions become rare, and end when the agent stops', async (t) => {
+  const machine = new Machine(t);
+  const speed = await machine.startedAgent();
+  await machine.clock.passGently(DAY_MS);
+  speed[Symbol.dispose]();
+  await machine.clock.passGently(DAY_MS);
+  const minutes = machine.measurements.map((ms) => Math.floor(ms / MINUTE_MS));
+  t.deepEqual(minutes, [0, 1, 3, 7, 15, 31, 63, 127, 255, 495, 735, 975, 1216]);
+});
+
+test('machines that booted together do not repeat the measurement at the same time', async (t) => {
+  const times: number[] = [];
+  for (const random of [0.1, 0.9]) {
+    const machine = new Machine(t);
+    await machine.startedAgent(() => random);
+    await machine.clock.passGently(2 * MINUTE_MS);
+    times.push(machine.measurements[1] ?? Number.NaN);
+  }
+  t.true(Math.max(...times) - Math.min(...times) > 15_000, times.join(', '));
+});
+
+test('a busy machine is not measured again until it is idle', async (t) => {
+  const machine = new Machine(t);
+  machine.busyUntilMs = 60 * MINUTE_MS;
+  const speed = await machine.startedAgent();
+  machine.result = 9000;
+  await machine.clock.passGently(60 * MINUTE_MS);
+  t.is(machine.measurements.length, 1);
+  await machine.clock.passGently(10_000);
+  t.is(speed.speed(), 9000);
+});
+
+test('a repetition is reported to the load meter, and a speed set while it runs is kept', async (t) => {
+  const machine = new Machine(t);
+  const speed = await machine.startedAgent();
+  Object.assign(machine, { durationMs: 2000, result: 9000 });
+  await machine.clock.passGently(66_000);
+  t.is(speed.measuringUntilMs(), Number.POSITIVE_INFINITY);
+  t.is(speed.known(), 7000, 'the balancer keeps working meanwhile');
+  machine.settings.set({ speed: 1234 });
+  await machine.clock.passGently(10_000);
+  t.is(speed.measuringUntilMs(), 67_000);
+  t.like(speed.view(), { speed: 1234, measured: measured(9000) });
 });

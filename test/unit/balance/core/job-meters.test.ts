@@ -133,6 +133,17 @@ test('what else computes is passing until it has gone on for ten seconds', (t) =
   t.deepEqual([meters.work(all), meters.passing()], [0, 0]);
 });
 
+test('a speed measurement does not count as load, but jobs and later background work do', (t) => {
+  const meters = new JobMeters();
+  const workAt = (second: number, measuringUntilMs: number) => {
+    meters.update(1000 * second, [reading('a', 1000 * second)], { ...whole(2000 * second), measuringUntilMs });
+    return meters.work(all);
+  };
+  for (let second = 0; second <= 14; second++) t.is(workAt(second, Number.POSITIVE_INFINITY), 100);
+  t.is(workAt(15, 14_900), 100, 'the measurement ended during this second');
+  t.is(workAt(16, 14_900), 200);
+});
+
 test('what is measured is never exact: a CPU is idle on which little runs, and a job that computes wants one', (t) => {
   const meters = new JobMeters();
   meters.update(0, [reading('a', 0)], whole(0));
