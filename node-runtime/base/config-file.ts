@@ -1,73 +1,94 @@
-import { readFileSync } from 'node:fs';
+// Reads the default option values of a command from plumpos.config.json. native/plumpos/config.c does the same for `run`.
+import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { decodeText, utf16Encoding } from './decode-text.ts';
 import { messageOf, PlumpError } from './errors.ts';
+import { propertyKey, scanJson } from './json-lines.ts';
 import { nearest } from './nearest.ts';
 import type { OptionTable } from './options.ts';
 import { findUntrustedPath } from './trusted-path.ts';
 
-const NAME = 'plumpos.config.json';
+const FILE_NAME = 'plumpos.config.json';
+/** The C reader has the same limit. */
+const MAX_BYTES = 1024 * 1024;
+
+/** The part of the configuration file that belongs to one command. */
+export interface CommandConfig {
+  readonly config: Readonly<Record<string, unknown>>;
+  /** Returns `FILE:LINE` of an option, for error messages. */
+  readonly configLocation: (option: string) => string;
+}
 
 /**
- * `plumpos.config.json` in the working directory: an object of verbs, each an object of option values.
- * @param verb whose values are wanted, and its options.
- * @param verbs names of all verbs there are, those of other programs too.
- * @throws PlumpError PLUMP_CONFIG for a file that cannot be read, is none, or names what there is not
+ * Reads `plumpos.config.json` in the working directory: an object that maps commands to objects of option values.
+ * @param verb the command whose values are wanted, with its options.
+ * @param verbs the names of all commands, including those of other programs.
+ * @throws PlumpError PLUMP_CONFIG if the file is unreadable or invalid, or names an unknown command or option.
  */
 export function readConfigFile(
   cwd: string,
   verb: { readonly name: string; readonly options: OptionTable },
   verbs: readonly string[],
-): Readonly<Record<string, unknown>> {
-  const file = path.join(cwd, NAME);
-  const text = textOf(file);
-  if (text === undefined) return {};
+): CommandConfig {
+  const file = path.join(cwd, FILE_NAME);
+  const bytes = readBytes(file);
+  if (bytes === undefined) return { config: {}, configLocation: () => file };
   if (findUntrustedPath([file]) !== undefined)
-    throw wrong(`${file} is somebody else's, who is not to tell root what to do`, 'go to another folder');
-  const all = asObject(parse(text, file), `${file} must be an object of verbs`);
-  refuseUnknown(Object.keys(all), verbs, (name) => `${file}: there is no verb '${name}'`);
-  const own = asObject(all[verb.name] ?? {}, `${file}: '${verb.name}' must be an object of option values`);
+    throw configError(`${file} is somebody else's, who is not to tell root what to do`, 'go to another folder');
+  if (utf16Encoding(bytes) !== undefined) throw configError(`${file}:1: the file is UTF-16; save it as UTF-8`);
+  const text = decodeText(bytes);
+  const scan = scanJson(text);
+  if ('problem' in scan) throw configError(`${file} is not valid JSON: line ${scan.line}: ${scan.problem}`);
+  const locate = (...names: string[]) => `${file}:${scan.lines.get(propertyKey(names)) ?? 1}`;
+  const configLocation = (option: string) => locate(verb.name, option);
+
+  const all = asObject(JSON.parse(text), `${locate()}: the file must be an object of commands`);
+  rejectUnknown(Object.keys(all), verbs, (name) => `${locate(name)}: there is no command '${name}'`);
+  const notAnObject = `${locate(verb.name)}: '${verb.name}' must be an object of option values`;
+  const config = asObject(all[verb.name] ?? {}, notAnObject);
   const options = Object.keys(verb.options);
-  refuseUnknown(Object.keys(own), options, (name) => `${file}: '${verb.name}' has no option '${name}'`);
-  for (const [name, value] of Object.entries(own)) checkValue(value, verb.options[name]?.type, `${file}: '${name}'`);
-  return own;
+  rejectUnknown(
+    Object.keys(config),
+    options,
+    (name) => `${configLocation(name)}: '${verb.name}' has no option '${name}'`,
+  );
+  for (const [name, value] of Object.entries(config))
+    checkValue(value, verb.options[name]?.type, `${configLocation(name)}: '${name}'`);
+  return { config, configLocation };
 }
 
-function textOf(file: string): string | undefined {
+function readBytes(file: string): Buffer | undefined {
   try {
-    return readFileSync(file, 'utf8');
+    const stats = statSync(file);
+    if (!stats.isFile()) throw new Error('it is not a regular file');
+    if (stats.size > MAX_BYTES) throw new Error('it is larger than 1 MiB');
+    return readFileSync(file);
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw wrong(`${file} cannot be read: ${messageOf(cause)}`, undefined, cause);
+    throw configError(`${file} cannot be read: ${messageOf(cause)}`, undefined, cause);
   }
 }
 
-function parse(text: string, file: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw wrong(`${file} is not valid JSON`, undefined, cause);
-  }
-}
-
-function asObject(value: unknown, otherwise: string): Record<string, unknown> {
+function asObject(value: unknown, message: string): Record<string, unknown> {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;
-  throw wrong(otherwise);
+  throw configError(message);
 }
 
-function refuseUnknown(given: readonly string[], known: readonly string[], say: (name: string) => string): void {
+function rejectUnknown(given: readonly string[], known: readonly string[], describe: (name: string) => string): void {
   const unknown = given.find((name) => !known.includes(name));
   if (unknown === undefined) return;
-  const like = nearest(unknown, known);
-  throw wrong(say(unknown), like === undefined ? `there are: ${known.join(', ')}` : `is '${like}' meant?`);
+  const similar = nearest(unknown, known);
+  const hint = similar === undefined ? `valid names: ${known.join(', ')}` : `did you mean '${similar}'?`;
+  throw configError(describe(unknown), hint);
 }
 
 function checkValue(value: unknown, type: OptionTable[string]['type'] | undefined, where: string): void {
-  const one = (word: unknown) => typeof word === 'string' || typeof word === 'number';
-  if (type === 'flag' && typeof value !== 'boolean') throw wrong(`${where} must be true or false`);
-  if (type === 'list' ? ![value].flat().every(one) : type !== 'flag' && !one(value))
-    throw wrong(`${where} must be a text or a number${type === 'list' ? ', or a list of them' : ''}`);
+  const isScalar = (item: unknown) => typeof item === 'string' || typeof item === 'number';
+  if (type === 'flag' && typeof value !== 'boolean') throw configError(`${where} must be true or false`);
+  if (type === 'list' ? ![value].flat().every(isScalar) : type !== 'flag' && !isScalar(value))
+    throw configError(`${where} must be a string or a number${type === 'list' ? ', or a list of them' : ''}`);
 }
 
-function wrong(message: string, hint?: string, cause?: unknown): PlumpError {
+function configError(message: string, hint?: string, cause?: unknown): PlumpError {
   return new PlumpError('PLUMP_CONFIG', message, { ...(hint === undefined ? {} : { hint }), cause });
 }

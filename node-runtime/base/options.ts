@@ -1,5 +1,6 @@
+import { homedir } from 'node:os';
 import { parseArgs } from 'node:util';
-import { PlumpError } from './errors.ts';
+import { messageOf, PlumpError } from './errors.ts';
 
 /** One option of a verb. `list` may be repeated; `choice` takes one of `choices`. */
 export interface OptionSpec {
@@ -42,6 +43,8 @@ export type Values<T extends OptionTable> = { readonly [K in keyof T]: ValueOf<T
 export interface ValueSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly config: Readonly<Record<string, unknown>>;
+  /** Returns `FILE:LINE` of an option in the configuration file, for error messages. */
+  readonly configLocation?: (option: string) => string;
 }
 
 /** What a command line says: option values and what is left of the words. */
@@ -73,9 +76,14 @@ export function parseOptions<T extends OptionTable>(
   const { values, positionals } = readWords(full, head);
   const out: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(table)) {
-    const given =
-      values[name] ?? fromEnvironment(name, spec, sources.env) ?? fromConfiguration(name, spec, sources.config);
-    out[name] = convert(name, spec, given);
+    const explicit = values[name] ?? fromEnvironment(name, spec, sources.env);
+    const given = explicit ?? fromConfiguration(name, spec, sources.config);
+    try {
+      out[name] = convert(name, spec, expandPaths(name, spec, given, sources.env));
+    } catch (error) {
+      const location = explicit === undefined ? sources.configLocation?.(name) : undefined;
+      throw location === undefined ? error : usage(`${location}: ${messageOf(error)}`);
+    }
   }
   return { values: out as Values<T>, positionals: [...positionals, ...rest], help: values['help'] === true };
 }
@@ -155,6 +163,18 @@ function fromConfiguration(name: string, spec: OptionSpec, config: ValueSources[
   if (value === undefined) return undefined;
   if (spec.type === 'list') return Array.isArray(value) ? value.map(String) : [String(value)];
   return typeof value === 'boolean' ? value : String(value);
+}
+
+/** Expands `~` in options that take a path. No shell does that for the configuration file or for `--out=~/images`. */
+function expandPaths(name: string, spec: OptionSpec, given: Raw, env: ValueSources['env']): Raw {
+  if (!/(DIR|FILE|PATH)$/.test(spec.value ?? '')) return given;
+  const tilde = spec.value?.includes('=') ? /(?<=^(?:[^/=]+=)?)~(?:$|([^/]*)(?=\/))/ : /^~(?:$|([^/]*)(?=\/))/;
+  const expand = (value: string | boolean) =>
+    String(value).replace(tilde, (prefix, user: string | undefined) => {
+      if (user) throw usage(`--${name} cannot expand '${prefix}': write the full path, or ~/ for your own home`);
+      return env['HOME'] || homedir();
+    });
+  return Array.isArray(given) ? given.map(expand) : given && expand(given);
 }
 
 function convert(name: string, spec: OptionSpec, given: Raw): unknown {

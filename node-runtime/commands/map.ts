@@ -1,10 +1,11 @@
 import { lookup } from 'node:dns/promises';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { decodeText } from '../base/decode-text.ts';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { defineVerb, type Io } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
-import { type MapLine, mapNumbers, mapOf, mapText, parseMap } from '../model/cluster-map.ts';
+import { type MapLine, mapNumbers, mapOf, mapText, parseLocatedMap } from '../model/cluster-map.ts';
 import { isHostAddress } from '../model/ipv4.ts';
 
 const OPTIONS = {
@@ -55,7 +56,7 @@ export const mapVerb = defineVerb({
 async function write(file: string | undefined, io: Io): Promise<MapLine[]> {
   if (file === undefined)
     throw new PlumpError('PLUMP_USAGE', 'a map file is needed', { hint: 'plumpos map --write FILE' });
-  const lines = await resolvedMap(readMap(path.resolve(io.cwd, file)));
+  const lines = await resolvedMap(readMap(path.resolve(io.cwd, file)), file);
   await agentClient().setMap(mapText(lines));
   return lines;
 }
@@ -67,29 +68,29 @@ async function off(): Promise<MapLine[]> {
 
 function readMap(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return decodeText(readFileSync(file));
   } catch (cause) {
     throw new PlumpError('PLUMP_INPUT', `the map cannot be read: ${messageOf(cause)}`, { cause });
   }
 }
 
 /** The map with addresses in the place of names, which are looked up here: the agent asks nobody. */
-async function resolvedMap(text: string): Promise<MapLine[]> {
+async function resolvedMap(text: string, file: string): Promise<MapLine[]> {
   const lines = await Promise.all(
-    parseMap(text).map(async (line) => ({
+    parseLocatedMap(text, file).map(async (line) => ({
       ...line,
-      host: isHostAddress(line.host) ? line.host : await addressOf(line.host),
+      host: isHostAddress(line.host) ? line.host : await addressOf(line.host, line.where),
     })),
   );
   mapNumbers(lines);
-  return lines;
+  return lines.map(({ number, host, count }) => ({ number, host, count }));
 }
 
-async function addressOf(name: string): Promise<string> {
+async function addressOf(name: string, where: string): Promise<string> {
   try {
     return (await lookup(name, { family: 4 })).address;
   } catch (cause) {
-    throw new PlumpError('PLUMP_INPUT', `the map names '${name}', which has no address`, { cause });
+    throw new PlumpError('PLUMP_INPUT', `${where}: the host name '${name}' has no address`, { cause });
   }
 }
 

@@ -1,8 +1,9 @@
+// Reads and writes map files, which assign member numbers to addresses as openMosix did.
 import { PlumpError } from '../base/errors.ts';
 import { isHostAddress } from './ipv4.ts';
 import { type NodeView, isLiving } from './member.ts';
 
-/** One line of a map file: members `number` and on at `host` and on, or (`count` 0, ALIAS) one more address of a member. */
+/** One line of a map: `count` members with consecutive numbers and addresses, or (`count` 0) an alias address. */
 export interface MapLine {
   readonly number: number;
   /** Address, or host name where `count` is 0 or 1. */
@@ -10,53 +11,91 @@ export interface MapLine {
   readonly count: number;
 }
 
-const HIGHEST = 0xffff;
-/** More members than one could list by hand; each is sought on the network. */
+/** A line with its position for error messages, such as `cluster.map:3`. */
+export interface LocatedMapLine extends MapLine {
+  readonly where: string;
+}
+
+const MAX_NUMBER = 0xffff;
+/** Every listed address is probed on the network, so their number is limited. */
 const MAX_MEMBERS = 4096;
 
 /**
- * Reads a map file as openMosix had it (HOWTO §4.4.2): `NUMBER ADDRESS-OR-NAME COUNT` a line, `ALIAS` in the place of the
- * count for a further address of a member; `#` begins a comment.
- * @throws PlumpError PLUMP_CONFIG naming the line
+ * Parses a map file (openMosix HOWTO §4.4.2). Each line is `NUMBER ADDRESS-OR-NAME COUNT`; `ALIAS` in place of the
+ * count adds another address to a member; `#` starts a comment.
+ * @throws PlumpError PLUMP_CONFIG with the line, for invalid syntax or a number that is given to two PCs.
  */
 export function parseMap(text: string): MapLine[] {
-  const lines = text.split('\n').flatMap((line, i) => {
-    const words = line.replace(/#.*/, '').trim().split(/\s+/);
-    return words[0] === '' ? [] : [mapLine(words, `line ${i + 1} of the map`)];
+  return parseLocatedMap(text).map(({ number, host, count }) => ({ number, host, count }));
+}
+
+/** Works like {@link parseMap}, but keeps each line's position. Errors name `file` if it is given. */
+export function parseLocatedMap(text: string, file?: string): LocatedMapLine[] {
+  const lines = text.split(/\r\n?|\n/).flatMap((line, i) => {
+    const fields = line.replace(/#.*/s, '').trim().split(/\s+/);
+    const where = file === undefined ? `line ${i + 1} of the map` : `${file}:${i + 1}`;
+    return fields[0] === '' ? [] : [parseLine(fields, where)];
   });
   if (lines.length === 0)
-    throw bad('the map has no entry', 'a line is NUMBER ADDRESS COUNT, for example: 1 192.168.1.1 4');
+    throw mapError(`${file ?? 'the map'} has no entry`, 'a line is NUMBER ADDRESS COUNT, for example: 1 192.168.1.1 4');
+  rejectSharedNumbers(lines);
   return lines;
 }
 
-function mapLine(words: readonly string[], where: string): MapLine {
-  const [number = '', host = '', count = '', more] = words;
+function parseLine(fields: readonly string[], where: string): LocatedMapLine {
+  const [number = '', host = '', count = '', extra] = fields;
   const first = /^\d{1,5}$/.test(number) ? Number(number) : 0;
-  const isAlias = count.toUpperCase() === 'ALIAS' || count === '0';
-  const size = isAlias ? 0 : /^\d{1,5}$/.test(count) ? Number(count) : -1;
-  if (more !== undefined || size < 0 || host === '')
-    throw bad(`${where} is not NUMBER ADDRESS COUNT: '${words.join(' ')}'`);
-  if (first < 1 || first + Math.max(0, size - 1) > HIGHEST)
-    throw bad(`${where}: numbers go from 1 to ${HIGHEST}, not '${number}'`);
-  if (/^[\d.]+$/.test(host) && !isHostAddress(host)) throw bad(`${where}: '${host}' is no address`);
-  if (size > 1 && !isHostAddress(host)) throw bad(`${where}: a count above 1 needs an address, not the name '${host}'`);
-  return { number: first, host, count: size };
+  const size = count.toUpperCase() === 'ALIAS' ? 0 : /^\d{1,5}$/.test(count) ? Number(count) : -1;
+  if (extra !== undefined || size < 0 || host === '') {
+    const found = fields
+      .join(' ')
+      .replace(/\p{Cc}/gu, '?')
+      .slice(0, 80);
+    throw mapError(`${where}: expected NUMBER ADDRESS COUNT, found '${found}'`);
+  }
+  const last = first + Math.max(0, size - 1);
+  if (first < 1 || last > MAX_NUMBER)
+    throw mapError(`${where}: numbers go from 1 to ${MAX_NUMBER}, not '${first < 1 ? number : last}'`);
+  if (!isHostAddress(host) && (/^[\d.]+$/.test(host) || !/^[\p{L}\p{N}_.-]+$/u.test(host)))
+    throw mapError(`${where}: '${host}' is not the IPv4 address or the name of a host`);
+  if (size > 1 && !isHostAddress(host))
+    throw mapError(`${where}: a count above 1 needs an address, not the name '${host}'`);
+  return { number: first, host, count: size, where };
+}
+
+function rejectSharedNumbers(lines: readonly LocatedMapLine[]): void {
+  const owners = new Map<number, LocatedMapLine>();
+  for (const line of lines) {
+    for (let number = line.number; number < line.number + line.count; number++) {
+      const owner = owners.get(number);
+      if (owner !== undefined)
+        throw mapError(
+          `${line.where}: number ${number} is already given to ${hostOf(owner, number)} (${owner.where})`,
+          'give each PC its own number; for a second address of the same PC, write NUMBER ADDRESS ALIAS',
+        );
+      owners.set(number, line);
+    }
+  }
+}
+
+function hostOf(line: MapLine, number: number): string {
+  return number === line.number ? line.host : addToAddress(line.host, number - line.number);
 }
 
 /**
- * The numbers a map gives, by address.
- * @throws PlumpError PLUMP_CONFIG for host names that nobody looked up, too many members, or two numbers for one address
+ * Returns the member number of each address in a map.
+ * @throws PlumpError PLUMP_CONFIG for an unresolved host name, too many members, or an address that is listed twice.
  */
-export function mapNumbers(lines: readonly MapLine[]): Map<string, number> {
+export function mapNumbers(lines: readonly (MapLine & { readonly where?: string })[]): Map<string, number> {
   const numbers = new Map<string, number>();
-  for (const { number, host, count } of lines) {
-    if (!isHostAddress(host)) throw bad(`the map names '${host}', which is no address`);
+  for (const { number, host, count, where = 'invalid map' } of lines) {
+    if (!isHostAddress(host)) throw mapError(`${where}: '${host}' is not the address of a host on the network`);
     for (let i = 0; i < Math.max(1, count); i++) {
-      const address = plus(host, i);
-      if (numbers.has(address)) throw bad(`the map has ${address} twice`);
+      const address = addToAddress(host, i);
+      if (numbers.has(address)) throw mapError(`${where}: ${address} is listed twice`);
       numbers.set(address, number + i);
     }
-    if (numbers.size > MAX_MEMBERS) throw bad(`the map has more than ${MAX_MEMBERS} members`);
+    if (numbers.size > MAX_MEMBERS) throw mapError(`${where}: the map has more than ${MAX_MEMBERS} members`);
   }
   return numbers;
 }
@@ -75,11 +114,11 @@ export function mapText(lines: readonly MapLine[]): string {
 }
 
 /** The address `step` after another one. */
-function plus(address: string, step: number): string {
+function addToAddress(address: string, step: number): string {
   const number = Buffer.from(address.split('.').map(Number)).readUInt32BE() + step;
   return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join('.');
 }
 
-function bad(message: string, hint = 'NUMBER ADDRESS COUNT, or NUMBER ADDRESS ALIAS'): PlumpError {
+function mapError(message: string, hint = 'NUMBER ADDRESS COUNT, or NUMBER ADDRESS ALIAS'): PlumpError {
   return new PlumpError('PLUMP_CONFIG', message, { hint });
 }

@@ -96,14 +96,22 @@ test.serial('plumpos.config.json says what holds where nothing else does', async
   });
   t.deepEqual(await asked(here('{"run":{"home":true}}', 'plumpos sh -c x')), { home: ['1'], arg: ['sh', '-c', 'x'] });
   const file = path.join(room.folder, 'plumpos.config.json');
+  const syntax = (cause: string) => [78, `plumpos: ${file} is not valid JSON: ${cause} (PLUMP_CONFIG)\n`];
+  const invalid = (line: number, cause: string) => [78, `plumpos: ${file}:${line}: ${cause} (PLUMP_CONFIG)\n`];
+  t.deepEqual(await asked(here('\ufeff{"run":\r\n{"home":true}}', 'plumpos run x')), { home: ['1'], arg: ['x'] });
   const wrong = {
-    '{"run":{"mem":"2G"}': [78, `plumpos: ${file} is not valid JSON (PLUMP_CONFIG)\n`],
-    '{"run":{"mem":2G}}': [78, `plumpos: ${file} is not valid JSON (PLUMP_CONFIG)\n`],
-    '[]': [78, `plumpos: ${file} is not valid JSON (PLUMP_CONFIG)\n`],
-    '{"run":["mem"]}': [78, `plumpos: ${file}: 'run' must be an object of option values (PLUMP_CONFIG)\n`],
-    '{"run":{"mem":true}}': [
+    '{"run":{"mem":"2G"}': syntax("line 1: expected ',' or '}', found the end of the file"),
+    '{"run":{"mem":2G}}': syntax("line 1: expected ',' or '}'"),
+    '{"build":{"a":"\\n\\n","b":\n1},\n"run":{"cpu":2,\n}}': syntax("line 3: a comma is not allowed before '}'"),
+    '{\n// mine\n}': syntax('line 2: JSON does not allow comments'),
+    '[]': invalid(1, 'the file must be an object of commands'),
+    '{"run":["mem"]}': invalid(1, "'run' must be an object of option values"),
+    '{"run":{\n"nomig":"no"}}': invalid(2, "'nomig' must be true or false"),
+    '{"run":{"cpu":1,\n"cpu":2}}': invalid(2, "'cpu' is set twice"),
+    '{"mem":"2G"}': invalid(1, "'mem' must be a command with an object of option values"),
+    '{"run":{\n"mem":true}}': [
       2,
-      "plumpos: --mem takes a size, as 512M or 2G, not 'true' (PLUMP_USAGE)\n  plumpos run --help\n",
+      `plumpos: ${file}:2: --mem takes a size, as 512M or 2G, not 'true' (PLUMP_USAGE)\n  plumpos run --help\n`,
     ],
   };
   for (const [text, [status, words]] of Object.entries(wrong)) {

@@ -1,7 +1,9 @@
 #define _GNU_SOURCE
 #include "config.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,15 +13,46 @@
 
 #define FILE_NAME "plumpos.config.json"
 
-enum { MAX_FILE = 1 << 20, DEEPEST = 64, BAD_CONFIGURATION = 78 };
+enum { MAX_FILE = 1 << 20, DEEPEST = 64, MAX_OPTIONS = 64, BAD_CONFIGURATION = 78 };
 
 static void (*taker)(const char *name, const char *value);
-static int no_object;
+static int line;
+static char problem[160];
+static int problem_is_syntax;
+static const char *seen_options[MAX_OPTIONS];
+static int seen_count, seen_run;
+
+/* Records why parsing stops. The first reason is kept, because callers only know less. Always returns -1. */
+__attribute__((format(printf, 2, 3))) static int fail(int is_syntax, const char *format, ...)
+{
+	va_list arguments;
+	if (*problem != 0)
+		return -1;
+	va_start(arguments, format);
+	vsnprintf(problem, sizeof problem, format, arguments);
+	va_end(arguments);
+	problem_is_syntax = is_syntax;
+	return -1;
+}
+
+static int expected(const char *what, const char *next)
+{
+	if (*next == '/' || *next == '#')
+		return fail(1, "JSON does not allow comments");
+	return fail(1, "expected %s%s", what, *next == 0 ? ", found the end of the file" : "");
+}
+
+/* Lines are counted here because decoding overwrites the text that has been read. */
+static char peek(char **next)
+{
+	for (; **next != 0 && strchr(" \t\r\n", **next) != NULL; (*next)++)
+		line += **next == '\n' || (**next == '\r' && (*next)[1] != '\n');
+	return **next;
+}
 
 static int at(char **next, char wanted)
 {
-	*next += strspn(*next, " \t\r\n");
-	if (**next != wanted)
+	if (peek(next) != wanted)
 		return 0;
 	(*next)++;
 	return 1;
@@ -75,6 +108,7 @@ static char *read_string(char **next)
 		else if ((from = unescape(from + 1, &to)) == NULL)
 			break;
 	}
+	fail(1, "a string has no closing quote, or contains a tab or an invalid backslash escape");
 	return NULL;
 }
 
@@ -93,7 +127,10 @@ static char *read_word(char **next)
 
 static char *read_scalar(char **next)
 {
-	return at(next, '"') ? read_string(next) : read_word(next);
+	char *value = at(next, '"') ? read_string(next) : read_word(next);
+	if (value == NULL)
+		expected("a value (text needs double quotes)", *next);
+	return value;
 }
 
 /* Members of an object, or the items of a list (without a name), each consumed by `item`; the bracket has been. */
@@ -103,19 +140,26 @@ static int read_members(char **next, int depth, char end, int (*item)(const char
 	if (at(next, end))
 		return 0;
 	do {
-		if (end == '}' && (!at(next, '"') || (name = read_string(next)) == NULL || !at(next, ':')))
-			return -1;
+		int comma_line = line;
+		if (peek(next) == end) {
+			line = comma_line;
+			return fail(1, "a comma is not allowed before '%c'", end);
+		}
+		if (end == '}' && (!at(next, '"') || (name = read_string(next)) == NULL))
+			return expected("a name in double quotes", *next);
+		if (end == '}' && !at(next, ':'))
+			return expected("':'", *next);
 		if (item(name, next, depth + 1) < 0)
 			return -1;
 	} while (at(next, ','));
-	return at(next, end) ? 0 : -1;
+	return at(next, end) ? 0 : expected(end == '}' ? "',' or '}'" : "',' or ']'", *next);
 }
 
 static int skip(const char *name, char **next, int depth)
 {
 	(void)name;
 	if (depth > DEEPEST)
-		return -1;
+		return fail(1, "values are nested more than %d levels deep", DEEPEST);
 	if (at(next, '{'))
 		return read_members(next, depth, '}', skip);
 	if (at(next, '['))
@@ -138,18 +182,24 @@ static char *read_list(char **next)
 		memmove(to, item, length);
 		to += length;
 	} while (at(next, ','));
-	if (!at(next, ']'))
+	if (!at(next, ']')) {
+		expected("',' or ']'", *next);
 		return NULL;
+	}
 	*to = 0;
 	return list;
 }
 
 static int take_option(const char *name, char **next, int depth)
 {
-	if (at(next, '{')) {
-		no_object = 1;
-		return read_members(next, depth, '}', skip);
-	}
+	(void)depth;
+	for (int i = 0; i < seen_count; i++)
+		if (strcmp(seen_options[i], name) == 0)
+			return fail(0, "'%s' is set twice", name);
+	if (seen_count < MAX_OPTIONS)
+		seen_options[seen_count++] = name;
+	if (at(next, '{'))
+		return fail(0, "'%s' must not be an object", name);
 	char *value = at(next, '[') ? read_list(next) : read_scalar(next);
 	if (value == NULL)
 		return -1;
@@ -160,37 +210,74 @@ static int take_option(const char *name, char **next, int depth)
 
 static int take_verb(const char *name, char **next, int depth)
 {
-	int ours = strcmp(name, "run") == 0;
-	if (ours && at(next, '{'))
-		return read_members(next, depth, '}', take_option);
-	no_object |= ours;
-	return skip(name, next, depth);
+	if (strcmp(name, "run") != 0) {
+		/* An option outside of any command, as in {"mem":"2G"}, would otherwise be ignored. */
+		if (peek(next) != '{' && peek(next) != 'n')
+			return fail(0, "'%s' must be a command with an object of option values", name);
+		if (strcasecmp(name, "run") == 0)
+			return fail(0, "there is no command '%s'; write 'run'", name);
+		return skip(name, next, depth);
+	}
+	if (seen_run++)
+		return fail(0, "'run' is set twice");
+	if (!at(next, '{'))
+		return fail(0, "'run' must be an object of option values");
+	return read_members(next, depth, '}', take_option);
 }
 
 int config_parse(char *text, void (*take)(const char *name, const char *value))
 {
-	char *next = text;
+	char *next = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
 	taker = take;
-	no_object = 0;
-	if (!at(&next, '{') || read_members(&next, 0, '}', take_verb) < 0)
-		return CONFIG_NO_JSON;
-	next += strspn(next, " \t\r\n");
-	return *next != 0 ? CONFIG_NO_JSON : no_object ? CONFIG_NO_OBJECT : 0;
+	line = 1;
+	*problem = 0;
+	seen_count = seen_run = 0;
+	if (!at(&next, '{'))
+		return peek(&next) == '[' ? fail(0, "the file must be an object of commands") : expected("'{'", next);
+	if (read_members(&next, 0, '}', take_verb) < 0)
+		return -1;
+	return peek(&next) == 0 ? 0 : expected("the end of the file", next);
+}
+
+static const char *file_path(void)
+{
+	static char path[4096 + sizeof FILE_NAME];
+	if (getcwd(path, sizeof path - sizeof FILE_NAME) == NULL)
+		strcpy(path, ".");
+	return strcat(path, "/" FILE_NAME);
+}
+
+void config_print_location(void)
+{
+	fprintf(stderr, "plumpos: %s:%d: ", file_path(), line);
+}
+
+static void exit_unreadable(const char *reason)
+{
+	fprintf(stderr, "plumpos: %s cannot be read: %s (PLUMP_CONFIG)\n", file_path(), reason);
+	exit(BAD_CONFIGURATION);
 }
 
 void config_read(void (*take)(const char *name, const char *value))
 {
 	size_t length;
-	char folder[4096];
-	int fd = open(FILE_NAME, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	int fd = open(FILE_NAME, O_RDONLY | O_CLOEXEC | O_NONBLOCK), open_error = errno;
+	if (fd < 0 && access(FILE_NAME, F_OK) == 0)
+		exit_unreadable(strerror(open_error));
 	if (fd < 0)
 		return;
-	char *text = read_whole(fd, MAX_FILE, &length); /* stays: options point into it */
-	int wrong = text == NULL || strlen(text) != length ? CONFIG_NO_JSON : config_parse(text, take);
+	char *text = read_whole(fd, MAX_FILE, &length); /* Never freed: the option values point into it. */
 	close(fd);
-	if (wrong == 0)
+	if (text == NULL)
+		exit_unreadable("it is not a regular file of at most 1 MiB");
+	if (strlen(text) != length)
+		exit_unreadable("it is UTF-16 or binary; save it as UTF-8");
+	if (config_parse(text, take) == 0)
 		return;
-	fprintf(stderr, "plumpos: %s/" FILE_NAME "%s (PLUMP_CONFIG)\n", getcwd(folder, sizeof folder) == NULL ? "." : folder,
-	        wrong == CONFIG_NO_JSON ? " is not valid JSON" : ": 'run' must be an object of option values");
+	if (problem_is_syntax)
+		fprintf(stderr, "plumpos: %s is not valid JSON: line %d: ", file_path(), line);
+	else
+		config_print_location();
+	fprintf(stderr, "%s (PLUMP_CONFIG)\n", problem);
 	exit(BAD_CONFIGURATION);
 }

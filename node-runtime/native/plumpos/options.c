@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "options.h"
 
 #include <stdio.h>
@@ -184,15 +185,43 @@ enum { BAD_CONFIGURATION = 78 };
 
 static int skip_placing;
 
+static int is_boolean(const char *value)
+{
+	return strcmp(value, "true") == 0 || strcmp(value, "false") == 0 || strcmp(value, "1") == 0 || strcmp(value, "0") == 0;
+}
+
+/* Checks a value while its line in the configuration file is still known. Ports are checked one by one. */
+static void check_configured(const struct option *option, const char *value)
+{
+	char *copy = strdup(value), *rest = copy, *item;
+	while ((item = strsep(&rest, option == &table[PUBLISH] ? "," : "")) != NULL) {
+		if (option->check(item) >= 0)
+			continue;
+		config_print_location();
+		fprintf(stderr, "--%s takes %s, not '%s' (PLUMP_USAGE)\n  plumpos run --help\n", option->name, option->takes, item);
+		exit(2);
+	}
+	free(copy);
+}
+
 static void take_configured(const char *name, const char *value)
 {
 	const struct option *option = find(name, strlen(name));
 	if (option == NULL) {
-		fprintf(stderr, "plumpos: plumpos.config.json: 'run' has no option '%s' (PLUMP_CONFIG)\n  plumpos run --help\n", name);
+		config_print_location();
+		fprintf(stderr, "'run' has no option '%s' (PLUMP_CONFIG)\n  plumpos run --help\n", name);
 		exit(BAD_CONFIGURATION);
 	}
-	if (!(skip_placing && option <= &table[BEST]))
-		offer((size_t)(option - table), value);
+	if (option->check == NULL && !is_boolean(value)) {
+		config_print_location();
+		fprintf(stderr, "'%s' must be true or false (PLUMP_CONFIG)\n", name);
+		exit(BAD_CONFIGURATION);
+	}
+	if (skip_placing && option <= &table[BEST])
+		return;
+	offer((size_t)(option - table), value);
+	if (given[option - table] == value && option->check != NULL)
+		check_configured(option, value);
 }
 
 /* Ports that are not from the command line come as one list. */

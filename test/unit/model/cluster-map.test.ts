@@ -1,5 +1,6 @@
 import test from 'ava';
-import { mapNumbers, mapOf, mapText, parseMap } from '#runtime/model/cluster-map.ts';
+import { decodeText } from '#runtime/base/decode-text.ts';
+import { mapNumbers, mapOf, mapText, parseLocatedMap, parseMap } from '#runtime/model/cluster-map.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 
@@ -28,7 +29,10 @@ for (const [what, text, error] of [
   ['a number too high', '65536 10.0.0.1 1', /numbers go from/],
   ['a range too high', '65535 10.0.0.1 2', /numbers go from/],
   ['no count', '1 10.0.0.1 many', /line 1/],
-  ['a bad address', '1 10.0.0.256 1', /no address/],
+  ['a bad address', '1 10.0.0.256 1', /not the IPv4 address/],
+  ['a prefix length', '1 10.0.0.1/24 1', /not the IPv4 address/],
+  ['overlapping ranges', '1 10.0.0.1 4\n3 10.0.2.1 4', /^line 2 .* number 3 is already given to 10\.0\.0\.3 \(line 1/],
+  ['one number for two names', '7 a 1\n7 b 1', /number 7 is already given to a /],
   ['a name with a count', '1 node1 4', /needs an address/],
 ] as const)
   test(`a map with ${what} is refused, with its line`, (t) => {
@@ -36,8 +40,8 @@ for (const [what, text, error] of [
   });
 
 test('a map with one address twice, names nobody looked up, or no end is refused', (t) => {
-  t.throws(() => mapNumbers(parseMap('1 10.0.0.1 4\n9 10.0.0.3 1')), { message: /10\.0\.0\.3 twice/ });
-  t.throws(() => mapNumbers(parseMap('1 node1 1')), { message: /'node1', which is no address/ });
+  t.throws(() => mapNumbers(parseMap('1 10.0.0.1 4\n9 10.0.0.3 1')), { message: /10\.0\.0\.3 is listed twice/ });
+  t.throws(() => mapNumbers(parseMap('1 node1 1')), { message: /'node1' is not the address/ });
   t.throws(() => mapNumbers(parseMap('1 10.0.0.1 60000')), { message: /more than 4096/ });
 });
 
@@ -60,4 +64,22 @@ test('what is written can be read again and gives everybody the number he has', 
   );
   t.is(text, '5 10.0.0.3 1\n12 10.0.0.9 1\n12 10.1.0.9 ALIAS\n');
   t.is(mapNumbers(parseMap(text)).get('10.1.0.9'), 12);
+});
+
+test('errors in a map file name the file and the line', (t) => {
+  const read = (text: string) => () => mapNumbers(parseLocatedMap(text, 'lab.map'));
+  t.throws(read('1 10.0.0.1 4\n\n9 10.0.0.3 1'), { message: 'lab.map:3: 10.0.0.3 is listed twice' });
+  t.throws(read('1 10.0.0.1 1\n1 10.0.0.2 1'), {
+    message: 'lab.map:2: number 1 is already given to 10.0.0.1 (lab.map:1)',
+  });
+});
+
+test('a map keeps all its lines in every common encoding and with every line end', (t) => {
+  const text = '1 10.0.0.1 2 # first\n3 10.0.1.1 1\n';
+  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
+  const files = [`\ufeff${text}`, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r')].map((variant) =>
+    Buffer.from(variant),
+  );
+  for (const bytes of [...files, utf16, Buffer.from(utf16).swap16()])
+    t.is(mapText(parseMap(decodeText(bytes))), '1 10.0.0.1 2\n3 10.0.1.1 1\n');
 });
