@@ -11,9 +11,12 @@ export interface Fuzz {
   mutate(bytes: Buffer): Buffer;
 }
 
-/** A fuzz run with the seed of PLUMPOS_SEED, or a new one. */
+/** The gate uses this seed, so that a new finding cannot fail an unrelated change. `test full fuzz` uses a fresh one. */
+const GATE_SEED = 20_030_611;
+
+/** Starts a fuzz run with the seed in PLUMPOS_SEED, or with the gate's. */
 export function startFuzz(): Fuzz {
-  const seed = Number(process.env['PLUMPOS_SEED'] ?? Math.floor(Math.random() * 2 ** 32));
+  const seed = Number(process.env['PLUMPOS_SEED'] ?? GATE_SEED);
   const random = seededRandom(seed);
   const below = (most: number) => Math.floor(random() * most);
   const bytes = (length: number) => Buffer.from(Array.from({ length }, () => below(256)));

@@ -37,7 +37,7 @@ export async function randomAddresses(lab: LabUnderTest): Promise<AsyncDisposabl
   return { [Symbol.asyncDispose]: () => set(before) };
 }
 
-/** Alice's only job at the head, once it runs; undefined when it does not. */
+/** Alice's only job at the head, once it runs. @throws on timeout */
 export function onlyJob(lab: LabUnderTest, seconds: number): Promise<JobView | undefined> {
   const look = async () => {
     const [job] = await jobsOf(lab);

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { execa } from 'execa';
 import { labVerb } from '#builder/commands/lab.ts';
 import type { MachineView } from '#builder/lab/control/room-answers.ts';
@@ -20,6 +21,7 @@ const root = path.resolve(import.meta.dirname, '../..');
 /** No test takes this long on any machine, and no part of a soak; it only ends what would never end. */
 const LIMIT_SECONDS = 14_400;
 const POLL_INTERVAL_MS = 1000;
+const WAIT_SECONDS = 180;
 
 /** Verbs of `plumpos lab` that only ask the room. */
 const QUICK = new Set(['list', 'add', 'copy', 'cut', 'mend', 'kill', 'off', 'start']);
@@ -158,7 +160,7 @@ export class LabUnderTest implements AsyncDisposable {
     return (await this.nodes(name)).map((node) => `${node.name} ${node.state}`);
   }
 
-  /** {@link states} once they are these, or after much too long. */
+  /** {@link states} once they equal `states`. @throws on timeout */
   async settle(name: string, states: readonly string[]): Promise<readonly string[]> {
     return this.until(
       () => this.states(name),
@@ -173,12 +175,23 @@ export class LabUnderTest implements AsyncDisposable {
     return lines.map((line) => JSON.parse(line) as ClusterEvent).filter((event) => event.seq > seq);
   }
 
-  /** Waits until a value is as it shall be, and returns it; after much too long, returns it as it is. */
-  async until<T>(look: () => Promise<T>, good: (value: T) => boolean, seconds = 180): Promise<T> {
+  /** Polls until `isDone` accepts a value, and returns that value. @throws on timeout, with the last value */
+  async until<T>(read: () => Promise<T>, isDone: (value: T) => boolean, seconds = WAIT_SECONDS): Promise<T> {
+    // Created before the first await, so that its stack shows the caller.
+    const error = new Error('timed out');
+    const value = await this.poll(read, isDone, seconds);
+    if (isDone(value)) return value;
+    const condition = String(isDone).replace(/\s+/g, ' ');
+    error.message = `timed out after ${seconds} s waiting for ${condition}; last value: ${inspect(value, { depth: 4 })}`;
+    throw error;
+  }
+
+  /** Like {@link until}, but returns the last value on timeout. The caller must check the result. */
+  async poll<T>(read: () => Promise<T>, isDone: (value: T) => boolean, seconds = WAIT_SECONDS): Promise<T> {
     const end = performance.now() + seconds * 1000;
     for (;;) {
-      const value = await look();
-      if (good(value) || performance.now() > end) return value;
+      const value = await read();
+      if (isDone(value) || performance.now() > end) return value;
       await this.pause(POLL_INTERVAL_MS);
     }
   }

@@ -31,7 +31,7 @@ export async function leftOver(
   const ofMember = async (member: string): Promise<string[]> => {
     const script = [...LOOK, member === home ? LOOK_AT_HOME : LOOK_AT_NODE, 'true'].join('; ');
     const look = () => lab.on(member, 'sh', '-c', script);
-    const text = await lab.until(look, (found) => found === '', WAIT_SECONDS);
+    const text = await lab.poll(look, (found) => found === '', WAIT_SECONDS);
     return text.split('\n').flatMap((line) => (line === '' ? [] : [`${line} on ${member}`]));
   };
   return (await Promise.all([home ?? [], nodes].flat().map(ofMember))).flat();

@@ -1,4 +1,5 @@
 import type { JobView } from '#runtime/model/job.ts';
+import { lastSeq } from './lab-events.ts';
 import type { LabUnderTest } from './lab.ts';
 
 const USER = 'alice';
@@ -27,13 +28,21 @@ export class Loops implements AsyncDisposable {
     return countsOf(this.#lab);
   }
 
-  /** {@link counts} at the first moment at which they are not so, or after so many seconds in which they always were. */
-  async while(good: (counts: Counts) => boolean, seconds: number): Promise<Counts> {
-    return this.#lab.until(
-      () => this.counts(),
-      (counts) => !good(counts),
-      seconds,
-    );
+  /** Waits until the loops are distributed like this and none is migrating. @throws on timeout */
+  async untilSettled(wanted: Readonly<Record<string, number>>): Promise<void> {
+    const isSettled = (jobs: readonly JobView[]) =>
+      jobs.every(({ state }) => state === 'running') &&
+      Object.entries(wanted).every(([name, count]) => jobs.filter(({ host }) => host === name).length === count);
+    await this.#lab.until(() => jobsOf(this.#lab), isSettled);
+  }
+
+  /** Watches for this many seconds, and describes the migrations that were running, completed or failed meanwhile. */
+  async migrationsWithin(seconds: number): Promise<readonly string[]> {
+    const seq = await lastSeq(this.#lab);
+    const readMoving = async () => (await jobsOf(this.#lab)).filter(({ state }) => state === 'moving');
+    const moving = await this.#lab.poll(readMoving, (jobs) => jobs.length > 0, seconds);
+    const ended = (await this.#lab.events('head', seq)).filter(({ type }) => ['job.moved', 'job.stays'].includes(type));
+    return [...moving.map(({ pid, host }) => `job ${pid} is leaving ${host}`), ...ended.map(({ text }) => text)];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -71,4 +80,9 @@ export type Counts = (member: string) => number;
 export async function countsOf(lab: LabUnderTest, home = 'head'): Promise<Counts> {
   const jobs = await jobsOf(lab, home);
   return (member) => jobs.filter(({ host }) => host === member).length;
+}
+
+/** The counts of these members as text, for an assertion's message. */
+export function describeCounts(counts: Counts, ...names: string[]): string {
+  return names.map((name) => `${name} ${counts(name)}`).join(', ');
 }

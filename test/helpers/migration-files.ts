@@ -12,8 +12,7 @@ export interface MigrationRow {
 
 export const PINNED = 'what pins a job to its home is known from its start on';
 export const TOLD = 'what is told of a program with';
-export const KINDS =
-  'memory, semaphores and queues, files, locks, sockets, timers and children of a program move with it';
+export const KINDS = 'memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job';
 
 /** What becomes of the files that a program has open. */
 export const FILES: readonly MigrationRow[] = [

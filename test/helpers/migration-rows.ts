@@ -9,10 +9,9 @@ export interface MigrationChapter {
 const NAMED = 'what holds a program is named, with the program';
 const LACKS = 'what keeps a job from a member names the member and what it lacks';
 
-const TRIP = 'awk, perl, python3, Node.js, threads and a tree move from home to n1, n2 and home again, and go on';
+const TRIP = 'awk, perl, python3, Node.js, threads and a process tree migrate from home to n1, n2 and back';
 
-const STREAM =
-  'what goes through a program that is moved twenty times comes back whole, and what it passes needs less than 1 MB of memory';
+const STREAM = 'a stream through a migrating job arrives whole, and deputy, shim and relay each use less than 1 MB';
 
 const PROGRAMS: readonly MigrationRow[] = [
   {
@@ -140,7 +139,7 @@ const OTHERS: readonly MigrationRow[] = [
     moves: 'yes',
     how: 'size, settings, job control',
     openMosix: '',
-    test: 'a shell on another node is worked with in a terminal, and is moved meanwhile',
+    test: 'an interactive shell on a node keeps working while it migrates',
   },
   {
     what: 'unix sockets inside the job',
@@ -161,7 +160,7 @@ const OTHERS: readonly MigrationRow[] = [
     moves: 'yes',
     how: 'the peer sees the address of home, and a pause',
     openMosix: 'the process does, the socket stays: every byte goes by way of home',
-    test: 'nobody outside notices that a server, which calls out itself, is moved ten times',
+    test: 'a server keeps its incoming and outgoing connections over ten migrations',
   },
   {
     what: 'TCP and UDP inside the job',

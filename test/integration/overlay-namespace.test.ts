@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
@@ -163,17 +163,15 @@ test("a job's address belongs to the interfaces it was placed at", async (t) => 
   t.deepEqual(await gate.jobInterfaces('198.18.1.6'), []);
 });
 
-test('on a kernel without WireGuard the overlay says so and leaves nothing behind', async (t) => {
+test.serial('on a kernel without WireGuard the overlay says so and leaves nothing behind', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-ov-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const hasWireGuard = await runCommand('ip', ['link', 'add', 'plumptest0', 'type', 'wireguard']).then(
-    () => true,
-    () => false,
-  );
-  if (hasWireGuard) {
-    await runCommand('ip', ['link', 'del', 'plumptest0']);
-    return t.pass('this kernel has it; the overlay itself is tested in virtual machines');
-  }
+  // This `ip` answers as the real one does on such a kernel, so the test runs where WireGuard exists, too.
+  const searchPath = process.env['PATH'];
+  const refuse = 'case "$*" in *"type wireguard"*) echo "Error: Unknown device type." >&2; exit 2 ;; esac';
+  writeFileSync(path.join(folder, 'ip'), `#!/bin/sh\n${refuse}\nPATH='${searchPath}' exec ip "$@"\n`, { mode: 0o755 });
+  process.env['PATH'] = `${folder}:${searchPath}`;
+  t.teardown(() => void (process.env['PATH'] = searchPath));
   const file = path.join(folder, 'plumpos');
   const overlay = await startOverlay(
     {
@@ -188,5 +186,4 @@ test('on a kernel without WireGuard the overlay says so and leaves nothing behin
   t.regex(overlay.checks()[0]?.text ?? '', /no WireGuard/);
   await overlay[Symbol.asyncDispose]();
   t.throws(() => statSync(file));
-  return undefined;
 });

@@ -90,7 +90,7 @@ async function untilSeen(
       return [who, member, at];
     });
   };
-  const lines = await lab.until(look, good, seconds);
+  const lines = await lab.poll(look, good, seconds);
   if (!good(lines))
     throw new Error(`not in ${seconds} s on ${name}: ${lines.map((line) => line.join(' ')).join('; ')}`);
   return lines;

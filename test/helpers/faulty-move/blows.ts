@@ -60,6 +60,6 @@ export async function overcome(lab: LabUnderTest, blow: Blow): Promise<void> {
 export async function settled(lab: LabUnderTest): Promise<void> {
   // An agent that was just killed does not answer yet.
   const look = () => lab.states('head').catch(() => ['nobody answers']);
-  const states = await lab.until(look, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
+  const states = await lab.poll(look, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
   if (states.join() !== ALIVE.join()) throw new Error(`the members do not find each other: ${states.join(', ')}`);
 }

@@ -52,7 +52,7 @@ export class Counter {
     // Nobody may be waiting for it when the room is taken away.
     end.catch(() => {});
     const look = async () => (await jobsOf(lab)).find(({ argv, state }) => state === 'running' && argv.includes(name));
-    const job = await lab.until(look, (seen) => seen !== undefined, START_SECONDS);
+    const job = await lab.poll(look, (seen) => seen !== undefined, START_SECONDS);
     if (job === undefined) throw new Error('the job does not start');
     // A program that is only being loaded has no lock yet.
     const counts = () => lab.as('head', 'alice', `cat ${name}/count`);
@@ -75,7 +75,7 @@ export class Counter {
     const before = (await this.written()).length;
     const isDecided = (count: number) => this.#isOver || count > before + COUNTS_ON;
     if (fate === 'whole' || (typeof fate === 'object' && 'mayBeLost' in fate))
-      await this.#lab.until(async () => (await this.written()).length, isDecided, FATE_SECONDS);
+      await this.#lab.poll(async () => (await this.written()).length, isDecided, FATE_SECONDS);
     await this.#sh('touch go');
     const { status, stdout, stderr, written } = await this.#end;
     return { status, stderr, printed: numbers(stdout), written, ranOn: written.length > before + COUNTS_ON };

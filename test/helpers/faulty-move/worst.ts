@@ -10,34 +10,43 @@ function at(machine: Machine, operation: string, fate: Fate = 'whole'): Moment {
   return { when: { machine, operation }, fate };
 }
 
-/** Fourteen of the worst pairs of a moment of a move and what goes wrong then, by what that is; `soak faults` has all. */
-export const WORST: Readonly<Record<string, Disaster>> = {
-  'the source loses its power before it dumps, before it sends and after the decision': {
+/** One fault, injected into several migrations at different steps. */
+export interface WorstCase extends Disaster {
+  readonly title: string;
+}
+
+/** The fourteen worst pairs of a fault and a migration step, grouped by fault. `soak faults` runs every pair. */
+export const WORST = {
+  sourceLosesPower: {
+    title: 'the source loses power before the dump, before the transfer or after the commit',
     blow: { kind: 'power', machine: 'n1' },
     options: USUAL,
     moments: [at('n1', 'host.dump', { lost: 'n1' }), at('n1', 'host.send', { lost: 'n1' }), at('n1', 'host.discard')],
   },
-  'the target loses its power before it has the images, before it can say that it has restored them and after the decision':
-    {
-      blow: { kind: 'power', machine: 'n2' },
-      options: USUAL,
-      moments: [at('n2', 'host.receive'), at('n2', 'host.restore.done'), at('n2', 'host.go', { lost: 'n2' })],
-    },
-  "home's agent is killed before the dump, just before the decision and after it": {
+  targetLosesPower: {
+    title: 'the target loses power before the transfer, after the restore or after the commit',
+    blow: { kind: 'power', machine: 'n2' },
+    options: USUAL,
+    moments: [at('n2', 'host.receive'), at('n2', 'host.restore.done'), at('n2', 'host.go', { lost: 'n2' })],
+  },
+  homeAgentKilled: {
+    title: "home's agent is killed before the dump, just before the commit or after it",
     blow: { kind: 'agent', machine: 'head' },
     options: PATIENT,
     moments: [at('head', 'home.dump'), at('head', 'home.restore.done'), at('head', 'home.discard')],
   },
-  'source and target do not hear each other before the dump, the images and the restore': {
+  sourceAndTargetPartitioned: {
+    title: 'source and target are partitioned before the dump, the transfer or the restore',
     blow: { kind: 'cut', of: ['n1', 'n2'], seconds: 20 },
     options: USUAL,
     moments: [at('n1', 'host.dump'), at('n1', 'host.send'), at('n2', 'host.restore')],
   },
   // The server takes the locks of all of them from the source, as the target wants one.
-  'nobody hears the source before the dump and before it is to give its locks back': {
+  sourceIsolated: {
+    title: 'the source is cut off before the dump or before it releases its locks',
     blow: { kind: 'cut', of: ['n1'], seconds: 20 },
     options: PATIENT,
     locks: true,
     moments: [at('n1', 'host.dump'), at('head', 'home.unlock')],
   },
-};
+} satisfies Record<string, WorstCase>;

@@ -30,7 +30,7 @@ async function switchOn(lab: LabUnderTest, member: string): Promise<void> {
     if (tries === START_TRIES) throw new Error(`${member} does not start: ${stderr}`);
   }
   const isBack = (states: readonly string[]) => states.includes(`${member} alive`);
-  if (!isBack(await lab.until(() => lab.states('head'), isBack, BACK_SECONDS)))
+  if (!isBack(await lab.poll(() => lab.states('head'), isBack, BACK_SECONDS)))
     throw new Error(`${member} does not come back`);
 }
 

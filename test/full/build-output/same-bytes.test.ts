@@ -4,8 +4,8 @@ import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { run } from '#builder/host/exec.ts';
-import { makeTar } from '../helpers/tarballs.ts';
-import { plumpos, Workplace } from '../helpers/workplace.ts';
+import { makeTar } from '../../helpers/tarballs.ts';
+import { plumpos, Workplace } from '../../helpers/workplace.ts';
 
 /**
  * Somebody else: another user where we may be one, else one of a user namespace, in which everything of ours is hers. Without a network:

@@ -1,14 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../helpers/boots.ts';
-import { LabUnderTest } from '../helpers/lab.ts';
+import { finalFolder } from '../../helpers/boots.ts';
+import { LabUnderTest } from '../../helpers/lab.ts';
 
 const iso = path.join(finalFolder, 'plumpos.iso');
 
 /** What is left of a room, at once or after much too long. */
 async function leftAtLast(lab: LabUnderTest): Promise<readonly string[]> {
-  return lab.until(
+  return lab.poll(
     async () => lab.leftovers(),
     (left) => left.length === 0,
     120,
@@ -81,6 +81,7 @@ test('when the process that holds a room crashes, all of the room is gone', asyn
 
 test('a room ends by itself when its time is over', async (t) => {
   await using lab = new LabUnderTest();
-  await lab.run(['up', '0', '--life', '0.5', '--iso', iso]);
+  await lab.up('0', '--life', '1');
+  t.notDeepEqual(lab.leftovers(), [], 'the lab is running');
   t.deepEqual(await leftAtLast(lab), []);
 });

@@ -5,11 +5,11 @@ import test from 'ava';
 import { execa } from 'execa';
 import { deriveKey } from '#runtime/model/derive-key.ts';
 import { decodeJoinCode, encodeJoinCode } from '#runtime/model/join-code.ts';
-import { killAgent } from '../helpers/agents.ts';
-import { framesOf, kindOf } from '../helpers/captured.ts';
-import { LabUnderTest } from '../helpers/lab.ts';
+import { killAgent } from '../../helpers/agents.ts';
+import { framesOf, kindOf } from '../../helpers/captured.ts';
+import { LabUnderTest } from '../../helpers/lab.ts';
 
-const root = path.resolve(import.meta.dirname, '../..');
+const root = path.resolve(import.meta.dirname, '../../..');
 const lab = new LabUnderTest();
 const capture = lab.file('capture.pcap');
 const all = ['head', 'n1', 'n2', 'n3'];
@@ -202,11 +202,14 @@ test.serial('with every CPU busy for a minute, the dead are called dead and nobo
   const rest = ['head', 'n1', 'n3'];
   const seen = new Map<string, number>();
   for (const name of rest) seen.set(name, (await lab.events(name)).at(-1)?.seq ?? 0);
-  const busy = rest.map((name) =>
-    lab.on(name, 'timeout', '60', 'sh', '-c', 'while :; do :; done; true').catch(() => ''),
+  const cpus = await Promise.all(rest.map(async (name) => Number(await lab.on(name, 'nproc'))));
+  const loop = 'timeout 60 sh -c "while :; do :; done"; echo $?';
+  const busy = rest.flatMap((name, index) =>
+    Array.from({ length: cpus[index] ?? 0 }, () => lab.on(name, 'sh', '-c', loop)),
   );
   await lab.ok('kill', 'n2');
-  await Promise.all(busy);
+  // The head's two loops end with the 124 of GNU timeout, and each node's loop with the 143 of BusyBox's.
+  t.deepEqual(await Promise.all(busy), ['124', '124', '143', '143'], 'every loop ran until its timeout');
   const after = [...alive('head', 'n1'), 'n2 dead', 'n3 alive'];
   for (const name of rest) {
     t.deepEqual(await lab.settle(name, after), after, name);
@@ -253,6 +256,11 @@ test.serial('another cluster on the same network is not seen, and sees nobody', 
   const append = `plumpos.join=${encodeJoinCode(otherSecret)}`;
   const [n4] = JSON.parse(await lab.ok('add', '1', '--append', append, '--json')) as { name: string }[];
   t.is(n4?.name, 'n4');
+  // Each side must have heard and rejected the other, or their silence would prove nothing.
+  for (const name of ['head', 'n4']) {
+    const status = () => lab.on(name, 'sh', '-c', 'plumpos status || [ $? = 3 ]');
+    await lab.until(status, (text) => text.includes('announcements with another key are heard'));
+  }
   t.deepEqual(await lab.states('n4'), ['n4 alive']);
   t.deepEqual(
     (await lab.states('head')).filter((state) => state.startsWith('n4')),
@@ -270,6 +278,7 @@ test.serial('nothing of ours is readable on the wire but DHCP and signed announc
     const kind = kindOf(frame, keys);
     kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
   }
+  for (const kind of ['DHCP', 'signed SSDP', 'WireGuard']) t.true(kinds.has(kind), `the capture has no ${kind}`);
   for (const kind of ['ARP', 'ICMP', 'ICMPv6', 'IGMP', 'DHCP', 'signed SSDP', 'WireGuard']) {
     t.log(`${kind}: ${kinds.get(kind) ?? 0} frames`);
     kinds.delete(kind);

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { refuses, Workplace } from '../helpers/workplace.ts';
+import { refuses, Workplace } from '../../helpers/workplace.ts';
 
 test.serial('an unknown option, a value that does not fit, a word too many, an option without its value', async (t) => {
   using place = new Workplace();

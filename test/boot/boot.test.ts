@@ -1,39 +1,22 @@
+// The gate's boots: the image starts from CD, USB stick and network, and the running node is as documented.
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { readTextScreen } from '#builder/lab/text-screen.ts';
 import type { Vm } from '#builder/lab/types.ts';
-import { type BootUnderTest, withBoot } from '../helpers/boots.ts';
+import type { BootUnderTest } from '../helpers/boots.ts';
+import { testBootPath } from '../helpers/boot-matrix.ts';
+import { withBoot } from '../helpers/boots.ts';
 import { screenWith } from '../helpers/node-screen.ts';
-import { writesTo } from '../helpers/pc-disk.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 
-test('with the CD out, a node copied to RAM shows its nodes, leaves and obeys the power button', async (t) => {
-  await withBoot(t, { append: 'plumpos.toram=1' }, async ({ boot: { vm, watch }, sh, nodes }) => {
-    await watch.until('joined', late());
-    await vm.qmp.execute('eject', { id: 'cdrom0', force: true });
-    // What was read before may be in memory by chance: only what is not proves something.
-    await sh('echo 3 >/proc/sys/vm/drop_caches');
-    t.is((await nodes()).length, 1);
-    t.regex(await sh('showmap'), /\d+/);
-    t.is(await sh('grep -c /cdrom /proc/mounts || true'), '0');
-    await sh('plumpos leave');
-    t.deepEqual(await writesTo(vm.qmp, 'pcdisk'), [0, 0]);
-    const off = vm.qmp.event('SHUTDOWN', late());
-    await vm.qmp.execute('system_powerdown');
-    t.is((await off).data['guest'], true);
-    t.is((await vm.exited).code, 0);
-    t.true(vm.console.lines.some((line) => line === 'plumpos: shutdown'));
-  });
-});
-
-/** Everything on a node that init keeps running, by a piece of its command line. */
+/** The processes that init restarts, each named by a part of its command line. */
 const RESPAWNED = ['agent.cjs', 'uevent', 'acpid', 'boot/screen'];
 
 /** UDP ports a node may listen on: DHCP client, SSDP, WireGuard. */
 const OUR_PORTS = [68, 1900, 7904];
 
-test('a running node is what it should be, and stays so when its parts are killed', async (t) => {
+test('a node booted from CD exposes only its own ports and restarts killed services', async (t) => {
   await withBoot(t, { memoryMB: 384 }, async ({ boot: { vm, watch }, sh }) => {
     await watch.until('joined', late());
     await t.notThrowsAsync(screenWith(vm, /state +joined[\s\S]*Keys:/));
@@ -52,6 +35,10 @@ test('a running node is what it should be, and stays so when its parts are kille
     await sh('until plumpos status --json | grep -q \'"phase":"joined"\'; do sleep 0.5; done');
   });
 });
+
+testBootPath('a BIOS PC joins from a USB stick, with three NICs', { medium: 'usb', nics: 3 });
+testBootPath('a BIOS PC joins from the network', { medium: 'pxe' });
+testBootPath('a UEFI PC joins from the network', { firmware: 'uefi', medium: 'pxe' });
 
 type Shell = BootUnderTest['sh'];
 
@@ -93,18 +80,3 @@ async function killAndWait(sh: Shell, names: readonly string[]): Promise<void> {
   }
   throw new Error(`not all of ${names.join(', ')} are running again`);
 }
-
-test('a PC with too little RAM says so in plain words and stops', async (t) => {
-  await withBoot(t, { memoryMB: 112 }, async ({ boot: { vm, watch } }) => {
-    await t.throwsAsync(watch.until('ready', late()), { message: /too little RAM/ });
-    const screen = await screenWith(vm, /The machine has stopped/);
-    t.regex(screen, /too little RAM[\s\S]*needs a machine with at least/);
-  });
-});
-
-test('a PC whose CPU has no long mode says so on its screen, which is told', async (t) => {
-  await withBoot(t, { cpu: 'pentium3' }, async ({ boot: { watch } }) => {
-    const message = 'This kernel requires an x86-64 CPU, but only detected an i686 CPU.';
-    await t.throwsAsync(watch.until('ready', late()), { message });
-  });
-});

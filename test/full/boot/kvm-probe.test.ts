@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { acceleratorWorks, chooseAccelerator } from '#builder/lab/kvm-probe.ts';
 import { vmToolsOf } from '#builder/lab/vm-tools.ts';
-import { imageKernel } from '../helpers/boots.ts';
+import { imageKernel } from '../../helpers/boots.ts';
 
 const tools = async () => vmToolsOf(await openTools('vm', { env: process.env, notice: () => {} }));
 
@@ -20,13 +20,21 @@ test('an accelerator counts only when it runs Linux: one that refuses, hangs or 
   t.false(await acceleratorWorks(instead('echo Probing EDD'), 'kvm', imageKernel));
 });
 
-test('the answer is kept until the machine is started again, and can be given', async (t) => {
+test('the result of the probe is cached until the next reboot, and PLUMPOS_ACCEL overrides it', async (t) => {
   const cache = mkdtempSync(path.join(os.tmpdir(), 'plumpos-accel-'));
-  const chosen = await chooseAccelerator(await tools(), cache, {}, imageKernel);
-  const kept = readFileSync(path.join(cache, 'linux-accelerator'), 'utf8');
-  const [boot] = kept.split(' ');
-  t.is(boot, readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
-  t.is(await chooseAccelerator(await tools(), cache, {}, imageKernel), chosen);
-  t.is(await chooseAccelerator(await tools(), cache, { PLUMPOS_ACCEL: 'tcg' }, imageKernel), 'tcg');
-  rmSync(cache, { recursive: true });
+  t.teardown(() => rmSync(cache, { recursive: true }));
+  const file = path.join(cache, 'linux-accelerator');
+  const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+  // This QEMU fails at once, so a probe answers tcg on every machine and kvm can only come from the cache.
+  const failing = { ...(await tools()), qemu: { file: '/bin/false', args: [] } };
+  const choose = (env = {}) => chooseAccelerator(failing, cache, env, imageKernel);
+
+  writeFileSync(file, `${bootId} kvm\n`);
+  t.is(await choose(), 'kvm');
+  t.is(await choose({ PLUMPOS_ACCEL: 'tcg' }), 'tcg');
+
+  writeFileSync(file, 'an-earlier-boot kvm\n');
+  t.is(await choose(), 'tcg');
+  t.is(readFileSync(file, 'utf8'), `${bootId} tcg\n`);
+  t.is(await choose({ PLUMPOS_ACCEL: 'kvm' }), 'kvm');
 });

@@ -11,13 +11,13 @@ import { openTools } from '#builder/host/open-tools.ts';
 import type { Manifest } from '#runtime/model/manifest.ts';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
-import { withBoot } from '../helpers/boots.ts';
-import { dialogue } from '../helpers/dialogue.ts';
-import { screenWith } from '../helpers/node-screen.ts';
-import { kernelDeb, type OwnKernel, ownKernel, writeKernelFolder } from '../helpers/own-kernel.ts';
-import { checkSpdx, type Spdx } from '../helpers/spdx.ts';
-import { makeTar } from '../helpers/tarballs.ts';
-import { Workplace } from '../helpers/workplace.ts';
+import { withBoot } from '../../helpers/boots.ts';
+import { dialogue } from '../../helpers/dialogue.ts';
+import { screenWith } from '../../helpers/node-screen.ts';
+import { kernelDeb, type OwnKernel, ownKernel, writeKernelFolder } from '../../helpers/own-kernel.ts';
+import { checkSpdx, type Spdx } from '../../helpers/spdx.ts';
+import { makeTar } from '../../helpers/tarballs.ts';
+import { Workplace } from '../../helpers/workplace.ts';
 
 /** An image with a kernel, add-ons of both lists, and an overlay of the user's own. */
 const place = new Workplace();

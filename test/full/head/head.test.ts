@@ -1,10 +1,10 @@
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../helpers/boots.ts';
-import { LabUnderTest } from '../helpers/lab.ts';
-import { differences, PC_STATE } from '../helpers/pc-state.ts';
+import { finalFolder } from '../../helpers/boots.ts';
+import { LabUnderTest } from '../../helpers/lab.ts';
+import { differences, PC_STATE } from '../../helpers/pc-state.ts';
 
-const root = path.resolve(import.meta.dirname, '../..');
+const root = path.resolve(import.meta.dirname, '../../..');
 const lab = new LabUnderTest();
 const alice = (command: string) => lab.on('head', 'su', '-', 'alice', '-c', command);
 const addresses = (host: number) => [0, 1, 2].map((segment) => `10.77.${segment}.${host}`);

@@ -1,0 +1,172 @@
+// Hosts enforce limits, clean up after lost homes and report a full disk, and root on a host gains nothing at home.
+import test from 'ava';
+import type { HostedView } from '#runtime/model/job.ts';
+import { settled } from '../../helpers/faulty-move/blows.ts';
+import { COUNTER, expectedCounterOutput } from '../../helpers/job-output.ts';
+import { jobFile, script } from '../../helpers/job-scripts.ts';
+import { disksForHome, migrate, onlyJob } from '../../helpers/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { leftOver } from '../../helpers/left-over.ts';
+
+const { lab, disks } = labForJobs();
+const asAlice = (text: string) => lab.as('head', 'alice', text);
+
+test.serial('plumpos all runs a command on every member and prefixes each line with its name', async (t) => {
+  const { status, stdout, stderr } = await asAlice('plumpos all -- cat /proc/sys/kernel/random/boot_id');
+  t.is(status, 0, stderr);
+  const lines = stdout.trim().split('\n').toSorted();
+  t.deepEqual(
+    lines.map((line) => line.split(': ')[0]),
+    ['head', 'n1', 'n2'],
+  );
+  t.is(new Set(lines.map((line) => line.split(': ')[1])).size, 3, stdout);
+});
+
+test.serial("a host lists its guest's owner and enforces its limits, and top at home shows the job", async (t) => {
+  const job = asAlice('plumpos run --on n1 --cpu 1 sleep 1000');
+  const { pid = 0, id } = (await onlyJob(lab, 60)) ?? {};
+  const [guest] = JSON.parse(await lab.on('n1', 'plumpos', 'ps', '--guests', '--json')) as HostedView[];
+  t.deepEqual([guest?.home, guest?.uid, guest?.command], ['head', 1000, 'sleep 1000']);
+  const limits = `cd /sys/fs/cgroup/plumpos-jobs/${id}-*; cat cpu.max pids.max`;
+  t.is(await lab.on('n1', 'sh', '-c', limits), '100000 100000\n4096');
+  t.regex((await asAlice('plumpos top')).stdout, new RegExp(`^${pid} +n1 +running .* sleep 1000$`, 'm'));
+  await asAlice(`plumpos kill ${pid}`);
+  t.is((await job).status, 143);
+});
+
+test.serial('a host kills a guest whose home is lost, even when the guest has unsaved writes', async (t) => {
+  await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 10 } });
+  const program = 'open F, q(>orphan); syswrite F, q(words) while sleep 1';
+  const job = asAlice(`plumpos run --on n2 --lost-ttl 5s perl -e '${program}'`);
+  await asAlice('until [ -e orphan ]; do sleep 0.2; done');
+  await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } });
+  await lab.ok('cut', 'n2');
+  const left = await leftOver(lab, { nodes: ['n2'] });
+  await lab.ok('mend');
+  t.deepEqual(left, []);
+  t.is((await job).status, 125);
+  await settled(lab);
+  t.deepEqual(await leftOver(lab, { home: 'head', nodes: [] }), []);
+  t.is((await asAlice('plumpos run --on n2 hostname')).stdout, 'head\n', 'that home is welcome again');
+});
+
+const UNSAVED = /^plumpos run: not all that it wrote could be saved: No space left on device$/m;
+
+const FILL = `touch /root/filling
+while [ -e /root/filling ]; do
+	dd if=/dev/zero bs=4k >>/home/alice/disk/full 2>/dev/null
+	sleep 0.2
+done
+rm /home/alice/disk/full`;
+
+/** Keeps alice's second disk full until the result is disposed. */
+async function fullDisk(): Promise<AsyncDisposable> {
+  await disksForHome(lab);
+  // The filler loops, because the NFS server frees the space of deleted files only later.
+  const filling = lab.on('head', 'sh', '-c', FILL);
+  await lab.until(
+    () => lab.as('head', 'alice', 'df --output=avail disk | tail -n 1'),
+    ({ stdout }) => stdout.trim() === '0',
+    60,
+  );
+  return {
+    async [Symbol.asyncDispose]() {
+      await lab.on('head', 'rm', '/root/filling');
+      await filling;
+    },
+  };
+}
+
+test.serial("a remote job fails with an error when home's disk is full", async (t) => {
+  await using _ = await fullDisk();
+  const { status, stderr } = await asAlice("plumpos run --on n1 -- sh -c 'echo words >disk/note'");
+  t.regex(stderr, UNSAVED);
+  t.is(status, 1);
+});
+
+test.serial("a write error from home's full disk is still reported after a migration", async (t) => {
+  await using _ = await fullDisk();
+  const program = 'echo words >disk/note; touch wrote; until [ -e ends ]; do sleep 0.5; done';
+  const job = asAlice(`plumpos run --on n1 -- sh -c '${program}'`);
+  await asAlice('until [ -e wrote ]; do sleep 0.2; done');
+  const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
+  const [first, second] = [await migrate(lab, pid, 'n2'), await migrate(lab, pid, 'n2')];
+  await asAlice('touch ends');
+  const { status, stderr } = await job;
+  t.regex(first.stderr, /what it wrote cannot be saved at home: No space left on device/);
+  t.is(second.status, 0, second.stderr);
+  t.regex(stderr, UNSAVED);
+  t.is(status, 1);
+});
+
+test.serial(
+  "root on a node has only the job owner's rights at home, and none after home fences the node",
+  async (t) => {
+    await asAlice('echo mine >own; echo unread >unread');
+    await lab.on(
+      'head',
+      'sh',
+      '-c',
+      'umask 077; echo his >/home/bob/secret; chown bob: /home/bob/secret; chmod 700 /home/bob',
+    );
+    const job = asAlice('plumpos run --on n1 --lost-ttl 5s sleep 1000');
+    t.is((await onlyJob(lab, 60))?.host, 'n1');
+    t.is(await lab.on('n1', 'sh', '-c', script('rogue.sh')), 'mine\nnothing more');
+    await lab.ok('cut', 'n1');
+    t.is((await job).status, 125);
+    await lab.ok('mend');
+    await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
+    t.is(await lab.on('n1', 'sh', '-c', `GONE=1; ${script('rogue.sh')}`), 'nothing more');
+    t.deepEqual(await leftOver(lab, { home: 'head', nodes: ['n1'] }), []);
+    t.is((await asAlice('cat own')).stdout, 'mine\n');
+  },
+);
+
+test.serial('root on a node gains no access at home through forged NFS file handles', async (t) => {
+  await disksForHome(lab);
+  await lab.ok('copy', jobFile('forge.c'), 'head:/root/forge.c');
+  const handles = await lab.on('head', 'sh', '-c', script('forged-home.sh'));
+  await lab.ok('copy', 'head:/root/forge', lab.file('forge'));
+  await lab.ok('copy', lab.file('forge'), 'n1:/tmp/forge');
+  const job = asAlice('plumpos run --on n1 sleep 1000');
+  t.is((await onlyJob(lab, 60))?.host, 'n1');
+  const read = await lab.on('n1', 'sh', '-c', `set -- ${handles.replaceAll('\n', ' ')}; ${script('forged.sh')}`);
+  t.is(read, 'mine\nnear\nnothing more');
+  await asAlice(`plumpos kill ${(await onlyJob(lab, 60))?.pid}`);
+  t.is((await job).status, 143);
+});
+
+test.serial("a symbolic link swapped in before a migration does not reach the target's own files", async (t) => {
+  await lab.ok('copy', jobFile('led-away.py'), 'head:/home/alice/led-away.py');
+  const changed = () => lab.on('n1', 'stat', '-c', '%z', '/etc');
+  const before = await changed();
+  const job = asAlice('rm -rf led held stop; plumpos run --home python3 led-away.py');
+  const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
+  await lab.until(
+    () => asAlice('test -e held'),
+    ({ status }) => status === 0,
+    60,
+  );
+  await asAlice('rmdir led; ln -s /proc/1/root/etc led');
+  const { stderr } = await migrate(lab, pid, 'n1');
+  t.is(await changed(), before, stderr);
+  await asAlice('rm led; touch stop');
+  t.is((await job).stdout, 'mine\n');
+});
+
+testNothingLeftBehind(lab, ['n1', 'n2']);
+
+test.serial('the power button of a node migrates its guests away first', async (t) => {
+  const job = asAlice(`rm -f over; plumpos run --home -- ${COUNTER}`);
+  t.is((await onlyJob(lab, 60))?.host, 'head');
+  t.regex((await asAlice(`plumpos migrate ${(await onlyJob(lab, 60))?.pid} n2`)).stdout, / moved from head to n2: /);
+  await lab.ok('off', 'n2');
+  await asAlice('touch over');
+  const { status, stdout, stderr } = await job;
+  t.is(stdout, expectedCounterOutput(stdout), stderr);
+  t.is(status, 9, stderr);
+});
+
+test.serial('no byte has changed on the disks of the nodes', async (t) => {
+  t.deepEqual(await disks().changed(), []);
+});
