@@ -80,7 +80,12 @@ export function avaFolder(root: string): string {
 }
 
 /** On this machine, on the pinned Node.js. @param nice 0 to 19: what it leaves to others */
-export function avaHere(root: string, signal: AbortSignal, nice = 0): StartAva {
+export function avaHere(
+  root: string,
+  signal: AbortSignal,
+  nice = 0,
+  env: Readonly<Record<string, string>> = {},
+): StartAva {
   return (avaWords) => {
     const bin = avaFolder(root);
     const [file, ...words] = endsWithUs(['nice', '-n', String(nice), path.join(bin, 'ava'), ...avaWords], 'TERM');
@@ -90,7 +95,7 @@ export function avaHere(root: string, signal: AbortSignal, nice = 0): StartAva {
       cancelSignal: signal,
       gracefulCancel: false,
       forceKillAfterDelay: 20_000,
-      env: { PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1' },
+      env: { ...env, PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1' },
       buffer: { stdout: false },
     });
     // A process that a test left behind may have it, too: nobody waits for its end.

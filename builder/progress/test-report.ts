@@ -1,76 +1,111 @@
+// Reports a test run, as text for people or as JSON lines for programs.
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/base/verb.ts';
 
-/** One test that has ended, or one check of the linters. */
+/** A finished test or linter. */
 export interface TestOutcome {
   readonly kind: string;
   readonly name: string;
   readonly passed: boolean;
-  /** What it had to say: why it failed, above all. */
+  /** Its log, and the reason if it failed. */
   readonly notes: string;
-  /** Since the one before it of its kind ended: a room that starts counts for its first test. */
+  /** The time since the previous test of its kind ended, so a lab's start counts for its first test. */
   readonly seconds: number;
 }
 
-/** Who is told how a run of tests goes. */
+/** How long a stage took, and how long it may take. */
+export interface StageTime {
+  readonly name: string;
+  readonly seconds: number;
+  readonly budgetSeconds: number;
+}
+
 export interface TestReport {
   test(outcome: TestOutcome): void;
-  /** A kind of tests is done. */
+  /** All tests of a kind have finished. */
   kind(name: string, seconds: number): void;
+  stages(times: readonly StageTime[]): void;
   notice(text: string): void;
-  result(passed: number, failed: number, seconds: number): void;
-  /** The run itself cannot go on; the error is thrown, too. */
+  /** @param mayBeEmpty a run without any test is a success */
+  result(passed: number, failed: number, seconds: number, mayBeEmpty?: boolean): void;
+  /** The run cannot continue. The caller throws the error afterwards. */
   error(error: unknown): void;
 }
 
-/** For programs: one object a test, the last object is the result. */
+/** Prints one object per test, kind and stage. The last object is the result. */
 export function jsonReport(io: Io): TestReport {
-  const say = (event: string, more: object) => io.out(`${JSON.stringify({ event, ...more })}\n`);
+  const emit = (event: string, fields: object) => io.out(`${JSON.stringify({ event, ...fields })}\n`);
   return {
     test: ({ kind, name, passed, notes, seconds }) =>
-      say('test', { kind, name, passed, seconds: Math.round(seconds), ...(passed ? {} : { notes: notes.trimEnd() }) }),
-    kind: (kind, seconds) => say('kind', { kind, seconds: Math.round(seconds) }),
-    notice: (text) => say('notice', { text }),
-    result: (passed, failed, seconds) =>
-      say('result', { ok: failed === 0 && passed > 0, passed, failed, seconds: Math.round(seconds) }),
+      emit('test', { kind, name, passed, seconds: Math.round(seconds), ...(passed ? {} : { notes: notes.trimEnd() }) }),
+    kind: (kind, seconds) => emit('kind', { kind, seconds: Math.round(seconds) }),
+    stages: (times) => {
+      for (const time of times) emit('stage', { ...time, seconds: Math.round(time.seconds) });
+    },
+    notice: (text) => emit('notice', { text }),
+    result: (passed, failed, seconds, mayBeEmpty = false) =>
+      emit('result', { ok: failed === 0 && (passed > 0 || mayBeEmpty), passed, failed, seconds: Math.round(seconds) }),
     error: (error) => {
       const code = error instanceof PlumpError ? error.code : undefined;
-      say('result', { ok: false, code, error: messageOf(error) });
+      emit('result', { ok: false, code, error: messageOf(error) });
     },
   };
 }
 
-/** Of a test that took so long it is said: that is where a run's time goes. */
-const LONG_S = 10;
+/** A test that takes at least this long is printed with its time. */
+const SLOW_TEST_SECONDS = 10;
 
-/** For people: a line a test as they come, failures in full, and once more at the end in short. */
+/** Prints a line per test and each failure in full, then the stage table and a summary of the failures. */
 export function textReport(io: Io): TestReport {
   const failures: TestOutcome[] = [];
   return {
     test: (outcome) => {
       const { kind, name, passed, notes, seconds } = outcome;
+      const time = seconds < SLOW_TEST_SECONDS ? '' : ` (${seconds.toFixed(0)} s)`;
       if (!passed) failures.push(outcome);
-      io.err(`${passed ? 'ok    ' : 'FAILED'} ${kind}: ${name}${seconds < LONG_S ? '' : ` (${seconds.toFixed(0)} s)`}`);
+      io.err(`${passed ? 'ok    ' : 'FAILED'} ${kind}: ${name}${time}`);
       if (!passed && notes.trim() !== '') io.err(notes.trimEnd().replace(/^/gm, '       '));
     },
     kind: (name, seconds) => io.err(`-- ${name}: ${seconds.toFixed(0)} s`),
+    stages: (times) => {
+      for (const line of stageTable(times)) io.err(line);
+    },
     notice: (text) => io.err(text),
     result: (passed, failed, seconds) => {
-      for (const { kind, name, notes } of failures) io.err(`failed: ${kind}: ${name}${whyOf(notes)}`);
-      io.err(`-- ${(seconds / 60).toFixed(1)} minutes`);
+      for (const { kind, name, notes } of failures) io.err(`failed: ${kind}: ${name}${assertionOf(notes)}`);
+      io.err(`-- ${minutes(seconds)} minutes`);
       io.out(`${passed} passed, ${failed} failed\n`);
     },
     error: () => {},
   };
 }
 
-const WHY_LINES = 30;
+function stageTable(times: readonly StageTime[]): readonly string[] {
+  const sum = (field: 'seconds' | 'budgetSeconds') => times.reduce((total, time) => total + time[field], 0);
+  const rows = [...times, { name: 'total', seconds: sum('seconds'), budgetSeconds: sum('budgetSeconds') }];
+  const width = Math.max(...rows.map(({ name }) => name.length));
+  const line = (name: string, time: string, budget: string) =>
+    `${name.padEnd(width)}  ${time.padStart(7)}  ${budget.padStart(6)}`;
+  return [
+    line('stage', 'minutes', 'budget'),
+    ...rows.map(
+      ({ name, seconds, budgetSeconds }) =>
+        line(name, minutes(seconds), minutes(budgetSeconds)) + (seconds > budgetSeconds ? '  over budget' : ''),
+    ),
+  ];
+}
 
-/** The assertion alone: what a test logged besides may be a whole console, and the end of a long run is what is kept of it. */
-function whyOf(notes: string): string {
+function minutes(seconds: number): string {
+  return (seconds / 60).toFixed(1);
+}
+
+const MAX_ASSERTION_LINES = 30;
+
+/** The failed assertion without the test's log, which may be a whole console. CI keeps only the end of the output. */
+function assertionOf(notes: string): string {
   const lines = notes.split('\n').filter((line) => !/^\s*(#|$)/.test(line));
   return lines
-    .slice(0, WHY_LINES)
+    .slice(0, MAX_ASSERTION_LINES)
     .map((line) => `\n       ${line}`)
     .join('');
 }

@@ -76,3 +76,17 @@ test('a run of tests that cannot be says so as the last object, too', async (t) 
   t.is(await runProgram(program, ['test', 'unti', '--json'], io), 2);
   t.like(JSON.parse(out.join('')), { event: 'result', ok: false, code: 'PLUMP_USAGE' });
 });
+
+test('the stage table shows each time beside its budget and marks an overrun', (t) => {
+  const { io, err } = recorder();
+  textReport(io).stages([
+    { name: 'image', seconds: 90, budgetSeconds: 180 },
+    { name: 'cluster', seconds: 690, budgetSeconds: 660 },
+  ]);
+  t.deepEqual(err, [
+    'stage    minutes  budget',
+    'image        1.5     3.0',
+    'cluster     11.5    11.0  over budget',
+    'total       13.0    14.0',
+  ]);
+});

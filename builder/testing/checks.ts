@@ -1,0 +1,36 @@
+// Runs the linters, each of which is reported like a test.
+import path from 'node:path';
+import { execa } from 'execa';
+import type { Io } from '#runtime/base/verb.ts';
+
+/** The result of one linter; `notes` is its output. */
+export interface CheckResult {
+  readonly name: string;
+  readonly passed: boolean;
+  readonly notes: string;
+}
+
+/** The linters from npm: the name of the check, then the command. */
+const NPM_CHECKS: readonly (readonly [string, string, ...string[]])[] = [
+  ['the source type-checks (tsc)', 'tsc'],
+  ['source and tests follow the lint and import rules (oxlint)', 'oxlint', '--quiet'],
+  ['the formatting is standard (biome)', 'biome', 'format', '--reporter=summary', '.'],
+  ['no file, export or dependency is unused (knip)', 'knip', '--no-progress', '--no-config-hints'],
+];
+
+/** Runs the linters one after the other, on the pinned Node.js in the checkout `root`. */
+export async function* runChecks(root: string, io: Pick<Io, 'env' | 'err' | 'signal'>): AsyncGenerator<CheckResult> {
+  const bin = path.join(root, 'node_modules/.bin');
+  const env = { PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1' };
+  const check = async (name: string, file: string, args: readonly string[]): Promise<CheckResult> => {
+    const { exitCode, all } = await execa(file, args, {
+      cwd: root,
+      all: true,
+      reject: false,
+      cancelSignal: io.signal,
+      env,
+    });
+    return { name, passed: exitCode === 0, notes: all };
+  };
+  for (const [name, program, ...args] of NPM_CHECKS) yield await check(name, path.join(bin, program), args);
+}

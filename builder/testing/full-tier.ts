@@ -1,0 +1,108 @@
+// The full tier: independent parts with all tests that are too slow for the gate.
+import { randomInt } from 'node:crypto';
+import { PlumpError } from '#runtime/base/errors.ts';
+import type { Kind, Stage } from './kinds.ts';
+
+const PART_BUDGET_MINUTES = 9;
+
+/** One part. Its tests are in test/full/NAME, and it starts its own virtual PCs. */
+export interface Part {
+  readonly name: string;
+  readonly kind: Kind;
+  readonly summary: string;
+  /** Prefixes of the source paths that it tests. */
+  readonly covers: readonly string[];
+}
+
+const runtime = (...names: string[]) => names.map((name) => `node-runtime/${name}`);
+const builder = (...names: string[]) => names.map((name) => `builder/${name}`);
+
+const BUILD = [
+  ...builder('cache/', 'formats/', 'host/', 'plan/', 'progress/', 'render/', 'steps/'),
+  ...builder('commands/build', 'commands/check'),
+];
+const BOOT = ['rootfs/', ...builder('lab/', 'render/', 'steps/', 'commands/boot')];
+const JOBS = runtime(
+  'job/',
+  'home/',
+  'host/',
+  'criu/',
+  'exports/',
+  'rpc/',
+  'native/',
+  'agent/',
+  'commands/',
+  'client/',
+);
+const BALANCE = runtime('balance/', 'settings/', 'home/', 'agent/', 'commands/', 'client/');
+const NETWORK = runtime('nic/', 'discovery/', 'overlay/', 'membership/', 'agent/');
+const LAB = builder('lab/', 'commands/lab');
+
+const part = (name: string, kind: Kind, summary: string, ...covers: string[]): Part => ({
+  name,
+  kind,
+  summary,
+  covers,
+});
+
+export const FULL_PARTS: readonly Part[] = [
+  part(
+    'fuzz',
+    'fuzz',
+    'the fuzz tests with a fresh seed',
+    'test/fuzz/',
+    'builder/formats/',
+    ...NETWORK,
+    ...runtime('balance/wire/', 'native/'),
+  ),
+  part('build-input', 'build', 'bad kernels, full disks, no network, Ctrl-C', ...BUILD),
+  part('build-output', 'build', 'a custom image, its records, reproducible bytes', 'rootfs/', ...BUILD),
+  part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe', ...BOOT),
+  part('console', 'boot', "a node's screen and keys, plumpos boot", ...BOOT, ...runtime('nic/', 'agent/')),
+  part(
+    'membership',
+    'cluster',
+    'failure detection, rejoining, the wire, lab commands',
+    ...NETWORK,
+    ...LAB,
+    ...runtime('settings/'),
+  ),
+  part(
+    'head',
+    'cluster',
+    'join and leave, several NICs, the lifetime of a lab',
+    ...NETWORK,
+    ...LAB,
+    ...runtime('head/', 'commands/'),
+  ),
+  part('moves', 'cluster', 'many kinds of jobs migrate', ...JOBS),
+  part('hosts', 'cluster', 'limits, lost homes, full disks, hostile hosts', ...JOBS),
+  part('faults', 'cluster', 'power cuts during migrations', ...JOBS),
+  part('aborts', 'cluster', 'partitions, failed restores, forged images', ...JOBS),
+  part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', ...BALANCE),
+  part('hpc', 'cluster', 'masks, locks and /run/hpc', ...BALANCE, ...runtime('hpc/')),
+  part('spread', 'cluster', 'prove, unequal members, a node that joins', ...BALANCE),
+  part('trouble', 'cluster', 'balancing with refusals, starvation, low memory and faults', ...BALANCE),
+];
+
+export function globsOfPart({ name }: Part): readonly string[] {
+  return [name === 'fuzz' ? 'test/fuzz/*.test.ts' : `test/full/${name}/*.test.ts`];
+}
+
+/** The named parts, or all of them. @throws PlumpError PLUMP_USAGE for an unknown name */
+export function chooseParts(names: readonly string[]): readonly Part[] {
+  const all = FULL_PARTS.map(({ name }) => name);
+  const unknown = names.find((name) => !all.includes(name));
+  if (unknown !== undefined)
+    throw new PlumpError('PLUMP_USAGE', `unknown part of the full tier '${unknown}'`, {
+      hint: `parts: ${all.join(', ')}`,
+    });
+  return names.length === 0 ? FULL_PARTS : FULL_PARTS.filter(({ name }) => names.includes(name));
+}
+
+/** The stage that runs a part. A seed in the environment repeats a fuzz run. */
+export function stageOfPart(chosen: Part, env: Readonly<Record<string, string | undefined>>): Stage {
+  const seed = chosen.kind === 'fuzz' ? { PLUMPOS_SEED: env['PLUMPOS_SEED'] ?? `${randomInt(2 ** 32)}` } : {};
+  const suite = { kind: chosen.kind, globs: globsOfPart(chosen), env: seed };
+  return { name: chosen.name, budgetMinutes: PART_BUDGET_MINUTES, lanes: [[suite]] };
+}

@@ -1,0 +1,91 @@
+// The two tiers together run every test file, and --changed chooses the parts that a change affects.
+import { globSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import test from 'ava';
+import { execa } from 'execa';
+import { changedFiles, partsForFiles } from '#builder/testing/changed-parts.ts';
+import { chooseParts, FULL_PARTS, globsOfPart, stageOfPart } from '#builder/testing/full-tier.ts';
+import { chooseKinds, type GateRequest, gateStages, IMAGE_BUDGET_MINUTES } from '#builder/testing/gate.ts';
+import type { Stage } from '#builder/testing/kinds.ts';
+import { scriptsToCheck } from '#builder/testing/shell-scripts.ts';
+
+const root = path.resolve(import.meta.dirname, '../../../..');
+const filesOf = (globs: readonly string[]) => globSync([...globs], { cwd: root });
+const gate = (request: Partial<GateRequest>) =>
+  gateStages({ kinds: chooseKinds([]), isRoot: true, includeFullTier: false, ...request });
+const globsOf = (stages: readonly Stage[]) => stages.flatMap(({ lanes }) => lanes.flat().flatMap(({ globs }) => globs));
+const partNames = (...files: string[]) => partsForFiles(files).map(({ name }) => name);
+
+test('every test file belongs to the gate or to a part of the full tier, and no part is empty', (t) => {
+  const run = new Set(filesOf([...globsOf(gate({})), ...FULL_PARTS.flatMap(globsOfPart)]));
+  t.deepEqual(
+    filesOf(['test/**/*.test.ts']).filter((file) => !run.has(file)),
+    [],
+  );
+  t.deepEqual(
+    FULL_PARTS.filter((part) => filesOf(globsOfPart(part)).length === 0),
+    [],
+  );
+});
+
+test("the gate's budgets add up to at most 25 minutes, or 35 without root", (t) => {
+  const total = (isRoot: boolean) =>
+    gate({ isRoot }).reduce((sum, stage) => sum + stage.budgetMinutes, IMAGE_BUDGET_MINUTES);
+  t.true(total(true) <= 25);
+  t.true(total(false) <= 35);
+});
+
+test('a kind runs only its tests of the gate, and --match also searches the full tier', (t) => {
+  const files = (includeFullTier: boolean) => filesOf(globsOf(gate({ kinds: ['boot'], includeFullTier })));
+  t.deepEqual(files(false), ['test/boot/boot.test.ts']);
+  t.true(files(true).includes('test/full/boot/matrix.test.ts'));
+  t.false(files(true).includes('test/full/moves/moves.test.ts'));
+});
+
+test('the fuzz part gets a fresh seed unless the environment has one', (t) => {
+  const seed = (env: Record<string, string>) =>
+    chooseParts(['fuzz']).map((part) => stageOfPart(part, env))[0]?.lanes[0]?.[0]?.env?.['PLUMPOS_SEED'];
+  t.true(new Set([seed({}), seed({}), seed({})]).size > 1);
+  t.is(seed({ PLUMPOS_SEED: '7' }), '7');
+});
+
+test('--changed chooses the parts that cover the files, none for docs and all for shared code', (t) => {
+  t.deepEqual(partNames('node-runtime/hpc/hpc.ts', 'test/full/boot/matrix.test.ts'), ['boot', 'hpc']);
+  t.deepEqual(partNames('docs/run.md', 'test/unit/base/cli.test.ts'), []);
+  t.is(partNames('node-runtime/base/errors.ts').length, FULL_PARTS.length);
+});
+
+test('every path that a part covers exists', (t) => {
+  const prefixes = new Set(FULL_PARTS.flatMap(({ covers }) => covers));
+  t.deepEqual(
+    [...prefixes].filter((prefix) => filesOf([`${prefix}*`]).length === 0),
+    [],
+  );
+});
+
+test('--changed sees committed, edited and new files, and refuses an unknown commit', async (t) => {
+  await using directory = await mkdtempDisposable(path.join(os.tmpdir(), 'plumpos-changed-'));
+  const git = (...args: string[]) =>
+    execa('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: directory.path });
+  const write = (name: string) => writeFileSync(path.join(directory.path, name), name);
+  await git('init');
+  for (const name of ['old', 'edited', 'committed']) {
+    write(name);
+    await git('add', name);
+    await git('commit', '-m', name);
+  }
+  writeFileSync(path.join(directory.path, 'edited'), 'other text');
+  write('new é');
+  t.deepEqual(await changedFiles(directory.path, 'HEAD~1'), ['committed', 'edited', 'new é']);
+  await t.throwsAsync(changedFiles(directory.path, 'nowhere'), { code: 'PLUMP_USAGE', message: /since 'nowhere'/ });
+});
+
+test('shellcheck gets new scripts by extension or shebang, and not the listed older ones', async (t) => {
+  await using directory = await mkdtempDisposable(path.join(os.tmpdir(), 'plumpos-scripts-'));
+  mkdirSync(path.join(directory.path, 'builder'));
+  const files = { 'a.sh': 'true', b: '#!/bin/busybox sh\n', c: '#!/usr/bin/python3\n', 'bootstrap.sh': 'true' };
+  for (const [name, text] of Object.entries(files)) writeFileSync(path.join(directory.path, 'builder', name), text);
+  t.deepEqual(scriptsToCheck(directory.path), ['builder/a.sh', 'builder/b']);
+});
