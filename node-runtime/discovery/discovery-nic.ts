@@ -1,45 +1,50 @@
+// Schedules the SSDP announcements of one NIC, and reopens its socket with backoff after a failure.
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
-import { announceIntervalMs, FIRST_ANNOUNCEMENTS_MS, type Hearing, needsBroadcast } from './core/announce-schedule.ts';
-import { partOf } from './core/sought-peers.ts';
+import {
+  announceIntervalMs,
+  FIRST_ANNOUNCEMENTS_MS,
+  type LastHeard,
+  needsBroadcast,
+} from './core/announce-schedule.ts';
+import { batchOf } from './core/sought-peers.ts';
 import type { Announcement } from './wire/announcement.ts';
 import { NicSsdp, type NicSsdpOptions } from './wire/nic-ssdp.ts';
 import { noCounts, type SsdpCounts } from './wire/verifier.ts';
 
 const REJOIN_MS = 60_000;
-// Short: a NIC may be told of a moment before the kernel has its address.
+// The first retry comes soon, because a NIC can be reported just before the kernel has its address.
 const FIRST_RETRY_MS = 250;
-const LONGEST_RETRY_MS = 30_000;
+const MAX_RETRY_MS = 30_000;
 
-/** What one NIC of discovery needs beside what its SSDP needs. */
 export interface DiscoveryNicDeps {
   readonly clock: Clock;
   readonly log: Log;
-  /** Members of the cluster now, this one included. */
+  /** Returns the current size of the cluster, including this member. */
   members(): number;
   random(): number;
-  /** Addresses beyond this NIC where somebody says a member is. */
+  /** Returns the addresses from the map that get unicast announcements through this NIC. */
   sought(): readonly string[];
   readonly ssdp: Omit<NicSsdpOptions, 'onFault'>;
 }
 
-/** Announces one NIC: often at first, then ever more seldom the more members there are; starts anew after a fault. */
+/** Announces this member on one NIC: rapidly at first, then at an interval that grows with the cluster. */
 export class DiscoveryNic implements AsyncDisposable {
   readonly #deps: DiscoveryNicDeps;
   #ssdp: NicSsdp | undefined;
   readonly #timers = new Set<Disposable>();
-  #hearing: Hearing;
+  #lastHeard: LastHeard;
   #retryMs = FIRST_RETRY_MS;
   #closing: Promise<void> = Promise.resolve();
   #closed = false;
-  #turn = 0;
+  #round = 0;
   #sentBefore = 0;
   #countsBefore: SsdpCounts = noCounts();
 
   constructor(deps: DiscoveryNicDeps) {
     this.#deps = deps;
-    this.#hearing = this.#silence();
+    this.#lastHeard = this.#nothingHeard();
     this.#open();
   }
 
@@ -56,35 +61,35 @@ export class DiscoveryNic implements AsyncDisposable {
   }
 
   get counts(): SsdpCounts {
-    return added(this.#countsBefore, this.#ssdp?.counts ?? noCounts());
+    return sumCounts(this.#countsBefore, this.#ssdp?.counts ?? noCounts());
   }
 
-  /** When members were last heard, by how they sent. */
-  get hearing(): Hearing {
-    return this.#hearing;
+  /** When members were last heard by multicast and by broadcast. */
+  get hearing(): LastHeard {
+    return this.#lastHeard;
   }
 
-  /** When something signed with another key was heard, on the clock's {@link Clock.now}. */
+  /** The {@link Clock.now} time at which a message signed with another key was last heard. */
   get otherKeyAt(): number | undefined {
     return this.#ssdp?.otherKeyAt;
   }
 
   get broadcasting(): boolean {
-    return needsBroadcast(this.#hearing, this.#deps.members(), this.#deps.clock.now());
+    return needsBroadcast(this.#lastHeard, this.#deps.members(), this.#deps.clock.now());
   }
 
-  /** Says now what it would say later: something about this member changed. */
+  /** Sends one round of announcements now. */
   announce(): void {
-    this.#ssdp?.say('alive', 'multicast');
-    if (this.#ssdp?.isDeaf === true) this.#ssdp.say('search', 'multicast');
-    if (this.broadcasting) this.#ssdp?.say('alive', 'broadcast');
-    for (const address of partOf(this.#deps.sought(), this.#turn++)) this.#ssdp?.tell(address);
+    this.#ssdp?.sendToSegment('alive', 'multicast');
+    if (this.#ssdp?.isPortTaken === true) this.#ssdp.sendToSegment('search', 'multicast');
+    if (this.broadcasting) this.#ssdp?.sendToSegment('alive', 'broadcast');
+    for (const address of batchOf(this.#deps.sought(), this.#round++)) this.#ssdp?.sendUnicast(address);
   }
 
-  /** Tells the others at once that this member goes. */
+  /** Announces that this member is leaving. */
   leave(): void {
-    this.#ssdp?.say('bye', 'multicast');
-    if (this.broadcasting) this.#ssdp?.say('bye', 'broadcast');
+    this.#ssdp?.sendToSegment('bye', 'multicast');
+    if (this.broadcasting) this.#ssdp?.sendToSegment('bye', 'broadcast');
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -95,31 +100,33 @@ export class DiscoveryNic implements AsyncDisposable {
 
   #open(): void {
     if (this.#closed) return;
-    this.#hearing = this.#silence();
+    this.#lastHeard = this.#nothingHeard();
     const ssdp = new NicSsdp({
       ...this.#deps.ssdp,
       onAnnouncement: (announcement, from) => {
-        this.#hear(announcement);
+        this.#recordHeard(announcement);
         this.#deps.ssdp.onAnnouncement(announcement, from);
       },
       onFault: (error) => this.#fault(ssdp, error),
     });
     this.#ssdp = ssdp;
     ssdp.start().then(
-      () => this.#begin(ssdp),
+      () => this.#onStarted(ssdp),
       (error: unknown) => this.#fault(ssdp, error),
     );
   }
 
-  #begin(ssdp: NicSsdp): void {
+  #onStarted(ssdp: NicSsdp): void {
     if (this.#ssdp !== ssdp) return;
-    if (ssdp.isDeaf)
-      this.#deps.log.warn('another program has UDP port 1900: members are asked instead', { nic: this.nic });
+    if (ssdp.isPortTaken)
+      this.#deps.log.warn('another program has UDP port 1900: searching for members from another port instead', {
+        nic: this.nic,
+      });
     for (const ms of FIRST_ANNOUNCEMENTS_MS) this.#after(ms, () => this.announce());
-    this.#after(0, () => ssdp.say('search', 'multicast'));
+    this.#after(0, () => ssdp.sendToSegment('search', 'multicast'));
     const last = FIRST_ANNOUNCEMENTS_MS.at(-1) ?? 0;
     this.#after(last, () => {
-      if (this.broadcasting) ssdp.say('search', 'broadcast');
+      if (this.broadcasting) ssdp.sendToSegment('search', 'broadcast');
       this.#retryMs = FIRST_RETRY_MS;
       this.#announceLater();
     });
@@ -144,22 +151,22 @@ export class DiscoveryNic implements AsyncDisposable {
     });
   }
 
-  #hear({ via }: Announcement): void {
+  #recordHeard({ via }: Announcement): void {
     const now = this.#deps.clock.now();
-    if (via !== 'unicast') this.#hearing = { ...this.#hearing, [via]: now };
+    if (via !== 'unicast') this.#lastHeard = { ...this.#lastHeard, [via]: now };
   }
 
-  /** The NIC went, lost its address, or refuses to send: begins anew, less and less often. */
+  /** Reopens the socket with exponential backoff after the NIC disappeared, lost its address or failed to send. */
   #fault(ssdp: NicSsdp, error: unknown): void {
     if (this.#ssdp !== ssdp) return;
-    this.#deps.log.warn('discovery starts anew on this NIC', {
+    this.#deps.log.warn('discovery failed on a NIC and will be restarted', {
       nic: this.nic,
       error: messageOf(error),
       inMs: this.#retryMs,
     });
     this.#close();
     this.#after(this.#retryMs, () => this.#open());
-    this.#retryMs = Math.min(this.#retryMs * 2, LONGEST_RETRY_MS);
+    this.#retryMs = Math.min(this.#retryMs * 2, MAX_RETRY_MS);
   }
 
   #close(): void {
@@ -181,12 +188,12 @@ export class DiscoveryNic implements AsyncDisposable {
     this.#timers.add(timer);
   }
 
-  #silence(): Hearing {
+  #nothingHeard(): LastHeard {
     return { started: this.#deps.clock.now(), multicast: undefined, broadcast: undefined };
   }
 }
 
-function added(a: SsdpCounts, b: SsdpCounts): SsdpCounts {
+function sumCounts(a: SsdpCounts, b: SsdpCounts): SsdpCounts {
   const sum = { ...a };
   for (const name of Object.keys(b) as (keyof SsdpCounts)[]) sum[name] += b[name];
   return sum;

@@ -1,3 +1,5 @@
+// The discovery service: announces this member by signed SSDP on every NIC that has an address, and reports the peers
+// that it hears.
 import { randomBytes } from 'node:crypto';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
@@ -14,7 +16,7 @@ import { muteSocket } from '../linux/socket-filter.ts';
 import { discoveryChecks, type DiscoveryNicStats } from './discovery-checks.ts';
 import { DiscoveryNic } from './discovery-nic.ts';
 
-/** A peer heard on a LAN. A hint, nothing more: trust starts with its WireGuard handshake. */
+/** A peer heard on a LAN. This is only a hint; trust begins with the WireGuard handshake. */
 export interface SeenPeer {
   readonly id: string;
   /** Its address in the overlay, derived from `id`. */
@@ -22,45 +24,44 @@ export interface SeenPeer {
   readonly name: string;
   readonly image: string;
   readonly protocol: number;
-  /** The address it was heard from first, then the others it says it has. */
+  /** The address that the message came from, followed by the other addresses that the peer announced. */
   readonly endpoints: readonly Endpoint[];
-  /** Our NIC that heard it. */
+  /** The local NIC that received the message. */
   readonly nic: string;
 }
 
-/** What discovery needs. */
 export interface DiscoveryDeps {
-  /** Our NICs; those with an address are announced. */
+  /** The local NICs. Those with an address are used. */
   readonly nics: { list(): readonly NicStatus[]; onChange(changed: () => void): Disposable };
-  /** Without it nothing is announced and nobody is heard. */
+  /** The cluster secret. Without it, discovery neither sends nor receives. */
   readonly secret: Uint8Array | undefined;
-  /** What to announce; undefined while (or because) there is no overlay to be reached in. */
+  /** Returns the data to announce, or undefined while there is no overlay. */
   self(): AnnouncedSelf | undefined;
-  /** Members of the cluster now, this one included: the more, the seldomer each one speaks. */
+  /** Returns the current size of the cluster, including this member. Larger clusters announce less often. */
   members(): number;
-  /** Addresses where somebody says a member is that is not known yet: told one by one, since no multicast may reach them. */
+  /** Returns the map's addresses that belong to no known member. They get unicasts, as multicast may not reach them. */
   sought(): readonly string[];
   onSeen(peer: SeenPeer): void;
-  /** The peer said that it goes. */
+  /** Called when a peer announces that it is leaving. */
   onBye(id: string): void;
   readonly clock: Clock;
   readonly log: Log;
-  /** See NicSsdpOptions. */
+  /** See `NicSsdpOptions`. */
   openDeviceSocket(nic: string, port: number): number;
-  /** In [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random?: () => number;
 }
 
-/** Running discovery. Disposing it says byebye. */
+/** The running service. Disposing of it sends an SSDP byebye. */
 export interface Discovery extends AsyncDisposable {
-  /** What this member announces has changed (name, overlay up …): say it now. */
+  /** Announces immediately, for example because the name changed or the overlay came up. */
   announce(): void;
   stats(): DiscoveryNicStats[];
-  /** `key` and `multicast` for `plumpos status`. */
+  /** Returns the `key` and `multicast` checks for `plumpos status`. */
   checks(): Check[];
 }
 
-/** Announces this member on every NIC that has an address and tells of the peers heard there. */
+/** Starts discovery. Without a cluster secret, the returned service does nothing. */
 export async function startDiscovery(deps: DiscoveryDeps, signal: AbortSignal): Promise<Discovery> {
   signal.throwIfAborted();
   return deps.secret === undefined ? silent() : new RunningDiscovery(deps, deps.secret);
@@ -82,7 +83,7 @@ class RunningDiscovery implements Discovery {
   readonly #nics = new Map<string, DiscoveryNic>();
   readonly #random: () => number;
   readonly #listening: Disposable;
-  /** As last known: the byebye still needs it when the overlay is gone. */
+  /** The last known value, which the byebye still needs after the overlay is gone. */
   #self: AnnouncedSelf | undefined;
   #seq = 0;
   #closed = false;
@@ -98,12 +99,12 @@ class RunningDiscovery implements Discovery {
       replays: new ReplayTable(),
       now: () => deps.clock.now(),
     };
-    this.#listening = deps.nics.onChange(() => this.#follow());
-    this.#follow();
+    this.#listening = deps.nics.onChange(() => this.#syncNics());
+    this.#syncNics();
   }
 
   announce(): void {
-    this.#follow();
+    this.#syncNics();
     for (const nic of this.#nics.values()) nic.announce();
   }
 
@@ -135,8 +136,11 @@ class RunningDiscovery implements Discovery {
     await Promise.all(nics.map((nic) => nic[Symbol.asyncDispose]()));
   }
 
-  /** Starts and stops NICs so that exactly those with an address are announced; the others say what changed. */
-  #follow(): void {
+  /**
+   * Runs discovery on exactly the NICs that have an address. If that set changes, the remaining NICs announce the new
+   * address list.
+   */
+  #syncNics(): void {
     if (this.#closed) return;
     const self = this.#deps.self();
     this.#self = self ?? this.#self;
@@ -147,7 +151,7 @@ class RunningDiscovery implements Discovery {
       this.#nics.delete(key);
       changed = true;
       running[Symbol.asyncDispose]().catch((error: unknown) => {
-        this.#deps.log.warn('closing a NIC of discovery failed', { nic: running.nic, error: String(error) });
+        this.#deps.log.warn('cannot stop discovery on a NIC', { nic: running.nic, error: String(error) });
       });
     }
     const before = [...this.#nics.values()];
@@ -177,19 +181,19 @@ class RunningDiscovery implements Discovery {
         self: () => this.#announced(),
         nextSeq: () => ++this.#seq,
         answerDelayMs: () => answerDelayMs(this.#deps.members(), [this.#random(), this.#random()]),
-        onAnnouncement: (announcement, from) => this.#heard(announcement, from),
+        onAnnouncement: (announcement, from) => this.#onAnnouncement(announcement, from),
       },
     });
   }
 
   #announced(): AnnouncedSelf & { endpoints: Endpoint[] } {
     const self = this.#deps.self() ?? this.#self;
-    if (!self) throw new Error('announcing without an overlay');
+    if (!self) throw new Error('cannot announce this member: the overlay has never been up');
     const endpoints = this.#leased().map(({ address, prefix }) => ({ address, prefix, port: self.port }));
     return { ...self, name: announcedName(self.name), endpoints };
   }
 
-  #heard(announcement: Announcement, from: { readonly address: string; readonly nic: string }): void {
+  #onAnnouncement(announcement: Announcement, from: { readonly address: string; readonly nic: string }): void {
     const { publicKey: id, name, image, protocol } = announcement;
     if (id === this.#deps.self()?.publicKey) return;
     if (announcement.kind === 'bye') return this.#deps.onBye(id);
@@ -223,11 +227,11 @@ function nicKey({ name, mac, address, prefix }: LeasedNic): string {
 function endpointsOf({ endpoints, port }: Announcement, from: { readonly address: string }): Endpoint[] {
   const seen = endpoints.find(({ address }) => address === from.address);
   const others = endpoints.filter((endpoint) => endpoint !== seen);
-  // An address it does not know itself: it is behind address translation, and only this one leads to it.
+  // A source address that the peer does not list means that it is behind NAT and reachable only at that address.
   return [seen ?? { address: from.address, prefix: 32, port }, ...others];
 }
 
-/** Names of hosts may hold what an announcement may not. */
+/** Replaces the characters that a host name may contain but an announcement may not. */
 function announcedName(name: string): string {
   const plain = name.replace(/[^A-Za-z0-9.-]/g, '-').replace(/^[.-]+/, '');
   return plain.slice(0, 63) || 'member';

@@ -1,17 +1,18 @@
+// The ring buffer behind `plumpos events`.
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import type { ClusterEvent } from '../model/event.ts';
 
-/** Events kept for those who ask later. */
-const MAX_KEPT = 1000;
-/** Followers at a time; everybody may follow, so it is bounded. */
+/** The number of past events that are stored. */
+const MAX_STORED = 1000;
+/** The maximum number of concurrent followers. It is bounded because any local user may follow. */
 const MAX_FOLLOWERS = 64;
 
-/** What happened on this member: the last events, and whoever follows them. Each is a line of the log too. */
+/** Stores this member's most recent events and passes new ones to followers. Each event is also logged. */
 export class EventRing {
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #kept: ClusterEvent[] = [];
+  readonly #stored: ClusterEvent[] = [];
   readonly #followers = new Set<(event: ClusterEvent) => void>();
   #seq = 0;
 
@@ -20,25 +21,25 @@ export class EventRing {
     this.#log = log;
   }
 
-  /** How many there have been. */
+  /** The number of events published so far. */
   get count(): number {
     return this.#seq;
   }
 
   publish(type: string, text: string, fields: Readonly<Record<string, unknown>> = {}): void {
     const event = { seq: ++this.#seq, time: new Date(this.#clock.wall()).toISOString(), type, text, fields };
-    this.#kept.push(event);
-    if (this.#kept.length > MAX_KEPT) this.#kept.shift();
+    this.#stored.push(event);
+    if (this.#stored.length > MAX_STORED) this.#stored.shift();
     this.#log.info(text, { event: type, ...fields });
     for (const follower of this.#followers) follower(event);
   }
 
-  /** Those kept after number `after`. */
+  /** Returns the stored events whose sequence number is greater than `after`. */
   since(after = 0): readonly ClusterEvent[] {
-    return this.#kept.filter((event) => event.seq > after);
+    return this.#stored.filter((event) => event.seq > after);
   }
 
-  /** Hands over every event from now on until disposed; undefined when too many follow already. */
+  /** Calls `follower` for every new event until disposed. Returns undefined if there are too many followers. */
   follow(follower: (event: ClusterEvent) => void): Disposable | undefined {
     if (this.#followers.size >= MAX_FOLLOWERS) return undefined;
     this.#followers.add(follower);

@@ -1,23 +1,24 @@
+// Checks with ARP probes whether another machine uses an address.
 import { type Clock, sleep } from '../base/clock.ts';
 import { ARP, arpConflict, arpProbe } from './wire/arp.ts';
 import { openPacketSocket, type PacketSocket } from './linux/packet-socket.ts';
 
 const PROBES = 3;
-/** RFC 5227 waits seconds between probes for the slowest networks; a machine on a wired LAN answers in milliseconds. */
-const BETWEEN_MS = 200;
+/** RFC 5227 waits seconds between probes to suit the slowest networks. A wired LAN answers in milliseconds. */
+const PROBE_INTERVAL_MS = 200;
 const POLL_INTERVAL_MS = 40;
-/** ARP packets read at a look: a flood of them must not hold up the agent. */
+/** The maximum number of ARP packets read per poll, so that a flood cannot stall the agent. */
 const MAX_READ = 500;
 
 /**
- * Asks the LAN whether somebody has an address (RFC 2131 §3.1 step 5, RFC 5227 §2.1). Takes 0.6 s when nobody has.
- * @throws PlumpError PLUMP_SYSTEM when the NIC has gone
+ * Probes the LAN for an address (RFC 2131 §3.1 step 5, RFC 5227 §2.1). Takes 0.6 s when the address is free.
+ * @throws PlumpError PLUMP_SYSTEM if the NIC has disappeared
  */
 export async function addressInUse(nic: string, mac: string, address: string, clock: Clock): Promise<boolean> {
   using socket = openPacketSocket(nic, ARP);
   for (let probe = 0; probe < PROBES; probe++) {
     socket.broadcast(arpProbe(mac, address));
-    for (let waited = 0; waited < BETWEEN_MS; waited += POLL_INTERVAL_MS) {
+    for (let waited = 0; waited < PROBE_INTERVAL_MS; waited += POLL_INTERVAL_MS) {
       await sleep(clock, POLL_INTERVAL_MS);
       if (isClaimed(socket, mac, address)) return true;
     }

@@ -1,40 +1,45 @@
+// Defends an address in use against conflicting ARP claims (RFC 5227 §2.4).
 import type { Clock } from '../base/clock.ts';
 import { ARP, arpAnnouncement, arpUses } from './wire/arp.ts';
-import { claimsOfOthers } from './linux/arp-filter.ts';
+import { conflictFilter } from './linux/arp-filter.ts';
 import { openPacketSocket, type PacketSocket } from './linux/packet-socket.ts';
 
 const POLL_INTERVAL_MS = 2000;
-/** A second claim so soon after our defence is one too many (RFC 5227 §2.4, DEFEND_INTERVAL). */
-const DEFEND_MS = 10_000;
-/** Claims read at a look; a flood of them says no more than these. */
+/** A second claim within this time after a defence costs us the address (RFC 5227 §2.4, DEFEND_INTERVAL). */
+const DEFEND_INTERVAL_MS = 10_000;
+/** The maximum number of packets read per poll. Reading more of a flood would add no information. */
 const MAX_READ = 32;
 
-/** Where somebody else may claim our address. */
-export interface ConflictPlace {
+/** The address to defend, and the NIC that has it. */
+export interface DefendedAddress {
   readonly nic: string;
   readonly mac: string;
   readonly address: string;
 }
 
 /**
- * Watches whether somebody else uses our address. One claim is answered with ours, so that a single forged packet takes
- * nothing away; who goes on claiming it has it, for an address two have is of use to neither (RFC 5227 §2.4 b).
+ * Watches for another machine that uses our address. The first claim is answered with an announcement, so that one
+ * forged packet has no effect. If the claims continue we give the address up, because a shared address is useless to
+ * both machines (RFC 5227 §2.4 b).
  */
 export class ConflictWatch implements Disposable {
-  readonly #place: ConflictPlace;
+  readonly #address: DefendedAddress;
   readonly #clock: Clock;
   readonly #lost: () => void;
   readonly #socket: PacketSocket;
   #timer: Disposable;
-  #defended = Number.NEGATIVE_INFINITY;
+  #defendedAt = Number.NEGATIVE_INFINITY;
 
-  /** Says first that the address is ours. @throws PlumpError PLUMP_SYSTEM when the NIC is gone */
-  constructor(place: ConflictPlace, clock: Clock, lost: () => void) {
-    this.#place = place;
+  /**
+   * Starts by announcing the address.
+   * @throws PlumpError PLUMP_SYSTEM if the NIC has disappeared
+   */
+  constructor(defended: DefendedAddress, clock: Clock, lost: () => void) {
+    this.#address = defended;
     this.#clock = clock;
     this.#lost = lost;
-    this.#socket = openPacketSocket(place.nic, ARP, claimsOfOthers(place));
-    this.#timer = this.#later();
+    this.#socket = openPacketSocket(defended.nic, ARP, conflictFilter(defended));
+    this.#timer = this.#schedulePoll();
     this.#announce();
   }
 
@@ -43,15 +48,15 @@ export class ConflictWatch implements Disposable {
     this.#socket[Symbol.dispose]();
   }
 
-  #later(): Disposable {
+  #schedulePoll(): Disposable {
     return this.#clock.after(POLL_INTERVAL_MS, () => {
-      this.#timer = this.#later();
-      if (this.#isClaimed()) this.#claimed();
+      this.#timer = this.#schedulePoll();
+      if (this.#isClaimed()) this.#onClaim();
     });
   }
 
   #isClaimed(): boolean {
-    const { mac, address } = this.#place;
+    const { mac, address } = this.#address;
     for (let i = 0; i < MAX_READ; i++) {
       const packet = this.#socket.receive();
       if (!packet) return false;
@@ -60,19 +65,19 @@ export class ConflictWatch implements Disposable {
     return false;
   }
 
-  #claimed(): void {
+  #onClaim(): void {
     const now = this.#clock.now();
-    if (now - this.#defended < DEFEND_MS) return this.#lost();
-    this.#defended = now;
+    if (now - this.#defendedAt < DEFEND_INTERVAL_MS) return this.#lost();
+    this.#defendedAt = now;
     this.#announce();
   }
 
   #announce(): void {
-    const { mac, address } = this.#place;
+    const { mac, address } = this.#address;
     try {
       this.#socket.broadcast(arpAnnouncement(mac, address));
     } catch {
-      // A NIC that has just gone, or whose queue is full: the next claim is answered.
+      // The NIC has just disappeared, or its queue is full. The next claim is answered again.
     }
   }
 }

@@ -1,3 +1,4 @@
+// Connects the DHCP state machine of one NIC to its sockets.
 import { createSocket, type Socket } from 'node:dgram';
 import { messageOf } from '../base/errors.ts';
 import { DhcpMachine, type DhcpOutput } from './core/machine.ts';
@@ -15,7 +16,10 @@ import type { NicDeps } from './nic-deps.ts';
 const CLIENT_PORT = 68;
 const SERVER_PORT = 67;
 
-/** Sockets around one {@link DhcpMachine}: received by a UDP socket of the NIC, sent raw while there is no address yet. */
+/**
+ * Runs one {@link DhcpMachine}. Replies arrive on a UDP socket bound to the NIC. Requests are sent as raw packets while
+ * the NIC has no address.
+ */
 export class DhcpClient implements AsyncDisposable {
   readonly machine: DhcpMachine;
   readonly #deps: NicDeps;
@@ -24,13 +28,13 @@ export class DhcpClient implements AsyncDisposable {
   readonly #sending = new Set<Promise<void>>();
   #closed = false;
 
-  /** @throws PlumpError PLUMP_SYSTEM when the NIC has gone */
+  /** @throws PlumpError PLUMP_SYSTEM if the NIC has disappeared */
   constructor(deps: NicDeps, link: Link, hostname: string, output: Pick<DhcpOutput, 'bound' | 'lost' | 'report'>) {
     this.#deps = deps;
     this.#link = link;
     const fd = openDeviceSocket(link.name, CLIENT_PORT);
     this.#socket = createSocket({ type: 'udp4' });
-    this.#socket.on('error', (error) => this.#unsent(error));
+    this.#socket.on('error', (error) => this.#logSendFailure(error));
     this.#socket.on('message', (bytes) => this.#received(bytes));
     this.#socket.bind({ fd, exclusive: true });
     this.machine = new DhcpMachine({
@@ -49,7 +53,7 @@ export class DhcpClient implements AsyncDisposable {
     });
   }
 
-  /** Closes at once where nothing waits to be sent; what {@link DhcpMachine.release} said goes out first. */
+  /** Closes the socket once pending messages, such as the one from {@link DhcpMachine.release}, have been sent. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#closed) return;
     this.machine.linkLost();
@@ -78,7 +82,7 @@ export class DhcpClient implements AsyncDisposable {
         raw.broadcast(broadcastPacket(bytes));
       } else this.#sendFromAddress(bytes, to === 'broadcast' ? '255.255.255.255' : to);
     } catch (error) {
-      this.#unsent(error);
+      this.#logSendFailure(error);
     }
   }
 
@@ -88,12 +92,12 @@ export class DhcpClient implements AsyncDisposable {
     this.#socket.send(bytes, SERVER_PORT, to, (error) => {
       this.#sending.delete(promise);
       resolve();
-      if (error) this.#unsent(error);
+      if (error) this.#logSendFailure(error);
     });
   }
 
-  /** A message that could not be sent is one that got lost: the machine sends again. */
-  #unsent(error: unknown): void {
+  /** A failed send is treated like a lost packet: the state machine retransmits. */
+  #logSendFailure(error: unknown): void {
     this.#deps.log.debug('a DHCP message was not sent', { nic: this.#link.name, why: messageOf(error) });
   }
 

@@ -1,3 +1,4 @@
+// The address source for a fixed address that the user chose.
 import { messageOf } from '../base/errors.ts';
 import type { StaticAddress } from '../model/static-address.ts';
 import type { Link } from '../linux/links.ts';
@@ -5,9 +6,9 @@ import { addressInUse } from './address-probe.ts';
 import type { NicAddress } from './nic-address.ts';
 import type { AddressSource, ManagedNicDeps } from './nic-deps.ts';
 
-const LOOK_AGAIN_MS = 10_000;
+const RETRY_DELAY_MS = 10_000;
 
-/** An address somebody chose. Not used while another machine has it: both would be lost to the network. */
+/** Applies the address only when no other machine uses it, because a conflict would cut off both machines. */
 export class FixedAddress implements AddressSource {
   readonly #deps: ManagedNicDeps;
   readonly #link: Link;
@@ -22,7 +23,7 @@ export class FixedAddress implements AddressSource {
     this.#link = link;
     this.#address = address;
     this.#chosen = chosen;
-    void this.#begin();
+    void this.#probeAndApply();
   }
 
   get state(): string {
@@ -35,15 +36,15 @@ export class FixedAddress implements AddressSource {
     this.#address.drop();
   }
 
-  async #begin(): Promise<void> {
+  async #probeAndApply(): Promise<void> {
     const { name: nic, mac } = this.#link;
     const { address, prefix } = this.#chosen;
     const taken = await addressInUse(nic, mac, address, this.#deps.clock).catch((error: unknown) => {
-      this.#deps.log.debug('the address was not probed', { nic, why: messageOf(error) });
+      this.#deps.log.debug('the ARP probe for a fixed address failed', { nic, why: messageOf(error) });
       return false;
     });
     if (this.#ended) return;
-    if (taken) return this.#isTaken();
+    if (taken) return this.#onConflict();
     this.#conflict = false;
     const via = this.#chosen.gateway;
     const routes = via === undefined ? [] : [{ to: '0.0.0.0/0', via }];
@@ -51,16 +52,16 @@ export class FixedAddress implements AddressSource {
     this.#deps.publish('nic.static', `${nic}: ${address}/${prefix}, fixed`, { nic, address });
   }
 
-  #isTaken(): void {
+  #onConflict(): void {
     const nic = this.#link.name;
     const { address } = this.#chosen;
     if (!this.#conflict)
-      this.#deps.publish('nic.conflict', `${nic}: somebody else uses ${address}; waiting until it is free`, {
+      this.#deps.publish('nic.conflict', `${nic}: another machine uses ${address}; waiting until it is free`, {
         nic,
         address,
       });
     this.#conflict = true;
-    this.#timer = this.#deps.clock.after(LOOK_AGAIN_MS, () => void this.#begin());
+    this.#timer = this.#deps.clock.after(RETRY_DELAY_MS, () => void this.#probeAndApply());
     this.#deps.onChange();
   }
 }

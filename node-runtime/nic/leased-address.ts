@@ -1,3 +1,4 @@
+// The address source for DHCP, with its two fallbacks: a link-local address and busybox's DHCP client.
 import { messageOf } from '../base/errors.ts';
 import type { DhcpOutput, Lease } from './core/machine.ts';
 import type { LeaseTerms } from '../model/dhcp.ts';
@@ -11,7 +12,7 @@ import type { NicAddress } from './nic-address.ts';
 import type { AddressSource, ManagedNicDeps } from './nic-deps.ts';
 import { UdhcpcFallback } from './udhcpc-fallback.ts';
 
-/** Rounds of our own client in vain before busybox's is tried; then after twice as many, and so on. */
+/** busybox's client is tried after this many failed rounds of our own, then after twice as many, and so on. */
 const ROUNDS_BEFORE_FALLBACK = 3;
 const LINK_LOCAL_PREFIX = 16;
 
@@ -19,8 +20,8 @@ type Report = Parameters<DhcpOutput['report']>[0];
 type Lost = Parameters<DhcpOutput['lost']>[1];
 
 /**
- * A lease by DHCP: our own client; where nobody answers it a link-local address meanwhile, and after three rounds
- * busybox's client beside it.
+ * Gets a lease with our own DHCP client. While no server answers, the NIC uses a link-local address. After three failed
+ * rounds, busybox's client runs alongside ours.
  */
 export class LeasedAddress implements AddressSource {
   readonly #deps: ManagedNicDeps;
@@ -31,12 +32,12 @@ export class LeasedAddress implements AddressSource {
   #conflicts: ConflictWatch | undefined;
   #ended = false;
 
-  /** @param before an address to ask for again */
-  constructor(deps: ManagedNicDeps, link: Link, address: NicAddress, before: string | undefined) {
+  /** @param previousAddress an address to request again */
+  constructor(deps: ManagedNicDeps, link: Link, address: NicAddress, previousAddress: string | undefined) {
     this.#deps = deps;
     this.#link = link;
     this.#address = address;
-    this.#startClient(before);
+    this.#startClient(previousAddress);
   }
 
   get state(): string {
@@ -46,30 +47,27 @@ export class LeasedAddress implements AddressSource {
     return this.#client?.machine.state ?? 'STOPPED';
   }
 
-  async end(giveBack: boolean): Promise<void> {
+  async end(release: boolean): Promise<void> {
     this.#ended = true;
     const client = this.#client;
-    if (giveBack) client?.machine.release();
+    if (release) client?.machine.release();
     const fallback = this.#fallback;
     this.#fallback = undefined;
-    // The address stays until the server was told, which only the one who has it can do.
-    await Promise.all([
-      client?.[Symbol.asyncDispose](),
-      giveBack ? fallback?.giveBack() : fallback?.[Symbol.dispose](),
-    ]);
+    // The release message must come from the leased address, so the address is removed only afterwards.
+    await Promise.all([client?.[Symbol.asyncDispose](), release ? fallback?.release() : fallback?.[Symbol.dispose]()]);
     this.#drop();
   }
 
-  #startClient(before: string | undefined): void {
+  #startClient(previousAddress: string | undefined): void {
     try {
       this.#client = new DhcpClient(this.#deps, this.#link, this.#deps.hostname, {
         bound: (lease, renewed) => this.#bound(lease, renewed),
         lost: (lease, why) => this.#lost(lease, why),
         report: (what, detail) => this.#report(what, detail),
       });
-      this.#client.machine.start(before);
+      this.#client.machine.start(previousAddress);
     } catch (error) {
-      this.#tell('nic.failed', messageOf(error));
+      this.#publish('nic.failed', messageOf(error));
     }
   }
 
@@ -86,8 +84,8 @@ export class LeasedAddress implements AddressSource {
   }
 
   #announce({ address, prefix, server }: LeaseTerms, engine: string): void {
-    const by = engine === 'plumpos' ? '' : `, got by busybox's client`;
-    this.#tell('nic.lease', `${address}/${prefix} from ${server}${by}`, { address, server, engine });
+    const by = engine === 'plumpos' ? '' : `, obtained by busybox's client`;
+    this.#publish('nic.lease', `${address}/${prefix} from ${server}${by}`, { address, server, engine });
     this.#watchConflicts(address);
   }
 
@@ -100,14 +98,14 @@ export class LeasedAddress implements AddressSource {
         this.#client?.machine.conflict(),
       );
     } catch (error) {
-      this.#deps.log.debug('conflicts are not watched', { nic, why: messageOf(error) });
+      this.#deps.log.debug('cannot watch for address conflicts', { nic, why: messageOf(error) });
     }
   }
 
   #lost({ address }: Lease, why: Lost): void {
     if (why === 'released' || (why === 'no-link' && this.#ended)) return;
     this.#drop();
-    this.#tell('nic.lease-lost', `${address} is no longer ours (${why})`, { address, why });
+    this.#publish('nic.lease-lost', `lost the lease of ${address} (${why})`, { address, why });
   }
 
   #drop(): void {
@@ -118,33 +116,33 @@ export class LeasedAddress implements AddressSource {
 
   #report(what: Report, detail: string): void {
     if (what === 'conflict') {
-      this.#tell('nic.conflict', `somebody else uses ${detail}; declined`, { address: detail });
-      this.#doWithout();
-    } else if (what === 'nak') this.#refused(detail);
+      this.#publish('nic.conflict', `declined ${detail} because another machine uses it`, { address: detail });
+      this.#startFallbacks();
+    } else if (what === 'nak') this.#onNak(detail);
     else
-      this.#inVain(
+      this.#onFailedRound(
         what === 'no-answer' ? `the DHCP server ${detail} offers but does not confirm` : 'no DHCP server answers',
       );
   }
 
-  #refused(reason: string): void {
-    this.#tell('nic.nak', `the server refused our address${reason && ` (${reason})`}`);
-    // What an agent before this one left here is refused with it.
+  #onNak(reason: string): void {
+    this.#publish('nic.nak', `the DHCP server refused our address${reason && ` (${reason})`}`);
+    // The refusal also covers an address that a previous agent left on the NIC.
     if (this.#address.current === undefined) this.#drop();
-    if ((this.#client?.machine.rounds ?? 0) > 0) this.#doWithout();
+    if ((this.#client?.machine.rounds ?? 0) > 0) this.#startFallbacks();
   }
 
-  #inVain(why: string): void {
+  #onFailedRound(why: string): void {
     const rounds = this.#client?.machine.rounds ?? 0;
-    if (rounds === 1) this.#tell('nic.no-server', `${why}; a link-local address serves until one does`);
-    this.#doWithout();
+    if (rounds === 1) this.#publish('nic.no-server', `${why}; a link-local address is used until a lease is granted`);
+    this.#startFallbacks();
   }
 
-  /** There is no lease yet, and may be none for long. */
-  #doWithout(): void {
+  /** Starts the fallbacks, because there is no lease and there may be none for a long time. */
+  #startFallbacks(): void {
     const rounds = this.#client?.machine.rounds ?? 0;
     if (this.#address.current === undefined) void this.#takeLinkLocal();
-    if (isTurnOfFallback(rounds) && !this.#fallback) this.#startFallback();
+    if (isFallbackRound(rounds) && !this.#fallback) this.#startUdhcpc();
   }
 
   async #takeLinkLocal(): Promise<void> {
@@ -153,17 +151,17 @@ export class LeasedAddress implements AddressSource {
     this.#address.take({ address, prefix: LINK_LOCAL_PREFIX, routes: [], ends: Number.POSITIVE_INFINITY });
   }
 
-  #startFallback(): void {
+  #startUdhcpc(): void {
     const { hostname, scratch, udhcpc, clock } = this.#deps;
     const nic = this.#link.name;
-    this.#tell('nic.fallback', `trying busybox's DHCP client`);
+    this.#publish('nic.fallback', `trying busybox's DHCP client`);
     const fallback = new UdhcpcFallback({
       nic,
       hostname,
       clock,
       script: `${scratch}/udhcpc-${nic}`,
       program: udhcpc,
-      onEvent: (event) => this.#heard(event),
+      onEvent: (event) => this.#onUdhcpcEvent(event),
       onEnd: () => {
         if (this.#fallback === fallback) this.#fallbackEnded();
       },
@@ -171,32 +169,35 @@ export class LeasedAddress implements AddressSource {
     this.#fallback = fallback;
   }
 
-  #heard(event: UdhcpcEvent): void {
-    const had = this.#address.current?.engine === 'udhcpc' ? this.#address.current : undefined;
+  #onUdhcpcEvent(event: UdhcpcEvent): void {
+    const previous = this.#address.current?.engine === 'udhcpc' ? this.#address.current : undefined;
     if (event.kind === 'none') {
-      if (!had) return;
+      if (!previous) return;
       this.#drop();
-      return this.#tell('nic.lease-lost', `${had.address} is no longer ours`, { address: had.address });
+      return this.#publish('nic.lease-lost', `lost the lease of ${previous.address}`, { address: previous.address });
     }
     const { terms } = event;
     void this.#client?.[Symbol.asyncDispose]();
     this.#client = undefined;
     this.#take(terms, 'udhcpc', this.#deps.clock.now() + terms.leaseSeconds * 1000);
-    if (had?.address !== terms.address) this.#announce(terms, 'udhcpc');
+    if (previous?.address !== terms.address) this.#announce(terms, 'udhcpc');
   }
 
-  /** It found nobody either; or it had a lease and died: our own client goes on, asking for the same address. */
+  /**
+   * busybox's client found no server, or died while it held a lease. In the second case our own client takes over and
+   * requests the same address.
+   */
   #fallbackEnded(): void {
     this.#fallback = undefined;
     if (!this.#client && !this.#ended) this.#startClient(this.#address.current?.address);
   }
 
-  #tell(event: string, text: string, fields: Record<string, unknown> = {}): void {
+  #publish(event: string, text: string, fields: Record<string, unknown> = {}): void {
     const nic = this.#link.name;
     this.#deps.publish(event, `${nic}: ${text}`, { nic, ...fields });
   }
 }
 
-function isTurnOfFallback(rounds: number): boolean {
+function isFallbackRound(rounds: number): boolean {
   return Number.isInteger(Math.log2(rounds / ROUNDS_BEFORE_FALLBACK)) && rounds >= ROUNDS_BEFORE_FALLBACK;
 }

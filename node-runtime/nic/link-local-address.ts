@@ -1,13 +1,14 @@
+// Picks a free link-local address (RFC 3927).
 import type { Clock } from '../base/clock.ts';
 import { linkLocalCandidate } from './core/link-local.ts';
 import type { Link } from '../linux/links.ts';
 import { addressInUse } from './address-probe.ts';
 
-const MAX_TRIES = 10;
+const MAX_ATTEMPTS = 10;
 
-/** A link-local address nobody else has (RFC 3927), the same each time where possible; undefined when all tried are taken. */
+/** Returns the same address each time if it is free, or undefined if all candidates are taken. */
 export async function freeLinkLocal({ name, mac }: Link, clock: Clock): Promise<string | undefined> {
-  for (let attempt = 0; attempt < MAX_TRIES; attempt++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const address = linkLocalCandidate(mac, attempt);
     const taken = await addressInUse(name, mac, address, clock).catch(() => true);
     if (!taken) return address;

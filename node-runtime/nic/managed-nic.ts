@@ -1,60 +1,60 @@
+// Manages one NIC of a node: follows its carrier, and starts and stops its address source.
 import { messageOf } from '../base/errors.ts';
 import type { LeaseTerms } from '../model/dhcp.ts';
 import type { StaticAddress } from '../model/static-address.ts';
 import type { NicStatus } from '../model/status.ts';
-import { linkUp, settleSysctls } from './linux/addresses.ts';
+import { linkUp, applySysctls } from './linux/addresses.ts';
 import type { Link } from '../linux/links.ts';
 import { FixedAddress } from './fixed-address.ts';
 import { LeasedAddress } from './leased-address.ts';
 import { NicAddress } from './nic-address.ts';
 import type { AddressSource, ManagedNicDeps } from './nic-deps.ts';
 
-/** How a NIC is to get its address; `none`: not at all. */
+/** How a NIC gets its address. With `none` it gets no address. */
 export type NicPlan = { readonly kind: 'dhcp' | 'none' } | ({ readonly kind: 'static' } & StaticAddress);
 
-/** Of routes over NIC n: 100 + n, so that the first card wins. */
-const METRIC = 100;
+/** Routes through the NIC with index n get the metric 100 + n, so that the first NIC wins. */
+const BASE_METRIC = 100;
 
-/** One network card of a node: its cable, and where its address comes from. */
 export class ManagedNic implements AsyncDisposable {
   readonly #deps: ManagedNicDeps;
   readonly #address: NicAddress;
-  /** As acted upon, and as last seen. */
+  /** `#link` is the state that has been acted on, and `#latestLink` is the last one that the kernel reported. */
   #link: Link;
-  #seen: Link;
+  #latestLink: Link;
   #plan: NicPlan;
   #source: AddressSource | undefined;
-  /** The address of the last lease: asked for again when the cable comes back. */
-  #before: string | undefined;
+  /** The address of the last lease, which is requested again when the carrier returns. */
+  #previousAddress: string | undefined;
   #prepared = false;
   #failed = false;
   #closed = false;
-  /** One source ends before the next one begins. */
-  #turn: Promise<void>;
+  /** Serialises transitions, so that one source ends before the next one starts. */
+  #transition: Promise<void>;
 
   constructor(deps: ManagedNicDeps, link: Link, plan: NicPlan) {
     const { run, clock, log } = deps;
     this.#deps = deps;
     this.#link = { ...link, carrier: false };
-    this.#seen = link;
+    this.#latestLink = link;
     this.#plan = plan;
     this.#address = new NicAddress({
       nic: link.name,
-      metric: METRIC + link.index,
+      metric: BASE_METRIC + link.index,
       run,
       clock,
       log,
       onChange: () => this.#changed(),
     });
-    this.#turn = this.#prepare();
+    this.#transition = this.#prepare();
   }
 
-  /** What tells this card from one that took its name. */
+  /** Distinguishes this NIC from a later one with the same name. */
   get identity(): string {
     return `${this.#link.index} ${this.#link.mac}`;
   }
 
-  /** Name servers and the like of the lease in force. */
+  /** The terms of the active lease, such as its name servers. */
   get terms(): LeaseTerms | undefined {
     return this.#address.current?.terms;
   }
@@ -78,9 +78,9 @@ export class ManagedNic implements AsyncDisposable {
     };
   }
 
-  /** The kernel shows the card anew: cable in or out. */
+  /** Takes a fresh reading from the kernel, and restarts the address source if the carrier changed. */
   linkChanged(link: Link): void {
-    this.#seen = link;
+    this.#latestLink = link;
     const before = this.#link.carrier;
     if (!this.#prepared || this.#closed || before === link.carrier) return;
     this.#link = link;
@@ -90,24 +90,24 @@ export class ManagedNic implements AsyncDisposable {
     this.#changed();
   }
 
-  /** Gives the NIC another plan: a fixed address typed by somebody. */
+  /** Switches to another plan, for example a fixed address typed at the console. */
   replan(plan: NicPlan): void {
     this.#plan = plan;
     this.#restart(true);
   }
 
-  /** Gives the lease back and takes the address away. */
+  /** Releases the lease and removes the address. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     this.#restart(true);
-    await this.#turn;
+    await this.#transition;
     await this.#address.settled();
   }
 
   async #prepare(): Promise<void> {
     const { name } = this.#link;
-    settleSysctls(name);
-    this.#before = await this.#address.adopt();
+    applySysctls(name);
+    this.#previousAddress = await this.#address.adopt();
     try {
       await linkUp(this.#deps.run, name);
     } catch (error) {
@@ -115,36 +115,36 @@ export class ManagedNic implements AsyncDisposable {
       this.#deps.publish('nic.failed', `${name}: ${messageOf(error)}`, { nic: name });
     }
     this.#prepared = true;
-    this.linkChanged(this.#seen);
+    this.linkChanged(this.#latestLink);
   }
 
-  /** Ends what is and begins what is planned, as far as there is a cable. */
-  #restart(giveBack: boolean): void {
-    const before = this.#turn;
-    this.#turn = (async () => {
+  /** Ends the current source and, if there is a carrier, starts the planned one. */
+  #restart(release: boolean): void {
+    const before = this.#transition;
+    this.#transition = (async () => {
       await before;
       try {
-        await this.#next(giveBack);
+        await this.#switchSource(release);
       } catch (error) {
-        this.#deps.log.warn('a network card could not be set up', { nic: this.#link.name, why: messageOf(error) });
+        this.#deps.log.warn('cannot set up a NIC', { nic: this.#link.name, why: messageOf(error) });
       }
     })();
   }
 
-  async #next(giveBack: boolean): Promise<void> {
+  async #switchSource(release: boolean): Promise<void> {
     const { current } = this.#address;
-    if (current?.engine !== undefined) this.#before = current.address;
+    if (current?.engine !== undefined) this.#previousAddress = current.address;
     const source = this.#source;
     this.#source = undefined;
-    await source?.end(giveBack);
-    if (!this.#closed && this.#link.carrier) this.#source = this.#begin();
+    await source?.end(release);
+    if (!this.#closed && this.#link.carrier) this.#source = this.#createSource();
     this.#changed();
   }
 
-  #begin(): AddressSource | undefined {
+  #createSource(): AddressSource | undefined {
     const plan = this.#plan;
     if (plan.kind === 'static') return new FixedAddress(this.#deps, this.#link, this.#address, plan);
-    if (plan.kind === 'dhcp') return new LeasedAddress(this.#deps, this.#link, this.#address, this.#before);
+    if (plan.kind === 'dhcp') return new LeasedAddress(this.#deps, this.#link, this.#address, this.#previousAddress);
     this.#address.drop();
     return undefined;
   }

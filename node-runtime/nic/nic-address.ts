@@ -1,98 +1,98 @@
+// Tracks the single IPv4 address of a NIC and applies each change to the kernel.
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { DhcpRoute, LeaseTerms } from '../model/dhcp.ts';
-import { readAddresses, removeAddress, type SetAddress, setAddress } from './linux/addresses.ts';
+import { readAddresses, removeAddress, type KernelAddress, setAddress } from './linux/addresses.ts';
 import type { RunCommand } from '../linux/run-command.ts';
 
-/** The address of a NIC and what came with it. */
-export interface Grant {
+/** An address with its routes and lifetime. */
+export interface AssignedAddress {
   readonly address: string;
   readonly prefix: number;
   readonly routes: readonly DhcpRoute[];
-  /** Clock time in ms at which it ends. */
+  /** The clock time in ms at which the address expires. */
   readonly ends: number;
   readonly mtu?: number;
-  /** Of a lease: what got it, and all its terms. */
+  /** For a lease: the DHCP client that obtained it. `terms` holds all its terms. */
   readonly engine?: 'plumpos' | 'udhcpc';
   readonly terms?: LeaseTerms;
 }
 
-/** What keeping an address needs. */
 export interface NicAddressDeps {
   readonly nic: string;
-  /** Of its routes: the lower wins. */
+  /** The metric of the NIC's routes. The lowest metric wins. */
   readonly metric: number;
   readonly run: RunCommand;
   readonly clock: Clock;
   readonly log: Log;
-  /** The kernel has, or has no more, what {@link NicAddress.current} says. */
+  /** Called after each change has been applied to the kernel. */
   onChange(): void;
 }
 
-/** The one address of a NIC: what is in force, and that the kernel has exactly that. */
+/** Keeps the kernel's address for a NIC equal to {@link NicAddress.current}. */
 export class NicAddress {
   readonly #deps: NicAddressDeps;
-  #current: Grant | undefined;
-  /** Addresses that an agent before this one left: kept until it is known which one is ours. */
-  #left: readonly SetAddress[] = [];
-  /** What the kernel is told, in order. */
-  #work: Promise<unknown> = Promise.resolve();
+  #current: AssignedAddress | undefined;
+  /** Addresses left by a previous agent. They stay until we know which one is ours. */
+  #inherited: readonly KernelAddress[] = [];
+  /** Serialises the changes to the kernel. */
+  #pending: Promise<unknown> = Promise.resolve();
 
   constructor(deps: NicAddressDeps) {
     this.#deps = deps;
   }
 
-  get current(): Grant | undefined {
+  get current(): AssignedAddress | undefined {
     return this.#current;
   }
 
-  /** Looks what an agent that died left here. Gives the address of its lease, to be asked for again. */
+  /** Reads the addresses that a crashed agent left, and returns the leased one so that it can be requested again. */
   async adopt(): Promise<string | undefined> {
     const { run, nic } = this.#deps;
-    this.#left = await readAddresses(run, nic).catch(() => []);
-    return this.#left.find(({ leased }) => leased)?.address;
+    this.#inherited = await readAddresses(run, nic).catch(() => []);
+    return this.#inherited.find(({ leased }) => leased)?.address;
   }
 
-  /** Puts an address in force, in place of any other. */
-  take(grant: Grant): void {
+  /** Sets an address and removes any other. */
+  take(assigned: AssignedAddress): void {
     const { run, nic, metric, clock } = this.#deps;
     const old = this.#current;
-    this.#current = grant;
-    const same = old?.address === grant.address && old.prefix === grant.prefix;
+    this.#current = assigned;
+    const same = old?.address === assigned.address && old.prefix === assigned.prefix;
     if (old && !same) this.#remove(old);
-    this.#dropLeft(grant);
-    this.#tell(() => setAddress(run, nic, { ...grant, metric, seconds: (grant.ends - clock.now()) / 1000 }));
+    this.#dropInherited(assigned);
+    this.#enqueue(() => setAddress(run, nic, { ...assigned, metric, seconds: (assigned.ends - clock.now()) / 1000 }));
   }
 
-  /** No address from now on. */
+  /** Removes the address. */
   drop(): void {
     const old = this.#current;
     this.#current = undefined;
-    this.#dropLeft(undefined);
+    this.#dropInherited(undefined);
     if (old) this.#remove(old);
   }
 
-  /** Waits until the kernel has been told everything. */
+  /** Waits until all changes have been applied to the kernel. */
   async settled(): Promise<void> {
-    await this.#work;
+    await this.#pending;
   }
 
-  #dropLeft(except: Grant | undefined): void {
-    for (const one of this.#left)
-      if (one.address !== except?.address || one.prefix !== except.prefix) this.#remove(one);
-    this.#left = [];
+  #dropInherited(except: AssignedAddress | undefined): void {
+    for (const inherited of this.#inherited)
+      if (inherited.address !== except?.address || inherited.prefix !== except.prefix) this.#remove(inherited);
+    this.#inherited = [];
   }
 
   #remove({ address, prefix }: { readonly address: string; readonly prefix: number }): void {
-    this.#tell(() => removeAddress(this.#deps.run, this.#deps.nic, address, prefix));
+    this.#enqueue(() => removeAddress(this.#deps.run, this.#deps.nic, address, prefix));
   }
 
-  #tell(action: () => Promise<void>): void {
+  #enqueue(action: () => Promise<void>): void {
     const { log, nic, onChange } = this.#deps;
-    this.#work = this.#work
+    this.#pending = this.#pending
       .then(action)
-      .catch((error: unknown) => log.warn('the kernel refused', { nic, why: messageOf(error) }))
+      .catch((error: unknown) => log.warn('cannot change the address of a NIC', { nic, why: messageOf(error) }))
       .then(() => onChange());
   }
 }

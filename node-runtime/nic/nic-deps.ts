@@ -1,33 +1,32 @@
+// Interfaces shared by the classes that manage a node's NICs.
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import type { RunCommand } from '../linux/run-command.ts';
 
-/** What everything that looks after a NIC is given. */
 export interface NicDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly run: RunCommand;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   random(): number;
-  /** Tells people. */
+  /** Publishes an event for `plumpos events`. */
   publish(event: string, text: string, fields?: Record<string, unknown>): void;
 }
 
-/** What one managed NIC is told beside. */
 export interface ManagedNicDeps extends NicDeps {
-  /** What servers are told that this machine is called. */
+  /** The host name sent to DHCP servers. */
   readonly hostname: string;
-  /** Folder for small files of ours. */
+  /** A directory for small temporary files. */
   readonly scratch: string;
-  /** How busybox's client is called. */
+  /** The command that runs busybox's DHCP client. */
   readonly udhcpc: readonly string[];
   onChange(): void;
 }
 
-/** How a NIC comes to its address, while its cable is in. */
+/** Provides a NIC's address while the NIC has a carrier. */
 export interface AddressSource {
-  /** As `plumpos status` shows it. */
+  /** The state that `plumpos status` shows. */
   readonly state: string;
-  /** The cable is out, or somebody wants another source. `giveBack`: a lease is returned to its server. */
-  end(giveBack: boolean): Promise<void>;
+  /** Stops because the carrier is lost or the plan changed. With `release`, a lease is returned to its server. */
+  end(release: boolean): Promise<void>;
 }

@@ -1,3 +1,4 @@
+// Decides for each NIC whether it uses DHCP, a fixed address or no address.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../base/errors.ts';
 import type { NodeConfig } from '../model/node-config.ts';
@@ -5,11 +6,11 @@ import { parseAddressArgument } from '../model/static-address.ts';
 import type { NicPlan } from './managed-nic.ts';
 
 /**
- * Which card gets its address how: by the kernel's command line, and by what was typed since, which wins and is kept in
- * RAM for an agent that is started again.
+ * Plans come from the kernel command line and from addresses typed at the console. A typed address takes precedence,
+ * and is saved in RAM so that it survives a restart of the agent.
  */
 export class NicPlans {
-  /** Arguments that are no addresses, in sentences. */
+  /** One error message for each argument that is not a valid address. */
   readonly problems: string[] = [];
   readonly #fixed = new Map<string, NicPlan>();
   readonly #typed = new Map<string, string>();
@@ -19,27 +20,27 @@ export class NicPlans {
   constructor({ addresses, noDhcp }: Pick<NodeConfig, 'addresses' | 'noDhcp'>, file: string) {
     this.#noDhcp = noDhcp;
     this.#file = file;
-    for (const argument of [...addresses, ...this.#readTyped()]) this.#fix(argument);
+    for (const argument of [...addresses, ...this.#readTyped()]) this.#addFixed(argument);
   }
 
-  /** Cards that have a fixed address. */
-  get cards(): readonly string[] {
+  /** The NICs that have a fixed address. */
+  get fixedNics(): readonly string[] {
     return [...this.#fixed.keys()];
   }
 
-  planFor(card: string): NicPlan {
-    return this.#fixed.get(card) ?? { kind: this.#noDhcp ? 'none' : 'dhcp' };
+  planFor(name: string): NicPlan {
+    return this.#fixed.get(name) ?? { kind: this.#noDhcp ? 'none' : 'dhcp' };
   }
 
-  /** Somebody typed an address. */
-  type(card: string, cidr: string, gateway: string | undefined): void {
-    const argument = `${card}:${cidr}${gateway === undefined ? '' : `:${gateway}`}`;
-    this.#fix(argument);
-    this.#typed.set(card, argument);
+  /** Records an address that was typed at the console. */
+  setTyped(name: string, cidr: string, gateway: string | undefined): void {
+    const argument = `${name}:${cidr}${gateway === undefined ? '' : `:${gateway}`}`;
+    this.#addFixed(argument);
+    this.#typed.set(name, argument);
     writeFileSync(this.#file, JSON.stringify([...this.#typed.values()]));
   }
 
-  #fix(argument: string): void {
+  #addFixed(argument: string): void {
     try {
       const { nic, ...address } = parseAddressArgument(argument);
       this.#fixed.set(nic, { kind: 'static', ...address });
@@ -51,11 +52,11 @@ export class NicPlans {
   #readTyped(): string[] {
     try {
       const typed: unknown = JSON.parse(readFileSync(this.#file, 'utf8'));
-      const texts = Array.isArray(typed) ? typed.filter((one) => typeof one === 'string') : [];
+      const texts = Array.isArray(typed) ? typed.filter((item) => typeof item === 'string') : [];
       for (const text of texts) this.#typed.set(text.split(':')[0] ?? '', text);
       return texts;
     } catch {
-      // Nobody has typed anything since boot.
+      // No address has been typed since boot.
       return [];
     }
   }

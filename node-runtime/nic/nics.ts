@@ -1,3 +1,5 @@
+// Manages all wired NICs of a node: follows hotplug, gives each NIC its address plan, and writes the host name and
+// resolv.conf from the leases.
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
@@ -12,29 +14,28 @@ import type { NicDeps } from './nic-deps.ts';
 import { NicPlans } from './nic-plans.ts';
 import { resolverText } from './resolver.ts';
 
-/** What the NICs of a node are given. */
 export interface NicsDeps extends NicDeps {
   readonly config: Pick<NodeConfig, 'addresses' | 'noDhcp' | 'hostname'>;
   readonly scratch: string;
-  /** Which cards are ours to look after. */
+  /** Selects the NICs to manage. The default is every wired NIC. */
   readonly accept?: (name: string) => boolean;
   readonly udhcpc?: readonly string[];
-  /** Files of the system that leases write to; empty in tests. */
+  /** The system files that are written from leases. Tests leave them out. */
   readonly files?: { readonly resolver?: string; readonly hostname?: string };
 }
 
 const FILES = { resolver: '/etc/resolv.conf', hostname: '/proc/sys/kernel/hostname' };
 
-/** All network cards of a node, those that come later too: each has its own DHCP machine, and none waits for another. */
+/** The NICs of a node, including those added later. Each has its own DHCP client, and none waits for another. */
 export class Nics implements AsyncDisposable {
   readonly #deps: NicsDeps;
   readonly #nics = new Map<string, ManagedNic>();
   readonly #listeners = new Listeners();
   readonly #plans: NicPlans;
   readonly #watch: Disposable;
-  /** What servers are told, and what this machine is called until one of them says otherwise. */
+  /** The host name sent to DHCP servers. The machine uses it until a server assigns another one. */
   #ownName: string | undefined;
-  #nameGiven = false;
+  #hostnameAssigned = false;
   readonly #written = new Map<string, string>();
 
   constructor(deps: NicsDeps) {
@@ -42,11 +43,11 @@ export class Nics implements AsyncDisposable {
     this.#ownName = deps.config.hostname;
     this.#plans = new NicPlans(deps.config, path.join(deps.scratch, 'addresses.json'));
     for (const text of this.#plans.problems) deps.publish('nic.bad-argument', text);
-    this.#watch = watchLinks(deps.clock, () => this.#look());
-    this.#look();
+    this.#watch = watchLinks(deps.clock, () => this.#scan());
+    this.#scan();
   }
 
-  /** In the kernel's order. */
+  /** Lists the NICs in the kernel's order. */
   list(): readonly NicStatus[] {
     return [...this.#nics.values()].map((nic) => nic.status());
   }
@@ -56,12 +57,12 @@ export class Nics implements AsyncDisposable {
     return driverlessNics();
   }
 
-  /** What is wrong with the addresses somebody asked for. */
+  /** Reports fixed addresses that are invalid or that name a missing NIC. */
   checks(): Check[] {
-    const missing = this.#plans.cards.filter((name) => !this.#nics.has(name));
+    const missing = this.#plans.fixedNics.filter((name) => !this.#nics.has(name));
     const texts = [
       ...this.#plans.problems,
-      ...missing.map((name) => `an address is set for ${name}, which is not there`),
+      ...missing.map((name) => `an address is set for ${name}, but there is no such NIC`),
     ];
     return texts.map((text) => ({ name: 'network', ok: false, text }));
   }
@@ -70,25 +71,28 @@ export class Nics implements AsyncDisposable {
     return this.#listeners.add(changed);
   }
 
-  /** A fixed address instead of a lease. @throws PlumpError PLUMP_CONFIG for a NIC that is not there or a bad address */
+  /**
+   * Sets a fixed address in place of a lease.
+   * @throws PlumpError PLUMP_CONFIG if the NIC does not exist or the address is invalid
+   */
   async setAddress(name: string, cidr: string, gateway: string | undefined): Promise<void> {
     const nic = this.#nics.get(name);
     if (!nic)
-      throw new PlumpError('PLUMP_CONFIG', `there is no network card '${name}'`, {
-        hint: `there are: ${[...this.#nics.keys()].join(', ') || 'none'}`,
+      throw new PlumpError('PLUMP_CONFIG', `cannot set an address: there is no NIC '${name}'`, {
+        hint: `available NICs: ${[...this.#nics.keys()].join(', ') || 'none'}`,
       });
     const plan: NicPlan = { kind: 'static', ...parseStaticAddress(cidr, gateway) };
-    this.#plans.type(name, cidr, gateway);
+    this.#plans.setTyped(name, cidr, gateway);
     nic.replan(plan);
   }
 
-  /** Gives all leases back. */
+  /** Releases all leases. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#watch[Symbol.dispose]();
     await Promise.all([...this.#nics.values()].map((nic) => nic[Symbol.asyncDispose]()));
   }
 
-  #look(): void {
+  #scan(): void {
     const links = readLinks(this.#deps.accept ?? isWiredNic);
     for (const [name, nic] of this.#nics) {
       if (links.some((link) => link.name === name && identityOf(link) === nic.identity)) continue;
@@ -117,15 +121,18 @@ export class Nics implements AsyncDisposable {
     const terms = [...this.#nics.values()].flatMap((nic) => nic.terms ?? []);
     const files = this.#deps.files ?? FILES;
     if (terms.length > 0) this.#write(files.resolver, resolverText(terms));
-    if (this.#deps.config.hostname === undefined) this.#name(terms.flatMap(({ hostname }) => hostname ?? []));
+    if (this.#deps.config.hostname === undefined) this.#adoptHostname(terms.flatMap(({ hostname }) => hostname ?? []));
     this.#listeners.tell();
   }
 
-  /** Servers say our own words back to us; another name is one somebody chose for this machine. The first one stays. */
-  #name(said: readonly string[]): void {
-    if (this.#nameGiven) return;
-    const given = said.find((name) => name !== this.#ownName);
-    this.#nameGiven = given !== undefined;
+  /**
+   * Adopts the first host name that a server assigns. Servers echo the name we sent, so only a different name counts as
+   * assigned.
+   */
+  #adoptHostname(offered: readonly string[]): void {
+    if (this.#hostnameAssigned) return;
+    const given = offered.find((name) => name !== this.#ownName);
+    this.#hostnameAssigned = given !== undefined;
     this.#write((this.#deps.files ?? FILES).hostname, given ?? this.#ownName ?? '');
   }
 
@@ -135,7 +142,7 @@ export class Nics implements AsyncDisposable {
       writeFileSync(file, text);
       this.#written.set(file, text.trim());
     } catch (error) {
-      this.#deps.log.warn('cannot write', { file, why: messageOf(error) });
+      this.#deps.log.warn('cannot write a system file from the DHCP lease', { file, why: messageOf(error) });
     }
   }
 }
@@ -144,7 +151,7 @@ function identityOf({ index, mac }: Link): string {
   return `${index} ${mac}`;
 }
 
-/** The name of a node nobody has named: stable, and different for every card. */
+/** The default host name. It is stable across boots and differs from NIC to NIC. */
 function nameFromMac(mac: string): string {
   return `plump-${mac.replaceAll(':', '').slice(-6)}`;
 }

@@ -1,3 +1,4 @@
+// Watches the NICs of a head. Their addresses belong to the machine's owner, so they are only read.
 import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -9,16 +10,16 @@ import { unaddressedNics } from './linux/unusable-nics.ts';
 
 const POLL_INTERVAL_MS = 1000;
 
-/** NICs that somebody else manages, looked at now and then. Nothing is ever changed on them. */
+/** Polls NICs that the operating system manages, and never changes them. */
 export class ObservedNics implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #listeners = new Listeners();
-  #observed = look();
+  #observed = scan();
   #timer: Disposable | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#again();
+    this.#schedulePoll();
   }
 
   list(): readonly NicStatus[] {
@@ -38,7 +39,10 @@ export class ObservedNics implements AsyncDisposable {
 
   /** @throws PlumpError PLUMP_DENIED always */
   async setAddress(nic: string, _cidr?: string, _gateway?: string): Promise<void> {
-    throw new PlumpError('PLUMP_DENIED', `the addresses of this PC are its owner's: ${nic} is left alone`);
+    throw new PlumpError(
+      'PLUMP_DENIED',
+      `cannot set the address of ${nic}: on a head, use the system's network settings`,
+    );
   }
 
   onChange(changed: () => void): Disposable {
@@ -49,35 +53,35 @@ export class ObservedNics implements AsyncDisposable {
     this.#timer?.[Symbol.dispose]();
   }
 
-  /** With the name that is told: it may be changed, too. */
-  #text(): string {
+  /** Includes the host name, which is announced to other members and can change too. */
+  #snapshot(): string {
     return JSON.stringify([this.#observed, os.hostname()]);
   }
 
-  #again(): void {
+  #schedulePoll(): void {
     this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
-      const before = this.#text();
-      this.#observed = look();
-      if (this.#text() !== before) this.#listeners.tell();
-      this.#again();
+      const before = this.#snapshot();
+      this.#observed = scan();
+      if (this.#snapshot() !== before) this.#listeners.tell();
+      this.#schedulePoll();
     });
   }
 }
 
-/** Interfaces of a head that have an IPv4 address. */
+/** The interfaces of a head that have an IPv4 address. */
 export interface Observed {
   readonly nics: readonly NicStatus[];
-  /** Interfaces that have an address, but lead to no LAN by a network card. */
+  /** Interfaces that have an address but do not reach a LAN through a NIC. */
   readonly leftOut: readonly string[];
 }
 
-/** What of these interfaces (as os.networkInterfaces() gives them) members are met on. */
+/** Selects the interfaces on which members can be found, from the result of `os.networkInterfaces()`. */
 export function observe(
   interfaces: NodeJS.Dict<os.NetworkInterfaceInfo[]>,
   isLan: (name: string) => boolean,
 ): Observed {
   const all = Object.entries(interfaces).flatMap(([name, addresses = []]) => {
-    const ipv4 = addresses.find((one) => one.family === 'IPv4');
+    const ipv4 = addresses.find((entry) => entry.family === 'IPv4');
     return ipv4 === undefined || ipv4.internal ? [] : [{ name, ipv4 }];
   });
   return {
@@ -91,19 +95,19 @@ function nicOf(name: string, { mac, address, cidr }: os.NetworkInterfaceInfo): N
   return { name, mac, driver: '', carrier: carrier(name), state: 'unmanaged', address, prefix };
 }
 
-function look(): Observed {
+function scan(): Observed {
   return observe(os.networkInterfaces(), isEthernetLike);
 }
 
-/** Why there is none; the addresses are the owner's, so that nothing else can be wrong with them. */
+/** Explains why no interface is usable. The owner manages the addresses, so nothing else is checked. */
 export function observedChecks({ nics, leftOut }: Observed): Check[] {
   if (nics.length > 0) return [];
   const others =
     leftOut.length === 0
       ? 'no interface has one'
-      : `${leftOut.join(', ')} lead${leftOut.length === 1 ? 's' : ''} to no card`;
-  const wanted = 'an IPv4 address on a network card (or on a bridge, bond or VLAN over one) is needed';
-  return [{ name: 'network', ok: false, text: `${wanted}: ${others}` }];
+      : `${leftOut.join(', ')} ${leftOut.length === 1 ? 'is' : 'are'} not backed by a NIC`;
+  const requirement = 'an IPv4 address on a NIC (or on a bridge, bond or VLAN over one) is needed';
+  return [{ name: 'network', ok: false, text: `${requirement}: ${others}` }];
 }
 
 function carrier(name: string): boolean {

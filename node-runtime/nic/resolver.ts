@@ -1,9 +1,10 @@
+// Renders resolv.conf from DHCP leases.
 import type { LeaseTerms } from '../model/dhcp.ts';
 
-/** The resolver looks at no more (resolv.conf(5), MAXNS). */
+/** The resolver ignores any further servers (resolv.conf(5), MAXNS). */
 const MAX_SERVERS = 3;
 
-/** resolv.conf made of all leases in force. */
+/** Merges the name servers and search domains of all active leases. */
 export function resolverText(leases: readonly Pick<LeaseTerms, 'dns' | 'domain'>[]): string {
   const servers = [...new Set(leases.flatMap((lease) => lease.dns))].slice(0, MAX_SERVERS);
   const domains = [...new Set(leases.flatMap((lease) => lease.domain ?? []))];

@@ -1,30 +1,30 @@
+// Runs busybox's DHCP client (udhcpc) as a fallback for our own.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { type Clock, sleep } from '../base/clock.ts';
 import { type UdhcpcEvent, UdhcpcReader, UDHCPC_SCRIPT } from './wire/udhcpc-event.ts';
 
-/** What a run of busybox's client needs. */
 export interface UdhcpcOptions {
   readonly nic: string;
   readonly hostname: string;
-  /** Path for its script. */
+  /** The path to which the event script is written. */
   readonly script: string;
-  /** How the client is called: on machines where it is `busybox udhcpc`, two words. */
+  /** The command, for example `['udhcpc']` or `['busybox', 'udhcpc']`. */
   readonly program: readonly string[];
   readonly clock: Clock;
   onEvent(event: UdhcpcEvent): void;
-  /** The client gave up or died. */
+  /** Called when the client gives up or dies. */
   onEnd(): void;
 }
 
-/** Classless routes and time servers: asked for beside the usual. */
-const ASKED = ['121', '42'].flatMap((code) => ['-O', code]);
-/** In the foreground; ends without a lease (-n); gives it back on SIGTERM (-R); asks the LAN first whether the address is free (-a). */
-const HOW = ['-f', '-n', '-R', '-a', '-t', '3', '-T', '2'];
-const GIVE_BACK_MS = 2000;
+/** Requests classless routes and time servers in addition to the default options. */
+const REQUESTED_OPTIONS = ['121', '42'].flatMap((code) => ['-O', code]);
+/** Run in the foreground (-f), exit without a lease (-n), release on SIGTERM (-R), and probe with ARP first (-a). */
+const FLAGS = ['-f', '-n', '-R', '-a', '-t', '3', '-T', '2'];
+const RELEASE_TIMEOUT_MS = 2000;
 
-/** A run of busybox's DHCP client on one NIC. It keeps renewing until it is stopped. */
+/** One udhcpc process on one NIC. It renews its lease until it is stopped. */
 export class UdhcpcFallback implements Disposable {
   readonly #options: UdhcpcOptions;
   readonly #child: ChildProcess;
@@ -34,9 +34,19 @@ export class UdhcpcFallback implements Disposable {
     const { nic, hostname, script, program } = options;
     this.#options = options;
     writeFileSync(script, UDHCPC_SCRIPT, { mode: 0o755 });
-    const [file = 'udhcpc', ...words] = program;
-    const args = [...words, ...HOW, '-i', nic, '-s', script, '-x', `hostname:${hostname}`, ...ASKED];
-    // Its script prints its environment: nothing of ours may be in it.
+    const [file = 'udhcpc', ...leadingArgs] = program;
+    const args = [
+      ...leadingArgs,
+      ...FLAGS,
+      '-i',
+      nic,
+      '-s',
+      script,
+      '-x',
+      `hostname:${hostname}`,
+      ...REQUESTED_OPTIONS,
+    ];
+    // The script prints its environment, so the agent's variables must not be inherited.
     this.#child = spawn(file, args, {
       stdio: ['ignore', 'pipe', 'ignore'],
       env: { PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin' },
@@ -49,16 +59,16 @@ export class UdhcpcFallback implements Disposable {
     this.#child.on('close', () => this.#end());
   }
 
-  /** Gives the lease back, if there is one, and waits for that. */
-  async giveBack(): Promise<void> {
+  /** Releases the lease, if there is one, and waits for the client to exit. */
+  async release(): Promise<void> {
     if (this.#ended) return;
     this.#ended = true;
     this.#child.kill('SIGTERM');
-    await Promise.race([once(this.#child, 'close'), sleep(this.#options.clock, GIVE_BACK_MS)]);
+    await Promise.race([once(this.#child, 'close'), sleep(this.#options.clock, RELEASE_TIMEOUT_MS)]);
     this.#child.kill('SIGKILL');
   }
 
-  /** Stops it at once; a lease stays with the server: our own client may have the very same. */
+  /** Kills the client without releasing its lease, because our own client may hold the same one. */
   [Symbol.dispose](): void {
     this.#ended = true;
     this.#child.kill('SIGKILL');

@@ -1,3 +1,4 @@
+// Fuzzes the decoders for DHCP replies, ARP packets and the output of busybox's DHCP client.
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { LeaseTerms } from '#runtime/model/dhcp.ts';
@@ -11,7 +12,7 @@ import { startFuzz } from '../helpers/fuzz.ts';
 const INPUTS = 150_000;
 const MAC = '02:00:00:0a:0b:0c';
 const base = { xid: 0x12345678, mac: MAC };
-const text = (words: string) => [...Buffer.from(words)];
+const text = (value: string) => [...Buffer.from(value)];
 
 const overloaded = dhcpReply({ ...base, type: 5, options: { 52: [3], 51: undefined } });
 overloaded.set([51, 4, 0, 0, 2, 88, 3, 4, 10, 10, 0, 1, 255], 108);
@@ -32,11 +33,11 @@ const seeds = [
   overloaded,
 ];
 
-function isSound(terms: LeaseTerms): boolean {
+function isUsable(terms: LeaseTerms): boolean {
   const { address, server, prefix, leaseSeconds, t1, t2, routes, dns, ntp, hostname, domain, mtu } = terms;
   const lists = [...dns, ...ntp].every(isHostAddress);
   const names = [hostname ?? 'a', domain ?? 'a'].every((name) => /^[A-Za-z0-9_.-]{1,255}$/.test(name));
-  const ways = routes.every(({ to, via }) => /^[\d.]{7,15}\/\d{1,2}$/.test(to) && /^[\d.]{7,15}$/.test(via));
+  const routesValid = routes.every(({ to, via }) => /^[\d.]{7,15}\/\d{1,2}$/.test(to) && /^[\d.]{7,15}$/.test(via));
   const times = leaseSeconds >= 10 && t1 > 0 && t1 <= t2 && t2 <= leaseSeconds;
   return (
     isHostAddress(address) &&
@@ -46,24 +47,24 @@ function isSound(terms: LeaseTerms): boolean {
     times &&
     lists &&
     names &&
-    ways &&
-    (mtu ?? 576) >= 576
+    routesValid &&
+    (mtu ?? 1500) > 576
   );
 }
 
-test('garbage on port 68 is refused, or is a grant a NIC can have', (t) => {
+test('a fuzzed DHCP reply is either rejected or yields usable lease terms', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   let decoded = 0;
   for (let i = 0; i < INPUTS; i++) {
     const seed = seeds[i % seeds.length] as Buffer;
     let input = i % 5 === 0 ? fuzz.bytes(fuzz.below(700)) : fuzz.mutate(seed);
-    // Most mutations fall into the empty fields of 1985: the options get some of their own.
+    // Most mutations hit the unused BOOTP fields, so every second input mutates only the options.
     if (i % 2) input = Buffer.concat([seed.subarray(0, 240), fuzz.mutate(seed.subarray(240))]);
     try {
       const reply = decodeReply(input);
       decoded++;
-      if (reply.kind !== 'nak' && !isSound(reply.terms))
+      if (reply.kind !== 'nak' && !isUsable(reply.terms))
         return t.fail(`${input.toString('hex')}: ${JSON.stringify(reply)}`);
     } catch (error) {
       if (!(error instanceof PlumpError)) return t.fail(`${error}: ${input.toString('hex')}`);
@@ -72,7 +73,7 @@ test('garbage on port 68 is refused, or is a grant a NIC can have', (t) => {
   t.true(decoded > INPUTS / 100, `${decoded} decoded`);
 });
 
-test('ARP packets of any kind are read without a crash, and only a whole one is a conflict', (t) => {
+test('fuzzed ARP packets never crash the parser, and only a complete packet counts as a conflict', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   const other = '02:00:00:00:00:99';
@@ -88,7 +89,7 @@ test('ARP packets of any kind are read without a crash, and only a whole one is 
   t.true(conflicts > 0 && conflicts < INPUTS, `${conflicts} conflicts`);
 });
 
-test("what busybox's client prints is refused, or is a grant a NIC can have", (t) => {
+test('fuzzed udhcpc output is either ignored or yields usable lease terms', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   const event = Buffer.from(
@@ -97,10 +98,11 @@ test("what busybox's client prints is refused, or is a grant a NIC can have", (t
   let leases = 0;
   for (let i = 0; i < INPUTS; i++) {
     const input = fuzz.mutate(event).toString('latin1');
-    for (const one of new UdhcpcReader().read(input)) {
-      if (one.kind === 'none') continue;
+    for (const parsed of new UdhcpcReader().read(input)) {
+      if (parsed.kind === 'none') continue;
       leases++;
-      if (!isSound({ ...one.terms, server: one.terms.server || '-' })) return t.fail(JSON.stringify([input, one]));
+      if (!isUsable({ ...parsed.terms, server: parsed.terms.server || '-' }))
+        return t.fail(JSON.stringify([input, parsed]));
     }
   }
   t.true(leases > 0, `${leases} leases`);

@@ -1,3 +1,4 @@
+// Fuzzes the SSDP verifier and decoder.
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { deriveKey } from '#runtime/model/derive-key.ts';
@@ -22,32 +23,32 @@ const seeds = [
   signedMessage(key, announcementLines({ NT: undefined, NTS: undefined, ST: SERVICE, EXT: '' }), 'HTTP/1.1 200 OK'),
 ];
 
-test('garbage on port 1900 is never believed and never a crash', (t) => {
+test('garbage on port 1900 is never accepted and never causes a crash', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   const counts = noCounts();
-  const gate = new RateLimiter({ total: INPUTS, perSender: INPUTS });
+  const limiter = new RateLimiter({ total: INPUTS, perSender: INPUTS });
   const verifier = { key, ownBootId: 'OWNOWNOWNOW', replays: new ReplayTable(), now: () => 0 };
   for (let i = 0; i < INPUTS; i++) {
     const seed = seeds[i % seeds.length] as Buffer;
     const message = i % 3 === 0 ? fuzz.bytes(fuzz.below(1500)) : fuzz.mutate(seed);
-    // A mutation may undo itself; whatever was changed must have broken the signature.
+    // A mutation may leave the message unchanged. Any real change must invalidate the signature.
     if (message.equals(seed)) continue;
-    if (verify(message, { address: '10.0.0.5', port: fuzz.below(65536) }, verifier, gate, counts) !== undefined)
-      return t.fail(`believed: ${message.toString('latin1')}`);
+    if (verify(message, { address: '10.0.0.5', port: fuzz.below(65536) }, verifier, limiter, counts) !== undefined)
+      return t.fail(`accepted: ${message.toString('latin1')}`);
   }
   t.is(counts.accepted, 0);
   t.true(counts.unsigned > 0 && counts.otherKey > 0, JSON.stringify(counts));
 });
 
-test('what a member with the right key may send is decoded to what the types promise, or refused', (t) => {
+test('a fuzzed message with a valid signature is either rejected or decoded to valid fields', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   let decoded = 0;
   for (let i = 0; i < INPUTS; i++) {
     const unsigned = (seeds[i % seeds.length] as Buffer).subarray(0, -62);
     const message = sign(Buffer.concat([fuzz.mutate(unsigned), Buffer.from('\r\n\r\n')]), key);
-    if (!isSignedWith(message, key)) return t.fail('what was signed is not');
+    if (!isSignedWith(message, key)) return t.fail('a freshly signed message failed verification');
     try {
       const { port, endpoints, name, seq, publicKey, bootId } = decodeAnnouncement(message);
       decoded++;

@@ -1,17 +1,18 @@
+// Sets up test LANs with a DHCP server and a node, and reads the node's addresses from the kernel.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { NicStatus } from '#runtime/model/status.ts';
 import { Dnsmasq } from './dnsmasq.ts';
 import { Lan, type LanHost } from './lan.ts';
 import { NicAgent } from './nic-agent.ts';
 
-/** Dnsmasq grants no less than two minutes; so the clients' clock runs faster. */
+/** dnsmasq grants no lease shorter than two minutes, so the client's clock runs this many times faster. */
 export const FASTER = 40;
-/** A range with the shortest leases. */
+/** An address range with the shortest possible leases. */
 export const SHORT = 'dhcp-range=10.10.0.100,10.10.0.150,255.255.255.0,120';
-/** Three rounds without an offer take long, and are not what the test is about. */
+/** Disables busybox's client for tests that are not about the fallback. */
 export const NO_FALLBACK = { udhcpc: ['false'] } as const;
 
-/** A LAN with a place for a DHCP server (10.10.0.1, 10.11.0.1 …) and one for a node without cards. */
+/** Creates a LAN with a host for the DHCP server (10.10.0.1, 10.11.0.1 …) and a node that has no NICs yet. */
 export async function dhcpLan(segments = 1): Promise<{ lan: Lan; server: LanHost; node: LanHost }> {
   const lan = await Lan.make(segments);
   const server = lan.host('server');
@@ -19,18 +20,18 @@ export async function dhcpLan(segments = 1): Promise<{ lan: Lan; server: LanHost
   return { lan, server, node: lan.host('node') };
 }
 
-/** A node that has its lease, from the start on. */
+/** A node that already has its lease. */
 export interface LeasedNode extends AsyncDisposable {
   readonly lan: Lan;
   readonly server: LanHost;
   readonly node: LanHost;
   readonly dnsmasq: Dnsmasq;
   readonly agent: NicAgent;
-  /** Its card, as the agent told then. */
+  /** The NIC's status when the lease was first reported. */
   readonly first: NicStatus | undefined;
 }
 
-/** One segment, one server with the range SHORT, one node with one card, leased. */
+/** Creates one segment with a server for the range SHORT and a node with one NIC, and waits for the lease. */
 export async function leasedNode(options: Record<string, unknown> = {}): Promise<LeasedNode> {
   await using resources = new AsyncDisposableStack();
   const { lan, server, node } = await dhcpLan();
@@ -43,27 +44,27 @@ export async function leasedNode(options: Record<string, unknown> = {}): Promise
   return { lan, server, node, dnsmasq, agent, first, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }
 
-/** So many leases are in force. */
+/** Returns a predicate that is true when exactly `count` NICs have a lease. */
 export function leased(count: number): (nics: readonly NicStatus[]) => boolean {
   return (nics) => nics.filter((nic) => nic.state === 'BOUND').length === count;
 }
 
 interface KernelAddress {
   readonly local: string;
-  /** Seconds it has left; absent for ever. */
+  /** The remaining lifetime in seconds. */
   readonly valid_life_time: number;
   readonly dynamic?: boolean;
 }
 
-/** What the kernel has, not what the agent says. */
+/** Reads the addresses from the kernel, independently of what the agent reports. */
 export async function kernelAddresses(node: LanHost, nic: string): Promise<KernelAddress[]> {
   const shown = JSON.parse(await node.run('ip', ['-j', '-4', 'addr', 'show', 'dev', nic])) as {
     addr_info: KernelAddress[];
   }[];
-  return shown.flatMap((one) => one.addr_info);
+  return shown.flatMap((link) => link.addr_info);
 }
 
-/** Waits until the kernel has these addresses on a card and no others. */
+/** Waits until the NIC has exactly these addresses in the kernel. */
 export async function kernelHas(node: LanHost, nic: string, wanted: readonly (string | undefined)[]): Promise<void> {
   for (;;) {
     const have = (await kernelAddresses(node, nic)).map(({ local }) => local);

@@ -1,7 +1,9 @@
-/** A server's message, as bytes, with any field as wrong as a test wants it. */
+// Builds DHCP server messages for tests.
+
+/** The fields of a reply. Tests may set invalid values. */
 export interface ReplyFields {
   readonly xid: number;
-  /** Six bytes, with colons. */
+  /** Six bytes, separated by colons. */
   readonly mac: string;
   /** 2 offer, 5 ack, 6 nak. */
   readonly type: number;
@@ -9,13 +11,13 @@ export interface ReplyFields {
   readonly server?: string;
   readonly mask?: string;
   readonly leaseSeconds?: number;
-  /** Further options, or replacements, by code; undefined leaves one out. */
+  /** Additional or replacement options by code. The value undefined omits an option. */
   readonly options?: Readonly<Record<number, readonly number[] | undefined>>;
   readonly op?: number;
   readonly cookie?: number;
 }
 
-/** Builds it by hand: the decoder under test must not build its own input. */
+/** Builds the message byte by byte, so that the codec under test does not produce its own input. */
 export function dhcpReply(fields: ReplyFields): Buffer {
   const { xid, mac, type, address = '10.10.0.77', server = '10.10.0.1', mask = '255.255.255.0' } = fields;
   const header = Buffer.alloc(240);
@@ -43,7 +45,7 @@ export function dhcpReply(fields: ReplyFields): Buffer {
   return Buffer.concat([header, Buffer.from([...encoded, 255])]);
 }
 
-/** The bytes of an address. */
+/** Converts a dotted address to its four bytes. */
 export function dotted(address: string): number[] {
   return address.split('.').map(Number);
 }

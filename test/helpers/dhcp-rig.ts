@@ -1,3 +1,4 @@
+// A test rig for the DHCP state machine, with a virtual clock and no network.
 import { DhcpMachine, type Lease } from '#runtime/nic/core/machine.ts';
 import type { DhcpRequest, LeaseTerms } from '#runtime/model/dhcp.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -15,11 +16,11 @@ const TERMS: LeaseTerms = {
   ntp: [],
 };
 
-/** A DHCP machine with a script in the place of the network: everything it wants is written down. */
+/** Records all outputs of a DHCP state machine, and lets the test play the server. */
 export class DhcpRig {
   readonly clock = new VirtualClock();
   readonly sent: (DhcpRequest & { to: string; at: number })[] = [];
-  readonly told: string[] = [];
+  readonly outputs: string[] = [];
   lease: Lease | undefined;
   awaits = false;
   #seed = 0.1;
@@ -30,17 +31,17 @@ export class DhcpRig {
     hostname: 'n1',
     output: {
       send: (message, to) => this.sent.push({ ...message, to, at: this.clock.now() / 1000 }),
-      probe: (address) => this.told.push(`probe ${address}`),
+      probe: (address) => this.outputs.push(`probe ${address}`),
       awaits: (answers) => void (this.awaits = answers),
       bound: (lease, renewed) => {
         this.lease = lease;
-        this.told.push(renewed ? 'renewed' : `bound ${lease.address}`);
+        this.outputs.push(renewed ? 'renewed' : `bound ${lease.address}`);
       },
       lost: (_, why) => {
         this.lease = undefined;
-        this.told.push(`lost ${why}`);
+        this.outputs.push(`lost ${why}`);
       },
-      report: (what, detail) => this.told.push(`${what} ${detail}`.trim()),
+      report: (what, detail) => this.outputs.push(`${what} ${detail}`.trim()),
     },
   });
 
@@ -62,7 +63,7 @@ export class DhcpRig {
     this.machine.input({ kind: 'nak', xid: this.last.xid, mac: MAC, server, reason: 'wrong network' });
   }
 
-  /** Everything up to a lease in force. */
+  /** Runs the whole exchange up to an active lease. */
   bind(change: Partial<LeaseTerms> = {}): void {
     this.machine.start();
     this.clock.pass(0);

@@ -1,3 +1,4 @@
+// Runs a real dnsmasq as the DHCP server of a test LAN.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,42 +8,42 @@ import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { LanHost } from './lan.ts';
 
-/** A real dnsmasq on one machine of a LAN. Disposing of it ends it at once, as a power cord pulled out. */
+/** A dnsmasq process on one host. Disposing of it kills it at once, which simulates a power failure. */
 export class Dnsmasq implements AsyncDisposable {
   readonly #child: ChildProcess;
-  readonly #folder: string;
-  /** All it has logged. */
+  readonly #directory: string;
+  /** Everything that it has logged. */
   log = '';
 
-  private constructor(child: ChildProcess, folder: string) {
+  private constructor(child: ChildProcess, directory: string) {
     this.#child = child;
-    this.#folder = folder;
+    this.#directory = directory;
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.log += text;
     });
   }
 
-  /** Starts it; options as in its configuration file. Leases are kept in memory of this run only. */
+  /** Starts dnsmasq with an empty lease file. Options are written as in its configuration file. */
   static async start(host: LanHost, options: readonly string[]): Promise<Dnsmasq> {
     const tools = await openTools('vm', { env: process.env, notice: () => {} });
     const { file, args } = tools.command('dnsmasq');
-    const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-dnsmasq-'));
+    const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-dnsmasq-'));
     const fixed = ['port=0', 'no-daemon', 'log-dhcp', 'no-ping', 'user=root', 'bind-dynamic', 'dhcp-authoritative'];
     const all = [
       '--conf-file=/dev/null',
       '--pid-file=',
-      `--dhcp-leasefile=${folder}/leases`,
-      ...[...fixed, ...options].map((one) => `--${one}`),
+      `--dhcp-leasefile=${directory}/leases`,
+      ...[...fixed, ...options].map((option) => `--${option}`),
     ];
-    const [program, ...words] = endsWithUs([file, ...args, ...all], 'KILL');
-    const child = host.namespace.run(() => spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] }));
-    const server = new Dnsmasq(child, folder);
-    await server.says(/DHCP, (IP range|sockets bound|static leases)/);
+    const [program, ...programArgs] = endsWithUs([file, ...args, ...all], 'KILL');
+    const child = host.namespace.run(() => spawn(program, programArgs, { stdio: ['ignore', 'ignore', 'pipe'] }));
+    const server = new Dnsmasq(child, directory);
+    await server.waitForLog(/DHCP, (IP range|sockets bound|static leases)/);
     return server;
   }
 
-  /** Waits until its log matches. */
-  async says(pattern: RegExp): Promise<void> {
+  /** Waits until the log matches the pattern. */
+  async waitForLog(pattern: RegExp): Promise<void> {
     while (!pattern.test(this.log)) {
       if (this.#child.exitCode !== null || this.#child.signalCode !== null)
         throw new Error(`dnsmasq ended: ${this.log}`);
@@ -52,6 +53,6 @@ export class Dnsmasq implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#child.exitCode === null && this.#child.kill('SIGKILL')) await once(this.#child, 'exit');
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 }

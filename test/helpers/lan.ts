@@ -1,25 +1,26 @@
+// Builds test LANs from network namespaces, bridges and veth pairs.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type NetworkNamespace, openNamespace, removeNamespace } from '#runtime/linux/netns.ts';
 import { type RunCommand, runCommand } from '#runtime/linux/run-command.ts';
 
-// `npm` puts programs of packages first in PATH, one of them called nft.
+// `npm` puts the programs of packages first in PATH, and one of them is called nft.
 process.env['PATH'] = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** A machine on a {@link Lan}: a network namespace with veth NICs. */
 export interface LanHost {
   readonly namespace: NetworkNamespace;
-  /** Runs a program in it. */
+  /** Runs a program in the namespace. */
   readonly run: RunCommand;
-  /** Plugs a new NIC into a segment; without an address it stays down. */
+  /** Plugs a new NIC into a segment. Without an address, the NIC stays down. */
   plug(nic: string, segment: number, cidr?: string): Promise<void>;
   unplug(nic: string): Promise<void>;
 }
 
-/** Network segments (bridges in a namespace of their own) and machines on them; nothing of it touches this machine's network. */
+/** Network segments and their hosts. The bridges have their own namespace, so the real network is untouched. */
 export class Lan implements AsyncDisposable {
-  readonly #folder = mkdtempSync(path.join(tmpdir(), 'plumpos-lan-'));
+  readonly #directory = mkdtempSync(path.join(tmpdir(), 'plumpos-lan-'));
   readonly #open: { namespace: NetworkNamespace & Disposable; file: string }[] = [];
   readonly #switch: LanHost;
   #ports = 0;
@@ -35,9 +36,9 @@ export class Lan implements AsyncDisposable {
     return lan;
   }
 
-  /** A new machine without NICs. */
+  /** Creates a host without NICs. */
   host(name: string): LanHost {
-    const file = path.join(this.#folder, name);
+    const file = path.join(this.#directory, name);
     const namespace = openNamespace(file);
     this.#open.push({ namespace, file });
     const run: RunCommand = (program, args, options) => namespace.run(() => runCommand(program, args, options));
@@ -54,7 +55,7 @@ export class Lan implements AsyncDisposable {
     return { namespace, run, plug, unplug };
   }
 
-  /** `ip` commands on the switch, where bridges are br0, br1 … and their ports p1, p2 … in the order of plugging. */
+  /** Runs `ip` commands on the switch. Bridges are named br0, br1 …, and ports p1, p2 … in the order of plugging. */
   async switch(...lines: string[]): Promise<void> {
     await this.#switch.run('ip', ['-batch', '-'], { input: `${lines.join('\n')}\n` });
   }
@@ -64,6 +65,6 @@ export class Lan implements AsyncDisposable {
       namespace[Symbol.dispose]();
       removeNamespace(file);
     }
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 }

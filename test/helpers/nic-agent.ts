@@ -1,3 +1,4 @@
+// Starts test/fixtures/nic-agent.ts on a host of a test LAN and collects its events.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,7 +8,7 @@ import { createInterface } from 'node:readline';
 import type { Check, NicStatus } from '#runtime/model/status.ts';
 import type { LanHost } from './lan.ts';
 
-/** One line of test/fixtures/nic-agent.ts. */
+/** One output line of the fixture. */
 export interface NicEvent {
   readonly event: string;
   readonly text?: string;
@@ -19,17 +20,17 @@ export interface NicEvent {
   readonly checks?: readonly Check[];
 }
 
-/** The NIC service of a node, running in a machine of a LAN. */
+/** A node's NIC service in a child process. */
 export class NicAgent implements AsyncDisposable {
   readonly #child: ChildProcess;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #news = new EventEmitter();
   readonly events: NicEvent[] = [];
   nics: readonly NicStatus[] = [];
 
-  private constructor(child: ChildProcess, folder: string) {
+  private constructor(child: ChildProcess, directory: string) {
     this.#child = child;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#news.setMaxListeners(0);
     createInterface({ input: child.stdout as NonNullable<ChildProcess['stdout']> }).on('line', (line) => {
       const event = JSON.parse(line) as NicEvent;
@@ -40,52 +41,52 @@ export class NicAgent implements AsyncDisposable {
     child.on('exit', () => this.#news.emit('news'));
   }
 
-  /** @param folder where it keeps its files; one of its own when absent */
-  static start(host: LanHost, options: Record<string, unknown> = {}, folder = makeFolder()): NicAgent {
+  /** @param directory where the service keeps its files; a new temporary directory by default */
+  static start(host: LanHost, options: Record<string, unknown> = {}, directory = makeDirectory()): NicAgent {
     const fixture = path.join(import.meta.dirname, '../fixtures/nic-agent.ts');
-    const words = [
+    const args = [
       process.execPath,
       '--disable-warning=ExperimentalWarning',
       fixture,
-      JSON.stringify({ scratch: folder, ...options }),
+      JSON.stringify({ scratch: directory, ...options }),
     ];
-    // /sys shows the network cards of the namespace that mounted it.
-    const shell = ['-m', 'sh', '-c', 'mount -t sysfs sysfs /sys && exec "$@"', 'sh', ...words];
+    // /sys shows the NICs of the namespace that mounted it.
+    const shell = ['-m', 'sh', '-c', 'mount -t sysfs sysfs /sys && exec "$@"', 'sh', ...args];
     const child = host.namespace.run(() => spawn('unshare', shell, { stdio: ['pipe', 'pipe', 'inherit'] }));
-    return new NicAgent(child, folder);
+    return new NicAgent(child, directory);
   }
 
-  get folder(): string {
-    return this.#folder;
+  get directory(): string {
+    return this.#directory;
   }
 
   /** Sets a fixed address, as the keys on tty1 do. */
-  setAddress(...words: string[]): void {
-    this.#child.stdin?.write(`${JSON.stringify(words)}\n`);
+  setAddress(...args: string[]): void {
+    this.#child.stdin?.write(`${JSON.stringify(args)}\n`);
   }
 
-  /** Waits for the first event that fits, among those `from` on. */
-  async event(fits: (event: NicEvent) => boolean, from = 0): Promise<NicEvent> {
+  /** Waits for the first matching event at index `from` or later. */
+  async event(matches: (event: NicEvent) => boolean, from = 0): Promise<NicEvent> {
     for (;;) {
-      const found = this.events.slice(from).find(fits);
+      const found = this.events.slice(from).find(matches);
       if (found) return found;
-      await this.#more();
+      await this.#nextUpdate();
     }
   }
 
-  /** Waits until the list of NICs fits. */
-  async until(fits: (nics: readonly NicStatus[]) => boolean): Promise<readonly NicStatus[]> {
-    await this.event((event) => event.nics !== undefined && fits(event.nics));
-    while (!fits(this.nics)) await this.#more();
+  /** Waits until the list of NICs matches. */
+  async until(matches: (nics: readonly NicStatus[]) => boolean): Promise<readonly NicStatus[]> {
+    await this.event((event) => event.nics !== undefined && matches(event.nics));
+    while (!matches(this.nics)) await this.#nextUpdate();
     return this.nics;
   }
 
-  /** Ends it in order, as at a shutdown. */
+  /** Stops the service gracefully, as at a shutdown. */
   async stop(): Promise<void> {
     if (!this.#ended && this.#child.kill('SIGTERM')) await once(this.#child, 'exit');
   }
 
-  /** As a crash. */
+  /** Kills the service to simulate a crash. */
   async kill(): Promise<void> {
     if (!this.#ended && this.#child.kill('SIGKILL')) await once(this.#child, 'exit');
   }
@@ -94,17 +95,17 @@ export class NicAgent implements AsyncDisposable {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
-  async #more(): Promise<void> {
-    if (this.#ended) throw new Error(`the NIC service ended; its last word: ${JSON.stringify(this.events.at(-1))}`);
+  async #nextUpdate(): Promise<void> {
+    if (this.#ended) throw new Error(`the NIC service exited; its last event: ${JSON.stringify(this.events.at(-1))}`);
     await once(this.#news, 'news');
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 }
 
-function makeFolder(): string {
+function makeDirectory(): string {
   return mkdtempSync(path.join(tmpdir(), 'plumpos-nics-'));
 }

@@ -1,3 +1,4 @@
+// Runs the real discovery service on a host of a test LAN.
 import type { Clock } from '#runtime/base/clock.ts';
 import { Listeners } from '#runtime/base/listeners.ts';
 import { makeLog } from '#runtime/base/log.ts';
@@ -9,7 +10,7 @@ import { openDeviceSocket } from '#runtime/linux/device-socket.ts';
 import { newKeys } from '#runtime/overlay/linux/wireguard-keys.ts';
 import type { Lan, LanHost } from './lan.ts';
 
-/** The protocol's clock, ten times as fast: its waits are what these tests would spend their time on. */
+/** The protocol's clock runs this many times faster, because the tests would otherwise mostly wait. */
 export const SPEED = 10;
 const clock: Clock = {
   now: () => performance.now() * SPEED,
@@ -20,16 +21,16 @@ const clock: Clock = {
   },
 };
 const log = makeLog({ write: () => {}, wall: () => 0 });
-/** Secrets of two clusters. */
+/** The secrets of two different clusters. */
 export const OURS = Buffer.alloc(32, 1);
 export const THEIRS = Buffer.alloc(32, 2);
 
-/** A member as discovery sees it: a machine, its NICs, its key, and what it has seen. */
+/** A host with its NICs and key, and the peers that its discovery has seen. */
 export class SsdpMember implements AsyncDisposable {
   readonly id = newKeys().publicKey;
   readonly seen = new Map<string, SeenPeer>();
   readonly byes: string[] = [];
-  /** Addresses of others that somebody listed by hand. */
+  /** The addresses of other members, as a map would list them. */
   sought: string[] = [];
   readonly host: LanHost;
   readonly #nics = new Map<string, NicStatus>();
@@ -78,13 +79,13 @@ export class SsdpMember implements AsyncDisposable {
   }
 
   get discovery(): Discovery {
-    if (!this.#discovery) throw new Error('not started');
+    if (!this.#discovery) throw new Error('discovery has not been started');
     return this.#discovery;
   }
 
   nic(name = 'eth0'): DiscoveryNicStats {
     const stats = this.discovery.stats().find(({ nic }) => nic === name);
-    if (!stats) throw new Error(`no ${name}`);
+    if (!stats) throw new Error(`discovery does not run on ${name}`);
     return stats;
   }
 
@@ -93,9 +94,9 @@ export class SsdpMember implements AsyncDisposable {
   }
 }
 
-/** A member on segments 0, 1 … with these addresses, not yet started. */
+/** Creates a member with these addresses on segments 0, 1 …, without starting it. */
 export async function member(lan: Lan, name: string, ...cidrs: string[]): Promise<SsdpMember> {
-  const one = new SsdpMember(lan, name);
-  for (const [segment, cidr] of cidrs.entries()) await one.plug(`eth${segment}`, segment, cidr);
-  return one;
+  const created = new SsdpMember(lan, name);
+  for (const [segment, cidr] of cidrs.entries()) await created.plug(`eth${segment}`, segment, cidr);
+  return created;
 }

@@ -1,11 +1,12 @@
+// Builds signed SSDP messages for tests.
 import { PROTOCOL } from '#runtime/model/member.ts';
 import { SERVICE } from '#runtime/discovery/wire/announcement.ts';
 import { sign } from '#runtime/discovery/wire/signature.ts';
 
-/** A key pair's public half, made up: 43 base64 digits that 32 bytes can give. */
+/** A made-up public key that is valid base64 for 32 bytes. */
 export const SOME_KEY = `${'AbCdEfGhIjKlMnOpQrStUvWxYz0123456789+/AbCd'}8=`;
 
-/** Lines of a NOTIFY as members send it, in order; tests change, add or drop (undefined) some. */
+/** Returns the headers of a member's NOTIFY in order. `changes` replaces, adds or (with undefined) drops headers. */
 export function announcementLines(changes: Readonly<Record<string, string | undefined>> = {}): [string, string][] {
   const lines: Record<string, string | undefined> = {
     HOST: '239.255.255.250:1900',
@@ -28,7 +29,7 @@ export function announcementLines(changes: Readonly<Record<string, string | unde
   return Object.entries(lines).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
 }
 
-/** The signed message. */
+/** Assembles and signs a message. */
 export function signedMessage(
   key: Buffer,
   lines: readonly (readonly [string, string])[] = announcementLines(),

@@ -1,3 +1,4 @@
+// Tests the DHCP client against a real dnsmasq in network namespaces.
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { busybox } from '../helpers/busybox.ts';
@@ -16,7 +17,7 @@ import { NicAgent } from '../helpers/nic-agent.ts';
 
 const OTHER_RANGE = 'dhcp-range=10.10.0.200,10.10.0.250,255.255.255.0,120';
 
-test.serial('every NIC gets its own lease, two on one segment too, and gives it back at the end', async (t) => {
+test.serial('every NIC gets its own lease, even on a shared segment, and releases it at shutdown', async (t) => {
   const { lan, server, node } = await dhcpLan(2);
   await using _ = lan;
   const range = (i: number) => `dhcp-range=10.1${i}.0.100,10.1${i}.0.150,255.255.255.0,1h`;
@@ -29,22 +30,22 @@ test.serial('every NIC gets its own lease, two on one segment too, and gives it 
   const nics = await agent.until(leased(3));
   t.true(
     nics.every(({ engine }) => engine === 'plumpos'),
-    'each lease says what got it, and no fallback was needed',
+    'our own client obtained every lease, without the fallback',
   );
   t.is(new Set(nics.map((nic) => nic.address)).size, 3);
   for (const nic of nics) {
     await kernelHas(node, nic.name, [nic.address]);
     const [set] = await kernelAddresses(node, nic.name);
-    t.true(set?.dynamic === true && set.valid_life_time <= 3600, 'the kernel takes it away by itself');
+    t.true(set?.dynamic === true && set.valid_life_time <= 3600, 'the address expires in the kernel');
   }
   t.regex(await node.run('ip', ['route']), /10\.99\.0\.0\/16 via 10\.10\.0\.1/);
   t.regex(dnsmasq.log, /client provides name: n1/);
   await agent.stop();
-  for (const { address } of nics) await dnsmasq.says(new RegExp(`DHCPRELEASE\\(eth\\d\\) ${address}`));
+  for (const { address } of nics) await dnsmasq.waitForLog(new RegExp(`DHCPRELEASE\\(eth\\d\\) ${address}`));
   for (const { name } of nics) t.deepEqual(await kernelAddresses(node, name), []);
 });
 
-test.serial('without a server a NIC has a link-local address; when one comes it gets a lease', async (t) => {
+test.serial('a NIC uses a link-local address until a DHCP server appears', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   await node.plug('eth0', 0);
@@ -60,7 +61,7 @@ test.serial('without a server a NIC has a link-local address; when one comes it 
   await kernelHas(node, 'eth0', [nic?.address]);
 });
 
-test.serial('of two servers one is chosen, and only its lease is used', async (t) => {
+test.serial('with two servers, only the lease of one is used', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   const other = lan.host('other');
@@ -75,10 +76,10 @@ test.serial('of two servers one is chosen, and only its lease is used', async (t
   await kernelHas(node, 'eth0', [nic?.address]);
 });
 
-test.serial('a server that dies: the lease runs out, the address goes; it comes back: a lease again', async (t) => {
-  await using room = await leasedNode({ faster: FASTER, ...NO_FALLBACK });
-  const { server, node, dnsmasq, agent } = room;
-  await dnsmasq.says(/(DHCPACK[\s\S]*){3}/);
+test.serial('the address is removed when its lease expires, and leased again when the server returns', async (t) => {
+  await using setup = await leasedNode({ faster: FASTER, ...NO_FALLBACK });
+  const { server, node, dnsmasq, agent } = setup;
+  await dnsmasq.waitForLog(/(DHCPACK[\s\S]*){3}/);
   t.false(
     agent.events.some(({ event }) => event === 'nic.lease-lost'),
     'renewals keep the lease',
@@ -92,7 +93,7 @@ test.serial('a server that dies: the lease runs out, the address goes; it comes 
   await kernelHas(node, 'eth0', [again.address]);
 });
 
-test.serial('where the server is gone for good, another one takes the lease over before it ends', async (t) => {
+test.serial('another server takes over the lease of a dead server before it expires', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   const other = lan.host('other');
@@ -106,13 +107,13 @@ test.serial('where the server is gone for good, another one takes the lease over
   const [after] = await agent.until((nics) => nics[0]?.server === '10.10.0.2');
   t.is(after?.address, before?.address);
   t.false(agent.events.some(({ event }) => event === 'nic.lease-lost'));
-  await second.says(new RegExp(`DHCPACK\\(eth0\\) ${before?.address}`));
+  await second.waitForLog(new RegExp(`DHCPACK\\(eth0\\) ${before?.address}`));
 });
 
-test.serial('a server that says no: the old address goes, one of the new range comes', async (t) => {
-  // The other server must be there before the lease is over, on a slow PC too.
-  await using room = await leasedNode({ faster: FASTER / 5, ...NO_FALLBACK });
-  const { server, node, dnsmasq: before, agent } = room;
+test.serial('after a NAK the old address is replaced by one from the new range', async (t) => {
+  // The second server must be up before the lease expires, even on a slow PC.
+  await using setup = await leasedNode({ faster: FASTER / 5, ...NO_FALLBACK });
+  const { server, node, dnsmasq: before, agent } = setup;
   await before[Symbol.asyncDispose]();
   await using _after = await Dnsmasq.start(server, [OTHER_RANGE]);
   await agent.event(({ event }) => event === 'nic.nak');
@@ -121,7 +122,7 @@ test.serial('a server that says no: the old address goes, one of the new range c
   t.pass();
 });
 
-test.serial('an address somebody else has is declined, and another one taken', async (t) => {
+test.serial('an address that another machine uses is declined, and another one is leased', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   const squatter = lan.host('squatter');
@@ -134,14 +135,14 @@ test.serial('an address somebody else has is declined, and another one taken', a
   t.is(conflict.address, '10.10.0.60');
   const [nic] = await agent.until(leased(1));
   t.not(nic?.address, '10.10.0.60');
-  await dnsmasq.says(/DHCPDECLINE\(eth0\) 10\.10\.0\.60/);
+  await dnsmasq.waitForLog(/DHCPDECLINE\(eth0\) 10\.10\.0\.60/);
 });
 
-test.serial("where our own client hears nobody, busybox's gets the lease, says so, and gives it back", async (t) => {
+test.serial("busybox's client obtains and releases the lease when our own client gets no reply", async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   await node.plug('eth0', 0);
-  // What our socket would get is dropped; busybox's client looks at the card itself, before the filter.
+  // The filter drops the replies to our UDP socket. busybox's client uses a packet socket, which precedes the filter.
   const nft = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
   const filter = (rules: string) => node.run(nft.file, [...nft.args, rules]);
   await filter(
@@ -152,7 +153,7 @@ test.serial("where our own client hears nobody, busybox's gets the lease, says s
   await agent.event(({ event }) => event === 'nic.fallback');
   const lease = await agent.event(({ event }) => event === 'nic.lease');
   t.is(lease.engine, 'udhcpc');
-  t.regex(lease.text ?? '', /got by busybox's client/);
+  t.regex(lease.text ?? '', /obtained by busybox's client/);
   const [nic] = await agent.until(leased(1));
   t.like(nic, { engine: 'udhcpc', address: lease.address, server: '10.10.0.1', router: '10.10.0.1' });
   await kernelHas(node, 'eth0', [lease.address]);
@@ -160,6 +161,6 @@ test.serial("where our own client hears nobody, busybox's gets the lease, says s
   t.true((set?.valid_life_time ?? 9999) <= 120);
   await filter('delete table ip t');
   await agent.stop();
-  await dnsmasq.says(new RegExp(`DHCPRELEASE\\(eth0\\) ${lease.address}`));
+  await dnsmasq.waitForLog(new RegExp(`DHCPRELEASE\\(eth0\\) ${lease.address}`));
   t.deepEqual(await kernelAddresses(node, 'eth0'), []);
 });

@@ -1,3 +1,4 @@
+// Tests the NIC service on a test LAN with invalid DHCP replies, floods and address conflicts.
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -9,7 +10,7 @@ import { Dnsmasq } from '../helpers/dnsmasq.ts';
 import type { LanHost } from '../helpers/lan.ts';
 import { NicAgent } from '../helpers/nic-agent.ts';
 
-/** A UDP socket of another machine on the LAN. */
+/** Opens a UDP socket on another host of the LAN. */
 function socketOf(host: LanHost, port: number): Socket {
   return host.namespace.run(() => {
     const socket = createSocket('udp4');
@@ -25,7 +26,7 @@ async function sendTo(socket: Socket, port: number, bytes: Buffer, address = '10
   });
 }
 
-/** Garbage of every kind: noise, noise behind a right header, a right message cut or for somebody else. */
+/** Returns random bytes, random bytes behind a valid header, a reply for another client, or a truncated reply. */
 function garbage(i: number): Buffer {
   const noise = randomBytes(1 + ((i * 7) % 700));
   if (i % 4 === 0 || noise.length < 300) return noise;
@@ -35,54 +36,51 @@ function garbage(i: number): Buffer {
   return i % 4 === 1 ? noise : i % 4 === 2 ? reply : reply.subarray(0, 200 + (i % 60));
 }
 
-test.serial(
-  'a liar answers every DISCOVER with garbage and absurd grants: none is used, the real lease is',
-  async (t) => {
-    const { lan, server, node } = await dhcpLan();
-    await using _ = lan;
-    await node.plug('eth0', 0);
-    const host = lan.host('liar');
-    await host.plug('eth0', 0, '10.10.0.66/24');
-    const liar = socketOf(host, 67);
-    let asked = 0;
-    liar.on('message', (question) => {
-      asked++;
-      const xid = question.readUInt32BE(4);
-      const mac = question
-        .subarray(28, 34)
-        .toString('hex')
-        .replace(/..(?!$)/g, '$&:');
-      const real = { xid, mac, type: 2, server: '10.10.0.66', address: '10.10.0.77' } as const;
-      const lies = [
-        dhcpReply({ ...real, address: '0.0.0.0' }),
-        dhcpReply({ ...real, address: '127.0.0.1' }),
-        dhcpReply({ ...real, address: '255.255.255.255' }),
-        dhcpReply({ ...real, mask: '255.0.255.0' }),
-        dhcpReply({ ...real, mask: '0.0.0.0' }),
-        dhcpReply({ ...real, leaseSeconds: 0 }),
-        dhcpReply({ ...real, options: { 54: undefined } }),
-        dhcpReply({ ...real, xid: (xid ^ 1) >>> 0 }),
-        dhcpReply({ ...real, mac: '02:00:00:00:00:99' }),
-        dhcpReply({ ...real, type: 5 }),
-        dhcpReply({ ...real, type: 6 }),
-        dhcpReply({ ...real, op: 1 }),
-        dhcpReply({ ...real, cookie: 0 }),
-        ...Array.from({ length: 50 }, (__, i) => garbage(i)),
-      ];
-      for (const lie of lies) void sendTo(liar, 68, lie);
-    });
-    await using agent = NicAgent.start(node, { faster: FASTER, ...NO_FALLBACK });
-    while (asked < 4) await once(liar, 'message');
-    t.false(agent.nics.some(({ address }) => address?.startsWith('10.')));
-    await using _server = await Dnsmasq.start(server, [SHORT]);
-    const [nic] = await agent.until(leased(1));
-    t.is(nic?.server, '10.10.0.1');
-    await kernelHas(node, 'eth0', [nic?.address]);
-    liar.close();
-  },
-);
+test.serial('garbage and invalid offers from a rogue server are ignored, and the real lease is used', async (t) => {
+  const { lan, server, node } = await dhcpLan();
+  await using _ = lan;
+  await node.plug('eth0', 0);
+  const host = lan.host('liar');
+  await host.plug('eth0', 0, '10.10.0.66/24');
+  const rogue = socketOf(host, 67);
+  let asked = 0;
+  rogue.on('message', (request) => {
+    asked++;
+    const xid = request.readUInt32BE(4);
+    const mac = request
+      .subarray(28, 34)
+      .toString('hex')
+      .replace(/..(?!$)/g, '$&:');
+    const real = { xid, mac, type: 2, server: '10.10.0.66', address: '10.10.0.77' } as const;
+    const badReplies = [
+      dhcpReply({ ...real, address: '0.0.0.0' }),
+      dhcpReply({ ...real, address: '127.0.0.1' }),
+      dhcpReply({ ...real, address: '255.255.255.255' }),
+      dhcpReply({ ...real, mask: '255.0.255.0' }),
+      dhcpReply({ ...real, mask: '0.0.0.0' }),
+      dhcpReply({ ...real, leaseSeconds: 0 }),
+      dhcpReply({ ...real, options: { 54: undefined } }),
+      dhcpReply({ ...real, xid: (xid ^ 1) >>> 0 }),
+      dhcpReply({ ...real, mac: '02:00:00:00:00:99' }),
+      dhcpReply({ ...real, type: 5 }),
+      dhcpReply({ ...real, type: 6 }),
+      dhcpReply({ ...real, op: 1 }),
+      dhcpReply({ ...real, cookie: 0 }),
+      ...Array.from({ length: 50 }, (__, i) => garbage(i)),
+    ];
+    for (const reply of badReplies) void sendTo(rogue, 68, reply);
+  });
+  await using agent = NicAgent.start(node, { faster: FASTER, ...NO_FALLBACK });
+  while (asked < 4) await once(rogue, 'message');
+  t.false(agent.nics.some(({ address }) => address?.startsWith('10.')));
+  await using _server = await Dnsmasq.start(server, [SHORT]);
+  const [nic] = await agent.until(leased(1));
+  t.is(nic?.server, '10.10.0.1');
+  await kernelHas(node, 'eth0', [nic?.address]);
+  rogue.close();
+});
 
-test.serial('a flood on ports 67 and 68: the lease stays, and a card that comes meanwhile gets one', async (t) => {
+test.serial('a flood on ports 67 and 68 neither breaks a lease nor keeps a new NIC from getting one', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   await node.plug('eth0', 0);
@@ -110,7 +108,7 @@ test.serial('a flood on ports 67 and 68: the lease stays, and a card that comes 
   await kernelHas(node, 'eth0', [before?.address]);
 });
 
-test.serial('one claim of our address is answered and changes nothing; who goes on claiming it gets it', async (t) => {
+test.serial('the address is defended against one conflicting claim, and given up after repeated claims', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   await node.plug('eth0', 0);
@@ -119,15 +117,15 @@ test.serial('one claim of our address is answered and changes nothing; who goes 
   const [before] = await agent.until(leased(1));
   const squatter = lan.host('squatter');
   await squatter.plug('eth0', 0, `${before?.address}/24`);
-  // Asking for somebody's MAC says first whose the own address is.
+  // Sending to an unknown neighbour causes an ARP request, which carries the squatter's own address.
   const socket = socketOf(squatter, 9);
   let next = 160;
   const claim = () => sendTo(socket, 9, Buffer.from('?'), `10.10.0.${next++}`);
   await claim();
-  await dnsmasq.says(/(DHCPACK[\s\S]*){3}/);
+  await dnsmasq.waitForLog(/(DHCPACK[\s\S]*){3}/);
   t.false(
     agent.events.some(({ event }) => event === 'nic.conflict'),
-    'defended',
+    'the address was defended',
   );
   const conflict = agent.event(({ event }) => event === 'nic.conflict');
   let lost = false;
@@ -138,7 +136,7 @@ test.serial('one claim of our address is answered and changes nothing; who goes 
   lost = true;
   await claiming;
   socket.close();
-  await dnsmasq.says(new RegExp(`DHCPDECLINE\\(eth0\\) ${before?.address}`));
+  await dnsmasq.waitForLog(new RegExp(`DHCPDECLINE\\(eth0\\) ${before?.address}`));
   const [after] = await agent.until((nics) => leased(1)(nics) && nics[0]?.address !== before?.address);
   await kernelHas(node, 'eth0', [after?.address]);
 });

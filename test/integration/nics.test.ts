@@ -1,3 +1,4 @@
+// Tests a node's NIC service in network namespaces: carrier changes, hotplug, restarts and fixed addresses.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -7,25 +8,22 @@ import { dhcpLan, FASTER, kernelHas, leased, leasedNode, NO_FALLBACK, SHORT } fr
 import { Dnsmasq } from '../helpers/dnsmasq.ts';
 import { NicAgent } from '../helpers/nic-agent.ts';
 
-test.serial(
-  'a cable pulled out takes the address with it; plugged in again, the same address comes back',
-  async (t) => {
-    await using room = await leasedNode();
-    const { lan, node, dnsmasq, agent, first } = room;
-    await kernelHas(node, 'eth0', [first?.address]);
-    await lan.switch('link set p2 down');
-    await agent.event(({ event }) => event === 'nic.link-down');
-    await kernelHas(node, 'eth0', []);
-    const discovers = dnsmasq.log.match(/DHCPDISCOVER/g)?.length;
-    const from = agent.events.length;
-    await lan.switch('link set p2 up');
-    const again = await agent.event(({ event }) => event === 'nic.lease', from);
-    t.is(again.address, first?.address);
-    t.is(dnsmasq.log.match(/DHCPDISCOVER/g)?.length, discovers, 'asked for by INIT-REBOOT');
-  },
-);
+test.serial('unplugging the cable removes the address, and plugging it in restores the same one', async (t) => {
+  await using setup = await leasedNode();
+  const { lan, node, dnsmasq, agent, first } = setup;
+  await kernelHas(node, 'eth0', [first?.address]);
+  await lan.switch('link set p2 down');
+  await agent.event(({ event }) => event === 'nic.link-down');
+  await kernelHas(node, 'eth0', []);
+  const discovers = dnsmasq.log.match(/DHCPDISCOVER/g)?.length;
+  const from = agent.events.length;
+  await lan.switch('link set p2 up');
+  const again = await agent.event(({ event }) => event === 'nic.lease', from);
+  t.is(again.address, first?.address);
+  t.is(dnsmasq.log.match(/DHCPDISCOVER/g)?.length, discovers, 'the address was requested with INIT-REBOOT');
+});
 
-test.serial('a NIC without cable and one without server hold up no other', async (t) => {
+test.serial('NICs without a cable or a server do not delay the other NICs', async (t) => {
   const { lan, server, node } = await dhcpLan(2);
   await using _ = lan;
   await using _dnsmasq = await Dnsmasq.start(server, [SHORT]);
@@ -35,7 +33,7 @@ test.serial('a NIC without cable and one without server hold up no other', async
     ['eth2', 0],
   ] as const)
     await node.plug(nic, segment);
-  // server: p1, p2; node: p3 (cable out), p4 (nobody serves there), p5
+  // The server has ports p1 and p2. The node has p3 (unplugged), p4 (a segment without DHCP) and p5.
   await lan.switch('link set p3 down');
   await using agent = NicAgent.start(node, NO_FALLBACK);
   const [unplugged, unserved, served] = await agent.until(leased(1));
@@ -44,9 +42,9 @@ test.serial('a NIC without cable and one without server hold up no other', async
   t.like(served, { name: 'eth2', state: 'BOUND' });
 });
 
-test.serial('an agent that died and is started again keeps the address, without a gap', async (t) => {
-  await using room = await leasedNode();
-  const { node, dnsmasq, agent, first } = room;
+test.serial('an agent that restarts after a crash keeps the address without interruption', async (t) => {
+  await using setup = await leasedNode();
+  const { node, dnsmasq, agent, first } = setup;
   await kernelHas(node, 'eth0', [first?.address]);
   await agent.kill();
   const watcher = node.namespace.run(() => spawn('ip', ['-o', 'monitor', 'address']));
@@ -61,42 +59,45 @@ test.serial('an agent that died and is started again keeps the address, without 
   t.is(dnsmasq.log.match(/DHCPDISCOVER/g)?.length, 1);
 });
 
-test.serial('a NIC that comes later gets a lease; fixed addresses need no server; bad ones are told', async (t) => {
-  const { lan, server, node } = await dhcpLan(2);
-  await using _ = lan;
-  await using _dnsmasq = await Dnsmasq.start(server, [SHORT]);
-  await node.plug('eth1', 1);
-  const addresses = ['eth1:10.11.0.7/24:10.11.0.1', 'eth2:nonsense', 'eth9:10.12.0.1/24'];
-  await using agent = NicAgent.start(node, { addresses });
-  const [fixed] = await agent.until((nics) => nics[0]?.state === 'static' && nics[0].address !== undefined);
-  t.like(fixed, { address: '10.11.0.7', prefix: 24, router: '10.11.0.1' });
-  const told = agent.events.findLast(({ checks }) => checks)?.checks?.map(({ text }) => text);
-  t.deepEqual(told, ["'nonsense' is no address", 'an address is set for eth9, which is not there']);
-  await node.plug('eth0', 0);
-  await agent.until(leased(1));
-  await kernelHas(node, 'eth1', ['10.11.0.7']);
-  t.regex(await node.run('ip', ['route']), /default via 10\.11\.0\.1 dev eth1/);
-  await node.unplug('eth0');
-  const left = await agent.until((nics) => nics.length === 1);
-  t.is(left[0]?.name, 'eth1');
-});
+test.serial(
+  'a hotplugged NIC gets a lease, a fixed address needs no server, and invalid ones are reported',
+  async (t) => {
+    const { lan, server, node } = await dhcpLan(2);
+    await using _ = lan;
+    await using _dnsmasq = await Dnsmasq.start(server, [SHORT]);
+    await node.plug('eth1', 1);
+    const addresses = ['eth1:10.11.0.7/24:10.11.0.1', 'eth2:nonsense', 'eth9:10.12.0.1/24'];
+    await using agent = NicAgent.start(node, { addresses });
+    const [fixed] = await agent.until((nics) => nics[0]?.state === 'static' && nics[0].address !== undefined);
+    t.like(fixed, { address: '10.11.0.7', prefix: 24, router: '10.11.0.1' });
+    const problems = agent.events.findLast(({ checks }) => checks)?.checks?.map(({ text }) => text);
+    t.deepEqual(problems, ["'nonsense' is no address", 'an address is set for eth9, but there is no such NIC']);
+    await node.plug('eth0', 0);
+    await agent.until(leased(1));
+    await kernelHas(node, 'eth1', ['10.11.0.7']);
+    t.regex(await node.run('ip', ['route']), /default via 10\.11\.0\.1 dev eth1/);
+    await node.unplug('eth0');
+    const left = await agent.until((nics) => nics.length === 1);
+    t.is(left[0]?.name, 'eth1');
+  },
+);
 
-test.serial('an address typed at the node takes the place of the lease, which is given back, and stays', async (t) => {
-  await using room = await leasedNode();
-  const { node, dnsmasq, agent, first: before } = room;
+test.serial('an address typed at the console replaces and releases the lease, and survives a restart', async (t) => {
+  await using setup = await leasedNode();
+  const { node, dnsmasq, agent, first: before } = setup;
   agent.setAddress('eth0', '10.10.0.9/24', '10.10.0.1');
   await agent.until((nics) => nics[0]?.address === '10.10.0.9');
   await kernelHas(node, 'eth0', ['10.10.0.9']);
-  await dnsmasq.says(new RegExp(`DHCPRELEASE\\(eth0\\) ${before?.address}`));
+  await dnsmasq.waitForLog(new RegExp(`DHCPRELEASE\\(eth0\\) ${before?.address}`));
   agent.setAddress('eth7', '10.10.0.9/24');
-  t.regex((await agent.event(({ event }) => event === 'refused')).text ?? '', /there is no network card 'eth7'/);
+  t.regex((await agent.event(({ event }) => event === 'refused')).text ?? '', /there is no NIC 'eth7'/);
   await agent.kill();
-  await using again = NicAgent.start(node, {}, agent.folder);
-  const [kept] = await again.until((nics) => nics[0]?.address !== undefined);
-  t.like(kept, { state: 'static', address: '10.10.0.9' });
+  await using again = NicAgent.start(node, {}, agent.directory);
+  const [restored] = await again.until((nics) => nics[0]?.address !== undefined);
+  t.like(restored, { state: 'static', address: '10.10.0.9' });
 });
 
-test.serial('a fixed address another machine has is not taken until it is free', async (t) => {
+test.serial('a fixed address is not used while another machine has it', async (t) => {
   const { lan, node } = await dhcpLan();
   await using _ = lan;
   const squatter = lan.host('squatter');
@@ -104,14 +105,14 @@ test.serial('a fixed address another machine has is not taken until it is free',
   await node.plug('eth0', 0);
   await using agent = NicAgent.start(node, { faster: FASTER, addresses: ['eth0:10.10.0.7/24'] });
   const conflict = await agent.event(({ event }) => event === 'nic.conflict');
-  t.regex(conflict.text ?? '', /somebody else uses 10\.10\.0\.7; waiting until it is free/);
+  t.regex(conflict.text ?? '', /another machine uses 10\.10\.0\.7; waiting until it is free/);
   await agent.until((nics) => nics[0]?.state === 'conflict' && nics[0].address === undefined);
   await squatter.unplug('eth0');
   await agent.until((nics) => nics[0]?.state === 'static' && nics[0].address === '10.10.0.7');
   await kernelHas(node, 'eth0', ['10.10.0.7']);
 });
 
-test.serial('with plumpos.nodhcp no server is asked, and nothing is sent', async (t) => {
+test.serial('with plumpos.nodhcp no DHCP request is sent', async (t) => {
   const { lan, server, node } = await dhcpLan();
   await using _ = lan;
   await node.plug('eth0', 0);
@@ -127,7 +128,7 @@ test.serial('with plumpos.nodhcp no server is asked, and nothing is sent', async
 });
 
 test.serial(
-  'name, name servers and domain come from the server; a node nobody names has its first MAC’s name',
+  'the host name, name servers and domain come from DHCP, and the default name comes from the first MAC',
   async (t) => {
     const { lan, server, node } = await dhcpLan();
     await using _ = lan;
@@ -138,7 +139,10 @@ test.serial(
     const options = ['dhcp-option=option:dns-server,10.10.0.1,10.10.0.2', 'dhcp-option=option:domain-name,example.org'];
     await using before = await Dnsmasq.start(server, [SHORT, ...options]);
     await using agent = NicAgent.start(node);
-    const files = { resolver: path.join(agent.folder, 'resolv.conf'), hostname: path.join(agent.folder, 'hostname') };
+    const files = {
+      resolver: path.join(agent.directory, 'resolv.conf'),
+      hostname: path.join(agent.directory, 'hostname'),
+    };
     const read = (file: string) => readFileSync(file, 'utf8');
     await agent.until(leased(2));
     await agent.stop();

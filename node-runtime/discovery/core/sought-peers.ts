@@ -1,28 +1,35 @@
-/** A card a peer may be reached through. */
-export interface WayOut {
+// Distributes the unicast announcements for the addresses of a map over NICs and rounds.
+
+/** A NIC through which a peer may be reachable. */
+export interface OutgoingNic {
   readonly name: string;
   readonly address: string;
   readonly prefix: number;
   readonly router?: string;
 }
 
-/** Most addresses told in one turn: a long list takes several. */
-const MAX_AT_ONCE = 64;
+/** The maximum number of unicasts per round. A longer list takes several rounds. */
+const BATCH_SIZE = 64;
 
-/** Of listed addresses those to be told through one card: each by the card on its segment, else by the first with a router. */
-export function soughtThrough(nic: string, addresses: readonly string[], nics: readonly WayOut[]): string[] {
-  const otherwise = nics.find(({ router }) => router !== undefined) ?? nics[0];
-  return addresses.filter((address) => (nics.find((one) => isOn(address, one)) ?? otherwise)?.name === nic);
+/**
+ * Selects the addresses to contact through `nic`. Each address uses the NIC on its subnet, or else the first NIC that
+ * has a router.
+ */
+export function soughtThrough(nic: string, addresses: readonly string[], nics: readonly OutgoingNic[]): string[] {
+  const fallback = nics.find(({ router }) => router !== undefined) ?? nics[0];
+  return addresses.filter(
+    (address) => (nics.find((candidate) => isOnSubnet(address, candidate)) ?? fallback)?.name === nic,
+  );
 }
 
-/** The part of a list whose turn it is. */
-export function partOf(addresses: readonly string[], turn: number): readonly string[] {
-  const parts = Math.ceil(addresses.length / MAX_AT_ONCE);
-  const from = parts === 0 ? 0 : (turn % parts) * MAX_AT_ONCE;
-  return addresses.slice(from, from + MAX_AT_ONCE);
+/** Returns the batch of addresses for this round. */
+export function batchOf(addresses: readonly string[], round: number): readonly string[] {
+  const parts = Math.ceil(addresses.length / BATCH_SIZE);
+  const from = parts === 0 ? 0 : (round % parts) * BATCH_SIZE;
+  return addresses.slice(from, from + BATCH_SIZE);
 }
 
-function isOn(address: string, { address: own, prefix }: WayOut): boolean {
+function isOnSubnet(address: string, { address: own, prefix }: OutgoingNic): boolean {
   const size = 2 ** (32 - prefix);
   return Math.floor(number(address) / size) === Math.floor(number(own) / size);
 }

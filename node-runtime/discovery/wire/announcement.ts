@@ -1,17 +1,18 @@
+// The types and constants of the SSDP messages that members exchange.
 import type { Endpoint } from '../../model/member.ts';
 
-/** What a message is: a member says that it is there, that it goes, asks who is there, or answers such a question. */
+/** A member announces its presence or its departure, searches for members, or responds to a search. */
 export type AnnouncementKind = 'alive' | 'bye' | 'search' | 'response';
 
-/** How the sender sent it: tells the receiver, who cannot see it, whether multicast got through. */
+/** How the message was sent. The receiver cannot see that, and needs it to know whether multicast works. */
 export type Via = 'multicast' | 'broadcast' | 'unicast';
 
-/** What a member says of itself on a LAN. */
+/** The data that a member announces about itself. */
 export interface AnnouncedSelf {
   readonly protocol: number;
-  /** WireGuard public key, base64: the identity. */
+  /** The WireGuard public key in base64, which is the member's identity. */
   readonly publicKey: string;
-  /** UDP port of its WireGuard, on all its addresses. */
+  /** The UDP port of its WireGuard interface, on all its addresses. */
   readonly port: number;
   readonly name: string;
   readonly image: string;
@@ -21,16 +22,16 @@ export interface AnnouncedSelf {
 export interface Announcement extends AnnouncedSelf {
   readonly kind: AnnouncementKind;
   readonly via: Via;
-  /** Addresses it says it has. */
+  /** The addresses that the sender claims to have. */
   readonly endpoints: readonly Endpoint[];
-  /** New at every start of the sender's agent. */
+  /** A random ID that changes at every start of the sender's agent. */
   readonly bootId: string;
-  /** Rises with every message of that start. */
+  /** Increases with every message of one boot ID. */
   readonly seq: number;
 }
 
-/** The service all members offer and look for (ST, NT). */
+/** The SSDP service type that all members offer and search for (the ST and NT headers). */
 export const SERVICE = 'urn:plumpos:service:member:1';
 
-/** Most LAN addresses one message names. */
+/** The maximum number of LAN addresses in one message. */
 export const MAX_ENDPOINTS = 8;

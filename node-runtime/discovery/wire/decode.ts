@@ -1,3 +1,4 @@
+// The strict decoder for SSDP messages whose signature has been verified.
 import { PlumpError } from '../../base/errors.ts';
 import { isHostAddress } from '../../model/ipv4.ts';
 import { type Endpoint, PROTOCOL } from '../../model/member.ts';
@@ -10,25 +11,25 @@ const START_LINES: Readonly<Record<string, 'notify' | 'search' | 'response'>> = 
   'HTTP/1.1 200 OK': 'response',
 };
 
-/** Lines of SSDP itself that say nothing to us; anything else unknown is refused. */
-const SSDP_LINES = new Set(['HOST', 'USN', 'LOCATION', 'CACHE-CONTROL', 'SERVER', 'DATE', 'EXT', 'MAN', 'MX']);
-const SERVICE_LINES = { notify: 'NT', search: 'ST', response: 'ST' } as const;
+/** Standard SSDP headers that are ignored. Any other unknown header is rejected. */
+const IGNORED_HEADERS = new Set(['HOST', 'USN', 'LOCATION', 'CACHE-CONTROL', 'SERVER', 'DATE', 'EXT', 'MAN', 'MX']);
+const SERVICE_HEADERS = { notify: 'NT', search: 'ST', response: 'ST' } as const;
 
 /**
- * Decodes a message whose signature was checked. Strict: one of three first lines, every line `NAME: value` in printable
- * ASCII and once only, every value by its pattern, no line it does not know.
- * @throws PlumpError PLUMP_PROTOCOL naming the line that is wrong.
+ * Decodes a verified message. It must begin with one of three start lines. Each header must be known, appear once, have
+ * the form `NAME: value` in printable ASCII, and match its pattern.
+ * @throws PlumpError PLUMP_PROTOCOL that names the invalid line
  */
 export function decodeAnnouncement(message: Buffer): Announcement {
   const text = message.toString('latin1');
   const [first = '', ...lines] = text.slice(0, -4).split('\r\n');
   const form = START_LINES[first];
-  if (form === undefined || !text.endsWith('\r\n\r\n')) throw refused('first line');
+  if (form === undefined || !text.endsWith('\r\n\r\n')) throw invalid('start line or message end');
   const fields = readFields(lines);
-  if (take(fields, SERVICE_LINES[form], /^.{1,64}$/) !== SERVICE) throw refused(SERVICE_LINES[form]);
+  if (take(fields, SERVICE_HEADERS[form], /^.{1,64}$/) !== SERVICE) throw invalid(SERVICE_HEADERS[form]);
   const [bootId = '', seq = ''] = take(fields, 'X-PLUMP-SEQ', /^[\w-]{11}\.[1-9]\d{0,14}$/).split('.');
   const port = Number(take(fields, 'X-PLUMP-PORT', /^[1-9]\d{0,4}$/));
-  if (port > 65535) throw refused('X-PLUMP-PORT');
+  if (port > 65535) throw invalid('X-PLUMP-PORT');
   const announcement = {
     kind: kindOf(form, fields),
     via: take(fields, 'X-PLUMP-VIA', /^(multicast|broadcast|unicast)$/) as Via,
@@ -50,30 +51,33 @@ function readFields(lines: readonly string[]): Map<string, string> {
   const fields = new Map<string, string>();
   for (const line of lines) {
     const [, name, value] = /^([A-Z][A-Z-]{0,31}): ?([\x20-\x7e]*)$/.exec(line) ?? [];
-    if (name === undefined || value === undefined) throw refused('a line that is not NAME: value');
-    if (fields.has(name)) throw refused(`${name}, which is there twice`);
+    if (name === undefined || value === undefined) throw invalid('header line, expected NAME: value');
+    if (fields.has(name)) throw invalid(`${name}, which appears twice`);
     fields.set(name, value);
   }
   return fields;
 }
 
-/** The value of one line, taken out so that what is left over is unknown. */
+/** Returns a header's value and removes the header, so that only unknown headers remain at the end. */
 function take(fields: Map<string, string>, name: string, pattern: RegExp): string {
   const value = fields.get(name);
-  if (value === undefined || !pattern.test(value)) throw refused(name);
+  if (value === undefined || !pattern.test(value)) throw invalid(name);
   fields.delete(name);
   return value;
 }
 
-/** Another protocol may say more in lines of its own: such a member is listed as incompatible, by what we do understand. */
+/**
+ * A member with another protocol version may send extra X-PLUMP headers. They are tolerated, so that the member can be
+ * listed as incompatible.
+ */
 function refuseUnknown(fields: Map<string, string>, protocol: number): void {
   for (const name of fields.keys())
-    if (!SSDP_LINES.has(name) && !(protocol !== PROTOCOL && name.startsWith('X-PLUMP-'))) throw refused(name);
+    if (!IGNORED_HEADERS.has(name) && !(protocol !== PROTOCOL && name.startsWith('X-PLUMP-'))) throw invalid(name);
 }
 
 function publicKey(fields: Map<string, string>): string {
   const key = take(fields, 'X-PLUMP-KEY', /^.{44}$/);
-  if (!isWireGuardKey(key)) throw refused('X-PLUMP-KEY');
+  if (!isWireGuardKey(key)) throw invalid('X-PLUMP-KEY');
   return key;
 }
 
@@ -83,16 +87,16 @@ function kindOf(form: 'notify' | 'search' | 'response', fields: Map<string, stri
 }
 
 function endpoints(text: string, port: number): Endpoint[] {
-  const words = text === '' ? [] : text.split(' ');
-  if (words.length > MAX_ENDPOINTS) throw refused('X-PLUMP-LAN');
-  return words.map((word) => {
-    const [address = '', length = ''] = word.split('/');
-    if (!isHostAddress(address) || !/^([1-9]|[12]\d|3[0-2])$/.test(length) || word.split('/').length !== 2)
-      throw refused('X-PLUMP-LAN');
+  const cidrs = text === '' ? [] : text.split(' ');
+  if (cidrs.length > MAX_ENDPOINTS) throw invalid('X-PLUMP-LAN');
+  return cidrs.map((cidr) => {
+    const [address = '', length = ''] = cidr.split('/');
+    if (!isHostAddress(address) || !/^([1-9]|[12]\d|3[0-2])$/.test(length) || cidr.split('/').length !== 2)
+      throw invalid('X-PLUMP-LAN');
     return { address, prefix: Number(length), port };
   });
 }
 
-function refused(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `announcement refused: ${what}`);
+function invalid(what: string): PlumpError {
+  return new PlumpError('PLUMP_PROTOCOL', `cannot decode an SSDP announcement: invalid ${what}`);
 }

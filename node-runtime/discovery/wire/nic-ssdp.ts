@@ -1,3 +1,4 @@
+// Signed SSDP on one NIC, built on the `node-ssdp` package.
 import { createHash } from 'node:crypto';
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import ssdp from 'node-ssdp';
@@ -9,25 +10,24 @@ import { RateLimiter } from './rate-limiter.ts';
 import { sign } from './signature.ts';
 import { noCounts, type SsdpCounts, type Verifier, verify } from './verifier.ts';
 
-/** What one NIC's SSDP needs. */
 export interface NicSsdpOptions {
   readonly nic: string;
-  /** The NIC's own IPv4 address: what the multicast group is joined on. */
+  /** The NIC's IPv4 address, on which the multicast group is joined. */
   readonly address: string;
   readonly verifier: Verifier;
   readonly clock: Clock;
-  /** Descriptor of a bound UDP socket that hears and sends on this NIC only, may broadcast, and shares its port. */
+  /** Returns the descriptor of a UDP socket that is bound to this NIC, may broadcast, and shares its port. */
   openDeviceSocket(nic: string, port: number): number;
-  /** Lets the kernel drop what arrives at this descriptor, or no longer. */
+  /** Makes the kernel drop all packets for this descriptor, or deliver them again. */
   muteSocket(fd: number, muted: boolean): void;
-  /** What to say now. */
+  /** Returns the data to announce. */
   self(): AnnouncedSelf & { readonly endpoints: readonly Endpoint[] };
-  /** The next counter of this start; one sequence for all NICs. */
+  /** Returns the next sequence number. All NICs share one sequence. */
   nextSeq(): number;
   /** How long to wait before answering a search, or undefined to leave the answer to others. */
   answerDelayMs(): number | undefined;
   onAnnouncement(announcement: Announcement, from: { readonly address: string; readonly nic: string }): void;
-  /** The socket or the group is gone, or could not be had. */
+  /** Called when the socket or the group membership fails. */
   onFault(error: Error): void;
 }
 
@@ -38,7 +38,7 @@ interface Header {
 }
 type Sent = (error?: Error | null) => void;
 
-/** What we use and replace of `node-ssdp` 4.0.1, beyond what its types tell. */
+/** The internals of `node-ssdp` 4.0.1 that we call or override. Its type declarations omit them. */
 interface Package {
   sockets: Record<string, Socket> | null;
   start(): Promise<void>;
@@ -52,33 +52,36 @@ interface Package {
   _stop(): void;
 }
 const Server = ssdp.Server as unknown as new (options: ssdp.ServerOptions & { customLogger(): void }) => Package;
-/** The client's search, sent from the server's socket: one socket per NIC, and answers come to a port that is open. */
+/**
+ * The client's search method is called on the server, so that each NIC needs only one socket and responses arrive on an
+ * open port.
+ */
 const client = ssdp.Client.prototype as unknown as { search(this: Package, service: string): void };
 
 const MAX_ANSWERS_WAITING = 256;
-/** Beyond so many messages in a second, ours or not, nothing more is read until the second is over. */
+/** After this many packets of any kind in one second, the socket is muted for the rest of that second. */
 export const MAX_READ = 2000;
 const SECOND_MS = 1000;
 const BROADCAST = '255.255.255.255';
 const GROUP = '239.255.255.250';
 
 /**
- * SSDP on one NIC: `node-ssdp` with the parts replaced that do not fit several NICs or hostile neighbours. Its sockets
- * (one device-bound socket instead of N wildcard ones that answer N × N times), its loop (ours follows the size of the
- * cluster), its sending (signed) and its receiving (verified before a byte is parsed).
+ * Overrides the parts of `node-ssdp` that do not suit several NICs or a hostile LAN. It uses one device-bound socket
+ * instead of N wildcard sockets, which would answer N × N times. The caller schedules announcements by cluster size.
+ * Outgoing messages are signed, and incoming ones are verified before they are parsed.
  */
 export class NicSsdp extends Server implements AsyncDisposable {
   readonly counts: SsdpCounts = noCounts();
   sent = 0;
-  /** When something signed with another key was last heard. */
+  /** When a message signed with another key was last heard. */
   otherKeyAt: number | undefined;
   readonly #options: NicSsdpOptions;
-  readonly #gate = new RateLimiter();
+  readonly #limiter = new RateLimiter();
   readonly #timers = new Set<Disposable>();
   readonly #sending = new Set<Promise<void>>();
   #via: Via = 'multicast';
   #to: string | undefined;
-  #isDeaf = false;
+  #isPortTaken = false;
   #fd = -1;
   #read = 0;
   #readSince = Number.NEGATIVE_INFINITY;
@@ -96,13 +99,13 @@ export class NicSsdp extends Server implements AsyncDisposable {
     this.addUSN(SERVICE);
   }
 
-  /** Does another program have SSDP's port to itself? Then announcements are not heard, only answers. */
-  get isDeaf(): boolean {
-    return this.#isDeaf;
+  /** True if another program holds the SSDP port exclusively. Then only responses to our searches arrive. */
+  get isPortTaken(): boolean {
+    return this.#isPortTaken;
   }
 
-  /** Says that we are here (or, as a question, who else is) to everybody on the segment. */
-  say(what: 'alive' | 'bye' | 'search', via: 'multicast' | 'broadcast'): void {
+  /** Sends an announcement or a search to the whole segment. */
+  sendToSegment(what: 'alive' | 'bye' | 'search', via: 'multicast' | 'broadcast'): void {
     if (!this.sockets) return;
     this.#via = via;
     if (what === 'search') client.search.call(this, SERVICE);
@@ -110,27 +113,27 @@ export class NicSsdp extends Server implements AsyncDisposable {
     this.#via = 'multicast';
   }
 
-  /** Says to one address, which no multicast may reach, that we are here. */
-  tell(address: string): void {
+  /** Sends an announcement to one address that multicast may not reach. */
+  sendUnicast(address: string): void {
     if (!this.sockets) return;
     this.#to = address;
     this.advertise(true);
     this.#to = undefined;
   }
 
-  /** Leaves and joins the group again: switches that snoop on IGMP without a querier forget their listeners. */
+  /** Leaves and rejoins the group, because IGMP-snooping switches without a querier forget their listeners. */
   rejoin(): void {
     for (const socket of Object.values(this.sockets ?? {})) {
       try {
         socket.dropMembership(GROUP, this.#options.address);
       } catch {
-        // Not a member any more, which is what the next line is for.
+        // The membership is already gone, and the next line restores it.
       }
       socket.addMembership(GROUP, this.#options.address);
     }
   }
 
-  /** Closes when the last message has left; a byebye said just before is not lost as with the package's own stop(). */
+  /** Closes after the last message has been sent. The package's own stop() would lose a pending byebye. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const timer of this.#timers) timer[Symbol.dispose]();
     await Promise.all(this.#sending);
@@ -146,7 +149,7 @@ export class NicSsdp extends Server implements AsyncDisposable {
       this.#fd = this.#openSocket(nic);
       return bind({ fd: this.#fd, exclusive: true }, done);
     };
-    // The package retries in a promise nobody catches when an address has just gone: the process would die of it.
+    // If the address has just disappeared, the package retries in an unhandled promise, which would end the process.
     const joined = (group: string): void => {
       try {
         socket.setMulticastLoopback(false);
@@ -160,13 +163,16 @@ export class NicSsdp extends Server implements AsyncDisposable {
     this.sockets = { [address]: socket };
   }
 
-  /** On any port where SSDP's is taken for good (a media server in a container): who is asked from there answers there. */
+  /**
+   * Falls back to an ephemeral port if another program, such as a media server in a container, holds the SSDP port.
+   * Responses to our searches go to the port that the search came from.
+   */
   #openSocket(nic: string): number {
     try {
       return this.#options.openDeviceSocket(nic, PORTS.ssdp);
     } catch {
       const fd = this.#options.openDeviceSocket(nic, 0);
-      this.#isDeaf = true;
+      this.#isPortTaken = true;
       return fd;
     }
   }
@@ -175,15 +181,15 @@ export class NicSsdp extends Server implements AsyncDisposable {
 
   override _parseMessage(message: Buffer, from: RemoteInfo): void {
     this.#countRead();
-    const strangersBefore = this.counts.otherKey;
-    const announcement = verify(message, from, this.#options.verifier, this.#gate, this.counts);
-    if (this.counts.otherKey > strangersBefore) this.otherKeyAt = this.#options.clock.now();
+    const otherKeyBefore = this.counts.otherKey;
+    const announcement = verify(message, from, this.#options.verifier, this.#limiter, this.counts);
+    if (this.counts.otherKey > otherKeyBefore) this.otherKeyAt = this.#options.clock.now();
     if (!announcement) return;
     this.#options.onAnnouncement(announcement, { address: from.address, nic: this.#options.nic });
     if (announcement.kind === 'search') super._parseMessage(message, from);
   }
 
-  /** A flood is paid for up to a limit only: then the kernel drops it for the rest of the second. */
+  /** Bounds the CPU cost of a flood: beyond the limit, the kernel drops packets for the rest of the second. */
   #countRead(): void {
     const { clock, muteSocket } = this.#options;
     const now = clock.now();
@@ -212,26 +218,26 @@ export class NicSsdp extends Server implements AsyncDisposable {
     this.#timers.add(timer);
   }
 
-  /** Called by the package as (message, host, port, sent) for an answer and as (message, sent) for the group. */
+  /** The package calls this as (message, host, port, sent) for a response and as (message, sent) for a multicast. */
   override _send(message: Header, ...to: [host: string, port: number, sent: Sent] | [sent: Sent]): void;
   override _send(message: Header | Buffer, ...to: unknown[]): void {
-    const one = typeof to[0] === 'string' ? { host: to[0], port: Number(to[1]) } : undefined;
-    const told = this.#to === undefined ? one : { host: this.#to, port: PORTS.ssdp };
-    const via = told ? 'unicast' : this.#via;
-    const { host, port } = told ?? { host: via === 'broadcast' ? BROADCAST : GROUP, port: PORTS.ssdp };
-    const signed = this.#seal(message as Header, via);
+    const requester = typeof to[0] === 'string' ? { host: to[0], port: Number(to[1]) } : undefined;
+    const unicast = this.#to === undefined ? requester : { host: this.#to, port: PORTS.ssdp };
+    const via = unicast ? 'unicast' : this.#via;
+    const { host, port } = unicast ?? { host: via === 'broadcast' ? BROADCAST : GROUP, port: PORTS.ssdp };
+    const signed = this.#sign(message as Header, via);
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#sending.add(promise);
     super._send(signed, host, port, (error) => {
       this.#sending.delete(promise);
       resolve();
       if (!error) this.sent++;
-      // One address that cannot be reached says nothing about this NIC.
+      // A single unreachable address does not mean that the NIC has failed.
       else if (via !== 'unicast') this.#options.onFault(error);
     });
   }
 
-  #seal(message: Header, via: Via): Buffer {
+  #sign(message: Header, via: Via): Buffer {
     const self = this.#options.self();
     const lan = self.endpoints.slice(0, MAX_ENDPOINTS).map(({ address, prefix }) => `${address}/${prefix}`);
     message.setHeaders({
@@ -248,7 +254,7 @@ export class NicSsdp extends Server implements AsyncDisposable {
   }
 }
 
-/** SSDP wants a UUID; ours is the first half of the identity's hash. */
+/** SSDP requires a UUID. Ours is the first half of the SHA-256 hash of the public key. */
 function udnOf(publicKey: string): string {
   const hex = createHash('sha256').update(publicKey).digest('hex');
   return `uuid:${hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')}`;

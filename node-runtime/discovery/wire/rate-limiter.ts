@@ -1,8 +1,10 @@
-/** How much is looked at in one second. */
+// Limits how many SSDP messages per second reach signature verification.
+
+/** The maximum numbers of messages per second. */
 export interface RateLimits {
   /** From all senders together. */
   readonly total: number;
-  /** From one address. Two addresses may share a slot; members announce too seldom to notice. */
+  /** From one address. Two addresses may share a hash slot, but members announce too rarely for that to matter. */
   readonly perSender: number;
 }
 
@@ -10,8 +12,8 @@ const SLOTS = 1024;
 const SECOND_MS = 1000;
 
 /**
- * Lets so many messages a second through to the work of checking them, and from one address much fewer, so that one
- * loud machine does not drown the others. Fixed memory whatever comes.
+ * A fixed-window rate limiter with constant memory. The limit per sender is much lower than the total, so that one
+ * flooding machine cannot crowd out the others.
  */
 export class RateLimiter {
   readonly #limits: RateLimits;
@@ -19,12 +21,12 @@ export class RateLimiter {
   #total = 0;
   #since = Number.NEGATIVE_INFINITY;
 
-  // 200 members powered on together send some 300 messages a second for a few seconds.
+  // 200 members that are powered on together send about 300 messages per second for a few seconds.
   constructor(limits: RateLimits = { total: 600, perSender: 40 }) {
     this.#limits = limits;
   }
 
-  /** @param now milliseconds on a clock that never goes back */
+  /** @param now milliseconds on a monotonic clock */
   admit(address: string, now: number): boolean {
     if (now - this.#since >= SECOND_MS) {
       this.#since = now;

@@ -1,47 +1,48 @@
+// Filters incoming SSDP packets, and counts the dropped ones by reason.
 import type { Announcement } from './announcement.ts';
 import { decodeAnnouncement } from './decode.ts';
 import type { RateLimiter } from './rate-limiter.ts';
 import type { ReplayTable } from './replay-table.ts';
 import { isSignedWith, looksSigned } from './signature.ts';
 
-/** Longer messages are not ours: one Ethernet frame holds any of them. */
-const LONGEST = 1400;
+/** Every message of a member fits into one Ethernet frame, so longer packets are dropped. */
+const MAX_MESSAGE_BYTES = 1400;
 
-/** What became of the messages of one NIC. */
+/** The message counters of one NIC. */
 export interface SsdpCounts {
   accepted: number;
-  /** Source port 0: an answer to it would throw in send(). */
+  /** The source port was 0. Responding to it would throw in send(). */
   portZero: number;
   tooLong: number;
-  /** Not signed at all: televisions, printers, routers. */
+  /** The message had no signature, like those of televisions, printers and routers. */
   unsigned: number;
-  /** Not even looked at: more came than is checked in a second. */
+  /** The message was dropped unverified because of the rate limit. */
   overBudget: number;
-  /** Seconds in which so much came that the kernel was told to drop the rest unread. */
+  /** The number of seconds in which a flood made us mute the socket. */
   muted: number;
-  /** Signed with another key: another cluster, or a mistyped join code here. */
+  /** The message was signed with another key: another cluster, or a mistyped join code on this member. */
   otherKey: number;
-  /** Signed rightly, but not what we understand. */
+  /** The signature was valid, but the message could not be decoded. */
   malformed: number;
-  /** Our own, back through another NIC on the same segment. */
+  /** Our own message came back through another NIC on the same segment. */
   own: number;
-  /** Heard before: on another NIC, or somebody plays it back. */
+  /** The message had been received before, on another NIC or because it is being replayed. */
   repeated: number;
 }
 
 /** Why a message is dropped. */
 type Drop = Exclude<keyof SsdpCounts, 'accepted' | 'muted'>;
 
-/** What all NICs of a member share to judge messages. */
+/** The verification state that all NICs of a member share. */
 export interface Verifier {
   readonly key: Buffer;
   readonly ownBootId: string;
   readonly replays: ReplayTable;
-  /** Milliseconds on a clock that never goes back. */
+  /** Returns milliseconds on a monotonic clock. */
   now(): number;
 }
 
-/** Counters of a NIC that has heard nothing. */
+/** Returns counters that are all zero. */
 export function noCounts(): SsdpCounts {
   return {
     accepted: 0,
@@ -58,17 +59,17 @@ export function noCounts(): SsdpCounts {
 }
 
 /**
- * The only way in for what comes from port 1900: the cheapest test first, the signature before anything is parsed.
- * Counts what it drops, never throws.
+ * The single entry point for packets on port 1900. It runs the cheapest tests first, and checks the signature before it
+ * parses anything. It counts what it drops and never throws.
  */
 export function verify(
   message: Buffer,
   from: { readonly address: string; readonly port: number },
   verifier: Verifier,
-  gate: RateLimiter,
+  limiter: RateLimiter,
   counts: SsdpCounts,
 ): Announcement | undefined {
-  const verdict = judge(message, from, verifier, gate);
+  const verdict = classify(message, from, verifier, limiter);
   if (typeof verdict !== 'string') {
     counts.accepted++;
     return verdict;
@@ -77,16 +78,16 @@ export function verify(
   return undefined;
 }
 
-function judge(
+function classify(
   message: Buffer,
   from: { readonly address: string; readonly port: number },
   verifier: Verifier,
-  gate: RateLimiter,
+  limiter: RateLimiter,
 ): Announcement | Drop {
   if (from.port === 0) return 'portZero';
-  if (message.length > LONGEST) return 'tooLong';
+  if (message.length > MAX_MESSAGE_BYTES) return 'tooLong';
   if (!looksSigned(message)) return 'unsigned';
-  if (!gate.admit(from.address, verifier.now())) return 'overBudget';
+  if (!limiter.admit(from.address, verifier.now())) return 'overBudget';
   if (!isSignedWith(message, verifier.key)) return 'otherKey';
   let announcement: Announcement;
   try {

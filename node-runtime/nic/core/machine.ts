@@ -1,8 +1,9 @@
+// The DHCP client state machine (RFC 2131 §4.4). It does no I/O.
 import type { Clock } from '../../base/clock.ts';
 import type { DhcpReply, DhcpRequest, LeaseTerms } from '../../model/dhcp.ts';
 import { SENDS_IN_ROUND, waitAfterSend, waitBetweenRounds, waitWhileExtending } from './retransmission.ts';
 
-/** States of RFC 2131 figure 5; PROBING is the check of §3.1 step 5 that nobody else has the address. */
+/** The states of RFC 2131 figure 5, plus PROBING for the conflict check of §3.1 step 5. */
 export type DhcpState =
   | 'INIT'
   | 'SELECTING'
@@ -14,56 +15,55 @@ export type DhcpState =
   | 'REBOOTING'
   | 'STOPPED';
 
-/** A lease in force. */
+/** An active lease. */
 export interface Lease extends LeaseTerms {
-  /** Clock time in ms at which its first message was asked for: from then it counts (RFC 2131 §4.4.1). */
+  /** The clock time in ms at which the request was sent. The lease time counts from then (RFC 2131 §4.4.1). */
   readonly from: number;
 }
 
-/** What the machine wants done, and what it reports. */
+/** The actions and notifications of the state machine. */
 export interface DhcpOutput {
-  /** Sends a message to one server's address by unicast, or with `broadcast` to all. */
+  /** Sends a message to the server address `to`, or to all servers if `to` is `broadcast`. */
   send(message: DhcpRequest, to: string): void;
-  /** Asks the LAN whether somebody has the address; the answer comes by {@link DhcpMachine.probed}. */
+  /** Starts an ARP probe for the address. The caller passes the result to {@link DhcpMachine.probed}. */
   probe(address: string): void;
-  /** Is an answer of a server awaited? If not, what comes may be thrown away unread. */
+  /** Reports whether a reply is expected. While none is, incoming packets may be dropped unread. */
   awaits(answers: boolean): void;
-  /** A lease is in force: set its address. `renewed`: the same address, for longer. */
+  /** A lease is active, and its address must be set. `renewed` means that the same address was extended. */
   bound(lease: Lease, renewed: boolean): void;
   /** The address must not be used from now on. */
   lost(lease: Lease, why: 'expired' | 'nak' | 'conflict' | 'released' | 'no-link'): void;
-  /** Something worth an event. */
+  /** Reports a failure that deserves an event. */
   report(what: 'no-offer' | 'nak' | 'conflict' | 'no-answer', detail: string): void;
 }
 
-/** What a machine is made from. */
 export interface DhcpSetup {
   readonly clock: Clock;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   readonly mac: string;
   readonly hostname?: string;
   readonly output: DhcpOutput;
 }
 
-/** After a conflict the client waits before it begins anew (RFC 2131 §3.1 step 5: at least ten seconds). */
+/** After a conflict the client waits at least ten seconds before it restarts (RFC 2131 §3.1 step 5). */
 const AFTER_DECLINE_MS = 10_000;
 const AFTER_NAK_MS = 1000;
-/** After several in a row it waits twice as long each time, up to so often. */
+/** The backoff after a NAK doubles with each consecutive NAK, at most this many times. */
 const MAX_DOUBLINGS = 6;
 const REBOOT_SENDS = 2;
 const AWAITING: ReadonlySet<DhcpState> = new Set(['SELECTING', 'REQUESTING', 'RENEWING', 'REBINDING', 'REBOOTING']);
 
-/** The life of one lease on one NIC (RFC 2131 §4.4), without a socket: messages come in, {@link DhcpOutput} goes out. */
+/** Manages the lease of one NIC. It consumes decoded replies and acts through {@link DhcpOutput}. */
 export class DhcpMachine {
   readonly #setup: DhcpSetup;
   #state: DhcpState = 'STOPPED';
   #timer: Disposable | undefined;
   #xid = 0;
-  #begun = 0;
-  /** When the message was sent whose answer is awaited. */
-  #asked = 0;
-  #wanted: LeaseTerms | undefined;
+  #exchangeStartedAt = 0;
+  /** When the last request was sent. */
+  #sentAt = 0;
+  #offered: LeaseTerms | undefined;
   #lease: Lease | undefined;
   #rounds = 0;
   #naks = 0;
@@ -80,39 +80,39 @@ export class DhcpMachine {
     return this.#lease;
   }
 
-  /** Rounds in vain since the last lease. */
+  /** The number of failed rounds since the last lease. */
   get rounds(): number {
     return this.#rounds;
   }
 
-  /** The link is there: begins, asking first for the address of before, if any (INIT-REBOOT, RFC 2131 §3.2). */
+  /** Starts when the link is up. A previous address is requested first (INIT-REBOOT, RFC 2131 §3.2). */
   start(before?: string): void {
     if (before === undefined) this.#init(0);
     else this.#reboot(before);
   }
 
-  /** The link is gone. The address goes with it; the server keeps it for us. */
+  /** Stops and drops the address because the link is down. The server keeps the lease for us. */
   linkLost(): void {
     this.#drop('no-link');
-    this.#become('STOPPED');
+    this.#enter('STOPPED');
   }
 
-  /** Gives the address back (RFC 2131 §4.4.6) and stops. */
+  /** Releases the lease (RFC 2131 §4.4.6) and stops. */
   release(): void {
     const lease = this.#lease;
     if (lease) this.#send({ kind: 'release', ciaddr: lease.address, server: lease.server }, lease.server);
     this.#drop('released');
-    this.#become('STOPPED');
+    this.#enter('STOPPED');
   }
 
-  /** Answer to a probe: somebody else has the address, or nobody answered. */
+  /** Takes the result of an ARP probe. */
   probed(address: string, inUse: boolean): void {
-    if (this.#state !== 'PROBING' || this.#wanted?.address !== address) return;
-    if (!inUse) this.#bind(this.#wanted);
-    else this.#decline(this.#wanted);
+    if (this.#state !== 'PROBING' || this.#offered?.address !== address) return;
+    if (!inUse) this.#bind(this.#offered);
+    else this.#decline(this.#offered);
   }
 
-  /** Somebody else uses our address, seen later (RFC 5227 §2.4). */
+  /** Gives up the address because another machine has started to use it (RFC 5227 §2.4). */
   conflict(): void {
     const lease = this.#lease;
     if (!lease) return;
@@ -120,34 +120,34 @@ export class DhcpMachine {
     this.#decline(lease);
   }
 
-  /** A message from a server. What is not for us, not awaited or from another server is dropped. */
+  /** Takes a reply. Replies that are for another client, unexpected or from the wrong server are ignored. */
   input(reply: DhcpReply): void {
     if (reply.xid !== this.#xid || reply.mac !== this.#setup.mac) return;
     if (reply.kind === 'nak') {
-      if (this.#mayBelieve(reply.server)) this.#refused(reply.reason);
-    } else if (reply.kind === 'ack') this.#acknowledged(reply.terms);
+      if (this.#acceptsServer(reply.server)) this.#onNak(reply.reason);
+    } else if (reply.kind === 'ack') this.#onAck(reply.terms);
     else if (this.#state === 'SELECTING') this.#request(reply.terms);
   }
 
-  #acknowledged(terms: LeaseTerms): void {
-    if (!this.#mayBelieve(terms.server)) return;
+  #onAck(terms: LeaseTerms): void {
+    if (!this.#acceptsServer(terms.server)) return;
     const renewed = this.#lease !== undefined && terms.address === this.#lease.address;
     if (renewed) return this.#bind(terms);
     if (this.#lease) this.#drop('nak');
-    this.#wanted = terms;
-    this.#become('PROBING');
+    this.#offered = terms;
+    this.#enter('PROBING');
     this.#setup.output.probe(terms.address);
   }
 
-  /** While one server was asked, only that one may answer; rebinding and rebooting ask all. */
-  #mayBelieve(server: string): boolean {
-    if (this.#state === 'REQUESTING') return server === this.#wanted?.server;
+  /** Only the server that was asked may reply. REBINDING and REBOOTING ask all servers. */
+  #acceptsServer(server: string): boolean {
+    if (this.#state === 'REQUESTING') return server === this.#offered?.server;
     if (this.#state === 'RENEWING') return server === this.#lease?.server;
     return this.#state === 'REBINDING' || this.#state === 'REBOOTING';
   }
 
-  #refused(reason: string): void {
-    // What it has offered just now itself: it may go on so for ever.
+  #onNak(reason: string): void {
+    // A server that refuses its own offer may do so forever, so this counts as a failed round.
     if (this.#state === 'REQUESTING') this.#rounds++;
     this.#setup.output.report('nak', reason);
     this.#drop('nak');
@@ -155,41 +155,41 @@ export class DhcpMachine {
   }
 
   #init(delayMs: number): void {
-    this.#become('INIT');
+    this.#enter('INIT');
     this.#timer = this.#setup.clock.after(delayMs, () => this.#select());
   }
 
   #select(): void {
-    this.#become('SELECTING');
+    this.#enter('SELECTING');
     this.#newExchange();
-    this.#sendInTurn(
+    this.#retransmit(
       SENDS_IN_ROUND,
       () => this.#send({ kind: 'discover' }, 'broadcast'),
-      () => this.#inVain('no-offer', `round ${this.#rounds + 1}`),
+      () => this.#failRound('no-offer', `round ${this.#rounds + 1}`),
     );
   }
 
-  #inVain(what: 'no-offer' | 'no-answer', detail: string): void {
+  #failRound(what: 'no-offer' | 'no-answer', detail: string): void {
     this.#rounds++;
     this.#setup.output.report(what, detail);
     this.#init(waitBetweenRounds(this.#setup.random));
   }
 
   #request(terms: LeaseTerms): void {
-    this.#wanted = terms;
-    this.#become('REQUESTING');
+    this.#offered = terms;
+    this.#enter('REQUESTING');
     const { address: requested, server } = terms;
-    this.#sendInTurn(
+    this.#retransmit(
       SENDS_IN_ROUND,
       () => this.#send({ kind: 'request', requested, server }, 'broadcast'),
-      () => this.#inVain('no-answer', server),
+      () => this.#failRound('no-answer', server),
     );
   }
 
   #reboot(requested: string): void {
-    this.#become('REBOOTING');
+    this.#enter('REBOOTING');
     this.#newExchange();
-    this.#sendInTurn(
+    this.#retransmit(
       REBOOT_SENDS,
       () => this.#send({ kind: 'request', requested }, 'broadcast'),
       () => this.#init(0),
@@ -198,32 +198,32 @@ export class DhcpMachine {
 
   #bind(terms: LeaseTerms): void {
     const renewed = this.#lease !== undefined;
-    const lease: Lease = { ...terms, from: this.#asked };
+    const lease: Lease = { ...terms, from: this.#sentAt };
     this.#lease = lease;
     this.#rounds = 0;
     this.#naks = 0;
-    this.#become('BOUND');
+    this.#enter('BOUND');
     this.#setup.output.bound(lease, renewed);
     if (Number.isFinite(lease.leaseSeconds)) this.#at(lease.from + lease.t1 * 1000, () => this.#renew());
   }
 
   #renew(): void {
     const lease = this.#lease as Lease;
-    this.#become('RENEWING');
+    this.#enter('RENEWING');
     this.#newExchange();
     this.#extend(lease, lease.from + lease.t2 * 1000, lease.server, () => this.#rebind());
   }
 
   #rebind(): void {
     const lease = this.#lease as Lease;
-    this.#become('REBINDING');
+    this.#enter('REBINDING');
     this.#extend(lease, lease.from + lease.leaseSeconds * 1000, 'broadcast', () => {
       this.#drop('expired');
       this.#init(0);
     });
   }
 
-  /** Asks again and again until `end`, with ever shorter waits. */
+  /** Retransmits the request at shrinking intervals until `end`. */
   #extend(lease: Lease, end: number, to: string, then: () => void): void {
     this.#send({ kind: 'request', ciaddr: lease.address }, to);
     const wait = waitWhileExtending(end - this.#setup.clock.now(), lease.leaseSeconds);
@@ -244,7 +244,7 @@ export class DhcpMachine {
     if (lease) this.#setup.output.lost(lease, why);
   }
 
-  #sendInTurn(times: number, send: () => void, giveUp: () => void): void {
+  #retransmit(times: number, send: () => void, giveUp: () => void): void {
     const { clock, random } = this.#setup;
     const next = (n: number) => {
       if (n === times) return giveUp();
@@ -256,21 +256,21 @@ export class DhcpMachine {
 
   #send(message: Pick<DhcpRequest, 'kind' | 'ciaddr' | 'requested' | 'server'>, to: string): void {
     const { clock, mac, hostname, output } = this.#setup;
-    this.#asked = clock.now();
-    const secs = Math.floor((this.#asked - this.#begun) / 1000);
+    this.#sentAt = clock.now();
+    const secs = Math.floor((this.#sentAt - this.#exchangeStartedAt) / 1000);
     output.send({ ...message, xid: this.#xid, secs, mac, ...(hostname === undefined ? {} : { hostname }) }, to);
   }
 
   #newExchange(): void {
     this.#xid = Math.floor(this.#setup.random() * 0xffffffff) + 1;
-    this.#begun = this.#setup.clock.now();
+    this.#exchangeStartedAt = this.#setup.clock.now();
   }
 
   #at(time: number, action: () => void): void {
     this.#timer = this.#setup.clock.after(Math.max(0, time - this.#setup.clock.now()), action);
   }
 
-  #become(state: DhcpState): void {
+  #enter(state: DhcpState): void {
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
     const before = AWAITING.has(this.#state);

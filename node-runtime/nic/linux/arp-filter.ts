@@ -1,3 +1,4 @@
+// Builds the classic BPF filter with which the kernel drops ARP packets that do not concern our address.
 import type { Instruction } from '../../linux/socket-filter.ts';
 
 const LOAD_WORD = 0x20;
@@ -6,10 +7,10 @@ const JUMP_EQUAL = 0x15;
 const RETURN = 0x06;
 const SENDER_MAC = 8;
 const SENDER_ADDRESS = 14;
-const WHOLE = 0xffff;
+const WHOLE_PACKET = 0xffff;
 
-/** Of ARP packets on a cooked packet socket those that say somebody else than `mac` has `address`. */
-export function claimsOfOthers({ mac, address }: { readonly mac: string; readonly address: string }): Instruction[] {
+/** Accepts, on a cooked packet socket, only the ARP packets in which a MAC other than `mac` claims `address`. */
+export function conflictFilter({ mac, address }: { readonly mac: string; readonly address: string }): Instruction[] {
   const hardware = Buffer.from(mac.split(':').map((byte) => Number.parseInt(byte, 16)));
   const wanted = Buffer.from(address.split('.').map(Number)).readUInt32BE();
   return [
@@ -19,7 +20,7 @@ export function claimsOfOthers({ mac, address }: { readonly mac: string; readonl
     [JUMP_EQUAL, 0, 2, hardware.readUInt32BE(0)],
     [LOAD_HALF, 0, 0, SENDER_MAC + 4],
     [JUMP_EQUAL, 1, 0, hardware.readUInt16BE(4)],
-    [RETURN, 0, 0, WHOLE],
+    [RETURN, 0, 0, WHOLE_PACKET],
     [RETURN, 0, 0, 0],
   ];
 }

@@ -1,21 +1,25 @@
+// Waits for pending ARP resolution on a NIC.
 import { readFileSync } from 'node:fs';
 import { type Clock, sleep } from '../../base/clock.ts';
 
 const POLL_INTERVAL_MS = 20;
-/** The kernel asks three times, a second apart. */
-const MAX_MS = 2000;
+/** The kernel sends three ARP requests, one second apart. */
+const TIMEOUT_MS = 2000;
 
 /**
- * Waits until the kernel has the hardware addresses that it asks for on a NIC, or gives up. What is sent waits for them in the
- * kernel, and is lost when the NIC loses its address before.
+ * Waits until the NIC has no unresolved neighbour, or until the timeout. The kernel queues outgoing packets during
+ * resolution, and drops them if the NIC loses its address first.
  */
 export async function untilResolved(nic: string, clock: Clock): Promise<void> {
-  for (let waited = 0; waited < MAX_MS && asksFor(nic); waited += POLL_INTERVAL_MS)
+  for (let waited = 0; waited < TIMEOUT_MS && hasPendingNeighbour(nic); waited += POLL_INTERVAL_MS)
     await sleep(clock, POLL_INTERVAL_MS);
 }
 
-/** Lines of /proc/net/arp: address, type, flags (0x2: complete, 0x0: asked for), hardware address, mask, device (proc_net(5)). */
-function asksFor(nic: string): boolean {
+/**
+ * The columns of /proc/net/arp are address, type, flags (0x2 complete, 0x0 pending), hardware address, mask and device
+ * (proc_net(5)).
+ */
+function hasPendingNeighbour(nic: string): boolean {
   const lines = readFileSync('/proc/net/arp', 'latin1').split('\n');
   return lines.some((line) => {
     const [, , flags, , , device] = line.trim().split(/\s+/);

@@ -1,3 +1,4 @@
+// Encodes DHCP requests and decodes replies. The npm package `dhcp` handles the fixed header.
 import knownOptions from 'dhcp/lib/options.js';
 import protocol from 'dhcp/lib/protocol.js';
 import { messageOf } from '../../base/errors.ts';
@@ -8,14 +9,14 @@ import { addressBytes, addressOption, malformed, numberOption, OPTION, readOptio
 const TYPE = { discover: 1, offer: 2, request: 3, decline: 4, ack: 5, nak: 6, release: 7 } as const;
 const BOOTREPLY = 2;
 const COOKIE = 0x63825363;
-const HEADER = 240;
-const LONGEST = 1500;
-/** Servers of old drop anything shorter than a BOOTP message. */
-const SHORTEST = 300;
+const HEADER_BYTES = 240;
+const MAX_REPLY_BYTES = 1500;
+/** Old servers drop messages that are shorter than a BOOTP message. */
+const MIN_REQUEST_BYTES = 300;
 const BROADCAST_FLAG = 0x8000;
-const NOWHERE = '0.0.0.0';
-const LARGEST_MESSAGE = 1472;
-const WANTED = [
+const UNSPECIFIED = '0.0.0.0';
+const ADVERTISED_MAX_BYTES = 1472;
+const REQUESTED_OPTIONS = [
   OPTION.mask,
   OPTION.routers,
   OPTION.dns,
@@ -31,12 +32,13 @@ const WANTED = [
   OPTION.classlessRoutes,
 ];
 
-// The package's own types of options lose bytes and cut at NUL (evidence f3 §1.1): to it all options are bytes, and we read them.
+// The package's option types lose bytes and stop at a NUL. All options are therefore registered as raw bytes, and
+// options.ts parses them.
 for (let code = 1; code < 255; code++) knownOptions.opts[code] = { name: `option ${code}`, type: 'UInt8s' };
 
-/** A client's message as bytes (RFC 2131 §2). */
+/** Encodes a client message (RFC 2131 §2). */
 export function encodeRequest(request: DhcpRequest): Buffer {
-  const ciaddr = request.ciaddr ?? NOWHERE;
+  const ciaddr = request.ciaddr ?? UNSPECIFIED;
   const message = protocol.format({
     op: 1,
     htype: 1,
@@ -44,39 +46,51 @@ export function encodeRequest(request: DhcpRequest): Buffer {
     hops: 0,
     xid: request.xid,
     secs: Math.min(request.secs, 0xffff),
-    // Before the address is set, the kernel would drop an answer sent to it.
-    flags: ciaddr === NOWHERE ? BROADCAST_FLAG : 0,
+    // Until the address is set, the kernel would drop a unicast reply.
+    flags: ciaddr === UNSPECIFIED ? BROADCAST_FLAG : 0,
     ciaddr,
-    yiaddr: NOWHERE,
-    siaddr: NOWHERE,
-    giaddr: NOWHERE,
+    yiaddr: UNSPECIFIED,
+    siaddr: UNSPECIFIED,
+    giaddr: UNSPECIFIED,
     chaddr: request.mac,
     sname: '',
     file: '',
     options: requestOptions(request),
   });
-  return Buffer.concat([message._data.subarray(0, message._w), Buffer.alloc(Math.max(0, SHORTEST - message._w))]);
+  return Buffer.concat([
+    message._data.subarray(0, message._w),
+    Buffer.alloc(Math.max(0, MIN_REQUEST_BYTES - message._w)),
+  ]);
 }
 
 function requestOptions(request: DhcpRequest): Record<number, number[]> {
   const { kind, mac, requested, server, hostname } = request;
-  const asks = kind === 'discover' || kind === 'request';
+  const requestsLease = kind === 'discover' || kind === 'request';
   return {
     [OPTION.type]: [TYPE[kind]],
     [OPTION.clientId]: [1, ...mac.split(':').map((byte) => Number.parseInt(byte, 16))],
-    ...(asks ? { [OPTION.maxSize]: [LARGEST_MESSAGE >> 8, LARGEST_MESSAGE & 255], [OPTION.wanted]: WANTED } : {}),
-    ...(asks && hostname !== undefined ? { [OPTION.hostname]: [...Buffer.from(hostname, 'latin1')] } : {}),
+    ...(requestsLease
+      ? {
+          [OPTION.maxSize]: [ADVERTISED_MAX_BYTES >> 8, ADVERTISED_MAX_BYTES & 255],
+          [OPTION.wanted]: REQUESTED_OPTIONS,
+        }
+      : {}),
+    ...(requestsLease && hostname !== undefined ? { [OPTION.hostname]: [...Buffer.from(hostname, 'latin1')] } : {}),
     ...(requested === undefined ? {} : { [OPTION.requested]: addressBytes(requested) }),
     ...(server === undefined ? {} : { [OPTION.server]: addressBytes(server) }),
   };
 }
 
-/** Reads a server's message. @throws PlumpError PLUMP_PROTOCOL for anything a client must not believe */
+/**
+ * Decodes a server message.
+ * @throws PlumpError PLUMP_PROTOCOL if it is invalid or its terms are unusable
+ */
 export function decodeReply(bytes: Buffer): DhcpReply {
-  if (bytes.length < HEADER || bytes.length > LONGEST) throw malformed(`${bytes.length} bytes`);
+  if (bytes.length < HEADER_BYTES || bytes.length > MAX_REPLY_BYTES)
+    throw malformed(`${bytes.length} bytes long, expected ${HEADER_BYTES} to ${MAX_REPLY_BYTES}`);
   const header = parseHeader(bytes);
-  if (header.op !== BOOTREPLY) throw malformed('no answer of a server');
-  if (header.magicCookie !== COOKIE) throw malformed('no DHCP cookie');
+  if (header.op !== BOOTREPLY) throw malformed(`op is ${header.op}, not BOOTREPLY`);
+  if (header.magicCookie !== COOKIE) throw malformed('wrong magic cookie');
   const options = readOptions(bytes);
   const type = numberOption(options, OPTION.type, 1);
   const { xid } = header;
@@ -84,15 +98,15 @@ export function decodeReply(bytes: Buffer): DhcpReply {
   if (type === TYPE.offer || type === TYPE.ack) {
     return { kind: type === TYPE.offer ? 'offer' : 'ack', xid, mac, terms: leaseTerms(header.yiaddr, options) };
   }
-  if (type !== TYPE.nak) throw malformed(`type ${type ?? 'missing'} is none of a server's`);
+  if (type !== TYPE.nak) throw malformed(`the message type is ${type ?? 'missing'}, not OFFER, ACK or NAK`);
   const [server = ''] = addressOption(options, OPTION.server);
   return { kind: 'nak', xid, mac, server, reason: textOption(options, OPTION.message) ?? '' };
 }
 
 function parseHeader(bytes: Buffer): ReturnType<typeof protocol.parse> {
   try {
-    // With no options behind it: those are ours to read.
-    return protocol.parse(Buffer.concat([bytes.subarray(0, HEADER), Buffer.from([255])]));
+    // The package gets the header only, because options.ts parses the options.
+    return protocol.parse(Buffer.concat([bytes.subarray(0, HEADER_BYTES), Buffer.from([255])]));
   } catch (error) {
     throw malformed(messageOf(error));
   }

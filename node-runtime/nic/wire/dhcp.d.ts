@@ -1,4 +1,4 @@
-/** The part of the npm package `dhcp` we use: it comes without types. */
+/** Types for the parts of the npm package `dhcp` that we use. The package ships none. */
 declare module 'dhcp/lib/protocol.js' {
   interface Header {
     op: number;
@@ -17,7 +17,7 @@ declare module 'dhcp/lib/protocol.js' {
     file: string;
   }
   const protocol: {
-    /** Options by code; all of type UInt8s once the codec has prepared the package. */
+    /** Options are keyed by code. codec.ts registers all of them as raw bytes (UInt8s). */
     format(message: Header & { options: Record<number, number[]> }): { _data: Buffer; _w: number };
     parse(bytes: Buffer): Header & { magicCookie: number };
   };

@@ -1,3 +1,4 @@
+// Validates the options of a DHCP offer or acknowledgement and turns them into lease terms.
 import type { DhcpRoute, LeaseTerms } from '../../model/dhcp.ts';
 import { isHostAddress } from '../../model/ipv4.ts';
 import {
@@ -10,18 +11,22 @@ import {
   textOption,
 } from './options.ts';
 
-const FOR_EVER = 0xffffffff;
-/** Shorter ones are a server's mistake: it would be asked every few seconds. */
-export const SHORTEST_LEASE_SECONDS = 10;
+const INFINITE_LEASE = 0xffffffff;
+/** A shorter lease is a server error, and would be renewed every few seconds. */
+export const MIN_LEASE_SECONDS = 10;
 
-/** What an OFFER or ACK grants. @throws PlumpError PLUMP_PROTOCOL for an address, mask or lease no client could use */
+/**
+ * Reads the terms of an OFFER or ACK.
+ * @throws PlumpError PLUMP_PROTOCOL if the address, mask or lease time is unusable
+ */
 export function leaseTerms(address: string, options: RawOptions): LeaseTerms {
   const [server] = addressOption(options, OPTION.server);
   const lease = numberOption(options, OPTION.leaseSeconds, 4);
   if (server === undefined) throw malformed('no server identifier');
-  if (!isHostAddress(address)) throw malformed(`${address} is no address for a host`);
-  if (lease === undefined || lease < SHORTEST_LEASE_SECONDS) throw malformed(`a lease of ${lease ?? 'no'} seconds`);
-  const leaseSeconds = lease === FOR_EVER ? Number.POSITIVE_INFINITY : lease;
+  if (!isHostAddress(address)) throw malformed(`${address} is not a host address`);
+  if (lease === undefined || lease < MIN_LEASE_SECONDS)
+    throw malformed(`the lease time is ${lease ?? 'missing'}, expected at least ${MIN_LEASE_SECONDS} s`);
+  const leaseSeconds = lease === INFINITE_LEASE ? Number.POSITIVE_INFINITY : lease;
   const domain = textOption(options, OPTION.domain);
   const hostname = hostLabel(textOption(options, OPTION.hostname));
   const mtu = numberOption(options, OPTION.mtu, 2);
@@ -41,7 +46,7 @@ export function leaseTerms(address: string, options: RawOptions): LeaseTerms {
   };
 }
 
-/** T1 and T2 within the lease and in order; by default half and seven eighths of it (RFC 2131 §4.4.5). */
+/** Ensures T1 < T2 < lease time. The defaults are 1/2 and 7/8 of the lease time (RFC 2131 §4.4.5). */
 export function renewalTimes(
   lease: number,
   t1: number | undefined,
@@ -52,7 +57,7 @@ export function renewalTimes(
   return { t1: renew, t2: rebind };
 }
 
-/** Length of a mask's prefix; 255.255.255.255 is legal (a network of one). Without a mask the old classes hold. */
+/** Converts a mask to a prefix length; 255.255.255.255 is valid. Without a mask, the address class decides. */
 function prefixOf(mask: string | undefined, address: string): number {
   if (mask === undefined) {
     const first = Number(address.split('.')[0]);
@@ -62,11 +67,11 @@ function prefixOf(mask: string | undefined, address: string): number {
     .split('.')
     .map((byte) => Number(byte).toString(2).padStart(8, '0'))
     .join('');
-  if (!/^1+0*$/.test(bits)) throw malformed(`${mask} is no network mask`);
+  if (!/^1+0*$/.test(bits)) throw malformed(`${mask} is not a valid network mask`);
   return bits.lastIndexOf('1') + 1;
 }
 
-/** Classless routes where there are any; the router option counts only without them (RFC 3442). */
+/** Classless routes take precedence over the router option (RFC 3442). */
 function routesOf(options: RawOptions): DhcpRoute[] {
   const classless = options.get(OPTION.classlessRoutes);
   if (classless) return classlessRoutes(classless);
@@ -81,7 +86,8 @@ function classlessRoutes(bytes: Buffer): DhcpRoute[] {
   for (let at = 0; at < bytes.length; ) {
     const width = bytes[at++] as number;
     const significant = Math.ceil(width / 8);
-    if (width > 32 || at + significant + 4 > bytes.length) throw malformed('option 121 is cut short');
+    if (width > 32 || at + significant + 4 > bytes.length)
+      throw malformed('option 121 is truncated or has a prefix longer than 32 bits');
     const destination = [...bytes.subarray(at, at + significant), 0, 0, 0, 0].slice(0, 4).join('.');
     at += significant;
     routes.push({ to: networkCidr(destination, width), via: [...bytes.subarray(at, at + 4)].join('.') });
@@ -96,7 +102,7 @@ export function networkCidr(destination: string, prefix: number): string {
   return `${bytes.join('.')}/${prefix}`;
 }
 
-/** The host's own label of a name; undefined for what cannot be a host name. */
+/** Returns the first label of a domain name, or undefined if it is not a valid host name. */
 export function hostLabel(name: string | undefined): string | undefined {
   const label = name?.split('.')[0]?.toLowerCase();
   return label !== undefined && /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(label) ? label : undefined;

@@ -1,6 +1,7 @@
+// Reads the options of a DHCP message.
 import { PlumpError } from '../../base/errors.ts';
 
-/** Option codes we speak of (RFC 2132, RFC 3442). */
+/** The option codes that the client uses (RFC 2132, RFC 3442). */
 export const OPTION = {
   mask: 1,
   routers: 3,
@@ -24,17 +25,20 @@ export const OPTION = {
   classlessRoutes: 121,
 } as const;
 
-/** Raw options by code; parts of one option are joined (RFC 3396). */
+/** Raw option values by code. The parts of a split option are concatenated (RFC 3396). */
 export type RawOptions = ReadonlyMap<number, Buffer>;
 
 const PAD = 0;
 const END = 255;
-/** Where the fields lie that option 52 may turn into more options. */
+/** The byte ranges of the header fields that option 52 can overload with more options. */
 const FILE = [108, 236] as const;
 const SNAME = [44, 108] as const;
 const OPTIONS_AT = 240;
 
-/** Reads all options of a message, those in `file` and `sname` included. @throws PlumpError PLUMP_PROTOCOL when one is cut short */
+/**
+ * Reads all options of a message, including those in `file` and `sname`.
+ * @throws PlumpError PLUMP_PROTOCOL if an option is truncated
+ */
 export function readOptions(message: Buffer): RawOptions {
   const parts = new Map<number, Buffer>();
   scan(message.subarray(OPTIONS_AT), parts);
@@ -50,7 +54,7 @@ function scan(field: Buffer, parts: Map<number, Buffer>): void {
     if (code === END) return;
     if (code === PAD) continue;
     const length = field[at++];
-    if (length === undefined || at + length > field.length) throw malformed(`option ${code} is cut short`);
+    if (length === undefined || at + length > field.length) throw malformed(`option ${code} is truncated`);
     const before = parts.get(code);
     const value = field.subarray(at, at + length);
     parts.set(code, before ? Buffer.concat([before, value]) : value);
@@ -58,32 +62,35 @@ function scan(field: Buffer, parts: Map<number, Buffer>): void {
   }
 }
 
-/** An unsigned number of `bytes` bytes. @throws PlumpError PLUMP_PROTOCOL when the option has another length */
+/**
+ * Reads an unsigned number.
+ * @throws PlumpError PLUMP_PROTOCOL if the option is not `bytes` bytes long
+ */
 export function numberOption(options: RawOptions, code: number, bytes: 1 | 2 | 4): number | undefined {
   const value = options.get(code);
   if (value && value.length !== bytes) throw malformed(`option ${code} has ${value.length} bytes, not ${bytes}`);
   return value?.readUIntBE(0, bytes);
 }
 
-/** A list of IPv4 addresses, dotted; empty when the option is absent. */
+/** Reads a list of dotted IPv4 addresses, which is empty if the option is absent. */
 export function addressOption(options: RawOptions, code: number): string[] {
   const value = options.get(code) ?? Buffer.alloc(0);
-  if (value.length % 4 !== 0) throw malformed(`option ${code} is no list of addresses`);
+  if (value.length % 4 !== 0) throw malformed(`option ${code} has ${value.length} bytes, not a multiple of 4`);
   return Array.from({ length: value.length / 4 }, (_, i) => [...value.subarray(4 * i, 4 * i + 4)].join('.'));
 }
 
-/** A text of printable ASCII; NULs at its end are dropped, anything else refuses it. */
+/** Reads printable ASCII text and drops trailing NULs. Returns undefined if it contains any other character. */
 export function textOption(options: RawOptions, code: number): string | undefined {
   const text = options.get(code)?.toString('latin1').replace(/\0+$/, '');
   return text !== undefined && /^[\x20-\x7e]+$/.test(text) ? text : undefined;
 }
 
-/** The bytes of a dotted address. */
+/** Converts a dotted address to its four bytes. */
 export function addressBytes(address: string): number[] {
   return address.split('.').map(Number);
 }
 
-/** The error of every message that is not what it says. */
+/** Creates the error for an invalid DHCP message. */
 export function malformed(what: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `malformed DHCP message: ${what}`);
 }

@@ -1,25 +1,26 @@
+// The event script for busybox's DHCP client, and the parser of the script's output.
 import type { DhcpRoute, LeaseTerms } from '../../model/dhcp.ts';
 import { isDotted, isHostAddress } from '../../model/ipv4.ts';
-import { hostLabel, networkCidr, renewalTimes, SHORTEST_LEASE_SECONDS } from './lease-terms.ts';
+import { hostLabel, networkCidr, renewalTimes, MIN_LEASE_SECONDS } from './lease-terms.ts';
 
 /**
- * A script for busybox's DHCP client that prints what it is told: the event and the environment, NUL after each part. When
- * nobody listens any more, because the agent died, it ends the client, which must not give back what the next agent has.
+ * Prints the event name and the environment, each item followed by a NUL. If the write fails because the agent died,
+ * the script kills the client, which must not release a lease that the next agent holds.
  */
 export const UDHCPC_SCRIPT = `#!/bin/sh
 trap '' PIPE
 printf 'plumpos-event=%s\\0' "$1" && env -0 && printf 'plumpos-end\\0' || kill -9 $PPID
 `;
 
-/** What busybox's client said: it has an address, or must not use one (any more). */
+/** The client has a lease, or must not use any address. */
 export type UdhcpcEvent = { readonly kind: 'lease'; readonly terms: LeaseTerms } | { readonly kind: 'none' };
 
-/** Reads the script's output piece by piece. */
+/** Parses the script's output incrementally. */
 export class UdhcpcReader {
   #rest = '';
   #event: Map<string, string> | undefined;
 
-  /** Takes in some output and gives the events it completes; what cannot be used is left out. */
+  /** Consumes a chunk of output and returns the events that it completes. Unusable events are skipped. */
   read(text: string): UdhcpcEvent[] {
     const parts = (this.#rest + text).split('\0');
     this.#rest = parts.pop() ?? '';
@@ -40,14 +41,14 @@ export class UdhcpcReader {
   }
 }
 
-/** The client is given no lease time by BOOTP servers; asking again each hour harms nobody. */
+/** BOOTP servers send no lease time. Renewing once an hour is harmless. */
 const DEFAULT_LEASE_SECONDS = 3600;
 
 function termsOf(env: ReadonlyMap<string, string>): LeaseTerms | undefined {
   const address = env.get('ip') ?? '';
   const leaseSeconds = Number(env.get('lease') ?? DEFAULT_LEASE_SECONDS);
   const prefix = Number(env.get('mask') ?? 24);
-  const usable = Number.isInteger(prefix) && prefix >= 1 && prefix <= 32 && leaseSeconds >= SHORTEST_LEASE_SECONDS;
+  const usable = Number.isInteger(prefix) && prefix >= 1 && prefix <= 32 && leaseSeconds >= MIN_LEASE_SECONDS;
   if (!isHostAddress(address) || !usable) return undefined;
   const list = (name: string) => (env.get(name) ?? '').split(' ').filter(isHostAddress);
   const [server = ''] = list('serverid');
@@ -65,7 +66,7 @@ function termsOf(env: ReadonlyMap<string, string>): LeaseTerms | undefined {
   };
 }
 
-/** `TO/LENGTH VIA TO/LENGTH VIA …` where a server has classless routes (RFC 3442), else the router. */
+/** Parses classless routes (`TO/LENGTH VIA TO/LENGTH VIA …`, RFC 3442). Without them, the first router is used. */
 function routesOf(classless: string | undefined, routers: readonly string[]): DhcpRoute[] {
   if (classless === undefined) return routers.slice(0, 1).map((via) => ({ to: '0.0.0.0/0', via }));
   const pairs = classless.matchAll(/([\d.]+)\/(\d{1,2}) ([\d.]+)/g);

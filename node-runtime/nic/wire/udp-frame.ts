@@ -1,11 +1,13 @@
+// Builds the raw IPv4 and UDP headers for DHCP broadcasts.
+
 const PROTOCOL_UDP = 17;
 const TTL = 64;
 const CLIENT_PORT = 68;
 const SERVER_PORT = 67;
 
 /**
- * An IPv4 packet from 0.0.0.0:68 to 255.255.255.255:67 (RFC 791, RFC 768): a UDP socket of the kernel would take another NIC's
- * address as source, which servers behind DHCP snooping drop.
+ * Builds a packet from 0.0.0.0:68 to 255.255.255.255:67 (RFC 791, RFC 768). A kernel UDP socket would use another NIC's
+ * address as the source, and DHCP snooping drops such packets.
  */
 export function broadcastPacket(payload: Buffer): Buffer {
   const udp = Buffer.concat([Buffer.alloc(8), payload]);

@@ -1,3 +1,4 @@
+// Tests the texts of the discovery and overlay checks in `plumpos status`.
 import test from 'ava';
 import { noCounts } from '#runtime/discovery/wire/verifier.ts';
 import { discoveryChecks } from '#runtime/discovery/discovery-checks.ts';
@@ -11,39 +12,43 @@ const nic = (name: string, more: object = {}) => ({
   ...quiet,
   ...more,
 });
-const saidIn = (members: number, ...nics: ReturnType<typeof nic>[]) =>
+const textsFor = (members: number, ...nics: ReturnType<typeof nic>[]) =>
   Object.fromEntries(
     discoveryChecks(true, nics, members).map(({ name, ok, text }) => [name, `${ok ? 'ok' : 'NO'} ${text}`]),
   );
-const said = (...nics: ReturnType<typeof nic>[]) => saidIn(1, ...nics);
+const texts = (...nics: ReturnType<typeof nic>[]) => textsFor(1, ...nics);
 
-test('a member that is alone is told why', (t) => {
+test('the checks explain why a member is alone', (t) => {
   t.regex(discoveryChecks(false, [], 1)[0]?.text ?? '', /no cluster secret.*plumpos.join=CODE/);
-  t.regex(said()['multicast'] ?? '', /^NO no network card has an address/);
-  t.regex(said(nic('eth0'))['multicast'] ?? '', /^NO nobody is heard on eth0.*1900/);
-  t.regex(said(nic('eth0', { otherKeyMs: 3000 }))['key'] ?? '', /^NO .*another key are heard on eth0/);
+  t.regex(texts()['multicast'] ?? '', /^NO no NIC has an address/);
+  t.regex(texts(nic('eth0'))['multicast'] ?? '', /^NO nobody is heard on eth0.*1900/);
+  t.regex(texts(nic('eth0', { otherKeyMs: 3000 }))['key'] ?? '', /^NO .*another key are heard on eth0/);
 });
 
-test('a member in company is told how, and that others are around', (t) => {
+test('the checks report how members are heard, and whether another cluster is present', (t) => {
   const heard = { multicastMs: 4000 };
-  t.regex(said(nic('eth0', heard), nic('eth1'))['multicast'] ?? '', /^ok members are heard on eth0 \(last 4 s ago\)$/);
-  t.regex(said(nic('eth0', { ...heard, otherKeyMs: 9 }))['key'] ?? '', /^ok .*another cluster/);
-  t.regex(said(nic('eth0', { broadcastMs: 5 }))['multicast'] ?? '', /^ok multicast is filtered on eth0/);
+  t.regex(texts(nic('eth0', heard), nic('eth1'))['multicast'] ?? '', /^ok members are heard on eth0 \(last 4 s ago\)$/);
+  t.regex(texts(nic('eth0', { ...heard, otherKeyMs: 9 }))['key'] ?? '', /^ok .*another cluster/);
+  t.regex(texts(nic('eth0', { broadcastMs: 5 }))['multicast'] ?? '', /^ok multicast is filtered on eth0/);
 });
 
-test('a member that had company and is cut off now is told so', (t) => {
+test('the checks report a member that has been cut off from its peers', (t) => {
   const long = { multicastMs: 90_000, broadcastMs: 80_000 };
-  t.regex(said(nic('eth0', long))['multicast'] ?? '', /^NO nobody is heard on eth0 \(last 80 s ago\).*1900/);
+  t.regex(texts(nic('eth0', long))['multicast'] ?? '', /^NO nobody is heard on eth0 \(last 80 s ago\).*1900/);
   t.regex(
-    said(nic('eth0', { ...long, otherKeyMs: 4000 }))['key'] ?? '',
+    texts(nic('eth0', { ...long, otherKeyMs: 4000 }))['key'] ?? '',
     /^NO .*another key/,
     'the others have a new key now',
   );
-  t.is(said(nic('eth0', { otherKeyMs: 90_000 }))['key'], 'ok this member has a cluster secret', 'they went');
+  t.is(
+    texts(nic('eth0', { otherKeyMs: 90_000 }))['key'],
+    'ok this member has a cluster secret',
+    'the other cluster is gone',
+  );
 });
 
-test('a member that is reached beyond a router, where no multicast goes, is not taken for alone', (t) => {
-  t.regex(saidIn(2, nic('eth0'))['multicast'] ?? '', /^ok nobody is heard on eth0, but members answer/);
+test('the multicast check passes when members are reachable only through a router', (t) => {
+  t.regex(textsFor(2, nic('eth0'))['multicast'] ?? '', /^ok nobody is heard on eth0, but members answer/);
 });
 
 const path = (handshake: number) => ({ id: 'x', endpoint: '10.0.0.2:7904', handshake });
@@ -52,14 +57,14 @@ const overlay = (...paths: ReturnType<typeof path>[]) => {
   return Object.fromEntries(checks.map(({ name, ok, text }) => [name, `${ok ? 'ok' : 'NO'} ${text}`]));
 };
 
-test('a blocked WireGuard port is named, one peer that is off is not taken for one', (t) => {
+test('the firewall check names a blocked WireGuard port, but passes if only one peer is down', (t) => {
   t.regex(overlay()['firewall'] ?? '', /^ok/);
   t.regex(overlay(path(0), path(9960))['firewall'] ?? '', /^ok .*last handshake 40 s ago/);
   t.regex(overlay(path(0), path(0))['firewall'] ?? '', /^NO no answer from 10.0.0.2:7904.*UDP port 7904 blocked/);
 });
 
-test('a handshake of long ago reaches nobody', (t) => {
-  const said = overlay(path(9000), path(9790));
-  t.regex(said['firewall'] ?? '', /^NO no answer from 10.0.0.2:7904 \(last 16 min ago\), .*\(last 3 min ago\)/);
-  t.regex(said['wireguard'] ?? '', /0 of 2 peers/);
+test('an old handshake does not count as a reachable peer', (t) => {
+  const texts = overlay(path(9000), path(9790));
+  t.regex(texts['firewall'] ?? '', /^NO no answer from 10.0.0.2:7904 \(last 16 min ago\), .*\(last 3 min ago\)/);
+  t.regex(texts['wireguard'] ?? '', /0 of 2 peers/);
 });

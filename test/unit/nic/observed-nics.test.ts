@@ -1,3 +1,4 @@
+// Tests which interfaces of a head are used to find members.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -5,7 +6,7 @@ import test from 'ava';
 import { observe, observedChecks } from '#runtime/nic/observed-nics.ts';
 import { isEthernetLike } from '#runtime/linux/ethernet-like.ts';
 
-/** A /sys/class/net: what each interface stands on, and what it says it is. */
+/** Describes a /sys/class/net: the type of each interface and its lower interfaces. */
 const INTERFACES: Readonly<Record<string, { lower?: string[]; device?: true; type?: number; uevent?: string }>> = {
   lo: { type: 772 },
   eth0: { device: true },
@@ -28,7 +29,7 @@ const sysfs = mkdtempSync(path.join(os.tmpdir(), 'plumpos-sysfs-'));
 test.before(() => {
   for (const [name, { lower = [], device, type = 1, uevent = '' }] of Object.entries(INTERFACES)) {
     mkdirSync(path.join(sysfs, name));
-    for (const one of lower) writeFileSync(path.join(sysfs, name, `lower_${one}`), '');
+    for (const below of lower) writeFileSync(path.join(sysfs, name, `lower_${below}`), '');
     if (device) mkdirSync(path.join(sysfs, name, 'device'));
     writeFileSync(path.join(sysfs, name, 'type'), `${type}\n`);
     writeFileSync(path.join(sysfs, name, 'uevent'), `${uevent}\nINTERFACE=${name}\n`);
@@ -63,7 +64,7 @@ const addressed = (...names: string[]) =>
     ]),
   );
 
-test('a head is met on network cards, and on bridges, bonds and VLANs over them', (t) => {
+test('a head uses NICs, and the bridges, bonds and VLANs on top of them', (t) => {
   t.deepEqual(Object.keys(INTERFACES).filter(isLan), ['eth0', 'eth1', 'wlan0', 'br0', 'bond0', 'eth1.7', 'br0.7']);
   const { nics, leftOut } = observe(addressed('lo', 'br0', 'docker0', 'wg0'), isLan);
   t.deepEqual(
@@ -74,12 +75,15 @@ test('a head is met on network cards, and on bridges, bonds and VLANs over them'
   t.deepEqual(observedChecks({ nics, leftOut }), []);
 });
 
-test('a head on whose interfaces nobody is met says which there are, and which it would take', (t) => {
-  const said = (...names: string[]) => observedChecks(observe(addressed(...names), isLan))[0]?.text ?? '';
-  t.regex(said('docker0', 'wg0'), /bridge, bond or VLAN over one\) is needed: docker0, wg0 lead to no card$/);
-  t.regex(said('lo'), /no interface has one$/);
+test('a head without a usable interface lists its interfaces and says what is needed', (t) => {
+  const problem = (...names: string[]) => observedChecks(observe(addressed(...names), isLan))[0]?.text ?? '';
+  t.regex(
+    problem('docker0', 'wg0'),
+    /bridge, bond or VLAN over one\) is needed: docker0, wg0 are not backed by a NIC$/,
+  );
+  t.regex(problem('lo'), /no interface has one$/);
 });
 
-test('an interface that goes while it is looked at is no LAN', (t) => {
+test('an interface that has disappeared is not used', (t) => {
   t.false(isLan('gone'));
 });

@@ -1,3 +1,4 @@
+// Tests the signing, verification and decoding of SSDP messages.
 import test from 'ava';
 import { deriveKey } from '#runtime/model/derive-key.ts';
 import { PROTOCOL } from '#runtime/model/member.ts';
@@ -16,11 +17,11 @@ const neighbour = { address: '10.0.0.5', port: 1900 };
 function listener(ownBootId = 'OWNOWNOWNOW') {
   const verifier: Verifier = { key, ownBootId, replays: new ReplayTable(), now: () => 0 };
   const counts = noCounts();
-  const gate = new RateLimiter();
-  return { counts, hear: (message: Buffer, from = neighbour) => verify(message, from, verifier, gate, counts) };
+  const limiter = new RateLimiter();
+  return { counts, hear: (message: Buffer, from = neighbour) => verify(message, from, verifier, limiter, counts) };
 }
 
-test('an announcement comes out as it went in', (t) => {
+test('a signed announcement is decoded with all its fields', (t) => {
   const { hear, counts } = listener();
   t.deepEqual(hear(signedMessage(key)), {
     kind: 'alive',
@@ -40,7 +41,7 @@ test('an announcement comes out as it went in', (t) => {
   t.is(counts.accepted, 1);
 });
 
-test('searches, answers and byebyes are told apart', (t) => {
+test('searches, responses and byebyes are distinguished', (t) => {
   const bye = announcementLines({ NTS: 'ssdp:byebye', LOCATION: undefined, 'CACHE-CONTROL': undefined });
   t.is(decodeAnnouncement(signedMessage(key, bye)).kind, 'bye');
   const search = { NT: undefined, NTS: undefined, USN: undefined, ST: SERVICE, MAN: '"ssdp:discover"', MX: '3' };
@@ -49,7 +50,7 @@ test('searches, answers and byebyes are told apart', (t) => {
   t.is(decodeAnnouncement(signedMessage(key, announcementLines(answer), 'HTTP/1.1 200 OK')).kind, 'response');
 });
 
-test('one changed byte anywhere breaks the signature, and so does another key', (t) => {
+test('verification fails for any changed byte and for another key', (t) => {
   const message = signedMessage(key);
   t.true(isSignedWith(message, key));
   t.false(isSignedWith(message, otherKey));
@@ -62,7 +63,7 @@ test('one changed byte anywhere breaks the signature, and so does another key', 
   t.false(looksSigned(Buffer.alloc(0)));
 });
 
-test('a message is believed once: played back, out of order and our own are dropped', (t) => {
+test('replayed, reordered and own messages are dropped', (t) => {
   const { hear, counts } = listener('OWNOWNOWNOW');
   const numbered = (seq: string) => signedMessage(key, announcementLines({ 'X-PLUMP-SEQ': seq }));
   t.truthy(hear(numbered('AAAAAAAAAAA.5')));
@@ -74,14 +75,14 @@ test('a message is believed once: played back, out of order and our own are drop
   t.deepEqual([counts.accepted, counts.repeated, counts.own], [3, 2, 1]);
 });
 
-test('the table of heard counters does not grow without end', (t) => {
+test('the replay table is bounded', (t) => {
   const table = new ReplayTable(100);
   for (let i = 0; i < 1000; i++) table.accept(`boot${i}`, 1);
   t.is(table.size, 100);
   t.false(table.accept('boot999', 1));
 });
 
-test('port 0, giants, strangers and other clusters are dropped and counted', (t) => {
+test('source port 0 and oversized, unsigned, foreign and malformed messages are dropped and counted', (t) => {
   const { hear, counts } = listener();
   t.falsy(hear(signedMessage(key), { address: '10.0.0.5', port: 0 }));
   t.falsy(hear(Buffer.concat([Buffer.alloc(1400, 65), signedMessage(key)])));
@@ -91,22 +92,22 @@ test('port 0, giants, strangers and other clusters are dropped and counted', (t)
   t.deepEqual(counts, { ...noCounts(), portZero: 1, tooLong: 1, unsigned: 1, otherKey: 1, malformed: 1 });
 });
 
-test('a flood is looked at only up to a limit, and one loud sender does not silence the others', (t) => {
-  const gate = new RateLimiter({ total: 100, perSender: 10 });
+test('the rate limiter bounds a flood, and one sender cannot crowd out the others', (t) => {
+  const limiter = new RateLimiter({ total: 100, perSender: 10 });
   let loud = 0;
-  for (let i = 0; i < 10_000; i++) if (gate.admit('10.0.0.66', i / 20)) loud++;
+  for (let i = 0; i < 10_000; i++) if (limiter.admit('10.0.0.66', i / 20)) loud++;
   t.is(loud, 10);
-  t.true(gate.admit('10.0.0.5', 500));
+  t.true(limiter.admit('10.0.0.5', 500));
   let all = 0;
-  for (let i = 0; i < 10_000; i++) if (gate.admit(`10.0.${i >> 8}.${i & 255}`, 600)) all++;
+  for (let i = 0; i < 10_000; i++) if (limiter.admit(`10.0.${i >> 8}.${i & 255}`, 600)) all++;
   t.is(all, 100 - 11);
-  t.true(gate.admit('10.0.0.66', 1600));
+  t.true(limiter.admit('10.0.0.66', 1600));
 });
 
 const WRONG: Readonly<Record<string, Readonly<Record<string, string | undefined>>>> = {
   'another service': { NT: 'upnp:rootdevice' },
   'a key that is too short': { 'X-PLUMP-KEY': 'AAAA' },
-  'a key that 32 bytes cannot give': { 'X-PLUMP-KEY': SOME_KEY.replace('8=', '9=') },
+  'a key that is not valid base64 for 32 bytes': { 'X-PLUMP-KEY': SOME_KEY.replace('8=', '9=') },
   'a port out of range': { 'X-PLUMP-PORT': '65536' },
   'no port': { 'X-PLUMP-PORT': undefined },
   'an address out of range': { 'X-PLUMP-LAN': '10.0.0.256/24' },
@@ -117,24 +118,24 @@ const WRONG: Readonly<Record<string, Readonly<Record<string, string | undefined>
   'nine addresses': { 'X-PLUMP-LAN': Array.from({ length: 9 }, (_, i) => `10.0.0.${i}/8`).join(' ') },
   'a name with a space': { 'X-PLUMP-NAME': 'a b' },
   'an empty name': { 'X-PLUMP-NAME': '' },
-  'a counter of 0': { 'X-PLUMP-SEQ': 'AAAAAAAAAAA.0' },
-  'a counter beyond exact numbers': { 'X-PLUMP-SEQ': `AAAAAAAAAAA.${'9'.repeat(17)}` },
-  'a line it does not know': { 'X-PLUMP-ROOT': 'yes' },
+  'a sequence number of 0': { 'X-PLUMP-SEQ': 'AAAAAAAAAAA.0' },
+  'a sequence number beyond the safe integers': { 'X-PLUMP-SEQ': `AAAAAAAAAAA.${'9'.repeat(17)}` },
+  'an unknown header': { 'X-PLUMP-ROOT': 'yes' },
   'a control character': { 'X-PLUMP-IMAGE': 'a\u0007' },
-  'a name of no form': { NTS: 'ssdp:update' },
+  'an unknown notification type': { NTS: 'ssdp:update' },
 };
 for (const [what, changes] of Object.entries(WRONG)) {
-  test(`signed but refused: ${what}`, (t) => {
+  test(`a signed announcement is rejected for ${what}`, (t) => {
     t.throws(() => decodeAnnouncement(signedMessage(key, announcementLines(changes))), { code: 'PLUMP_PROTOCOL' });
   });
 }
 
-test('a line that is there twice is refused', (t) => {
+test('a duplicate header is rejected', (t) => {
   const twice = [...announcementLines(), ['X-PLUMP-NAME', 'n2'] as const];
   t.throws(() => decodeAnnouncement(signedMessage(key, twice)), { message: /twice/ });
 });
 
-test('a member with a later protocol is still recognised by what we understand of it', (t) => {
+test('an announcement with a newer protocol and extra headers is still decoded', (t) => {
   const later = announcementLines({ 'X-PLUMP-PROTOCOL': `${PROTOCOL + 1}`, 'X-PLUMP-COLOUR': 'blue' });
   t.is(decodeAnnouncement(signedMessage(key, later)).protocol, PROTOCOL + 1);
 });

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { claimNumber, NO_NUMBER, numberFor } from '#runtime/membership/core/numbers.ts';
-import { partOf, soughtThrough } from '#runtime/discovery/core/sought-peers.ts';
+import { batchOf, soughtThrough } from '#runtime/discovery/core/sought-peers.ts';
 import { memberEntry } from '../../../helpers/member-room.ts';
 
 const NO_MAP = new Map<string, number>();
@@ -55,9 +55,9 @@ test('a listed peer is told through the card on its segment, else through the on
 test('a long list is told in turns, all of it', (t) => {
   const listed = Array.from({ length: 150 }, (_, i) => `10.0.${i >> 8}.${i & 255}`);
   t.deepEqual(
-    [0, 1, 2].flatMap((turn) => partOf(listed, turn)),
+    [0, 1, 2].flatMap((turn) => batchOf(listed, turn)),
     listed,
   );
-  t.deepEqual(partOf(listed, 3), partOf(listed, 0));
-  t.deepEqual(partOf([], 5), []);
+  t.deepEqual(batchOf(listed, 3), batchOf(listed, 0));
+  t.deepEqual(batchOf([], 5), []);
 });

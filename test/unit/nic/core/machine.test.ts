@@ -1,9 +1,10 @@
+// Tests the DHCP client state machine with a virtual clock.
 import test from 'ava';
 import { DhcpMachine } from '#runtime/nic/core/machine.ts';
 import { DhcpRig } from '../../../helpers/dhcp-rig.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';
 
-test('a lease: discover, request, probe, and only then is the address used', (t) => {
+test('an address is used only after DISCOVER, REQUEST and an ARP probe', (t) => {
   const rig = new DhcpRig();
   rig.machine.start();
   rig.clock.pass(0);
@@ -12,14 +13,14 @@ test('a lease: discover, request, probe, and only then is the address used', (t)
   rig.answer('offer');
   t.like(rig.last, { kind: 'request', requested: '10.0.0.7', server: '10.0.0.1', hostname: 'n1', to: 'broadcast' });
   rig.answer('ack');
-  t.deepEqual(rig.told, ['probe 10.0.0.7']);
+  t.deepEqual(rig.outputs, ['probe 10.0.0.7']);
   t.is(rig.lease, undefined);
   rig.machine.probed('10.0.0.7', false);
   t.is(rig.machine.state, 'BOUND');
   t.is(rig.lease?.address, '10.0.0.7');
 });
 
-test('without an answer it asks again with growing waits, then pauses, and counts the rounds', (t) => {
+test('an unanswered DISCOVER is retransmitted with backoff, and failed rounds are counted', (t) => {
   const rig = new DhcpRig();
   rig.machine.start();
   rig.clock.pass(14_000);
@@ -29,24 +30,24 @@ test('without an answer it asks again with growing waits, then pauses, and count
     t.true(Math.abs((waits[i] ?? 0) - base) <= 0.5, `${waits[i]} near ${base}`);
   rig.clock.pass(90_000);
   t.is(rig.machine.rounds, 3);
-  t.deepEqual(rig.told, ['no-offer round 1', 'no-offer round 2', 'no-offer round 3']);
+  t.deepEqual(rig.outputs, ['no-offer round 1', 'no-offer round 2', 'no-offer round 3']);
   t.is(new Set(rig.sent.map(({ xid }) => xid)).size, Math.ceil(rig.sent.length / 4), 'a new xid each round');
   t.true((rig.sent[3]?.secs ?? 0) >= 6, 'secs counts from the first message of the round');
 });
 
-test('an offer is one thing, the ack another: a server that does not confirm is given up', (t) => {
+test('the client starts over when a server offers an address but never acknowledges it', (t) => {
   const rig = new DhcpRig();
   rig.machine.start();
   rig.clock.pass(0);
   rig.answer('offer');
   rig.clock.pass(16_500);
-  t.deepEqual(rig.told, ['no-answer 10.0.0.1']);
+  t.deepEqual(rig.outputs, ['no-answer 10.0.0.1']);
   t.is(rig.machine.rounds, 1);
   rig.clock.pass(20_000);
   t.deepEqual(rig.kinds().slice(0, 6), ['discover', 'request', 'request', 'request', 'request', 'discover']);
 });
 
-test('a server that offers what others have, or refuses what it offered, counts as one in vain', (t) => {
+test('a conflicting offer and a NAK of an offer both count as failed rounds', (t) => {
   const rig = new DhcpRig();
   rig.machine.start();
   for (let i = 0; i < 3; i++) {
@@ -69,7 +70,7 @@ test('a server that offers what others have, or refuses what it offered, counts 
   t.deepEqual(waits.map(Math.round), [1, 2, 4, 8, 16]);
 });
 
-test('what is for somebody else, stale, or from another server is not believed', (t) => {
+test('replies for another client, stale replies and replies from another server are ignored', (t) => {
   const rig = new DhcpRig();
   rig.machine.start();
   rig.clock.pass(0);
@@ -93,7 +94,7 @@ test('what is for somebody else, stale, or from another server is not believed',
   t.is(rig.lease?.address, '10.0.0.7');
 });
 
-test('answers are awaited only while something was asked', (t) => {
+test('replies are expected only while a request is outstanding', (t) => {
   const rig = new DhcpRig();
   t.false(rig.awaits);
   rig.machine.start();
@@ -108,7 +109,7 @@ test('answers are awaited only while something was asked', (t) => {
   t.true(rig.awaits);
 });
 
-test('at T1 the server is asked alone, and its ack counts from the question', (t) => {
+test('at T1 the lease is renewed by unicast, and counts from the time of the request', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.clock.pass(499_000);
@@ -122,10 +123,10 @@ test('at T1 the server is asked alone, and its ack counts from the question', (t
   rig.answer('ack');
   t.is(rig.machine.state, 'BOUND');
   t.is(rig.lease?.from, 500_000);
-  t.deepEqual(rig.told, ['probe 10.0.0.7', 'bound 10.0.0.7', 'renewed']);
+  t.deepEqual(rig.outputs, ['probe 10.0.0.7', 'bound 10.0.0.7', 'renewed']);
 });
 
-test('at T2 everybody is asked, and another server may take over', (t) => {
+test('at T2 the request is broadcast, and another server may take over', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.clock.pass(880_000);
@@ -134,10 +135,10 @@ test('at T2 everybody is asked, and another server may take over', (t) => {
   rig.answer('ack', { server: '10.0.0.2' });
   t.is(rig.machine.state, 'BOUND');
   t.is(rig.lease?.server, '10.0.0.2');
-  t.is(rig.told.at(-1), 'renewed');
+  t.is(rig.outputs.at(-1), 'renewed');
 });
 
-test('between T1, T2 and the end it asks ever sooner, never more than once a minute, and then the address goes', (t) => {
+test('renewals are retried at shrinking intervals of at least a minute until the lease expires', (t) => {
   const rig = new DhcpRig();
   rig.bind({ leaseSeconds: 7200, t1: 3600, t2: 6300 });
   const before = rig.sent.length;
@@ -147,7 +148,7 @@ test('between T1, T2 and the end it asks ever sooner, never more than once a min
     ['10.0.0.1', 3600, 6300],
     ['broadcast', 6300, 7200],
   ] as const) {
-    const times = asked.filter((one) => one.to === to).map(({ at }) => at);
+    const times = asked.filter((message) => message.to === to).map(({ at }) => at);
     t.is(times[0], from);
     t.true(times.length >= 4 && (times.at(-1) ?? 0) < end, times.join(' '));
     const waits = times.slice(1).map((at, i) => at - (times[i] ?? 0));
@@ -163,32 +164,32 @@ test('between T1, T2 and the end it asks ever sooner, never more than once a min
   t.is(rig.lease?.address, '10.0.0.7');
   rig.clock.pass(200);
   t.is(rig.lease, undefined);
-  t.is(rig.told.at(-1), 'lost expired');
+  t.is(rig.outputs.at(-1), 'lost expired');
   t.is(rig.machine.state, 'SELECTING');
   t.is(rig.last.kind, 'discover');
 });
 
-test('a machine that slept through its lease gives it up at once', (t) => {
+test('a lease that expired while the machine was suspended is dropped at once', (t) => {
   const rig = new DhcpRig();
   rig.bind({ leaseSeconds: 60, t1: 30, t2: 50 });
   rig.clock.pass(3_600_000);
-  t.true(rig.told.includes('lost expired'));
+  t.true(rig.outputs.includes('lost expired'));
   t.is(rig.lease, undefined);
 });
 
-test('a NAK while renewing: the address goes, and a new one is asked for after a moment', (t) => {
+test('a NAK during renewal drops the address, and discovery restarts after a second', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.clock.pass(500_000);
   rig.nak();
-  t.deepEqual(rig.told.slice(-2), ['nak wrong network', 'lost nak']);
+  t.deepEqual(rig.outputs.slice(-2), ['nak wrong network', 'lost nak']);
   t.is(rig.lease, undefined);
   t.is(rig.last.kind, 'request');
   rig.clock.pass(1000);
   t.is(rig.last.kind, 'discover');
 });
 
-test('an address somebody has is declined, and ten seconds pass before the next try', (t) => {
+test('an address in use is declined, and the next attempt follows after ten seconds', (t) => {
   const rig = new DhcpRig();
   rig.machine.start();
   rig.clock.pass(0);
@@ -204,39 +205,39 @@ test('an address somebody has is declined, and ten seconds pass before the next 
   t.is(rig.last.kind, 'discover');
 });
 
-test('a conflict found later: the address goes and is declined', (t) => {
+test('a conflict during the lease drops and declines the address', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.machine.conflict();
-  t.deepEqual(rig.told.slice(-2), ['lost conflict', 'conflict 10.0.0.7']);
+  t.deepEqual(rig.outputs.slice(-2), ['lost conflict', 'conflict 10.0.0.7']);
   t.is(rig.last.kind, 'decline');
   rig.machine.conflict();
-  t.is(rig.told.length, 4, 'without a lease there is nothing to lose');
+  t.is(rig.outputs.length, 4, 'without a lease there is nothing to lose');
 });
 
-test('at the end the lease is given back to its server, once, and nothing happens after', (t) => {
+test('the lease is released to its server once, and nothing is sent afterwards', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.machine.release();
   t.like(rig.last, { kind: 'release', ciaddr: '10.0.0.7', server: '10.0.0.1', to: '10.0.0.1' });
-  t.is(rig.told.at(-1), 'lost released');
+  t.is(rig.outputs.at(-1), 'lost released');
   const sent = rig.sent.length;
   rig.machine.release();
   rig.clock.pass(5_000_000);
   t.is(rig.sent.length, sent);
 });
 
-test('with the cable in again it asks for the address of before; a NAK or silence leads to a new one', (t) => {
+test('after a link loss the previous address is requested, and a NAK or timeout restarts discovery', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.machine.linkLost();
-  t.is(rig.told.at(-1), 'lost no-link');
+  t.is(rig.outputs.at(-1), 'lost no-link');
   rig.clock.pass(5_000_000);
   rig.machine.start('10.0.0.7');
   t.like(rig.last, { kind: 'request', requested: '10.0.0.7', to: 'broadcast' });
   t.is(rig.last.server, undefined);
   rig.answer('ack', { server: '10.0.0.2' });
-  t.is(rig.told.at(-1), 'probe 10.0.0.7');
+  t.is(rig.outputs.at(-1), 'probe 10.0.0.7');
 
   const refused = new DhcpRig();
   refused.machine.start('10.9.9.9');
@@ -250,27 +251,27 @@ test('with the cable in again it asks for the address of before; a NAK or silenc
   t.deepEqual(silent.kinds(), ['request', 'request', 'discover']);
 });
 
-test('a lease without end is never renewed', (t) => {
+test('an infinite lease is never renewed', (t) => {
   const rig = new DhcpRig();
-  const forEver = Number.POSITIVE_INFINITY;
-  rig.bind({ leaseSeconds: forEver, t1: forEver, t2: forEver });
+  const infinite = Number.POSITIVE_INFINITY;
+  rig.bind({ leaseSeconds: infinite, t1: infinite, t2: infinite });
   const sent = rig.sent.length;
   rig.clock.pass(1e12);
   t.is(rig.sent.length, sent);
   t.is(rig.machine.state, 'BOUND');
 });
 
-test('another address at renewal is probed like a new one', (t) => {
+test('a different address in a renewal is probed like a new one', (t) => {
   const rig = new DhcpRig();
   rig.bind();
   rig.clock.pass(500_000);
   rig.answer('ack', { address: '10.0.0.8' });
-  t.deepEqual(rig.told.slice(-2), ['lost nak', 'probe 10.0.0.8']);
+  t.deepEqual(rig.outputs.slice(-2), ['lost nak', 'probe 10.0.0.8']);
   rig.machine.probed('10.0.0.8', false);
-  t.is(rig.told.at(-1), 'bound 10.0.0.8');
+  t.is(rig.outputs.at(-1), 'bound 10.0.0.8');
 });
 
-test('clients that start together do not ask at the same moments', (t) => {
+test('clients that start together retransmit at different times', (t) => {
   const times = [0.05, 0.95].map((random) => {
     const clock = new VirtualClock();
     const sent: number[] = [];

@@ -1,3 +1,4 @@
+// Tests the wire formats of DHCP and ARP, and the parser for the output of busybox's DHCP client.
 import test from 'ava';
 import type { DhcpReply } from '#runtime/model/dhcp.ts';
 import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/nic/wire/arp.ts';
@@ -15,7 +16,7 @@ function terms(fields: Partial<ReplyFields> = {}) {
   return reply.terms;
 }
 
-/** Options of a request, by code. */
+/** Returns the options of a request by code. */
 function optionsOf(message: Buffer): Map<number, number[]> {
   const options = new Map<number, number[]>();
   for (let at = 240; message[at] !== 255; ) {
@@ -26,7 +27,7 @@ function optionsOf(message: Buffer): Map<number, number[]> {
   return options;
 }
 
-test('a discover is what RFC 2131 wants: broadcast flag, our MAC, identifier, 300 bytes', (t) => {
+test('a DISCOVER has the broadcast flag, our MAC, a client identifier and at least 300 bytes', (t) => {
   const message = encodeRequest({ kind: 'discover', xid: BASE.xid, secs: 3, mac: MAC, hostname: 'n1' });
   t.true(message.length >= 300);
   t.deepEqual([...message.subarray(0, 12)], [1, 1, 6, 0, 0x12, 0x34, 0x56, 0x78, 0, 3, 0x80, 0]);
@@ -40,7 +41,7 @@ test('a discover is what RFC 2131 wants: broadcast flag, our MAC, identifier, 30
   for (const wanted of [1, 3, 51, 54, 58, 59, 121]) t.true(options.get(55)?.includes(wanted));
 });
 
-test('renewing says the own address in ciaddr and nowhere else; decline and release ask for nothing', (t) => {
+test('a renewal has the address only in ciaddr, and DECLINE and RELEASE request no options', (t) => {
   const common = { xid: 1, secs: 0, mac: MAC } as const;
   const renew = encodeRequest({ ...common, kind: 'request', ciaddr: '10.0.0.7' });
   t.deepEqual([...renew.subarray(10, 16)], [0, 0, 10, 0, 0, 7]);
@@ -54,7 +55,7 @@ test('renewing says the own address in ciaddr and nowhere else; decline and rele
   t.deepEqual(optionsOf(release).get(54), [10, 0, 0, 1]);
 });
 
-test('an offer is read with all that counts', (t) => {
+test('all supported options of an offer are decoded', (t) => {
   const read = terms({
     options: {
       3: dotted('10.10.0.254'),
@@ -83,7 +84,7 @@ test('an offer is read with all that counts', (t) => {
   });
 });
 
-test('defaults of the RFCs: T1 a half, T2 seven eighths, the class mask, no end', (t) => {
+test('the RFC defaults apply to T1, T2, the mask and an infinite lease', (t) => {
   t.like(terms(), { t1: 1800, t2: 3150 });
   t.like(terms({ options: { 58: [0, 0, 14, 0], 59: [0, 0, 1, 0] } }), { t2: 256, t1: 192 });
   t.is(terms({ options: { 1: undefined }, address: '172.20.0.4' }).prefix, 16);
@@ -105,9 +106,9 @@ test('classless routes win over the router option', (t) => {
   ]);
 });
 
-test('options may lie in file and sname, be cut in two, and be padded', (t) => {
+test('options may be overloaded into file and sname, split and padded', (t) => {
   const plain = dhcpReply({ ...BASE, options: { 52: [3], 51: undefined, 3: undefined } });
-  // file: router in two parts around a pad; sname: the lease time.
+  // `file` holds the router in two parts around a pad byte, and `sname` holds the lease time.
   plain.set([3, 2, 10, 10, 0, 3, 2, 0, 254, 255], 108);
   plain.set([51, 4, 0, 0, 2, 88, 255], 44);
   const reply = decodeReply(plain);
@@ -117,7 +118,7 @@ test('options may lie in file and sname, be cut in two, and be padded', (t) => {
   });
 });
 
-test('a NAK is read with its reason, and control characters in it are not', (t) => {
+test('the reason of a NAK is decoded unless it contains control characters', (t) => {
   const nak = (message: string): DhcpReply =>
     decodeReply(dhcpReply({ ...BASE, type: 6, address: '0.0.0.0', options: { 56: [...Buffer.from(message)] } }));
   t.like(nak('wrong network'), { kind: 'nak', server: '10.10.0.1', reason: 'wrong network' });
@@ -126,27 +127,27 @@ test('a NAK is read with its reason, and control characters in it are not', (t) 
 
 for (const [what, fields] of Object.entries({
   'a request': { op: 1 },
-  'no cookie': { cookie: 0x63825362 },
+  'a wrong magic cookie': { cookie: 0x63825362 },
   'no message type': { options: { 53: undefined } },
-  'a type of a client': { type: 1 },
+  'a client message type': { type: 1 },
   'no server': { options: { 54: undefined } },
   'no lease time': { options: { 51: undefined } },
   'a lease of nine seconds': { leaseSeconds: 9 },
   'a mask with a hole': { mask: '255.0.255.0' },
   'an empty mask': { mask: '0.0.0.0' },
   'a mask of three bytes': { options: { 1: [255, 255, 255] } },
-  'the address of nobody': { address: '0.0.0.0' },
+  'the address 0.0.0.0': { address: '0.0.0.0' },
   loopback: { address: '127.0.0.2' },
   multicast: { address: '224.0.0.251' },
   broadcast: { address: '255.255.255.255' },
-  'a route cut short': { options: { 121: [24, 10, 0] } },
+  'a truncated route': { options: { 121: [24, 10, 0] } },
   'a route wider than 32 bits': { options: { 121: [33, 10, 0, 0, 0, 0, 10, 0, 0, 1] } },
 } satisfies Record<string, Partial<ReplyFields>>))
-  test(`refused: ${what}`, (t) => {
+  test(`a reply is rejected for ${what}`, (t) => {
     t.throws(() => decodeReply(dhcpReply({ ...BASE, ...fields })), { code: 'PLUMP_PROTOCOL' });
   });
 
-test('a message cut anywhere is refused, or says what the whole one says', (t) => {
+test('a truncated message never raises anything but a protocol error', (t) => {
   const whole = dhcpReply({ ...BASE, options: { 3: dotted('10.10.0.254') } });
   for (let length = 0; length < whole.length - 1; length++) {
     try {
@@ -157,7 +158,7 @@ test('a message cut anywhere is refused, or says what the whole one says', (t) =
   }
 });
 
-test('the raw packet has the checksums of the RFCs', (t) => {
+test('the raw broadcast packet has valid IP and UDP checksums', (t) => {
   const packet = broadcastPacket(Buffer.from([1, 2, 3]));
   const sum = (bytes: Buffer) => {
     let total = 0;
@@ -171,21 +172,21 @@ test('the raw packet has the checksums of the RFCs', (t) => {
   t.deepEqual([...packet.subarray(12, 24)], [0, 0, 0, 0, 255, 255, 255, 255, 0, 68, 0, 67]);
 });
 
-test('ARP: who has the address, who is about to take it, and who merely asks', (t) => {
+test('ARP announcements and probes of other machines count as conflicts only for our address', (t) => {
   const other = '02:00:00:00:00:99';
   const conflict = (packet: Buffer) => arpConflict(packet, MAC, '10.0.0.7');
   t.true(conflict(arpAnnouncement(other, '10.0.0.7')));
-  t.true(conflict(arpProbe(other, '10.0.0.7')), 'two that probe at once');
-  t.false(conflict(arpProbe(MAC, '10.0.0.7')), 'our own');
+  t.true(conflict(arpProbe(other, '10.0.0.7')), 'simultaneous probes conflict');
+  t.false(conflict(arpProbe(MAC, '10.0.0.7')), 'our own probe is ignored');
   t.false(conflict(arpAnnouncement(MAC, '10.0.0.7')));
   t.false(conflict(arpAnnouncement(other, '10.0.0.8')));
   t.false(conflict(arpProbe(other, '10.0.0.8')));
   t.true(arpUses(arpAnnouncement(other, '10.0.0.7'), MAC, '10.0.0.7'));
-  t.false(arpUses(arpProbe(other, '10.0.0.7'), MAC, '10.0.0.7'), 'a probe for it is answered by the kernel, no claim');
+  t.false(arpUses(arpProbe(other, '10.0.0.7'), MAC, '10.0.0.7'), 'a probe is not a claim; the kernel answers it');
   t.false(conflict(arpAnnouncement(other, '10.0.0.7').subarray(0, 27)));
 });
 
-test("what busybox's client tells its script is read, in pieces too; what it cannot mean is left out", (t) => {
+test('udhcpc output is parsed across chunks, and invalid values are skipped', (t) => {
   const reader = new UdhcpcReader();
   const event = (name: string, env: Record<string, string>) =>
     [`plumpos-event=${name}`, ...Object.entries(env).map(([key, value]) => `${key}=${value}`), 'plumpos-end\0'].join(
