@@ -1,12 +1,13 @@
+// Renders docs/migration.md from the rows in migration-rows.ts.
 import path from 'node:path';
 import type { MigrationRow } from './migration-files.ts';
 import type { MigrationChapter } from './migration-rows.ts';
 
-const HEAD = `# What moves, and what does not
+const HEAD = `# What can migrate
 
-A job moves whole: all its processes, their memory, their open files and connections. What CRIU and the kernel cannot take along is told before
-anything is frozen: \`plumpos ps --why\` has a line for each reason, with the thing and the program named, and \`plumpos migrate\` refuses with
-the same words:
+A job moves as a whole, with all its processes, memory, open files and connections. PlumpOS checks for anything that
+cannot move before it freezes the job. \`plumpos ps --why\` prints one line per reason, and \`plumpos migrate\` refuses
+with the same text:
 
     $ plumpos ps --why
     PID   HOST  WHY                                                   COMMAND
@@ -14,15 +15,23 @@ the same words:
     4711  n1    cantmove: the CPU of n4 lacks avx2                    awk BEGIN {…
     4712  n1    cantmove: device /dev/snd/pcmC0D0p (play, pid 4712)   play song
 
-A dump that fails all the same leaves the job running where it is (but see [a CRIU that root kills](soak.md#plumpos-soak-faults)).
-\`plumpos ps --why --json\` has the reasons as \`why\` and those of the other members
-as \`members\`.
+With \`--json\`, the job's own reasons are in \`why\` and those of the other members in \`members\`.
+[migration-protocol.md](migration-protocol.md) describes the steps of a migration.
 
-This page is written by the tests from test/helpers/migration-rows.ts; the last column names the test that shows a row. "not shown yet": it should
-move, and no test shows it. openMosix' column is what its HOWTO and talks say, and empty where they do not.
+This page is generated from \`test/helpers/migration-rows.ts\`. The last column links to the test for each row; "not
+tested" means that it should move but has no test. The openMosix column comes from its HOWTO and talks, and is empty
+where they do not say.
+
+## Limits
+
+- There is no pre-copy, so a job is frozen while its memory is transferred ([measured](benchmarks.md#migration)).
+- If a dump fails despite the checks, the job continues where it is.
+- Killing CRIU with SIGKILL during a dump [occasionally](soak.md#cases-by-fault) ends the job with SIGTRAP, because a
+  task briefly runs CRIU's code and only CRIU can restore its registers. The agent kills only a dump that hangs, and the
+  OOM killer spares it.
 `;
 
-/** docs/migration.md. `fileOf`: the test file, from the repository's root, that has a test of this title. */
+/** Returns the page. `fileOf` maps a test title to its file, relative to the repository root. */
 export function migrationPage(
   chapters: readonly MigrationChapter[],
   fileOf: (title: string) => string | undefined,
@@ -30,7 +39,7 @@ export function migrationPage(
   const tables = chapters.map(({ title, rows }) =>
     [
       `## ${title}\n`,
-      '| | moves | how, or the reason | openMosix | shown by |',
+      '| What | Moves | Notes, or the reason given | openMosix | Test |',
       '|---|---|---|---|---|',
       ...rows.map((row) => line(row, fileOf)),
       '',
@@ -41,7 +50,7 @@ export function migrationPage(
 
 function line(row: MigrationRow, fileOf: (title: string) => string | undefined): string {
   const file = row.test === undefined ? undefined : fileOf(row.test);
-  const moves = row.moves === 'yes' && file === undefined ? 'not shown yet' : row.moves;
+  const moves = row.moves === 'yes' && file === undefined ? 'not tested' : row.moves;
   const shown = file === undefined ? '' : `[${path.basename(file, '.test.ts')}](../${file})`;
   return `| ${[row.what, moves === 'no' ? '**no**' : moves, row.how, row.openMosix, shown].join(' | ')} |`;
 }
