@@ -72,10 +72,12 @@ export function kernelFiles(pxe: string, append: string, wish?: string): KernelF
   const { initrds, append: shown } = FETCHES.test(append)
     ? { initrds: [], append }
     : withoutSecret(pxe, append, path.join(pxe, 'root.cpio'));
+  // No boot loader runs here, so the argument of `build --cpu-level` is taken from the loader's script.
+  const [, cpuLevel = ''] = /^kernel .*?( clearcpuid=\S+)/m.exec(script) ?? [];
   return {
     vmlinuz: path.join(pxe, name, 'vmlinuz'),
     initrds: [...parts, ...initrds],
-    append: `${KERNEL_ARGS} ${shown}`.trim(),
+    append: `${KERNEL_ARGS}${cpuLevel} ${shown}`.trim(),
   };
 }
 

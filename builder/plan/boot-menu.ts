@@ -1,3 +1,6 @@
+// The boot menu from which the configuration of every boot loader is rendered.
+import { type CpuLevel, cpuLevelArgument } from './cpu-level.ts';
+
 /** One line of the boot menu. */
 export interface MenuEntry {
   /** Name of the kernel: folder on the medium, and what people type. */
@@ -38,6 +41,7 @@ export function makeBootMenu(image: {
   readonly id: string;
   readonly kernels: readonly { readonly name: string; readonly release: string }[];
   readonly addons: boolean;
+  readonly cpuLevel?: CpuLevel | undefined;
 }): BootMenu {
   const entries = image.kernels.map(({ name, release }) => ({
     name,
@@ -49,7 +53,7 @@ export function makeBootMenu(image: {
     image: image.id,
     entries,
     first: entries[0]?.name ?? '',
-    args: KERNEL_ARGS,
+    args: image.cpuLevel === undefined ? KERNEL_ARGS : `${KERNEL_ARGS} ${cpuLevelArgument(image.cpuLevel)}`,
     timeoutSeconds: entries.length > 1 ? 5 : 2,
     choice: entries.length > 1,
     addons: image.addons,

@@ -17,6 +17,8 @@ export interface GuestReading extends JobReading {
   readonly promisedMB: number;
   /** CPU features it may have seen on earlier hosts. */
   readonly cpuFlags: readonly string[];
+  /** The job uses only `cpuFlags`, whatever else this member has. */
+  readonly cpuBaseline: boolean;
   /** Since when it runs here. */
   readonly sinceMs: number;
   /** It came by a move. */
@@ -67,6 +69,7 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     mostMB: (spec?.limits.memoryBytes ?? 0) / MB,
     promisedMB: (coming ? want.memoryBytes + want.imageBytes : guest.promisedBytes) / MB,
     cpuFlags: want.cpuFlags,
+    cpuBaseline: want.cpuBaseline === true,
     sinceMs: since,
     moved: want.source !== undefined,
     ttyMs: ttyMs ?? Number.NEGATIVE_INFINITY,

@@ -18,7 +18,8 @@ const STRANGER: Handle = -1;
 /** @param rest what its last moves say of the next */
 export function localJob(reading: GuestReading, weight: number, rest: Cooldown, book: MemberBook): LocalJob {
   const { ref, traits, memoryMB, mostMB, sinceMs, moved } = reading;
-  const flags = [...(book.viewOf(book.self)?.cpuFlags ?? []), ...reading.cpuFlags];
+  const hostFlags = reading.cpuBaseline ? [] : (book.viewOf(book.self)?.cpuFlags ?? []);
+  const flags = [...hostFlags, ...reading.cpuFlags];
   const mayBeOn = (member: Handle) => {
     const view = book.viewOf(member);
     const named = traits.only === undefined || (view !== undefined && traits.only.includes(view.overlay));

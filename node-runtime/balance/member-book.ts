@@ -1,4 +1,5 @@
 import { criuTrouble } from '../job/core/criu-trouble.ts';
+import { isSameLayout, missingFeatures, registerTrouble, UNKNOWN_LAYOUT } from '../model/cpu-compatibility.ts';
 import type { Handle } from '../model/load-message.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
 import { overlayBits } from '../model/overlay-address.ts';
@@ -76,11 +77,13 @@ export class MemberBook implements HandleBook {
     return this.#byOverlay.get(overlay)?.handle;
   }
 
-  /** Can a job that may have seen these CPU features be moved to it, or from it? */
+  /** Whether a job that runs here, and may be using these CPU features, can migrate to the member. */
   takes(member: Handle, cpuFlags: readonly string[]): boolean {
     const view = this.viewOf(member);
     if (view === undefined || criuTrouble(view.criu, view.kernel) !== undefined) return false;
-    return cpuFlags.every((flag) => view.cpuFlags.includes(flag));
+    const layout = this.viewOf(this.self)?.xsave ?? UNKNOWN_LAYOUT;
+    if (!isSameLayout(layout, view.xsave) || registerTrouble(view) !== undefined) return false;
+    return missingFeatures(cpuFlags, view.cpuFlags).length === 0;
   }
 
   #know(overlay: string): Known {

@@ -5,6 +5,7 @@ import { findNode, numberText } from '../model/find-node.ts';
 import type { NodeView } from '../model/member.ts';
 import { durationText } from '../base/duration.ts';
 import { tableText } from '../terminal/table.ts';
+import { type TypedNode, withCpuTypes } from './cpu-types.ts';
 
 /** `plumpos nodes`: who is in the cluster. */
 export const nodesVerb = defineVerb({
@@ -13,18 +14,20 @@ export const nodesVerb = defineVerb({
   summary: 'who is in the cluster',
   words: '[NODE…]',
   details: `NODE is a name, a number as showmap prints it, or an address. This member is marked with *.
-LOAD: 100 is one CPU-bound process per CPU of standard speed. SPEED: of one CPU, 10000 is the reference.`,
+LOAD: 100 is one CPU-bound process per CPU of standard speed. SPEED: of one CPU, 10000 is the reference.
+CPU: members of one type can exchange running jobs. MOVES-TO: the types to which a job that started there can move.
+A job that was started with --cpu-baseline can move between all types with the same letter (the same XSAVE layout).`,
   examples: ['plumpos nodes', 'plumpos nodes --json'],
   options: { json: { type: 'flag', help: 'everything, as one JSON array' } },
   run: async ({ values, positionals, io }) => {
-    const all = await agentClient().nodes('missing');
+    const all = withCpuTypes(await agentClient().nodes('missing'));
     const chosen = positionals.length === 0 ? all : positionals.map((word) => findNode(all, word));
     io.out(values.json ? `${JSON.stringify(chosen)}\n` : nodesText(chosen));
     return EXIT.done;
   },
 });
 
-function nodesText(nodes: readonly NodeView[]): string {
+function nodesText(nodes: readonly TypedNode[]): string {
   const rows = nodes
     .toSorted((a, b) => a.number - b.number || (a.name < b.name ? -1 : 1))
     .map((node) => [
@@ -36,8 +39,13 @@ function nodesText(nodes: readonly NodeView[]): string {
       node.addresses.join(' ') || '-',
       node.kernel || '-',
       node.criu === '' ? '-' : node.criu,
+      node.cpuType || '-',
+      node.migratesTo.join(',') || '-',
     ]);
-  return tableText([['NUMBER', 'NAME', 'STATE', 'LOAD', 'SPEED', 'ADDRESSES', 'KERNEL', 'CRIU'], ...rows]);
+  return tableText([
+    ['NUMBER', 'NAME', 'STATE', 'LOAD', 'SPEED', 'ADDRESSES', 'KERNEL', 'CRIU', 'CPU', 'MOVES-TO'],
+    ...rows,
+  ]);
 }
 
 function stateText(node: NodeView): string {

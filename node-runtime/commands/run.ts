@@ -46,6 +46,10 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
       help: 'set so much memory aside for it; it starts only where that is free, and is killed beyond it',
     },
     cpu: { type: 'integer', value: 'N', help: 'the most CPU time it gets, as so many CPUs; usually all there is' },
+    'cpu-baseline': {
+      type: 'flag',
+      help: 'promise that it selects CPU instructions only through glibc, so that it can move between unlike CPUs',
+    },
     nomig: { type: 'flag', help: 'never move it' },
     tty: { type: 'flag', help: 'give it a terminal although none of its descriptors is one' },
     'no-tty': { type: 'flag', help: 'give it pipes although it would have a terminal' },

@@ -24,6 +24,11 @@ const NET_FD = 9;
 export const GHOST_LIMIT_MB = 128;
 /** Open files that lost their name and have another get one for the restore. CRIU makes it as root, wherever the folder's name leads just then: only where home's server lets it do what the user may. */
 const REMAP = '--link-remap';
+/**
+ * The dump records the CPU in cpuinfo.img, and the restore refuses another XSAVE size. `none` comes first because the
+ * default would add CRIU's comparison of all instruction sets, which knows neither hints nor `--cpu-baseline`.
+ */
+export const CPU_CHECK = '--cpu-cap=none,fpu';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 
 /** Where the shim leaves what a dump writes the memory to. */
@@ -33,7 +38,7 @@ const PAGES_FD = 3;
 export function dumpArgs({ pid, images, externals, netInode, atHome }: DumpRequest): string[] {
   const net = netInode === undefined ? [] : [`net[${netInode}]:${NET}`];
   return [
-    ...words(`dump -t ${pid} -o dump.log ${COMMON} --force-irmap --network-lock nftables`),
+    ...words(`dump -t ${pid} -o dump.log ${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables`),
     ...words(`--page-server --ps-socket ${PAGES_FD}`),
     ...(atHome ? [] : [REMAP]),
     '-D',
@@ -45,7 +50,7 @@ export function dumpArgs({ pid, images, externals, netInode, atHome }: DumpReque
 /** The words after `criu`: everything stays stopped afterwards. */
 export function restoreArgs({ root, images, externals }: RestoreRequest): string[] {
   return [
-    ...words(`restore -d -o restore.log ${COMMON} ${REMAP} --inherit-fd fd[${NET_FD}]:${NET}`),
+    ...words(`restore -d -o restore.log ${COMMON} ${CPU_CHECK} ${REMAP} --inherit-fd fd[${NET_FD}]:${NET}`),
     '-D',
     images,
     '--root',

@@ -1,6 +1,7 @@
 import type { Candidate } from './core/placement.ts';
 import { criuTrouble } from '../job/core/criu-trouble.ts';
 import type { Job } from '../job/core/job.ts';
+import { registerTrouble } from '../model/cpu-compatibility.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import type { NodeView } from '../model/member.ts';
 
@@ -49,10 +50,10 @@ export class Candidates {
     const answers = await Promise.all(
       living.map(async (member): Promise<Candidate | undefined> => {
         const load = await this.#deps.load(member).catch(() => undefined);
-        const { overlay, name, self, cpuFlags } = member;
-        const immobile = criuTrouble(member.criu, member.kernel);
+        const { overlay, name, self, cpuFlags, xsave } = member;
+        const immobile = criuTrouble(member.criu, member.kernel) ?? registerTrouble(member);
         const pressed = load?.figures?.pressed === true;
-        return load && { overlay, name, self, cpuFlags, immobile, ...load, pressed, closed: load.closed };
+        return load && { overlay, name, self, cpuFlags, xsave, immobile, ...load, pressed, closed: load.closed };
       }),
     );
     return { at: this.#asked, places: answers.filter((place) => place !== undefined) };

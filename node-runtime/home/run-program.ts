@@ -53,7 +53,7 @@ export async function runProgram(
     file !== undefined && touchedMounts(unfollowed, [file]).length === 0 ? mountOf(followed, file) : undefined;
   if (file !== undefined && own !== undefined)
     for (const remark of programRemarks(request.program.argv[0] ?? '', file, own.path)) say('note', remark);
-  const { cpus, memoryBytes, nomig, hints, publish } = request;
+  const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
   return deps.home.start({
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
@@ -75,7 +75,7 @@ export async function runProgram(
     },
     used,
     hostNetwork: request.hostNetwork,
-    wish: { where, nomig, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
+    wish: { where, nomig, cpuBaseline, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
     withdrawn,
     tell: (before) =>
       say('queued', before === 0 ? 'waits for its turn, as the next' : `waits for its turn, ${before} before it`),

@@ -12,7 +12,8 @@ export interface RunServerDeps {
   readonly socketPath: string;
   /** @param say tells the caller something before the answer: `queued` or `note` */
   run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
-  ended(id: string, token: string, status: number): void;
+  /** Returns a message for the user, if there is one. */
+  ended(id: string, token: string, status: number): string | undefined;
 }
 
 /** A line for the caller's terminal. */
@@ -114,8 +115,7 @@ async function perform(
 ): Promise<void> {
   if ('ended' in request) {
     const { id, token, waitStatus } = request.ended;
-    deps.ended(id, token, shellStatus(waitStatus));
-    return say('ok', '');
+    return say('ok', deps.ended(id, token, shellStatus(waitStatus)) ?? '');
   }
   const answer = await deps.run(caller, request.run, withdrawn, say);
   if ('job' in answer) return say('ok', `${answer.job.id} ${answer.job.deputy.token}`);

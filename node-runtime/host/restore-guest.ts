@@ -5,6 +5,7 @@ import { isFit } from './core/host-rules.ts';
 import { mountRecord, restoreExternals, restoreMounts } from './core/job-mounts.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
+import { keepVisibleCpuState } from '../criu/wire/cpu-info.ts';
 import { forgetSizes } from '../criu/wire/file-sizes.ts';
 import { rearmTimers } from '../criu/wire/timer-descriptors.ts';
 import { restoreArgs } from '../criu/criu-args.ts';
@@ -66,6 +67,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   forgetMounts(paths.images, spec);
   checkGuestImages(guest, spec);
   repairFiles(`${paths.images}/files.img`);
+  narrowCpuCheck(`${paths.images}/cpuinfo.img`);
   cgroup.make(guest.limits);
   const end = await whileMounting(world, spec, (mounted) =>
     runShim({
@@ -114,6 +116,12 @@ function forgetMounts(images: string, { mounts }: JobSpec): void {
   if (gone.size === 0) return;
   for (const name of readdirSync(images).filter((one) => /^mountpoints-\d+\.img$/.test(one)))
     writeFileSync(`${images}/${name}`, withoutMounts(readFileSync(`${images}/${name}`), gone));
+}
+
+function narrowCpuCheck(file: string): void {
+  const image = readFileSync(file);
+  keepVisibleCpuState(image);
+  writeFileSync(file, image);
 }
 
 function repairFiles(file: string): void {

@@ -1,15 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
-import { cpuFlagsThatMatter } from '../model/cpu-flags.ts';
-import { readText } from './read-text.ts';
+import type { CpuFacts } from '../model/cpu-compatibility.ts';
+import { readCpu } from './cpuid.ts';
 import { runCommand, type RunCommand } from './run-command.ts';
 
 /** What a machine is, as members tell each other. */
-export interface MachineFacts {
+export interface MachineFacts extends CpuFacts {
   readonly kernel: string;
   /** Empty where there is no CRIU, or the kernel has nothing for it. */
   readonly criu: string;
-  readonly cpuFlags: readonly string[];
   readonly cpus: number;
   readonly memoryMB: number;
   readonly secureBoot: boolean;
@@ -20,7 +19,7 @@ export async function machineFacts(run: RunCommand = runCommand): Promise<Machin
   return {
     kernel: os.release(),
     criu: await criuVersion(run),
-    cpuFlags: cpuFlagsThatMatter(flagWords(readText('/proc/cpuinfo'))),
+    ...(await readCpu(run)),
     cpus: os.availableParallelism(),
     memoryMB: Math.round(os.totalmem() / 2 ** 20),
     secureBoot: secureBoot(),
@@ -43,10 +42,6 @@ async function criuVersion(run: RunCommand): Promise<string> {
   } catch {
     return '';
   }
-}
-
-function flagWords(cpuinfo: string): string[] {
-  return /^flags\s*:(.*)$/m.exec(cpuinfo)?.[1]?.trim().split(/\s+/) ?? [];
 }
 
 /** The EFI variable SecureBoot: four bytes of attributes, then 1 where it is on. Absent on BIOS. */

@@ -52,9 +52,9 @@ export function firstEntry(
   wallMs: number,
 ): MemberEntry {
   const { kind, config } = identity;
-  const { kernel, criu, cpuFlags, cpus, memoryMB } = identity.facts;
+  const { kernel, criu, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB } = identity.facts;
   const nothing = { name: '', number: 0, mapped: false, endpoints: [], macs: [] };
   const version = { incarnation: 1, version: 1, protocol: PROTOCOL };
-  const machine = { kernel, criu, cpuFlags, cpus, memoryMB, booted: bootTime(wallMs) };
+  const machine = { kernel, criu, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB, booted: bootTime(wallMs) };
   return { id, overlay, kind, role: config.role, image: config.image, ...version, ...machine, ...nothing, ...facts };
 }

@@ -6,7 +6,7 @@ import { type NodeView, isLiving } from './member.ts';
  * address, or the beginning of a key.
  * @throws PlumpError PLUMP_USAGE when nobody or more than one is meant.
  */
-export function findNode(nodes: readonly NodeView[], word: string): NodeView {
+export function findNode<T extends NodeView>(nodes: readonly T[], word: string): T {
   const number = /^(0x[0-9a-f]{1,4}|\d{1,5})$/i.test(word) ? Number(word) : undefined;
   const found = nodes.filter(
     (node) =>

@@ -39,7 +39,7 @@ export type Message =
   | { readonly kind: 'want'; readonly ids: readonly string[] };
 
 /** Most ids in one `sync` or `want`, so that it fits one datagram with the sender's own entry beside it. */
-export const IDS_PER_MESSAGE = 16;
+export const IDS_PER_MESSAGE = 15;
 
 /** Longest values of an entry that travel; longer ones are cut by their owner. */
 export const ENTRY_LIMITS = { name: 63, image: 32, kernel: 64, criu: 16, role: 16, endpoints: 8, macs: 8 } as const;

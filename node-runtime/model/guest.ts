@@ -33,6 +33,8 @@ export const decodeReservation = object({
   imageBytes: integer(),
   /** CPU features the program may be using. */
   cpuFlags: list(text({ most: 32 }), 256),
+  /** `run --cpu-baseline`: the program uses only `cpuFlags`, whatever else its host has. */
+  cpuBaseline: optional(boolean),
   /** Overlay address of the member that will send the images; missing for a start. */
   source: optional(overlayAddressText),
   /** The job's own IPv4 address, so that its network is there before its images are; missing: it has its home's network. */

@@ -1,3 +1,4 @@
+import type { CpuFacts } from './cpu-compatibility.ts';
 import type { NodeLoad } from './load-figures.ts';
 
 /** How a member is seen by others. */
@@ -13,7 +14,7 @@ export interface Endpoint {
 }
 
 /** What a member says of itself; travels in gossip, the highest (incarnation, version) wins. */
-export interface MemberEntry {
+export interface MemberEntry extends CpuFacts {
   /** WireGuard public key, base64: the identity. */
   readonly id: string;
   /** Number for people and old tools: low 16 bits of the first lease's address. */
@@ -35,8 +36,6 @@ export interface MemberEntry {
   readonly kernel: string;
   /** Version of CRIU, empty where there is none. */
   readonly criu: string;
-  /** CPU flags that matter for moving a process, sorted. */
-  readonly cpuFlags: readonly string[];
   readonly cpus: number;
   readonly memoryMB: number;
   /** MAC addresses of its wired NICs: how a machine is known again after a reboot gave it a new key. */
@@ -58,7 +57,7 @@ export function withoutPredecessors<T extends Pick<NodeView, 'name' | 'macs' | '
 }
 
 /** Protocol of the overlay's messages. A member with another one is listed as incompatible and never used. */
-export const PROTOCOL = 3;
+export const PROTOCOL = 4;
 
 /** One row of `plumpos nodes --json`. Of load only what this member has heard. */
 export interface NodeView extends MemberEntry, Partial<NodeLoad> {

@@ -126,6 +126,7 @@ export class BalancedRoom {
       mostMB: 0,
       promisedMB: 0,
       cpuFlags: [],
+      cpuBaseline: false,
       sinceMs: since,
       moved: ref.generation > 1,
       ttyMs: Number.NEGATIVE_INFINITY,

@@ -26,6 +26,8 @@ export function memberEntry(index: number, patch: Partial<MemberEntry> = {}): Me
     kernel: '6.1.0-40-amd64',
     criu: '3.17.1',
     cpuFlags: ['sse2'],
+    xsave: { mask: 0, bytes: 512 },
+    xsaveDisabled: 0,
     cpus: 1,
     memoryMB: 512,
     macs: [`52:54:00:00:${(index >> 8).toString(16).padStart(2, '0')}:${(index & 255).toString(16).padStart(2, '0')}`],

@@ -71,9 +71,9 @@ const PROGRAMS: readonly MigrationRow[] = [
     test: PINNED,
   },
   {
-    what: 'a user in more than 16 groups',
+    what: 'a user in more than 16 supplementary groups',
     moves: 'no',
-    how: '`its user is in 17 groups: NFS carries 16`',
+    how: '`its user is in 17 supplementary groups: NFS carries 16`',
     openMosix: '',
     test: PINNED,
   },
@@ -214,6 +214,13 @@ const MEMBERS: readonly MigrationRow[] = [
     how: 'as between others',
     openMosix: '',
     test: 'a job moves between nodes that were booted with Secure Boot, whose kernels are locked down',
+  },
+  {
+    what: 'to a member with another XSAVE layout',
+    moves: 'no',
+    how: "`the XSAVE layout of n2 (…) differs from the job's (…)`: see [cpus.md](cpus.md)",
+    openMosix: '',
+    test: 'a migration to a larger XSAVE area is refused, and the job stays healthy',
   },
   {
     what: 'to a member whose CPU lacks what the program may be using',

@@ -25,6 +25,7 @@ async function asked(command: string): Promise<Record<string, readonly string[]>
     'best',
     'mem',
     'cpu',
+    'cpubaseline',
     'nomig',
     'cpujob',
     'iojob',
@@ -42,6 +43,7 @@ async function asked(command: string): Promise<Record<string, readonly string[]>
 
 test.serial('the options of run reach the agent, and the rest is the program', async (t) => {
   t.deepEqual(await asked('plumpos run true'), { arg: ['true'] });
+  t.deepEqual(await asked('plumpos run --cpu-baseline true'), { cpubaseline: ['1'], arg: ['true'] });
   t.deepEqual(await asked('plumpos run --on n1,n3 --mem 2G --cpu=2 --nomig -- ls --on -l'), {
     on: ['n1,n3'],
     mem: [`${2 ** 31}`],

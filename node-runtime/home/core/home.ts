@@ -12,6 +12,7 @@ import { HostLiveness } from './host-liveness.ts';
 import { fetchExitReason, holdsAddress } from './stale-copies.ts';
 import { endJob, SILENT_MS } from './end.ts';
 import { type HomeContext, type HomeDeps, emptyJobTables } from './home-context.ts';
+import { sigillAdvice } from './job-cpu.ts';
 import { JobTable } from './job-table.ts';
 import { currentRef, isSettled, type Job } from '../../job/core/job.ts';
 import { withLivenessTracking } from './liveness-tracking.ts';
@@ -178,12 +179,13 @@ export class Home implements Disposable {
     await table.told(job, 125, 'its deputy is gone: how it ended is not known');
   }
 
-  /** The deputy tells how its job ended. */
-  ended(id: string, deputyToken: string, status: number): void {
+  /** Records the status that the deputy reports. Returns a message for the user if there is advice about it. */
+  ended(id: string, deputyToken: string, status: number): string | undefined {
     const job = this.#context.table.known(id);
-    if (job === undefined || job.deputy.token !== deputyToken) return;
+    if (job === undefined || job.deputy.token !== deputyToken) return undefined;
     if (job.end === undefined) this.#later(endJob(this.#context, job, { status, text: '' }));
     else this.#later(this.#context.table.told(job, status));
+    return sigillAdvice(job, status, this.#context.members());
   }
 
   jobs(): readonly Job[] {

@@ -2,7 +2,7 @@ import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import type { HomeContext } from './home-context.ts';
 import type { Deputy, Job, JobOptions } from '../../job/core/job.ts';
-import { pinnedReasons, staysHome } from './placement.ts';
+import { pinnedReasons, staysHome, withGroupsForNfs } from './placement.ts';
 
 /** A program somebody wants run. */
 export interface StartRequest {
@@ -27,7 +27,7 @@ export function newJob(
 ): Job {
   const network = hostNetwork ? 'host' : { address: address() };
   const pinned = pinnedReasons({ ...given, network }, wish.nomig, used);
-  const spec: JobSpec = { ...given, network, stays: staysHome(pinned, wish.where) };
+  const spec: JobSpec = { ...given, user: withGroupsForNfs(given.user), network, stays: staysHome(pinned, wish.where) };
   let id = newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);
   const start = { state: 'starting', host: self, local: true, generation: 0, lastGeneration: 0, token: '' } as const;

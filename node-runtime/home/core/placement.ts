@@ -1,3 +1,4 @@
+import { isSameLayout, layoutText, missingFeatures, type XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import type { JobOptions } from '../../job/core/job.ts';
@@ -16,6 +17,7 @@ export interface Candidate {
   /** It is short of memory: its processes may not even want to run. */
   readonly pressed?: boolean;
   readonly cpuFlags: readonly string[];
+  readonly xsave: XsaveLayout;
   /** Why nothing can be moved to or from it (no CRIU …); undefined when it can. */
   readonly immobile: string | undefined;
 }
@@ -25,19 +27,26 @@ export interface Need {
   readonly memoryBytes: number;
   /** CPU features the program may have seen; none yet when it is to be started. */
   readonly cpuFlags: readonly string[];
+  /** The XSAVE layout with which the program started. It matters only if the job `moves`. */
+  readonly xsave: XsaveLayout;
   /** It runs already, somewhere else. */
   readonly moves: boolean;
 }
 
 /** Why a job cannot be on this member, in the old words; empty when it can. */
 export function placementBlockers(place: Candidate, need: Need): string[] {
-  const missing = need.cpuFlags.filter((flag) => !place.cpuFlags.includes(flag));
+  const missing = missingFeatures(need.cpuFlags, place.cpuFlags);
   return [
     ...(place.closed !== undefined && !place.self ? [`${place.name} ${place.closed}`] : []),
     ...(missing.length > 0 ? [`the CPU of ${place.name} lacks ${missing.slice(0, 4).join(' ')}`] : []),
+    ...(need.moves && !isSameLayout(need.xsave, place.xsave) ? [differentLayout(place, need)] : []),
     ...(place.freeBytes < need.memoryBytes ? [lacksMemory(place, need)] : []),
     ...(need.moves && place.immobile !== undefined ? [`${place.name} ${place.immobile}`] : []),
   ];
+}
+
+function differentLayout({ name, xsave }: Candidate, need: Need): string {
+  return `the XSAVE layout of ${name} (${layoutText(xsave)}) differs from the job's (${layoutText(need.xsave)})`;
 }
 
 function lacksMemory({ name, freeBytes }: Candidate, { memoryBytes }: Need): string {
@@ -67,8 +76,17 @@ export function bestCandidates(
     .map(({ place }) => place);
 }
 
-/** AUTH_SYS carries no more. */
+/** NFS carries the primary group and at most this many others (AUTH_SYS, RFC 5531 appendix A). */
 const MAX_GROUPS = 16;
+
+/**
+ * The user with a list of groups that NFS can carry, if there is one. A login repeats the primary group in the list,
+ * and Linux sends only the first 16 entries. The repetition is dropped if it would push out another group.
+ */
+export function withGroupsForNfs(user: JobSpec['user']): JobSpec['user'] {
+  const others = [...new Set(user.groups)].filter((group) => group !== user.gid);
+  return user.groups.length > MAX_GROUPS && others.length <= MAX_GROUPS ? { ...user, groups: others } : user;
+}
 
 /** What was asked for: where it is, there it stays. */
 export const LOCKED = 'locked (--nomig, plumpos lock)';
@@ -82,12 +100,12 @@ export function pinnedReasons(
   nomig: boolean,
   used: readonly UnfollowedMount[],
 ): string[] {
-  const groups = new Set([spec.user.gid, ...spec.user.groups]).size;
+  const groups = new Set([spec.user.gid, ...spec.user.groups]).size - 1;
   return [
     ...(spec.user.uid === 0 ? ["root's programs stay at home"] : []),
     ...(spec.network === 'host' ? ['--net host: it uses the network of home itself'] : []),
     ...(nomig ? [LOCKED] : []),
-    ...(groups > MAX_GROUPS ? [`its user is in ${groups} groups: NFS carries ${MAX_GROUPS}`] : []),
+    ...(groups > MAX_GROUPS ? [`its user is in ${groups} supplementary groups: NFS carries ${MAX_GROUPS}`] : []),
     ...used.map(({ path, reason }) => `it uses ${path}: ${reason}`),
   ];
 }

@@ -1,10 +1,12 @@
 import { settleBoth } from '../../base/settle-both.ts';
 import { sleep } from '../../base/clock.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
+import { UNKNOWN_LAYOUT } from '../../model/cpu-compatibility.ts';
 import { isLiving } from '../../model/member.ts';
 import type { Started } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import { markStale, reapStaleCopies } from './stale-copies.ts';
+import { baselineFeatures, withBaselineTunables } from './cpu-baseline.ts';
 import { SILENT_MS } from './end.ts';
 import type { HomeContext } from './home-context.ts';
 import { addressOf, currentRef, type Job } from '../../job/core/job.ts';
@@ -102,7 +104,7 @@ interface HeldRoom {
 function placesFor(home: HomeContext, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
   const self = places.filter((place) => place.self);
   const { where } = job.wish;
-  const need = { memoryBytes: bytesOf(job), cpuFlags: [], moves: false };
+  const need = { memoryBytes: bytesOf(job), cpuFlags: [], xsave: UNKNOWN_LAYOUT, moves: false };
   const named = places.filter(({ overlay }) => mayBeOn(home, job, overlay));
   const distrusted = ({ overlay }: Candidate) => home.balance?.allows(overlay) === false;
   if (isSentAway(home, job)) {
@@ -138,7 +140,8 @@ async function choose(home: HomeContext, job: Job, place: Candidate): Promise<vo
   job.generation = ++job.lastGeneration;
   job.token = home.newToken();
   job.local = place.self;
-  job.cpuFlags = place.cpuFlags;
+  job.cpuFlags = job.wish.cpuBaseline === true ? baselineFeatures(place, home.members()) : place.cpuFlags;
+  job.xsave = place.xsave;
   await home.table.save(job);
 }
 
@@ -152,7 +155,8 @@ async function reserved(home: HomeContext, job: Job, room: number | undefined, r
     // At home it starts as any program does, however little is free, unless memory was to be set aside for it.
     const memoryBytes = job.host === home.self ? job.wish.memoryBytes : bytesOf(job);
     const size = { memoryBytes, imageBytes: 0 };
-    const want = { token, uid: spec.user.uid, ...size, cpuFlags: [], ...(address && { address }), ...promised };
+    const cpu = job.wish.cpuBaseline === true ? { cpuFlags: job.cpuFlags, cpuBaseline: true } : { cpuFlags: [] };
+    const want = { token, uid: spec.user.uid, ...size, ...cpu, ...(address && { address }), ...promised };
     await home.host(job.host).reserve(currentRef(home.self, job), want);
     return true;
   } catch (error) {
@@ -225,7 +229,8 @@ export async function untilCleared(home: HomeContext, job: Job, member: string):
 
 /** The job as this member needs it: with the way to home's files, unless it is home's own root. */
 export async function specFor(home: HomeContext, job: Job, member: string): Promise<JobSpec> {
-  const spec = { ...job.spec, traits: traitsOf(home, job) };
+  const env = job.wish.cpuBaseline === true ? withBaselineTunables(job.spec.env, job.cpuFlags) : job.spec.env;
+  const spec = { ...job.spec, env, traits: traitsOf(home, job) };
   if (member === home.self && job.local && job.move === undefined) return spec;
   const { fateOf, ...nfs } = await home.access.open(member, job.spec.user);
   return { ...spec, mounts: mountsNow(spec.mounts, fateOf), nfs };

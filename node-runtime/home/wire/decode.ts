@@ -7,6 +7,7 @@ import type { JobSpec, Stdio } from '../../model/job-spec.ts';
 export interface RunRequest {
   readonly where: 'best' | 'home' | readonly string[];
   readonly nomig: boolean;
+  readonly cpuBaseline: boolean;
   /** NODEs, as the caller calls them. */
   readonly only: readonly string[] | undefined;
   readonly not: readonly string[] | undefined;
@@ -47,9 +48,8 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
 }
 
 const RUN_KEYS = new Set(
-  'verb on home best only not mem cpu nomig cpujob iojob decay detach net publish lostttl umask nice rlimit fd tty ignore file arg env'.split(
-    ' ',
-  ),
+  `verb on home best only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
+  umask nice rlimit fd tty ignore file arg env`.split(/\s+/),
 );
 
 function runOf(records: Records): RunRequest {
@@ -63,6 +63,7 @@ function runOf(records: Records): RunRequest {
   return {
     where: on !== undefined ? on.split(',') : records.has('home') ? 'home' : 'best',
     nomig: records.has('nomig'),
+    cpuBaseline: records.has('cpubaseline'),
     only: one(records, 'only')?.split(','),
     not: one(records, 'not')?.split(','),
     hints: hintsOf(records),

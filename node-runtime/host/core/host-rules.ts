@@ -1,3 +1,4 @@
+import { missingFeatures } from '../../model/cpu-compatibility.ts';
 import type { Reservation } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import { mayBeRealTime } from '../../job/core/job-limits.ts';
@@ -16,7 +17,7 @@ const CRIU_BYTES = 12 * 2 ** 20;
 
 /** Why there is no room for a guest, or undefined when there is: always for one that wants none set aside. `promised`: bytes others were promised. Pure. */
 export function refusal(want: Reservation, promised: number, host: HostState): string | undefined {
-  const missing = want.cpuFlags.filter((flag) => !host.cpuFlags.includes(flag));
+  const missing = missingFeatures(want.cpuFlags, host.cpuFlags);
   if (missing.length > 0) return `its CPU lacks ${missing.slice(0, 5).join(', ')}`;
   return lacks('not enough memory', want.memoryBytes + want.imageBytes, host.availableBytes - promised - RESERVE_BYTES);
 }

@@ -1,3 +1,4 @@
+import type { XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
 import type { JobHint } from '../../model/job.ts';
@@ -10,6 +11,8 @@ export interface JobOptions {
   readonly where: 'best' | 'home' | readonly string[];
   /** Locked where it is. */
   readonly nomig: boolean;
+  /** `--cpu-baseline`: the user promises that the program selects its instructions only through glibc. */
+  readonly cpuBaseline?: boolean;
   /** For the balancer; jobs of agents of earlier versions have none. */
   readonly hints?: readonly JobHint[];
   /** Members it may be on, home among them. */
@@ -76,8 +79,10 @@ export interface Job {
   lastGeneration: number;
   /** Still on home's own root: it was started here and never moved. */
   local: boolean;
-  /** CPU features of every member it has run on, which it may have seen: it moves only where all of them are. */
+  /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
   cpuFlags: readonly string[];
+  /** The XSAVE layout of its first host. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
+  xsave?: XsaveLayout;
   /** Wall clock. */
   readonly startedAt: number;
   moves: number;

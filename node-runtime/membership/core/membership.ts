@@ -1,3 +1,4 @@
+import { UNKNOWN_CPU } from '../../model/cpu-compatibility.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Message, Update } from '../../model/gossip-message.ts';
 import type { MemberEntry, NodeView } from '../../model/member.ts';
@@ -297,7 +298,7 @@ export class Membership implements Disposable {
     if (hint === undefined) return undefined;
     const nothing = {
       endpoints: [],
-      cpuFlags: [],
+      ...UNKNOWN_CPU,
       macs: [],
       cpus: 0,
       memoryMB: 0,

@@ -30,6 +30,9 @@ export function writeEntry(out: Writer, entry: MemberEntry): void {
   out.u16(Math.min(entry.cpus, 0xffff));
   out.u32(entry.memoryMB);
   out.raw(packFlags(entry.cpuFlags));
+  out.u32(entry.xsave.mask);
+  out.u32(entry.xsave.bytes);
+  out.u32(entry.xsaveDisabled);
   writeEndpoints(out, entry.endpoints.slice(0, LIMIT.endpoints));
   const macs = entry.macs.slice(0, LIMIT.macs);
   out.u8(macs.length);
@@ -56,6 +59,8 @@ export function readEntry(from: Reader, id: string, overlay: string): MemberEntr
     cpus: from.u16('CPUs'),
     memoryMB: from.u32('memory'),
     cpuFlags: unpackFlags(from.raw(FLAG_BYTES, 'CPU flags')),
+    xsave: { mask: from.u32('XSAVE mask'), bytes: from.u32('XSAVE size') },
+    xsaveDisabled: from.u32('disabled XSAVE mask'),
     endpoints: readEndpoints(from),
     macs: Array.from({ length: from.u8('MACs', LIMIT.macs) }, () =>
       from

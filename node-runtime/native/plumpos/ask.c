@@ -164,6 +164,9 @@ void ask_ended(const struct job *job, int wait_status, int patient)
 		int heard = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
 		if (fd >= 0)
 			close(fd);
+		/* The answer may carry advice about the job's status. */
+		if (heard && strncmp(line, "ok ", 3) == 0 && line[3] != 0)
+			fprintf(stderr, "plumpos run: %s\n", line + 3);
 		if (heard || tries == 1)
 			break;
 		pause_ms(MAX_RETRY_MS);

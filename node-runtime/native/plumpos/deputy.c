@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "../common/clock.h"
@@ -67,11 +69,19 @@ static void put_out(struct sink *sink, short events)
 		sink->taken = sink->ring.base;
 }
 
+/* Whether SIGILL ended the program, or the last command of a shell. */
+static int ended_by_sigill(void)
+{
+	return exited && (WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : WEXITSTATUS(wait_status) - 128) == SIGILL;
+}
+
 /* The end of the program comes right after that of its stderr, or when what it wrote is at home; and there may be something to say of it. */
 static int has_last_word(int channel)
 {
 	if (!(channel == CHANNEL_ERR || (channel == CHANNEL_OUT && local->kind[2] == KIND_SAME)))
 		return 0;
+	if (ended_by_sigill()) /* stderr stays open for the agent's advice */
+		return 1;
 	if (last_word == 0)
 		last_word = monotonic_ms() + LAST_WORD_MS;
 	if (exited || monotonic_ms() >= last_word)

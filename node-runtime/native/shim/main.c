@@ -8,6 +8,7 @@
  *   shim relock PID… <lines of locks       takes them again; prints those that somebody else has now
  *   shim unrepair PID…                     TCP sockets that CRIU left in repair mode go on
  *   shim flush FOLDER…                     what was written below them is at home, or a line says why not
+ *   shim cpuid                             prints the results of CPUID and XGETBV
  */
 #define _GNU_SOURCE
 #include <stdio.h>
@@ -18,6 +19,7 @@
 
 #include "../common/io.h"
 #include "access.h"
+#include "cpu.h"
 #include "flush.h"
 #include "launch.h"
 #include "serve.h"
@@ -56,6 +58,8 @@ int main(int argc, char **argv)
 		return sockets_unrepair(argv + 2);
 	if (argc > 2 && strcmp(verb, "flush") == 0)
 		return flush_folders(argv + 2);
-	fprintf(stderr, "usage: shim launch | restore -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush FOLDER...\n");
+	if (argc == 2 && strcmp(verb, "cpuid") == 0)
+		return cpu_print();
+	fprintf(stderr, "usage: shim launch | restore -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush FOLDER... | cpuid\n");
 	return 2;
 }

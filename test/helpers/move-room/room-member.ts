@@ -1,5 +1,6 @@
 import type { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
 import type { Candidate } from '#runtime/home/core/placement.ts';
+import type { XsaveLayout } from '#runtime/model/cpu-compatibility.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../member-room.ts';
 import type { MemoryHost } from './memory-host.ts';
@@ -20,15 +21,17 @@ export interface RoomMember {
   gate: HostRequestGuard;
   /** Features of its CPU, where those are not the usual. */
   cpuFlags?: readonly string[];
+  xsave?: XsaveLayout;
   /** What it tells of itself as a place for jobs, where that is not the usual. */
   place: Partial<Candidate>;
 }
 
 /** The members as gossip lists them. */
 export function viewsOf(members: readonly RoomMember[], homeAddress: string): NodeView[] {
-  return members.map(({ host, power, agent, left, doubted, cpuFlags }, index) => ({
+  return members.map(({ host, power, agent, left, doubted, cpuFlags, xsave }, index) => ({
     ...memberEntry(index),
     ...(cpuFlags === undefined ? {} : { cpuFlags }),
+    ...(xsave === undefined ? {} : { xsave }),
     name: host.name,
     overlay: host.overlay,
     macs: [host.name],
@@ -44,7 +47,7 @@ export function viewsOf(members: readonly RoomMember[], homeAddress: string): No
 export function placesOf(members: readonly RoomMember[], homeAddress: string): Candidate[] {
   return members
     .filter(({ power, left, doubted }) => power && !left && !doubted)
-    .map(({ host, leaving, place, cpuFlags = ['sse2'] }) => ({
+    .map(({ host, leaving, place, cpuFlags = ['sse2'], xsave = memberEntry(0).xsave }) => ({
       overlay: host.overlay,
       name: host.name,
       self: host.overlay === homeAddress,
@@ -53,6 +56,7 @@ export function placesOf(members: readonly RoomMember[], homeAddress: string): C
       cpus: 1,
       freeBytes: 2 ** 30,
       cpuFlags,
+      xsave,
       immobile: undefined,
       ...place,
     }));

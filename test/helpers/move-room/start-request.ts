@@ -24,6 +24,7 @@ export interface Program {
   readonly lostTtlMs?: number;
   readonly pid?: number;
   readonly nomig?: boolean;
+  readonly cpuBaseline?: boolean;
   readonly mask?: JobMask;
   /** Its deputy went away before it began. */
   readonly withdrawn?: AbortSignal;
@@ -34,14 +35,30 @@ const NEVER = new AbortController().signal;
 /** What its deputy asks for. */
 export function startRequest(
   where: JobOptions['where'],
-  { argv = ['awk'], lostTtlMs = 120_000, pid = 4711, nomig = false, mask, withdrawn = NEVER }: Program = {},
+  {
+    argv = ['awk'],
+    lostTtlMs = 120_000,
+    pid = 4711,
+    nomig = false,
+    cpuBaseline,
+    mask,
+    withdrawn = NEVER,
+  }: Program = {},
 ): StartRequest {
   return {
     deputy: { pid, start: String(pid), token: 'd'.repeat(32) },
     spec: jobSpec({ pid, argv, orphanMs: ORPHAN_MS }),
     used: [],
     hostNetwork: false,
-    wish: { where, nomig, ...(mask && { mask }), memoryBytes: 0, lostTtlMs, publish: [{ port: 8080 }] },
+    wish: {
+      where,
+      nomig,
+      ...(cpuBaseline && { cpuBaseline }),
+      ...(mask && { mask }),
+      memoryBytes: 0,
+      lostTtlMs,
+      publish: [{ port: 8080 }],
+    },
     withdrawn,
     tell: () => {},
   };

@@ -47,3 +47,16 @@ test('a job goes only to members whose CPU has what it may have seen, and whose 
   );
   t.true(book.takes(plain as number, ['sse2']));
 });
+
+test('the balancer chooses only members with its own XSAVE layout and a CRIU that restores it', (t) => {
+  const avx = { xsave: { mask: 0x7, bytes: 832 }, criu: '4.1.1' };
+  const levelled = { ...avx, xsaveDisabled: 0x218 };
+  const cpus = [avx, { xsave: { mask: 0x21f, bytes: 2696 } }, levelled, { ...levelled, criu: '3.17.1' }];
+  const views = cpus.map((cpu, index) => view(index, cpu));
+  const book = new MemberBook('fd00::1');
+  book.update(views);
+  t.deepEqual(
+    views.map(({ overlay }) => book.takes(book.at(overlay) as number, ['sse2', 'erms'])),
+    [true, false, true, false],
+  );
+});

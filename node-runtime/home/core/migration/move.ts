@@ -7,6 +7,7 @@ import { markStale } from '../stale-copies.ts';
 import type { HomeContext } from '../home-context.ts';
 import { isServed } from '../../../job/core/home-mounts.ts';
 import { addressOf, currentRef, type Job, type Move, refOf } from '../../../job/core/job.ts';
+import { cpuNeedAfterMove, cpuNeedOf } from '../job-cpu.ts';
 import { specFor, untilCleared } from '../start.ts';
 import { abortMove } from './abort.ts';
 import { finishMove } from './finish.ts';
@@ -153,14 +154,15 @@ function lostMounts({ spec }: Job, mounts: readonly HomeMount[]): readonly HomeM
 
 /** What the job uses at this moment: what was last seen of it may be nothing yet, and more images than announced are refused. */
 async function wantOf(home: HomeContext, job: Job, { token }: Move): Promise<Reservation> {
-  const { cpuFlags, spec, host, wish, id, generation } = job;
+  const { spec, host, wish, id, generation } = job;
   const views = await home.host(host).list();
   const seen = views.find(({ ref }) => ref.id === id && ref.generation === generation);
   const memoryBytes = Math.max(seen?.memoryBytes ?? 0, wish.memoryBytes);
   const imageBytes = imageCapacity(seen?.imageBytes ?? 0);
   const address = addressOf(job);
   const own = address === undefined ? {} : { address, ...(spec.ownResolver === true && { ownResolver: true }) };
-  return { token, uid: spec.user.uid, memoryBytes, imageBytes, cpuFlags, source: host, ...own };
+  const cpu = { cpuFlags: cpuNeedOf(job, home.members()).cpuFlags, ...(wish.cpuBaseline && { cpuBaseline: true }) };
+  return { token, uid: spec.user.uid, memoryBytes, imageBytes, ...cpu, source: host, ...own };
 }
 
 /** The world goes on during a move: its deputy may be killed, its host given up. */
@@ -170,22 +172,18 @@ function checkWanted(job: Job, move: Move): void {
   if (job.move !== move) throw new PlumpError('PLUMP_STOPPED', 'the move was given up');
 }
 
-function flagsOf(home: HomeContext, member: string): readonly string[] {
-  return home.members().find(({ overlay }) => overlay === member)?.cpuFlags ?? [];
-}
-
 /**
  * Step 11. The source's copy is owed from here on, in the same stroke. A decision that cannot be written down is none.
  */
 async function commit(home: HomeContext, job: Job, move: Move, mounts: readonly HomeMount[]): Promise<void> {
   const before = { ...job };
+  Object.assign(job, cpuNeedAfterMove(job, move.to, home.members()));
   markStale(job, { member: job.host, generation: job.generation, runs: false });
   job.host = move.to;
   job.generation = move.generation;
   job.token = move.token;
   job.local = false;
   job.spec = { ...job.spec, mounts };
-  job.cpuFlags = [...new Set([...job.cpuFlags, ...flagsOf(home, move.to)])];
   job.moves++;
   job.usedMs += home.seen(job)?.cpuMs ?? 0;
   job.move = { ...move, phase: 'decided' };

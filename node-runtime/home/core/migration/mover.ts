@@ -7,6 +7,7 @@ import { currentRef, type Job } from '../../../job/core/job.ts';
 import { bestCandidates, placementBlockers, type Need, type Candidate } from '../placement.ts';
 import { FairSemaphore } from '../fair-semaphore.ts';
 import { maskObjection, mayBeOn } from '../constraints.ts';
+import { cpuNeedOf } from '../job-cpu.ts';
 import { moveJob } from './move.ts';
 
 /** Moves that wait at most, for each member. */
@@ -143,7 +144,8 @@ export class Mover {
   /** Its memory and, beside it, its images. */
   #needOf(job: Job): Need {
     const used = this.#home.seen(job)?.memoryBytes ?? 0;
-    return { memoryBytes: Math.max(used, job.wish.memoryBytes) + used, cpuFlags: job.cpuFlags, moves: true };
+    const cpu = cpuNeedOf(job, this.#home.members());
+    return { memoryBytes: Math.max(used, job.wish.memoryBytes) + used, ...cpu, moves: true };
   }
 
   async #targets(job: Job, to: Destination): Promise<Candidate[]> {

@@ -1,6 +1,12 @@
 import test from 'ava';
 import { criuTrouble } from '#runtime/job/core/criu-trouble.ts';
-import { placementBlockers, type Candidate, pinnedReasons, staysHome } from '#runtime/home/core/placement.ts';
+import {
+  placementBlockers,
+  type Candidate,
+  pinnedReasons,
+  staysHome,
+  withGroupsForNfs,
+} from '#runtime/home/core/placement.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 
 const MB = 2 ** 20;
@@ -13,9 +19,10 @@ const place: Candidate = {
   cpus: 1,
   freeBytes: 100 * MB,
   cpuFlags: ['avx', 'sse2'],
+  xsave: { mask: 0x7, bytes: 832 },
   immobile: undefined,
 };
-const need = { memoryBytes: 64 * MB, cpuFlags: ['sse2'], moves: true };
+const need = { memoryBytes: 64 * MB, cpuFlags: ['sse2'], xsave: place.xsave, moves: true };
 
 test('what keeps a job from a member names the member and what it lacks', (t) => {
   t.deepEqual(placementBlockers(place, need), []);
@@ -62,9 +69,18 @@ test('what pins a job to its home is known from its start on', (t) => {
   t.deepEqual(pinnedReasons({ ...spec, user: { uid: 0, gid: 0, groups: [] } }, false, []), [
     "root's programs stay at home",
   ]);
-  const [reason = ''] = pinnedReasons({ ...spec, user: { uid: 1000, gid: groups[0] ?? 0, groups } }, false, []);
-  t.is(reason, 'its user is in 17 groups: NFS carries 16');
-  t.deepEqual(pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups: groups.slice(0, 15) } }, false, []), []);
+  const [reason = ''] = pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups } }, false, []);
+  t.is(reason, 'its user is in 17 supplementary groups: NFS carries 16');
+  t.deepEqual(pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups: groups.slice(0, 16) } }, false, []), []);
+});
+
+test('a user with a primary group and 16 others can migrate, and NFS carries every group', (t) => {
+  const others = Array.from({ length: 16 }, (_, index) => 2000 + index);
+  const user = { uid: 1000, gid: 1000, groups: [1000, ...others] };
+  t.deepEqual(pinnedReasons({ ...jobSpec(), user }, false, []), []);
+  t.deepEqual(withGroupsForNfs(user).groups, others);
+  const usual = { ...user, groups: [27, 1000] };
+  t.deepEqual(withGroupsForNfs(usual), usual);
 });
 
 test('what can only be at home, or was started there for good, stays; what is only locked may be elsewhere', (t) => {

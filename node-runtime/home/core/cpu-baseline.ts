@@ -1,0 +1,38 @@
+// `run --cpu-baseline`: limits the instructions that glibc selects to those that all of a job's possible hosts have.
+import { type CpuFacts, isSameLayout } from '../../model/cpu-compatibility.ts';
+import { isLiving, type NodeView } from '../../model/member.ts';
+
+/** The features that glibc.cpu.hwcaps can disable (glibc's sysdeps/x86/cpu-tunables.c), as it spells them. */
+const GLIBC_FEATURES = `SSSE3 SSE4_1 SSE4_2 POPCNT XSAVEC AVX AVX2 FMA FMA4 BMI1 BMI2 LZCNT MOVBE RTM
+  AVX512F AVX512CD AVX512BW AVX512DQ AVX512VL AVX512ER AVX512PF`.split(/\s+/);
+
+const VARIABLE = 'GLIBC_TUNABLES=';
+const HWCAPS = 'glibc.cpu.hwcaps=';
+
+/**
+ * The features that the first host shares with every living member of the same XSAVE layout. Other members do not
+ * count: the job can never migrate to them, so they would only slow it down.
+ */
+export function baselineFeatures(host: Pick<CpuFacts, 'cpuFlags' | 'xsave'>, members: readonly NodeView[]): string[] {
+  const peers = members.filter((member) => isLiving(member) && isSameLayout(member.xsave, host.xsave));
+  return host.cpuFlags.filter((flag) => peers.every(({ cpuFlags }) => cpuFlags.includes(flag)));
+}
+
+/**
+ * The environment with GLIBC_TUNABLES set to disable everything outside the baseline. That includes features that the
+ * first host lacks, because the job may start further programs on a later host. The user's own tunables are kept.
+ */
+export function withBaselineTunables(env: readonly string[], baseline: readonly string[]): string[] {
+  const disabled = GLIBC_FEATURES.filter((name) => !baseline.includes(name === 'LZCNT' ? 'abm' : name.toLowerCase()));
+  const tunables = valuesOf(env, VARIABLE).flatMap((value) => value.split(':'));
+  // glibc reads only the last hwcaps setting, so the user's list and ours must become one.
+  const own = valuesOf(tunables, HWCAPS).at(-1)?.split(',') ?? [];
+  const hwcaps = [...new Set([...own, ...disabled.map((name) => `-${name}`)])].filter((item) => item !== '');
+  const others = tunables.filter((tunable) => tunable !== '' && !tunable.startsWith(HWCAPS));
+  const value = [...others, `${HWCAPS}${hwcaps.join(',')}`].join(':');
+  return [...env.filter((entry) => !entry.startsWith(VARIABLE)), `${VARIABLE}${value}`];
+}
+
+function valuesOf(entries: readonly string[], prefix: string): string[] {
+  return entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length));
+}

@@ -1,0 +1,52 @@
+// What a job needs of a CPU, given the hosts that it has run on, and the advice when it dies of SIGILL.
+import type { Job } from '../../job/core/job.ts';
+import { type CpuFacts, missingFeatures, UNKNOWN_LAYOUT } from '../../model/cpu-compatibility.ts';
+import type { NodeView } from '../../model/member.ts';
+
+/** The status that a shell reports for a program that SIGILL ended. */
+const SIGILL_STATUS = 128 + 4;
+/** The deputy reads lines of up to 1024 bytes. */
+const MAX_FEATURES_SHOWN = 40;
+
+/**
+ * The features and the XSAVE layout that the target of a migration must have. A job from the journal of an earlier
+ * version has no recorded layout. If it has never migrated, the layout is that of its host. Otherwise the layout with
+ * which it started is unknown, and it stays where it is.
+ */
+export function cpuNeedOf(job: Job, members: readonly NodeView[]): Pick<CpuFacts, 'cpuFlags' | 'xsave'> {
+  if (job.xsave !== undefined) return { cpuFlags: job.cpuFlags, xsave: job.xsave };
+  const host = members.find(({ overlay }) => overlay === job.host);
+  if (host === undefined || job.moves > 0) return { cpuFlags: job.cpuFlags, xsave: UNKNOWN_LAYOUT };
+  return { cpuFlags: [...new Set([...job.cpuFlags, ...host.cpuFlags])], xsave: host.xsave };
+}
+
+/**
+ * The job's need after a migration to `target`. The job may query CPUID there at any time, so it needs the target's
+ * features from then on, unless the user has promised that it keeps to its baseline.
+ */
+export function cpuNeedAfterMove(
+  job: Job,
+  target: string,
+  members: readonly NodeView[],
+): Pick<CpuFacts, 'cpuFlags' | 'xsave'> {
+  const need = cpuNeedOf(job, members);
+  if (job.wish.cpuBaseline === true) return need;
+  const added = members.find(({ overlay }) => overlay === target)?.cpuFlags ?? [];
+  return { ...need, cpuFlags: [...new Set([...need.cpuFlags, ...added])] };
+}
+
+/** The message for a job that SIGILL ended on a member that lacks features of its home; otherwise undefined. */
+export function sigillAdvice(job: Job, status: number, members: readonly NodeView[]): string | undefined {
+  if (status !== SIGILL_STATUS) return undefined;
+  const home = members.find(({ self }) => self);
+  const host = members.find(({ overlay }) => overlay === job.host);
+  if (home === undefined || host === undefined) return undefined;
+  const missing = missingFeatures(home.cpuFlags, host.cpuFlags);
+  if (missing.length === 0) return undefined;
+  const more = missing.length > MAX_FEATURES_SHOWN ? ` and ${missing.length - MAX_FEATURES_SHOWN} more` : '';
+  return (
+    `illegal instruction (SIGILL) on ${host.name}, whose CPU lacks these features of ${home.name}: ` +
+    `${missing.slice(0, MAX_FEATURES_SHOWN).join(' ')}${more}. ` +
+    `If the program was built for the CPU of ${home.name}, run it with --not ${host.name}`
+  );
+}

@@ -1,0 +1,68 @@
+// A job's CPU needs over its life: at its start, across migrations, after an upgrade and when it dies of SIGILL.
+import test from 'ava';
+import type { Job } from '#runtime/job/core/job.ts';
+import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { type CpuName, realCpu } from '../../../helpers/real-cpus.ts';
+
+function roomOf(cpus: Record<'home' | 'n1' | 'n2', CpuName>): MoveRoom {
+  const room = new MoveRoom();
+  for (const [name, cpu] of Object.entries(cpus)) Object.assign(room.member(name), realCpu(cpu));
+  return room;
+}
+
+function move(room: MoveRoom, job: Job, to: string) {
+  return room.outcome(room.home.move(job, { member: room.member(to).host.overlay }));
+}
+
+const OTHER_LAYOUT = /the XSAVE layout of n2 \(2688 bytes, XCR0 0xff\) differs from the job's \(832 bytes, XCR0 0x7\)/;
+
+for (const cpuBaseline of [false, true])
+  test(`a job never migrates to another XSAVE layout, ${cpuBaseline ? 'even with' : 'without'} a baseline`, async (t) => {
+    const room = roomOf({ home: 'haswell', n1: 'zen4', n2: 'skylakeSp' });
+    const job = await room.run('home', { cpuBaseline });
+    await t.throwsAsync(move(room, job, 'n2'), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
+    await t.throwsAsync(room.outcome(room.home.move(job, 'best')), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
+    const { members } = await room.outcome(room.home.why(job));
+    t.regex(members.find(({ name }) => name === 'n2')?.reasons.join() ?? '', OTHER_LAYOUT);
+    t.like(job, { state: 'running', moves: 0 });
+  });
+
+test('a job with a baseline migrates between Intel and AMD in both directions', async (t) => {
+  const room = roomOf({ home: 'zen1', n1: 'ivyBridge', n2: 'haswell' });
+  const plain = await room.run('home', { pid: 4710 });
+  await t.throwsAsync(move(room, plain, 'n1'), { message: /the CPU of n1 lacks / });
+  const job = await room.run('home', { cpuBaseline: true });
+  for (const to of ['n2', 'n1', 'home', 'n1']) t.like(await move(room, job, to), { to });
+});
+
+test('a job from an earlier journal takes the layout of its host if it has never migrated', async (t) => {
+  const room = roomOf({ home: 'haswell', n1: 'broadwell', n2: 'skylakeSp' });
+  const job = await room.run('home');
+  delete job.xsave;
+  await t.throwsAsync(move(room, job, 'n2'), { message: OTHER_LAYOUT });
+  await move(room, job, 'n1');
+  t.like(job, { xsave: { mask: 0x7, bytes: 832 } });
+});
+
+test('a job from an earlier journal stays where it is if it has migrated before', async (t) => {
+  const room = roomOf({ home: 'haswell', n1: 'haswell', n2: 'haswell' });
+  const job = await room.run('home');
+  await move(room, job, 'n1');
+  delete job.xsave;
+  await t.throwsAsync(move(room, job, 'n2'), { message: /differs from the job's \(unknown\)$/ });
+});
+
+test('SIGILL on a member that lacks features of home names them and --not', async (t) => {
+  const room = roomOf({ home: 'haswell', n1: 'ivyBridge', n2: 'broadwell' });
+  const advice = async (on: string, pid: number, status: number) => {
+    const job = await room.run(on, { pid });
+    return room.home.ended(job.id, job.deputy.token, status);
+  };
+  t.is(
+    await advice('n1', 4711, 132),
+    'illegal instruction (SIGILL) on n1, whose CPU lacks these features of home: abm avx2 bmi1 bmi2 fma movbe. ' +
+      'If the program was built for the CPU of home, run it with --not n1',
+  );
+  t.is(await advice('n2', 4712, 132), undefined, 'n2 has every feature of home');
+  t.is(await advice('n1', 4713, 139), undefined, 'another signal');
+});
