@@ -4,6 +4,8 @@ export interface ElfNeeds {
   readonly needed: readonly string[];
   /** Path of the loader, for programs. */
   readonly interpreter: string | undefined;
+  /** Directories that are searched first, from DT_RUNPATH or DT_RPATH. They may contain `$ORIGIN`. */
+  readonly runPath: readonly string[];
 }
 
 const PT_LOAD = 1;
@@ -11,6 +13,8 @@ const PT_DYNAMIC = 2;
 const PT_INTERP = 3;
 const DT_NEEDED = 1n;
 const DT_STRTAB = 5n;
+const DT_RPATH = 15n;
+const DT_RUNPATH = 29n;
 
 interface Segment {
   readonly type: number;
@@ -29,14 +33,14 @@ export function readElfNeeds(file: Buffer): ElfNeeds | undefined {
   const interp = segments.find((segment) => segment.type === PT_INTERP);
   const interpreter = interp && file.toString('latin1', interp.offset, interp.offset + interp.size - 1);
   const dynamic = segments.find((segment) => segment.type === PT_DYNAMIC);
-  if (!dynamic) return { needed: [], interpreter };
+  if (!dynamic) return { needed: [], interpreter, runPath: [] };
   const entries = readDynamic(file, dynamic);
   const strings = fileOffset(segments, Number(entries.find(([tag]) => tag === DT_STRTAB)?.[1] ?? -1n));
   if (strings === undefined) return undefined;
-  const needed = entries
-    .filter(([tag]) => tag === DT_NEEDED)
-    .map(([, value]) => stringAt(file, strings + Number(value)));
-  return { needed, interpreter };
+  const values = (wanted: bigint) =>
+    entries.filter(([tag]) => tag === wanted).map(([, value]) => stringAt(file, strings + Number(value)));
+  const runPath = values(DT_RUNPATH)[0] ?? values(DT_RPATH)[0];
+  return { needed: values(DT_NEEDED), interpreter, runPath: runPath?.split(':') ?? [] };
 }
 
 function readSegments(file: Buffer): Segment[] {

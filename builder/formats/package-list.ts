@@ -1,76 +1,103 @@
+// Parses `packages/list`, which names the add-on tarballs of an image in installation order.
 import { PlumpError } from '#runtime/base/errors.ts';
 import { printable } from './printable.ts';
 
 /** One add-on of `packages/list`. */
 export interface ListEntry {
-  /** Name of the tarball in the packages folder; may lie in a sub-folder of it. */
+  /** The path of the tarball, relative to the directory of the list. */
   readonly file: string;
-  /** Hex digits the file's SHA-256 must have. */
+  /** The expected SHA-256 of the file, in lower-case hexadecimal. */
   readonly sha256?: string;
-  /** May it take paths that another add-on or the base owns? */
+  /** Whether it may replace paths that belong to another add-on or to the base system. */
   readonly replace: boolean;
-  /** Line of the list, from 1. */
+  /** The line in the list, counted from 1. */
   readonly line: number;
 }
 
-/** The old form names the path on the running node; the new one says "in the packages folder of the medium". */
-const FORMS = [/^\/cdrom\/packages\/(.+)$/, /^cdrom:(.+)$/];
-/** Names of add-ons. */
-export const TARBALL = /\.(tar\.gz|tgz|tar\.xz|txz|tar\.zst|tzst)$/;
+/** The maximum number of tarballs in one list. */
+export const MAX_LIST_ENTRIES = 1000;
+/** The usual extensions of tarballs. They help to split a line; the compression is detected from the content. */
+export const TARBALL = /\.(tar(\.(gz|xz|zstd?|bz2|lz4|lzma|lz))?|tgz|txz|tzst|tbz2?|tlz)$/i;
+/** PlumpOS 6.9 named the path on the running node. Both prefixes mean the directory of the list. */
+const PREFIX = /^(\/cdrom\/packages\/|cdrom:\s*)/;
 
 /**
- * Reads a list of add-ons: one a line, `#` comments and blank lines skipped; install order is line order.
+ * Parses a list with one add-on per line. Blank lines and `#` comments are skipped.
  * @throws PlumpError PLUMP_PACKAGE naming `where` and the line.
  */
 export function parsePackageList(text: string, where: string): ListEntry[] {
-  const entries: ListEntry[] = [];
-  text.split(/\r?\n/).forEach((raw, i) => {
-    const words = raw
-      .replace(/(^|\s)#.*$/, '')
-      .split(/\s+/)
-      .filter((word) => word !== '');
-    if (words.length > 0) entries.push(parseLine(words, `${where}:${i + 1}`, i + 1));
-  });
-  for (const [i, entry] of entries.entries()) {
-    const first = entries.findIndex((other) => other.file === entry.file);
-    if (first !== i)
-      throw bad(`${where}:${entry.line}`, `${entry.file} is listed already in line ${entries[first]?.line}`);
+  const entries = new Map<string, ListEntry>();
+  for (const [i, raw] of text.split(/\r\n?|\n/).entries()) {
+    const content = raw.replace(/(^|\s)#.*$/s, '').trim();
+    if (content === '') continue;
+    const location = `${where}:${i + 1}`;
+    if (entries.size === MAX_LIST_ENTRIES)
+      throw listError(location, `the list has more than ${MAX_LIST_ENTRIES} tarballs`, 'combine some of them');
+    const entry = parseLine(content, location, i + 1);
+    const first = entries.get(entry.file);
+    if (first) throw listError(location, `${entry.file} is already listed on line ${first.line}`);
+    entries.set(entry.file, entry);
   }
-  return entries;
+  return [...entries.values()];
 }
 
-function parseLine(words: readonly string[], where: string, line: number): ListEntry {
-  const [name = '', ...rest] = words;
-  const file = FORMS.map((form) => form.exec(name)?.[1]).find((found) => found !== undefined);
-  if (file === undefined)
-    throw bad(
+function parseLine(content: string, where: string, line: number): ListEntry {
+  const [name, options] = splitName(content.replace(PREFIX, ''));
+  if (!PREFIX.test(content))
+    throw listError(
       where,
-      `'${printable(name)}' is not understood`,
-      TARBALL.test(name) && !name.includes('/')
+      `'${printable(name)}' does not start with cdrom: or /cdrom/packages/`,
+      TARBALL.test(name) && !/[/:]/.test(name)
         ? `write cdrom:${printable(name)}`
-        : 'write cdrom:NAME.tar.gz or /cdrom/packages/NAME.tar.gz',
+        : 'put the tarball next to the list and write cdrom:NAME.tar.gz',
     );
-  if (
-    file.split('/').some((part) => part === '' || part === '.' || part === '..') ||
-    /[^ -[\]-~\u00a0-\uffff]/.test(file)
-  )
-    throw bad(where, `'${printable(file)}' leaves the packages folder`);
-  if (!TARBALL.test(file)) throw bad(where, `${printable(file)} is not a tarball (.tar.gz, .tar.xz or .tar.zst)`);
+  const file = normaliseName(name, where);
   let sha256: string | undefined;
   let replace = false;
-  for (const word of rest) {
-    if (word === 'replace' && !replace) replace = true;
-    else if (/^sha256:[0-9a-f]{64}$/i.test(word) && sha256 === undefined) sha256 = word.slice(7).toLowerCase();
+  for (const option of options) {
+    if (option === 'replace' && !replace) replace = true;
+    else if (/^sha256:[0-9a-f]{64}$/i.test(option) && sha256 === undefined) sha256 = option.slice(7).toLowerCase();
     else
-      throw bad(
+      throw listError(
         where,
-        `'${printable(word)}' is not understood`,
-        'after the name: sha256:64-HEX-DIGITS and the word replace',
+        `'${printable(option)}' is an invalid or repeated option`,
+        "a line has one name, optionally followed by 'replace' and by 'sha256:' with 64 hexadecimal digits",
       );
   }
   return { file, replace, line, ...(sha256 === undefined ? {} : { sha256 }) };
 }
 
-function bad(where: string, message: string, hint?: string): PlumpError {
+/** A name may contain spaces. It ends at its closing quote, after a tarball extension, or before the first option. */
+function splitName(text: string): [name: string, options: string[]] {
+  const optionsFrom = (offset: number) => text.slice(offset).match(/\S+/g) ?? [];
+  const quoted = /^(["'])(.*?)\1(?=\s|$)/.exec(text);
+  if (quoted) return [quoted[2] ?? '', optionsFrom(quoted[0].length)];
+  let end = 0;
+  for (const { 0: word, index } of text.matchAll(/\S+/g)) {
+    if (index > 0 && /^(replace$|sha256:)/i.test(word)) break;
+    end = index + word.length;
+    if (TARBALL.test(word)) break;
+  }
+  return [text.slice(0, end), optionsFrom(end)];
+}
+
+function normaliseName(name: string, where: string): string {
+  const shown = `'${printable(name)}'`;
+  const parts = name.split('/').filter((part) => part !== '' && part !== '.');
+  if (/^~?\//.test(name) || parts.includes('..'))
+    throw listError(
+      where,
+      `${shown} is outside the packages directory`,
+      'copy or link the tarball next to the list, or use --packages DIR',
+    );
+  if (parts.length === 0) throw listError(where, 'the name of the tarball is missing');
+  if (name.includes('\\'))
+    throw listError(where, `${shown} contains a backslash`, 'use / between directories; spaces need no escape');
+  if (name.includes('\ufffd')) throw listError(where, `${shown} is not valid UTF-8`, 'save the list as UTF-8');
+  if (/\p{Cc}/u.test(name)) throw listError(where, `${shown} contains a control character`);
+  return parts.join('/');
+}
+
+function listError(where: string, message: string, hint?: string): PlumpError {
   return new PlumpError('PLUMP_PACKAGE', `${where}: ${message}`, hint === undefined ? {} : { hint });
 }

@@ -57,6 +57,14 @@ export class TarWriter {
   }
 }
 
+/** tar-stream writes IDs with six octal digits and silently caps larger ones, so those go into pax records. */
+const MAX_HEADER_ID = 0o777777;
+/** tar-stream treats the time as a signed 32-bit number. */
+const MAX_MTIME = 2 ** 31 - 1;
+/** tar-stream replaces a mode of 0 with its default. This bit prevents that and is masked out when it is written. */
+const NONZERO_MODE_BIT = 0o100000;
+
 function header({ mode, mtime, uid = 0, gid = 0 }: TarAttributes) {
-  return { mode, uid, gid, mtime: new Date(mtime * 1000) };
+  const pax = Math.max(uid, gid) > MAX_HEADER_ID ? { pax: { uid: String(uid), gid: String(gid) } } : {};
+  return { mode: mode | NONZERO_MODE_BIT, uid, gid, mtime: new Date(Math.min(mtime, MAX_MTIME) * 1000), ...pax };
 }

@@ -85,7 +85,7 @@ function refuseDetour(
   }
 }
 
-const DETOUR_HINT = 'pack it under the real folder, e.g. usr/bin instead of bin, usr/lib instead of lib';
+const DETOUR_HINT = 'pack it under its real path; bin, sbin, lib and lib64 are links into usr/';
 
 function refuseLooseEnd(entry: TarEntry, layer: Layer, i: number, claims: ReadonlyMap<string, Claim>): void {
   const target = claims.get(entry.target ?? '');
@@ -116,11 +116,12 @@ function refuseLostLinks(claims: ReadonlyMap<string, Claim>, layers: readonly La
 /** A link or file laid where an earlier entry of the same tarball has things below it. */
 function refuseBuried(claims: ReadonlyMap<string, Claim>, layers: readonly Layer[]): void {
   for (const [path, claim] of claims) {
-    const cut = path.lastIndexOf('/');
-    const parent = cut < 0 ? undefined : claims.get(path.slice(0, cut));
-    if (parent === undefined || parent.kind === 'folder') continue;
-    const layer = layers[claim.layer] as Layer;
-    throw conflict(layer, `${printable(path)} passes through ${printable(path.slice(0, cut))}, which is no folder`);
+    for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) {
+      const parent = claims.get(path.slice(0, cut));
+      if (parent === undefined || parent.kind === 'folder') continue;
+      const layer = layers[claim.layer] as Layer;
+      throw conflict(layer, `${printable(path)} passes through ${printable(path.slice(0, cut))}, which is no folder`);
+    }
   }
 }
 

@@ -1,7 +1,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { decodeText } from '#runtime/base/decode-text.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
+import { MAX_ADDON_BYTES, TOO_LARGE_HINT } from './addon-limits.ts';
 
 /** One tarball to lay over the base, and the line that wants it. */
 export interface AddonSource extends ListEntry {
@@ -22,6 +24,7 @@ export interface Addons {
 
 /** Folders that may hold a `list`, in order; tarballs lie beside their list. */
 const FOLDERS = ['packages', 'rootdisk/packages'];
+const MAX_LIST_BYTES = 1024 * 1024;
 
 /**
  * Finds the add-ons of a build below `cwd`.
@@ -77,11 +80,19 @@ function readList(list: string, shown: string): AddonSource[] {
       throw new PlumpError('PLUMP_PACKAGE', `${where}: there is no ${file}`, {
         hint: `put the tarball there, or take the line out of ${shown}`,
       });
+    if (statSync(file).size > MAX_ADDON_BYTES)
+      throw new PlumpError(
+        'PLUMP_PACKAGE',
+        `${where}: ${entry.file} is larger than the limit of ${MAX_ADDON_BYTES / 1e9} GB`,
+        { hint: TOO_LARGE_HINT },
+      );
     return { ...entry, path: file, where };
   });
 }
 
 function text(list: string): string {
-  const whole = readFileSync(list, 'utf8');
+  if (statSync(list).size > MAX_LIST_BYTES)
+    throw new PlumpError('PLUMP_PACKAGE', `${list} is larger than the limit of 1 MiB`);
+  const whole = decodeText(readFileSync(list));
   return whole === '' || whole.endsWith('\n') ? whole : `${whole}\n`;
 }

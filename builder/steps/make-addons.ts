@@ -1,16 +1,20 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
+import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { FILE_LIST } from './kernel-part.ts';
 import { packAddons } from './pack-addons.ts';
 import { addonIdentity, overlayIdentity } from './read-addons.ts';
 import { workshop } from './workshop.ts';
 
+/** The warnings are cached with the result, so that every build repeats them. */
+const WARNINGS_FILE = 'warnings.json';
+
 /** Merges the add-on tarballs and the overlay into addons.squashfs; nothing where there are none. */
-export async function makeAddons(context: BuildContext): Promise<string | undefined> {
+export async function makeAddons(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
   const { tarballs, overlay } = plan.addons;
   if (tarballs.length === 0 && overlay === undefined) return 'none';
@@ -25,12 +29,17 @@ export async function makeAddons(context: BuildContext): Promise<string | undefi
     epoch: plan.list.epoch,
     compress: plan.options.compress,
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
-    recipe: 4,
+    suite: plan.suite,
+    recipe: 5,
   };
   const result = await cache.result('addons', inputs, async (folder) => {
-    const files = await packAddons(workshop(context, folder), plan.addons, base, path.join(folder, 'addons.squashfs'));
-    if (files) await writeFile(path.join(folder, FILE_LIST), JSON.stringify(files));
+    const out = path.join(folder, 'addons.squashfs');
+    const packed = await packAddons(workshop(context, folder), plan.addons, { suite: plan.suite, paths: base }, out);
+    await writeFile(path.join(folder, FILE_LIST), JSON.stringify(packed.files));
+    await writeFile(path.join(folder, WARNINGS_FILE), JSON.stringify(packed.warnings));
   });
+  for (const warning of JSON.parse(await readFile(path.join(result.folder, WARNINGS_FILE), 'utf8')) as string[])
+    report.warn(warning);
   const file = path.join(result.folder, 'addons.squashfs');
   context.addons = existsSync(file) ? file : undefined;
   return result.why;

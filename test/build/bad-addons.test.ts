@@ -21,15 +21,15 @@ const file = (name: string): Entry => ({ name, text: 'content' });
 
 test.serial('a line that names a missing tarball, another form, or other bytes than it pins', async (t) => {
   await refused(t, ['cdrom:gone.tar.gz'], /packages\/list:3: there is no \S*\/packages\/gone\.tar\.gz/);
-  await refused(t, ['openssl.tar.gz'], /packages\/list:3: 'openssl\.tar\.gz' is not understood/);
-  await refused(t, ['cdrom:../x.tar.gz'], /packages\/list:3: '\.\.\/x\.tar\.gz' leaves the packages folder/);
+  await refused(t, ['openssl.tar.gz'], /packages\/list:3: 'openssl\.tar\.gz' does not start with cdrom:/);
+  await refused(t, ['cdrom:../x.tar.gz'], /packages\/list:3: '\.\.\/x\.tar\.gz' is outside the packages directory/);
   await tarball('good.tar.gz', [file('opt/a')]);
   await refused(
     t,
     [`cdrom:good.tar.gz sha256:${'0'.repeat(64)}`],
     /packages\/list:3: good\.tar\.gz has sha256 [0-9a-f]{64}, not/,
   );
-  await refused(t, ['cdrom:good.tar.gz twice'], /packages\/list:3: 'twice' is not understood/);
+  await refused(t, ['cdrom:good.tar.gz twice'], /packages\/list:3: 'twice' is an invalid or repeated option/);
 });
 
 /** A tarball that must not be laid over anything, and why. */
@@ -43,8 +43,8 @@ const EVIL: readonly (readonly [string, readonly Entry[], RegExp])[] = [
   ],
   [
     'goes through a link of the base',
-    [file('bin/sh2')],
-    /evil\.tar\.gz: bin\/sh2 passes through the link bin of the base/,
+    [file('var/run/pid')],
+    /evil\.tar\.gz: var\/run\/pid passes through the link var\/run of the base/,
   ],
   [
     'has a device',
@@ -73,13 +73,12 @@ test.serial('two tarballs with one path, of either list', async (t) => {
   place.write('rootdisk/packages/list', '');
 });
 
-test.serial('a tarball that is cut short, damaged, or packed otherwise than its name says', async (t) => {
+test.serial('a tarball that is truncated, or is no archive', async (t) => {
   const random = Buffer.from(Array.from({ length: 60_000 }, (_, i) => (i * i * 31 + (i >> 3)) & 255));
   const tar = await makeTar([{ name: 'opt/big', text: random.toString('base64') }]);
   const packed = gzipSync(tar);
   place.write('packages/short.tar.gz', packed.subarray(0, packed.length - 5000));
   place.write('packages/text.tar.xz', 'not packed at all');
-  place.write('packages/other.tar.zst', packed);
-  for (const name of ['short.tar.gz', 'text.tar.xz', 'other.tar.zst'])
+  for (const name of ['short.tar.gz', 'text.tar.xz'])
     await refused(t, [`cdrom:${name}`], new RegExp(`packages/list:3: ${name} is damaged or not a tarball`));
 });

@@ -20,15 +20,36 @@ test('a wrong line is told by list and number', (t) => {
     t.throws(() => parsePackageList('openssl.tar.gz', 'l')),
     { hint: 'write cdrom:openssl.tar.gz' },
   );
-  wrong('openssl.tar.gz', /^packages\/list:2: 'openssl.tar.gz' is not understood/);
-  wrong('/usr/packages/a.tar.gz', /is not understood/);
-  wrong('cdrom:../a.tar.gz', /leaves the packages folder/);
-  wrong('cdrom:/etc/a.tar.gz', /leaves the packages folder/);
-  wrong('cdrom:a.zip', /a.zip is not a tarball/);
-  wrong('cdrom:a.tar.gz sha256:12', /'sha256:12' is not understood/);
-  wrong('cdrom:a.tar.gz overwrite', /'overwrite' is not understood/);
-  wrong('cdrom:a.tar.gz replace replace', /'replace' is not understood/);
-  t.throws(() => parsePackageList('cdrom:a.tgz\ncdrom:b.tgz\ncdrom:a.tgz', 'l'), {
-    message: 'l:3: a.tgz is listed already in line 1',
+  wrong('openssl.tar.gz', /^packages\/list:2: 'openssl.tar.gz' does not start with cdrom:/);
+  wrong('/usr/packages/a.tar.gz', /does not start with cdrom:/);
+  wrong('cdrom:../a.tar.gz', /is outside the packages directory/);
+  wrong('cdrom:/etc/a.tar.gz', /is outside the packages directory/);
+  wrong('cdrom:~/a.tar.gz', /is outside the packages directory/);
+  wrong('cdrom:', /the name of the tarball is missing/);
+  wrong('cdrom:sub\\a.tar.gz', /contains a backslash/);
+  wrong('cdrom:a.tgz cdrom:b.tgz', /'cdrom:b.tgz' is an invalid or repeated option/);
+  wrong('cdrom:a.tar.gz sha256:12', /'sha256:12' is an invalid or repeated option/);
+  wrong('cdrom:a.tar.gz overwrite', /'overwrite' is an invalid or repeated option/);
+  wrong('cdrom:a.tar.gz replace replace', /'replace' is an invalid or repeated option/);
+  t.throws(() => parsePackageList('cdrom:a.tgz\ncdrom:b.tgz\ncdrom:./a.tgz', 'l'), {
+    message: 'l:3: a.tgz is already listed on line 1',
   });
+});
+
+test('a name may have spaces, quotes, a leading ./ and any extension', (t) => {
+  const names = {
+    'cdrom:./a.tar.gz': 'a.tar.gz',
+    'cdrom: sub//a.tar': 'sub/a.tar',
+    'cdrom:my tools.tar.gz': 'my tools.tar.gz',
+    'cdrom:"a.tar.gz (1)"': 'a.tar.gz (1)',
+    '\ufeffcdrom:my download': 'my download',
+  };
+  for (const [line, file] of Object.entries(names))
+    t.deepEqual(parsePackageList(`${line} replace`, 'l'), [{ file, replace: true, line: 1 }], line);
+});
+
+test('a list may name 1000 tarballs and no more', (t) => {
+  const list = (length: number) => Array.from({ length }, (_, i) => `cdrom:${i}.tgz`).join('\r');
+  t.is(parsePackageList(list(1000), 'l').length, 1000);
+  t.throws(() => parsePackageList(list(1001), 'l'), { message: 'l:1001: the list has more than 1000 tarballs' });
 });
