@@ -1,8 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build, version as esbuildVersion } from 'esbuild';
-import { hashFile, hashFolder } from '../cache/hash-files.ts';
+import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
+import { dependencyHash } from '../host/npm-lock.ts';
 
 /** The two programs of a member. */
 const ENTRIES = ['agent', 'tools'] as const;
@@ -18,7 +19,7 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
   const runtime = path.join(root, 'node-runtime');
   const inputs = {
     sources: await hashFolder(runtime, '**/*.ts'),
-    lock: await hashFile(path.join(root, 'package-lock.json')),
+    lock: await dependencyHash(root),
     esbuild: esbuildVersion,
     recipe: 3,
   };
@@ -45,6 +46,8 @@ export async function bundle(root: string, out: string, faults: boolean) {
     platform: 'node',
     target: 'node26',
     format: 'cjs',
+    // esbuild ignores tsconfig.json below node_modules, where an installed copy is.
+    tsconfigRaw: await readFile(path.join(root, 'tsconfig.json'), 'utf8'),
     minifySyntax: true,
     legalComments: 'eof',
     metafile: true,

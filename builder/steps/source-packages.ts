@@ -1,7 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
 import type { DebReference } from '../formats/print-uris.ts';
+import { lockedPackages } from '../host/npm-lock.ts';
 import type { AptRoot } from '../host/apt-root.ts';
 import { run } from '../host/exec.ts';
 import type { BundledPackage } from './bundle-runtime.ts';
@@ -40,13 +39,11 @@ export async function loaderPackages(
   return await Promise.all(wanted.map((deb, i) => debianPackage(deb.name, deb.version, deb.hash, files[i] ?? '')));
 }
 
-/** npm packages with the hashes of package-lock.json. */
+/** npm packages with the hashes of package-lock.json. A copy that npm installed has no lock file, and so no hashes. */
 export async function npmPackages(root: string, wanted: readonly BundledPackage[]): Promise<ManifestPackage[]> {
-  const lock = JSON.parse(await readFile(path.join(root, 'package-lock.json'), 'utf8')) as {
-    packages: Record<string, { integrity?: string }>;
-  };
+  const locked = await lockedPackages(root);
   return wanted.map(({ name, version, license, folder }) => {
-    const hash = lock.packages[folder]?.integrity ?? '';
+    const hash = locked[folder]?.integrity ?? '';
     return { name, version, kind: 'npm', source: '', sourceVersion: '', license, hash };
   });
 }
