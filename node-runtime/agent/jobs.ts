@@ -41,7 +41,7 @@ import { DiskWatch } from '../home/disk-watch.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import { SettingsReplication } from '../settings/settings-replication.ts';
 import { guestMoves } from '../host/guest-moves.ts';
-import { JobFiles } from '../home/journal.ts';
+import { JobFiles, readFormerAddresses } from '../home/journal.ts';
 import { PassableMounts } from '../exports/passable-mounts.ts';
 import { Candidates } from '../home/candidates.ts';
 import { RelayFiles } from '../home/relay-files.ts';
@@ -85,7 +85,6 @@ export interface Jobs extends AsyncDisposable {
 const SYNC_MS = 10 * 60_000;
 const LOST_SHOWN = 5;
 const LEAVES = 'leaves the cluster';
-const GUESTS_CGROUP = '/sys/fs/cgroup/plumpos-jobs';
 
 /** Asks a member, by its overlay address, how busy it is. */
 type LoadAt = (member: string) => Promise<MemberLoad>;
@@ -169,7 +168,7 @@ function partnersOf(home: Home, guests: Pick<Guests, 'all'>): string[] {
 /** What this member's hosting takes from the agent. */
 function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' | 'cpuFlags' | 'log'> {
   return {
-    cgroups: GUESTS_CGROUP,
+    cgroups: PATHS.jobCgroups,
     silentMs: silenceOf(deps),
     cpuFlags: deps.members().find((member) => member.self)?.cpuFlags ?? [],
     log: deps.log.child({ service: 'guests' }),
@@ -191,7 +190,7 @@ function makeHome(
     jobs: () => home.jobs(),
     now: () => clock.now(),
   });
-  const kept = journal.load();
+  const kept = journal.load(readFormerAddresses());
   if (journal.lost.length > 0) events.publish('job.lost', lostText(journal.lost));
   const home: Home = new Home(
     {

@@ -1,11 +1,9 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { completionScript } from '../base/completion.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { manPage } from '../base/man-page.ts';
 import { pathsFrom, findUntrustedPath } from '../base/trusted-path.ts';
-import { defineVerb, type Io, type Program } from '../base/verb.ts';
+import { defineVerb, type Io } from '../base/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode, encodeJoinCode } from '../model/join-code.ts';
 import { lanPorts } from '../model/ports.ts';
@@ -25,9 +23,9 @@ const OPTIONS = {
 export const joinVerb = defineVerb({
   name: 'join',
   group: 'Cluster',
-  summary: 'make this PC a member, or bring a node that left back',
+  summary: 'make this PC a member, upgrade it, or bring a node that left back',
   details:
-    'On an ordinary Debian PC: makes it a head, the home of its users’ jobs; it runs nobody else’s. Nothing but files in\n/usr/lib/plumpos, /var/lib/plumpos, links in /usr/local (bin, completion, man) and three systemd units are added; plumpos leave undoes it.',
+    'On an ordinary Debian PC: makes it a head, the home of its users’ jobs; it runs nobody else’s. Nothing but files in\n/usr/lib/plumpos, /var/lib/plumpos, links in /usr/local (bin, completion, man) and three systemd units are added; plumpos leave undoes it.\nRun from another build, it upgrades a head in place and keeps its key, settings and journal. It refuses while jobs run.',
   examples: ['sudo plumpos join', 'sudo plumpos join --code - <code.txt'],
   options: OPTIONS,
   run: async ({ values, io, program }) => {
@@ -37,8 +35,8 @@ export const joinVerb = defineVerb({
       throw new PlumpError('PLUMP_USAGE', `'${values.name}' is no host name`);
     const code = values.code === '-' ? await readCode(io) : values.code;
     const secret = findSecret(values.key, code, io) ?? (await askForCode(io));
-    if (await agentAnswers()) await joinAgain(secret, io);
-    else await becomeHead(secret, values.name, { program, io });
+    if (existsSync(PATHS.nodeConfig)) await rejoinNode(secret, io);
+    else await (await import('./join-head.ts')).joinAsHead({ secret, name: values.name, program, io });
     return await reportJoined(values.wait, values.json, io);
   },
 });
@@ -80,54 +78,15 @@ function findSecret(key: string | undefined, code: string | undefined, io: Io): 
   });
 }
 
-/** An agent runs: a node, or a head that is a member already. */
-async function joinAgain(secret: Uint8Array | undefined, io: Io): Promise<void> {
-  const agent = agentClient();
-  const { kind, name, phase } = await agent.status();
-  if (kind === 'head')
-    throw new PlumpError('PLUMP_BUSY', `this machine is a member already, as ${name} (${phase})`, {
-      hint: "'sudo plumpos leave' first, to join another cluster, or with newer programs",
-    });
-  io.err(`${name} joins`);
-  await agent.join(secret && encodeJoinCode(secret));
-}
-
-async function becomeHead(
-  secret: Uint8Array | undefined,
-  name: string | undefined,
-  { program, io }: { program: Program; io: Io },
-): Promise<void> {
-  if (existsSync(PATHS.nodeConfig))
+/** Brings back a node that left its cluster, or moves it to another one. */
+async function rejoinNode(secret: Uint8Array | undefined, io: Io): Promise<void> {
+  if (!(await agentAnswers()))
     throw new PlumpError('PLUMP_NO_AGENT', 'the agent of this node does not answer', {
-      hint: 'it is started again by itself',
+      hint: 'it restarts automatically',
     });
-  const { installHead, isHead } = await import('../head/head-install.ts');
-  if (isHead()) return await wakeUp(secret, io);
-  if (secret === undefined)
-    throw new PlumpError('PLUMP_KEY', `there is no key: no ${path.join(io.cwd, 'cluster.key')}`, {
-      hint: "give --key FILE or --code - ('plumpos key show' prints it where the image was built)",
-    });
-  const file = process.argv[1] ?? '';
-  const checkout = path.dirname(path.dirname(file));
-  const { findHeadTree } = await import('../head/head-tree.ts');
-  const source = findHeadTree(file, [...new Set([io.cwd, checkout])]);
-  const { version, commands: names = [] } = program;
-  const help = { completion: completionScript(program), manPage: manPage(program) };
-  await installHead({ source, secret, version, name, names, ...help }, io.err);
-}
-
-/** A head whose agent does not answer. Without systemd nobody else starts it after a reboot. */
-async function wakeUp(secret: Uint8Array | undefined, io: Io): Promise<void> {
-  const { headSecret, wakeHead } = await import('../head/head-install.ts');
-  if (secret !== undefined && !Buffer.from(secret).equals(headSecret()))
-    throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, of a cluster with another key', {
-      hint: "'sudo plumpos leave' first, to join another cluster",
-    });
-  if (!(await wakeHead()))
-    throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, but its agent does not answer', {
-      hint: `${PATHS.run}/agent.log or 'systemctl status plumpos' tells more; 'sudo plumpos leave' undoes the join`,
-    });
-  io.err('this machine is a member already: its agent is started again');
+  const agent = agentClient();
+  io.err(`${(await agent.status()).name} joins`);
+  await agent.join(secret && encodeJoinCode(secret));
 }
 
 /** The agent may have found WireGuard's port taken, and taken another. */

@@ -1,3 +1,4 @@
+// Installs a head's files and services, and removes them again.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
@@ -6,118 +7,131 @@ import { PATHS } from '../model/paths.ts';
 import { readKeyFile, writeKeyFile } from '../linux/key-file.ts';
 import { closeHpcMount } from '../linux/hpc-mount.ts';
 import { removeNamespace } from '../linux/netns.ts';
-import { headLinks, makeLinks, missingFolders, removeEmptyFolders, removeLinks } from './head-links.ts';
+import { writeDurably } from './durable.ts';
+import { headLinks, makeLinks, missingDirectories, removeEmptyDirectories, removeLinks } from './head-links.ts';
 import { headService } from './head-service.ts';
-import { HEAD_TREE, type HeadTreeSource, installHeadTree } from './head-tree.ts';
-import { removeFolder } from './remove-folder.ts';
+import { HEAD_TREE, type HeadTreeSource, removeStagedTrees, stageHeadTree } from './head-tree.ts';
+import { removeDirectory } from './remove-directory.ts';
 
-const LINKED = {
+const COMPLETION = 'share/completion.bash';
+const MAN_PAGE = 'share/plumpos.1';
+const LINK_TARGETS = {
   program: path.join(HEAD_TREE, 'bin/plumpos'),
-  completion: path.join(HEAD_TREE, 'share/completion.bash'),
-  manPage: path.join(HEAD_TREE, 'share/plumpos.1'),
+  completion: path.join(HEAD_TREE, COMPLETION),
+  manPage: path.join(HEAD_TREE, MAN_PAGE),
 };
 const RECORD = path.join(PATHS.headState, 'installed.json');
 const SECRET = path.join(PATHS.headState, 'secret');
 const NAMESPACE = '/run/netns/plumpos';
-const AGAIN = "'sudo plumpos leave' again, when that is mended";
+const RETRY_HINT = "fix the cause, then run 'sudo plumpos leave' again";
 
-/** What a join is to put in place. */
+export const HEAD_CONFIG = path.join(PATHS.headState, 'config.json');
+
+/** What a join installs. */
 export interface HeadPlan {
   readonly source: HeadTreeSource;
-  readonly secret: Uint8Array;
   readonly version: string;
-  /** Name in the cluster; the machine's own without one. */
+  /** The name in the cluster. The default is the host name. */
   readonly name: string | undefined;
-  /** Names to link the program by: `plumpos` and the old ones. */
+  /** The commands to link: `plumpos` and the openMosix names. */
   readonly names: readonly string[];
-  /** What bash completes them by, and plumpos(1). */
+  /** The texts of the bash completion script and of plumpos(1). */
   readonly completion: string;
   readonly manPage: string;
 }
 
-/** What was made on this machine, so that leaving undoes just that. */
-interface Installed {
+/** The content of installed.json: what the join created outside its own directories, so that `leave` undoes just that. */
+interface InstallRecord {
   readonly links: readonly string[];
   readonly folders: readonly string[];
 }
 
-/** Is this machine a head already (running or not)? */
+/** Whether this machine has joined as a head, regardless of whether its agent runs. */
 export function isHead(): boolean {
   return existsSync(RECORD);
 }
 
-/** Puts a head's files in place and starts its agent. Whatever fails, nothing is left behind. */
-export async function installHead(plan: HeadPlan, say: (line: string) => void): Promise<void> {
-  await withCommonUmask(() => install(plan, say));
+/** Installs a head's files and starts its agent. A failure leaves nothing behind. */
+export async function installHead(plan: HeadPlan, secret: Uint8Array, say: (line: string) => void): Promise<void> {
+  await withDefaultUmask(() => install(plan, secret, say));
 }
 
-/** Starts the agent of a machine that is a head already. False: it runs, whether it answers or not. */
+/** Starts the agent of a joined head. Returns false if the agent is running already, whether or not it answers. */
 export async function wakeHead(): Promise<boolean> {
-  return await withCommonUmask(async () => {
-    // Gone with every reboot.
+  return await withDefaultUmask(async () => {
+    // /run is empty after a reboot.
     mkdirSync(PATHS.run, { recursive: true, mode: 0o755 });
     return await headService().wake();
   });
 }
 
-/** The key this head joined with. */
+/** The key that this head joined with. */
 export function headSecret(): Uint8Array {
   return readKeyFile(SECRET);
 }
 
-/** What is for every user of this machine must not depend on the umask of the one who joins; the secret's modes are given each. */
-async function withCommonUmask<T>(action: () => Promise<T>): Promise<T> {
-  const before = process.umask(0o022);
+/** Files for all users must not depend on the umask of the user who joins. Private files get explicit modes. */
+export async function withDefaultUmask<T>(action: () => Promise<T>): Promise<T> {
+  const previous = process.umask(0o022);
   try {
     return await action();
   } finally {
-    process.umask(before);
+    process.umask(previous);
   }
 }
 
-async function install(plan: HeadPlan, say: (line: string) => void): Promise<void> {
+async function install(plan: HeadPlan, secret: Uint8Array, say: (line: string) => void): Promise<void> {
   mkdirSync(PATHS.headState, { recursive: true, mode: 0o700 });
-  mkdirSync(PATHS.run, { recursive: true, mode: 0o755 });
-  record({ links: [], folders: [] });
+  addToRecord({ links: [], folders: [] });
   try {
     say(`putting the programs into ${HEAD_TREE}`);
-    await installHeadTree(plan.source);
-    writeKeyFile(SECRET, plan.secret);
-    writeFileSync(path.join(PATHS.headState, 'config.json'), `${JSON.stringify(headConfig(plan))}\n`, { mode: 0o600 });
-    const made = addLinks(plan);
-    const service = headService();
-    say(service.kind === 'systemd' ? 'starting plumpos.service' : 'starting the agent');
-    record({ ...made, folders: [...made.folders, ...(await service.start())] });
+    using staged = await stageHeadTree(plan.source);
+    writeHelpFiles(staged.path, plan);
+    staged.install();
+    writeKeyFile(SECRET, secret);
+    writeHeadConfig(initialConfig(plan));
+    await activateHead(plan, say);
   } catch (error) {
-    await removeHead().catch((undoing: unknown) => {
-      throw new PlumpError('PLUMP_SYSTEM', `${messageOf(error)}; and ${messageOf(undoing)}`, {
+    await removeHead().catch((cleanupError: unknown) => {
+      throw new PlumpError('PLUMP_SYSTEM', `${messageOf(error)}; and ${messageOf(cleanupError)}`, {
         cause: error,
-        hint: AGAIN,
+        hint: RETRY_HINT,
       });
     });
     throw error;
   }
 }
 
-/** Recorded before they are made: what was not made then is no trace. */
-function addLinks({ names, completion, manPage }: HeadPlan): Installed {
-  mkdirSync(path.dirname(LINKED.completion), { recursive: true });
-  writeFileSync(LINKED.completion, completion);
-  writeFileSync(LINKED.manPage, manPage);
-  const links = headLinks(names, LINKED);
+/** Adds the completion script and the manual page to a staged tree. */
+export function writeHelpFiles(tree: string, { completion, manPage }: HeadPlan): void {
+  mkdirSync(path.join(tree, 'share'), { recursive: true });
+  writeFileSync(path.join(tree, COMPLETION), completion);
+  writeFileSync(path.join(tree, MAN_PAGE), manPage);
+}
+
+export function writeHeadConfig(config: NodeConfig): void {
+  writeDurably(HEAD_CONFIG, `${JSON.stringify(config)}\n`, 0o600);
+}
+
+/** Creates the links that are missing, installs the services and starts them. */
+export async function activateHead({ names }: HeadPlan, say: (line: string) => void): Promise<void> {
+  const links = headLinks(names, LINK_TARGETS);
   const files = links.map(({ at }) => at);
-  const made = { links: files, folders: missingFolders(files) };
-  record(made);
+  // The record comes first, so that an interruption leaves no link that `leave` does not know.
+  addToRecord({ links: files, folders: missingDirectories(files) });
   makeLinks(links);
-  return made;
+  mkdirSync(PATHS.run, { recursive: true, mode: 0o755 });
+  const service = headService();
+  say(service.kind === 'systemd' ? 'starting plumpos.service' : 'starting the agent');
+  addToRecord({ links: [], folders: await service.start() });
 }
 
 /**
- * Stops the agent and takes away everything {@link installHead} made. As long as anything is left, so is the record of it.
- * @throws PlumpError PLUMP_SYSTEM when not all could be undone: it can be called again.
+ * Stops the agent and removes everything that {@link installHead} created. The install record is removed last.
+ * @throws PlumpError PLUMP_SYSTEM if something remains; the call can be repeated
  */
 export async function removeHead(): Promise<void> {
-  const { links, folders } = installed();
+  const { links, folders } = readRecord();
   const problems: string[] = [];
   const step = async (action: () => Promise<void> | void) => {
     try {
@@ -127,37 +141,43 @@ export async function removeHead(): Promise<void> {
     }
   };
   await step(() => headService().remove());
-  // Whatever starts the agent again and again needs its files, and this can be tried again.
-  if (problems.length > 0) throw notUndone(`the agent could not be stopped: ${problems.join('; ')}`);
-  // An agent that was killed could not tidy up.
+  // The supervisor may still restart the agent, so its files must stay.
+  if (problems.length > 0) throw removalError(`the agent could not be stopped: ${problems.join('; ')}`);
+  // An agent that was killed leaves its namespace behind.
   await step(() => removeNamespace(NAMESPACE));
   await step(() => removeLinks(links, HEAD_TREE));
-  removeEmptyFolders(folders);
+  removeEmptyDirectories(folders);
   await step(() => closeHpcMount(PATHS.hpc));
-  for (const folder of [HEAD_TREE, PATHS.run]) await step(() => removeFolder(folder));
-  if (problems.length === 0) await step(() => removeFolder(PATHS.headState));
-  if (problems.length > 0) throw notUndone(`not everything could be undone: ${problems.join('; ')}`);
+  await step(removeStagedTrees);
+  for (const directory of [HEAD_TREE, PATHS.run]) await step(() => removeDirectory(directory));
+  if (problems.length === 0) await step(() => removeDirectory(PATHS.headState));
+  if (problems.length > 0) throw removalError(`not everything could be undone: ${problems.join('; ')}`);
 }
 
-function notUndone(text: string): PlumpError {
-  return new PlumpError('PLUMP_SYSTEM', text, { hint: AGAIN });
+function removalError(message: string): PlumpError {
+  return new PlumpError('PLUMP_SYSTEM', message, { hint: RETRY_HINT });
 }
 
-function headConfig({ version, name }: HeadPlan): NodeConfig {
+function initialConfig({ version, name }: HeadPlan): NodeConfig {
   const hostname = name === undefined ? {} : { hostname: name };
   return { format: 1, image: 'head', version, addresses: [], noDhcp: true, role: 'single', debug: false, ...hostname };
 }
 
-function record(installed: Installed): void {
-  writeFileSync(RECORD, `${JSON.stringify(installed)}\n`, { mode: 0o600 });
+function addToRecord(added: InstallRecord): void {
+  const { links, folders } = readRecord();
+  const record: InstallRecord = {
+    links: [...new Set([...links, ...added.links])],
+    folders: [...new Set([...folders, ...added.folders])],
+  };
+  writeDurably(RECORD, `${JSON.stringify(record)}\n`, 0o600);
 }
 
-function installed(): Installed {
-  const texts = (value: unknown) =>
-    Array.isArray(value) ? value.filter((one): one is string => typeof one === 'string') : [];
+function readRecord(): InstallRecord {
+  const strings = (value: unknown) =>
+    Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : [];
   try {
-    const all = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, unknown>;
-    return { links: texts(all['links']), folders: texts(all['folders']) };
+    const record = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, unknown>;
+    return { links: strings(record['links']), folders: strings(record['folders']) };
   } catch {
     return { links: [], folders: [] };
   }

@@ -1,18 +1,19 @@
+// Creates and removes the symbolic links from /usr/local into a head's program tree.
 import { existsSync, lstatSync, mkdirSync, readlinkSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 
-/** A link on this machine into the tree of a head. */
+/** A symbolic link at the path `at` that points to `to`. */
 export interface HeadLink {
   readonly at: string;
   readonly to: string;
 }
 
-/** Where the links of a head lie: for every user's PATH, for bash-completion and for man. */
+/** PATH, bash-completion and man all search below this prefix, for every user. */
 const LOCAL = '/usr/local';
 const COMPLETIONS = 'share/bash-completion/completions';
 const MAN_PAGE = 'share/man/man1/plumpos.1';
 
-/** What in the tree is linked. */
+/** The files of the tree that links point to. */
 export interface LinkTargets {
   readonly program: string;
   readonly completion: string;
@@ -20,8 +21,8 @@ export interface LinkTargets {
 }
 
 /**
- * The links to make for these names: never over an existing file and never in front of a program of that name elsewhere, whose
- * own completion stays, too.
+ * Returns the links to create for these command names. A link never replaces an existing file and never shadows a
+ * program of the same name in PATH. Such a program also keeps its own completion.
  */
 export function headLinks(
   names: readonly string[],
@@ -29,34 +30,34 @@ export function headLinks(
   local: string = LOCAL,
   searchPath: string = process.env['PATH'] ?? '',
 ): HeadLink[] {
-  const free = names.filter(
+  const available = names.filter(
     (name) =>
       !entryExists(path.join(local, 'bin', name)) &&
-      !searchPath.split(':').some((folder) => folder !== '' && existsSync(path.join(folder, name))),
+      !searchPath.split(':').some((directory) => directory !== '' && existsSync(path.join(directory, name))),
   );
   const help = [
-    ...free.map((name) => ({ at: path.join(local, COMPLETIONS, name), to: completion })),
+    ...available.map((name) => ({ at: path.join(local, COMPLETIONS, name), to: completion })),
     { at: path.join(local, MAN_PAGE), to: manPage },
   ];
   return [
-    ...free.map((name) => ({ at: path.join(local, 'bin', name), to: program })),
+    ...available.map((name) => ({ at: path.join(local, 'bin', name), to: program })),
     ...help.filter(({ at }) => !entryExists(at)),
   ];
 }
 
-/** The folders that are missing for these files, from the top down. */
-export function missingFolders(files: readonly string[]): string[] {
+/** Returns the missing parent directories of these files, outermost first. */
+export function missingDirectories(files: readonly string[]): string[] {
   const missing = new Set<string>();
-  const look = (folder: string) => {
-    if (existsSync(folder)) return;
-    look(path.dirname(folder));
-    missing.add(folder);
+  const visit = (directory: string) => {
+    if (existsSync(directory)) return;
+    visit(path.dirname(directory));
+    missing.add(directory);
   };
-  for (const file of files) look(path.dirname(file));
+  for (const file of files) visit(path.dirname(file));
   return [...missing];
 }
 
-/** Makes the links, and the folders they need. */
+/** Creates the links and their parent directories. */
 export function makeLinks(links: readonly HeadLink[]): void {
   for (const { at, to } of links) {
     mkdirSync(path.dirname(at), { recursive: true });
@@ -64,18 +65,18 @@ export function makeLinks(links: readonly HeadLink[]): void {
   }
 }
 
-/** Takes away those links that still lead into the tree. */
+/** Removes the links that still point into the tree. */
 export function removeLinks(links: readonly string[], tree: string): void {
-  for (const link of links) if (leadsInto(link, tree)) rmSync(link);
+  for (const link of links) if (pointsInto(link, tree)) rmSync(link);
 }
 
-/** Takes away those folders that nobody else has put anything into. */
-export function removeEmptyFolders(folders: readonly string[]): void {
-  for (const folder of folders.toReversed()) {
+/** Removes the directories that are empty, innermost first. */
+export function removeEmptyDirectories(directories: readonly string[]): void {
+  for (const directory of directories.toReversed()) {
     try {
-      rmdirSync(folder);
+      rmdirSync(directory);
     } catch {
-      // Somebody else's file is in it, or it is gone already.
+      // The directory holds another program's file, or it is gone already.
     }
   }
 }
@@ -84,7 +85,7 @@ function entryExists(file: string): boolean {
   return lstatSync(file, { throwIfNoEntry: false }) !== undefined;
 }
 
-function leadsInto(link: string, tree: string): boolean {
+function pointsInto(link: string, tree: string): boolean {
   try {
     return readlinkSync(link).startsWith(`${tree}/`);
   } catch {

@@ -1,3 +1,4 @@
+// Keeps a head's agent and relay running: with systemd units, or with a shell loop where there is no systemd.
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -5,12 +6,13 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
 import { PATHS } from '../model/paths.ts';
 import { runCommand } from '../linux/run-command.ts';
+import { writeDurably } from './durable.ts';
 import { HEAD_TREE } from './head-tree.ts';
 
 const UNITS = '/etc/systemd/system';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
 const SEARCH_PATH = `${HEAD_TREE}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
-/** The agent mostly waits: V8's compilers and helper threads cost it more CPU than they save (measured on emulated PCs). */
+/** The agent is mostly idle. On emulated PCs, V8's compilers and helper threads cost it more CPU than they saved. */
 const INTERPRETED = ['--no-opt', '--no-maglev', '--no-sparkplug', '--single-threaded'];
 const AGENT = [
   `${HEAD_TREE}/bin/node`,
@@ -21,28 +23,30 @@ const AGENT = [
 ];
 const RELAY = [`${HEAD_TREE}/bin/relay`];
 
-/** How agent and relay are kept running on a head: each on its own, since every byte of a job passes the relay. */
+/** Supervises the agent and the relay separately, so that job streams keep flowing while the agent restarts. */
 export interface HeadService {
   readonly kind: 'systemd' | 'daemon';
-  /** Returns folders it had to make, which are the caller's to take away. */
+  /** Installs and starts both. Returns the directories that it created, which the caller removes later. */
   start(): Promise<string[]>;
-  /** Starts what was put in place and does not run: a plain daemon after every reboot. False: there was nothing to start. */
+  /** Starts whichever is not running, as a plain daemon needs after a reboot. Returns false if both were running. */
   wake(): Promise<boolean>;
-  /** Stops the agent, which leaves the cluster in order, then the relay, and takes away what started them. */
+  /** Stops the agent, which leaves the cluster in order, and then the relay. */
+  stop(): Promise<void>;
+  /** Stops both and removes what starts them. */
   remove(): Promise<void>;
 }
 
-/** The service that fits this machine: systemd where it runs, a plain daemon elsewhere. */
+/** Returns the systemd service if systemd runs, and a plain daemon otherwise. */
 export function headService(): HeadService {
   return existsSync('/run/systemd/system') ? systemd() : daemon();
 }
 
 /**
- * Agent and relay stand beside the machine's services and users, not among them: they are kept alive on machines that are kept busy on
- * purpose, and have memory of their own, which the kernel grants only as far as every group above does.
+ * The agent and the relay have a top-level slice, because they must stay responsive on a machine that is fully loaded.
+ * The kernel honours MemoryMin only as far as every ancestor cgroup has it, too.
  */
 const SLICE = `[Unit]
-Description=PlumpOS: what keeps this machine in its cluster
+Description=PlumpOS: agent and relay
 
 [Slice]
 CPUWeight=1000
@@ -50,9 +54,10 @@ MemoryMin=64M
 `;
 
 /**
- * After docker.service: containers that want UDP port 1900 to themselves come first, and this agent takes what is left.
- * Delegate and KillMode: jobs live in cgroups of their own below ours, and outlive the agent. ExecStop: on `systemctl restart`
- * the agent is told (HUP) that another takes over, and jobs go on; on stop, and when the machine goes off, it leaves in order.
+ * After=docker.service lets containers that need UDP port 1900 exclusively bind it first.
+ * Delegate and KillMode let jobs run in their own cgroups and outlive the agent.
+ * ExecStop sends SIGHUP on `systemctl restart`, so that the agent hands its jobs over to the next one. On a stop or a
+ * shutdown the agent gets SIGTERM and leaves the cluster in order.
  */
 const AGENT_UNIT = `[Unit]
 Description=PlumpOS: this machine is a member of a cluster
@@ -78,7 +83,7 @@ WantedBy=multi-user.target
 `;
 
 const RELAY_UNIT = `[Unit]
-Description=PlumpOS: the way of every byte to and from jobs
+Description=PlumpOS: relay for the input and output of jobs
 
 [Service]
 ExecStart=${RELAY.join(' ')}
@@ -91,29 +96,33 @@ Slice=plumpos.slice
 const UNIT_FILES = { 'plumpos.slice': SLICE, 'plumpos-relay.service': RELAY_UNIT, 'plumpos.service': AGENT_UNIT };
 
 function systemd(): HeadService {
-  const systemctl = (...words: string[]) => runCommand('systemctl', words, { timeoutMs: LEAVE_TIMES.asked });
+  const systemctl = (...args: string[]) => runCommand('systemctl', args, { timeoutMs: LEAVE_TIMES.asked });
   const unit = (name: string) => path.join(UNITS, name);
   return {
     kind: 'systemd',
     async start() {
-      const made = existsSync(WANTS) ? [] : [WANTS];
-      for (const [name, text] of Object.entries(UNIT_FILES)) writeFileSync(unit(name), text, { mode: 0o644 });
-      // Which also makes systemd read the units.
+      const created = existsSync(WANTS) ? [] : [WANTS];
+      for (const [name, text] of Object.entries(UNIT_FILES)) writeDurably(unit(name), text, 0o644);
+      // `enable` also makes systemd reload its units.
       await systemctl('enable', '--quiet', 'plumpos.service');
       await systemctl('start', '--no-block', 'plumpos-relay.service', 'plumpos.service');
-      return made;
+      return created;
     },
     async wake() {
-      const runs = await systemctl('is-active', '--quiet', 'plumpos.service').then(
+      const active = await systemctl('is-active', '--quiet', 'plumpos.service').then(
         () => true,
         () => false,
       );
-      if (!runs) await systemctl('start', '--no-block', 'plumpos-relay.service', 'plumpos.service');
-      return !runs;
+      if (!active) await systemctl('start', '--no-block', 'plumpos-relay.service', 'plumpos.service');
+      return !active;
+    },
+    async stop() {
+      for (const name of ['plumpos.service', 'plumpos-relay.service'])
+        if (existsSync(unit(name))) await systemctl('stop', name);
     },
     async remove() {
       const names = Object.keys(UNIT_FILES).filter((name) => existsSync(unit(name)));
-      // Each on its own, so that a removal that failed half-way can go on.
+      // Each unit is handled separately, so that a removal that failed halfway can be repeated.
       if (names.includes('plumpos.service')) await systemctl('disable', '--quiet', '--now', 'plumpos.service');
       for (const name of names) await systemctl('stop', name);
       for (const name of Object.keys(UNIT_FILES)) rmSync(unit(name), { force: true });
@@ -124,8 +133,12 @@ function systemd(): HeadService {
 }
 
 function daemon(): HeadService {
-  const relay = loop('relay', RELAY);
-  const agent = loop('agent', AGENT);
+  const relay = restartLoop('relay', RELAY);
+  const agent = restartLoop('agent', AGENT);
+  const stop = async () => {
+    await agent.stop();
+    await relay.stop();
+  };
   return {
     kind: 'daemon',
     start: async () => {
@@ -134,22 +147,20 @@ function daemon(): HeadService {
       return [];
     },
     wake: async () => {
-      const asleep = [relay, agent].filter((one) => !one.runs());
-      for (const one of asleep) one.start();
-      return asleep.length > 0;
+      const stopped = [relay, agent].filter((program) => !program.isActive());
+      for (const program of stopped) program.start();
+      return stopped.length > 0;
     },
-    remove: async () => {
-      await agent.stop();
-      await relay.stop();
-    },
+    stop,
+    remove: stop,
   };
 }
 
-/** A loop of a shell that starts a program again when it ends, in a session of its own. */
-function loop(name: string, command: readonly string[]) {
+/** A shell loop, in its own session, that restarts a program whenever it exits. */
+function restartLoop(name: string, command: readonly string[]) {
   const file = path.join(PATHS.run, `${name}.pid`);
   return {
-    runs: () => runningLoop(file) !== undefined,
+    isActive: () => runningLoop(file) !== undefined,
     start() {
       const log = openSync(path.join(PATHS.run, `${name}.log`), 'a', 0o600);
       const text = `trap 'kill $child; wait $child; exit' TERM; while :; do "$@" & child=$!; wait $child; sleep 1; done`;
@@ -173,7 +184,7 @@ function loop(name: string, command: readonly string[]) {
   };
 }
 
-/** The pid of the loop, if the one noted is still that. */
+/** Returns the pid in the file, unless another process has reused it. */
 function runningLoop(file: string): number | undefined {
   try {
     const pid = Number(readFileSync(file, 'latin1'));

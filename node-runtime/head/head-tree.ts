@@ -1,96 +1,134 @@
+// Finds, unpacks and installs the program tree of a head.
 import { execFileSync, spawn } from 'node:child_process';
-import { cpSync, createReadStream, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import path from 'node:path';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import { cpSync, createReadStream, existsSync, globSync, lstatSync, mkdtempSync, rmSync } from 'node:fs';
+import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { PlumpError } from '../base/errors.ts';
 import { pathsFrom, findUntrustedPath } from '../base/trusted-path.ts';
+import { flush, swapIn } from './durable.ts';
 
-/** Where the tree of a head lies: its programs find their loader and libraries there by absolute path. */
+/** The tree's programs find their loader and libraries below this directory by absolute path. */
 export const HEAD_TREE = '/usr/lib/plumpos';
 
-/** A tree to install: the archive `plumpos build` makes, or the unpacked one this very program runs from. */
-export type HeadTreeSource = { readonly archive: string } | { readonly folder: string };
+const REQUIRED_FILES = ['agent.cjs', 'tools.cjs', 'bin/node'];
+const REBUILD_HINT = "build it again with './plumpos build'";
+
+/** The archive that `plumpos build` writes, or the unpacked tree that this program runs from. */
+export type HeadTreeSource = { readonly archive: string } | { readonly directory: string };
+
+/** A complete tree next to its target. Disposing it deletes the tree, or after `install` the one that it replaced. */
+export interface StagedTree extends Disposable {
+  readonly path: string;
+  /** Writes the tree to the disk, so that `install` is quick. */
+  flush(): void;
+  install(): void;
+}
 
 /**
  * Finds the tree to install.
- * @param program the file that runs now (…/tools.cjs of a tree, or node-runtime/tools.ts of a checkout).
- * @param folders where final/head.tar.zst may be: the working directory first.
- * @throws PlumpError PLUMP_INPUT when there is none.
+ * @param program the running file: tools.cjs of a tree, or node-runtime/tools.ts of a checkout
+ * @param directories where to look for final/head.tar.zst, in order
+ * @returns undefined if there is none
+ * @throws PlumpError PLUMP_INPUT if there is only an archive that other users can change
  */
-export function findHeadTree(program: string, folders: readonly string[]): HeadTreeSource {
-  const beside = path.dirname(program);
-  if (existsSync(path.join(beside, 'agent.cjs')) && existsSync(path.join(beside, 'bin/node')))
-    return { folder: beside };
-  const places = folders.map((folder) => ({ folder, archive: path.join(folder, 'final/head.tar.zst') }));
-  const found = places
-    .filter(({ archive }) => existsSync(archive))
-    .map(({ folder, archive }) => ({ archive, strange: findUntrustedPath(pathsFrom(folder, archive)) }));
-  const own = found.find(({ strange }) => strange === undefined);
-  if (own !== undefined) return { archive: own.archive };
-  const [other] = found;
-  if (other !== undefined)
-    throw new PlumpError(
-      'PLUMP_INPUT',
-      `${other.archive} holds programs for root, and others can change ${other.strange}`,
-      {
-        hint: "join from the folder where you ran './plumpos build'",
-      },
-    );
-  throw new PlumpError(
-    'PLUMP_INPUT',
-    `the programs of a head are not there: no ${places.map(({ archive }) => archive).join(', no ')}`,
-    {
-      hint: "make them with './plumpos build', then join from the same folder",
-    },
-  );
+export function findHeadTree(program: string, directories: readonly string[]): HeadTreeSource | undefined {
+  const directory = path.dirname(program);
+  if (existsSync(path.join(directory, 'agent.cjs')) && existsSync(path.join(directory, 'bin/node')))
+    return { directory };
+  const found = directories
+    .filter((candidate) => existsSync(archiveIn(candidate)))
+    .map((candidate) => ({
+      archive: archiveIn(candidate),
+      untrusted: findUntrustedPath(pathsFrom(candidate, archiveIn(candidate))),
+    }));
+  const trusted = found.find(({ untrusted }) => untrusted === undefined);
+  if (trusted !== undefined) return { archive: trusted.archive };
+  const [first] = found;
+  if (first === undefined) return undefined;
+  const message = `${first.archive} holds programs for root, and others can change ${first.untrusted}`;
+  throw new PlumpError('PLUMP_INPUT', message, { hint: "join from the directory where you ran './plumpos build'" });
 }
 
-/** Puts the tree in its place, whole or not at all, owned by root. */
-export async function installHeadTree(source: HeadTreeSource, target: string = HEAD_TREE): Promise<void> {
-  const beside = mkdtempSync(`${target}.new-`);
+/** The error for a first join when {@link findHeadTree} finds nothing. */
+export function noHeadTree(directories: readonly string[]): PlumpError {
+  const message = `cannot find the programs of a head: no ${directories.map(archiveIn).join(', no ')}`;
+  return new PlumpError('PLUMP_INPUT', message, {
+    hint: "build them with './plumpos build', then join from the same directory",
+  });
+}
+
+function archiveIn(directory: string): string {
+  return path.join(directory, 'final/head.tar.zst');
+}
+
+/** Unpacks or copies the tree, owned by root, and checks it. The target is not touched. */
+export async function stageHeadTree(source: HeadTreeSource, target: string = HEAD_TREE): Promise<StagedTree> {
+  const staging = mkdtempSync(`${target}.new-`);
+  const tree = path.join(staging, 'plumpos');
+  const remove = () => rmSync(staging, { recursive: true, force: true });
   try {
-    if ('archive' in source) await unpack(source.archive, beside);
-    else cpSync(source.folder, path.join(beside, 'plumpos'), { recursive: true, verbatimSymlinks: true });
-    const unpacked = path.join(beside, 'plumpos');
-    for (const file of ['agent.cjs', 'tools.cjs', 'bin/node'])
-      if (!existsSync(path.join(unpacked, file)))
-        throw new PlumpError('PLUMP_INPUT', `${JSON.stringify(source)} holds no ${file}`, {
-          hint: "make it anew with './plumpos build'",
-        });
-    // Whoever unpacked it may have had a narrow umask.
-    execFileSync('chmod', ['-R', 'go+rX', unpacked]);
-    rmSync(target, { recursive: true, force: true });
-    renameSync(unpacked, target);
-  } finally {
-    rmSync(beside, { recursive: true, force: true });
+    if ('archive' in source) await unpack(source.archive, staging);
+    else cpSync(source.directory, tree, { recursive: true, verbatimSymlinks: true });
+    const missing = REQUIRED_FILES.find((file) => !existsSync(path.join(tree, file)));
+    if (missing !== undefined) {
+      const name = 'archive' in source ? source.archive : source.directory;
+      throw new PlumpError('PLUMP_INPUT', `${name} holds no ${missing}`, { hint: REBUILD_HINT });
+    }
+    // The user who unpacked the source may have had a restrictive umask.
+    execFileSync('chmod', ['-R', 'go+rX', tree]);
+  } catch (error) {
+    remove();
+    throw error;
   }
+  return { path: tree, flush: () => flushTree(tree), install: () => swapIn(tree, target), [Symbol.dispose]: remove };
 }
 
-/** By the machine's own tar; its zstd may be missing, Node.js brings one. */
+/** Deletes the staging directories that interrupted joins left behind. */
+export function removeStagedTrees(): void {
+  for (const staging of globSync(`${HEAD_TREE}.new-*`)) rmSync(staging, { recursive: true, force: true });
+}
+
+/** Identifies a build by the names and contents of its files. `share` is skipped, because `join` writes it. */
+export async function hashTree(tree: string): Promise<string> {
+  const sum = createHash('sha256');
+  for (const name of globSync('**/*', { cwd: tree }).toSorted()) {
+    const stats = lstatSync(path.join(tree, name));
+    if (name.startsWith('share/') || !stats.isFile()) continue;
+    sum.update(`${name} ${stats.size}\n`);
+    for await (const chunk of createReadStream(path.join(tree, name))) sum.update(chunk as Buffer);
+  }
+  return sum.digest('hex');
+}
+
+function flushTree(tree: string): void {
+  for (const entry of globSync('**/*', { cwd: tree, withFileTypes: true }))
+    if (!entry.isSymbolicLink()) flush(path.join(entry.parentPath, entry.name));
+  flush(tree);
+}
+
+/** Uses the machine's tar. The machine may lack zstd, so Node.js decompresses. */
 async function unpack(archive: string, into: string): Promise<void> {
   const tar = spawn('tar', ['-x', '--no-same-owner', '-p', '-f', '-', '-C', into], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  let words = '';
+  let stderr = '';
   tar.stderr.setEncoding('utf8').on('data', (text: string) => {
-    words += text;
+    stderr += text;
   });
   const closed = once(tar, 'close') as Promise<[number | null]>;
   try {
     await pipeline(createReadStream(archive), createZstdDecompress(), tar.stdin);
   } catch (cause) {
-    // Node.js destroys the stdin of a child that has ended, which tar may have before it is known that all was written.
+    // Node.js destroys the stdin of a child that has exited, and tar may exit before the last write is acknowledged.
     const complete = (cause as NodeJS.ErrnoException).code === 'ERR_STREAM_PREMATURE_CLOSE' && (await closed)[0] === 0;
     if (complete) return;
     tar.kill('SIGKILL');
     await closed;
-    throw new PlumpError('PLUMP_INPUT', `${archive} is damaged`, {
-      cause,
-      hint: "make it anew with './plumpos build'",
-    });
+    throw new PlumpError('PLUMP_INPUT', `${archive} is damaged`, { cause, hint: REBUILD_HINT });
   }
   const [status] = await closed;
-  if (status !== 0) throw new PlumpError('PLUMP_DISK', `unpacking ${archive} failed: ${words.trim()}`);
+  if (status !== 0) throw new PlumpError('PLUMP_DISK', `unpacking ${archive} failed: ${stderr.trim()}`);
 }

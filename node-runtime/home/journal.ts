@@ -1,8 +1,9 @@
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { writeError } from '../base/write-error.ts';
+import { PATHS } from '../model/paths.ts';
 import type { Journal } from './core/job-table.ts';
 import type { Job } from '../job/core/job.ts';
 
@@ -39,13 +40,19 @@ export class JobFiles implements Journal {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   }
 
-  /** What an agent before us left. */
-  load(): Job[] {
+  /**
+   * Returns the jobs that the previous agent left.
+   * @param formerAddresses this head's addresses before upgrades in this boot. Jobs that ended under them are kept.
+   */
+  load(formerAddresses: readonly string[] = []): Job[] {
     const jobs: Job[] = [];
     for (const name of readdirSync(this.#folder)) {
       const file = path.join(this.#folder, name);
       const kept = name.endsWith('.json') || name.endsWith(ENDED) ? readKept(file) : undefined;
-      if (kept?.self !== this.#self) {
+      if (kept !== undefined && name.endsWith(ENDED) && formerAddresses.includes(kept.self)) {
+        const host = kept.job.host === kept.self ? this.#self : kept.job.host;
+        this.#ended.push({ ...LATER, ...kept.job, host });
+      } else if (kept?.self !== this.#self) {
         if (kept !== undefined && kept.job.end === undefined) this.lost.push(kept.job);
         rmSync(file, { force: true });
       } else (name.endsWith(ENDED) ? this.#ended : jobs).push({ ...LATER, ...kept.job });
@@ -109,6 +116,11 @@ export class JobFiles implements Journal {
       await handle.close();
     }
   }
+}
+
+/** Reads the addresses that upgrades recorded for {@link JobFiles.load}. */
+export function readFormerAddresses(): string[] {
+  return existsSync(PATHS.formerAddresses) ? readFileSync(PATHS.formerAddresses, 'utf8').split('\n') : [];
 }
 
 /** Our own file, which nobody else can write; one that was cut short is worth nothing. */

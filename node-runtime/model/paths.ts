@@ -9,5 +9,9 @@ export const PATHS = {
   screen: '/run/plumpos/screen',
   /** openMosix' /proc/hpc, as files. */
   hpc: '/run/hpc',
+  /** The overlay addresses that a head had before each upgrade since it booted, one per line. */
+  formerAddresses: '/run/plumpos/former-addresses',
+  /** The parent of the cgroups of all jobs that run on this member. */
+  jobCgroups: '/sys/fs/cgroup/plumpos-jobs',
   headState: '/var/lib/plumpos',
 } as const;

@@ -1,28 +1,17 @@
 import test from 'ava';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
+import { HEAD_BUILD, labelled } from '../helpers/head-build.ts';
 import { inOwnRoot } from '../helpers/own-root.ts';
 
 /** A folder as a build leaves it, with the programs of a head; and what is on the PC before it joins. */
-const BUILT = `set -e
-mkdir -p /tmp/built/final /tmp/tree/plumpos/bin && cd /tmp/tree
-cp "$checkout/test/fixtures/told-agent.cjs" plumpos/agent.cjs
-echo >plumpos/tools.cjs
-printf '#!/bin/sh\\nexport LD_LIBRARY_PATH=%s\\nexec %s "$@"\\n' "$LD_LIBRARY_PATH" "$node" >plumpos/bin/node
-printf '#!/bin/sh\\nexec sleep 1000\\n' >plumpos/bin/relay
-chmod 755 plumpos/bin/*
-tar -c plumpos | "$node" -e 'process.stdin.pipe(require("zlib").createZstdCompress()).pipe(process.stdout)' >/tmp/built/final/head.tar.zst
+const BUILT = `${HEAD_BUILD}
+build /tmp/built
 mkdir -p /usr/local/bin
 echo mine >/usr/local/bin/migrate
 cd /tmp/built
 "$checkout/plumpos" key new --file other.key 2>/dev/null
-pc() { find /usr/lib /usr/local /var/lib /etc/systemd /run -maxdepth 3 ! -path '/run/systemd*' | sort; }
 pc >/tmp/before
 `;
-
-/** The rest after `word ` of each line that begins so. */
-function told(out: string, word: string): string[] {
-  return out.split('\n').flatMap((line) => (line.startsWith(`${word} `) ? [line.slice(word.length + 1)] : []));
-}
 
 test('a PC joins from a checkout with --key, under any umask, for all its users, and takes no name from its owner', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}
@@ -45,7 +34,7 @@ echo "man $(head -n 1 /usr/local/share/man/man1/plumpos.1)"
 pc | diff /tmp/before - && echo 'left nothing'`);
   t.is(code, 0, err);
   t.regex(out, /^joined as pc: no other member yet$/m);
-  t.deepEqual(told(out, 'mode'), [
+  t.deepEqual(labelled(out, 'mode'), [
     '755 /run/plumpos',
     '755 /usr/lib/plumpos',
     '755 /usr/lib/plumpos/bin',
@@ -53,16 +42,16 @@ pc | diff /tmp/before - && echo 'left nothing'`);
     '700 /var/lib/plumpos',
     '600 /var/lib/plumpos/secret',
   ]);
-  t.deepEqual(told(out, 'open'), ['yes']);
-  t.deepEqual(told(out, 'migrate'), ['mine']);
-  t.deepEqual(told(out, 'plumpos'), ['/usr/lib/plumpos/bin/plumpos']);
-  t.deepEqual(told(out, 'completes'), ['runon']);
-  t.deepEqual(told(out, 'completion'), [
+  t.deepEqual(labelled(out, 'open'), ['yes']);
+  t.deepEqual(labelled(out, 'migrate'), ['mine']);
+  t.deepEqual(labelled(out, 'plumpos'), ['/usr/lib/plumpos/bin/plumpos']);
+  t.deepEqual(labelled(out, 'completes'), ['runon']);
+  t.deepEqual(labelled(out, 'completion'), [
     ...['plumpos', ...OLD_NAMES].filter((name) => name !== 'migrate').toSorted(),
     'of mps is mine',
   ]);
-  t.regex(told(out, 'man')[0] ?? '', /^\.TH PLUMPOS 1 /);
-  t.deepEqual(told(out, 'again'), ['75'], 'a member is one already');
+  t.regex(labelled(out, 'man')[0] ?? '', /^\.TH PLUMPOS 1 /);
+  t.deepEqual(labelled(out, 'again'), ['75'], 'a member is one already');
   t.regex(out, /^\{"left":true,"kind":"head"\}$/m);
   t.regex(out, /^left nothing$/m);
 });
@@ -73,7 +62,7 @@ test('a join code is read from standard input, where no other user sees it', asy
 cmp other.key /var/lib/plumpos/secret && echo 'same yes'
 "$checkout/plumpos" leave`);
   t.is(code, 0, err);
-  t.deepEqual(told(out, 'same'), ['yes']);
+  t.deepEqual(labelled(out, 'same'), ['yes']);
 });
 
 test('a PC without systemd that was switched off is a member again by joining once more, with the key it has', async (t) => {
@@ -88,8 +77,8 @@ rm -r /run/plumpos
 pc | diff /tmp/before - && echo 'left nothing'`);
   t.is(code, 0, err);
   t.regex(out, /a member already, of a cluster with another key/);
-  t.deepEqual(told(out, 'other'), ['75']);
-  t.deepEqual(told(out, 'woken').slice(0, 2), [
+  t.deepEqual(labelled(out, 'other'), ['75']);
+  t.deepEqual(labelled(out, 'woken').slice(0, 2), [
     'this machine is a member already: its agent is started again',
     'joined as pc: no other member yet',
   ]);
@@ -121,7 +110,7 @@ rm /tmp/broken
 pc | diff /tmp/before - && echo 'left nothing'`);
   t.is(code, 0, err);
   t.regex(
-    told(out, 'first').join('\n'),
+    labelled(out, 'first').join('\n'),
     /the agent could not be stopped: .*timed out.*\n.*'sudo \S*plumpos leave' again/,
   );
   t.regex(out, /^left: everything the join put on this machine is gone$/m);

@@ -1,3 +1,4 @@
+// The links from /usr/local into a head's program tree.
 import {
   existsSync,
   mkdirSync,
@@ -11,7 +12,13 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { headLinks, makeLinks, missingFolders, removeEmptyFolders, removeLinks } from '#runtime/head/head-links.ts';
+import {
+  headLinks,
+  makeLinks,
+  missingDirectories,
+  removeEmptyDirectories,
+  removeLinks,
+} from '#runtime/head/head-links.ts';
 
 const TARGETS = {
   program: '/tree/bin/plumpos',
@@ -19,16 +26,16 @@ const TARGETS = {
   manPage: '/tree/share/plumpos.1',
 };
 
-test('links of a head take no name from its owner, and are gone without a trace', (t) => {
+test('links never replace or shadow another program, and removing them leaves no trace', (t) => {
   const local = mkdtempSync(path.join(tmpdir(), 'plumpos-links-'));
   t.teardown(() => rmSync(local, { recursive: true }));
   const at = (name: string) => path.join(local, name);
-  for (const folder of ['bin', 'other', 'share']) mkdirSync(at(folder));
+  for (const directory of ['bin', 'other', 'share']) mkdirSync(at(directory));
   writeFileSync(at('bin/mps'), 'mine');
   writeFileSync(at('other/migrate'), 'mine');
 
   const links = headLinks(['plumpos', 'mps', 'migrate', 'runon'], TARGETS, local, `${at('other')}:${at('bin')}:`);
-  const folders = missingFolders(links.map((link) => link.at));
+  const directories = missingDirectories(links.map((link) => link.at));
   makeLinks(links);
   t.deepEqual(readdirSync(at('bin')).toSorted(), ['mps', 'plumpos', 'runon']);
   t.deepEqual(readdirSync(at('share/bash-completion/completions')).toSorted(), ['plumpos', 'runon']);
@@ -36,12 +43,12 @@ test('links of a head take no name from its owner, and are gone without a trace'
 
   rmSync(at('bin/runon'));
   symlinkSync('/elsewhere/runon', at('bin/runon'));
-  writeFileSync(at('share/man/other.1'), 'of another program, meanwhile');
+  writeFileSync(at('share/man/other.1'), 'installed later by another program');
   removeLinks(
     links.map((link) => link.at),
     '/tree',
   );
-  removeEmptyFolders(folders);
+  removeEmptyDirectories(directories);
   t.deepEqual(readdirSync(at('bin')).toSorted(), ['mps', 'runon']);
   t.false(existsSync(at('share/bash-completion')));
   t.deepEqual(readdirSync(at('share/man')), ['other.1']);

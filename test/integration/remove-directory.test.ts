@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { removeFolder } from '#runtime/head/remove-folder.ts';
+import { removeDirectory } from '#runtime/head/remove-directory.ts';
 import { bindMount } from '#runtime/linux/mounts.ts';
 
 test('leaving deletes nothing through a mount that a killed agent left', (t) => {
@@ -13,7 +13,7 @@ test('leaving deletes nothing through a mount that a killed agent left', (t) => 
   writeFileSync(path.join(kept, 'precious'), 'yes');
   mkdirSync(path.join(ours, 'export/1000'), { recursive: true });
   bindMount(kept, path.join(ours, 'export/1000'), 0);
-  removeFolder(ours);
+  removeDirectory(ours);
   t.false(existsSync(ours));
   t.true(existsSync(path.join(kept, 'precious')));
 });

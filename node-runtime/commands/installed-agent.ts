@@ -1,0 +1,91 @@
+// Asks a head's installed agent, which may be of another release, whether an upgrade would end any job.
+import { globSync, readFileSync } from 'node:fs';
+import { textOf } from '../base/byte-text.ts';
+import { PlumpError } from '../base/errors.ts';
+import { agentClient } from '../client/agent-client.ts';
+import type { InstalledAgent } from '../head/head-upgrade.ts';
+import { processState } from '../linux/process-state.ts';
+import { PATHS } from '../model/paths.ts';
+
+const MAX_LISTED = 20;
+const MAX_COMMAND_LENGTH = 60;
+
+/** The part of a journal file that is needed here. */
+interface JournalEntry {
+  readonly job: {
+    readonly deputy: { readonly pid: number; readonly start: string };
+    readonly spec: { readonly argv: readonly string[] };
+    readonly end?: unknown;
+  };
+}
+
+export const installedAgent: InstalledAgent = {
+  async checkIdle() {
+    const active = await listFromAgent().catch((error: unknown) => {
+      // PLUMP_REFUSED: the agent is in no cluster, so it does not manage jobs.
+      if (hasCode(error, 'PLUMP_NO_AGENT') || hasCode(error, 'PLUMP_REFUSED')) return listFromJournal();
+      throw error;
+    });
+    if (active.length === 0) return;
+    const more = active.length > MAX_LISTED ? [`and ${active.length - MAX_LISTED} more`] : [];
+    throw new PlumpError('PLUMP_BUSY', 'cannot upgrade this head while jobs run; nothing was changed', {
+      hint: [
+        ...active.slice(0, MAX_LISTED),
+        ...more,
+        "wait for the jobs or end them, send guests away with 'sudo plumpos ctl expel', then join again",
+      ].join('\n  '),
+    });
+  },
+  async address() {
+    try {
+      return (await agentClient().status()).overlay;
+    } catch (error) {
+      if (hasCode(error, 'PLUMP_NO_AGENT')) return undefined;
+      throw error;
+    }
+  },
+};
+
+async function listFromAgent(): Promise<string[]> {
+  const { jobs } = agentClient();
+  const [own, guests] = [await jobs.list(), await jobs.guests()];
+  return [
+    ...own.map(({ pid, state, host, argv }) => {
+      const where = state === 'queued' ? '' : ` on ${host}`;
+      return `job ${pid} (${state}${where}): ${shorten(argv.join(' '))}`;
+    }),
+    ...guests.map(({ id, home, command }) => `guest ${id} from ${home}: ${shorten(command)}`),
+  ];
+}
+
+/** Jobs and guests outlive an agent that crashed. A job is alive as long as its deputy is. */
+function listFromJournal(): string[] {
+  const own = globSync(`${PATHS.headState}/jobs/*.json`).flatMap((file) => {
+    const job = readJournalEntry(file)?.job;
+    if (job === undefined || job.end !== undefined) return [];
+    const { pid, start } = job.deputy;
+    return processState(pid)?.start === start ? [`job ${pid}: ${shorten(textOf(job.spec.argv.join(' ')))}`] : [];
+  });
+  const hosts = globSync(`${PATHS.jobCgroups}/cgroup.events`).some((file) =>
+    readFileSync(file, 'utf8').includes('populated 1'),
+  );
+  return own.length === 0 && hosts ? [`guests: processes below ${PATHS.jobCgroups}`] : own;
+}
+
+function readJournalEntry(file: string): JournalEntry | undefined {
+  try {
+    return JSON.parse(readFileSync(file, 'utf8')) as JournalEntry;
+  } catch {
+    // A power cut can truncate an entry, and the agent ignores such a file, too.
+    return undefined;
+  }
+}
+
+/** Commands come from other users, so their control characters must not reach root's terminal. */
+function shorten(command: string): string {
+  return command.slice(0, MAX_COMMAND_LENGTH).replace(/\p{Cc}/gu, ' ');
+}
+
+function hasCode(error: unknown, code: PlumpError['code']): boolean {
+  return error instanceof PlumpError && error.code === code;
+}

@@ -1,0 +1,98 @@
+// Replaces the programs of a joined head with those of another build, and keeps everything in /var/lib/plumpos.
+//
+// The old agent stops in order, because it alone knows the kernel state that it created. Each step leaves a head that
+// can boot, and a marker file makes the next `join` finish an upgrade that was interrupted.
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { messageOf, PlumpError } from '../base/errors.ts';
+import { PATHS } from '../model/paths.ts';
+import { readNodeConfig } from '../linux/node-config-file.ts';
+import { writeDurably } from './durable.ts';
+import {
+  activateHead,
+  HEAD_CONFIG,
+  type HeadPlan,
+  withDefaultUmask,
+  writeHeadConfig,
+  writeHelpFiles,
+} from './head-install.ts';
+import { headService } from './head-service.ts';
+import { hashTree, HEAD_TREE, removeStagedTrees, stageHeadTree, type StagedTree } from './head-tree.ts';
+
+const MARKER = path.join(PATHS.headState, 'upgrading');
+const RUN_SOCKET = path.join(PATHS.run, 'run.sock');
+const HIDDEN_RUN_SOCKET = `${RUN_SOCKET}.hidden`;
+
+/** What the upgrade needs to know about the installed agent. */
+export interface InstalledAgent {
+  /** @throws PlumpError PLUMP_BUSY with a list, if this head has jobs or guests */
+  checkIdle(): Promise<void>;
+  /** Its overlay address, or undefined if it does not answer. */
+  address(): Promise<string | undefined>;
+}
+
+/**
+ * Upgrades this head and starts the new agent.
+ * @returns false if the head has this build already, in which case nothing has changed
+ */
+export async function upgradeHead(plan: HeadPlan, agent: InstalledAgent, say: (line: string) => void) {
+  using _lock = lockState();
+  const interrupted = existsSync(MARKER);
+  revealRunSocket();
+  removeStagedTrees();
+  if (!interrupted && 'directory' in plan.source && plan.source.directory === HEAD_TREE) return false;
+  return await withDefaultUmask(async () => {
+    using staged = await stageHeadTree(plan.source);
+    if (!interrupted && (await hashTree(staged.path)) === (await hashTree(HEAD_TREE))) return false;
+    await agent.checkIdle();
+    writeHelpFiles(staged.path, plan);
+    staged.flush();
+    try {
+      // A job that started from here on would end with the old agent. Without the socket, `plumpos run` waits.
+      if (existsSync(RUN_SOCKET)) renameSync(RUN_SOCKET, HIDDEN_RUN_SOCKET);
+      await agent.checkIdle();
+      await switchTo(staged, plan, await agent.address(), say);
+    } finally {
+      revealRunSocket();
+    }
+    return true;
+  });
+}
+
+async function switchTo(staged: StagedTree, plan: HeadPlan, address: string | undefined, say: (line: string) => void) {
+  const config = readNodeConfig(HEAD_CONFIG);
+  writeDurably(MARKER, '', 0o600);
+  try {
+    if (address !== undefined) appendFileSync(PATHS.formerAddresses, `${address}\n`, { mode: 0o600 });
+    say(`upgrading the programs in ${HEAD_TREE}`);
+    await headService().stop();
+    rmSync(HIDDEN_RUN_SOCKET, { force: true });
+    staged.install();
+    writeHeadConfig({ ...config, version: plan.version, ...(plan.name === undefined ? {} : { hostname: plan.name }) });
+    await activateHead(plan, say);
+  } catch (cause) {
+    throw new PlumpError('PLUMP_SYSTEM', `the upgrade is not complete: ${messageOf(cause)}`, {
+      cause,
+      hint: 'fix the cause, then repeat this command; key, settings and journal are kept',
+    });
+  }
+  rmSync(MARKER);
+}
+
+function revealRunSocket(): void {
+  if (!existsSync(HIDDEN_RUN_SOCKET)) return;
+  // An agent that restarted in the meantime has created its own socket.
+  if (existsSync(RUN_SOCKET)) rmSync(HIDDEN_RUN_SOCKET);
+  else renameSync(HIDDEN_RUN_SOCKET, RUN_SOCKET);
+}
+
+/** flock(1) locks the open file that it inherits, so the lock lasts until this process closes it or dies. */
+function lockState(): Disposable {
+  const fd = openSync(PATHS.headState, 'r');
+  const { status, error } = spawnSync('flock', ['--nonblock', '3'], { stdio: ['ignore', 'ignore', 'ignore', fd] });
+  if (status === 0) return { [Symbol.dispose]: () => closeSync(fd) };
+  closeSync(fd);
+  if (error) throw new PlumpError('PLUMP_TOOL', `cannot lock ${PATHS.headState}: ${error.message}`, { cause: error });
+  throw new PlumpError('PLUMP_BUSY', 'another join is upgrading this machine');
+}
