@@ -12,7 +12,7 @@ import type { Overlay } from '../overlay/overlay.ts';
 
 /** What membership needs. */
 export interface MembershipServiceDeps {
-  readonly overlay: Pick<Overlay, 'udpSocket' | 'peerHealth' | 'onNewWay'>;
+  readonly overlay: Pick<Overlay, 'udpSocket' | 'peerHealth' | 'onFailover'>;
   /** This member's first words about itself. */
   readonly self: MemberEntry;
   /** The overlay address that belongs to a key. */
@@ -87,7 +87,7 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
       log.debug('refused a gossip datagram', { from: from.address, error: String(error) });
     }
   });
-  overlay.onNewWay((id) => core.speakTo(id));
+  overlay.onFailover((id) => core.speakTo(id));
   core.start();
   return {
     core,

@@ -1,11 +1,12 @@
+// Turns the state of the overlay into the `wireguard` and `firewall` checks of `plumpos status`.
 import { durationText } from '../base/duration.ts';
 import type { Check } from '../model/status.ts';
 import type { PeerPath } from './overlay-peers.ts';
 
-/** WireGuard's Reject-After-Time (whitepaper, section 6.1): who has not shaken hands for so long is not reached. */
+/** WireGuard's Reject-After-Time (whitepaper, section 6.1). A peer whose last handshake is older is unreachable. */
 const REJECT_AFTER_S = 180;
 
-/** What the overlay knows of itself. */
+/** The state of the overlay that the checks are based on. */
 export interface OverlayFacts {
   readonly port: number;
   readonly unfiltered: string | undefined;
@@ -14,7 +15,7 @@ export interface OverlayFacts {
   readonly now: number;
 }
 
-/** The checks `wireguard` and `firewall` of `plumpos status`, in sentences. */
+/** Returns the checks `wireguard` and `firewall`. The firewall check fails only if no peer at all is reachable. */
 export function overlayChecks({ port, unfiltered, paths, now }: OverlayFacts): Check[] {
   const silent = paths.filter(({ handshake }) => now - handshake >= REJECT_AFTER_S);
   const filter = unfiltered === undefined ? '' : `; without packet filter (${unfiltered})`;
@@ -24,14 +25,14 @@ export function overlayChecks({ port, unfiltered, paths, now }: OverlayFacts): C
 }
 
 function firewall(port: number, paths: readonly PeerPath[], silent: readonly PeerPath[], now: number): Check {
-  if (paths.length === 0) return { name: 'firewall', ok: true, text: 'nobody to try it with yet' };
+  if (paths.length === 0) return { name: 'firewall', ok: true, text: 'not tested yet: there are no peers' };
   if (silent.length < paths.length) {
     const age = now - Math.max(...paths.map(({ handshake }) => handshake));
     const text = `WireGuard gets through (last handshake ${durationText(Math.max(0, age))} ago)`;
     return { name: 'firewall', ok: true, text };
   }
-  const places = silent.map((path) => `${path.endpoint ?? 'unknown address'}${lastAnswer(path, now)}`);
-  const where = places.length > 3 ? `${places.slice(0, 3).join(', ')} …` : places.join(', ');
+  const endpoints = silent.map((path) => `${path.endpoint ?? 'unknown address'}${lastAnswer(path, now)}`);
+  const where = endpoints.length > 3 ? `${endpoints.slice(0, 3).join(', ')} …` : endpoints.join(', ');
   return { name: 'firewall', ok: false, text: `no answer from ${where}: is UDP port ${port} blocked here or there?` };
 }
 

@@ -1,3 +1,4 @@
+// The overlay service: a WireGuard interface in its own network namespace, over which all members communicate.
 import { writeFileSync } from 'node:fs';
 import type { Socket as UdpSocket } from 'node:dgram';
 import type { Server, Socket } from 'node:net';
@@ -17,73 +18,72 @@ import { connectInside, listenInside, udpInside } from './linux/namespace-socket
 import { type NetworkNamespace, openNamespace, removeNamespace } from '../linux/netns.ts';
 import { setFilter } from './linux/overlay-filter.ts';
 import { type RunCommand, runCommand } from '../linux/run-command.ts';
-import { dropKeys, saveKeys, type WireGuardKeys } from './linux/wireguard-keys.ts';
+import { dropKeys, loadOrCreateKeys, type WireGuardKeys } from './linux/wireguard-keys.ts';
 import { WireGuard } from './linux/wireguard.ts';
 import { overlayChecks } from './overlay-checks.ts';
 import { type OverlayPeer, OverlayPeers, type PeerPath } from './overlay-peers.ts';
 
-/** Who this member is in the overlay. */
+/** This member's identity in the overlay. */
 export interface OverlaySelf {
-  /** WireGuard public key, base64. */
+  /** The WireGuard public key in base64. */
   readonly id: string;
-  /** Empty without a cluster secret. */
+  /** The IPv6 address in the overlay. It is empty without a cluster secret. */
   readonly overlay: string;
-  /** UDP port of WireGuard on the LAN; 0 when there is no overlay. */
+  /** WireGuard's UDP port on the LAN, or 0 if there is no overlay. */
   readonly port: number;
 }
 
-/** The encrypted network among the members. Disposing it removes interface, namespace and identity. */
+/** The encrypted network between the members. Disposing of it removes the interface, the namespace and the key. */
 export interface Overlay extends AsyncDisposable {
   readonly self: OverlaySelf;
-  /** Why there is no overlay here; such a member stays alone. Undefined when all is well. */
+  /** Why the overlay could not start, which leaves this member alone. Undefined if it works. */
   readonly problem: string | undefined;
-  /** All peers WireGuard is to talk to; whoever is not among them is cut off. Cheap when nothing changed. */
+  /** Sets the complete list of peers and removes all others. It is cheap when nothing has changed. */
   setPeers(peers: readonly OverlayPeer[]): void;
-  /** A probe of the peer was answered, or not: after two in a row another of its endpoints is tried. */
+  /** Reports the result of a probe. After two consecutive failures, another endpoint of the peer is tried. */
   peerHealth(id: string, ok: boolean): void;
-  /** The peer announced itself on the LAN from here: worth trying this endpoint again. */
+  /** Reports an announcement from this endpoint, which makes the endpoint worth retrying. */
   peerHeard(id: string, endpoint: Pick<Endpoint, 'address' | 'port'>): void;
-  /** Calls `speak` with each peer that gets a new way after the old one failed: any answer tells that it works. */
-  onNewWay(speak: (id: string) => void): void;
-  /** How each peer is reached. */
+  /** Registers a callback that pings a peer after a failover. Any reply shows that the new endpoint works. */
+  onFailover(ping: (id: string) => void): void;
+  /** Returns the current route to each peer. */
   paths(): PeerPath[];
-  /** A UDP socket at this member's overlay address. The filter admits only the ports of model/ports.ts. */
+  /** Opens a UDP socket at this member's overlay address. The filter admits only the ports in model/ports.ts. */
   udpSocket(port: number): UdpSocket;
   /** Makes the server listen at this member's overlay address. */
   listenTcp(server: Server, port: number): void;
-  /** A connection to another member; a refusal comes as the socket's `error`. */
+  /** Connects to another member. A refused connection is reported as the socket's `error` event. */
   connectTcp(address: string, port: number): Socket;
-  /** `wireguard` and, where peers do not answer, `firewall` for `plumpos status`. */
+  /** Returns the `wireguard` and `firewall` checks for `plumpos status`. */
   checks(): Check[];
 }
 
-/** What the overlay needs. */
 export interface OverlayDeps {
-  /** Without it there is no overlay. */
+  /** The cluster secret. Without it there is no overlay. */
   readonly secret: Uint8Array | undefined;
-  /** Our NICs: which segments we share with a peer. */
+  /** The local NICs, which determine the segments that we share with a peer. */
   readonly nics: { list(): readonly NicStatus[]; onChange(changed: () => void): Disposable };
   readonly clock: Clock;
   readonly log: Log;
-  /** Replaced in tests. */
+  /** Tests replace these operations. */
   readonly system?: Partial<OverlaySystem>;
 }
 
-/** What of Linux the overlay touches. */
+/** The Linux operations and paths that the overlay uses. */
 export interface OverlaySystem {
   readonly run: RunCommand;
-  /** Sets a value of the kernel's in /proc/sys. */
+  /** Writes a kernel setting under /proc/sys. */
   write(file: string, value: string): void;
-  /** Of a NIC, in bytes. */
+  /** Returns a NIC's MTU in bytes. */
   readMtu(nic: string): number;
-  /** Opens the namespace, making it where it is missing. */
+  /** Opens the namespace, and creates it if necessary. */
   openNamespace(file: string): NetworkNamespace & Disposable;
   removeNamespace(file: string): void;
   readonly namespaceFile: string;
   readonly keyFile: string;
 }
 
-/** Where the overlay's interface lives. */
+/** The network namespace of the overlay's interface. */
 export const OVERLAY_NAMESPACE = '/run/netns/plumpos';
 
 const REAL: OverlaySystem = {
@@ -97,14 +97,14 @@ const REAL: OverlaySystem = {
 };
 
 /**
- * Brings up `plump0` in the namespace `plumpos`, or takes over what an agent that died left there. A member without a
- * secret, or whose kernel has no WireGuard, gets an overlay with a `problem`: nothing in it works, nothing fails.
+ * Brings up `plump0` in the namespace `plumpos`, or adopts the one that a crashed agent left. Without a secret or
+ * without WireGuard in the kernel, it does not throw but returns an inert overlay that has a `problem`.
  */
 export async function startOverlay(deps: OverlayDeps, signal: AbortSignal): Promise<Overlay> {
   signal.throwIfAborted();
   const system = { ...REAL, ...deps.system };
-  const keys = saveKeys(system.keyFile);
-  if (!deps.secret) return absent(keys, '', 'there is no cluster secret', system);
+  const keys = loadOrCreateKeys(system.keyFile);
+  if (!deps.secret) return disabledOverlay(keys, '', 'there is no cluster secret', system);
   const prefix = overlayPrefix(deps.secret);
   const address = overlayAddress(prefix, keys.publicKey);
   try {
@@ -114,17 +114,17 @@ export async function startOverlay(deps: OverlayDeps, signal: AbortSignal): Prom
       self: { id: keys.publicKey, overlay: address, port: up.port },
     });
   } catch (error) {
-    deps.log.error('no overlay: this member stays alone', { error: messageOf(error) });
-    return absent(keys, address, messageOf(error), system);
+    deps.log.error('cannot start the overlay: this member stays alone', { error: messageOf(error) });
+    return disabledOverlay(keys, address, messageOf(error), system);
   }
 }
 
-interface Up {
+interface RunningDevice {
   readonly namespace: NetworkNamespace & Disposable;
   readonly device: WireGuard;
   readonly port: number;
   readonly mtu: number;
-  /** Why the namespace has no packet filter. */
+  /** The error that prevented the packet filter from being installed, if any. */
   readonly unfiltered: string | undefined;
 }
 
@@ -133,20 +133,21 @@ async function bringUp(
   keys: WireGuardKeys,
   { prefix, address, mtu }: { readonly prefix: string; readonly address: string; readonly mtu: number },
   log: Log,
-): Promise<Up> {
+): Promise<RunningDevice> {
   const namespace = system.openNamespace(system.namespaceFile);
   const device = new WireGuard(system.run, namespace, system.write);
   const inside: RunCommand = (file, args, options) => namespace.run(() => system.run(file, args, options));
   try {
-    // The filter first, so that the interface is never up without it.
+    // Install the filter first, so that the interface is never up without it.
     const unfiltered = await setFilter(inside, prefix, namespace.fresh).then(() => undefined, messageOf);
     if (unfiltered !== undefined) log.warn('the overlay has no packet filter', { error: unfiltered });
-    const left = namespace.fresh ? undefined : await device.read();
-    // Same key and same address (the secret may have been changed): what a dead agent left goes on without a gap.
-    const kept = left?.publicKey === keys.publicKey && left.port > 0 && (await device.hasAddress(address));
+    const existing = namespace.fresh ? undefined : await device.read();
+    // A crashed agent's interface is reused without interruption if it has the same key and address. The address
+    // differs if the secret has changed.
+    const reused = existing?.publicKey === keys.publicKey && existing.port > 0 && (await device.hasAddress(address));
     const spec = { keys, port: PORTS.wireguard, address, prefixLength: OVERLAY_PREFIX_LENGTH, mtu };
-    if (kept) await device.setMtu(mtu);
-    return { namespace, device, port: kept ? left.port : await device.create(spec), mtu, unfiltered };
+    if (reused) await device.setMtu(mtu);
+    return { namespace, device, port: reused ? existing.port : await device.create(spec), mtu, unfiltered };
   } catch (error) {
     await device.remove();
     namespace[Symbol.dispose]();
@@ -161,14 +162,19 @@ class RunningOverlay implements Overlay {
   readonly #deps: OverlayDeps;
   readonly #system: OverlaySystem;
   readonly #prefix: string;
-  readonly #up: Up;
+  readonly #up: RunningDevice;
   readonly #peers: OverlayPeers;
   readonly #listening: Disposable;
   readonly #mtuChanges = new SerialQueue();
   #mtu: number;
-  #speak: (id: string) => void = () => {};
+  #ping: (id: string) => void = () => {};
 
-  constructor(deps: OverlayDeps, secret: Uint8Array, system: OverlaySystem, up: Up & { readonly self: OverlaySelf }) {
+  constructor(
+    deps: OverlayDeps,
+    secret: Uint8Array,
+    system: OverlaySystem,
+    up: RunningDevice & { readonly self: OverlaySelf },
+  ) {
     this.self = up.self;
     this.#deps = deps;
     this.#system = system;
@@ -178,38 +184,36 @@ class RunningOverlay implements Overlay {
       device: up.device,
       presharedKey: deriveKey(secret, 'plumpos wireguard psk v1').toString('base64'),
       ownAddresses: () => ownAddresses(deps.nics.list()),
-      speak: (id) => this.#speak(id),
+      ping: (id) => this.#ping(id),
       clock: deps.clock,
       log: deps.log,
     });
     this.#mtu = up.mtu;
     this.#listening = deps.nics.onChange(() => {
       this.#peers.nicsChanged();
-      this.#followMtu();
+      this.#syncMtu();
     });
-    // A lease may have come while the interface was made.
-    this.#followMtu();
+    // A lease may have arrived while the interface was being created.
+    this.#syncMtu();
   }
 
-  #followMtu(): void {
+  #syncMtu(): void {
     const { nics, log } = this.#deps;
-    const follow = async () => {
+    const sync = async () => {
       const mtu = mtuOver(nics.list(), this.#system);
       if (mtu !== this.#mtu) await this.#up.device.setMtu(mtu);
       this.#mtu = mtu;
     };
     this.#mtuChanges
-      .run(follow)
-      .catch((error: unknown) => log.warn('the overlay keeps its MTU', { error: messageOf(error) }));
+      .run(sync)
+      .catch((error: unknown) => log.warn('cannot change the MTU of the overlay', { error: messageOf(error) }));
   }
 
   setPeers(peers: readonly OverlayPeer[]): void {
-    // An address belongs to a key by arithmetic, whatever anybody says.
-    const honest = peers.filter(
-      ({ id, overlay }) => isWireGuardKey(id) && overlay === overlayAddress(this.#prefix, id),
-    );
-    if (honest.length < peers.length) this.#deps.log.debug('peers with an address that is not theirs', {});
-    this.#peers.set(honest.filter(({ id }) => id !== this.self.id));
+    // The overlay address is derived from the key, so a peer cannot claim another member's address.
+    const valid = peers.filter(({ id, overlay }) => isWireGuardKey(id) && overlay === overlayAddress(this.#prefix, id));
+    if (valid.length < peers.length) this.#deps.log.debug('ignored peers whose address does not match their key', {});
+    this.#peers.set(valid.filter(({ id }) => id !== this.self.id));
   }
 
   peerHealth(id: string, ok: boolean): void {
@@ -220,8 +224,8 @@ class RunningOverlay implements Overlay {
     this.#peers.heard(id, endpoint);
   }
 
-  onNewWay(speak: (id: string) => void): void {
-    this.#speak = speak;
+  onFailover(ping: (id: string) => void): void {
+    this.#ping = ping;
   }
 
   paths(): PeerPath[] {
@@ -259,14 +263,14 @@ function mtuOver(nics: readonly NicStatus[], system: OverlaySystem): number {
   return overlayMtu(nics.filter(({ address }) => address !== undefined).map(({ name }) => system.readMtu(name)));
 }
 
-/** Addresses on NICs that can be used now. */
+/** Returns the addresses of the NICs that have a carrier. */
 function ownAddresses(nics: readonly NicStatus[]): { address: string; prefix: number }[] {
   return nics.flatMap(({ carrier, address, prefix }) =>
     carrier && address !== undefined && prefix !== undefined ? [{ address, prefix }] : [],
   );
 }
 
-function absent(keys: WireGuardKeys, overlay: string, problem: string, system: OverlaySystem): Overlay {
+function disabledOverlay(keys: WireGuardKeys, overlay: string, problem: string, system: OverlaySystem): Overlay {
   const refuse = (): never => {
     throw new PlumpError('PLUMP_SYSTEM', `no overlay on this member: ${problem}`);
   };
@@ -276,7 +280,7 @@ function absent(keys: WireGuardKeys, overlay: string, problem: string, system: O
     setPeers() {},
     peerHealth() {},
     peerHeard() {},
-    onNewWay() {},
+    onFailover() {},
     paths: () => [],
     udpSocket: refuse,
     listenTcp: refuse,

@@ -1,29 +1,30 @@
+// Checks whether a head's own firewall blocks the other members.
 import { type Clock, sleep } from '../base/clock.ts';
 import type { Check } from '../model/status.ts';
 import { type Blocking, blockingFirewall } from './linux/firewall.ts';
 
-/** Not asked for again before. */
-const FRESH_MS = 2000;
-/** Who asks for the status waits no longer; a busy machine takes its time to start nft. */
-const PATIENCE_MS = 1000;
+/** A result is reused for this long. */
+const CACHE_MS = 2000;
+/** A status request waits at most this long for the result, because nft can start slowly on a busy machine. */
+const QUERY_TIMEOUT_MS = 1000;
 
-/** A head's own packet filter, looked at when somebody wants to know: its owner may have changed it a moment ago. */
+/** Reads the rules on demand, because the owner may have changed them a moment ago. */
 export class OwnFirewall {
   readonly #clock: Clock;
   readonly #ports: () => readonly number[];
-  readonly #ask: typeof blockingFirewall;
+  readonly #query: typeof blockingFirewall;
   #blocking: Blocking | undefined;
-  #looking: Promise<void> | undefined;
-  #looked = Number.NEGATIVE_INFINITY;
+  #pending: Promise<void> | undefined;
+  #queriedAt = Number.NEGATIVE_INFINITY;
 
-  /** @param ports the UDP ports others must reach, as they are now. */
-  constructor(clock: Clock, ports: () => readonly number[], ask: typeof blockingFirewall = blockingFirewall) {
+  /** @param ports returns the UDP ports that other members must currently be able to reach */
+  constructor(clock: Clock, ports: () => readonly number[], query: typeof blockingFirewall = blockingFirewall) {
     this.#clock = clock;
     this.#ports = ports;
-    this.#ask = ask;
+    this.#query = query;
   }
 
-  /** The check `firewall`, where it keeps others out. */
+  /** Returns a failed `firewall` check if the firewall blocks members, and otherwise no check. */
   checks(): Check[] {
     if (this.#blocking === undefined) return [];
     const { text, command } = this.#blocking;
@@ -32,16 +33,16 @@ export class OwnFirewall {
     ];
   }
 
-  /** Looks again, unless that was just done. */
+  /** Reads the rules again, unless the last result is still fresh. */
   async look(): Promise<void> {
-    if (this.#clock.now() - this.#looked < FRESH_MS) return;
-    this.#looking ??= this.#again();
-    await Promise.race([this.#looking, sleep(this.#clock, PATIENCE_MS)]);
+    if (this.#clock.now() - this.#queriedAt < CACHE_MS) return;
+    this.#pending ??= this.#runQuery();
+    await Promise.race([this.#pending, sleep(this.#clock, QUERY_TIMEOUT_MS)]);
   }
 
-  async #again(): Promise<void> {
-    this.#blocking = await this.#ask(this.#ports());
-    this.#looked = this.#clock.now();
-    this.#looking = undefined;
+  async #runQuery(): Promise<void> {
+    this.#blocking = await this.#query(this.#ports());
+    this.#queriedAt = this.#clock.now();
+    this.#pending = undefined;
   }
 }

@@ -1,51 +1,53 @@
+// Compresses the image stream of a migration in independent zstd blocks.
 import { setImmediate as letOthersRun } from 'node:timers/promises';
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { PlumpError } from '../base/errors.ts';
 import { freeNow } from '../base/free-now.ts';
 import { ChunkReader } from '../base/chunk-reader.ts';
 
-/** Of a block before it is packed; the last one may have less. */
+/** The uncompressed size of a block. The last block may be shorter. */
 const BLOCK_BYTES = 256 * 1024;
-/** u32le: bytes that follow; u8: whether they are a frame of zstd (RFC 8878), or the block itself. */
-const HEAD_BYTES = 5;
-/** zstd's answer to a block fits into one piece of this size. */
-const ANSWER_BYTES = BLOCK_BYTES + 4096;
-/** Packs a program's memory to a quarter, at more than twice the speed of a gigabit network. */
-const PACKING = { chunkSize: ANSWER_BYTES, params: { [constants.ZSTD_c_compressionLevel]: 1 } };
-/** Whoever packed it gets no more of our memory than a block needs. */
-const UNPACKING = {
-  chunkSize: ANSWER_BYTES,
+/** A block header: the payload length (u32le), then 1 for a zstd frame (RFC 8878) or 0 for raw bytes (u8). */
+const HEADER_BYTES = 5;
+/** zstd's output for one block fits into a single chunk of this size. */
+const OUTPUT_CHUNK_BYTES = BLOCK_BYTES + 4096;
+/** Level 1 compresses typical process memory to a quarter, at more than twice the speed of gigabit Ethernet. */
+const COMPRESS_OPTIONS = { chunkSize: OUTPUT_CHUNK_BYTES, params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+/** These limits keep a hostile sender from making us allocate more than one block needs. */
+const DECOMPRESS_OPTIONS = {
+  chunkSize: OUTPUT_CHUNK_BYTES,
   maxOutputLength: BLOCK_BYTES,
   params: { [constants.ZSTD_d_windowLogMax]: 20 },
 };
-/** A block goes packed where no more than this part of it is left. */
-const WORTH = 0.9;
-/** After one that gained nothing so many go as they are, untried: noise comes in long runs. */
-const UNTRIED = 7;
+/** A block is sent compressed only if it shrinks to at most this fraction of its size. */
+const MAX_RATIO = 0.9;
+/** After an incompressible block, this many are sent raw without trying, because random data comes in long runs. */
+const SKIP_BLOCKS = 7;
 
 /**
- * Writes the same bytes as fewer, block by block: memory stays bounded, and no thread is needed. What packs well never waits for the
- * network, so others have their turn after each block, here as at the other end: a refusal is heard, and probes are answered.
- * @param stream nothing of a chunk is kept once the next one is asked for
- * @param write is done with its bytes when it has ended
+ * Compresses a stream block by block, with bounded memory and without a thread. Data that compresses well never waits
+ * for the network, so both ends yield to the event loop after each block. That lets them receive a refusal and answer
+ * probes.
+ * @param stream may reuse a chunk's buffer once the next chunk is requested
+ * @param write must be finished with its bytes when its promise resolves
  */
 export async function writeCompressed(
   stream: AsyncIterable<Uint8Array>,
   write: (bytes: Uint8Array) => Promise<void>,
 ): Promise<void> {
-  const out = Buffer.allocUnsafe(HEAD_BYTES + BLOCK_BYTES);
-  let untried = 0;
-  for await (const block of blocksIn(out.subarray(HEAD_BYTES), stream)) {
-    const length = untried-- > 0 ? block.length : packInPlace(block);
-    if (length === block.length && untried < 0) untried = UNTRIED;
+  const out = Buffer.allocUnsafe(HEADER_BYTES + BLOCK_BYTES);
+  let toSkip = 0;
+  for await (const block of blocksIn(out.subarray(HEADER_BYTES), stream)) {
+    const length = toSkip-- > 0 ? block.length : compressInPlace(block);
+    if (length === block.length && toSkip < 0) toSkip = SKIP_BLOCKS;
     out.writeUInt32LE(length, 0);
     out.writeUInt8(Number(length < block.length), 4);
-    await write(out.subarray(0, HEAD_BYTES + length));
+    await write(out.subarray(0, HEADER_BYTES + length));
     await letOthersRun();
   }
 }
 
-/** Fills `block` again and again. */
+/** Copies the stream into `block`, and yields the buffer each time it is full and at the end. */
 async function* blocksIn(block: Buffer, stream: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   let filled = 0;
   for await (const chunk of stream)
@@ -59,27 +61,27 @@ async function* blocksIn(block: Buffer, stream: AsyncIterable<Uint8Array>): Asyn
   if (filled > 0) yield block.subarray(0, filled);
 }
 
-/** @returns its length afterwards: the same where packing is not worth it, and it is as it was */
-function packInPlace(block: Buffer): number {
-  const frame = zstdCompressSync(block, PACKING);
-  const length = frame.length <= WORTH * block.length ? frame.copy(block) : block.length;
+/** @returns the new length; if compression is not worthwhile, the block and its length are unchanged */
+function compressInPlace(block: Buffer): number {
+  const frame = zstdCompressSync(block, COMPRESS_OPTIONS);
+  const length = frame.length <= MAX_RATIO * block.length ? frame.copy(block) : block.length;
   freeNow(frame);
   return length;
 }
 
 /**
- * What {@link writeCompressed} was given; a chunk is good until the next one is asked for.
- * @throws PlumpError PLUMP_PROTOCOL for a stream that is none of its, or ends within a block
+ * Reverses {@link writeCompressed}. A chunk is valid only until the next one is requested.
+ * @throws PlumpError PLUMP_PROTOCOL if the stream is malformed or ends inside a block
  */
 export async function* decompressed(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const reader = new ChunkReader(stream, () => refuse('it ends too early'));
+  const reader = new ChunkReader(stream, () => malformed('it ends inside a block'));
   while (!(await reader.ended())) {
-    const head = await reader.exactly(HEAD_BYTES);
-    const [length, kind] = [head.readUInt32LE(0), head.readUInt8(4)];
-    if (length > BLOCK_BYTES || kind > 1) throw refuse('a block is none');
+    const header = await reader.exactly(HEADER_BYTES);
+    const [length, kind] = [header.readUInt32LE(0), header.readUInt8(4)];
+    if (length > BLOCK_BYTES || kind > 1) throw malformed(`invalid block header (length ${length}, kind ${kind})`);
     if (kind === 0) yield* reader.pieces(length);
     else {
-      const block = unpack(await reader.exactly(length));
+      const block = decompressBlock(await reader.exactly(length));
       yield block;
       freeNow(block);
     }
@@ -87,14 +89,14 @@ export async function* decompressed(stream: AsyncIterable<Uint8Array>): AsyncGen
   }
 }
 
-function unpack(frame: Buffer): Buffer {
+function decompressBlock(frame: Buffer): Buffer {
   try {
-    return zstdDecompressSync(frame, UNPACKING);
+    return zstdDecompressSync(frame, DECOMPRESS_OPTIONS);
   } catch (cause) {
-    throw refuse('a block cannot be unpacked', cause);
+    throw malformed(`a zstd frame of ${frame.length} bytes is invalid or too large`, cause);
   }
 }
 
-function refuse(why: string, cause?: unknown): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `the images that came are refused: ${why}`, { cause });
+function malformed(why: string, cause?: unknown): PlumpError {
+  return new PlumpError('PLUMP_PROTOCOL', `cannot decompress the image stream: ${why}`, { cause });
 }

@@ -1,19 +1,21 @@
+// Fault injection around the calls between members. It is compiled only into the agents that tests build.
 import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../base/errors.ts';
 
-/** True in the bundles that tests make (test/helpers/agents.ts); the builder says false, and nothing of this is in the image. */
+/** True in test bundles (test/helpers/agents.ts). The builder defines it as false, which removes this code. */
 declare const PLUMPOS_FAULTS: boolean;
 
-/** Lines of `SIDE.OPERATION[.done] ACTION [WORD]`: what is to happen once, and where. */
+/** Each line has the form `SIDE.OPERATION[.done] ACTION [ARGUMENT]` and triggers once. */
 const FILE = '/run/plumpos/fault';
 const POLL_INTERVAL_MS = 50;
 
 /**
- * Operations that something may happen before and after, where tests want it.
- * @param side `home` asks; `host` has the message, before its gate: one that is held there is one that comes late; `guests` are behind
- * the gate, where an operation can fail but never waits: held there it would be done after the end of its move
+ * Wraps operations so that tests can inject a fault before or after each one.
+ * @param side `home` is the caller. `host` is the receiver before its request guard, so a call held there simulates a
+ * late message. `guests` is behind the guard, where a call may fail but must not be held, because it would then run
+ * after its migration has ended.
  */
 export function withFaults<T extends object>(side: 'home' | 'host' | 'guests', operations: T): T {
   return typeof PLUMPOS_FAULTS !== 'undefined' && PLUMPOS_FAULTS ? faulty(side, operations) : operations;
@@ -24,27 +26,27 @@ function faulty<T extends object>(side: string, operations: T): T {
     get(target, key) {
       const operation: unknown = Reflect.get(target, key);
       if (typeof operation !== 'function') return operation;
-      return async (...words: unknown[]): Promise<unknown> => {
-        await strike(`${side}.${String(key)}`);
-        const value: unknown = await operation.apply(target, words);
-        await strike(`${side}.${String(key)}.done`);
+      return async (...args: unknown[]): Promise<unknown> => {
+        await trigger(`${side}.${String(key)}`);
+        const value: unknown = await operation.apply(target, args);
+        await trigger(`${side}.${String(key)}.done`);
         return value;
       };
     },
   });
 }
 
-async function strike(here: string): Promise<void> {
-  const lines = wanted();
-  const line = lines.find((one) => one.startsWith(`${here} `));
+async function trigger(point: string): Promise<void> {
+  const lines = pendingFaults();
+  const line = lines.find((candidate) => candidate.startsWith(`${point} `));
   if (line === undefined) return;
-  const [, action, word = ''] = line.split(' ');
-  writeFileSync(FILE, lines.filter((one) => one !== line).join('\n'));
-  appendFileSync(`${FILE}.done`, `${here}\n`);
-  await ACTIONS[action as keyof typeof ACTIONS](word);
+  const [, action, argument = ''] = line.split(' ');
+  writeFileSync(FILE, lines.filter((candidate) => candidate !== line).join('\n'));
+  appendFileSync(`${FILE}.done`, `${point}\n`);
+  await ACTIONS[action as keyof typeof ACTIONS](argument);
 }
 
-function wanted(): readonly string[] {
+function pendingFaults(): readonly string[] {
   try {
     return readFileSync(FILE, 'utf8').trim().split('\n');
   } catch {
@@ -52,19 +54,19 @@ function wanted(): readonly string[] {
   }
 }
 
-/** Waits for the next criu, and kills it so many seconds later. */
+/** Waits for the next criu process, and kills it `$0` seconds later. */
 const KILL_CRIU = `i=0; until pidof criu || [ $((i += 1)) -gt 600 ]; do sleep 0.05; done; sleep "$0"; kill -9 $(pidof criu)`;
 
 const ACTIONS = {
-  /** The agent is killed. */
+  /** Kills the agent. */
   kill: () => process.kill(process.pid, 'SIGKILL'),
-  /** The power cord is pulled. */
+  /** Resets the machine, as a power failure would. */
   power: () => writeFileSync('/proc/sysrq-trigger', 'b'),
-  /** It stands still until somebody makes the file that lets it go on: meanwhile anything can be done, anywhere. */
+  /** Blocks the call until the file `fault.go` exists, so that the test can act in the meantime. */
   hold: async () => {
     while (!existsSync(`${FILE}.go`)) await wait(POLL_INTERVAL_MS);
   },
-  /** It fails, and says so. */
+  /** Makes the call fail with an error. */
   fail: () => {
     throw new PlumpError('PLUMP_REFUSED', 'a test wants this to fail');
   },

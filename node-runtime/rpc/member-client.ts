@@ -1,3 +1,4 @@
+// The client side of RPC between members: JSON over HTTP on the overlay, with timeouts and heartbeats.
 import { Agent, type ClientRequest, request } from 'node:http';
 import type { Socket } from 'node:net';
 import { ERROR_CODES, type ErrorCode, messageOf, PlumpError } from '../base/errors.ts';
@@ -16,28 +17,27 @@ import {
 import { PORTS } from '../model/ports.ts';
 import { writeCompressed } from './compressed-stream.ts';
 
-/** How other members are reached. */
 export interface MemberClientDeps {
   connectTcp(address: string, port: number): Socket;
-  /** What users call the member at an overlay address. */
+  /** Returns the display name of the member at an overlay address. */
   nameOf(member: string): string;
-  /** A member that works for us is asked so often whether it lives (ms). */
+  /** The heartbeat interval during long calls, in ms. */
   readonly pingMs?: number;
 }
 
-const MAX_ANSWER = 16 * 2 ** 20;
+const MAX_RESPONSE_BYTES = 16 * 2 ** 20;
 const MAX_SOCKETS = 32;
-/** A member that does not answer so often in a row while it works for us has gone. */
-const PING_MS = 7000;
+/** The default heartbeat interval. A long call fails after MAX_MISSED consecutive missed heartbeats. */
+const HEARTBEAT_INTERVAL_MS = 7000;
 const MAX_MISSED = 2;
-/** Who answers within this time lives, though nobody can work with it. */
-const LIFE_MS = 90_000;
-/** Images that do not get on for so long never arrive. */
+/** A member that answers a ping within this time is alive, even if it is too slow to be of use. */
+const LIVENESS_TIMEOUT_MS = 90_000;
+/** An image stream that is blocked for this long is aborted. */
 const STALLED_MS = 20_000;
-/** CRIU may have nothing to send for so long: it packs what lies in /dev/shm. */
-const PACKING_MS = 120_000;
+/** The idle timeout of the memory stream. CRIU sends nothing while it archives the job's /dev/shm. */
+const MEMORY_IDLE_TIMEOUT_MS = 120_000;
 
-/** The other members' API, each operation a request over the overlay. */
+/** Calls the API of other members. Each operation is one HTTP request. */
 export class MemberClient implements Disposable {
   readonly #deps: MemberClientDeps;
   readonly #pingMs: number;
@@ -45,15 +45,15 @@ export class MemberClient implements Disposable {
 
   constructor(deps: MemberClientDeps) {
     this.#deps = deps;
-    this.#pingMs = deps.pingMs ?? PING_MS;
+    this.#pingMs = deps.pingMs ?? HEARTBEAT_INTERVAL_MS;
   }
 
   host(member: string): HostOps {
-    return this.#twin<HostOps>(member, HOST_CALLS);
+    return this.#stub<HostOps>(member, HOST_CALLS);
   }
 
   home(member: string): HomeOps {
-    return this.#twin<HomeOps>(member, HOME_CALLS);
+    return this.#stub<HomeOps>(member, HOME_CALLS);
   }
 
   async load(member: string): Promise<MemberLoad> {
@@ -64,30 +64,34 @@ export class MemberClient implements Disposable {
     return (await this.#call(member, 'time', TIME_CALL, [])) as number;
   }
 
-  /** Ends with any answer, also a very late one. @throws PlumpError PLUMP_UNREACHABLE when none comes */
+  /**
+   * Resolves on any answer, even a very late one.
+   * @throws PlumpError PLUMP_UNREACHABLE if none arrives
+   */
   async signOfLife(member: string): Promise<void> {
-    await this.#ask(member, 'time', [], AbortSignal.timeout(LIFE_MS));
+    await this.#request(member, 'time', [], AbortSignal.timeout(LIVENESS_TIMEOUT_MS));
   }
 
   async keep(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined> {
     return (await this.#call(member, 'keep', REPLICATE_CALL, [own])) as SettingsReplica | undefined;
   }
 
-  /** Sends images to the member that waits for them, as one stream. */
+  /** Streams images to the member that expects them. */
   readonly sendImages: SendImages = async (ref, to, part, images) => {
-    const where = new URLSearchParams({ ...ref, generation: `${to.generation}`, token: to.token, part });
+    const query = new URLSearchParams({ ...ref, generation: `${to.generation}`, token: to.token, part });
     const stop = new AbortController();
     const sent = request({
       createConnection: () => this.#deps.connectTcp(to.overlay, PORTS.api),
       method: 'POST',
-      path: `${IMAGES_PATH}?${where}`,
+      path: `${IMAGES_PATH}?${query}`,
       signal: stop.signal,
     });
-    // What the kernel took may never have left, and the job stands still: one that has lost its power must not be waited for.
-    const pulse = this.#pulse(to.overlay, stop);
-    endWhenStalled(sent, part === 'memory' ? PACKING_MS : STALLED_MS);
-    const answered = answerOf(sent);
-    // What ends the sending ends the request: the answer says how it went.
+    // Bytes that the kernel accepted may never arrive, and the job is frozen meanwhile. The heartbeat detects a target
+    // that has lost power.
+    const heartbeat = this.#heartbeat(to.overlay, stop);
+    endWhenStalled(sent, part === 'memory' ? MEMORY_IDLE_TIMEOUT_MS : STALLED_MS);
+    const answered = responseOf(sent);
+    // Both outcomes of the upload end the request, and `answered` then reports the result.
     writeCompressed(images, (bytes) => written(sent, bytes)).then(
       () => sent.end(),
       (error: Error) => sent.destroy(error),
@@ -97,8 +101,8 @@ export class MemberClient implements Disposable {
     } catch (cause) {
       throw this.#unreachable(to.overlay, stop.signal.aborted ? stop.signal.reason : cause);
     } finally {
-      clearInterval(pulse);
-      // Who refuses them says so before the last has come.
+      clearInterval(heartbeat);
+      // A target that refuses the images responds before the upload is complete.
       sent.destroy();
     }
   };
@@ -107,7 +111,7 @@ export class MemberClient implements Disposable {
     for (const agent of this.#agents.values()) agent.destroy();
   }
 
-  #twin<T>(member: string, calls: Readonly<Record<string, MemberCall>>): T {
+  #stub<T>(member: string, calls: Readonly<Record<string, MemberCall>>): T {
     return Object.fromEntries(
       Object.entries(calls).map(([name, call]) => [name, (...args: unknown[]) => this.#call(member, name, call, args)]),
     ) as T;
@@ -115,41 +119,41 @@ export class MemberClient implements Disposable {
 
   async #call(member: string, name: string, call: MemberCall, args: readonly unknown[]): Promise<unknown> {
     const stop = new AbortController();
-    const timer = setTimeout(() => stop.abort(new Error('no answer in time')), call.ms);
-    const pulse = call.ms > 2 * this.#pingMs ? this.#pulse(member, stop) : undefined;
+    const timer = setTimeout(() => stop.abort(new Error(`${name} timed out after ${call.ms / 1000} s`)), call.ms);
+    const heartbeat = call.ms > 2 * this.#pingMs ? this.#heartbeat(member, stop) : undefined;
     try {
-      return call.value(await this.#ask(member, name, args, stop.signal), name);
+      return call.value(await this.#request(member, name, args, stop.signal), name);
     } finally {
       clearTimeout(timer);
-      clearInterval(pulse);
+      clearInterval(heartbeat);
     }
   }
 
-  /** While a member works for us: does it live? A silent cut would only be noticed by the whole time limit. */
-  #pulse(member: string, stop: AbortController): NodeJS.Timeout {
+  /** Pings the member during a long call. Otherwise a silent network failure would show only at the call's timeout. */
+  #heartbeat(member: string, stop: AbortController): NodeJS.Timeout {
     let missed = 0;
     return setInterval(() => {
       const ping = AbortSignal.timeout(0.98 * this.#pingMs);
-      this.#ask(member, 'load', [], ping).then(
+      this.#request(member, 'load', [], ping).then(
         () => (missed = 0),
         () => {
-          if (++missed >= MAX_MISSED) stop.abort(new Error('it fell silent'));
+          if (++missed >= MAX_MISSED) stop.abort(new Error(`${MAX_MISSED} heartbeats were missed`));
         },
       );
     }, this.#pingMs);
   }
 
-  async #ask(member: string, name: string, args: readonly unknown[], signal: AbortSignal): Promise<unknown> {
-    for (let again = true; ; again = false) {
+  async #request(member: string, name: string, args: readonly unknown[], signal: AbortSignal): Promise<unknown> {
+    for (let mayRetry = true; ; mayRetry = false) {
       const sent = request({ agent: this.#agent(member), method: 'POST', path: callPath(name), signal });
       sent.end(JSON.stringify(args));
       try {
-        return await answerOf(sent);
+        return await responseOf(sent);
       } catch (error) {
         if (error instanceof PlumpError) throw error;
         if (signal.aborted) throw this.#unreachable(member, signal.reason);
-        // A connection kept from before may have been closed meanwhile; every operation may be repeated.
-        if (!sent.reusedSocket || !again) throw this.#unreachable(member, error);
+        // The peer may have closed an idle keep-alive connection. All operations are idempotent, so retry once.
+        if (!sent.reusedSocket || !mayRetry) throw this.#unreachable(member, error);
       }
     }
   }
@@ -171,10 +175,10 @@ export class MemberClient implements Disposable {
   }
 }
 
-/** Ends when the kernel has all of it. A request that is closed does not always say so to who writes. */
+/** Resolves when the kernel has accepted the bytes. A closed request does not always call the write callback. */
 function written(sent: ClientRequest, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
-    const closed = () => reject(new Error('the connection is closed'));
+    const closed = () => reject(new Error('the connection was closed during the upload'));
     sent.once('close', closed).write(bytes, (error) => {
       sent.off('close', closed);
       if (error) reject(error);
@@ -183,7 +187,7 @@ function written(sent: ClientRequest, bytes: Uint8Array): Promise<void> {
   });
 }
 
-function answerOf(sent: ReturnType<typeof request>): Promise<unknown> {
+function responseOf(sent: ReturnType<typeof request>): Promise<unknown> {
   return new Promise((resolve, reject) => {
     sent.on('error', reject);
     sent.on('response', (response) => {
@@ -191,7 +195,7 @@ function answerOf(sent: ReturnType<typeof request>): Promise<unknown> {
       let length = 0;
       response.on('data', (chunk: Buffer) => {
         length += chunk.length;
-        if (length > MAX_ANSWER) sent.destroy(new Error('an answer too long'));
+        if (length > MAX_RESPONSE_BYTES) sent.destroy(new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`));
         chunks.push(chunk);
       });
       response.on('error', reject);
@@ -201,7 +205,11 @@ function answerOf(sent: ReturnType<typeof request>): Promise<unknown> {
           if (response.statusCode === 200) resolve(answer.value);
           else reject(refusal(answer.error));
         } catch (cause) {
-          reject(new PlumpError('PLUMP_PROTOCOL', 'a member gave no JSON', { cause }));
+          reject(
+            new PlumpError('PLUMP_PROTOCOL', `a member's response (HTTP ${response.statusCode}) is not valid JSON`, {
+              cause,
+            }),
+          );
         }
       });
     });
@@ -210,36 +218,37 @@ function answerOf(sent: ReturnType<typeof request>): Promise<unknown> {
 
 function refusal(error: unknown): PlumpError {
   const { code, message } = (error ?? {}) as { code?: unknown; message?: unknown };
-  return new PlumpError(codeOfRefusal(code), plain(String(message ?? 'refused').slice(0, 4096)));
+  return new PlumpError(codeOfRefusal(code), withoutControls(String(message ?? 'refused').slice(0, 4096)));
 }
 
 function codeOfRefusal(code: unknown): ErrorCode {
-  // Who says so has answered: it has waited in vain for a third one, and asked again it would wait again.
+  // The peer is reachable, but it timed out on a third member. Report a timeout so that callers do not retry.
   if (code === 'PLUMP_UNREACHABLE') return 'PLUMP_TIMEOUT';
   return typeof code === 'string' && Object.hasOwn(ERROR_CODES, code) ? (code as ErrorCode) : 'PLUMP_PROTOCOL';
 }
 
-/** Without anything a terminal would obey: it is shown to users. */
-function plain(text: string): string {
+/** Removes control characters, because the text is shown on users' terminals. */
+function withoutControls(text: string): string {
   return text.replace(/\p{Cc}/gu, ' ');
 }
 
-/** Ends a request whose bytes do not get away any more, or that has had none for `mostMs`. */
-function endWhenStalled(sent: ClientRequest, mostMs: number): void {
+/** Aborts a request whose pending bytes make no progress, or that has had nothing to send for `maxIdleMs`. */
+function endWhenStalled(sent: ClientRequest, maxIdleMs: number): void {
   let idleMs = 0;
   let before = 0;
-  const look = () => {
+  const checkProgress = () => {
     const { bytesWritten = 0 } = sent.socket ?? {};
     if (bytesWritten > before) idleMs = 0;
     before = bytesWritten;
     const isStuck = sent.writableLength > 0 || (sent.socket?.writableLength ?? 0) > 0;
     idleMs += STALLED_MS;
-    if (isStuck || idleMs >= mostMs) sent.destroy(new Error('nothing moves any more'));
+    if (isStuck || idleMs >= maxIdleMs)
+      sent.destroy(new Error(`the image stream made no progress for ${idleMs / 1000} s`));
   };
-  // Of the socket: where a request is given its connection, its own option is never armed.
+  // The timeout is set on the socket, because a request with `createConnection` ignores its `timeout` option.
   sent.on('socket', (socket) => {
     socket.setTimeout(STALLED_MS).on('timeout', () => {
-      look();
+      checkProgress();
       socket.setTimeout(STALLED_MS);
     });
   });

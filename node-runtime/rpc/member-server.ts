@@ -1,3 +1,4 @@
+// The server side of RPC between members: decodes each request and dispatches it to the host or home operations.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Server } from 'node:net';
 import { messageOf, PlumpError } from '../base/errors.ts';
@@ -19,38 +20,40 @@ import { PORTS } from '../model/ports.ts';
 import { decompressed } from './compressed-stream.ts';
 import { SenderBounds } from './sender-bounds.ts';
 
-/** What a member offers the others. `sender` is the overlay address that asks: WireGuard vouches for it. */
+/** The operations that a member offers. `sender` is the caller's overlay address, which WireGuard authenticates. */
 export interface MemberServerDeps {
   listenTcp(server: Server, port: number): void;
   host(sender: string): HostOps;
   home(sender: string): HomeOps;
   load(): Promise<MemberLoad>;
-  /** The wall clock, ms since 1970. */
+  /** Returns the wall-clock time in ms since 1970. */
   wall(): number;
-  /** Keeps settings of a machine that has no disk; see model/keepsake. */
+  /** Stores a replica of the settings of a diskless member. */
   keep(sender: string, given: SettingsReplica): SettingsReplica | undefined;
   readonly images: ImageReceiver;
   readonly log: Log;
 }
 
-const MAX_BODY = 16 * 2 ** 20;
+const MAX_BODY_BYTES = 16 * 2 ** 20;
 const MAX_CONNECTIONS = 1024;
-const REST_MS = 2000;
+const DRAIN_TIMEOUT_MS = 2000;
 
 /** Serves the members' API at this member's overlay address. */
 export function startMemberServer(deps: MemberServerDeps): AsyncDisposable {
   const bounds = new SenderBounds();
-  const server = createServer((asked, response) => {
-    answer(deps, bounds, asked).then(
+  const server = createServer((request, response) => {
+    dispatch(deps, bounds, request).then(
       (value) => send(response, 200, { value }),
-      (error: unknown) => fail(deps.log, asked, response, error),
+      (error: unknown) => fail(deps.log, request, response, error),
     );
   });
   server.maxConnections = MAX_CONNECTIONS;
   server.requestTimeout = 0;
   server.keepAliveTimeout = 60_000;
   bounds.watch(server);
-  server.on('error', (error) => deps.log.error("the members' API does not listen", { error: error.message }));
+  server.on('error', (error) =>
+    deps.log.error('the RPC server cannot listen on the overlay', { error: error.message }),
+  );
   deps.listenTcp(server, PORTS.api);
   return {
     async [Symbol.asyncDispose]() {
@@ -61,15 +64,17 @@ export function startMemberServer(deps: MemberServerDeps): AsyncDisposable {
   };
 }
 
-async function answer(deps: MemberServerDeps, bounds: SenderBounds, asked: IncomingMessage): Promise<unknown> {
-  const sender = asked.socket.remoteAddress ?? '';
-  const url = new URL(asked.url ?? '/', 'http://member');
-  if (asked.method !== 'POST') throw new PlumpError('PLUMP_PROTOCOL', 'members ask by POST');
+async function dispatch(deps: MemberServerDeps, bounds: SenderBounds, request: IncomingMessage): Promise<unknown> {
+  const sender = request.socket.remoteAddress ?? '';
+  const url = new URL(request.url ?? '/', 'http://member');
+  if (request.method !== 'POST')
+    throw new PlumpError('PLUMP_PROTOCOL', `RPC requests must use POST, not ${request.method}`);
   if (url.pathname === IMAGES_PATH)
-    // Whoever stops reading does not close the connection: the sender is to hear why.
-    return takeImages(deps.images, sender, url.searchParams, asked.iterator({ destroyOnReturn: false }));
+    // The connection stays open when the receiver stops reading, so that the sender gets the error response.
+    return receiveImages(deps.images, sender, url.searchParams, request.iterator({ destroyOnReturn: false }));
   const name = url.pathname.slice(callPath('').length);
-  const args = async (call: MemberCall) => call.args(parse(await bounds.read(sender, asked, MAX_BODY), name), name);
+  const args = async (call: MemberCall) =>
+    call.args(parse(await bounds.read(sender, request, MAX_BODY_BYTES), name), name);
   if (name === 'load') return args(LOAD_CALL).then(() => deps.load());
   if (name === 'time') return args(TIME_CALL).then(() => deps.wall());
   if (name === 'keep') return deps.keep(sender, (await args(REPLICATE_CALL))[0] as SettingsReplica);
@@ -82,26 +87,26 @@ type Operation = (...args: readonly unknown[]) => Promise<unknown>;
 function callOf(deps: MemberServerDeps, sender: string, name: string): readonly [MemberCall, () => object] {
   if (Object.hasOwn(HOST_CALLS, name)) return [HOST_CALLS[name as keyof HostOps], () => deps.host(sender)];
   if (Object.hasOwn(HOME_CALLS, name)) return [HOME_CALLS[name as keyof HomeOps], () => deps.home(sender)];
-  throw new PlumpError('PLUMP_PROTOCOL', `${name.slice(0, 40)} is not offered`);
+  throw new PlumpError('PLUMP_PROTOCOL', `unknown RPC operation '${name.slice(0, 40)}'`);
 }
 
 function parse(body: Buffer, name: string): unknown {
   try {
     return JSON.parse(body.toString('utf8'));
   } catch {
-    throw new PlumpError('PLUMP_PROTOCOL', `${name}: no JSON`);
+    throw new PlumpError('PLUMP_PROTOCOL', `${name}: the request body is not valid JSON`);
   }
 }
 
-async function takeImages(
+async function receiveImages(
   images: ImageReceiver,
   sender: string,
-  where: URLSearchParams,
+  query: URLSearchParams,
   body: AsyncIterable<Uint8Array>,
 ): Promise<undefined> {
-  const given = { home: where.get('home'), id: where.get('id'), generation: Number(where.get('generation')) };
-  const token = tokenText(where.get('token') ?? undefined, 'token');
-  const receive = where.get('part') === 'memory' ? images.receiveMemory : images.receive;
+  const given = { home: query.get('home'), id: query.get('id'), generation: Number(query.get('generation')) };
+  const token = tokenText(query.get('token') ?? undefined, 'token');
+  const receive = query.get('part') === 'memory' ? images.receiveMemory : images.receive;
   await receive.call(images, decodeGuestRef(given, 'images'), sender, token, decompressed(body));
   return undefined;
 }
@@ -110,13 +115,17 @@ function send(response: ServerResponse, status: number, content: unknown): void 
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(content));
 }
 
-function fail(log: Log, asked: IncomingMessage, response: ServerResponse, error: unknown): void {
+function fail(log: Log, request: IncomingMessage, response: ServerResponse, error: unknown): void {
   const known = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
-  log.debug('refused a member', { url: asked.url, from: asked.socket.remoteAddress, error: messageOf(error) });
+  log.debug('refused an RPC request', {
+    url: request.url,
+    from: request.socket.remoteAddress,
+    error: messageOf(error),
+  });
   if (response.headersSent) return void response.destroy();
   send(response, 400, { error: { code: known, message: messageOf(error) } });
-  if (asked.complete) return;
-  // What is left of a body nobody reads must not keep the connection, and one without end has to end.
-  asked.resume();
-  setTimeout(() => asked.complete || asked.socket.destroy(), REST_MS).unref();
+  if (request.complete) return;
+  // Drain the unread body so that it does not block the connection, and close the connection if it never ends.
+  request.resume();
+  setTimeout(() => request.complete || request.socket.destroy(), DRAIN_TIMEOUT_MS).unref();
 }

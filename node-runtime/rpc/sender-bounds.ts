@@ -1,20 +1,21 @@
+// Limits the connections and memory that one member can use in the RPC server, so that it cannot starve the others.
 import type { Server } from 'node:net';
 import { PlumpError } from '../base/errors.ts';
 import { withIdleTimeout } from '../base/idle-timeout.ts';
 
-/** Of one member at once: its own calls need a quarter of that. */
+/** Concurrent connections per member. A well-behaved client needs a quarter of this. */
 const MAX_CONNECTIONS = 128;
-/** Of questions that one member is about to ask, all together. */
+/** The total size of one member's request bodies that are being read. */
 const MAX_BYTES = 64 * 2 ** 20;
-/** One that is not asked to its end in this time is none. */
-const ASK_MS = 30_000;
+/** A request body must arrive completely within this time. */
+const BODY_TIMEOUT_MS = 30_000;
 
-/** Bounds of what one member may hold of this one, so that the others are served whatever it does. */
+/** Counts the connections and buffered bytes of each sender. */
 export class SenderBounds {
   readonly #connections = new Map<string, number>();
   readonly #bytes = new Map<string, number>();
 
-  /** From now on no member has more than its share of the server's connections. */
+  /** Closes each new connection that exceeds its sender's limit. */
   watch(server: Server): void {
     server.on('connection', (socket) => {
       const sender = socket.remoteAddress ?? '';
@@ -24,17 +25,21 @@ export class SenderBounds {
   }
 
   /**
-   * The whole of a body, no longer than `most`.
-   * @throws PlumpError PLUMP_PROTOCOL when it is, PLUMP_TIMEOUT when it does not end
+   * Reads a whole request body.
+   * @throws PlumpError PLUMP_PROTOCOL if it exceeds `maxBytes` or the sender's total, PLUMP_TIMEOUT if it does not end
    */
-  async read(sender: string, body: AsyncIterable<Buffer>, most: number): Promise<Buffer> {
+  async read(sender: string, body: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
     const chunks: Buffer[] = [];
     let length = 0;
     try {
-      for await (const chunk of withIdleTimeout(body, { idleMs: ASK_MS, totalMs: ASK_MS })) {
+      for await (const chunk of withIdleTimeout(body, { idleMs: BODY_TIMEOUT_MS, totalMs: BODY_TIMEOUT_MS })) {
         length += chunk.length;
         const all = add(this.#bytes, sender, chunk.length);
-        if (length > most || all > MAX_BYTES) throw new PlumpError('PLUMP_PROTOCOL', 'too long');
+        if (length > maxBytes || all > MAX_BYTES)
+          throw new PlumpError(
+            'PLUMP_PROTOCOL',
+            `RPC request too large: the limit is ${maxBytes} bytes, and ${MAX_BYTES} for all requests of a member`,
+          );
         chunks.push(chunk);
       }
       return Buffer.concat(chunks);
@@ -44,9 +49,9 @@ export class SenderBounds {
   }
 }
 
-/** Adds to a count, and forgets it when there is nothing more. */
-function add(counts: Map<string, number>, sender: string, much: number): number {
-  const now = (counts.get(sender) ?? 0) + much;
+/** Adds to a sender's count and returns the result. A count of zero is removed. */
+function add(counts: Map<string, number>, sender: string, amount: number): number {
+  const now = (counts.get(sender) ?? 0) + amount;
   if (now > 0) counts.set(sender, now);
   else counts.delete(sender);
   return now;

@@ -1,3 +1,4 @@
+// Runs the overlay service against an in-memory imitation of `ip`, `wg` and `nft`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -16,15 +17,15 @@ export const SECRET = Buffer.alloc(32, 1);
 const PREFIX = overlayPrefix(SECRET);
 const log = makeLog({ write: () => {}, wall: () => 0 });
 
-/** `ip`, `wg` and `nft` as far as the overlay uses them: keeps the device's state and every command it was given. */
+/** Imitates the commands that the overlay uses. It tracks the device's state and records every command. */
 class FakeLinux {
   readonly commands: string[] = [];
   readonly inputs: string[] = [];
   readonly taken = new Set<number>();
-  /** Of NICs that have another one than Ethernet's. */
+  /** The MTUs of the NICs that differ from 1500. */
   readonly mtus = new Map<string, number>();
   peers = new Map<string, { endpoint: string; psk: string; allowed: string }>();
-  /** Bytes that came from each peer. */
+  /** The bytes received from each peer. */
   readonly received = new Map<string, number>();
   device: { key: string; port: number; up: boolean; address: string } | undefined;
   hasWireGuard = true;
@@ -39,35 +40,35 @@ class FakeLinux {
     return '';
   };
 
-  #ip(words: string, input: string): string {
-    if (words.startsWith('link add')) {
+  #ip(text: string, input: string): string {
+    if (text.startsWith('link add')) {
       if (!this.hasWireGuard) throw this.#failed('ip', 'Error: Unknown device type.');
       this.device = { key: '', port: 0, up: false, address: '' };
       this.peers.clear();
     }
-    if (words === 'link del plump0') {
+    if (text === 'link del plump0') {
       if (!this.device) throw this.#failed('ip', 'Cannot find device "plump0"');
       this.device = undefined;
     }
-    if (words === '-batch -' && this.device) this.device.address = /addr replace (\S+)/.exec(input)?.[1] ?? '';
-    if (words === 'link set plump0 up' && this.device) {
+    if (text === '-batch -' && this.device) this.device.address = /addr replace (\S+)/.exec(input)?.[1] ?? '';
+    if (text === 'link set plump0 up' && this.device) {
       if (this.taken.has(this.device.port)) throw this.#failed('ip', 'RTNETLINK answers: Address already in use');
       this.device.up = true;
     }
-    return words.includes('addr show') && this.device?.up
+    return text.includes('addr show') && this.device?.up
       ? `5: plump0    inet6 ${this.device.address} scope global`
       : '';
   }
 
   #wg(args: readonly string[], input: string): string {
     if (!this.device) throw this.#failed('wg', 'No such device');
-    const [verb = '', , what = '', value = ''] = args;
-    if (verb === 'set' && what === 'private-key') this.device.key = keysOf(input.trim()).publicKey;
-    if (verb === 'set' && what === 'listen-port') this.device.port = Number(value);
-    if (verb === 'set' && what === 'peer')
-      args.forEach((word, i) => word === 'peer' && this.peers.delete(args[i + 1] ?? ''));
-    if (verb === 'addconf') for (const section of input.split('[Peer]').slice(1)) this.#peer(section);
-    return verb === 'show' ? this.#dump() : '';
+    const [command = '', , what = '', value = ''] = args;
+    if (command === 'set' && what === 'private-key') this.device.key = keysOf(input.trim()).publicKey;
+    if (command === 'set' && what === 'listen-port') this.device.port = Number(value);
+    if (command === 'set' && what === 'peer')
+      args.forEach((arg, i) => arg === 'peer' && this.peers.delete(args[i + 1] ?? ''));
+    if (command === 'addconf') for (const section of input.split('[Peer]').slice(1)) this.#peer(section);
+    return command === 'show' ? this.#dump() : '';
   }
 
   #peer(section: string): void {
@@ -84,34 +85,34 @@ class FakeLinux {
     return `${[['secret', this.device?.key, this.device?.port, 'off'].join('\t'), ...lines].join('\n')}\n`;
   }
 
-  #failed(file: string, words: string): PlumpError {
-    return new PlumpError('PLUMP_TOOL', `${file}: ${words}`);
+  #failed(file: string, text: string): PlumpError {
+    return new PlumpError('PLUMP_TOOL', `${file}: ${text}`);
   }
 }
 
-/** An overlay on a Linux that only keeps what it was told. */
+/** The test's handle on the overlay, the fake system and the clock. */
 export interface Bench {
   readonly linux: FakeLinux;
   readonly clock: VirtualClock;
-  readonly folder: string;
+  readonly directory: string;
   nics: NicStatus[];
   nicsChanged(): void;
   start(secret?: Uint8Array, clock?: VirtualClock): Promise<Overlay>;
-  /** Lets the overlay's own work, which waits for programs, come to an end. */
+  /** Advances the clock and lets the overlay's pending commands finish. */
   settle(ms?: number): Promise<void>;
 }
 
-/** @param t removes the bench's folder */
+/** @param t removes the temporary directory at teardown */
 export function bench(t: ExecutionContext): Bench {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-overlay-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-overlay-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
   const linux = new FakeLinux();
   const clock = new VirtualClock();
   const listeners = new Listeners();
   const self: Bench = {
     linux,
     clock,
-    folder,
+    directory,
     nics: [nic('eth0', '10.0.0.1')],
     nicsChanged: () => listeners.tell(),
     start: (secret = SECRET, ownClock = clock) =>
@@ -128,7 +129,7 @@ export function bench(t: ExecutionContext): Bench {
             openNamespace: (file) => ({ fresh: false, path: file, run: (action) => action(), [Symbol.dispose]() {} }),
             removeNamespace: (file) => void linux.commands.push(`remove ${file}`),
             namespaceFile: '/run/netns/plumpos',
-            keyFile: path.join(folder, 'wireguard.key'),
+            keyFile: path.join(directory, 'wireguard.key'),
           },
         },
         new AbortController().signal,
@@ -141,12 +142,12 @@ export function bench(t: ExecutionContext): Bench {
   return self;
 }
 
-/** A NIC with a lease. */
+/** Returns a NIC that has a lease. */
 export function nic(name: string, address: string): NicStatus {
   return { name, mac: '', driver: '', carrier: true, state: 'BOUND', address, prefix: 24 };
 }
 
-/** A member with its own key, reached at these addresses. */
+/** Returns a peer with a new key and these LAN addresses. */
 export function peer(...addresses: string[]) {
   const id = newKeys().publicKey;
   const endpoints = addresses.map((address) => ({ address, prefix: 24, port: 7904 }));

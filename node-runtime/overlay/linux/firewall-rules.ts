@@ -1,3 +1,5 @@
+// Evaluates an nftables ruleset to find out whether it blocks a UDP port for other members.
+
 /** A chain of `nft -j list ruleset`. */
 export interface Chain {
   readonly family: string;
@@ -7,7 +9,7 @@ export interface Chain {
   readonly policy?: string;
 }
 
-/** A rule of it. */
+/** A rule of `nft -j list ruleset`. */
 export interface Rule {
   readonly family: string;
   readonly table: string;
@@ -15,27 +17,27 @@ export interface Rule {
   readonly expr?: readonly unknown[];
 }
 
-/** What a packet filter is made of, as far as it can be read. */
+/** The parts of a packet filter that can be read. */
 export interface Ruleset {
   readonly chains: readonly Chain[];
   readonly rules: readonly Rule[];
-  /** UDP ports that rules of iptables' `multiport` accept; undefined where nobody could say. */
+  /** The UDP port ranges that iptables `multiport` rules accept. Undefined if they could not be read. */
   readonly multiport: readonly (readonly [first: number, last: number])[] | undefined;
-  /** Interfaces by which no other member comes: the loopback, tunnels, bridges of containers. */
+  /** Interfaces through which no other member connects: the loopback, tunnels and container bridges. */
   readonly elsewhere: readonly string[];
 }
 
-/** Does it match what another member sends to the port for the first time? `perhaps`: it cannot be told from here. */
+/** Whether a rule matches another member's first packet to the port. `perhaps` means that it cannot be determined. */
 type Match = 'yes' | 'no' | 'perhaps';
 type Verdict = 'open' | 'closed' | undefined;
 type Json = Readonly<Record<string, unknown>>;
 
-/** Deeper than anybody nests chains; a loop the kernel would not take anyway. */
-const DEEPEST = 16;
+/** No real ruleset nests chains this deeply, and the kernel rejects loops. */
+const MAX_DEPTH = 16;
 
 /**
- * Is the UDP port closed at this chain? Only what is certain counts: a rule that may let the port in (from some address, by some
- * interface) opens it.
+ * Returns true only if this chain certainly blocks the UDP port. A rule that may accept the port, from some address or
+ * through some interface, counts as opening it.
  */
 export function closes(chain: Chain, port: number, ruleset: Ruleset): boolean {
   const verdict = walk(chain.name, { chain, port, ruleset, depth: 0 });
@@ -49,9 +51,9 @@ interface Walk {
   readonly depth: number;
 }
 
-/** Undefined: the packet comes out at the chain's end, or may. */
+/** Returns undefined if the packet reaches, or may reach, the end of the chain. */
 function walk(name: string, at: Walk): Verdict {
-  if (at.depth > DEEPEST) return 'open';
+  if (at.depth > MAX_DEPTH) return 'open';
   const { family, table } = at.chain;
   const rules = at.ruleset.rules.filter(
     (rule) => rule.family === family && rule.table === table && rule.chain === name,
@@ -73,7 +75,7 @@ function walk(name: string, at: Walk): Verdict {
   return undefined;
 }
 
-/** What becomes of a packet under conditions; a rule with a verdict map is several. */
+/** A verdict with its conditions. A rule with a verdict map yields several steps. */
 interface Step {
   readonly conditions: readonly Json[];
   readonly kind: 'accept' | 'drop' | 'return' | 'jump' | 'goto';
@@ -81,10 +83,10 @@ interface Step {
 }
 
 function steps(expr: readonly Json[]): Step[] {
-  const map = expr.find((one) => 'vmap' in one)?.['vmap'] as { key?: unknown; data?: { set?: unknown } } | undefined;
+  const map = expr.find((item) => 'vmap' in item)?.['vmap'] as { key?: unknown; data?: { set?: unknown } } | undefined;
   const pairs = map?.data?.set;
   if (Array.isArray(pairs)) {
-    const others = expr.filter((one) => !('vmap' in one));
+    const others = expr.filter((item) => !('vmap' in item));
     return (pairs as readonly (readonly [unknown, Json])[]).flatMap(([right, verdict]) =>
       steps([...others, { match: { op: '==', left: map?.key, right } }, verdict]),
     );
@@ -103,7 +105,7 @@ function actionOf(last: Json): Omit<Step, 'conditions'> | undefined {
 }
 
 function matches(conditions: readonly Json[], at: Walk): Match {
-  const all = conditions.map((one) => matchOf(one, at));
+  const all = conditions.map((item) => matchOf(item, at));
   if (all.includes('no')) return 'no';
   return all.includes('perhaps') ? 'perhaps' : 'yes';
 }
@@ -118,14 +120,14 @@ function matchOf(condition: Json, { port, ruleset }: Walk): Match {
   return match === 'yes' ? 'no' : 'yes';
 }
 
-/** Matches of iptables that nft does not translate come without their values. */
+/** nft prints the iptables matches that it cannot translate without their values. */
 function xtMatch({ name }: { name?: unknown }, port: number, { multiport }: Ruleset): Match {
   if (name === 'multiport') return multiport === undefined ? 'perhaps' : isIn(multiport, port) ? 'yes' : 'no';
-  // By far most accept what belongs to a connection, or drop what belongs to none.
+  // Nearly all conntrack rules accept established packets or drop invalid ones, so they do not match a first packet.
   return name === 'conntrack' || name === 'state' || name === 'tcp' || name === 'icmp' ? 'no' : 'perhaps';
 }
 
-/** Undefined: it is not about where a packet comes from. */
+/** Returns undefined if the condition is not about the input interface. */
 function interfaceMatch(left: Json, right: unknown, { elsewhere }: Ruleset): Match | undefined {
   const key = (left['meta'] as Json | undefined)?.['key'];
   if (key !== 'iif' && key !== 'iifname') return undefined;
@@ -135,27 +137,27 @@ function interfaceMatch(left: Json, right: unknown, { elsewhere }: Ruleset): Mat
 
 function leftMatch(left: Json, right: unknown, port: number): Match {
   const { protocol, field } = (left['payload'] ?? {}) as { protocol?: unknown; field?: unknown };
-  if (protocol === 'udp' || protocol === 'th') return field === 'dport' ? holds(right, port) : 'perhaps';
-  if (protocol === 'ip' && field === 'protocol') return holds(right, 'udp');
+  if (protocol === 'udp' || protocol === 'th') return field === 'dport' ? contains(right, port) : 'perhaps';
+  if (protocol === 'ip' && field === 'protocol') return contains(right, 'udp');
   if (protocol === 'ip') return 'perhaps';
   if (protocol !== undefined) return 'no';
-  if ('ct' in left) return (left['ct'] as Json)['key'] === 'state' ? holds(right, 'new') : 'no';
+  if ('ct' in left) return (left['ct'] as Json)['key'] === 'state' ? contains(right, 'new') : 'no';
   const key = (left['meta'] as Json | undefined)?.['key'];
-  if (key === 'l4proto') return holds(right, 'udp');
-  if (key === 'nfproto' || key === 'protocol') return holds(right, 'ipv4') === 'yes' ? 'yes' : holds(right, 'ip');
+  if (key === 'l4proto') return contains(right, 'udp');
+  if (key === 'nfproto' || key === 'protocol') return contains(right, 'ipv4') === 'yes' ? 'yes' : contains(right, 'ip');
   return 'perhaps';
 }
 
-/** Is the value among what nft prints: one, a range, a set or a list of these? */
-function holds(right: unknown, value: number | string): Match {
+/** Tests whether the value matches nft's right-hand side: a single value, a range, a set or a list of these. */
+function contains(right: unknown, value: number | string): Match {
   if (typeof right === 'string' && right.startsWith('@')) return 'perhaps';
   if (Array.isArray(right)) {
-    const all = right.map((one) => holds(one, value));
-    return all.find((one) => one === 'yes') ?? all.find((one) => one === 'perhaps') ?? 'no';
+    const all = right.map((item) => contains(item, value));
+    return all.find((item) => item === 'yes') ?? all.find((item) => item === 'perhaps') ?? 'no';
   }
   if (typeof right !== 'object' || right === null) return right === value ? 'yes' : 'no';
   const { set, range } = right as { set?: unknown; range?: readonly [number, number] };
-  if (set !== undefined) return holds(set, value);
+  if (set !== undefined) return contains(set, value);
   return range === undefined ? 'perhaps' : typeof value === 'number' && isIn([range], value) ? 'yes' : 'no';
 }
 

@@ -1,25 +1,26 @@
+// Reads this machine's firewall rules, and suggests the command that opens the cluster's ports.
 import { existsSync, readdirSync } from 'node:fs';
 import { isEthernetLike } from '../../linux/ethernet-like.ts';
 import { type Chain, closes, type Rule, type Ruleset } from './firewall-rules.ts';
 import { runCommand, type RunCommand } from '../../linux/run-command.ts';
 
-/** A firewall of this machine that keeps other members out, and the command that lets them in. */
+/** Describes a firewall that blocks other members. */
 export interface Blocking {
-  /** One sentence. */
+  /** The problem, in one sentence. */
   readonly text: string;
-  /** Can be pasted as it is. */
+  /** A shell command that opens the ports and can be pasted as it is. */
   readonly command: string;
 }
 
-/** A head's tree brings its own; the machine may have none. */
+/** The nft that a head's installation includes. The machine itself may have none. */
 const OWN_NFT = '/usr/lib/plumpos/bin/nft';
-const ASK = { timeoutMs: 5000 };
+const RUN_OPTIONS = { timeoutMs: 5000 };
 const NICS = '/sys/class/net';
 
 /**
- * Does a packet filter of this machine drop what other members send to these UDP ports? Judged by the input chains
- * (firewall-rules.ts). Programs that write the rules (ufw, firewalld) are told apart, since their own command must be used.
- * Undefined, too, where the rules cannot be read: nothing is known then, and nothing is claimed.
+ * Checks whether an input chain drops packets from other members to these UDP ports. It recognises ufw and firewalld,
+ * whose rules must be changed with their own commands. Returns undefined if nothing blocks the ports, and also if the
+ * rules cannot be read.
  */
 export async function blockingFirewall(
   ports: readonly number[],
@@ -28,13 +29,13 @@ export async function blockingFirewall(
 ): Promise<Blocking | undefined> {
   try {
     const elsewhere = interfaces.filter((name) => !isEthernetLike(name));
-    return judged({ ...(await readRuleset(run)), elsewhere }, ports);
+    return findBlocking({ ...(await readRuleset(run)), elsewhere }, ports);
   } catch {
     return undefined;
   }
 }
 
-function judged(ruleset: Ruleset, ports: readonly number[]): Blocking | undefined {
+function findBlocking(ruleset: Ruleset, ports: readonly number[]): Blocking | undefined {
   const inputs = ruleset.chains.filter((chain) => chain.hook === 'input' && chain.family !== 'ip6');
   for (const chain of inputs) {
     const closed = ports.filter((port) => closes(chain, port, ruleset));
@@ -50,17 +51,17 @@ function judged(ruleset: Ruleset, ports: readonly number[]): Blocking | undefine
 
 async function readRuleset(run: RunCommand): Promise<Omit<Ruleset, 'elsewhere'>> {
   const nft = existsSync(OWN_NFT) ? OWN_NFT : 'nft';
-  const all: unknown = JSON.parse(await run(nft, ['-j', 'list', 'ruleset'], ASK));
+  const all: unknown = JSON.parse(await run(nft, ['-j', 'list', 'ruleset'], RUN_OPTIONS));
   const items = (all as { nftables?: Record<string, unknown>[] }).nftables ?? [];
   const rules = items.flatMap((item) => (item['rule'] === undefined ? [] : [item['rule'] as Rule]));
   const chains = items.flatMap((item) => (item['chain'] === undefined ? [] : [item['chain'] as Chain]));
-  const unread = rules.some(({ expr }) => JSON.stringify(expr ?? []).includes('"multiport"'));
-  return { rules, chains, multiport: unread ? await multiports(run) : [] };
+  const hasMultiport = rules.some(({ expr }) => JSON.stringify(expr ?? []).includes('"multiport"'));
+  return { rules, chains, multiport: hasMultiport ? await multiports(run) : [] };
 }
 
-/** nft names the match `multiport` without its ports; iptables, which made it, knows them. */
+/** Reads the ports of `multiport` rules from iptables, because nft prints the match without them. */
 async function multiports(run: RunCommand): Promise<Ruleset['multiport']> {
-  const text = await run('iptables-save', ['-t', 'filter'], ASK).catch(() => undefined);
+  const text = await run('iptables-save', ['-t', 'filter'], RUN_OPTIONS).catch(() => undefined);
   return text
     ?.split('\n')
     .filter((line) => /-p udp .*-m multiport --dports \S+ .*-j ACCEPT/.test(line))

@@ -1,3 +1,4 @@
+// Opens sockets inside the overlay's network namespace while the agent stays in the main one.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { dlopen } from 'node:ffi';
 import { type Server, Socket } from 'node:net';
@@ -5,7 +6,7 @@ import { PlumpError } from '../../base/errors.ts';
 import type { NetworkNamespace } from '../../linux/netns.ts';
 
 const AF_INET6 = 10;
-/** A stream, closed on exec, not blocking. */
+/** SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK. */
 const STREAM = 1 | 0o2000000 | 0o4000;
 const SOL_SOCKET = 1;
 const SO_REUSEADDR = 2;
@@ -21,7 +22,7 @@ const { functions: libc } = dlopen(null, {
   inet_pton: { arguments: ['i32', 'string', 'pointer'], return: 'i32' },
 });
 
-/** A bound UDP socket in the namespace. It is a plain one from then on. */
+/** Binds a UDP socket in the namespace. Afterwards it is used like any other socket. */
 export function udpInside(namespace: NetworkNamespace, address: string, port: number): UdpSocket {
   return namespace.run(() => {
     const socket = createSocket({ type: 'udp6', ipv6Only: true });
@@ -30,11 +31,11 @@ export function udpInside(namespace: NetworkNamespace, address: string, port: nu
   });
 }
 
-/** Makes `server` listen in the namespace. A listening socket is handed over, since `listen()` itself acts later. */
+/** Makes `server` listen in the namespace. The socket is opened here, because Node.js would open it later, outside. */
 export function listenInside(namespace: NetworkNamespace, server: Server, address: string, port: number): void {
   const fd = namespace.run(() =>
     streamSocket((socket) => {
-      // Without it an agent that was restarted waits for the old connections to be forgotten.
+      // Without SO_REUSEADDR, a restarted agent would have to wait for old connections in TIME_WAIT.
       const on = Buffer.from([1, 0, 0, 0]);
       const target = socketAddress(address, port);
       return (
@@ -47,12 +48,12 @@ export function listenInside(namespace: NetworkNamespace, server: Server, addres
   server.listen({ fd });
 }
 
-/** A connection made in the namespace, still on its way: a refusal comes as the socket's `error`. */
+/** Starts a connection in the namespace. A refused connection is reported as the socket's `error` event. */
 export function connectInside(namespace: NetworkNamespace, address: string, port: number): Socket {
   const fd = namespace.run(() =>
     streamSocket((socket) => {
       const target = socketAddress(address, port);
-      // Always "in progress"; what becomes of it shows when it is first written to.
+      // A non-blocking connect returns EINPROGRESS. Its result shows at the first write.
       libc.connect(socket, target, target.length);
       return true;
     }, `connect to [${address}]:${port}`),
@@ -62,13 +63,13 @@ export function connectInside(namespace: NetworkNamespace, address: string, port
 
 function streamSocket(prepare: (socket: number) => boolean, what: string): number {
   const socket = libc.socket(AF_INET6, STREAM, 0);
-  if (socket < 0) throw new PlumpError('PLUMP_SYSTEM', `cannot ${what} in the overlay: no socket`);
+  if (socket < 0) throw new PlumpError('PLUMP_SYSTEM', `cannot ${what} in the overlay: socket() failed`);
   if (prepare(socket)) return socket;
   libc.close(socket);
   throw new PlumpError('PLUMP_SYSTEM', `cannot ${what} in the overlay: the address or port is taken`);
 }
 
-/** struct sockaddr_in6. */
+/** Builds a `struct sockaddr_in6`. */
 function socketAddress(address: string, port: number): Buffer {
   const bytes = Buffer.alloc(28);
   bytes.writeUInt16LE(AF_INET6, 0);

@@ -1,33 +1,36 @@
+// The nftables rules of the overlay's network namespace.
 import { hash } from 'node:crypto';
 import { NFS_PORTS, PORTS } from '../../model/ports.ts';
 import { OVERLAY_DEVICE } from './wireguard.ts';
 import { nftProgram } from '../../linux/nft.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 
-/** Names of the table's sets: what may come and go while the rules stay. */
+/** The names of the table's sets. Their elements change at run time while the rules stay the same. */
 export const FILTER_SETS = {
-  /** (member, port): NFS listeners open to a member. */
+  /** (member, port): the NFS listeners that are open to a member. */
   nfsOpen: 'nfs_open',
-  /** (interface, address): jobs' addresses and the interface their packets come and go by. */
+  /** (interface, address): the address of each job, and the interfaces that its packets may use. */
   jobs: 'jobs',
-  /** port -> address: what arrives at home for a job. */
+  /** port -> address: the ports at home that are forwarded to a job. */
   published: 'published',
 } as const;
 
-/** Interface of the way out of a job's network at home. */
+/** The interface through which a job's packets leave the namespace at home. */
 export const HOME_EXIT = 'psl0';
-/** More connections of one member to one NFS listener than a client makes, with those that it lost to a loose cable just before. */
+/** The limit per member and NFS listener. It covers a client's connections plus those just lost to a loose cable. */
 const NFS_CONNECTIONS = 8;
-/** IPv4 in IPv6: the tunnels of jobs' packets. */
+/** The protocol number of IPv4 in IPv6, which the tunnels for jobs' packets use. */
 const IPIP = 4;
 const OUTER = `{ "pj*", "v*", "${HOME_EXIT}" }`;
 
 /**
- * The overlay namespace's own packet filter, for `nft -f`. In come only answers, and from members: gossip, load, the agents'
- * API, relays, ping, jobs' tunnels, and NFS where it was opened to that member: those rules stand before the one for
- * established connections, so that closing a port stops what is connected (evidence f7 §1). Forwarded are only jobs'
- * packets, from the address that is the job's, by the interface it is behind; a job never reaches the overlay itself.
- * @param prefix first four groups of the cluster's prefix
+ * Returns the body of the table for `nft -f`.
+ * The input chain accepts replies and, from members, gossip, load reports, RPC, relays, ping, job tunnels, and NFS
+ * where a port is open to that member. The NFS rules precede the rule for established connections, so that closing a
+ * port also cuts its existing connections.
+ * The forward chain passes only packets with a job's address on that job's interfaces. A job can never reach the
+ * overlay itself.
+ * @param prefix the first four groups of the cluster's IPv6 prefix
  */
 function filterRules(prefix: string): string {
   const member = `iifname "${OVERLAY_DEVICE}" ip6 saddr ${prefix}::/64`;
@@ -66,8 +69,10 @@ function filterRules(prefix: string): string {
 }
 
 /**
- * Puts the filter in place, at once and as a whole. One with the same rules stays as it is, with what its sets hold: jobs
- * go on while an agent is started again. `inside` runs in the namespace; one that is `fresh` is not asked first.
+ * Installs the filter atomically. An existing table with the same rules is kept with the contents of its sets, so that
+ * jobs keep their network while the agent restarts.
+ * @param inside runs a command in the namespace
+ * @param fresh the namespace is new, so there is no table to compare
  */
 export async function setFilter(inside: RunCommand, prefix: string, fresh = false): Promise<void> {
   const rules = filterRules(prefix);

@@ -1,3 +1,4 @@
+// Changes the sets of the overlay's packet filter at run time: NFS access, job addresses and published ports.
 import { AsyncMemo } from '../../base/async-memo.ts';
 import type { Nft } from '../../linux/nft.ts';
 import { FILTER_SETS } from './overlay-filter.ts';
@@ -5,8 +6,8 @@ import { FILTER_SETS } from './overlay-filter.ts';
 type SetName = (typeof FILTER_SETS)[keyof typeof FILTER_SETS];
 
 /**
- * What may pass the overlay's filter, beside its rules. Adding or taking away twice does no harm. The kernel is asked once
- * for what an agent before left there.
+ * All operations are idempotent. The sets are cached after one read from the kernel, which picks up the elements that a
+ * previous agent left.
  */
 export class OverlayFirewall {
   readonly #nft: Nft;
@@ -19,64 +20,64 @@ export class OverlayFirewall {
 
   /** Opens a port of home's NFS server to a member. */
   async openNfs(member: string, port: number): Promise<void> {
-    await this.#feed(added(FILTER_SETS.nfsOpen, `${member} . ${port}`));
+    await this.#apply(added(FILTER_SETS.nfsOpen, `${member} . ${port}`));
   }
 
-  /** Closes it; connections that stand are cut too. */
+  /** Closes the port to the member, which also cuts established connections. */
   async closeNfs(member: string, port: number): Promise<void> {
-    await this.#feed(removed(FILTER_SETS.nfsOpen, `${member} . ${port}`));
+    await this.#apply(removed(FILTER_SETS.nfsOpen, `${member} . ${port}`));
   }
 
-  /** The address' packets come and go by these interfaces and no other. */
+  /** Restricts the packets of a job's address to exactly these interfaces. */
   async placeJob(address: string, interfaces: readonly string[]): Promise<void> {
-    const held = await this.#heldBy(address);
-    const gone = [...held].filter((one) => !interfaces.includes(one));
-    const fresh = interfaces.filter((one) => !held.has(one));
-    for (const one of gone) held.delete(one);
-    for (const one of fresh) held.add(one);
-    await this.#feed(
+    const allowed = await this.#interfacesOf(address);
+    const gone = [...allowed].filter((name) => !interfaces.includes(name));
+    const fresh = interfaces.filter((name) => !allowed.has(name));
+    for (const name of gone) allowed.delete(name);
+    for (const name of fresh) allowed.add(name);
+    await this.#apply(
       [
-        ...gone.map((one) => removed(FILTER_SETS.jobs, `"${one}" . ${address}`)),
-        ...fresh.map((one) => added(FILTER_SETS.jobs, `"${one}" . ${address}`)),
+        ...gone.map((name) => removed(FILTER_SETS.jobs, `"${name}" . ${address}`)),
+        ...fresh.map((name) => added(FILTER_SETS.jobs, `"${name}" . ${address}`)),
       ].join(''),
     );
   }
 
-  /** What arrives for a port at home goes to the address. */
+  /** Forwards a port at home to a job's address. */
   async publish(port: number, address: string): Promise<void> {
     const published = await this.#published.get();
     const before = published.has(port) ? `delete element inet plumpos ${FILTER_SETS.published} { ${port} }\n` : '';
     published.add(port);
-    await this.#feed(before + added(FILTER_SETS.published, `${port} : ${address}`));
+    await this.#apply(before + added(FILTER_SETS.published, `${port} : ${address}`));
   }
 
   async unpublish(port: number): Promise<void> {
     if (!(await this.#published.get()).delete(port)) return;
-    await this.#feed(`delete element inet plumpos ${FILTER_SETS.published} { ${port} }\n`);
+    await this.#apply(`delete element inet plumpos ${FILTER_SETS.published} { ${port} }\n`);
   }
 
-  /** Interfaces the address may use now. */
+  /** Returns the interfaces that the address may currently use. */
   async jobInterfaces(address: string): Promise<string[]> {
-    return [...(await this.#heldBy(address))];
+    return [...(await this.#interfacesOf(address))];
   }
 
-  async #heldBy(address: string): Promise<Set<string>> {
+  async #interfacesOf(address: string): Promise<Set<string>> {
     const jobs = await this.#jobs.get();
-    const held = jobs.get(address) ?? new Set();
-    jobs.set(address, held);
-    return held;
+    const allowed = jobs.get(address) ?? new Set();
+    jobs.set(address, allowed);
+    return allowed;
   }
 
   #list(kind: 'set' | 'map', name: SetName): Promise<string> {
     return this.#nft(`list ${kind} inet plumpos ${name}\n`);
   }
 
-  async #feed(commands: string): Promise<void> {
+  async #apply(commands: string): Promise<void> {
     if (commands === '') return;
     try {
       await this.#nft(commands);
     } catch (error) {
-      // What is remembered may be wrong now: it is read anew.
+      // The cache may be wrong now, so it is read again next time.
       this.#jobs.forget();
       this.#published.forget();
       throw error;
@@ -84,7 +85,7 @@ export class OverlayFirewall {
   }
 }
 
-/** Interfaces of each address. */
+/** Returns the interfaces of each address. */
 function parseJobs(text: string): Map<string, Set<string>> {
   const jobs = new Map<string, Set<string>>();
   for (const [, name = '', address = ''] of text.matchAll(/"([^"]+)" \. ([\d.]+)/g))
@@ -100,7 +101,7 @@ function added(set: SetName, element: string): string {
   return `add element inet plumpos ${set} { ${element} }\n`;
 }
 
-/** What is not in the set cannot be deleted; added first, it always is. */
+/** Deleting a missing element is an error, so the element is added first. */
 function removed(set: SetName, element: string): string {
   return `${added(set, element)}delete element inet plumpos ${set} { ${element} }\n`;
 }

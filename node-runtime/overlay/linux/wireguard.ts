@@ -1,58 +1,59 @@
+// Creates and configures the WireGuard interface with `ip` and `wg`.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { isWireGuardKey } from '../../model/overlay-address.ts';
 import type { NetworkNamespace } from '../../linux/netns.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 import type { WireGuardKeys } from './wireguard-keys.ts';
 
-/** Name of the overlay's interface, on every member. */
+/** The name of the overlay's interface on every member. */
 export const OVERLAY_DEVICE = 'plump0';
-const PORTS_TRIED = 32;
-/** Not /dev/stdin: that is a link which somebody must have made at boot. */
+const MAX_PORT_ATTEMPTS = 32;
+/** /dev/stdin is avoided, because that link exists only if the boot scripts created it. */
 const STANDARD_INPUT = '/proc/self/fd/0';
 
-/** A peer as WireGuard is told of it. */
+/** The configuration of a peer. */
 export interface WireGuardPeer {
   readonly publicKey: string;
   readonly presharedKey: string;
-  /** The only address it may use inside. */
+  /** The only address that the peer may use in the overlay. */
   readonly address: string;
-  /** `10.0.0.5:7904`; without one it is left as it is, and the peer speaks first. */
+  /** For example `10.0.0.5:7904`. Undefined keeps the current endpoint; without any, the peer must send first. */
   readonly endpoint: string | undefined;
-  /** Seconds between packets sent for nothing but firewalls' memory; 0 for none. */
+  /** The keepalive interval in seconds, which keeps the flow open in firewalls. 0 disables it. */
   readonly keepalive: number;
 }
 
-/** A peer as WireGuard tells of it. */
+/** A peer as WireGuard reports it. */
 export interface PeerState {
   readonly publicKey: string;
   readonly endpoint: string | undefined;
-  /** Seconds since 1970; 0 when it never answered. */
+  /** The time of the last handshake in seconds since 1970, or 0 if there was none. */
   readonly handshake: number;
-  /** Bytes that came from it, all proved to be its own. */
+  /** The number of authenticated bytes received from the peer. */
   readonly received: number;
 }
 
-/** What `wg show … dump` says. */
+/** The output of `wg show … dump`. */
 export interface DeviceState {
   readonly publicKey: string;
   readonly port: number;
   readonly peers: readonly PeerState[];
 }
 
-/** How the interface is to be. */
+/** The desired configuration of the interface. */
 export interface DeviceSpec {
   readonly keys: WireGuardKeys;
-  /** First port tried; taken ones are skipped. */
+  /** The first port to try. Ports that are in use are skipped. */
   readonly port: number;
   readonly address: string;
   readonly prefixLength: number;
-  /** Bytes. */
+  /** In bytes. */
   readonly mtu: number;
 }
 
 /**
- * `plump0` by `ip` and `wg`. Its socket belongs to the namespace it is made in (the main one, where the LAN is), the
- * interface to the one it is moved to, and there it stays when the agent ends.
+ * The interface `plump0`. It is created in the main namespace, where its UDP socket stays and reaches the LAN. The
+ * interface is then moved into the overlay's namespace, where it outlives the agent.
  */
 export class WireGuard {
   readonly #run: RunCommand;
@@ -60,7 +61,7 @@ export class WireGuard {
   readonly #inside: RunCommand;
   readonly #namespace: NetworkNamespace;
 
-  /** @param write sets a value of the kernel's, in the namespace */
+  /** @param write writes a kernel setting; it is called inside the namespace */
   constructor(run: RunCommand, namespace: NetworkNamespace, write: (file: string, value: string) => void) {
     this.#run = run;
     this.#write = write;
@@ -68,7 +69,7 @@ export class WireGuard {
     this.#inside = (file, args, options) => namespace.run(() => run(file, args, options));
   }
 
-  /** The interface as it is, or undefined when there is none. */
+  /** Returns the state of the interface, or undefined if it does not exist. */
   async read(): Promise<DeviceState | undefined> {
     try {
       return parseDump(await this.#inside('wg', ['show', OVERLAY_DEVICE, 'dump']));
@@ -77,16 +78,16 @@ export class WireGuard {
     }
   }
 
-  /** Whether the interface is up with this address. */
+  /** Returns true if the interface is up and has this address. */
   async hasAddress(address: string): Promise<boolean> {
     const text = await this.#inside('ip', ['-o', '-6', 'addr', 'show', 'dev', OVERLAY_DEVICE, 'up']).catch(() => '');
     return text.includes(` ${address}/`);
   }
 
   /**
-   * Makes the interface anew; one left over is removed first.
-   * @returns its port
-   * @throws PlumpError PLUMP_SYSTEM when this kernel has no WireGuard, PLUMP_TOOL otherwise
+   * Creates the interface, after removing any existing one.
+   * @returns the port on which it listens
+   * @throws PlumpError PLUMP_SYSTEM if the kernel has no WireGuard or IPv6, or no port is free; PLUMP_TOOL otherwise
    */
   async create(spec: DeviceSpec): Promise<number> {
     await this.remove();
@@ -95,10 +96,10 @@ export class WireGuard {
       input: `${spec.keys.privateKey}\n`,
     });
     await this.#run('ip', ['link', 'set', OVERLAY_DEVICE, 'netns', this.#namespace.path]);
-    // Devices of the namespace have no IPv6 of their own once jobs have their links here.
+    // Once jobs have links in this namespace, new devices in it have IPv6 disabled by default.
     try {
       this.#namespace.run(() => {
-        // By lo a job that is back at home reaches its files.
+        // A job that has migrated back home reaches its files through lo.
         for (const device of [OVERLAY_DEVICE, 'lo']) this.#write(`/proc/sys/net/ipv6/conf/${device}/disable_ipv6`, '0');
       });
     } catch (cause) {
@@ -111,16 +112,16 @@ export class WireGuard {
     const up = [
       'link set lo up',
       `link set ${OVERLAY_DEVICE} mtu ${spec.mtu}`,
-      // No duplicate address detection: the address follows from the key, and nobody else could use it.
+      // Duplicate address detection is skipped, because the address is derived from the key and so is unique.
       `addr replace ${spec.address}/${spec.prefixLength} dev ${OVERLAY_DEVICE} nodad`,
     ];
     await this.#inside('ip', ['-batch', '-'], { input: `${up.join('\n')}\n` });
     return await this.#bringUp(spec.port);
   }
 
-  /** The socket is opened when the interface goes up, so that is where a taken port shows. */
+  /** WireGuard opens its socket when the interface goes up, so a port conflict shows only then. */
   async #bringUp(first: number): Promise<number> {
-    for (let port = first; port < first + PORTS_TRIED; port++) {
+    for (let port = first; port < first + MAX_PORT_ATTEMPTS; port++) {
       await this.#inside('wg', ['set', OVERLAY_DEVICE, 'listen-port', String(port)]);
       try {
         await this.#inside('ip', ['link', 'set', OVERLAY_DEVICE, 'up']);
@@ -129,30 +130,33 @@ export class WireGuard {
         if (!/in use/i.test(messageOf(error))) throw error;
       }
     }
-    throw new PlumpError('PLUMP_SYSTEM', `UDP ports ${first} to ${first + PORTS_TRIED - 1} are all taken`);
+    throw new PlumpError(
+      'PLUMP_SYSTEM',
+      `cannot start WireGuard: UDP ports ${first} to ${first + MAX_PORT_ATTEMPTS - 1} are all taken`,
+    );
   }
 
-  /** In bytes. Connections that stand get no larger segments than they began with. */
+  /** Sets the MTU in bytes. The segment size of existing connections does not grow. */
   async setMtu(mtu: number): Promise<void> {
     await this.#inside('ip', ['link', 'set', OVERLAY_DEVICE, 'mtu', String(mtu)]);
   }
 
-  /** Adds peers, or changes what is said of them; takes others away. */
+  /** Adds or updates the peers in `add`, and removes those in `remove`. */
   async change(add: readonly WireGuardPeer[], remove: readonly string[]): Promise<void> {
     if (remove.length > 0) {
-      const words = remove.flatMap((id) => ['peer', checked(id, isWireGuardKey), 'remove']);
-      await this.#inside('wg', ['set', OVERLAY_DEVICE, ...words]);
+      const args = remove.flatMap((id) => ['peer', checked(id, isWireGuardKey), 'remove']);
+      await this.#inside('wg', ['set', OVERLAY_DEVICE, ...args]);
     }
-    // By standard input: arguments are seen by every user of the machine, and hold fewer peers than a cluster has.
+    // Peers go through standard input, because every user can read arguments and a large cluster exceeds their limit.
     if (add.length > 0)
       await this.#inside('wg', ['addconf', OVERLAY_DEVICE, STANDARD_INPUT], { input: add.map(section).join('\n') });
   }
 
-  /** Takes the interface away, wherever it got to. */
+  /** Removes the interface from whichever namespace it is in. */
   async remove(): Promise<void> {
-    const words = ['link', 'del', OVERLAY_DEVICE];
-    await this.#run('ip', words).catch(() => {});
-    await this.#inside('ip', words).catch(() => {});
+    const args = ['link', 'del', OVERLAY_DEVICE];
+    await this.#run('ip', args).catch(() => {});
+    await this.#inside('ip', args).catch(() => {});
   }
 }
 
@@ -171,13 +175,19 @@ function section(peer: WireGuardPeer): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** What comes from other members and goes into a configuration must not bring lines of its own. */
-function checked(value: string, isFit: (text: string) => boolean): string {
-  if (isFit(value)) return value;
-  throw new PlumpError('PLUMP_PROTOCOL', `not fit for WireGuard's configuration: ${JSON.stringify(value)}`);
+/** Validates a value from another member, so that it cannot inject lines into the configuration. */
+function checked(value: string, isValid: (text: string) => boolean): string {
+  if (isValid(value)) return value;
+  throw new PlumpError(
+    'PLUMP_PROTOCOL',
+    `cannot configure a WireGuard peer with an invalid value: ${JSON.stringify(value)}`,
+  );
 }
 
-/** First line: private key, public key, port, mark. Others: key, preshared key, endpoint, addresses, handshake, bytes received, … */
+/**
+ * The first line has the private key, public key, port and mark. Each further line has a peer's key, preshared key,
+ * endpoint, addresses, handshake time, bytes received and more.
+ */
 function parseDump(text: string): DeviceState {
   const [device = [], ...peers] = text
     .trim()

@@ -1,3 +1,4 @@
+// Tests how the overlay sets up, reuses and removes its interface and peers.
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -8,8 +9,8 @@ import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
 const PREFIX = overlayPrefix(SECRET);
 
-test('plump0 is made in the main namespace, moved, given its address, filtered, and only then up', async (t) => {
-  const { linux, start, folder } = bench(t);
+test('the filter is installed first, then plump0 is created, moved, addressed and brought up', async (t) => {
+  const { linux, start, directory } = bench(t);
   const overlay = await start();
   const steps = linux.commands.filter((command) => !/show|del|-t list/.test(command));
   t.deepEqual(steps, [
@@ -26,28 +27,28 @@ test('plump0 is made in the main namespace, moved, given its address, filtered, 
   t.is(linux.device?.address, `${overlay.self.overlay}/64`);
   t.is(linux.device?.key, overlay.self.id);
   t.is(overlay.self.port, 7904);
-  t.is(statSync(path.join(folder, 'wireguard.key')).mode & 0o777, 0o600);
+  t.is(statSync(path.join(directory, 'wireguard.key')).mode & 0o777, 0o600);
   t.regex(
     linux.inputs.join('\n'),
     new RegExp(`policy drop;[^]*ip6 saddr ${PREFIX}::/64 udp dport { 7901, 7903 } accept`),
   );
-  const key = readFileSync(path.join(folder, 'wireguard.key'), 'utf8').trim();
+  const key = readFileSync(path.join(directory, 'wireguard.key'), 'utf8').trim();
   t.false(
     linux.commands.some((command) => command.includes(key)),
     'no key in arguments',
   );
 });
 
-test('the overlay has jumbo frames while all cards in use have them, and never less than fits an ordinary frame', async (t) => {
-  const room = bench(t);
-  const { linux } = room;
+test('the overlay uses jumbo frames only while all NICs do, and never less than a standard frame', async (t) => {
+  const setup = bench(t);
+  const { linux } = setup;
   linux.mtus.set('eth0', 9000).set('eth1', 1400);
-  await room.start();
+  await setup.start();
   t.regex(linux.inputs.join(''), /^link set plump0 mtu 8920$/m);
   for (const others of [[], [nic('eth1', '10.1.0.1')], []]) {
-    room.nics = [nic('eth0', '10.0.0.1'), ...others];
-    room.nicsChanged();
-    await room.settle();
+    setup.nics = [nic('eth0', '10.0.0.1'), ...others];
+    setup.nicsChanged();
+    await setup.settle();
   }
   t.deepEqual(
     linux.commands.filter((command) => command.includes('mtu')),
@@ -55,13 +56,13 @@ test('the overlay has jumbo frames while all cards in use have them, and never l
   );
 });
 
-test('a taken port is skipped, and the one got is announced', async (t) => {
+test('a port in use is skipped, and the actual port is announced', async (t) => {
   const { linux, start } = bench(t);
   linux.taken.add(7904).add(7905);
   t.is((await start()).self.port, 7906);
 });
 
-test('an agent started again is the same member, and its peers notice nothing', async (t) => {
+test('a restarted agent keeps its identity, interface and peers', async (t) => {
   const { linux, start, settle } = bench(t);
   const dead = new VirtualClock();
   const first = await start(SECRET, dead);
@@ -72,17 +73,17 @@ test('an agent started again is the same member, and its peers notice nothing', 
   t.deepEqual(second.self, first.self);
   t.false(linux.commands.some((command) => /link (add|del)/.test(command)));
   await settle();
-  t.deepEqual([...linux.peers.keys()], [friend.id], 'still there while the new agent knows nobody');
+  t.deepEqual([...linux.peers.keys()], [friend.id], 'the inherited peer is kept at first');
   const other = peer('10.0.0.3');
   second.setPeers([other]);
   await settle();
   t.is(linux.peers.size, 2);
   await settle(60_000);
   await settle(60_000);
-  t.deepEqual([...linux.peers.keys()], [other.id], 'one that never came back is cut off in the end');
+  t.deepEqual([...linux.peers.keys()], [other.id], 'an inherited peer that never returns is removed');
 });
 
-test('another secret on the same boot means another interface', async (t) => {
+test('a new secret in the same boot gives the interface a new address', async (t) => {
   const { linux, start } = bench(t);
   const first = await start();
   const second = await start(Buffer.alloc(32, 2));
@@ -91,7 +92,7 @@ test('another secret on the same boot means another interface', async (t) => {
   t.is(linux.device?.address, `${second.self.overlay}/64`);
 });
 
-test('without WireGuard in the kernel, or without a secret, the member says so and stays alone', async (t) => {
+test('a member without WireGuard or without a secret reports the problem and stays alone', async (t) => {
   const { linux, start } = bench(t);
   linux.hasWireGuard = false;
   const alone = await start();
@@ -110,7 +111,7 @@ test('without WireGuard in the kernel, or without a secret, the member says so a
 const startKeyless = (start: (secret?: Uint8Array) => Promise<Overlay>) =>
   (start as (secret: unknown) => Promise<Overlay>)(null);
 
-test('without a packet filter the overlay works and says so', async (t) => {
+test('the overlay works without a packet filter, and the check reports it', async (t) => {
   const { linux, start } = bench(t);
   linux.hasFilter = false;
   const overlay = await start();
@@ -118,37 +119,37 @@ test('without a packet filter the overlay works and says so', async (t) => {
   t.regex(overlay.checks()[0]?.text ?? '', /without packet filter/);
 });
 
-test('peers come and go; each may use its own address only', async (t) => {
+test('peers are added and removed, and each may use only its own address', async (t) => {
   const { linux, start, settle } = bench(t);
   const overlay = await start();
-  const [one, two] = [peer('10.0.0.2'), peer('10.0.0.3')];
-  overlay.setPeers([one, two]);
+  const [first, second] = [peer('10.0.0.2'), peer('10.0.0.3')];
+  overlay.setPeers([first, second]);
   await settle();
-  t.is(linux.peers.get(one.id)?.endpoint, '10.0.0.2:7904');
-  t.is(linux.peers.get(two.id)?.allowed, `${two.overlay}/128`);
-  t.is(linux.peers.get(one.id)?.psk, linux.peers.get(two.id)?.psk);
-  overlay.setPeers([two]);
+  t.is(linux.peers.get(first.id)?.endpoint, '10.0.0.2:7904');
+  t.is(linux.peers.get(second.id)?.allowed, `${second.overlay}/128`);
+  t.is(linux.peers.get(first.id)?.psk, linux.peers.get(second.id)?.psk);
+  overlay.setPeers([second]);
   await settle();
-  t.deepEqual([...linux.peers.keys()], [two.id]);
+  t.deepEqual([...linux.peers.keys()], [second.id]);
 });
 
-test('a peer that claims an address which is not its own, or writes lines of its own, is left out', async (t) => {
+test('a peer with a foreign address or a key that injects configuration lines is ignored', async (t) => {
   const { linux, start, settle } = bench(t);
   const overlay = await start();
   const [honest, victim] = [peer('10.0.0.2'), peer('10.0.0.3')];
   const thief = { ...peer('10.0.0.4'), overlay: victim.overlay };
   const id = 'x\nAllowedIPs = ::/0';
-  const scribe = { ...peer('10.0.0.5'), id, overlay: overlayAddress(PREFIX, id) };
-  overlay.setPeers([thief, honest, scribe]);
+  const injector = { ...peer('10.0.0.5'), id, overlay: overlayAddress(PREFIX, id) };
+  overlay.setPeers([thief, honest, injector]);
   await settle();
   t.deepEqual([...linux.peers.keys()], [honest.id]);
 });
 
-test('nothing is left when it is closed', async (t) => {
-  const { linux, start, folder } = bench(t);
+test('disposing of the overlay removes the interface, the namespace and the key', async (t) => {
+  const { linux, start, directory } = bench(t);
   const overlay = await start();
   await overlay[Symbol.asyncDispose]();
   t.is(linux.device, undefined);
   t.is(linux.commands.at(-1), 'remove /run/netns/plumpos');
-  t.throws(() => statSync(path.join(folder, 'wireguard.key')));
+  t.throws(() => statSync(path.join(directory, 'wireguard.key')));
 });

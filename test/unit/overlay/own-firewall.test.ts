@@ -1,8 +1,9 @@
+// Tests the check of a head's own firewall.
 import test from 'ava';
 import { OwnFirewall } from '#runtime/overlay/own-firewall.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-test('status of a head names table and chain that keep others out, and the command; mended, it says so no more', async (t) => {
+test('the check names the blocking chain and the command to open it, and clears once that is fixed', async (t) => {
   const clock = new VirtualClock();
   const asked: (readonly number[])[] = [];
   let closed = true;
@@ -19,14 +20,14 @@ test('status of a head names table and chain that keep others out, and the comma
   t.regex(firewall.checks()[0]?.text ?? '', /\(filter INPUT\) drops.*: sudo open-it$/);
   closed = false;
   await firewall.look();
-  t.is(asked.length, 1, 'not asked again at once');
+  t.is(asked.length, 1, 'a fresh result is reused');
   clock.pass(3000);
   await firewall.look();
   t.deepEqual(firewall.checks(), []);
-  t.deepEqual(asked[0], [1900, 51_821], 'the port that was really taken');
+  t.deepEqual(asked[0], [1900, 51_821], 'the actual WireGuard port is checked');
 });
 
-test('a filter that takes its time holds up no status', async (t) => {
+test('a slow firewall query does not block the status', async (t) => {
   const clock = new VirtualClock();
   const firewall = new OwnFirewall(
     clock,

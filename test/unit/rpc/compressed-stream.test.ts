@@ -1,3 +1,4 @@
+// Tests the block compression of image streams.
 import { randomBytes } from 'node:crypto';
 import { zstdCompressSync } from 'node:zlib';
 import test from 'ava';
@@ -6,13 +7,13 @@ import { inPieces } from '../../helpers/in-pieces.ts';
 
 const MEMORY = Buffer.alloc(3_000_000, 'a program has much that is alike; ');
 
-async function packed(bytes: Buffer, size = 65_536): Promise<Buffer> {
+async function compress(bytes: Buffer, size = 65_536): Promise<Buffer> {
   const copies: Buffer[] = [];
   await writeCompressed(inPieces(bytes, size), async (piece) => void copies.push(Buffer.from(piece)));
   return Buffer.concat(copies);
 }
 
-async function unpack(bytes: Buffer, size = 65_536): Promise<Buffer> {
+async function decompress(bytes: Buffer, size = 65_536): Promise<Buffer> {
   return Buffer.concat(await Array.fromAsync(decompressed(inPieces(bytes, size)), (piece) => Buffer.from(piece)));
 }
 
@@ -22,33 +23,34 @@ function block(kind: number, bytes: Buffer, length = bytes.length): Buffer {
   return Buffer.concat([head, bytes]);
 }
 
-test('what is packed comes out as it went in, however it is cut on either side', async (t) => {
+test('a stream survives compression and decompression with any chunk sizes', async (t) => {
   const mixed = Buffer.concat([MEMORY, randomBytes(700_001), MEMORY]);
   for (const bytes of [mixed, MEMORY.subarray(0, 2 ** 19), Buffer.from('x'), Buffer.alloc(0)])
     for (const size of [1009, 65_536, 10_000_000]) {
-      const sent = await packed(bytes, size);
-      t.true((await unpack(sent, size)).equals(bytes), `${bytes.length} by ${size}`);
+      const sent = await compress(bytes, size);
+      t.true((await decompress(sent, size)).equals(bytes), `${bytes.length} by ${size}`);
     }
 });
 
-test('memory is less on its way, also behind noise, and noise is hardly more', async (t) => {
-  const sent = async (...parts: Buffer[]) => (await packed(Buffer.concat(parts))).length;
+test('compressible data shrinks even after random data, and random data barely grows', async (t) => {
+  const sent = async (...parts: Buffer[]) => (await compress(Buffer.concat(parts))).length;
   const noise = randomBytes(3_000_000);
   t.true((await sent(MEMORY)) < MEMORY.length / 10);
   t.true((await sent(noise)) < 1.001 * noise.length);
   t.true((await sent(noise, MEMORY, MEMORY)) < noise.length + MEMORY.length);
 });
 
-test('nonsense, a stream that ends early and a block that would take much memory are refused', async (t) => {
+test('invalid blocks, truncated streams and decompression bombs are rejected', async (t) => {
   const bad = {
     'no frame': block(1, Buffer.from('no frame of zstd')),
     'another kind': block(2, Buffer.from('x')),
     'too long': block(0, Buffer.alloc(2 ** 20)),
     'cut short': block(0, Buffer.from('x'), 2),
-    'half a head': Buffer.alloc(3),
+    'a truncated header': Buffer.alloc(3),
     'a bomb': block(1, zstdCompressSync(Buffer.alloc(300_000))),
     // RFC 8878, 3.1.1.
     'a window of 1 GB': block(1, Buffer.from('28b52ffd00a0010000', 'hex')),
   };
-  for (const [name, bytes] of Object.entries(bad)) await t.throwsAsync(unpack(bytes), { code: 'PLUMP_PROTOCOL' }, name);
+  for (const [name, bytes] of Object.entries(bad))
+    await t.throwsAsync(decompress(bytes), { code: 'PLUMP_PROTOCOL' }, name);
 });

@@ -1,3 +1,5 @@
+// Tests the RPC server against a compromised member. WireGuard authenticates her address, which is ::1 here; the other
+// members are fd00::1 and so on. None of her requests may affect a job that she neither owns nor hosts.
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
@@ -7,12 +9,6 @@ import { HOME_CALLS, HOST_CALLS } from '#runtime/model/member-api.ts';
 import { startMemberServer } from '#runtime/rpc/member-server.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 import { MoveRoom } from '../../helpers/move-room/move-room.ts';
-
-/**
- * Somebody has root on a member. What she sends over the overlay comes from her own address (WireGuard vouches for it),
- * here ::1; the others are fd00::1 and so on. She tries everything against a member that is home of one job and host of
- * another home's: nothing of it may change.
- */
 
 const HOSTILE = '::1';
 const TOKEN = 'a'.repeat(32);
@@ -24,27 +20,27 @@ interface Answer {
   readonly value: unknown;
 }
 
-const nobody = () => Promise.reject(new Error('nobody asks for images here'));
+const unexpected = () => Promise.reject(new Error('this test expects no images'));
 
-/** A member under attack: n1 of a room as host, and its home as home. */
+/** Starts the server under test. It serves both the host n1 and the home of one running job. */
 async function victim(t: ExecutionContext) {
   const room = new MoveRoom();
   const job = await room.run('n1');
   await room.clock.passGently(3000);
   let listening: Server | undefined;
   const server = startMemberServer({
-    listenTcp: (one) => void (listening = one.listen(0, '::1')),
+    listenTcp: (item) => void (listening = item.listen(0, '::1')),
     host: (sender) => room.member('n1').gate.for(sender),
     home: (sender) => room.home.opsFor(sender),
     wall: () => 0,
     load: async () => ({ runnable: 1, cpus: 2, freeBytes: 3 }),
     keep: () => undefined,
-    images: { receiveMemory: nobody, receive: nobody },
+    images: { receiveMemory: unexpected, receive: unexpected },
     log,
   });
   if (listening?.listening !== true) await once(listening as Server, 'listening');
   const { port } = (listening as unknown as Server).address() as AddressInfo;
-  // Time passes for the members while they are asked.
+  // Advance the virtual clock while requests are being served.
   const pump = setInterval(() => room.clock.pass(50), 5);
   t.teardown(() => {
     clearInterval(pump);
@@ -60,7 +56,7 @@ async function victim(t: ExecutionContext) {
     const answer = JSON.parse(text) as { value?: unknown; error?: { code: string } };
     return { status: response.statusCode, code: answer.error?.code, value: answer.value };
   };
-  /** It runs on n1 as before, and its home knows nothing else. */
+  /** Asserts that the job still runs on n1, and that its home agrees. */
   const untouched = async () => {
     const before = room.files.written(job.id).length;
     await room.clock.passGently(3000);
@@ -75,8 +71,8 @@ async function victim(t: ExecutionContext) {
 const record = { quiet: { stopped: [], locks: [] }, bytes: 1, frozenMs: 1, tasks: [] };
 const target = { overlay: HOSTILE, generation: 2, token: TOKEN };
 const want = { token: TOKEN, uid: 0, memoryBytes: 1, imageBytes: 1, cpuFlags: [], source: HOSTILE };
-/** The words after the job in question, for each operation of a host. */
-const WORDS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list'>, readonly unknown[]>> = {
+/** The arguments that follow the job reference, for each host operation. */
+const ARGUMENTS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list'>, readonly unknown[]>> = {
   reserve: [want],
   start: [jobSpec({ user: { uid: 0, gid: 0, groups: [] } }), TOKEN],
   cantmove: [],
@@ -94,18 +90,18 @@ const WORDS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list'>, readonly 
   steer: [{ hints: [], locked: false, ageMs: 0 }],
 };
 
-test("a member with root can do nothing to a job that another home has on this host, and doesn't learn of it", async (t) => {
+test('a compromised member can neither list nor affect the guest of another home', async (t) => {
   const { room, job, ask, untouched } = await victim(t);
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
-  for (const [name, words] of Object.entries(WORDS)) {
-    const answer = await ask(name, JSON.stringify([ref, ...words]));
+  for (const [name, args] of Object.entries(ARGUMENTS)) {
+    const answer = await ask(name, JSON.stringify([ref, ...args]));
     t.deepEqual([answer.status, answer.code], [400, 'PLUMP_DENIED'], name);
   }
   t.deepEqual((await ask('list', '[]')).value, []);
   await untouched();
 });
 
-test('a job of hers that bears the same name is another one', async (t) => {
+test('a job of the compromised member with the same ID is a different job', async (t) => {
   const { job, ask, untouched } = await victim(t);
   const hers = { home: HOSTILE, id: job.id, generation: job.generation };
   for (const name of ['cantmove', 'prepared', 'go', 'discard'])
@@ -114,21 +110,21 @@ test('a job of hers that bears the same name is another one', async (t) => {
   await untouched();
 });
 
-test('a member with root can neither end, take nor describe a job at home that it does not host', async (t) => {
+test('a compromised member cannot end or evict a job that it does not host', async (t) => {
   const { room, job, ask, untouched } = await victim(t);
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
   const refs = [ref, { ...ref, generation: 2 }, { ...ref, home: HOSTILE }, { ...ref, id: '00000000' }];
-  for (const one of refs)
-    for (const [name, words] of [
+  for (const item of refs)
+    for (const [name, args] of [
       ['exited', [{}]],
       ['exited', [{ text: 'it is over' }]],
       ['takeAway', []],
     ] as const)
-      t.is((await ask(name, JSON.stringify([one, ...words]))).code, 'PLUMP_DENIED', name);
+      t.is((await ask(name, JSON.stringify([item, ...args]))).code, 'PLUMP_DENIED', name);
   await untouched();
 });
 
-test('a host that had the job, or is to have it, speaks for it no longer or not yet', async (t) => {
+test("home refuses reports from a job's former host, and from its target before the commit", async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   await room.clock.passGently(3000);
@@ -147,7 +143,7 @@ test('a host that had the job, or is to have it, speaks for it no longer or not 
   t.is(room.home.jobs()[0]?.end, undefined);
 });
 
-test('why a program ended is heard from its host once, also after the end, and from nobody else', async (t) => {
+test("the reason for a job's exit is accepted once and only from its host, even after the job has ended", async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
@@ -156,11 +152,11 @@ test('why a program ended is heard from its host once, also after the end, and f
   await room.clock.passGently(3000);
   await room.home.opsFor(n2).exited(ref, { text: 'of no reason' });
   for (let i = 0; i < 2; i++) await room.home.opsFor(n1).exited(ref, { text: 'its memory was used up' });
-  const told = room.events.filter((event) => event.startsWith('job.killed'));
-  t.deepEqual(told, [`job.killed: job ${job.deputy.pid} on n1: its memory was used up`]);
+  const reported = room.events.filter((event) => event.startsWith('job.killed'));
+  t.deepEqual(reported, [`job.killed: job ${job.deputy.pid} on n1: its memory was used up`]);
 });
 
-test('what was discarded comes back by no message sent again, token and all', async (t) => {
+test('replayed requests cannot revive a discarded copy, even with the right token', async (t) => {
   const { room, job, untouched } = await victim(t);
   const door = room.member('n2').gate.for(room.homeAddress);
   const ref = { home: room.homeAddress, id: job.id, generation: 7 };
@@ -175,7 +171,7 @@ test('what was discarded comes back by no message sent again, token and all', as
   await untouched();
 });
 
-test('nonsense is refused in words whatever its shape, and the next one is served', async (t) => {
+test('malformed requests get a protocol error, and later requests are still served', async (t) => {
   const { ask, untouched } = await victim(t);
   const bodies = [
     '',
@@ -208,7 +204,7 @@ test('nonsense is refused in words whatever its shape, and the next one is serve
   await untouched();
 });
 
-test('a question without end is cut off, and more connections than one member needs are refused', async (t) => {
+test('an endless request body is cut off, and excess connections are refused', async (t) => {
   const { port, ask, untouched } = await victim(t);
   const endless = opened(port);
   endless.write('POST /v1/list HTTP/1.1\r\nhost: m\r\ntransfer-encoding: chunked\r\n\r\n');
@@ -221,8 +217,8 @@ test('a question without end is cut off, and more connections than one member ne
   await closed(endless);
   const many = Array.from({ length: 200 }, () => opened(port));
   await Promise.any(many.map(closed));
-  t.true(many.filter((one) => !one.closed).length >= 100);
-  for (const one of many) one.destroy();
+  t.true(many.filter((item) => !item.closed).length >= 100);
+  for (const item of many) item.destroy();
   await Promise.all(many.map(closed));
   t.deepEqual((await ask('list', '[]')).value, []);
   await untouched();

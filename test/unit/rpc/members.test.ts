@@ -1,3 +1,4 @@
+// Tests the RPC client and server together over the loopback interface.
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import test from 'ava';
@@ -16,21 +17,21 @@ const token = 'a'.repeat(32);
 
 type Receive = (images: AsyncIterable<Uint8Array>) => Promise<void>;
 
-/** A member that notes what it is asked, on this machine's loopback. */
+/** Starts a server that records the calls it receives, and a client for it. */
 async function member({ receive, ...operations }: Partial<HostOps> & { receive?: Receive }) {
-  const asked: unknown[][] = [];
-  const note =
+  const calls: unknown[][] = [];
+  const record =
     (name: string) =>
     async (...args: unknown[]) =>
-      void asked.push([name, ...args]);
+      void calls.push([name, ...args]);
   const names = ['reserve', 'start', 'go', 'discard', 'list'];
-  const host = { ...Object.fromEntries(names.map((name) => [name, note(name)])), ...operations };
+  const host = { ...Object.fromEntries(names.map((name) => [name, record(name)])), ...operations };
   const received: string[] = [];
   let listening: Server | undefined;
   const server = startMemberServer({
-    listenTcp: (one) => void (listening = one.listen(0, '::1')),
-    host: (sender) => (asked.push(['sender', sender]), host as unknown as HostOps),
-    home: () => ({ exited: note('exited'), takeAway: note('takeAway') }) as unknown as HomeOps,
+    listenTcp: (listener) => void (listening = listener.listen(0, '::1')),
+    host: (sender) => (calls.push(['sender', sender]), host as unknown as HostOps),
+    home: () => ({ exited: record('exited'), takeAway: record('takeAway') }) as unknown as HomeOps,
     load: async () => ({ runnable: 1, cpus: 2, freeBytes: 3, figures: FIGURES }),
     wall: () => 1_234_567_890_123,
     keep: (sender, given) => ({ ...given, version: given.version + 1, settings: sender }),
@@ -49,19 +50,19 @@ async function member({ receive, ...operations }: Partial<HostOps> & { receive?:
   if (listening?.listening !== true) await once(listening as Server, 'listening');
   const { port } = (listening as unknown as Server).address() as AddressInfo;
   const client = new MemberClient({ connectTcp: () => connect(port, '::1'), nameOf: () => 'n1' });
-  return { asked, received, client, server };
+  return { calls, received, client, server };
 }
 
-test('what a home asks of a host arrives there as it was said, and the sender is known', async (t) => {
-  const { asked, client, server } = await member({
-    start: async (...args) => (asked.push(['start', ...args]), { exec: 2, text: 'no' }),
-    discard: async (...args) => (asked.push(['discard', ...args]), { text: 'killed' }),
+test("calls arrive with their arguments and the sender's address", async (t) => {
+  const { calls, client, server } = await member({
+    start: async (...args) => (calls.push(['start', ...args]), { exec: 2, text: 'no' }),
+    discard: async (...args) => (calls.push(['discard', ...args]), { text: 'killed' }),
   });
   const spec = jobSpec({ env: ['A=\u00ff'] });
   t.deepEqual(await client.host('::1').start(ref, spec, token), { exec: 2, text: 'no' });
   t.deepEqual(await client.host('::1').discard(ref), { text: 'killed' });
   await client.home('::1').exited(ref, {});
-  t.deepEqual(asked, [
+  t.deepEqual(calls, [
     ['sender', '::1'],
     ['start', ref, spec, token],
     ['sender', '::1'],
@@ -75,7 +76,7 @@ test('what a home asks of a host arrives there as it was said, and the sender is
   await server[Symbol.asyncDispose]();
 });
 
-test('a refusal comes back with its reason, nonsense is refused, and who does not answer is unreachable', async (t) => {
+test('refusals keep their reason, invalid data is rejected, and a stopped server is unreachable', async (t) => {
   const { client, server } = await member({
     reserve: () => Promise.reject(new PlumpError('PLUMP_REFUSED', 'not enough memory')),
     list: async () => [{ nonsense: true }] as never,
@@ -90,13 +91,13 @@ test('a refusal comes back with its reason, nonsense is refused, and who does no
   client[Symbol.dispose]();
 });
 
-test('a source that does not reach the target is not called silent itself, nor made to try twice', async (t) => {
-  const message = 'n2 does not answer (it fell silent)';
+test('a source that cannot reach the target is reported as a timeout, and is not retried', async (t) => {
+  const message = 'n2 does not answer (2 heartbeats were missed)';
   let tries = 0;
   const { client, server } = await member({
     send: () => (tries++, Promise.reject(new PlumpError('PLUMP_UNREACHABLE', message))),
   });
-  // In a move the connection is one that was used before.
+  // During a migration the connection has been used before, which is the case that allows a retry.
   await client.load('::1');
   const sending = client.host('::1').send(ref, { overlay: '::2', generation: 3, token });
   await t.throwsAsync(sending, { code: 'PLUMP_TIMEOUT', message });
@@ -105,7 +106,7 @@ test('a source that does not reach the target is not called silent itself, nor m
   await server[Symbol.asyncDispose]();
 });
 
-test('images go as one stream to whoever waits for them, and a wrong token is refused', async (t) => {
+test('images are streamed to the target, and a wrong token is refused', async (t) => {
   const { received, client, server } = await member({});
   async function* images() {
     yield Buffer.from('one');
@@ -123,7 +124,7 @@ test('images go as one stream to whoever waits for them, and a wrong token is re
   await server[Symbol.asyncDispose]();
 });
 
-test('whoever sends images hears why no more of them are taken, while it sends', async (t) => {
+test("the sender of images receives the target's refusal during the upload", async (t) => {
   const { client, server } = await member({
     receive: async (images) => {
       let left = 1_000_000;
@@ -142,7 +143,7 @@ test('whoever sends images hears why no more of them are taken, while it sends',
   await server[Symbol.asyncDispose]();
 });
 
-test('a member that takes images and falls silent is not waited for, though all has been sent', async (t) => {
+test('the heartbeat aborts an upload whose target stops responding, even after all bytes were sent', async (t) => {
   await using silent = createServer((socket) => void socket.on('error', () => {}).resume()).listen(0, '::1');
   await once(silent, 'listening');
   const { port } = silent.address() as AddressInfo;
@@ -152,6 +153,6 @@ test('a member that takes images and falls silent is not waited for, though all 
   }
   await t.throwsAsync(client.sendImages(ref, { overlay: '::1', generation: 3, token }, 'memory', images()), {
     code: 'PLUMP_UNREACHABLE',
-    message: 'n1 does not answer (it fell silent)',
+    message: 'n1 does not answer (2 heartbeats were missed)',
   });
 });

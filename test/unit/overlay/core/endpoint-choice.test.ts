@@ -1,3 +1,4 @@
+// Tests the choice of a peer's endpoint, with failover and backoff.
 import test from 'ava';
 import {
   choose,
@@ -7,35 +8,35 @@ import {
   newPath,
   type Path,
   probed,
-  type Ways,
+  type Candidates,
 } from '#runtime/overlay/core/endpoint-choice.ts';
 import type { Endpoint } from '#runtime/model/member.ts';
 
 const at = (address: string, prefix = 24): Endpoint => ({ address, prefix, port: 7904 });
 const own = (address: string, prefix = 24) => ({ address, prefix });
 
-/** One peer, driven as the overlay drives it; `wg` is what WireGuard was last told. */
+/** Drives the choice for one peer as the overlay does. `wg` is the address last set in WireGuard. */
 class Peer {
   path: Path = newPath();
-  ways: Ways;
+  candidates: Candidates;
   now = 0;
   wg: string | undefined;
 
-  constructor(ours: Ways['ours'], theirs: Ways['theirs']) {
-    this.ways = { ours, theirs };
+  constructor(ours: Candidates['ours'], theirs: Candidates['theirs']) {
+    this.candidates = { ours, theirs };
     this.review();
   }
 
   review(): string | undefined {
-    const { path, set } = choose(this.path, { actual: this.wg, ...this.ways }, this.now);
+    const { path, set } = choose(this.path, { actual: this.wg, ...this.candidates }, this.now);
     this.path = path;
     if (set) this.wg = endpointText(set).replace(':7904', '');
-    if (set) this.ways = { ...this.ways, actual: endpointText(set) };
+    if (set) this.candidates = { ...this.candidates, actual: endpointText(set) };
     return set && this.wg;
   }
 
   miss(times = 1): string | undefined {
-    // Not right after a change: those probes do not count.
+    // Skip the grace period after a switch, in which missed probes do not count.
     this.now += 2000;
     for (let i = 0; i < times; i++) this.path = probed(this.path, false, this.now);
     return this.review();
@@ -48,7 +49,7 @@ class Peer {
   }
 }
 
-test('a segment we share comes first, whatever the peer lists first', (t) => {
+test('an endpoint on a shared segment is preferred, whatever the peer lists first', (t) => {
   t.is(new Peer([own('10.1.0.2')], [at('10.9.0.5'), at('10.1.0.5')]).wg, '10.1.0.5');
   t.is(new Peer([own('10.7.0.2')], [at('10.9.0.5'), at('10.1.0.5')]).wg, '10.9.0.5');
   t.is(new Peer([], []).wg, undefined);
@@ -59,10 +60,10 @@ test('the same network with another prefix length is not the same segment', (t) 
 });
 
 test('both sides settle on the same segment when they share two', (t) => {
-  const one = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.2.0.2'), at('10.1.0.2')]);
-  const two = new Peer([own('10.2.0.2'), own('10.1.0.2')], [at('10.1.0.1'), at('10.2.0.1')]);
-  t.is(one.wg, '10.1.0.2');
-  t.is(two.wg, '10.1.0.1');
+  const first = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.2.0.2'), at('10.1.0.2')]);
+  const second = new Peer([own('10.2.0.2'), own('10.1.0.2')], [at('10.1.0.1'), at('10.2.0.1')]);
+  t.is(first.wg, '10.1.0.2');
+  t.is(second.wg, '10.1.0.1');
 });
 
 test('one lost probe changes nothing, two in a row change the endpoint', (t) => {
@@ -81,14 +82,14 @@ test('probes sent before a change do not count against the new endpoint', (t) =>
   t.is(peer.review(), undefined);
 });
 
-test('a peer that answers nowhere is not hurried after', (t) => {
+test('the endpoints of a peer that never answers are rotated slowly', (t) => {
   const peer = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.1.0.2'), at('10.2.0.2')]);
   let changes = 0;
   for (let i = 0; i < 30; i++) if (peer.miss(2) !== undefined) changes++;
   t.true(changes <= 60 / 5, `${changes} changes in a minute`);
 });
 
-test('the better endpoint is preferred again after a while, and for longer each time it fails', (t) => {
+test('a failed better endpoint is retried with exponential backoff', (t) => {
   const peer = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.1.0.2'), at('10.2.0.2')]);
   const waits: number[] = [];
   for (let round = 0; round < 4; round++) {
@@ -103,7 +104,7 @@ test('the better endpoint is preferred again after a while, and for longer each 
   t.is(peer.miss(2), '10.2.0.2');
   const left = peer.now;
   while (peer.answer(1000) === undefined);
-  t.is(peer.now - left, 10_000, 'what worked for long is forgiven');
+  t.is(peer.now - left, 10_000, 'the backoff is reset after the endpoint has worked for a while');
 });
 
 test('hearing the peer on the failed segment shortens the wait', (t) => {
@@ -120,7 +121,7 @@ test('hearing the peer on the failed segment shortens the wait', (t) => {
   t.true(peer.now - left < 40_000);
 });
 
-test('a change of NICs makes everything worth trying again', (t) => {
+test('a change of NICs clears the backoff', (t) => {
   const peer = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.1.0.2'), at('10.2.0.2')]);
   peer.miss(2);
   peer.now += 20_000;
@@ -128,13 +129,13 @@ test('a change of NICs makes everything worth trying again', (t) => {
   t.is(peer.review(), '10.1.0.2');
 });
 
-test('an endpoint the peer no longer has is left at once', (t) => {
+test('an endpoint that the peer no longer has is dropped at once', (t) => {
   const peer = new Peer([own('10.1.0.1')], [at('10.1.0.2'), at('10.9.0.2')]);
-  peer.ways = { ...peer.ways, theirs: [at('10.9.0.2')] };
+  peer.candidates = { ...peer.candidates, theirs: [at('10.9.0.2')] };
   t.is(peer.review(), '10.9.0.2');
 });
 
-test('where everything fails, all endpoints are tried in turn', (t) => {
+test('when all endpoints fail, they are tried in rotation', (t) => {
   const peer = new Peer([own('10.1.0.1')], [at('10.1.0.2'), at('10.8.0.2'), at('10.9.0.2')]);
   const tried = Array.from({ length: 6 }, () => {
     peer.now += 5000;
@@ -144,29 +145,29 @@ test('where everything fails, all endpoints are tried in turn', (t) => {
   t.true(tried.every((endpoint) => endpoint !== undefined));
 });
 
-test('an only endpoint is set anew, which also clears a source address the kernel clings to', (t) => {
+test("a peer's only endpoint is set again after a failure, to clear the kernel's cached source address", (t) => {
   const peer = new Peer([own('10.1.0.1')], [at('10.1.0.2')]);
   t.is(peer.miss(2), '10.1.0.2');
 });
 
-test('when the kernel was drawn to a worse NIC of the peer, it is set back', (t) => {
+test('the better endpoint is restored after the kernel has roamed to a worse one', (t) => {
   const peer = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.1.0.2'), at('10.2.0.2')]);
-  peer.ways = { ...peer.ways, actual: '10.2.0.2:7904' };
+  peer.candidates = { ...peer.candidates, actual: '10.2.0.2:7904' };
   t.is(peer.answer(1000), undefined);
   t.is(peer.answer(10_000), '10.1.0.2');
 });
 
-test('where the peer itself has gone over to another NIC, it is followed there', (t) => {
+test('a peer that has failed over to another NIC is followed', (t) => {
   const peer = new Peer([own('10.1.0.1'), own('10.2.0.1')], [at('10.1.0.2'), at('10.2.0.2')]);
-  peer.ways = { ...peer.ways, actual: '10.2.0.2:7904' };
-  t.is(peer.miss(2), undefined, 'not pulled back to what has just failed');
+  peer.candidates = { ...peer.candidates, actual: '10.2.0.2:7904' };
+  t.is(peer.miss(2), undefined, 'the failed endpoint is not set again');
   t.is(peer.path.current, '10.2.0.2:7904');
   t.true(peer.path.failed.has('10.1.0.2:7904'));
-  t.is(peer.miss(2), '10.1.0.2', 'until it fails there too');
+  t.is(peer.miss(2), '10.1.0.2', 'the first endpoint is retried when the second fails too');
 });
 
-test('a peer behind address translation is left where WireGuard found it', (t) => {
+test('a peer behind NAT keeps the endpoint that WireGuard learned', (t) => {
   const peer = new Peer([own('10.1.0.1')], [at('192.168.0.2')]);
-  peer.ways = { ...peer.ways, actual: '10.1.0.77:40000' };
+  peer.candidates = { ...peer.candidates, actual: '10.1.0.77:40000' };
   for (let i = 0; i < 60; i++) t.is(peer.answer(1000), undefined);
 });

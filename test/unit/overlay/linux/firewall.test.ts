@@ -1,3 +1,4 @@
+// Tests the analysis of nftables rulesets as iptables, ufw, firewalld and nft write them.
 import test from 'ava';
 import { blockingFirewall } from '#runtime/overlay/linux/firewall.ts';
 
@@ -17,7 +18,7 @@ const jump = (target: string) => ({ jump: { target } });
 
 type Rules = Readonly<Record<string, readonly (readonly object[])[]>>;
 
-/** As `nft -j list ruleset` (1.0.6) prints a table; the first chain is the input hook's. */
+/** Builds a table as `nft -j list ruleset` (1.0.6) prints it. The first chain has the input hook. */
 function table(family: string, name: string, policy: string, rules: Rules) {
   const chains = Object.keys(rules).map((chain, i) => ({
     chain: { family, table: name, name: chain, ...(i === 0 ? { hook: 'input', type: 'filter', prio: 0, policy } : {}) },
@@ -28,7 +29,7 @@ function table(family: string, name: string, policy: string, rules: Rules) {
   return [{ table: { family, name } }, ...chains, ...all];
 }
 
-const asked = (items: readonly object[], saved?: string) =>
+const analyse = (items: readonly object[], saved?: string) =>
   blockingFirewall(
     PORTS,
     async (file) => {
@@ -38,7 +39,7 @@ const asked = (items: readonly object[], saved?: string) =>
     ['lo', 'tailscale0', 'docker0'],
   );
 
-/** What iptables-nft 1.8.9 makes of the rules everybody has. */
+/** The most common rules, as iptables-nft 1.8.9 translates them. */
 const usual = [
   [meta('iifname', 'lo'), counter, accept],
   [xt('conntrack'), counter, accept],
@@ -49,34 +50,34 @@ const iptables = (...more: (readonly object[])[]) => table('ip', 'filter', 'drop
 const multiport = [meta('l4proto', 'udp'), xt('multiport'), counter, accept];
 const saved = (ports: string) => `*filter\n-A INPUT -p udp -m multiport --dports ${ports} -j ACCEPT\nCOMMIT\n`;
 
-test('no filter, or one that lets in what it does not know: nothing to say', async (t) => {
-  t.is(await asked([]), undefined);
-  t.is(await asked(table('inet', 'filter', 'accept', { input: [[tcp(25), { drop: null }]] })), undefined);
+test('nothing is reported for a missing, permissive or unreadable ruleset', async (t) => {
+  t.is(await analyse([]), undefined);
+  t.is(await analyse(table('inet', 'filter', 'accept', { input: [[tcp(25), { drop: null }]] })), undefined);
   t.is(await blockingFirewall(PORTS, () => Promise.reject(new Error('no nft'))), undefined);
   const odd = { match: { op: '==', left: { payload: { protocol: 'udp', field: 'dport' } }, right: { range: null } } };
-  t.is(await asked(table('inet', 'odd', 'drop', { in: [[odd, accept]] })), undefined, 'what nobody can read');
+  t.is(await analyse(table('inet', 'odd', 'drop', { in: [[odd, accept]] })), undefined, 'a rule that cannot be parsed');
 });
 
-test('a filter that drops is named, with the command that opens it; once opened, it is not told again', async (t) => {
-  const closed = await asked(iptables());
+test('a blocking chain is reported with a command to open it, and not after that command', async (t) => {
+  const closed = await analyse(iptables());
   t.is(closed?.text, 'the packet filter of this machine (filter INPUT) drops UDP ports 1900 and 7904');
   t.is(closed?.command, 'sudo iptables -I INPUT -p udp -m multiport --dports 1900,7904 -j ACCEPT');
-  t.is(await asked(iptables(multiport), saved('1900,7904')), undefined, 'what the command makes');
-  t.is(await asked(iptables([udp(1900), accept], [udp({ range: [7000, 8000] }), accept])), undefined);
+  t.is(await analyse(iptables(multiport), saved('1900,7904')), undefined, 'the suggested command opens the ports');
+  t.is(await analyse(iptables([udp(1900), accept], [udp({ range: [7000, 8000] }), accept])), undefined);
 });
 
-test('other ports opened by multiport open none of ours', async (t) => {
-  t.regex((await asked(iptables(multiport), saved('53,67:68')))?.text ?? '', /1900 and 7904/);
-  const some = await asked(iptables(multiport), saved('1000:2000'));
+test('a multiport rule opens only the ports that it lists', async (t) => {
+  t.regex((await analyse(iptables(multiport), saved('53,67:68')))?.text ?? '', /1900 and 7904/);
+  const some = await analyse(iptables(multiport), saved('1000:2000'));
   t.regex(some?.text ?? '', /drops UDP port 7904$/);
   t.regex(some?.command ?? '', /--dports 7904 /);
-  t.is(await asked(iptables(multiport)), undefined, 'which ones cannot be read: nothing is claimed');
+  t.is(await analyse(iptables(multiport)), undefined, 'unreadable ports are assumed to be open');
 });
 
-test('a last rule that rejects drops too, as iptables writes it and as nft does', async (t) => {
+test('a final reject rule counts as blocking, in both iptables and nft syntax', async (t) => {
   for (const last of [[counter, xt('REJECT', 'target')], [{ reject: { type: 'icmp' } }]]) {
     const items = table('ip', 'filter', 'accept', { INPUT: [...usual, last] });
-    t.regex((await asked(items))?.text ?? '', /drops UDP ports/);
+    t.regex((await analyse(items))?.text ?? '', /drops UDP ports/);
   }
 });
 
@@ -103,15 +104,15 @@ const ufw = (...user: (readonly object[])[]) =>
     'ufw-user-limit-accept': [[counter, accept]],
   });
 
-test('ufw is told by its own command, and what that makes is known again', async (t) => {
-  const closed = await asked(ufw());
-  t.regex(closed?.text ?? '', /\(filter INPUT\) drops UDP port 7904$/, 'ufw lets UPnP in by itself');
+test('a ufw command is suggested for ufw, and its result is recognised', async (t) => {
+  const closed = await analyse(ufw());
+  t.regex(closed?.text ?? '', /\(filter INPUT\) drops UDP port 7904$/, 'ufw accepts SSDP by default');
   t.is(closed?.command, 'sudo ufw allow proto udp to any port 7904');
-  t.is(await asked(ufw([udp(7904), counter, accept])), undefined);
-  t.is(await asked(ufw(multiport), saved('1900,7904')), undefined);
+  t.is(await analyse(ufw([udp(7904), counter, accept])), undefined);
+  t.is(await analyse(ufw(multiport), saved('1900,7904')), undefined);
 });
 
-test('firewalld is told by its own command', async (t) => {
+test('a firewall-cmd command is suggested for firewalld', async (t) => {
   const items = table('inet', 'firewalld', 'accept', {
     filter_INPUT: [
       [state('established', 'related'), accept],
@@ -122,10 +123,10 @@ test('firewalld is told by its own command', async (t) => {
     filter_INPUT_ZONES: [[meta('iifname', 'eth0'), { goto: { target: 'public' } }], [{ goto: { target: 'public' } }]],
     public: [[tcp(22), accept], [{ reject: { type: 'icmpx' } }]],
   });
-  t.regex((await asked(items))?.command ?? '', /^sudo firewall-cmd --add-port=1900\/udp --add-port=7904\/udp &&/);
+  t.regex((await analyse(items))?.command ?? '', /^sudo firewall-cmd --add-port=1900\/udp --add-port=7904\/udp &&/);
 });
 
-test('a filter of one’s own is told by its table and chain; one that trusts the LAN is left in peace', async (t) => {
+test('a custom ruleset is reported by table and chain, unless it trusts the LAN interface', async (t) => {
   const vmap = {
     vmap: {
       key: { ct: { key: 'state' } },
@@ -138,25 +139,25 @@ test('a filter of one’s own is told by its table and chain; one that trusts th
     },
   };
   const own = (...more: (readonly object[])[]) => table('inet', 'mine', 'drop', { in: [[vmap], ...more] });
-  const closed = await asked(own());
+  const closed = await analyse(own());
   t.regex(closed?.text ?? '', /\(mine in\)/);
   t.is(closed?.command, "sudo nft insert rule inet mine in udp dport '{ 1900, 7904 }' accept");
-  t.is(await asked(own([udp({ set: PORTS }), accept])), undefined);
-  t.is(await asked(own([meta('iifname', 'eth0'), accept])), undefined);
+  t.is(await analyse(own([udp({ set: PORTS }), accept])), undefined);
+  t.is(await analyse(own([meta('iifname', 'eth0'), accept])), undefined);
 });
 
-test('an accepting rule for what is sent, not received, opens nothing', async (t) => {
+test('an accept rule in an output chain does not open a port', async (t) => {
   const items = [
     ...table('inet', 'mine', 'drop', { in: [] }),
     { chain: { family: 'inet', table: 'mine', name: 'out', hook: 'output', policy: 'drop' } },
     { rule: { family: 'inet', table: 'mine', chain: 'out', expr: [udp({ set: PORTS }), accept] } },
   ];
-  t.regex((await asked(items))?.text ?? '', /\(mine in\)/);
+  t.regex((await analyse(items))?.text ?? '', /\(mine in\)/);
 });
 
-test('what is let in by a tunnel or from containers lets no member in', async (t) => {
+test('an accept rule for a tunnel or a container bridge does not admit members', async (t) => {
   for (const where of ['tailscale0', { set: ['docker0', 'tailscale0'] }])
-    t.not(await asked(iptables([meta('iifname', where), counter, accept])), undefined);
-  t.is(await asked(iptables([meta('iifname', 'eth0'), counter, accept])), undefined);
-  t.is(await asked(iptables([meta('iifname', { set: ['docker0', 'eth0'] }), counter, accept])), undefined);
+    t.not(await analyse(iptables([meta('iifname', where), counter, accept])), undefined);
+  t.is(await analyse(iptables([meta('iifname', 'eth0'), counter, accept])), undefined);
+  t.is(await analyse(iptables([meta('iifname', { set: ['docker0', 'eth0'] }), counter, accept])), undefined);
 });
