@@ -1,3 +1,4 @@
+// `plumpos bench balance`: prints the balancing tables of docs/benchmarks.md.
 import { cpus, loadavg } from 'node:os';
 import { messageOf } from '#runtime/base/errors.ts';
 import { playMosix, playOurs } from '#runtime/balance/simulator/play.ts';
@@ -10,22 +11,20 @@ import { makespan } from './balance/makespan.ts';
 import { shares } from './balance/shares.ts';
 import { benchValues } from './bench-values.ts';
 
-/** `plumpos bench balance`: the simulator's tables of docs/balance.md, and jobs on four unequal PCs. It asserts nothing. */
-
 const SIZES = [14, 100, 200, 400, 800, 1600, 3200, 6400, 10_000];
-/** The rule of MOSIX is not played on more members: it does not get there in the time given. */
+/** The largest cluster on which the MOSIX rule is simulated. On larger ones it cannot converge within the time limit. */
 const MAX_MOSIX = 400;
 
 const OPTIONS = {
-  most: { type: 'integer', min: 14, default: 10_000, help: 'members of the largest cluster played' },
-  only: { type: 'choice', choices: ['simulator', 'cpu', 'shares', 'makespan', 'detection'], help: 'a part of it' },
-  seed: { type: 'integer', min: 0, default: 1, help: 'the same seed gives the same table' },
+  most: { type: 'integer', min: 14, default: 10_000, help: 'size of the largest simulated cluster' },
+  only: { type: 'choice', choices: ['simulator', 'cpu', 'shares', 'makespan', 'detection'], help: 'run one part' },
+  seed: { type: 'integer', min: 0, default: 1, help: 'seed of the simulator' },
 } as const;
 
 const values = await benchValues({
   name: 'balance',
   summary:
-    "the balancer against MOSIX' rule in the simulator and what it costs, jobs on unequal PCs against GNU parallel, death against serf",
+    'compare the balancer with the MOSIX rule and GNU parallel, and failure detection with serf',
   options: OPTIONS,
 });
 console.log(`host: ${cpus().length} × ${cpus()[0]?.model}, load ${loadavg()[0]?.toFixed(1)}\n`);
@@ -45,14 +44,14 @@ for (const [name, part] of Object.entries(PARTS))
     try {
       await part();
     } catch (error) {
-      // The others are measured all the same.
+      // A failed part must not prevent the others.
       console.log(`failed: ${messageOf(error)}`);
       process.exitCode = 1;
     }
     console.log();
   }
 
-/** Everything starts on member 1, four jobs for each member. */
+/** Simulates clusters of growing size, with four jobs per member that all start on member 1. */
 function growth(): void {
   console.log(
     '| members/jobs | rule | balanced | moves (least) | hops | B/s each | worst sent | worst received | took |',

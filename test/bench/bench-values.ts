@@ -1,19 +1,20 @@
+// Parses the command line of a benchmark.
 import { runProgram } from '#runtime/base/cli.ts';
 import type { OptionTable, Values } from '#runtime/base/options.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import { scriptIo } from '../helpers/script-io.ts';
 
-/** What a benchmark measures, for its `--help`. */
+/** A benchmark's help text and options. */
 interface Bench<T extends OptionTable> {
   readonly name: string;
   readonly summary: string;
   readonly options: T;
-  /** @throws PlumpError for values that options alone do not refuse; before anything starts. */
+  /** Validates the values further before anything starts. @throws PlumpError if they are invalid. */
   check?(values: Values<T>): void;
 }
 
-/** The options a benchmark was called with. Ends this process where they ask for help only, or cannot be; Ctrl-C ends it at any time. */
+/** Returns the option values, or exits after `--help` or a usage error. It also makes Ctrl-C exit with 130. */
 export async function benchValues<const T extends OptionTable>({
   name,
   summary,
@@ -26,7 +27,7 @@ export async function benchValues<const T extends OptionTable>({
     name: `bench ${name}`,
     group: 'Benchmarks',
     summary,
-    details: 'Prints what it measured as a table, and asserts nothing.',
+    details: 'Prints the measurements as a table. It does not check them against their goals.',
     examples: [`plumpos bench ${name}`],
     options,
     async run({ values }) {

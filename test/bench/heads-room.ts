@@ -1,31 +1,28 @@
+// A lab of Debian heads for benchmarks. Unlike nodes, heads can also run ssh, podman and other reference tools.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { LabUnderTest } from '../helpers/lab.ts';
 
 const fixtures = path.resolve(import.meta.dirname, '../fixtures/bench');
-/** Of the machines that have others' jobs: those and their images must fit. */
+/** Default RAM of a host, which must hold a guest and its images. */
 const HOST_MB = 2048;
 
-/** How a room is unlike one in which single jobs are measured. */
 export interface HeadsOptions {
-  /** Of a head that has others' jobs. */
+  /** RAM of each host. */
   readonly hostMB?: number;
-  /** The balancer moves jobs; elsewhere they are moved by hand only. */
+  /** Whether the balancer may move jobs. By default they move only on request. */
   readonly balanced?: boolean;
-  /** More words of `lab up`. */
+  /** Additional arguments for `lab up`. */
   readonly up?: readonly string[];
 }
 
-/** Head K of a room: its name, and its address on the network. */
+/** A head with its LAN address. */
 export interface Head {
   readonly name: string;
   readonly address: string;
 }
 
-/**
- * A room of ordinary PCs that joined, all but the first taking guests: on them the same can be done with other tools, too.
- * PLUMPOS_LAB names one that is up already and stays up.
- */
+/** The first head is the home, and the others accept guests. A lab that PLUMPOS_LAB names is reused and stays up. */
 export class HeadsRoom implements AsyncDisposable {
   readonly lab: LabUnderTest;
   readonly home: Head;
@@ -56,7 +53,7 @@ export class HeadsRoom implements AsyncDisposable {
     }
   }
 
-  /** Lays fixtures into alice's folder `bench` on a head. */
+  /** Copies fixtures into alice's directory `bench` on a head. */
   async lay({ name }: Head, files: readonly string[]): Promise<void> {
     await this.as(name, 'mkdir -p bench');
     for (const file of files) await this.write(name, `bench/${file}`, readFileSync(path.join(fixtures, file)));
@@ -65,10 +62,10 @@ export class HeadsRoom implements AsyncDisposable {
   async write(name: string, file: string, content: Uint8Array): Promise<void> {
     const words = ['exec', name, '--', 'su', 'alice', '-s', '/bin/sh', '-c', `cd; umask 077; cat >${file}`];
     const { status, stderr } = await this.lab.run(words, content);
-    if (status !== 0) throw new Error(`${file} on ${name}: ${stderr}`);
+    if (status !== 0) throw new Error(`writing ${file} on ${name} failed: ${stderr}`);
   }
 
-  /** alice of the home may log in as alice of the hosts. */
+  /** Sets up ssh keys, so that alice can log in from the home to the hosts. */
   async letIn(): Promise<void> {
     const { home } = this;
     const make = 'mkdir -p -m 700 .ssh; [ -e .ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519';
@@ -81,7 +78,7 @@ export class HeadsRoom implements AsyncDisposable {
     const addresses = this.hosts.map(({ address }) => address).join(' ');
     await this.as(home.name, `ssh-keyscan -t ed25519 -T 600 ${addresses} >.ssh/known_hosts`);
     const known = (await this.as(home.name, 'cat .ssh/known_hosts')).split('\n').filter(Boolean).length;
-    if (known !== this.hosts.length) throw new Error(`${known} of ${this.hosts.length} heads told their host key`);
+    if (known !== this.hosts.length) throw new Error(`ssh-keyscan found ${known} of ${this.hosts.length} host keys`);
   }
 
   /** Runs a script as alice. */

@@ -1,3 +1,4 @@
+// `plumpos bench image`: measures the image's size, build time, minimum RAM and boot time, and the idle agent.
 import type { BootRequest } from '#builder/lab/boot-request.ts';
 import { hostText } from './host-text.ts';
 import { agentIdle } from './image/agent-idle.ts';
@@ -7,11 +8,9 @@ import { leastRam } from './image/least-ram.ts';
 import { benchTools, joinTime, type Took } from './image/machines.ts';
 import { benchValues } from './bench-values.ts';
 
-/** `plumpos bench image`: what docs/benchmarks.md holds, as a table in its form. It asserts nothing. */
-
 const PARTS = ['builds', 'ram', 'paths', 'installer', 'agent'] as const;
 const OPTIONS = {
-  runs: { type: 'integer', min: 1, default: 3, help: 'boots of each path: the quickest counts' },
+  runs: { type: 'integer', min: 1, default: 3, help: 'boots per path; the fastest counts' },
   only: { type: 'list', help: `one of ${PARTS.join(', ')}` },
 } as const;
 
@@ -30,7 +29,7 @@ const PATHS: readonly (readonly [string, Partial<BootRequest>])[] = [
 const stop = new AbortController();
 const values = await benchValues({
   name: 'image',
-  summary: 'sizes, build times, least memory, and time to join of the image',
+  summary: "measure the image's size, build time, minimum RAM and boot time",
   options: OPTIONS,
 });
 const wanted = (part: (typeof PARTS)[number]) => values.only.length === 0 || values.only.includes(part);
@@ -70,7 +69,7 @@ async function paths(): Promise<void> {
   }
 }
 
-/** On the same QEMU; ours are those of the BIOS paths, booted anew where they are not known yet. */
+/** Compares our BIOS boot with the Debian installer on the same QEMU, reusing the times from `paths` if it ran. */
 async function installer(): Promise<void> {
   for (const medium of ['kernel', 'pxe'] as const) {
     const own = ourTimes.get(medium) ?? (await quickest(medium, () => joinTime(tools, { medium, memoryMB: 768 })));
@@ -93,7 +92,7 @@ async function agent(): Promise<void> {
   row('agent, idle: CPU', `${own} (${emulated})`, '≤ 0.5 %');
 }
 
-/** Of several runs, each figure at its best: what disturbs a measurement only ever adds. */
+/** Returns the minimum of each figure over several runs, because interference only ever adds time. */
 async function quickest(title: string, measure: () => Promise<Took>): Promise<Took> {
   const all: Took[] = [];
   for (let i = 0; i < values.runs; i++) {

@@ -1,3 +1,4 @@
+// `plumpos bench migrate`: compares migration times with bare CRIU and with podman in one lab.
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import type { MoveReport } from '#runtime/model/job.ts';
 import { HeadsRoom } from './heads-room.ts';
@@ -6,19 +7,17 @@ import { type HandMove, handMove } from './migrate/hand-move.ts';
 import { layPodman } from './migrate/podman.ts';
 import { benchValues } from './bench-values.ts';
 
-/** `plumpos bench migrate`: our moves beside CRIU's own by hand and podman's, in one room, as a table for docs/benchmarks.md. It asserts nothing. */
-
 const OPTIONS = {
-  runs: { type: 'integer', min: 1, default: 3, help: 'moves of each size: of each figure the least counts' },
-  megabytes: { type: 'list', value: 'SIZE', help: 'what the program has in memory (1, 16, 64, 256)' },
+  runs: { type: 'integer', min: 1, default: 3, help: 'migrations per size; the minimum of each figure counts' },
+  megabytes: { type: 'list', value: 'SIZE', help: 'memory sizes of the program (default: 1, 16, 64, 256)' },
 } as const;
 
-/** One move, and how long nothing came from the job. */
+/** A migration's report, with the longest gap in the job's output. */
 type Move = MoveReport & { readonly seenMs: number };
 
 const values = await benchValues({
   name: 'migrate',
-  summary: 'moves of programs of several sizes, beside bare CRIU, a raw copy and podman',
+  summary: 'compare migration times with bare CRIU, a raw copy and podman',
   options: OPTIONS,
   check: ({ megabytes }) => void sizesOf(megabytes),
 });
@@ -29,7 +28,7 @@ for (const head of [room.home, ...room.hosts]) {
   await room.lay(head, ['resident.c', 'moves.py', 'bare.py', 'podman.py']);
   await room.as(head.name, 'cd bench && gcc -O1 -static -o resident resident.c');
 }
-/** It may refuse: its own moves are missing then, and no other figure. */
+/** If podman fails, only its columns stay empty. */
 let podmanWorks = await worked('podman', () => layPodman(room));
 console.log(`host: ${hostText()}\n`);
 const COLUMNS = [

@@ -1,3 +1,4 @@
+// `plumpos bench run`: compares the cost of starting a remote job with ssh and GNU parallel.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
 import { HeadsRoom } from './heads-room.ts';
@@ -5,13 +6,11 @@ import { hostText } from './host-text.ts';
 import { residentMemory } from './run/resident-memory.ts';
 import { benchValues } from './bench-values.ts';
 
-/** `plumpos bench run`: starting a program elsewhere, beside ssh and GNU parallel, in one room. It asserts nothing. */
-
 const OPTIONS = {
-  count: { type: 'integer', min: 1, default: 24, help: 'starts of each way' },
+  count: { type: 'integer', min: 1, default: 24, help: 'number of starts per method' },
 } as const;
 
-/** Seconds. */
+/** Durations in seconds, as starts.py prints them. */
 interface Took {
   readonly least: number;
   readonly median: number;
@@ -19,7 +18,7 @@ interface Took {
 
 const values = await benchValues({
   name: 'run',
-  summary: 'starting a program elsewhere, beside ssh and GNU parallel',
+  summary: 'compare the cost of a remote start with ssh and GNU parallel',
   options: OPTIONS,
 });
 const tools = await openTools('parallel', { env: process.env, notice: (text) => console.error(text) });
@@ -55,7 +54,7 @@ async function rate(what: string, part: string): Promise<number> {
   return value;
 }
 
-/** What test/fixtures/bench/starts.py prints. */
+/** Runs one part of test/fixtures/bench/starts.py and returns its JSON output. */
 async function measured(part: string): Promise<unknown> {
   const script = `cd bench && python3 starts.py ${host.address} ${host.name} ${values.count} ${part}`;
   return JSON.parse(await room.as(room.home.name, script)) as unknown;

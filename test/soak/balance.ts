@@ -1,3 +1,4 @@
+// `plumpos soak balance`: runs a changing job mix under the balancer and checks for ping-pong and idle members.
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { Mix } from './balance/mix.ts';
@@ -10,19 +11,19 @@ const HOME = 'head';
 const balanceSoak = defineVerb({
   name: 'soak balance',
   group: 'Soak',
-  summary: 'half an hour of jobs that come and go at a head, and are moved by the balancer alone',
+  summary: 'run a changing mix of jobs for half an hour and let the balancer move them',
   details: [
-    'No job may move more than twice in a minute; no member may be idle for longer than two gossip periods and the slowest move',
-    'while another has two computing jobs for each CPU; every result must be right. Exit status 1 when one is not so.',
-    'PLUMPOS_LAB=DIR takes a room of the head and nodes that is up already and leaves it up.',
+    'Exits with 1 if a job moves more than twice in a minute, if a result is wrong, or if a member is idle for longer',
+    'than two gossip periods plus the slowest move while another has two CPU-bound jobs per CPU.',
+    'PLUMPOS_LAB=DIR uses a running lab with a head and nodes, and leaves it up.',
   ].join('\n'),
   examples: ['plumpos soak balance', 'plumpos soak balance --minutes 10 --seed 4711 --json'],
   options: {
-    minutes: { type: 'number', value: 'M', min: 1, default: 30, help: 'so long jobs are started' },
-    seed: { type: 'integer', value: 'S', min: 0, help: 'the same jobs as in the run that printed it' },
-    nodes: { type: 'integer', value: 'N', min: 1, default: 2, help: 'nodes beside the head' },
-    jobs: { type: 'integer', value: 'N', min: 1, default: 12, help: 'jobs at once, at most' },
-    json: { type: 'flag', help: 'the report as one JSON object' },
+    minutes: { type: 'number', value: 'M', min: 1, default: 30, help: 'keep starting jobs for this long' },
+    seed: { type: 'integer', value: 'S', min: 0, help: 'repeat the run that printed this seed' },
+    nodes: { type: 'integer', value: 'N', min: 1, default: 2, help: 'number of nodes besides the head' },
+    jobs: { type: 'integer', value: 'N', min: 1, default: 12, help: 'maximum number of concurrent jobs' },
+    json: { type: 'flag', help: 'print the report as one JSON object' },
   },
   async run({ values, io }) {
     const seed = values.seed ?? Math.floor(Math.random() * 2 ** 31);

@@ -1,3 +1,4 @@
+// `plumpos soak faults`: injects every fault in every phase of a migration, on virtual PCs.
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { roomOf } from './common/room.ts';
@@ -10,12 +11,12 @@ import { together } from './faults/together.ts';
 const faultsSoak = defineVerb({
   name: 'soak faults',
   group: 'Soak',
-  summary: 'every fault in every phase of a move, in a room of two nodes and a head',
+  summary: 'inject every fault in every phase of a migration, in a lab of two nodes and a head',
   details: [
-    'In each case a job counts, moves from n1 to n2, and something goes wrong. It must never run twice, be gone only with the',
-    'machine that held it or its home, and leave nothing over. Up to three cases are one round: their moves hold, each at its',
-    'moment, and one failure comes for all of them. Exit status 1 when it does in one case. PLUMPOS_LAB=DIR takes a',
-    'room of n1, n2 and head that is up already and leaves it up, with agents that can be made to fail.',
+    'Each case migrates a counting job from n1 to n2 and injects one fault. The job must never run twice, may be lost',
+    'only with its host or its home, and must leave nothing behind. Up to three cases share a round: each migration',
+    'pauses at its phase, and one fault hits them all. Exits with 1 if a case fails. PLUMPOS_LAB=DIR uses a running',
+    'lab with n1, n2 and head, and leaves it up with agents that have fault points.',
   ].join('\n'),
   examples: [
     'plumpos soak faults --list',
@@ -24,23 +25,23 @@ const faultsSoak = defineVerb({
     'plumpos soak faults --count 20 --seed 4711 --skip 20',
   ],
   options: {
-    only: { type: 'string', value: 'TEXT', help: 'only the cases whose name has this in it' },
-    count: { type: 'integer', value: 'N', min: 1, help: 'so many rounds (default: all)' },
+    only: { type: 'string', value: 'TEXT', help: 'run only the cases whose name contains TEXT' },
+    count: { type: 'integer', value: 'N', min: 1, help: 'number of rounds (default: all)' },
     skip: {
       type: 'integer',
       value: 'N',
       min: 0,
       default: 0,
-      help: 'not the first N rounds: goes on with a run of the same seed',
+      help: 'skip the first N rounds, to resume a run with the same seed',
     },
     seed: {
       type: 'integer',
       value: 'S',
       min: 0,
-      help: 'the order, and with --count the choice, of the run that printed it',
+      help: 'repeat the order of the run that printed this seed',
     },
-    list: { type: 'flag', help: 'print the names of the cases, and run none' },
-    json: { type: 'flag', help: 'the report as one JSON object' },
+    list: { type: 'flag', help: 'print the names of the cases and exit' },
+    json: { type: 'flag', help: 'print the report as one JSON object' },
   },
   async run({ values: { only, count, skip, seed: wanted, list, json }, io }) {
     const chosen = allCases().filter(({ name }) => name.includes(only ?? ''));

@@ -1,3 +1,4 @@
+// `plumpos soak migrate`: migrates jobs at random while agents, links and nodes fail, then verifies every job.
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { leftOver } from '../helpers/left-over.ts';
@@ -9,19 +10,19 @@ import { Soak } from './migrate/soak.ts';
 const migrateSoak = defineVerb({
   name: 'soak migrate',
   group: 'Soak',
-  summary: 'random jobs, moves, and failures of nodes, links and agents, in a room of its own',
+  summary: 'migrate jobs at random while nodes, links and agents fail',
   details: [
-    'Each job must have exactly one outcome and the right one: its output and status as if nothing had happened, or 125 naming',
-    'the host that lost its power while it held it. Exit status 1 when one is lost or doubled. PLUMPOS_LAB=DIR takes a room',
-    'that is up already and leaves it up.',
+    'Each job must end with its expected output and status, or with status 125 and the name of a host that lost power',
+    'while it held the job. Exits with 1 if a job is lost or runs twice. PLUMPOS_LAB=DIR uses a running lab and',
+    'leaves it up.',
   ].join('\n'),
   examples: ['plumpos soak migrate --count 100', 'plumpos soak migrate --count 20 --seed 4711 --json'],
   options: {
-    count: { type: 'integer', value: 'N', min: 1, default: 100, help: 'moves that are asked for' },
-    seed: { type: 'integer', value: 'S', min: 0, help: 'the same choices as in the run that printed it' },
-    nodes: { type: 'integer', value: 'N', min: 2, default: 2, help: 'nodes beside the head' },
-    jobs: { type: 'integer', value: 'N', min: 1, default: 5, help: 'jobs at once' },
-    json: { type: 'flag', help: 'the report as one JSON object' },
+    count: { type: 'integer', value: 'N', min: 1, default: 100, help: 'number of migrations to request' },
+    seed: { type: 'integer', value: 'S', min: 0, help: 'repeat the run that printed this seed' },
+    nodes: { type: 'integer', value: 'N', min: 2, default: 2, help: 'number of nodes besides the head' },
+    jobs: { type: 'integer', value: 'N', min: 1, default: 5, help: 'number of concurrent jobs' },
+    json: { type: 'flag', help: 'print the report as one JSON object' },
   },
   async run({ values, io }) {
     const seed = values.seed ?? Math.floor(Math.random() * 2 ** 31);

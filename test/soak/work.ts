@@ -1,3 +1,4 @@
+// `plumpos soak work`: the full-size version of the stream and distributed-build cluster tests.
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { inPython, script } from '../helpers/job-scripts.ts';
@@ -11,21 +12,21 @@ const MEGABYTE = 1_000_000;
 const workSoak = defineVerb({
   name: 'soak work',
   group: 'Soak',
-  summary: 'what tests do a part of, whole: a gigabyte through a moving program, lua built by the whole room',
+  summary: 'pipe a gigabyte through a migrating job, and build Lua on the whole cluster',
   details: [
-    'The stream must come back as it went, and each build must make the same objects as one at home alone, on all machines.',
-    'Exit status 1 when one does not. PLUMPOS_LAB=DIR takes a room of n1, n2 and head that is up already and leaves it up.',
+    'The stream must come back unchanged. Each build must use all machines and produce the same objects as a build at',
+    'home. Exits with 1 otherwise. PLUMPOS_LAB=DIR uses a running lab with n1, n2 and head, and leaves it up.',
   ].join('\n'),
   examples: ['plumpos soak work', 'plumpos soak work --megabytes 4000 --moves 100 --builds 1'],
   options: {
-    megabytes: { type: 'integer', value: 'N', min: 1, default: 1000, help: 'through a cat on another node and back' },
-    moves: { type: 'integer', value: 'N', min: 0, default: 20, help: 'of that cat meanwhile' },
-    builds: { type: 'integer', value: 'N', min: 0, default: 3, help: "of lua with make -j4 SHELL='plumpos sh'" },
+    megabytes: { type: 'integer', value: 'N', min: 1, default: 1000, help: 'data to pipe through a remote cat' },
+    moves: { type: 'integer', value: 'N', min: 0, default: 20, help: 'number of migrations of that cat' },
+    builds: { type: 'integer', value: 'N', min: 0, default: 3, help: 'number of distributed Lua builds' },
   },
   async run({ values: { megabytes, moves, builds }, io }) {
     const { say } = teller(io);
     await using room = await roomOf(['n1', 'n2'], io);
-    // A build takes minutes: Ctrl-C does not wait for it.
+    // A build takes minutes, so this second handle is tied to the signal: Ctrl-C must not wait for the build.
     await using lab = new LabUnderTest(room.folder, io.signal);
     const asAlice = async (text: string) => {
       const end = await lab.as('head', 'alice', text);

@@ -1,3 +1,4 @@
+// Measures the CPU cost of the real balancer by running 14 of them in one process over loopback UDP.
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,10 +23,10 @@ import { hostText } from '../host-text.ts';
 
 const MEMBERS = 14;
 const OVERLAYS = Array.from({ length: MEMBERS }, (_, index) => memberEntry(index).overlay);
-/** The code has been run often enough to be compiled by then. */
+/** Warm-up time, after which V8 has compiled the hot code. */
 const WARM_MS = 10_000;
 const WATCH_MS = 30_000;
-/** Of a cgroup; the figures are of a small program. */
+/** The files of a fake cgroup, with the figures of a small program. */
 const FILES: Readonly<Record<string, string>> = {
   'cpu.stat':
     'usage_usec 1000000\nuser_usec 990000\nsystem_usec 10000\nnr_periods 0\nnr_throttled 0\nthrottled_usec 0\n',
@@ -35,7 +36,7 @@ const FILES: Readonly<Record<string, string>> = {
   'cgroup.threads': `${process.pid}\n`,
 };
 
-/** CPU time of the balancer of one of 14 members with two jobs each, as a table. They talk by UDP on the loopback, and read this machine's own figures. */
+/** Prints the CPU time per balancer. Each has two jobs and reads this machine's real CPU and memory figures. */
 export async function cpu(): Promise<void> {
   const scratch = mkdtempSync(path.join(os.tmpdir(), 'plumpos-bench-'));
   for (const [name, text] of Object.entries(FILES)) writeFileSync(path.join(scratch, name), text);
@@ -104,7 +105,7 @@ function guestOf(id: string, home: string, folder: string, since: number): Guest
   return { ref: { home, id, generation: 1 }, record, cgroup, since, promisedBytes: 0 } as unknown as Guest;
 }
 
-/** A socket for each member; who sent is known by its port, as it is by its address in the overlay. */
+/** One socket per member. The source port identifies the sender, as the source address does in the overlay. */
 class Sockets implements AsyncDisposable {
   heard = 0;
   readonly all: readonly Socket[];

@@ -1,3 +1,4 @@
+// Compares the failure detection times of PlumpOS and serf on the same busy PCs.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
@@ -5,23 +6,20 @@ import { type Head, HeadsRoom } from '../heads-room.ts';
 import { hostText } from '../host-text.ts';
 
 const HEADS = 5;
-/** Power is cut from so many, one after the other. */
+/** The number of heads whose power is cut, one after the other. */
 const KILLED = 2;
 const HEAD_MB = 1024;
 const READY_SECONDS = 180;
 const DEAD_SECONDS = 120;
-/** Each hears of all others meanwhile, and every CPU is busy. */
+/** Time for both detectors to learn all members under full CPU load. */
 const SETTLE_MS = 20_000;
 const ASKED = 5;
 const TELLERS = ['plumpos', 'serf'] as const;
 
-/** What a head has seen so far: who says that which member is dead, and since when (seconds since 1970, by its clock). */
+/** A line of deaths.py: the detector, the dead member, and the Unix time by that head's clock. */
 type Line = readonly [who: string, name: string, at: string];
 
-/**
- * How soon a member that lost its power is called dead by all others while every CPU is busy, beside serf (LAN profile) on the same
- * PCs at the same time. Prints a table.
- */
+/** Prints how soon the survivors declare a member dead after it loses power. */
 export async function detection(): Promise<void> {
   const tools = await openTools('serf', { env: process.env, notice: (text) => console.error(text) });
   await using room = await HeadsRoom.open(HEADS, { hostMB: HEAD_MB });
@@ -51,11 +49,11 @@ export async function detection(): Promise<void> {
     );
   }
   console.log(`\nSeconds: first, mean and last of the others. Host: ${hostText()}.`);
-  // A room that was up already stays up.
+  // A reused lab stays up, so stop the busy loops and serf.
   for (const { name } of alive) await lab.on(name, 'sh', '-c', 'kill $(cat /home/alice/bench/deaths.pid)');
 }
 
-/** Busy CPUs, serf, and what sees both of them, on each head. */
+/** Starts deaths.py on each head and waits until both detectors are ready. */
 async function startWatching(room: HeadsRoom, heads: readonly Head[], serf: Uint8Array): Promise<void> {
   for (const head of heads) {
     await room.lay(head, ['deaths.py']);
@@ -68,10 +66,10 @@ async function startWatching(room: HeadsRoom, heads: readonly Head[], serf: Uint
   for (const { name } of heads) await untilSeen(room.lab, name, both, READY_SECONDS);
 }
 
-/** @returns when, by the clock of this machine (ms since 1970) */
+/** Kills the head's QEMU and returns the time by this machine's clock, in milliseconds. */
 async function cutPower(lab: LabUnderTest, { name }: Head): Promise<number> {
   const pid = (await lab.list()).find((machine) => machine.name === name)?.pid;
-  if (pid === undefined) throw new Error(`${name} does not run`);
+  if (pid === undefined) throw new Error(`cannot cut the power of ${name}: it is not running`);
   const now = Date.now();
   process.kill(pid, 'SIGKILL');
   return now;
@@ -92,7 +90,7 @@ async function untilSeen(
   };
   const lines = await lab.poll(look, good, seconds);
   if (!good(lines))
-    throw new Error(`not in ${seconds} s on ${name}: ${lines.map((line) => line.join(' ')).join('; ')}`);
+    throw new Error(`timed out after ${seconds} s on ${name}; log: ${lines.map((line) => line.join(' ')).join('; ')}`);
   return lines;
 }
 
@@ -101,7 +99,7 @@ function deathIn(lines: readonly Line[], who: string, { name }: Head): number | 
   return found && Number(found[2]);
 }
 
-/** How far the clock of a machine is ahead of this one's (ms), by the quickest of some answers. */
+/** Returns how many milliseconds a machine's clock is ahead of ours, from the sample with the shortest round trip. */
 async function clockOffset(lab: LabUnderTest, name: string): Promise<number> {
   let best = { took: Number.POSITIVE_INFINITY, offset: 0 };
   for (let k = 0; k < ASKED; k++) {

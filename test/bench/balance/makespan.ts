@@ -1,3 +1,4 @@
+// Compares the makespan of equal jobs on unequal PCs with the ideal and with GNU parallel.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { Head } from '../heads-room.ts';
@@ -5,21 +6,18 @@ import { HeadsRoom } from '../heads-room.ts';
 import { hostText } from '../host-text.ts';
 
 /**
- * Together less than two CPUs of the host: each head gets its share. With 0.2 of an emulated CPU a Debian PC has too little for
- * its own start, and answers so late that the others call it dead again and again.
+ * The speeds add up to less than two host CPUs, so each head gets its share. At 0.2, a Debian PC answers so late that
+ * the others keep declaring it dead.
  */
 const SPEEDS: Readonly<Record<string, number>> = { head: 0.6, head2: 0.45, head3: 0.35, head4: 0.3 };
 const HEAD_MB = 1024;
 const JOBS = 24;
-/** A loop takes so long at home, by a first trial (s). */
+/** The intended duration of one loop at home, calibrated by a trial run. */
 const LOOP_S = 60;
-/** Some seconds: a trial of half a second made loops of 38 s in one run, and of 78 s in another. */
+/** The trial must last several seconds: with half a second, the calibration varies by a factor of two. */
 const TRIAL_ROUNDS = 5_000_000;
 
-/**
- * How long 24 equal jobs take on four PCs of unequal speed, started at once on one of them, as a multiple of the ideal; beside
- * GNU parallel with one slot for each of the same PCs. Prints a table.
- */
+/** Starts all jobs at once on one head and prints the makespan. GNU parallel gets one slot on each of the same PCs. */
 export async function makespan(): Promise<void> {
   const tools = await openTools('parallel', { env: process.env, notice: (text) => console.error(text) });
   const up = Object.entries(SPEEDS).flatMap(([name, speed]) => ['--speed', `${name}=${speed}`]);
@@ -28,7 +26,7 @@ export async function makespan(): Promise<void> {
   for (const head of heads) await room.lay(head, ['makespan.py']);
   await room.write(room.home.name, 'bench/parallel', readFileSync(tools.path('usr/bin/parallel')));
   await room.letIn();
-  // One after the other: the first measurement was made while all of them started.
+  // Measure the speeds again one at a time, because the first measurements competed with the other boots.
   for (const { name } of heads) await room.lab.ok('exec', name, '--', 'plumpos', 'tune');
 
   const measured = async ({ name }: Head, part: string, rounds: number): Promise<number> => {
@@ -42,7 +40,7 @@ export async function makespan(): Promise<void> {
   const [trial = 1] = await onAll('alone', TRIAL_ROUNDS);
   const rounds = Math.round((TRIAL_ROUNDS / trial) * LOOP_S);
   await onAll('lay', rounds);
-  // All at once: then the host has as much to do as in what is compared.
+  // Run on all heads at once, so that the host is as busy as in the runs that are compared.
   const alone = await onAll('alone', rounds);
   const ideal = JOBS / alone.reduce((sum, seconds) => sum + 1 / seconds, 0);
 

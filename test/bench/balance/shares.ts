@@ -1,3 +1,4 @@
+// Measures whether nodes of unequal speed do work in proportion to their measured speeds.
 import type { NodeView } from '#runtime/model/member.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 import { hostText } from '../host-text.ts';
@@ -5,23 +6,23 @@ import { hostText } from '../host-text.ts';
 const HOME = 'n1';
 const USER = 'plump';
 const NODES = 3;
-/** They fit two CPUs of the host. */
+/** The speeds add up to less than two host CPUs. */
 const SPEEDS = ['--speed', '0.5', '--speed', 'n3=0.25'];
-/** Two for each of the fast ones, one for the slow one. */
+/** Two loops for each fast node and one for the slow node. */
 const LOOPS = 5;
-/** All of them are where they belong by then, and then it is looked so long, so often. */
+/** Time for the balancer to spread the loops before the measurement starts. */
 const SPREAD_MS = 90_000;
 const WATCH_MS = 180_000;
 const POLL_INTERVAL_MS = 5_000;
-/** A line for each so many rounds. */
+/** A loop prints one line per this many iterations. */
 const ROUNDS = 200_000;
 
-/** Which member each loop is on, by its number, 0 for home, and how many lines it has printed. */
+/** By PID: the number of the loop's host (0 for home) and the lines that it has printed. */
 type Look = ReadonlyMap<string, { readonly host: string; readonly lines: number }>;
 
 /**
- * What equal loops that were all started on one node get done on three nodes of unequal speed, beside what each measured of itself.
- * PLUMPOS_LAB names a room of three nodes that is up already and stays up. Prints a table.
+ * Starts equal loops on one node and prints each node's share of the work and of the speed.
+ * A lab of three nodes that PLUMPOS_LAB names is reused and stays up.
  */
 export async function shares(): Promise<void> {
   await using lab = new LabUnderTest(process.env['PLUMPOS_LAB']);
@@ -32,7 +33,7 @@ export async function shares(): Promise<void> {
   const loop = `awk 'BEGIN { for (;;) { for (i = 0; i < ${ROUNDS}; i++) n++; print n; fflush() } }'`;
   const one = `plumpos run --home --detach -- ${loop} </dev/null >loop.$i`;
   const started = await lab.as(HOME, USER, `for i in $(seq ${LOOPS}); do ${one}; done`);
-  // Its stdout is that of the loop.
+  // The PIDs are on stderr, because stdout is the loop's file.
   const pids = started.stderr.trim().split('\n');
   await lab.pause(SPREAD_MS);
   const done = new Map<string, number>();
@@ -43,7 +44,7 @@ export async function shares(): Promise<void> {
     const now = await look(lab, pids);
     for (const [pid, { host, lines }] of now) {
       const then = before.get(pid);
-      // What moved meanwhile was on two of them.
+      // Skip a loop that moved during the interval, since its lines belong to two hosts.
       if (then?.host === host) done.set(host, (done.get(host) ?? 0) + lines - then.lines);
     }
     before = now;
@@ -63,7 +64,7 @@ export async function shares(): Promise<void> {
   console.log(`\n${LOOPS} loops, all started on ${HOME}. Host: ${hostText()}.`);
 }
 
-/** By files alone: a program of ours takes seconds of so slow a CPU, which one of the loops would miss. */
+/** Reads only files, because a `plumpos` command would take seconds of CPU time away from the loops. */
 async function look(lab: LabUnderTest, pids: readonly string[]): Promise<Look> {
   const one = 'echo $pid $(cat /run/hpc/$pid/where) $(wc -l <loop.$i); i=$((i + 1))';
   const { stdout } = await lab.as(HOME, USER, `i=1; for pid in ${pids.join(' ')}; do ${one}; done`);

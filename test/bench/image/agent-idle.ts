@@ -1,3 +1,4 @@
+// Measures the memory and CPU use of an idle agent on an emulated node.
 import { setTimeout as wait } from 'node:timers/promises';
 import { run } from '#builder/host/exec.ts';
 import { bootImage } from '#builder/lab/boot-image.ts';
@@ -7,25 +8,24 @@ import { requestOf } from './machines.ts';
 const SETTLE_MS = 30_000;
 const WATCH_SECONDS = 60;
 
-/** What the agent of a node costs while nothing happens. */
 export interface AgentIdle {
   readonly rssMB: number;
-  /** Of `rssMB`, what could not be dropped and read again from the medium. */
+  /** The part of `rssMB` that cannot be evicted and read again from the medium. */
   readonly anonymousMB: number;
-  /** Of the emulated CPU. */
+  /** Percent of the emulated CPU. */
   readonly cpuPercent: number;
-  /** How much slower that is than this machine's own, at work of Node.js. */
+  /** How many times slower the emulated CPU runs Node.js than this machine's. */
   readonly slowdown: number;
 }
 
-/** What servers written in JavaScript do all day; prints the microseconds of CPU time it took. */
+/** A typical JavaScript server workload, which prints its CPU time in microseconds. */
 const WORK = [
   'const from = process.cpuUsage(); let n = 0;',
   `for (let i = 0; i < 30000; i++) n += JSON.stringify(JSON.parse('{"a":[1,2,{"b":"c"}],"d":' + i + '}')).length;`,
   'const { user, system } = process.cpuUsage(from); console.log(user + system);',
 ].join(' ');
 
-/** Measured inside a joined node of 512 MB, half a minute after it joined, over a minute. */
+/** Boots a node of 512 MB, waits 30 s after it has joined, and measures for one minute. */
 export async function agentIdle(tools: VmTools): Promise<AgentIdle> {
   await using boot = await bootImage(await requestOf({ medium: 'kernel' }), tools, () => {});
   await boot.watch.until('joined', AbortSignal.timeout(300_000));

@@ -1,3 +1,4 @@
+// Measures build times and image sizes for several build options.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
@@ -12,9 +13,9 @@ interface BuildResult {
   readonly sizes: Readonly<Record<string, number>>;
 }
 
-/** Builds of one kind after the other in a cache of their own. */
+/** The results of consecutive builds that share a new cache. */
 export interface Builds {
-  /** Nothing there: everything is fetched and made. */
+  /** The first build, which downloads and builds everything. */
   readonly cold: BuildResult;
   readonly unchanged: BuildResult;
   readonly onePackageChanged: BuildResult;
@@ -22,7 +23,7 @@ export interface Builds {
   readonly withoutChain: BuildResult;
 }
 
-/** Runs them; what they made is removed again. */
+/** Runs the builds in a temporary directory and removes it afterwards. */
 export async function measureBuilds(signal: AbortSignal): Promise<Builds> {
   const work = await mkdtemp(path.join(os.tmpdir(), 'plumpos-bench-'));
   const build = async (...words: string[]): Promise<BuildResult> => {
@@ -50,7 +51,7 @@ export async function measureBuilds(signal: AbortSignal): Promise<Builds> {
   }
 }
 
-/** An add-on of one megabyte whose content is `seed`'s. */
+/** Writes an add-on of one megabyte that is filled with `seed`. */
 async function writeAddon(work: string, seed: string): Promise<void> {
   const folder = path.join(work, 'addons');
   await mkdir(path.join(work, 'tree/opt'), { recursive: true });

@@ -1,3 +1,4 @@
+// Boots the Debian installer's netboot image, as the reference for our boot time.
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
@@ -8,13 +9,13 @@ import { type Took, took } from './machines.ts';
 
 const FOLDER = 'usr/lib/debian-installer/images/12/amd64/text/debian-installer/amd64';
 const ARGUMENTS = 'console=ttyS0,115200 quiet';
-/** The question it begins with. */
+/** The installer's first question. */
 const FIRST_SCREEN = /Select a language|Choose language/;
 const LONGEST_SECONDS = 400;
-/** With 768 it begins with another screen: that it goes into its low memory mode. */
+/** With 768 MB the installer would show a low-memory notice first. */
 const INSTALLER_MB = 1024;
 
-/** The Debian installer's netboot image, the yardstick for our network boot: time to its first screen. */
+/** Returns the time from power-on to the installer's first screen. */
 export async function installerTime(tools: VmTools, medium: 'kernel' | 'pxe', signal: AbortSignal): Promise<Took> {
   const package_ = await openTools('installer', { env: process.env, signal, notice: (text) => console.error(text) });
   const [linux, initrd] = [package_.path(`${FOLDER}/linux`), package_.path(`${FOLDER}/initrd.gz`)];

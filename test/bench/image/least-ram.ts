@@ -1,13 +1,14 @@
+// Finds the minimum RAM with which a node joins the cluster.
 import type { BootRequest } from '#builder/lab/boot-request.ts';
 import type { VmTools } from '#builder/lab/types.ts';
 import { joinTime } from './machines.ts';
 
-/** The least RAM is found to this grain. */
+/** Resolution of the search. */
 const GRAIN_MB = 8;
-/** A machine that has not joined by then (several times what a boot with plenty takes) is too small to be of use. */
+/** Several times a normal boot. A node that needs longer is thrashing and counts as too small. */
 const CPU_LIMIT_SECONDS = 100;
 
-/** Least RAM in MB with which a node still joins, by bisection between one that is too little and one that is enough. */
+/** Bisects between a size that is too small and one that is enough, and returns the minimum in MB. */
 export async function leastRam(
   tools: VmTools,
   medium: BootRequest['medium'],

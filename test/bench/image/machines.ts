@@ -1,3 +1,4 @@
+// Boots the built image in QEMU and times it, for the parts of `plumpos bench image`.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { openTools } from '#builder/host/open-tools.ts';
@@ -9,20 +10,20 @@ import { vmToolsOf } from '#builder/lab/vm-tools.ts';
 const root = path.resolve(import.meta.dirname, '../../..');
 const LONGEST_SECONDS = 600;
 
-/** How long a virtual PC took: on the clock, and in CPU time of the host, which other programs on it disturb less. */
+/** Wall-clock time and QEMU's CPU time, which is less sensitive to other load on the host. */
 export interface Took {
   readonly seconds: number;
   readonly cpuSeconds: number;
 }
 
-/** QEMU as every measurement uses it. */
+/** Opens the QEMU tools that all measurements use. */
 export async function benchTools(signal: AbortSignal): Promise<VmTools> {
   return vmToolsOf(await openTools('vm', { env: process.env, signal, notice: (text) => console.error(text) }));
 }
 
 /**
- * Boots the image that `./plumpos build` made until it has joined.
- * @param cpuLimit seconds of CPU time it may take: on a busy host the clock says little
+ * Boots the image in final/ and returns the time until the node has joined.
+ * @param cpuLimit the limit in seconds of QEMU's CPU time, since wall-clock time says little on a busy host
  * @throws PlumpError when it does not join
  */
 export async function joinTime(tools: VmTools, wish: Partial<BootRequest>, cpuLimit = LONGEST_SECONDS): Promise<Took> {
@@ -38,7 +39,7 @@ export async function joinTime(tools: VmTools, wish: Partial<BootRequest>, cpuLi
   }
 }
 
-/** A boot of the image with what is measured on every path alike. */
+/** Returns a boot request with the defaults that all measurements share. */
 export async function requestOf(wish: Partial<BootRequest>): Promise<BootRequest> {
   const medium = wish.medium ?? 'cd';
   const fromNetwork = medium === 'pxe' || medium === 'kernel';
@@ -59,7 +60,7 @@ export async function requestOf(wish: Partial<BootRequest>): Promise<BootRequest
   };
 }
 
-/** Since power-on. */
+/** Returns the time since the machine was powered on. */
 export function took(vm: Vm): Took {
   const stat = readFileSync(`/proc/${vm.pid}/stat`, 'latin1');
   // proc(5): utime and stime are fields 14 and 15, in ticks of 10 ms.

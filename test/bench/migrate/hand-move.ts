@@ -1,10 +1,11 @@
+// Times a reference migration that does not use PlumpOS.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { HeadsRoom } from '../heads-room.ts';
 
-/** Seconds of a move by hand, one step after the other. */
+/** The seconds of each step, and the size of the images. */
 export interface HandMove {
   readonly dump: number;
-  /** The images over one TCP connection, from memory to memory. */
+  /** Copying the images over one TCP connection, from tmpfs to tmpfs. */
   readonly copy: number;
   readonly restore: number;
   readonly bytes: number;
@@ -14,8 +15,8 @@ const FOLDER = '/home/alice/bench';
 const PORT = '7700';
 
 /**
- * Dump on the first host, a raw copy, restore on the second.
- * @param script with `dump MB` and `restore`: bare.py by CRIU alone, podman.py by podman
+ * Dumps a program on the first host, copies the images and restores it on the second.
+ * @param script the fixture that implements `dump MB` and `restore`
  */
 export async function handMove(
   { lab, hosts }: HeadsRoom,

@@ -1,16 +1,17 @@
+// Installs podman on the lab's hosts, as a reference for `plumpos bench migrate`.
 import path from 'node:path';
 import { HEAD_PACKAGES } from '#builder/lab/head/packages.ts';
 import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
 import type { HeadsRoom } from '../heads-room.ts';
 
-/** With runc: Debian 12's crun cannot checkpoint. */
+/** Includes runc because Debian 12's crun cannot checkpoint. */
 const PACKAGES = ['podman', 'runc', 'iptables'];
-/** CRIU locks the network by these; Debian links them when it configures iptables. */
+/** CRIU locks the network with these programs. Their links are normally created when iptables is configured. */
 const TABLES = ['iptables', 'iptables-save', 'iptables-restore', 'ip6tables', 'ip6tables-save', 'ip6tables-restore'];
-/** On the hosts. */
+/** Paths on the hosts. */
 const [PROGRAM, IMAGE] = ['/home/alice/bench/podman.py', '/root/bench-image.tar'];
 
-/** Unpacks Debian's podman onto the hosts, unconfigured (it needs no more to run a container without a network), and makes its image. */
+/** Unpacks podman on the hosts and builds its image. A container without a network needs no package configuration. */
 export async function layPodman({ lab, hosts }: HeadsRoom): Promise<void> {
   const signal = AbortSignal.timeout(600_000);
   const supplies = await openSupplies({ env: process.env, signal, notice: () => {} });
@@ -21,14 +22,14 @@ export async function layPodman({ lab, hosts }: HeadsRoom): Promise<void> {
     for (const deb of debs) {
       const at = `/root/${path.basename(deb)}`;
       await lab.ok('copy', deb, `${name}:${at}`);
-      // Not by dpkg -x: that makes folders of the links /bin and /lib.
+      // dpkg -x would replace the symbolic links /bin and /lib with directories.
       await lab.on(name, 'sh', '-c', `dpkg-deb --fsys-tarfile ${at} | tar -x --keep-directory-symlink -C /`);
     }
     await lab.on(name, 'ldconfig');
     for (const table of TABLES)
       await lab.on(name, 'ln', '-sf', table.replace('tables', 'tables-nft'), `/usr/sbin/${table}`);
   }
-  // One image for all: a container is restored from the very image it was started from.
+  // All hosts share one image, because a container can be restored only from the image that it was started from.
   const image = lab.file('image.tar');
   const [first, ...others] = hosts.map(({ name }) => name);
   await lab.on(`${first}`, 'python3', PROGRAM, 'image', IMAGE);

@@ -1,7 +1,8 @@
+// Measures the resident memory of the deputy, the relay and the shim.
 import type { HeadsRoom } from '../heads-room.ts';
 
 const SECONDS = 3000;
-/** Name and resident kB of every process whose program is one of ours; VmRSS of so small ones is often 0. */
+/** Prints the name and resident kB of each. It reads smaps_rollup, because VmRSS is often 0 for such small ones. */
 const LOOK = `for p in /proc/[0-9]*; do
 	case $(readlink $p/exe) in
 	*/plumpos) name=deputy ;;
@@ -12,10 +13,10 @@ const LOOK = `for p in /proc/[0-9]*; do
 	echo "$name $(sed -n 's/^Rss: *\\([0-9]*\\) kB/\\1/p' $p/smaps_rollup)"
 done`;
 
-/** Bytes of the deputy and relay at home, and of the shim on the host, of one job that sleeps. */
+/** Starts a sleeping job on a host and returns the resident bytes by program name. */
 export async function residentMemory({ lab, home, hosts }: HeadsRoom): Promise<Record<string, number>> {
   const [host] = hosts;
-  if (host === undefined) throw new Error('there is no host');
+  if (host === undefined) throw new Error('measuring resident memory needs a lab with a host');
   const job = lab.as(home.name, 'alice', `plumpos run --on ${host.name} -- sleep ${SECONDS}`);
   const look = async () => parse(await lab.on(home.name, 'sh', '-c', LOOK), await lab.on(host.name, 'sh', '-c', LOOK));
   const found = await lab.until(look, (all) => 'deputy' in all && 'shim' in all);

@@ -1,7 +1,8 @@
+// Generates the seeded sequence of job arrivals for `plumpos soak balance`.
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { type JobPlan, type KindName, KINDS } from '../migrate/kinds.ts';
 
-/** Jobs that start together, so long after those before them (s). */
+/** Jobs that start together, `afterS` seconds after the previous arrival. */
 export interface Arrival {
   readonly afterS: number;
   readonly jobs: readonly JobPlan[];
@@ -9,13 +10,13 @@ export interface Arrival {
 
 const AFTER_S = [3, 40] as const;
 const AT_ONCE = [1, 4] as const;
-/** Of ten jobs: those that compute. The others wait most of their time. */
+/** CPU-bound jobs out of ten. The others mostly sleep. */
 const BUSY = 7;
 const BUSY_TICKS = [100, 600] as const;
 const OTHER_TICKS = [60, 240] as const;
 const OTHERS = (Object.keys(KINDS) as KindName[]).filter((kind) => kind !== 'awk');
 
-/** A mix that changes: the same for the same seed. */
+/** Yields arrivals forever; the same seed gives the same sequence. */
 export function* arrivals(seed: number): Generator<Arrival, never> {
   const random = seededRandom(seed);
   const between = ([least, most]: readonly [number, number]) => least + Math.floor(random() * (most - least + 1));

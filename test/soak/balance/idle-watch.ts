@@ -1,18 +1,20 @@
-/** Jobs that compute, on one member. */
+// Measures how long the balancer leaves a member idle while another one is overloaded.
+
+/** The CPU-bound jobs on one member. */
 export interface Busy {
   readonly cpus: number;
-  /** Those that run, and those that are on their way from it. */
+  /** Jobs that run there, and jobs that are migrating away from there. */
   readonly running: number;
   readonly leaving: number;
 }
 
-/** How long a member had nothing to do while another one had two jobs for each of its CPUs. */
+/** Tracks the periods in which a member has no job while another has two per CPU. */
 export class IdleWatch {
   readonly #since = new Map<string, number>();
-  /** The longest of all, and whose it was. Between two looks nothing is known, so it may have been longer by those. */
+  /** The longest such period. It is a lower bound, because it runs from one sample to another. */
   longest: { readonly member: string; readonly seconds: number } = { member: '', seconds: 0 };
 
-  /** What was seen at a time (s). */
+  /** Records a sample taken at `at` seconds. */
   see(at: number, members: ReadonlyMap<string, Busy>): void {
     const isCrowded = [...members.values()].some(({ cpus, running }) => running >= 2 * cpus);
     for (const [member, { running, leaving }] of members) {

@@ -1,3 +1,4 @@
+// Drives `plumpos soak balance`: starts the arriving jobs, and collects moves, idle times and verdicts.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 import { JobsOnHead, type Look } from '../migrate/jobs-on-head.ts';
@@ -7,27 +8,27 @@ import { arrivals } from './arrivals.ts';
 import { type Busy, IdleWatch } from './idle-watch.ts';
 import type { Move, Tally } from './report.ts';
 
-/** A member, with its CPUs. */
+/** The number of CPUs by member name. */
 type Cpus = ReadonlyMap<string, number>;
 
 const POLL_INTERVAL_MS = 500;
-/** The agent keeps a thousand events. */
+/** Interval for fetching events, of which the agent stores only the last 1000. */
 const EVENTS_S = 60;
-/** Whoever has not ended so long after the last start never will. */
+/** A job that is still running this long after the last start counts as lost. */
 const LAST_S = 900;
 
 export interface MixOptions {
   readonly home: string;
   readonly seed: number;
-  /** So long jobs are started (s). */
+  /** How long to keep starting jobs. */
   readonly seconds: number;
-  /** Jobs at once, at most. */
+  /** Maximum number of concurrent jobs. */
   readonly jobs: number;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
 }
 
-/** A changing mix of jobs at a head, which only the balancer moves, and what is seen of it. */
+/** Runs a changing mix of jobs from one head. Only the balancer moves them. */
 export class Mix {
   readonly tally: Tally = { moves: [], verdicts: [], idle: new IdleWatch() };
   readonly #lab: LabUnderTest;
@@ -105,7 +106,7 @@ export class Mix {
   }
 }
 
-/** The jobs that compute, by member. */
+/** Counts the CPU-bound jobs of each member. */
 export function busyOn(cpus: Cpus, live: ReadonlyMap<string, JobPlan>, { jobs = [], pids }: Look): Map<string, Busy> {
   const computing = new Set([...live.values()].flatMap(({ id, kind }) => (kind === 'awk' ? [pids[id]] : [])));
   const here = (member: string, state: string) =>

@@ -1,24 +1,25 @@
+// Checks the observations of `plumpos soak balance` against its limits and formats the report.
 import type { Verdict } from '../migrate/verdict.ts';
 import type { IdleWatch } from './idle-watch.ts';
 
-/** A move as its home told it. */
+/** A migration, from home's `job.moved` event. */
 export interface Move {
   readonly id: string;
-  /** Wall clock of home, ms. */
+  /** Home's wall clock in milliseconds. */
   readonly at: number;
   readonly totalMs: number;
-  /** `load`, `memory`, `leave`; missing: by hand. */
+  /** `load`, `memory` or `leave`; absent for a manual migration. */
   readonly why?: string;
 }
 
-/** All that was seen in a soak. */
+/** Everything that a run observed. */
 export interface Tally {
   readonly moves: Move[];
   readonly verdicts: Verdict[];
   readonly idle: IdleWatch;
 }
 
-/** What `plumpos soak balance --json` prints. */
+/** The output of `plumpos soak balance --json`. */
 export interface BalanceReport {
   readonly seed: number;
   readonly seconds: number;
@@ -27,7 +28,7 @@ export interface BalanceReport {
   readonly slowestMoveS: number;
   readonly idle: { readonly member: string; readonly seconds: number; readonly mostSeconds: number };
   readonly jobs: Readonly<Record<Verdict['fate'], number>>;
-  /** What must not be. */
+  /** One sentence per violated limit; empty if the test passed. */
   readonly failed: readonly string[];
 }
 
@@ -65,7 +66,6 @@ export function reportOf({ moves, verdicts, idle }: Tally, seed: number, seconds
   };
 }
 
-/** For people. */
 export function reportText(report: BalanceReport): string {
   const { moves, mostMovesInAMinute, slowestMoveS, idle, jobs, failed } = report;
   const list = Object.entries(moves).map(([why, count]) => `${count} ${why === 'by hand' ? why : `for ${why}`}`);
@@ -73,7 +73,7 @@ export function reportText(report: BalanceReport): string {
   const longest = member === '' ? 'never' : `${member} for ${seconds.toFixed(1)} s`;
   return [
     `moves    ${list.join(', ') || 'none'}; ${mostMovesInAMinute} of one job in a minute at most; the slowest took ${slowestMoveS.toFixed(1)} s`,
-    `idle     while another was crowded: ${longest} (${mostSeconds.toFixed(1)} s are let pass)`,
+    `idle     while another was crowded: ${longest} (limit ${mostSeconds.toFixed(1)} s)`,
     `jobs     ${jobs.right} right, ${jobs.gone} gone, ${jobs.lost} lost, ${jobs.doubled} doubled`,
     ...failed.map((what) => `FAILED   ${what}`),
     `seed ${report.seed}, ${report.seconds} s`,
@@ -81,7 +81,7 @@ export function reportText(report: BalanceReport): string {
   ].join('\n');
 }
 
-/** Most moves of one job that ended within a minute. */
+/** Returns the highest number of moves that one job completed within any minute. */
 export function mostInAMinute(moves: readonly Move[]): number {
   const within = ({ id, at }: Move) =>
     moves.filter((other) => other.id === id && other.at >= at && other.at - at < MINUTE_MS).length;

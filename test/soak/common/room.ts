@@ -1,14 +1,15 @@
+// Provides the lab that a soak test runs in.
 import type { Io } from '#runtime/base/verb.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 
 const HOME = 'head';
 
-/** A head with these nodes, which goes down with its disposal; or the room that PLUMPOS_LAB names, which stays up. */
+/** Starts a head with these nodes, which disposal shuts down. A lab that PLUMPOS_LAB names is reused and stays up. */
 export async function roomOf(nodes: readonly string[], { env, signal }: Io): Promise<LabUnderTest> {
   const lab = new LabUnderTest(env['PLUMPOS_LAB']);
   if (lab.kept) {
-    // Only the soak moves its jobs.
+    // Turn the balancer off, so that only the soak test moves jobs.
     await lab.on(HOME, 'plumpos', 'ctl', 'stay');
     return lab;
   }

@@ -1,27 +1,28 @@
+// Command-line scaffolding that the soak tests share: entry point, progress log and final report.
 import { runProgram } from '#runtime/base/cli.ts';
 import type { Io, Verb } from '#runtime/base/verb.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import { scriptIo } from '../../helpers/script-io.ts';
 
-/** Runs `soak NAME` with the words of the command line, and ends this process as it ends. */
+/** Runs `soak NAME` with this process's arguments and exits with its status. */
 export async function runSoak(verb: Verb): Promise<never> {
   const program = { verbs: [verb], examples: [], version: VERSION };
   process.exit(await runProgram(program, [verb.name, ...process.argv.slice(2)], ioUntilDown()));
 }
 
-/** Seconds since now. */
+/** Returns a function that gives the seconds elapsed since this call. */
 export function stopwatch(): () => number {
   const begun = performance.now();
   return () => (performance.now() - begun) / 1000;
 }
 
-/** Tells what goes on, each line with the seconds since now. */
+/** Returns a logger that prefixes each line on stderr with the elapsed seconds. */
 export function teller(io: Io): { readonly seconds: () => number; readonly say: (text: string) => void } {
   const seconds = stopwatch();
   return { seconds, say: (text) => io.err(`${seconds().toFixed(0).padStart(5)} s  ${text}`) };
 }
 
-/** Does the work, and prints what was seen of it, also where something ended it early. */
+/** Runs the work and prints its report, even if the work throws or is interrupted. */
 export async function reported<T>(
   work: () => Promise<void>,
   { report, print }: { readonly report: () => T; readonly print: (report: T) => void },
@@ -36,7 +37,10 @@ export async function reported<T>(
   return seen;
 }
 
-/** Ctrl-C on a terminal comes twice, from it and from `plumpos soak`: the room is taken down first, whatever comes. */
+/**
+ * Turns every termination signal into an abort. Ctrl-C arrives twice, from the terminal and from `plumpos soak`, and
+ * the second one must not kill this process before it has shut the lab down.
+ */
 function ioUntilDown(): Io {
   const stop = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, () => stop.abort());

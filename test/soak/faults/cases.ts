@@ -1,3 +1,4 @@
+// The table of fault cases: each phase of a migration combined with each fault, and the outcome it allows.
 import {
   type Blow,
   type Fate,
@@ -8,12 +9,12 @@ import {
 } from '../../helpers/faulty-move/trial.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 
-/** One line of the soak: `PHASE: FAULT`. */
+/** A trial with its name, `PHASE: FAULT`. Users select cases by name, so the names must not change. */
 export interface Case extends Trial {
   readonly name: string;
 }
 
-/** Who does what in the move from n1 to n2 of a job with a lock, in their order; home's decision comes after `prepared`. */
+/** The requests of a migration from n1 to n2, in order, with their receivers. The commit point follows `prepared`. */
 const STEPS: readonly (readonly [string, Machine])[] = [
   ['reserve', 'n2'],
   ['quiet', 'n1'],
@@ -28,13 +29,13 @@ const STEPS: readonly (readonly [string, Machine])[] = [
   ['go', 'n2'],
 ];
 const DECIDED = ['discard', 'go'];
-/** Of a move that is given up when the target shall be prepared: its copy goes, the source goes on. */
+/** The requests of an abort: the target discards its copy and the source resumes. */
 const ABORT: readonly (readonly [string, Machine])[] = [
   ['discard', 'n2'],
   ['resume', 'n1'],
 ];
 const GIVEN_UP: Place = { machine: 'n2', operation: 'host.prepared' };
-/** Where it matters on which side of its own record home's agent stands. */
+/** Fault points in home's agent on either side of its journal writes. */
 const AT_HOME = ['home.reserve', 'home.prepared.done', 'home.discard', 'home.go', 'home.go.done'];
 const PAIRS = [
   ['n1', 'n2'],
@@ -44,19 +45,19 @@ const PAIRS = [
 
 const CUT_SECONDS = 20;
 const FULL_SECONDS = 30;
-/** No cut of these is as long. */
+/** Longer than any cut in this table. */
 const PATIENT = '--lost-ttl 20m';
 const IMPATIENT = '--lost-ttl 30s';
 
-/** The whole table, always in the same order. */
+/** Returns all cases in a fixed order. */
 export function allCases(): readonly Case[] {
   return [
     ...STEPS.flatMap(([step, machine]) => atStep(step, machine)),
     ...ABORT.flatMap(([step, machine]) => atStep(step, machine, GIVEN_UP)),
     ...PAIRS.map((pair) => made({ machine: 'n1', operation: 'host.cantmove' }, cut(pair))),
-    // The target waits for a lock of the source's, which cannot be told to give it back, until home's server takes it from that.
+    // The source never gets `unlock`, so the target waits until home's NFS server expires the source's lock.
     made({ machine: 'head', operation: 'home.unlock' }, cut(['n1'])),
-    // The source is in the middle of giving it back, for longer than anybody waits for an answer.
+    // The source is cut off while it releases the lock, for longer than the request's timeout.
     made({ machine: 'n1', operation: 'host.unlock' }, cut(['head', 'n1'], 60)),
     ...AT_HOME.flatMap((operation) => {
       const when: Place = { machine: 'head', operation };
@@ -68,14 +69,14 @@ export function allCases(): readonly Case[] {
   ];
 }
 
-/** In an order that follows from the seed alone: a part of them is a sample. */
+/** Shuffles deterministically by the seed, so that any prefix is a random sample. */
 export function shuffled<T extends object>(all: readonly T[], seed: number): readonly T[] {
   const random = seededRandom(seed);
   const keys = new Map(all.map((one) => [one, random()]));
   return all.toSorted((a, b) => (keys.get(a) ?? 0) - (keys.get(b) ?? 0));
 }
 
-/** The request lost or the work cut short, and the answer lost. */
+/** Returns the cases of one request: each fault before the host executes it, and again before the host answers. */
 function atStep(step: string, machine: Machine, fails?: Place): Case[] {
   return ['', '.done'].flatMap((moment) => {
     const when: Place = { machine, operation: `host.${step}${moment}` };
@@ -110,7 +111,7 @@ function full(): Case[] {
   ];
 }
 
-/** The job is on n1, and nothing moves. */
+/** Returns the cases for a job that runs on n1 without migrating, and a reboot of home during a restore. */
 function away(): Case[] {
   const n1 = (seconds: number) => cut(['n1'], seconds);
   return [
@@ -138,7 +139,7 @@ function made(when: Trial['when'], blow: Blow, more: Partial<Trial> = {}): Case 
   return { ...trial, name: `${phaseText(trial)}: ${blowText(blow)}` };
 }
 
-/** The job is gone only with the machine that held it, or with its home. */
+/** Returns the allowed outcome: a job may be lost only with the machine that owns it, or with its home. */
 function fateOf(when: Trial['when'], blow: Blow, aborted: boolean): Fate {
   if (blow.kind === 'reboot') return 'ends with home';
   if (blow.kind !== 'power') return 'whole';

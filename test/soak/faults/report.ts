@@ -1,30 +1,31 @@
+// Summarises the results of `plumpos soak faults` as JSON and as text.
 import { LOST_STATUS, type Wrong } from '../../helpers/faulty-move/verdict.ts';
 
-/** How one case went. */
+/** The result of one case. */
 export interface Result {
   readonly name: string;
   readonly seconds: number;
-  /** Did the move succeed? Missing: there was none, or nobody knows. */
+  /** Whether the migration succeeded; undefined if there was none or its result is unknown. */
   readonly moved: boolean | undefined;
-  /** Status of the deputy; missing: gone with its home, or never seen. */
+  /** The deputy's exit status; undefined if it ended with its home or was never observed. */
   readonly status: number | undefined;
   readonly wrong: readonly Wrong[];
 }
 
-/** What `plumpos soak faults --json` prints. */
+/** The output of `plumpos soak faults --json`. */
 export interface FaultsReport {
   readonly seed: number;
   readonly seconds: number;
   readonly cases: number;
   readonly failed: readonly { readonly name: string; readonly wrong: readonly Wrong[] }[];
-  /** Cases in which that is wrong. */
+  /** `lost`, `doubled` and `leftOver` count the cases with that kind of violation. */
   readonly lost: number;
   readonly doubled: number;
   readonly leftOver: number;
-  /** Cases that did not come to their end in time. */
+  /** Cases that timed out. */
   readonly hung: number;
   readonly moves: { readonly done: number; readonly failed: number };
-  /** Jobs that were rightly gone with their host. */
+  /** Jobs that ended with status 125 because their host failed, as expected. */
   readonly gone: number;
 }
 
@@ -48,7 +49,7 @@ export function reportOf(results: readonly Result[], seed: number, seconds: numb
   };
 }
 
-/** The line of a case. */
+/** Formats the progress line of one case. */
 export function lineOf({ name, seconds, moved, status, wrong }: Result): string {
   const move = moved === undefined ? '' : moved ? ', moved' : ', not moved';
   const gone = wrong.length === 0 ? ', gone with its host' : `, status ${status}`;
@@ -58,7 +59,6 @@ export function lineOf({ name, seconds, moved, status, wrong }: Result): string 
   return `${how} (${seconds.toFixed(0)} s${move}${end})${why}`;
 }
 
-/** For people. */
 export function reportText(report: FaultsReport): string {
   const { cases, failed, lost, doubled, leftOver, hung, moves, gone } = report;
   return [

@@ -1,3 +1,4 @@
+// Runs rounds of fault cases in a lab, with a timeout per round and a restart of the lab after a failure.
 import { messageOf } from '#runtime/base/errors.ts';
 import { faultyAgents } from '../../helpers/agents.ts';
 import { agentsThatFail, settled } from '../../helpers/faulty-move/blows.ts';
@@ -9,7 +10,7 @@ import { stopwatch } from '../common/soak-program.ts';
 import type { Result } from './report.ts';
 import { mayHold, type Round } from './together.ts';
 
-/** What takes longer hangs. A cut comes on top. */
+/** Timeout of a round, to which the duration of its fault is added. */
 const CASE_SECONDS = 900;
 const RENEW_SECONDS = 1500;
 const RENEW_TRIES = 3;
@@ -17,14 +18,14 @@ const LINES_SHOWN = 15;
 const GUEST_STATES = `grep -Hos '"state":"[a-z]*"' /run/plumpos/guests/*/record.json`;
 
 export interface RunOptions {
-  /** Folder of the room. */
+  /** The lab's directory. */
   readonly room: string;
   readonly signal: AbortSignal;
-  /** Told in one line each, while it goes on. */
+  /** Logs one line of progress. */
   readonly say: (text: string) => void;
 }
 
-/** One round after the other. After one that failed all machines are started anew, so that the next finds a room like the first. */
+/** Runs the rounds in sequence. After a failure it restarts all machines, so that the next round starts clean. */
 export async function* runRounds(rounds: readonly Round[], options: RunOptions): AsyncGenerator<readonly Result[]> {
   await within(options, RENEW_SECONDS, (lab) => faultyAgents(lab, MACHINES));
   for (const round of rounds) {
@@ -37,14 +38,14 @@ export async function* runRounds(rounds: readonly Round[], options: RunOptions):
   }
 }
 
-/** On a machine that has much to do something may be late; three times it is broken. */
+/** Restarts the lab, with retries because a boot can time out on a busy host. */
 async function renewed(options: RunOptions): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
       return await within(options, RENEW_SECONDS, renew);
     } catch (error) {
       if (tries === RENEW_TRIES || options.signal.aborted) throw error;
-      options.say(`the room does not come up: ${messageOf(error)}`);
+      options.say(`restarting the lab failed: ${messageOf(error)}`);
     }
   }
 }
@@ -55,19 +56,19 @@ async function resultsOf(round: Round, options: RunOptions): Promise<readonly Re
   try {
     const outcomes = await within(options, limit, async (lab) => {
       await settled(lab);
-      // A head of the lab that was off has forgotten that only the soak moves its jobs.
+      // A lab head runs from RAM and loses `stay` with its power. Without it the balancer would move jobs too.
       await lab.answer('head', '/v1/ctl', { body: { stay: true } });
       return playRound(lab, round);
     });
     return round.map((one, index) => {
       const outcome = outcomes[index];
-      if (outcome === undefined) throw new Error(`nothing is known of ${one.name}`);
+      if (outcome === undefined) throw new Error(`the round returned no outcome for case '${one.name}'`);
       const { moved, status } = outcome;
       return { name: one.name, seconds: seconds(), moved, status, wrong: judge(one, outcome) };
     });
   } catch (error) {
     const hangs = error instanceof Error && error.name === 'TimeoutError';
-    const text = hangs ? 'it hangs' : messageOf(error);
+    const text = hangs ? `timed out after ${limit} s` : messageOf(error);
     const wrong = [{ kind: hangs ? 'hangs' : 'trouble', text } as const];
     return round.map(({ name }) => ({ name, seconds: seconds(), moved: undefined, status: undefined, wrong }));
   }
@@ -84,7 +85,7 @@ function longestOf({ blow }: Trial): number {
   return 'seconds' in blow ? blow.seconds : 0;
 }
 
-/** Everything that is asked of the room in this ends with it, in time. */
+/** Runs the work with a timeout. Lab commands that it started are aborted when it ends. */
 async function within<T>(
   { room, signal }: RunOptions,
   seconds: number,
@@ -96,7 +97,7 @@ async function within<T>(
   try {
     return await work(lab);
   } catch (error) {
-    // What was ended for being late says that it was ended.
+    // A command that the timeout aborted only reports the abort, so throw the timeout instead.
     late.throwIfAborted();
     throw error;
   } finally {
@@ -104,7 +105,7 @@ async function within<T>(
   }
 }
 
-/** The last words of every agent, and how far its guests are, for whoever has to find out. */
+/** Prints the end of each agent's log and the states of its guests, for diagnosis. */
 async function showLogs({ room, say }: RunOptions): Promise<void> {
   for (const machine of MACHINES) {
     const log =
@@ -117,7 +118,7 @@ async function showLogs({ room, say }: RunOptions): Promise<void> {
   }
 }
 
-/** All cords pulled, all machines on again. */
+/** Restores the network, power-cycles all machines and starts the agents that have fault points. */
 async function renew(lab: LabUnderTest): Promise<void> {
   await lab.ok('mend');
   await lab.ok('kill', ...MACHINES);

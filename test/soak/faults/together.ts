@@ -1,16 +1,17 @@
+// Groups fault cases into rounds, so that one slow fault such as a power cut serves several cases.
 import type { HeldTrial } from '../../helpers/faulty-move/trial.ts';
 import type { Case } from './cases.ts';
 
-/** Cases that are played in one go. */
+/** Cases that run concurrently and share one fault. */
 export type Round = readonly Case[];
 
-/** Moves that hold at once. With more of them the first would be asked for again before the blow comes. */
+/** Maximum of paused migrations. With more, the first one's request would be retried before the fault is injected. */
 const MAX_HELD = 3;
 
-/** Blows from outside, which find every move that holds where it is. */
+/** Faults that are injected from outside and therefore hit all paused migrations at once. */
 const FOR_ALL = ['agent', 'relay', 'power', 'cut'];
 
-/** Cases that one failure can come for go together, in the order of their moments; any other is a round of its own. */
+/** Groups the cases that can share a fault, keeping their order. Every other case gets a round of its own. */
 export function together(cases: readonly Case[]): readonly Round[] {
   const alike = Map.groupBy(cases, (one) =>
     mayHold(one) ? JSON.stringify([one.blow, one.options, sideOf(one)]) : one.name,
@@ -18,17 +19,17 @@ export function together(cases: readonly Case[]): readonly Round[] {
   return [...alike.values()].flatMap((group) => spread(group, Math.ceil(group.length / MAX_HELD)));
 }
 
-/** Can its move hold beside others until the blow comes? Not where it waits for the lock that the blow takes from all of them. */
+/** Whether the case's migration can pause beside others. `home.unlock` cannot: its fault expires all their locks. */
 export function mayHold(one: Case): one is Case & HeldTrial {
   return typeof one.when === 'object' && one.when.operation !== 'home.unlock' && FOR_ALL.includes(one.blow.kind);
 }
 
-/** Asked for by home's agent, or of a move that is given up: each has an order of its own. */
+/** Returns `host`, `home` or `abort`. Each has its own sequence of fault points, so they do not share rounds. */
 function sideOf({ when, fails }: Case): string | undefined {
   return fails === undefined ? (typeof when === 'object' ? when.operation.split('.')[0] : undefined) : 'abort';
 }
 
-/** Moments that are far from each other go together. */
+/** Deals the cases out round-robin, so that a round's phases are far apart. */
 function spread(group: readonly Case[], rounds: number): Round[] {
   return Array.from({ length: rounds }, (_, round) => group.filter((_one, index) => index % rounds === round));
 }

@@ -1,3 +1,4 @@
+// Injects the faults of `plumpos soak migrate` into a lab and repairs them.
 import { setTimeout as wait } from 'node:timers/promises';
 import { killAgent } from '../../helpers/agents.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
@@ -6,7 +7,7 @@ import type { Fault, Stage } from './plan.ts';
 const START_TRIES = 3;
 const BACK_SECONDS = 900;
 
-/** Runs a fault from its beginning to where all is good again. */
+/** Injects a fault and returns once it has been repaired. */
 export async function breakRoom(lab: LabUnderTest, { home }: Stage, fault: Fault, signal: AbortSignal): Promise<void> {
   if (fault.kind === 'agent') {
     await lab.on(fault.member, 'sh', '-c', killAgent(fault.member === home));
@@ -21,20 +22,20 @@ export async function breakRoom(lab: LabUnderTest, { home }: Stage, fault: Fault
   }
 }
 
-/** `lab start` waits until all see each other, and on a busy PC not long enough: only a node that stays off is broken. */
+/** Powers a node on. `lab start` can time out on a busy host while the node boots, so a running node is awaited. */
 async function switchOn(lab: LabUnderTest, member: string): Promise<void> {
   for (let tries = 1; ; tries++) {
     const { status, stderr } = await lab.run(['start', member]);
     if (status === 0) return;
     if ((await lab.list()).find(({ name }) => name === member)?.state === 'running') break;
-    if (tries === START_TRIES) throw new Error(`${member} does not start: ${stderr}`);
+    if (tries === START_TRIES) throw new Error(`starting ${member} failed ${START_TRIES} times: ${stderr}`);
   }
   const isBack = (states: readonly string[]) => states.includes(`${member} alive`);
   if (!isBack(await lab.poll(() => lab.states('head'), isBack, BACK_SECONDS)))
-    throw new Error(`${member} does not come back`);
+    throw new Error(`${member} did not rejoin the cluster within ${BACK_SECONDS} s`);
 }
 
-/** In few words. */
+/** Describes a fault for the progress log. */
 export function faultText(fault: Fault): string {
   if (fault.kind === 'agent') return `agent of ${fault.member} killed`;
   if (fault.kind === 'power') return `${fault.member} without power for ${fault.seconds} s`;

@@ -1,3 +1,4 @@
+// Starts, migrates and inspects the soak jobs on a lab head, using the programs in test/fixtures/soak.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { JobView } from '#runtime/model/job.ts';
@@ -11,17 +12,17 @@ const PROGRAMS = ['job.sh', 'count.pl', 'count.py', 'count.js', 'threads.c', 'lo
 const USER = 'alice';
 const FOLDER = `/home/${USER}/soak`;
 
-/** The jobs as they are seen at home. */
+/** A snapshot of the jobs at home. */
 export interface Look {
-  /** Missing when the agent did not answer. */
+  /** Undefined if the agent did not answer. */
   readonly jobs: readonly JobView[] | undefined;
-  /** By the plan's id: of the deputy. */
+  /** The deputies' PIDs by plan id. */
   readonly pids: Readonly<Record<string, number>>;
-  /** By the plan's id, of those that have ended. */
+  /** The plan ids of the jobs that have ended. */
   readonly ended: ReadonlySet<string>;
 }
 
-/** Starts, moves and looks at alice's jobs, as she does. */
+/** Controls jobs as the ordinary user alice. */
 export class JobsOnHead {
   readonly #lab: LabUnderTest;
   readonly #home: string;
@@ -33,7 +34,7 @@ export class JobsOnHead {
     this.#signal = signal;
   }
 
-  /** Everything that the jobs are made of. */
+  /** Copies the job programs to the head and compiles the C one. */
   async prepare(): Promise<void> {
     const file = (name: string) =>
       `base64 -d >${name} <<'END'\n${readFileSync(path.join(fixtures, name)).toString('base64')}\nEND`;
@@ -60,7 +61,7 @@ export class JobsOnHead {
     };
   }
 
-  /** What is there of a job. */
+  /** Reads a job's status, output and file. */
   async outcome(id: string): Promise<Omit<Outcome, 'killedHosts'>> {
     const all = JSON.parse(await this.#do(['python3', `${FOLDER}/look.py`, id])) as Record<
       string,

@@ -1,16 +1,16 @@
-/** A kind of job of test/fixtures/soak/job.sh. */
+// The kinds of soak job that test/fixtures/soak/job.sh can start, and the output expected of them.
+
 interface Kind {
-  /** It ends with. */
+  /** The expected exit status. */
   readonly status: number;
-  /** Does it append what it counts to a file, too? */
+  /** Whether the job also appends its numbers to a file. */
   readonly witness: boolean;
-  /** Ticks of half a second at least, for a start; `awk` has none and is busy instead. */
+  /** The range of how far the job counts. A tick is half a second, except for `awk`, which computes instead. */
   readonly ticks: readonly [number, number];
 }
 
 const usual = { witness: true, ticks: [120, 400] } as const;
 
-/** Programs the jobs of a soak are. */
 export const KINDS = {
   shell: { ...usual, status: 3 },
   perl: { ...usual, status: 4 },
@@ -24,23 +24,23 @@ export const KINDS = {
 
 export type KindName = keyof typeof KINDS;
 
-/** What one job is: known before it starts. */
+/** The description of one job, from which its expected result follows. */
 export interface JobPlan {
-  /** Unique in a soak: names its files. */
+  /** Unique within a run; the job's files are named after it. */
   readonly id: string;
   readonly kind: KindName;
-  /** It counts so far. */
+  /** The job counts up to this number. */
   readonly ticks: number;
-  /** Option of `plumpos run`. */
+  /** The placement option for `plumpos run`. */
   readonly where: '--best' | '--home';
 }
 
-/** Everything a job writes to its output, whatever happens to it. */
+/** Returns the lines that a job must print. */
 export function rightOutput(ticks: number): readonly string[] {
   return [...numbers(ticks), 'whole'];
 }
 
-/** What it appends to its file. */
+/** Returns the lines that a job must append to its file. */
 export function numbers(ticks: number): readonly string[] {
   return Array.from({ length: ticks }, (_, index) => `${index + 1}`);
 }

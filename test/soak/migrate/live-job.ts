@@ -1,27 +1,28 @@
+// Tracks where a soak job may be, so that its loss can be attributed to a power cut.
 import type { Look } from './jobs-on-head.ts';
 import type { JobPlan } from './kinds.ts';
 
-/** A job of the soak from its start to its verdict, as the soak knows it. */
+/** The soak test's view of one job, from its start to its verdict. */
 export class LiveJob {
   readonly plan: JobPlan;
   pid: number | undefined;
-  /** Its id at home. */
+  /** The job id that home assigned. */
   id = '';
-  /** Where it was seen last, as home knows. */
+  /** The last host that home reported. */
   host: string | undefined;
   state = 'new';
   ended = false;
-  /** Members it is asked to go from and to. */
+  /** Source and target of the migration in progress. */
   asked: readonly [string, string] | undefined;
   readonly killedHosts = new Set<string>();
-  /** For whoever has to find out what became of it. */
+  /** The job's history, which is printed if it fails. */
   readonly story: string[] = [];
 
   constructor(plan: JobPlan) {
     this.plan = plan;
   }
 
-  /** Takes from a look what is about this one. */
+  /** Updates this job from a snapshot. */
   see({ jobs, pids, ended }: Look): void {
     this.pid = pids[this.plan.id] ?? this.pid;
     this.ended = ended.has(this.plan.id);
@@ -31,12 +32,12 @@ export class LiveJob {
     [this.id, this.state, this.host] = [view.id, view.state, view.state === 'queued' ? undefined : view.host];
   }
 
-  /** Can it be asked to move? */
+  /** Whether a migration can be requested now. */
   get ready(): boolean {
     return !this.ended && this.asked === undefined && this.state === 'running' && this.host !== undefined;
   }
 
-  /** May the member have it: is it there, or on its way from, to or through? */
+  /** Whether the member may hold the job: it is the host, the host is unknown, or the job is in transit. */
   mayBeOn(member: string): boolean {
     if (this.host === undefined || this.host === member) return true;
     return ['starting', 'moving'].includes(this.state) || (this.asked?.includes(member) ?? false);

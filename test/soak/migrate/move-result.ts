@@ -1,4 +1,5 @@
-/** How one `plumpos migrate` ended. */
+// Classifies the output of `plumpos migrate --json` for the soak report.
+
 export type MoveResult =
   | {
       readonly kind: 'done';
@@ -7,14 +8,13 @@ export type MoveResult =
       readonly frozenMs: number;
       readonly totalMs: number;
     }
-  /** It was not begun, and told why. */
+  /** The migration was refused with a reason. */
   | { readonly kind: 'refused'; readonly cause: string }
-  /** It was begun, or nobody knows; the job runs on where it was, or is where it was to go. */
+  /** The migration broke off or its result is unknown, so the job may be on the source or on the target. */
   | { readonly kind: 'failed'; readonly cause: string };
 
 const REFUSALS = ['PLUMP_REFUSED', 'PLUMP_BUSY', 'PLUMP_USAGE', 'PLUMP_DENIED'];
 
-/** What `plumpos migrate --json` printed, as a result. */
 export function moveResult({ status, stdout, stderr }: { status: number; stdout: string; stderr: string }): MoveResult {
   if (status === 0) {
     const { from, to, frozenMs, totalMs } = JSON.parse(stdout) as Extract<MoveResult, { kind: 'done' }>;
@@ -26,7 +26,7 @@ export function moveResult({ status, stdout, stderr }: { status: number; stdout:
   return { kind: REFUSALS.includes(code ?? '') ? 'refused' : 'failed', cause };
 }
 
-/** So that what happened twice is counted as one cause; names of members stay. */
+/** Removes ids and numbers, so that equal causes are counted together. Member names are kept. */
 function withoutNumbers(text: string): string {
   return text.replaceAll(/\b[\da-f]{8,}\b|\b\d+(\.\d+)?\b/g, '…');
 }

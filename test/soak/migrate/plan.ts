@@ -1,35 +1,36 @@
+// Generates the seeded sequence of jobs, migrations and faults for `plumpos soak migrate`.
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { type JobPlan, type KindName, KINDS } from './kinds.ts';
 
-/** The room a soak is about. */
+/** The members and the job count of a run. */
 export interface Stage {
-  /** Member all jobs are of; its power is never cut. */
+  /** The home of all jobs. Its power is never cut. */
   readonly home: string;
   readonly nodes: readonly string[];
-  /** Jobs at once. */
+  /** The number of concurrent jobs. */
   readonly slots: number;
 }
 
-/** What is done next. */
+/** One step of a run. */
 export type Action =
-  /** `to` is where it goes when it is not there already: then the next member in order. */
+  /** If the job is already on `to`, it moves to the next member instead. */
   { readonly kind: 'move'; readonly slot: number; readonly to: string } | Fault;
 
-/** What goes wrong, `delayMs` after what was done before: in the middle of a move or in none. */
+/** A fault that starts `delayMs` after the previous action, so it can hit during or between migrations. */
 export type Fault = { readonly delayMs: number } & (
   | { readonly kind: 'agent'; readonly member: string }
   | { readonly kind: 'cut'; readonly member: string; readonly other: string | undefined; readonly seconds: number }
   | { readonly kind: 'power'; readonly member: string; readonly seconds: number }
 );
 
-/** Of a hundred actions. */
+/** Percent of all actions; the rest are migrations. */
 const SHARES = { agent: 7, cut: 7, power: 4 } as const;
 const LONGEST_DELAY_MS = 10_000;
-/** Shorter than what a host may be silent (120 s) by far, since an emulated room on a busy machine is slow to speak again. */
+/** Far below `lost-ttl` (120 s), because emulated PCs on a busy host take long to reconnect. */
 const CUT_SECONDS = [2, 20] as const;
 const OFF_SECONDS = [1, 30] as const;
 
-/** The same for the same seed, however long the jobs and moves of one run take. */
+/** Yields actions forever. The sequence depends only on the seed, not on the timing of a run. */
 export function* actions(stage: Stage, seed: number): Generator<Action, never> {
   const random = seededRandom(seed);
   for (;;) yield nextAction(stage, random);
@@ -47,14 +48,14 @@ function nextAction(stage: Stage, random: () => number): Action {
   return { kind: 'cut', ...cable(stage, random), seconds: between(CUT_SECONDS, random), delayMs };
 }
 
-/** A member's link to all others, or that between two. */
+/** Picks a link to cut: between two members, or between one and all others. */
 function cable({ home, nodes }: Stage, random: () => number): { member: string; other: string | undefined } {
   const member = pick(nodes, random);
   const others = [undefined, home, ...nodes.filter((one) => one !== member)];
   return { member, other: pick(others, random) };
 }
 
-/** The jobs of one slot, one after the other. */
+/** Yields the successive jobs of one slot. */
 export function* jobsOf(slot: number, seed: number): Generator<JobPlan, never> {
   const random = seededRandom(seed + 7919 * (slot + 1));
   for (let nth = 1; ; nth++) {
@@ -64,7 +65,7 @@ export function* jobsOf(slot: number, seed: number): Generator<JobPlan, never> {
   }
 }
 
-/** Where a job goes that is on `from`: to where it was to go, or to the next one. */
+/** Returns `to`, or the member after it if the job is already there. */
 export function destination({ home, nodes }: Stage, to: string, from: string): string {
   const members = [home, ...nodes];
   if (to !== from) return to;

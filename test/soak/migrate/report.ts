@@ -1,17 +1,18 @@
+// Summarises a run of `plumpos soak migrate` as JSON and as text.
 import type { MoveResult } from './move-result.ts';
 import type { Verdict } from './verdict.ts';
 
-/** All that happened in a soak. */
+/** Everything that a run observed. */
 export interface Tally {
   readonly moves: MoveResult[];
   readonly verdicts: Verdict[];
-  /** How often each kind of fault was made. */
+  /** The number of injected faults by kind. */
   readonly faults: Record<string, number>;
-  /** Of jobs that are over, what is still somewhere. */
+  /** Resources that ended jobs left on the members. */
   readonly leftOver: string[];
 }
 
-/** What `plumpos soak migrate --json` prints. */
+/** The output of `plumpos soak migrate --json`. */
 export interface SoakReport {
   readonly seed: number;
   readonly seconds: number;
@@ -51,7 +52,6 @@ export function reportOf(tally: Tally, seed: number, seconds: number): SoakRepor
   };
 }
 
-/** For people. */
 export function reportText(report: SoakReport): string {
   const { moves, jobs, freezeMs, totalMs } = report;
   const seconds = ({ p50, p99 }: Percentiles) => `p50 ${(p50 / 1000).toFixed(1)} s, p99 ${(p99 / 1000).toFixed(1)} s`;
@@ -77,7 +77,7 @@ function counted(moves: readonly { readonly cause: string }[]): Record<string, n
   return counts;
 }
 
-/** By nearest rank; 0 of nothing. */
+/** Uses the nearest-rank method, and returns 0 for an empty list. */
 function percentiles(values: readonly number[]): Percentiles {
   const sorted = values.toSorted((a, b) => a - b);
   const at = (share: number) => Math.round(sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0);

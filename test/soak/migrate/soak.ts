@@ -1,3 +1,4 @@
+// Drives `plumpos soak migrate`: keeps the job slots filled, and executes the planned migrations and faults.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 import { breakRoom, faultText } from './break-room.ts';
@@ -8,28 +9,28 @@ import { actions, destination, type Fault, jobsOf, type Stage } from './plan.ts'
 import type { Tally } from './report.ts';
 import { judge } from './verdict.ts';
 
-/** As many as a member does by itself. */
+/** Matches the agent's default limit of concurrent migrations. */
 const MOVES_AT_ONCE = 2;
-/** Asked while something is broken; the others wait until it is mended. */
+/** Migrations requested during one fault. Further ones wait for the repair. */
 const MOVES_IN_A_FAULT = 5;
 const POLL_INTERVAL_MS = 3000;
 const STEP_MS = 300;
-/** A job that cannot be asked to move for so long is passed over. */
+/** A migration is skipped and counted as failed if its job is not ready within this time. */
 const READY_SECONDS = 300;
-/** After the last move: whoever has not ended then never will. */
+/** A job that is still running this long after the last migration counts as lost. */
 const LAST_SECONDS = 900;
 
 export interface SoakOptions {
   readonly stage: Stage;
   readonly seed: number;
-  /** Moves that are asked for. */
+  /** The number of migrations to request. */
   readonly count: number;
   readonly signal: AbortSignal;
-  /** Told in one line each, while it goes on. */
+  /** Logs one line of progress. */
   readonly say: (text: string) => void;
 }
 
-/** Jobs, moves and faults in a room, until so many moves were asked and every job has its verdict. */
+/** One run. It ends when all migrations have been requested and every job has a verdict. */
 export class Soak {
   readonly tally: Tally = { moves: [], verdicts: [], faults: {}, leftOver: [] };
   readonly #options: SoakOptions;
@@ -73,7 +74,7 @@ export class Soak {
     for (const job of stuck) await this.#conclude(job);
   }
 
-  /** Sees how the jobs are, and has one in each slot, until the soak closes and none is left. */
+  /** Polls the jobs and replaces those that have ended, until the run is closing and all slots are empty. */
   async #keepJobs(): Promise<void> {
     while (!this.#closing || this.#slots.some((job) => job !== undefined)) {
       await this.#look();
@@ -88,7 +89,7 @@ export class Soak {
     }
   }
 
-  /** @returns whether the agent at home answered */
+  /** Updates the jobs from a snapshot, and returns whether home's agent answered. */
   async #look(): Promise<boolean> {
     const look = await this.#head.look();
     for (const job of this.#slots) job?.see(look);
@@ -164,7 +165,7 @@ export class Soak {
     );
   }
 
-  /** Whoever may be on a member now may be gone with it. */
+  /** Records that every job that may be on this member may be lost with it. */
   #note(member: string): void {
     for (const job of this.#slots) job?.losesPower(member);
   }

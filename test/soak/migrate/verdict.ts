@@ -1,36 +1,37 @@
+// Judges a finished soak job by comparing its status, output and file with its plan.
 import { type JobPlan, KINDS, numbers, rightOutput } from './kinds.ts';
 
-/** What is known of a job in the end. */
+/** The observed result of a job. */
 export interface Outcome {
-  /** As its shell saw it; missing: it never ended. */
+  /** The exit status that its shell saw; undefined if it never ended. */
   readonly status: number | undefined;
-  /** Lines. */
+  /** The lines of stdout and stderr. */
   readonly out: readonly string[];
   readonly err: readonly string[];
-  /** What the program appended to its file. */
+  /** The lines that the program appended to its file. */
   readonly seen: readonly string[];
-  /** Members whose power was cut while they held it. */
+  /** Members that lost power while they may have held the job. */
   readonly killedHosts: readonly string[];
 }
 
-/** `right`: as if nothing had happened. `gone`: its host lost its power, and it says so. */
+/** `right`: the expected result. `gone`: the job ended with 125 and named a host that lost power. */
 export type Verdict = { readonly fate: 'right' | 'gone' } | { readonly fate: 'lost' | 'doubled'; readonly why: string };
 
 const LOST_STATUS = 125;
 
-/** Exactly one outcome, and the right one? */
+/** Checks that the job ran exactly once and ended in an allowed way. */
 export function judge(plan: JobPlan, outcome: Outcome): Verdict {
   const { status, out, err, seen } = outcome;
   const twice = firstTwice(out) ?? firstTwice(seen);
   if (twice !== undefined) return { fate: 'doubled', why: `'${twice}' is there twice` };
-  if (status === undefined) return lost('it has not ended');
+  if (status === undefined) return lost('the job did not end');
   const rightSeen = KINDS[plan.kind].witness ? numbers(plan.ticks) : [];
   const wrong = difference(rightOutput(plan.ticks), out) ?? difference(rightSeen, seen);
   if (status === KINDS[plan.kind].status)
     return wrong === undefined ? { fate: 'right' } : lost(`${wrong}, with the right status`);
   if (status !== LOST_STATUS) return lost(`status ${status}: ${err.join(' ')}`);
   const named = outcome.killedHosts.some((host) => err.some((line) => new RegExp(`\\b${host}\\b`).test(line)));
-  if (!named) return lost(`given up, though no host of its own lost its power: ${err.join(' ')}`);
+  if (!named) return lost(`status 125 without a power cut of its host: ${err.join(' ')}`);
   if (!isBeginning(rightOutput(plan.ticks), out)) return lost('wrong output before its host lost its power');
   return { fate: 'gone' };
 }
@@ -46,10 +47,10 @@ function firstTwice(lines: readonly string[]): string | undefined {
 function difference(right: readonly string[], lines: readonly string[]): string | undefined {
   const at = right.findIndex((line, index) => lines[index] !== line);
   if (at >= 0) return `line ${at + 1} is '${lines[at] ?? ''}' instead of '${right[at]}'`;
-  return lines.length > right.length ? `'${lines[right.length]}' is too much` : undefined;
+  return lines.length > right.length ? `unexpected extra line '${lines[right.length]}'` : undefined;
 }
 
-/** The last line may be torn. */
+/** Whether `lines` is a prefix of the expected lines. The last line may be truncated. */
 function isBeginning(right: readonly string[], lines: readonly string[]): boolean {
   const last = lines.at(-1) ?? '';
   const whole = lines.slice(0, -1);

@@ -1,3 +1,4 @@
+// Tests the job arrivals, idle tracking and pass criteria of `plumpos soak balance`.
 import test from 'ava';
 import type { JobView } from '#runtime/model/job.ts';
 import { arrivals } from '../../soak/balance/arrivals.ts';
@@ -11,7 +12,7 @@ const seen = (counts: Readonly<Record<string, readonly [running: number, leaving
     Object.entries(counts).map(([name, [running, leaving = 0]]) => [name, { cpus: 1, running, leaving }]),
   );
 
-test('the jobs of a soak follow from its seed, each with a name of its own, and most of them compute', (t) => {
+test('job arrivals depend only on the seed, have unique ids and are mostly CPU-bound', (t) => {
   const first = (seed: number) => {
     const coming = arrivals(seed);
     return Array.from({ length: 50 }, () => coming.next().value);
@@ -24,7 +25,7 @@ test('the jobs of a soak follow from its seed, each with a name of its own, and 
   t.true(busy > 0.5 && busy < 0.9, `${busy}`);
 });
 
-test('a member is idle while another has two jobs for each CPU, and only so long', (t) => {
+test('idle time counts only while another member has two jobs per CPU', (t) => {
   const watch = new IdleWatch();
   watch.see(10, seen({ head: [2], n1: [1], n2: [0] }));
   watch.see(14, seen({ head: [2], n1: [1], n2: [0] }));
@@ -35,10 +36,10 @@ test('a member is idle while another has two jobs for each CPU, and only so long
   t.deepEqual(watch.longest, { member: 'n2', seconds: 4 });
   watch.see(40, seen({ head: [2], n1: [0, 1], n2: [1] }));
   watch.see(50, seen({ head: [2], n1: [0, 1], n2: [1] }));
-  t.is(watch.longest.seconds, 4, 'what leaves n1 keeps it busy');
+  t.is(watch.longest.seconds, 4, 'n1 is not idle while a job is migrating away from it');
 });
 
-test('what computes is known by its kind, what moves is still where it comes from, and other jobs do not count', (t) => {
+test('only CPU-bound soak jobs count as load, and a migrating job counts on its source', (t) => {
   const plan = (id: string, kind: JobPlan['kind']): [string, JobPlan] => [id, { id, kind, ticks: 9, where: '--best' }];
   const live = new Map([plan('b1', 'awk'), plan('b2', 'awk'), plan('b3', 'shell')]);
   const job = (pid: number, host: string, state: string) => ({ pid, host, state }) as JobView;
@@ -60,13 +61,13 @@ test('what computes is known by its kind, what moves is still where it comes fro
 const move = (id: string, atS: number, why?: string) =>
   ({ id, at: 1000 * atS, totalMs: 5000, ...(why === undefined ? {} : { why }) }) as const;
 
-test('moves are counted job by job, in any minute', (t) => {
+test('moves are counted per job in a sliding window of one minute', (t) => {
   t.is(mostInAMinute([]), 0);
   t.is(mostInAMinute([move('a', 0), move('b', 1), move('a', 59), move('a', 119), move('b', 90)]), 2);
   t.is(mostInAMinute([move('a', 0), move('a', 30), move('a', 59.9)]), 3);
 });
 
-test('a soak fails by a third move, by idleness longer than two periods and a move, and by one wrong result', (t) => {
+test('the balance soak fails on a third move in a minute, a long idle period or a wrong result', (t) => {
   const idle = new IdleWatch();
   idle.see(0, seen({ n1: [2], n2: [0] }));
   idle.see(7, seen({ n1: [2], n2: [0] }));
@@ -76,7 +77,7 @@ test('a soak fails by a third move, by idleness longer than two periods and a mo
   t.is(
     reportText(report),
     `moves    1 for load, 1 for memory; 2 of one job in a minute at most; the slowest took 5.0 s
-idle     while another was crowded: n2 for 7.0 s (7.0 s are let pass)
+idle     while another was crowded: n2 for 7.0 s (limit 7.0 s)
 jobs     1 right, 0 gone, 0 lost, 0 doubled
 seed 7, 1800 s
 `,

@@ -1,3 +1,4 @@
+// Tests the coverage of the fault table and its grouping into rounds.
 import test from 'ava';
 import { ownBlow } from '../../helpers/faulty-move/trial.ts';
 import { allCases, type Case, shuffled } from '../../soak/faults/cases.ts';
@@ -10,11 +11,11 @@ const named = (name: string): Case => {
   return found;
 };
 
-test('every case has a name of its own, by which it can be run again', (t) => {
+test('fault case names are unique', (t) => {
   t.is(new Set(cases.map(({ name }) => name)).size, cases.length);
 });
 
-test('at every message of a move each member is killed, loses its power, and is cut off from each other, before it and at its answer', (t) => {
+test('the table has agent kills, power cuts and link cuts before and after every migration request', (t) => {
   const steps = [
     'reserve',
     'quiet',
@@ -38,7 +39,7 @@ test('at every message of a move each member is killed, loses its power, and is 
       for (const moment of ['', '.done']) t.truthy(named(`${phase}${moment}: ${fault}`), `${phase} ${fault}`);
 });
 
-test('a job may be gone only with the machine that holds it, before and after the decision, or with its home', (t) => {
+test('a case allows a lost job only if its owner or its home fails', (t) => {
   const fate = (name: string) => named(name).fate;
   t.deepEqual(fate('host.prepared.done: power n1'), { mayBeLost: 'n1' });
   t.is(fate('host.prepared.done: power n2'), 'whole');
@@ -54,13 +55,13 @@ test('a job may be gone only with the machine that holds it, before and after th
   t.true(mayBeGone.every(({ blow, name }) => ['power', 'reboot'].includes(blow.kind) || name === 'away: cut n1 90 s'));
 });
 
-test('only a cut that shall end a job is longer than its host may be silent', (t) => {
+test('only the cut that is meant to end a job exceeds its lost-ttl', (t) => {
   const patient = cases.filter(({ options, blow }) => blow.kind === 'cut' && options === '--lost-ttl 20m');
   t.is(patient.length, cases.filter(({ blow }) => blow.kind === 'cut').length - 1);
   t.is(named('away: cut n1 90 s').options, '--lost-ttl 30s');
 });
 
-test('an agent fails by itself where it comes to the place, and holds where something else is to fail', (t) => {
+test('an agent injects its own failure at the fault point, and pauses for any other fault', (t) => {
   t.is(ownBlow(named('host.dump: agent n1')), 'kill');
   t.is(ownBlow(named('host.restore.done: power n2')), 'power');
   t.is(ownBlow(named('host.restore: criu n2 0.5 s')), 'criu 0.5');
@@ -68,14 +69,14 @@ test('an agent fails by itself where it comes to the place, and holds where some
     t.is(ownBlow(named(name)), undefined, name);
 });
 
-test('the order follows from the seed, and no case is left out', (t) => {
+test('shuffling depends only on the seed and keeps every case', (t) => {
   const names = (seed: number) => shuffled(cases, seed).map(({ name }) => name);
   t.deepEqual(names(7), names(7));
   t.notDeepEqual(names(7), names(8));
   t.deepEqual(names(7).toSorted(), cases.map(({ name }) => name).toSorted());
 });
 
-test('one failure comes for up to three cases, whose moves hold in the order of their moments; none is left out', (t) => {
+test('rounds cover every case, with up to three cases of one fault in table order', (t) => {
   const rounds = together(cases);
   const names = (all: readonly Case[]) => all.map(({ name }) => name).toSorted();
   t.deepEqual(names(rounds.flat()), names(cases));
@@ -89,7 +90,7 @@ test('one failure comes for up to three cases, whose moves hold in the order of 
   }
 });
 
-test('a case whose move cannot wait for others is played alone', (t) => {
+test('a case whose migration cannot pause beside others runs alone', (t) => {
   const alone = together(cases).filter(({ length }) => length === 1);
   const names = new Set(alone.flat().map(({ name }) => name));
   for (const name of [

@@ -1,3 +1,4 @@
+// Tests the progress lines and the report of `plumpos soak faults`.
 import test from 'ava';
 import { lineOf, reportOf, reportText, type Result } from '../../soak/faults/report.ts';
 
@@ -19,10 +20,10 @@ const hung: Result = {
   seconds: 900,
   moved: undefined,
   status: undefined,
-  wrong: [{ kind: 'hangs', text: 'it hangs' }],
+  wrong: [{ kind: 'hangs', text: 'timed out after 900 s' }],
 };
 
-test('a line tells how a case went, and what is wrong', (t) => {
+test('the line of a case shows its result and its violations', (t) => {
   t.is(lineOf(right), 'ok      host.dump: agent n1 (61 s, not moved)');
   t.is(lineOf(gone), 'ok      away: power n1 (80 s, gone with its host)');
   t.is(
@@ -32,7 +33,7 @@ test('a line tells how a case went, and what is wrong', (t) => {
   );
 });
 
-test('the report counts cases, not what is wrong in each, and names those that failed', (t) => {
+test('the fault report counts cases rather than violations, and names the failed ones', (t) => {
   const report = reportOf([right, gone, bad, hung], 7, 1140.4);
   t.like(report, {
     seed: 7,

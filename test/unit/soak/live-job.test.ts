@@ -1,3 +1,4 @@
+// Tests how `plumpos soak migrate` tracks the location and readiness of a job.
 import test from 'ava';
 import type { JobView } from '#runtime/model/job.ts';
 import type { Look } from '../../soak/migrate/jobs-on-head.ts';
@@ -16,7 +17,7 @@ function seen(view: Partial<JobView>): LiveJob {
   return job;
 }
 
-test('a job may have been on a member that lost its power when it was there, on its way, or nobody knows', (t) => {
+test('a job may be on a member if that is its host, it is in transit, or its host is unknown', (t) => {
   t.true(new LiveJob(plan).mayBeOn('n2'));
   t.true(seen({}).mayBeOn('n1'));
   t.false(seen({}).mayBeOn('n2'));
@@ -27,13 +28,13 @@ test('a job may have been on a member that lost its power when it was there, on 
   t.false(asked.mayBeOn('n3'));
 });
 
-test('only a job that runs, and that nobody moves, is asked to move', (t) => {
+test('only a running job that is not migrating is ready for a migration', (t) => {
   t.false(new LiveJob(plan).ready);
   t.true(seen({}).ready);
   t.false(seen({ state: 'moving' }).ready);
   const job = seen({});
   job.see({ jobs: undefined, pids: {}, ended: new Set() });
-  t.true(job.ready, 'an agent that does not answer changes nothing');
+  t.true(job.ready, 'a snapshot without an answer from the agent keeps the last state');
   job.see({ jobs: [], pids: { 's0-1': 7 }, ended: new Set(['s0-1']) });
   t.false(job.ready);
 });

@@ -1,3 +1,4 @@
+// Tests the seeded plan of `plumpos soak migrate`.
 import test from 'ava';
 import { type Action, actions, destination, jobsOf } from '../../soak/migrate/plan.ts';
 
@@ -7,7 +8,7 @@ function first(count: number, seed: number): Action[] {
   return actions(stage, seed).take(count).toArray();
 }
 
-test('the same seed makes the same choices, another one others', (t) => {
+test('the plan repeats for the same seed and differs for another', (t) => {
   t.deepEqual(first(200, 7), first(200, 7));
   t.notDeepEqual(first(200, 7), first(200, 8));
   t.deepEqual(jobsOf(2, 7).take(50).toArray(), jobsOf(2, 7).take(50).toArray());
@@ -23,7 +24,7 @@ test('the same seed makes the same choices, another one others', (t) => {
   );
 });
 
-test('most of what is done are moves, of all jobs to all members; the power of home is never cut', (t) => {
+test("most actions are moves, they cover all jobs and members, and home's power is never cut", (t) => {
   const all = first(5000, 1);
   const moves = all.filter((action) => action.kind === 'move');
   t.true(moves.length > 3500 && moves.length < 4500, `${moves.length} moves`);
@@ -50,13 +51,13 @@ test('most of what is done are moves, of all jobs to all members; the power of h
   t.false(all.some((action) => action.kind === 'cut' && action.member === action.other));
 });
 
-test('every job has a name of its own, and all kinds come', (t) => {
+test('planned jobs have unique ids and cover all kinds', (t) => {
   const jobs = [0, 1, 2].flatMap((slot) => jobsOf(slot, 3).take(60).toArray());
   t.is(new Set(jobs.map(({ id }) => id)).size, jobs.length);
   t.is(new Set(jobs.map(({ kind }) => kind)).size, 8);
 });
 
-test('a job that is already where it was to go goes to the next member', (t) => {
+test('a job that is already on its planned target moves to the next member', (t) => {
   t.is(destination(stage, 'n2', 'n1'), 'n2');
   t.is(destination(stage, 'n1', 'n1'), 'n2');
   t.is(destination(stage, 'n2', 'n2'), 'head');

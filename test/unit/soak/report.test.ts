@@ -1,3 +1,4 @@
+// Tests the classification of migrations and the report of `plumpos soak migrate`.
 import test from 'ava';
 import { moveResult } from '../../soak/migrate/move-result.ts';
 import { reportOf, reportText, type Tally } from '../../soak/migrate/report.ts';
@@ -5,7 +6,7 @@ import { reportOf, reportText, type Tally } from '../../soak/migrate/report.ts';
 const done = (frozenMs: number, totalMs: number) =>
   ({ kind: 'done', from: 'n1', to: 'n2', frozenMs, totalMs }) as const;
 
-test('what migrate printed is a move done, refused or failed, and equal causes are one', (t) => {
+test('migrate output is classified as done, refused or failed, with numbers removed from the cause', (t) => {
   const stdout = '{"id":"0123abcd","pid":7,"from":"n1","to":"n2","bytes":5,"frozenMs":700,"totalMs":9000}\n';
   t.deepEqual(moveResult({ status: 0, stdout, stderr: '' }), done(700, 9000));
   const failed = (stderr: string, status = 1) => moveResult({ status, stdout: '', stderr });
@@ -21,7 +22,7 @@ test('what migrate printed is a move done, refused or failed, and equal causes a
   t.deepEqual(failed('', 255), { kind: 'failed', cause: 'status 255' });
 });
 
-test('the report counts moves by their causes, and jobs by their fates', (t) => {
+test('the report counts moves by cause and jobs by verdict', (t) => {
   const tally: Tally = {
     moves: [
       ...Array.from({ length: 100 }, (_, index) => done(index + 1, 10 * (index + 1))),
@@ -61,7 +62,7 @@ seed 7, 61 s
   );
 });
 
-test('a soak in which nothing moved has a report, too', (t) => {
+test('a run without moves reports zeros', (t) => {
   const { freezeMs, moves } = reportOf({ moves: [], verdicts: [], faults: {}, leftOver: [] }, 1, 0);
   t.deepEqual({ freezeMs, moves }, { freezeMs: { p50: 0, p99: 0 }, moves: { done: 0, refused: 0, failed: 0 } });
 });

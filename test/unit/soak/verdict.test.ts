@@ -1,3 +1,4 @@
+// Tests the verdicts on soak jobs: right, gone, lost and doubled.
 import test from 'ava';
 import type { JobPlan } from '../../soak/migrate/kinds.ts';
 import { judge, type Outcome } from '../../soak/migrate/verdict.ts';
@@ -19,12 +20,12 @@ const gone: Outcome = {
 };
 const fateOf = (outcome: Outcome, of = plan) => judge(of, outcome).fate;
 
-test('a job that ended as if nothing had happened is right', (t) => {
+test('a job with the expected output and status is right', (t) => {
   t.is(fateOf(whole), 'right');
   t.is(fateOf({ ...whole, status: 0, seen: [] }, { ...plan, kind: 'stream' }), 'right');
 });
 
-test('a number that is there twice was counted by two', (t) => {
+test('a job that repeats a number is doubled', (t) => {
   t.deepEqual(judge(plan, { ...whole, out: ['1', '2', '2', '3', '4', 'whole'] }), {
     fate: 'doubled',
     why: "'2' is there twice",
@@ -33,7 +34,7 @@ test('a number that is there twice was counted by two', (t) => {
   t.is(fateOf({ ...gone, seen: ['1', '2', '1'] }), 'doubled');
 });
 
-test('another status, another output, something missing or no end is a lost job', (t) => {
+test('a job with a wrong status, wrong output or no end is lost', (t) => {
   t.is(fateOf({ ...whole, status: 5 }), 'lost');
   t.is(fateOf({ ...whole, status: undefined }), 'lost');
   t.is(fateOf({ ...whole, out: ['1', '2', '4', 'whole'] }), 'lost');
@@ -42,7 +43,7 @@ test('another status, another output, something missing or no end is a lost job'
   t.is(fateOf({ ...whole, seen: ['1', '2', '3'] }), 'lost');
 });
 
-test('125 is right only when it names a host whose power was cut while it held the job', (t) => {
+test('status 125 is accepted only if it names a host that lost power while it held the job', (t) => {
   t.is(fateOf(gone), 'gone');
   t.is(fateOf({ ...gone, killedHosts: [] }), 'lost');
   t.is(fateOf({ ...gone, killedHosts: ['n1'] }), 'lost');
@@ -50,7 +51,7 @@ test('125 is right only when it names a host whose power was cut while it held t
   t.is(fateOf({ ...gone, err: ['plumpos run: its host n22 was rebooted'] }), 'lost');
 });
 
-test('what such a job wrote before must be right; its last line may be torn', (t) => {
+test('a job that is gone must have printed a correct prefix, whose last line may be truncated', (t) => {
   t.is(fateOf({ ...gone, out: [] }), 'gone');
   t.is(fateOf({ ...gone, out: ['1', '3'] }), 'lost');
   t.is(fateOf({ ...gone, out: ['1', '2', '3', '4', 'who'] }), 'gone');
