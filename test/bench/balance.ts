@@ -9,10 +9,10 @@ import { cpu } from './balance/cpu.ts';
 import { detection } from './balance/detection.ts';
 import { makespan } from './balance/makespan.ts';
 import { shares } from './balance/shares.ts';
-import { benchValues } from './bench-values.ts';
+import { parseBenchOptions } from './bench-options.ts';
 
 const SIZES = [14, 100, 200, 400, 800, 1600, 3200, 6400, 10_000];
-/** The largest cluster on which the MOSIX rule is simulated. On larger ones it cannot converge within the time limit. */
+/** The MOSIX rule is not simulated on larger clusters, where it cannot converge within the time limit. */
 const MAX_MOSIX = 400;
 
 const OPTIONS = {
@@ -21,10 +21,9 @@ const OPTIONS = {
   seed: { type: 'integer', min: 0, default: 1, help: 'seed of the simulator' },
 } as const;
 
-const values = await benchValues({
+const values = await parseBenchOptions({
   name: 'balance',
-  summary:
-    'compare the balancer with the MOSIX rule and GNU parallel, and failure detection with serf',
+  summary: 'compare the balancer with the MOSIX rule and GNU parallel, and failure detection with serf',
   options: OPTIONS,
 });
 console.log(`host: ${cpus().length} × ${cpus()[0]?.model}, load ${loadavg()[0]?.toFixed(1)}\n`);
@@ -57,7 +56,7 @@ function growth(): void {
     '| members/jobs | rule | balanced | moves (least) | hops | B/s each | worst sent | worst received | took |',
   );
   console.log('|---|---|---|---|---|---|---|---|---|');
-  for (const size of SIZES.filter((one) => one <= values.most)) {
+  for (const size of SIZES.filter((candidate) => candidate <= values.most)) {
     const scenario = allOnOne(size, 4 * size);
     row(scenario, 'PlumpOS', playOurs);
     if (size <= MAX_MOSIX) row(scenario, 'MOSIX', playMosix);

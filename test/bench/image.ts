@@ -4,9 +4,9 @@ import { hostText } from './host-text.ts';
 import { agentIdle } from './image/agent-idle.ts';
 import { measureBuilds } from './image/builds.ts';
 import { installerTime } from './image/installer.ts';
-import { leastRam } from './image/least-ram.ts';
-import { benchTools, joinTime, type Took } from './image/machines.ts';
-import { benchValues } from './bench-values.ts';
+import { findMinRam } from './image/min-ram.ts';
+import { benchTools, joinTime, type Timing } from './image/machines.ts';
+import { parseBenchOptions } from './bench-options.ts';
 
 const PARTS = ['builds', 'ram', 'paths', 'installer', 'agent'] as const;
 const OPTIONS = {
@@ -27,14 +27,14 @@ const PATHS: readonly (readonly [string, Partial<BootRequest>])[] = [
 ];
 
 const stop = new AbortController();
-const values = await benchValues({
+const values = await parseBenchOptions({
   name: 'image',
   summary: "measure the image's size, build time, minimum RAM and boot time",
   options: OPTIONS,
 });
 const wanted = (part: (typeof PARTS)[number]) => values.only.length === 0 || values.only.includes(part);
 const tools = await benchTools(stop.signal);
-const ourTimes = new Map<string, Took>();
+const ourTimes = new Map<string, Timing>();
 
 console.log('| measured | value | aim |\n|---|---|---|');
 row('host', hostText());
@@ -57,24 +57,24 @@ async function builds(): Promise<void> {
 }
 
 async function ram(): Promise<void> {
-  row('least RAM that joins, CD', `${await leastRam(tools, 'cd', [64, 192])} MB`, '112 MB');
-  row('least RAM that joins, PXE', `${await leastRam(tools, 'pxe', [128, 320])} MB`, '192 MB');
+  row('least RAM that joins, CD', `${await findMinRam(tools, 'cd', [64, 192])} MB`, '112 MB');
+  row('least RAM that joins, PXE', `${await findMinRam(tools, 'pxe', [128, 320])} MB`, '192 MB');
 }
 
 async function paths(): Promise<void> {
-  for (const [title, wish] of PATHS) {
-    const best = await quickest(title, () => joinTime(tools, wish));
-    ourTimes.set(wish.medium ?? 'cd', ourTimes.get(wish.medium ?? 'cd') ?? best);
-    row(`power-on to joined: ${title}`, tookText(best));
+  for (const [title, overrides] of PATHS) {
+    const best = await fastestOf(title, () => joinTime(tools, overrides));
+    ourTimes.set(overrides.medium ?? 'cd', ourTimes.get(overrides.medium ?? 'cd') ?? best);
+    row(`power-on to joined: ${title}`, timingText(best));
   }
 }
 
 /** Compares our BIOS boot with the Debian installer on the same QEMU, reusing the times from `paths` if it ran. */
 async function installer(): Promise<void> {
   for (const medium of ['kernel', 'pxe'] as const) {
-    const own = ourTimes.get(medium) ?? (await quickest(medium, () => joinTime(tools, { medium, memoryMB: 768 })));
-    const other = await quickest(`installer, ${medium}`, () => installerTime(tools, medium, stop.signal));
-    row(`Debian installer to its first screen, ${medium}`, tookText(other));
+    const own = ourTimes.get(medium) ?? (await fastestOf(medium, () => joinTime(tools, { medium, memoryMB: 768 })));
+    const other = await fastestOf(`installer, ${medium}`, () => installerTime(tools, medium, stop.signal));
+    row(`Debian installer to its first screen, ${medium}`, timingText(other));
     const ratio = `${(own.seconds / other.seconds).toFixed(2)} (CPU ${(own.cpuSeconds / other.cpuSeconds).toFixed(2)})`;
     row(`ours as a ratio to it, ${medium}`, ratio, '≤ 1');
   }
@@ -93,24 +93,24 @@ async function agent(): Promise<void> {
 }
 
 /** Returns the minimum of each figure over several runs, because interference only ever adds time. */
-async function quickest(title: string, measure: () => Promise<Took>): Promise<Took> {
-  const all: Took[] = [];
+async function fastestOf(title: string, measure: () => Promise<Timing>): Promise<Timing> {
+  const all: Timing[] = [];
   for (let i = 0; i < values.runs; i++) {
     all.push(await measure());
-    console.error(`  ${title}: ${tookText(all.at(-1) as Took)}`);
+    console.error(`  ${title}: ${timingText(all.at(-1) as Timing)}`);
   }
   return {
-    seconds: Math.min(...all.map((one) => one.seconds)),
-    cpuSeconds: Math.min(...all.map((one) => one.cpuSeconds)),
+    seconds: Math.min(...all.map((timing) => timing.seconds)),
+    cpuSeconds: Math.min(...all.map((timing) => timing.cpuSeconds)),
   };
 }
 
-function row(what: string, value: string, aim = ''): void {
-  console.log(`| ${what} | ${value} | ${aim} |`);
+function row(what: string, value: string, goal = ''): void {
+  console.log(`| ${what} | ${value} | ${goal} |`);
 }
 
-function tookText(one: Took): string {
-  return `${seconds(one.seconds)} (${one.cpuSeconds.toFixed(1)} s of CPU)`;
+function timingText(timing: Timing): string {
+  return `${seconds(timing.seconds)} (${timing.cpuSeconds.toFixed(1)} s of CPU)`;
 }
 
 function seconds(value: number): string {

@@ -3,8 +3,8 @@ import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { Mix } from './balance/mix.ts';
 import { reportOf, reportText } from './balance/report.ts';
-import { roomOf } from './common/room.ts';
-import { reported, runSoak, teller } from './common/soak-program.ts';
+import { openSoakLab } from './common/soak-lab.ts';
+import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
 
 const HOME = 'head';
 
@@ -28,15 +28,15 @@ const balanceSoak = defineVerb({
   async run({ values, io }) {
     const seed = values.seed ?? Math.floor(Math.random() * 2 ** 31);
     const nodes = Array.from({ length: values.nodes }, (_, index) => `n${index + 1}`);
-    const { seconds, say } = teller(io);
+    const { seconds, say } = progressLog(io);
     say(`seed ${seed}`);
-    await using lab = await roomOf(nodes, io);
+    await using lab = await openSoakLab(nodes, io);
     await lab.on(HOME, 'plumpos', 'ctl', 'nostay');
     const { signal } = io;
     const mix = new Mix(lab, { home: HOME, seed, seconds: values.minutes * 60, jobs: values.jobs, signal, say });
-    const report = await reported(() => mix.run(), {
+    const report = await runAndReport(() => mix.run(), {
       report: () => reportOf(mix.tally, seed, seconds()),
-      print: (seen) => io.out(values.json ? `${JSON.stringify(seen)}\n` : reportText(seen)),
+      print: (result) => io.out(values.json ? `${JSON.stringify(result)}\n` : reportText(result)),
     });
     return report.failed.length > 0 ? EXIT.failed : EXIT.done;
   },

@@ -1,12 +1,12 @@
 // `plumpos soak faults`: injects every fault in every phase of a migration, on virtual PCs.
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
-import { roomOf } from './common/room.ts';
-import { reported, runSoak, teller } from './common/soak-program.ts';
+import { openSoakLab } from './common/soak-lab.ts';
+import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
 import { allCases, shuffled } from './faults/cases.ts';
 import { lineOf, reportOf, reportText, type Result } from './faults/report.ts';
 import { runRounds } from './faults/run-cases.ts';
-import { together } from './faults/together.ts';
+import { groupIntoRounds } from './faults/rounds.ts';
 
 const faultsSoak = defineVerb({
   name: 'soak faults',
@@ -43,7 +43,7 @@ const faultsSoak = defineVerb({
     list: { type: 'flag', help: 'print the names of the cases and exit' },
     json: { type: 'flag', help: 'print the report as one JSON object' },
   },
-  async run({ values: { only, count, skip, seed: wanted, list, json }, io }) {
+  async run({ values: { only, count, skip, seed: givenSeed, list, json }, io }) {
     const chosen = allCases().filter(({ name }) => name.includes(only ?? ''));
     if (chosen.length === 0)
       throw new PlumpError('PLUMP_USAGE', `no case has '${only}' in its name`, { hint: 'plumpos soak faults --list' });
@@ -52,11 +52,11 @@ const faultsSoak = defineVerb({
       io.out(json ? `${JSON.stringify(names)}\n` : `${names.join('\n')}\n`);
       return EXIT.done;
     }
-    const seed = wanted ?? Math.floor(Math.random() * 2 ** 31);
-    const rounds = shuffled(together(chosen), seed).slice(skip, count === undefined ? undefined : skip + count);
-    const { seconds, say } = teller(io);
+    const seed = givenSeed ?? Math.floor(Math.random() * 2 ** 31);
+    const rounds = shuffled(groupIntoRounds(chosen), seed).slice(skip, count === undefined ? undefined : skip + count);
+    const { seconds, say } = progressLog(io);
     say(`seed ${seed}, ${rounds.length} rounds of ${rounds.flat().length} cases`);
-    await using lab = await roomOf(['n1', 'n2'], io);
+    await using lab = await openSoakLab(['n1', 'n2'], io);
     const results: Result[] = [];
     const work = async () => {
       for await (const round of runRounds(rounds, { room: lab.folder, signal: io.signal, say })) {
@@ -64,9 +64,9 @@ const faultsSoak = defineVerb({
         for (const result of round) say(lineOf(result));
       }
     };
-    const report = await reported(work, {
+    const report = await runAndReport(work, {
       report: () => reportOf(results, seed, seconds()),
-      print: (seen) => io.out(json ? `${JSON.stringify(seen)}\n` : reportText(seen)),
+      print: (summary) => io.out(json ? `${JSON.stringify(summary)}\n` : reportText(summary)),
     });
     return report.failed.length > 0 ? EXIT.failed : EXIT.done;
   },

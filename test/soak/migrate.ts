@@ -2,8 +2,8 @@
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { leftOver } from '../helpers/left-over.ts';
-import { roomOf } from './common/room.ts';
-import { reported, runSoak, teller } from './common/soak-program.ts';
+import { openSoakLab } from './common/soak-lab.ts';
+import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
 import { reportOf, reportText } from './migrate/report.ts';
 import { Soak } from './migrate/soak.ts';
 
@@ -28,17 +28,17 @@ const migrateSoak = defineVerb({
     const seed = values.seed ?? Math.floor(Math.random() * 2 ** 31);
     const nodes = Array.from({ length: values.nodes }, (_, index) => `n${index + 1}`);
     const stage = { home: 'head', nodes, slots: values.jobs };
-    const { seconds, say } = teller(io);
+    const { seconds, say } = progressLog(io);
     say(`seed ${seed}`);
-    await using lab = await roomOf(nodes, io);
+    await using lab = await openSoakLab(nodes, io);
     const soak = new Soak(lab, { stage, seed, count: values.count, signal: io.signal, say });
     const work = async () => {
       await soak.run();
       soak.tally.leftOver.push(...(await leftOver(lab, stage)));
     };
-    const report = await reported(work, {
+    const report = await runAndReport(work, {
       report: () => reportOf(soak.tally, seed, seconds()),
-      print: (seen) => io.out(values.json ? `${JSON.stringify(seen)}\n` : reportText(seen)),
+      print: (result) => io.out(values.json ? `${JSON.stringify(result)}\n` : reportText(result)),
     });
     return report.lost + report.doubled > 0 ? EXIT.failed : EXIT.done;
   },

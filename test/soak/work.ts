@@ -4,8 +4,8 @@ import { defineVerb } from '#runtime/base/verb.ts';
 import { inPython, script } from '../helpers/job-scripts.ts';
 import { LabUnderTest } from '../helpers/lab.ts';
 import { upstreamTarball } from '../helpers/upstream-tarball.ts';
-import { roomOf } from './common/room.ts';
-import { runSoak, teller } from './common/soak-program.ts';
+import { openSoakLab } from './common/soak-lab.ts';
+import { runSoak, progressLog } from './common/soak-program.ts';
 
 const MEGABYTE = 1_000_000;
 
@@ -24,10 +24,10 @@ const workSoak = defineVerb({
     builds: { type: 'integer', value: 'N', min: 0, default: 3, help: 'number of distributed Lua builds' },
   },
   async run({ values: { megabytes, moves, builds }, io }) {
-    const { say } = teller(io);
-    await using room = await roomOf(['n1', 'n2'], io);
+    const { say } = progressLog(io);
+    await using soakLab = await openSoakLab(['n1', 'n2'], io);
     // A build takes minutes, so this second handle is tied to the signal: Ctrl-C must not wait for the build.
-    await using lab = new LabUnderTest(room.folder, io.signal);
+    await using lab = new LabUnderTest(soakLab.folder, io.signal);
     const asAlice = async (text: string) => {
       const end = await lab.as('head', 'alice', text);
       io.signal.throwIfAborted();
@@ -37,17 +37,17 @@ const workSoak = defineVerb({
     say(`${megabytes} MB, ${moves} moves`);
     const bytes = megabytes * MEGABYTE;
     const stream = `rm -f sent; touch over; ${inPython('stream.py', bytes, moves)}`;
-    const wrong: string[] = [];
-    const check = (what: string, printed: string, right: string) => {
+    const failed: string[] = [];
+    const check = (what: string, printed: string, expected: string) => {
       say(`${what}: ${printed.replaceAll('\n', ', ')}`);
-      if (printed !== right) wrong.push(what);
+      if (printed !== expected) failed.push(what);
     };
     check('stream', await asAlice(stream), `0 ${bytes} same`);
     if (builds > 0) await lab.ok('copy', await upstreamTarball('lua5.4'), 'head:/home/alice/lua.tar');
     for (let nth = 1; nth <= builds; nth++)
       check(`build ${nth}`, await asAlice(script('make.sh')), 'the same objects: 34\n3');
-    io.out(wrong.length === 0 ? 'all right\n' : `not right: ${wrong.join(', ')}\n`);
-    return wrong.length === 0 ? EXIT.done : EXIT.failed;
+    io.out(failed.length === 0 ? 'all right\n' : `not right: ${failed.join(', ')}\n`);
+    return failed.length === 0 ? EXIT.done : EXIT.failed;
   },
 });
 

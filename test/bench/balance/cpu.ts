@@ -45,13 +45,13 @@ export async function cpu(): Promise<void> {
   try {
     await wait(WARM_MS);
     const from = process.cpuUsage();
-    const begun = performance.now();
+    const startMs = performance.now();
     const heard = sockets.heard;
     await wait(WATCH_MS);
-    const passed = performance.now() - begun;
+    const elapsedMs = performance.now() - startMs;
     const { user, system } = process.cpuUsage(from);
-    const percent = (100 * (user + system)) / 1000 / passed / MEMBERS;
-    const datagrams = ((sockets.heard - heard) / MEMBERS / passed) * 1000;
+    const percent = (100 * (user + system)) / 1000 / elapsedMs / MEMBERS;
+    const datagrams = ((sockets.heard - heard) / MEMBERS / elapsedMs) * 1000;
     console.log('| measured | value | aim |\n|---|---|---|');
     console.log(`| host | ${hostText()} | |`);
     console.log(
@@ -64,11 +64,11 @@ export async function cpu(): Promise<void> {
   }
 }
 
-function balanceOf(index: number, sockets: Sockets, folder: string): MemberBalance {
+function balanceOf(index: number, sockets: Sockets, directory: string): MemberBalance {
   const clock = systemClock();
   const self = OVERLAYS[index] ?? '';
   const views = Array.from({ length: MEMBERS }, (_, other) => viewOf(other, index));
-  const guests = [1, 2].map((job) => guestOf(`${self} ${job}`, self, folder, clock.now()));
+  const guests = [1, 2].map((job) => guestOf(`${self} ${job}`, self, directory, clock.now()));
   const balance = new MemberBalance({
     self,
     members: () => views,
@@ -97,8 +97,8 @@ function viewOf(index: number, self: number): NodeView {
   return { ...memberEntry(index), state: 'alive', addresses: [], self: index === self, silentMs: 0 };
 }
 
-function guestOf(id: string, home: string, folder: string, since: number): Guest {
-  const { dir, base } = path.parse(folder);
+function guestOf(id: string, home: string, directory: string, since: number): Guest {
+  const { dir, base } = path.parse(directory);
   const want = { memoryBytes: 0, imageBytes: 0, cpuFlags: [] };
   const record = { state: 'running', want };
   const cgroup = new GuestCgroup(dir, base);

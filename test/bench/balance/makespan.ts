@@ -1,8 +1,8 @@
 // Compares the makespan of equal jobs on unequal PCs with the ideal and with GNU parallel.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { Head } from '../heads-room.ts';
-import { HeadsRoom } from '../heads-room.ts';
+import type { Head } from '../heads-lab.ts';
+import { HeadsLab } from '../heads-lab.ts';
 import { hostText } from '../host-text.ts';
 
 /**
@@ -21,17 +21,17 @@ const TRIAL_ROUNDS = 5_000_000;
 export async function makespan(): Promise<void> {
   const tools = await openTools('parallel', { env: process.env, notice: (text) => console.error(text) });
   const up = Object.entries(SPEEDS).flatMap(([name, speed]) => ['--speed', `${name}=${speed}`]);
-  await using room = await HeadsRoom.open(Object.keys(SPEEDS).length, { hostMB: HEAD_MB, balanced: true, up });
-  const heads = [room.home, ...room.hosts];
-  for (const head of heads) await room.lay(head, ['makespan.py']);
-  await room.write(room.home.name, 'bench/parallel', readFileSync(tools.path('usr/bin/parallel')));
-  await room.letIn();
+  await using headsLab = await HeadsLab.open(Object.keys(SPEEDS).length, { hostMB: HEAD_MB, balanced: true, up });
+  const heads = [headsLab.home, ...headsLab.hosts];
+  for (const head of heads) await headsLab.copyFixtures(head, ['makespan.py']);
+  await headsLab.write(headsLab.home.name, 'bench/parallel', readFileSync(tools.path('usr/bin/parallel')));
+  await headsLab.setUpSsh();
   // Measure the speeds again one at a time, because the first measurements competed with the other boots.
-  for (const { name } of heads) await room.lab.ok('exec', name, '--', 'plumpos', 'tune');
+  for (const { name } of heads) await headsLab.lab.ok('exec', name, '--', 'plumpos', 'tune');
 
   const measured = async ({ name }: Head, part: string, rounds: number): Promise<number> => {
-    const addresses = room.hosts.map(({ address }) => address).join(' ');
-    const text = await room.as(name, `python3 bench/makespan.py ${part} ${rounds} ${JOBS} ${addresses}`);
+    const addresses = headsLab.hosts.map(({ address }) => address).join(' ');
+    const text = await headsLab.as(name, `python3 bench/makespan.py ${part} ${rounds} ${JOBS} ${addresses}`);
     return JSON.parse(text) as number;
   };
   const onAll = (part: string, rounds: number) => Promise.all(heads.map((head) => measured(head, part, rounds)));
@@ -49,10 +49,10 @@ export async function makespan(): Promise<void> {
   for (const [k, { name }] of heads.entries())
     row(`one loop on ${name} (\`--speed ${SPEEDS[name]}\`), all four at once`, `${alone[k]?.toFixed(1)} s`);
   row(`ideal for ${JOBS} of them`, `${ideal.toFixed(1)} s`);
-  const ours = await measured(room.home, 'jobs', rounds);
+  const ours = await measured(headsLab.home, 'jobs', rounds);
   row('`plumpos run`, all at once', `${ours.toFixed(1)} s`);
   row('share of the ideal', percent(ideal / ours), '≥ 95 %');
-  const theirs = await measured(room.home, 'parallel', rounds);
+  const theirs = await measured(headsLab.home, 'parallel', rounds);
   row('`parallel --sshlogin`, a slot on each', `${theirs.toFixed(1)} s`);
   row('its share of the ideal', percent(ideal / theirs));
 }
@@ -61,6 +61,6 @@ function percent(share: number): string {
   return `${(100 * share).toFixed(0)} %`;
 }
 
-function row(what: string, value: string, aim = ''): void {
-  console.log(`| ${what} | ${value} | ${aim} |`);
+function row(what: string, value: string, goal = ''): void {
+  console.log(`| ${what} | ${value} | ${goal} |`);
 }

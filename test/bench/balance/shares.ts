@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 5_000;
 const ROUNDS = 200_000;
 
 /** By PID: the number of the loop's host (0 for home) and the lines that it has printed. */
-type Look = ReadonlyMap<string, { readonly host: string; readonly lines: number }>;
+type LoopSample = ReadonlyMap<string, { readonly host: string; readonly lines: number }>;
 
 /**
  * Starts equal loops on one node and prints each node's share of the work and of the speed.
@@ -31,17 +31,17 @@ export async function shares(): Promise<void> {
   const speeds = new Map<string, number>();
   for (const name of names) speeds.set(name, Number(await lab.on(name, 'plumpos', 'ctl', 'getspeed')));
   const loop = `awk 'BEGIN { for (;;) { for (i = 0; i < ${ROUNDS}; i++) n++; print n; fflush() } }'`;
-  const one = `plumpos run --home --detach -- ${loop} </dev/null >loop.$i`;
-  const started = await lab.as(HOME, USER, `for i in $(seq ${LOOPS}); do ${one}; done`);
+  const command = `plumpos run --home --detach -- ${loop} </dev/null >loop.$i`;
+  const started = await lab.as(HOME, USER, `for i in $(seq ${LOOPS}); do ${command}; done`);
   // The PIDs are on stderr, because stdout is the loop's file.
   const pids = started.stderr.trim().split('\n');
   await lab.pause(SPREAD_MS);
   const done = new Map<string, number>();
   const end = performance.now() + WATCH_MS;
-  let before = await look(lab, pids);
+  let before = await sample(lab, pids);
   while (performance.now() < end) {
     await lab.pause(POLL_INTERVAL_MS);
-    const now = await look(lab, pids);
+    const now = await sample(lab, pids);
     for (const [pid, { host, lines }] of now) {
       const then = before.get(pid);
       // Skip a loop that moved during the interval, since its lines belong to two hosts.
@@ -65,9 +65,9 @@ export async function shares(): Promise<void> {
 }
 
 /** Reads only files, because a `plumpos` command would take seconds of CPU time away from the loops. */
-async function look(lab: LabUnderTest, pids: readonly string[]): Promise<Look> {
-  const one = 'echo $pid $(cat /run/hpc/$pid/where) $(wc -l <loop.$i); i=$((i + 1))';
-  const { stdout } = await lab.as(HOME, USER, `i=1; for pid in ${pids.join(' ')}; do ${one}; done`);
+async function sample(lab: LabUnderTest, pids: readonly string[]): Promise<LoopSample> {
+  const command = 'echo $pid $(cat /run/hpc/$pid/where) $(wc -l <loop.$i); i=$((i + 1))';
+  const { stdout } = await lab.as(HOME, USER, `i=1; for pid in ${pids.join(' ')}; do ${command}; done`);
   const lines = stdout
     .trim()
     .split('\n')

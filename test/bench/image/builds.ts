@@ -26,11 +26,11 @@ export interface Builds {
 /** Runs the builds in a temporary directory and removes it afterwards. */
 export async function measureBuilds(signal: AbortSignal): Promise<Builds> {
   const work = await mkdtemp(path.join(os.tmpdir(), 'plumpos-bench-'));
-  const build = async (...words: string[]): Promise<BuildResult> => {
-    console.error(`  plumpos build ${words.join(' ')}`);
+  const build = async (...args: string[]): Promise<BuildResult> => {
+    console.error(`  plumpos build ${args.join(' ')}`);
     const env = { PLUMPOS_CACHE: path.join(work, 'cache') };
     const options = { cwd: work, env, stderr: 'ignore', cancelSignal: signal } as const;
-    const { stdout } = await execa(path.join(root, 'plumpos'), ['build', '--json', ...words], options);
+    const { stdout } = await execa(path.join(root, 'plumpos'), ['build', '--json', ...args], options);
     return JSON.parse(stdout.split('\n').at(-1) ?? '') as BuildResult;
   };
   try {
@@ -53,10 +53,10 @@ export async function measureBuilds(signal: AbortSignal): Promise<Builds> {
 
 /** Writes an add-on of one megabyte that is filled with `seed`. */
 async function writeAddon(work: string, seed: string): Promise<void> {
-  const folder = path.join(work, 'addons');
+  const directory = path.join(work, 'addons');
   await mkdir(path.join(work, 'tree/opt'), { recursive: true });
-  await mkdir(folder, { recursive: true });
+  await mkdir(directory, { recursive: true });
   await writeFile(path.join(work, 'tree/opt/data'), Buffer.alloc(1_000_000, seed));
-  await run('tar', ['-C', path.join(work, 'tree'), '-czf', path.join(folder, 'data.tar.gz'), 'opt']);
-  await writeFile(path.join(folder, 'list'), 'cdrom:data.tar.gz\n');
+  await run('tar', ['-C', path.join(work, 'tree'), '-czf', path.join(directory, 'data.tar.gz'), 'opt']);
+  await writeFile(path.join(directory, 'list'), 'cdrom:data.tar.gz\n');
 }

@@ -5,20 +5,20 @@ import path from 'node:path';
 import { openTools } from '#builder/host/open-tools.ts';
 import { startVm } from '#builder/lab/qemu.ts';
 import type { VmSpec, VmTools } from '#builder/lab/types.ts';
-import { type Took, took } from './machines.ts';
+import { type Timing, timingOf } from './machines.ts';
 
-const FOLDER = 'usr/lib/debian-installer/images/12/amd64/text/debian-installer/amd64';
+const DIRECTORY = 'usr/lib/debian-installer/images/12/amd64/text/debian-installer/amd64';
 const ARGUMENTS = 'console=ttyS0,115200 quiet';
 /** The installer's first question. */
 const FIRST_SCREEN = /Select a language|Choose language/;
-const LONGEST_SECONDS = 400;
+const TIMEOUT_SECONDS = 400;
 /** With 768 MB the installer would show a low-memory notice first. */
 const INSTALLER_MB = 1024;
 
 /** Returns the time from power-on to the installer's first screen. */
-export async function installerTime(tools: VmTools, medium: 'kernel' | 'pxe', signal: AbortSignal): Promise<Took> {
+export async function installerTime(tools: VmTools, medium: 'kernel' | 'pxe', signal: AbortSignal): Promise<Timing> {
   const package_ = await openTools('installer', { env: process.env, signal, notice: (text) => console.error(text) });
-  const [linux, initrd] = [package_.path(`${FOLDER}/linux`), package_.path(`${FOLDER}/initrd.gz`)];
+  const [linux, initrd] = [package_.path(`${DIRECTORY}/linux`), package_.path(`${DIRECTORY}/initrd.gz`)];
   await using served = await tftpRoot(linux, initrd);
   const nic = { kind: 'user', mac: '52:54:00:77:00:01', network: '10.77.0.0/24' } as const;
   const fromNetwork = { ...nic, tftp: served.root, bootFile: 'installer.ipxe', bootIndex: 0, rom: true } as const;
@@ -29,11 +29,11 @@ export async function installerTime(tools: VmTools, medium: 'kernel' | 'pxe', si
     drives: [],
     nics: [medium === 'pxe' ? fromNetwork : nic],
     ...(medium === 'kernel' ? { kernel: { vmlinuz: linux, initrds: [initrd], append: ARGUMENTS } } : {}),
-    timeLimitSeconds: LONGEST_SECONDS,
+    timeLimitSeconds: TIMEOUT_SECONDS,
   };
   await using vm = await startVm(spec, tools);
-  await vm.console.waitFor(FIRST_SCREEN, AbortSignal.timeout(LONGEST_SECONDS * 1000));
-  return took(vm);
+  await vm.console.waitFor(FIRST_SCREEN, AbortSignal.timeout(TIMEOUT_SECONDS * 1000));
+  return timingOf(vm);
 }
 
 async function tftpRoot(linux: string, initrd: string): Promise<{ readonly root: string } & AsyncDisposable> {

@@ -8,10 +8,10 @@ import type { Vm, VmTools } from '#builder/lab/types.ts';
 import { vmToolsOf } from '#builder/lab/vm-tools.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const LONGEST_SECONDS = 600;
+const TIMEOUT_SECONDS = 600;
 
 /** Wall-clock time and QEMU's CPU time, which is less sensitive to other load on the host. */
-export interface Took {
+export interface Timing {
   readonly seconds: number;
   readonly cpuSeconds: number;
 }
@@ -26,22 +26,30 @@ export async function benchTools(signal: AbortSignal): Promise<VmTools> {
  * @param cpuLimit the limit in seconds of QEMU's CPU time, since wall-clock time says little on a busy host
  * @throws PlumpError when it does not join
  */
-export async function joinTime(tools: VmTools, wish: Partial<BootRequest>, cpuLimit = LONGEST_SECONDS): Promise<Took> {
-  await using boot = await bootImage(await requestOf(wish), tools, () => {});
-  const late = new AbortController();
-  const look = () => took(boot.vm).cpuSeconds > cpuLimit && late.abort(new Error('too much CPU time'));
-  const timer = setInterval(look, 1000);
+export async function joinTime(
+  tools: VmTools,
+  overrides: Partial<BootRequest>,
+  cpuLimit = TIMEOUT_SECONDS,
+): Promise<Timing> {
+  await using boot = await bootImage(await requestOf(overrides), tools, () => {});
+  const cpuExceeded = new AbortController();
+  const checkCpuLimit = () =>
+    timingOf(boot.vm).cpuSeconds > cpuLimit && cpuExceeded.abort(new Error('too much CPU time'));
+  const timer = setInterval(checkCpuLimit, 1000);
   try {
-    await boot.watch.until('joined', AbortSignal.any([late.signal, AbortSignal.timeout(LONGEST_SECONDS * 1000)]));
-    return took(boot.vm);
+    await boot.watch.until(
+      'joined',
+      AbortSignal.any([cpuExceeded.signal, AbortSignal.timeout(TIMEOUT_SECONDS * 1000)]),
+    );
+    return timingOf(boot.vm);
   } finally {
     clearInterval(timer);
   }
 }
 
 /** Returns a boot request with the defaults that all measurements share. */
-export async function requestOf(wish: Partial<BootRequest>): Promise<BootRequest> {
-  const medium = wish.medium ?? 'cd';
+export async function requestOf(overrides: Partial<BootRequest>): Promise<BootRequest> {
+  const medium = overrides.medium ?? 'cd';
   const fromNetwork = medium === 'pxe' || medium === 'kernel';
   return {
     iso: path.join(root, 'final/plumpos.iso'),
@@ -55,13 +63,13 @@ export async function requestOf(wish: Partial<BootRequest>): Promise<BootRequest
     noDhcp: false,
     append: fromNetwork ? await joinArgument(path.join(root, 'cluster.key')) : '',
     accel: 'tcg',
-    timeLimitSeconds: LONGEST_SECONDS + 60,
-    ...wish,
+    timeLimitSeconds: TIMEOUT_SECONDS + 60,
+    ...overrides,
   };
 }
 
 /** Returns the time since the machine was powered on. */
-export function took(vm: Vm): Took {
+export function timingOf(vm: Vm): Timing {
   const stat = readFileSync(`/proc/${vm.pid}/stat`, 'latin1');
   // proc(5): utime and stime are fields 14 and 15, in ticks of 10 ms.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

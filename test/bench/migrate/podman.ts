@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { HEAD_PACKAGES } from '#builder/lab/head/packages.ts';
 import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
-import type { HeadsRoom } from '../heads-room.ts';
+import type { HeadsLab } from '../heads-lab.ts';
 
 /** Includes runc because Debian 12's crun cannot checkpoint. */
 const PACKAGES = ['podman', 'runc', 'iptables'];
@@ -12,11 +12,11 @@ const TABLES = ['iptables', 'iptables-save', 'iptables-restore', 'ip6tables', 'i
 const [PROGRAM, IMAGE] = ['/home/alice/bench/podman.py', '/root/bench-image.tar'];
 
 /** Unpacks podman on the hosts and builds its image. A container without a network needs no package configuration. */
-export async function layPodman({ lab, hosts }: HeadsRoom): Promise<void> {
+export async function installPodman({ lab, hosts }: HeadsLab): Promise<void> {
   const signal = AbortSignal.timeout(600_000);
   const supplies = await openSupplies({ env: process.env, signal, notice: () => {} });
-  const there = new Set((await resolveOnce(supplies, HEAD_PACKAGES)).map(({ name }) => name));
-  const missing = (await resolveOnce(supplies, PACKAGES)).filter(({ name }) => !there.has(name));
+  const installed = new Set((await resolveOnce(supplies, HEAD_PACKAGES)).map(({ name }) => name));
+  const missing = (await resolveOnce(supplies, PACKAGES)).filter(({ name }) => !installed.has(name));
   const debs = await supplies.apt.fetch(missing);
   for (const { name } of hosts) {
     for (const deb of debs) {

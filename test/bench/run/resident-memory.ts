@@ -1,9 +1,9 @@
 // Measures the resident memory of the deputy, the relay and the shim.
-import type { HeadsRoom } from '../heads-room.ts';
+import type { HeadsLab } from '../heads-lab.ts';
 
 const SECONDS = 3000;
 /** Prints the name and resident kB of each. It reads smaps_rollup, because VmRSS is often 0 for such small ones. */
-const LOOK = `for p in /proc/[0-9]*; do
+const LIST_RSS = `for p in /proc/[0-9]*; do
 	case $(readlink $p/exe) in
 	*/plumpos) name=deputy ;;
 	*/relay) name=relay ;;
@@ -14,12 +14,13 @@ const LOOK = `for p in /proc/[0-9]*; do
 done`;
 
 /** Starts a sleeping job on a host and returns the resident bytes by program name. */
-export async function residentMemory({ lab, home, hosts }: HeadsRoom): Promise<Record<string, number>> {
+export async function residentMemory({ lab, home, hosts }: HeadsLab): Promise<Record<string, number>> {
   const [host] = hosts;
   if (host === undefined) throw new Error('measuring resident memory needs a lab with a host');
   const job = lab.as(home.name, 'alice', `plumpos run --on ${host.name} -- sleep ${SECONDS}`);
-  const look = async () => parse(await lab.on(home.name, 'sh', '-c', LOOK), await lab.on(host.name, 'sh', '-c', LOOK));
-  const found = await lab.until(look, (all) => 'deputy' in all && 'shim' in all);
+  const sample = async () =>
+    parse(await lab.on(home.name, 'sh', '-c', LIST_RSS), await lab.on(host.name, 'sh', '-c', LIST_RSS));
+  const found = await lab.until(sample, (all) => 'deputy' in all && 'shim' in all);
   await lab.ok('exec', home.name, '--', 'pkill', '-f', `^sleep ${SECONDS}`);
   await job;
   return found;

@@ -131,7 +131,7 @@ test.serial('faults during migrations double no job and lose only those on the k
   await lab.ok('kill', 'n2');
   t.log(`${first}; ${second}`);
   await lab.until(
-    () => head.look(),
+    () => head.snapshot(),
     ({ ended }) => COUNTING.every(({ id }) => ended.has(id)),
     400,
   );

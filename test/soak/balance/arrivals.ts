@@ -9,9 +9,9 @@ export interface Arrival {
 }
 
 const AFTER_S = [3, 40] as const;
-const AT_ONCE = [1, 4] as const;
+const BATCH_SIZE = [1, 4] as const;
 /** CPU-bound jobs out of ten. The others mostly sleep. */
-const BUSY = 7;
+const BUSY_IN_TEN = 7;
 const BUSY_TICKS = [100, 600] as const;
 const OTHER_TICKS = [60, 240] as const;
 const OTHERS = (Object.keys(KINDS) as KindName[]).filter((kind) => kind !== 'awk');
@@ -19,16 +19,16 @@ const OTHERS = (Object.keys(KINDS) as KindName[]).filter((kind) => kind !== 'awk
 /** Yields arrivals forever; the same seed gives the same sequence. */
 export function* arrivals(seed: number): Generator<Arrival, never> {
   const random = seededRandom(seed);
-  const between = ([least, most]: readonly [number, number]) => least + Math.floor(random() * (most - least + 1));
+  const between = ([min, max]: readonly [number, number]) => min + Math.floor(random() * (max - min + 1));
   const plan = (id: string): JobPlan => {
     const where = random() < 0.5 ? '--home' : '--best';
-    if (random() * 10 < BUSY) return { id, kind: 'awk', where, ticks: between(BUSY_TICKS) };
+    if (random() * 10 < BUSY_IN_TEN) return { id, kind: 'awk', where, ticks: between(BUSY_TICKS) };
     const kind = OTHERS[Math.floor(random() * OTHERS.length)] as KindName;
     return { id, kind, where, ticks: between(OTHER_TICKS) };
   };
   for (let nth = 0; ; ) {
     const afterS = between(AFTER_S);
-    const jobs = Array.from({ length: between(AT_ONCE) }, () => plan(`b${++nth}`));
+    const jobs = Array.from({ length: between(BATCH_SIZE) }, () => plan(`b${++nth}`));
     yield { afterS, jobs };
   }
 }

@@ -15,7 +15,7 @@ export class IdleWatch {
   longest: { readonly member: string; readonly seconds: number } = { member: '', seconds: 0 };
 
   /** Records a sample taken at `at` seconds. */
-  see(at: number, members: ReadonlyMap<string, Busy>): void {
+  record(at: number, members: ReadonlyMap<string, Busy>): void {
     const isCrowded = [...members.values()].some(({ cpus, running }) => running >= 2 * cpus);
     for (const [member, { running, leaving }] of members) {
       if (!isCrowded || running + leaving > 0) {

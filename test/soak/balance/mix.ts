@@ -1,7 +1,7 @@
 // Drives `plumpos soak balance`: starts the arriving jobs, and collects moves, idle times and verdicts.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { LabUnderTest } from '../../helpers/lab.ts';
-import { JobsOnHead, type Look } from '../migrate/jobs-on-head.ts';
+import { JobsOnHead, type JobsSnapshot } from '../migrate/jobs-on-head.ts';
 import type { JobPlan } from '../migrate/kinds.ts';
 import { judge } from '../migrate/verdict.ts';
 import { arrivals } from './arrivals.ts';
@@ -13,9 +13,9 @@ type Cpus = ReadonlyMap<string, number>;
 
 const POLL_INTERVAL_MS = 500;
 /** Interval for fetching events, of which the agent stores only the last 1000. */
-const EVENTS_S = 60;
+const EVENT_POLL_S = 60;
 /** A job that is still running this long after the last start counts as lost. */
-const LAST_S = 900;
+const DRAIN_TIMEOUT_S = 900;
 
 export interface MixOptions {
   readonly home: string;
@@ -35,7 +35,7 @@ export class Mix {
   readonly #options: MixOptions;
   readonly #head: JobsOnHead;
   readonly #live = new Map<string, JobPlan>();
-  readonly #begun = performance.now();
+  readonly #startMs = performance.now();
   #seq = 0;
   #eventsAt = 0;
 
@@ -46,32 +46,32 @@ export class Mix {
   }
 
   async run(): Promise<void> {
-    const { home, seed, seconds, jobs: most, signal } = this.#options;
+    const { home, seed, seconds, jobs: maxJobs, signal } = this.#options;
     await this.#head.prepare();
     this.#seq = (await this.#lab.events(home)).at(-1)?.seq ?? 0;
     const cpus: Cpus = new Map((await this.#lab.nodes(home)).map((node) => [node.name, node.cpus]));
     const end = this.#now() + seconds;
-    const coming = arrivals(seed);
-    let next = coming.next().value;
+    const upcoming = arrivals(seed);
+    let next = upcoming.next().value;
     let due = this.#now() + next.afterS;
     for (;;) {
       const now = this.#now();
       if (now < end && now >= due) {
-        for (const plan of next.jobs) if (this.#live.size < most) await this.#start(plan);
-        next = coming.next().value;
+        for (const plan of next.jobs) if (this.#live.size < maxJobs) await this.#start(plan);
+        next = upcoming.next().value;
         due = now + next.afterS;
       }
-      await this.#look(cpus);
-      if (now >= this.#eventsAt + EVENTS_S) await this.#takeEvents();
-      if ((now >= end && this.#live.size === 0) || now >= end + LAST_S) break;
+      await this.#poll(cpus);
+      if (now >= this.#eventsAt + EVENT_POLL_S) await this.#fetchEvents();
+      if ((now >= end && this.#live.size === 0) || now >= end + DRAIN_TIMEOUT_S) break;
       await wait(POLL_INTERVAL_MS, undefined, { signal });
     }
-    for (const id of this.#live.keys()) await this.#conclude(id);
-    await this.#takeEvents();
+    for (const id of this.#live.keys()) await this.#recordVerdict(id);
+    await this.#fetchEvents();
   }
 
   #now(): number {
-    return (performance.now() - this.#begun) / 1000;
+    return (performance.now() - this.#startMs) / 1000;
   }
 
   async #start(plan: JobPlan): Promise<void> {
@@ -80,13 +80,13 @@ export class Mix {
     await this.#head.start(plan);
   }
 
-  async #look(cpus: Cpus): Promise<void> {
-    const look = await this.#head.look();
-    if (look.jobs !== undefined) this.tally.idle.see(this.#now(), busyOn(cpus, this.#live, look));
-    for (const id of look.ended) if (this.#live.has(id)) await this.#conclude(id);
+  async #poll(cpus: Cpus): Promise<void> {
+    const snapshot = await this.#head.snapshot();
+    if (snapshot.jobs !== undefined) this.tally.idle.record(this.#now(), busyOn(cpus, this.#live, snapshot));
+    for (const id of snapshot.ended) if (this.#live.has(id)) await this.#recordVerdict(id);
   }
 
-  async #conclude(id: string): Promise<void> {
+  async #recordVerdict(id: string): Promise<void> {
     const plan = this.#live.get(id) as JobPlan;
     this.#live.delete(id);
     const verdict = judge(plan, { ...(await this.#head.outcome(id)), killedHosts: [] });
@@ -94,7 +94,7 @@ export class Mix {
     this.#options.say(`${id}: ${verdict.fate}${'why' in verdict ? `: ${verdict.why}` : ''}`);
   }
 
-  async #takeEvents(): Promise<void> {
+  async #fetchEvents(): Promise<void> {
     this.#eventsAt = this.#now();
     for (const { seq, type, time, text, fields } of await this.#lab.events(this.#options.home, this.#seq)) {
       this.#seq = seq;
@@ -107,7 +107,11 @@ export class Mix {
 }
 
 /** Counts the CPU-bound jobs of each member. */
-export function busyOn(cpus: Cpus, live: ReadonlyMap<string, JobPlan>, { jobs = [], pids }: Look): Map<string, Busy> {
+export function busyOn(
+  cpus: Cpus,
+  live: ReadonlyMap<string, JobPlan>,
+  { jobs = [], pids }: JobsSnapshot,
+): Map<string, Busy> {
   const computing = new Set([...live.values()].flatMap(({ id, kind }) => (kind === 'awk' ? [pids[id]] : [])));
   const here = (member: string, state: string) =>
     jobs.filter((job) => computing.has(job.pid) && job.host === member && job.state === state).length;

@@ -38,7 +38,7 @@ const PERIOD_S = 1;
 const MAX_IDLE_PERIODS = 2;
 
 export function reportOf({ moves, verdicts, idle }: Tally, seed: number, seconds: number): BalanceReport {
-  const most = mostInAMinute(moves);
+  const maxMoves = maxMovesPerMinute(moves);
   const slowestMoveS = Math.max(0, ...moves.map(({ totalMs }) => totalMs)) / 1000;
   const mostSeconds = MAX_IDLE_PERIODS * PERIOD_S + slowestMoveS;
   const fates = (fate: Verdict['fate']) => verdicts.filter((verdict) => verdict.fate === fate).length;
@@ -49,12 +49,12 @@ export function reportOf({ moves, verdicts, idle }: Tally, seed: number, seconds
     seed,
     seconds: Math.round(seconds),
     moves: countedBy(moves.map(({ why }) => why ?? 'by hand')),
-    mostMovesInAMinute: most,
+    mostMovesInAMinute: maxMoves,
     slowestMoveS,
     idle: { member, seconds: idleS, mostSeconds },
     jobs: { right: fates('right'), gone: fates('gone'), lost: fates('lost'), doubled: fates('doubled') },
     failed: [
-      ...(most > MAX_IN_A_MINUTE ? [`a job moved ${most} times within a minute`] : []),
+      ...(maxMoves > MAX_IN_A_MINUTE ? [`a job moved ${maxMoves} times within a minute`] : []),
       ...(idleS > mostSeconds
         ? [
             `${member} was idle for ${idleS.toFixed(1)} s while another was crowded: ${mostSeconds.toFixed(1)} s at most`,
@@ -82,14 +82,14 @@ export function reportText(report: BalanceReport): string {
 }
 
 /** Returns the highest number of moves that one job completed within any minute. */
-export function mostInAMinute(moves: readonly Move[]): number {
+export function maxMovesPerMinute(moves: readonly Move[]): number {
   const within = ({ id, at }: Move) =>
     moves.filter((other) => other.id === id && other.at >= at && other.at - at < MINUTE_MS).length;
   return Math.max(0, ...moves.map(within));
 }
 
-function countedBy(words: readonly string[]): Record<string, number> {
+function countedBy(keys: readonly string[]): Record<string, number> {
   const counts: Record<string, number> = {};
-  for (const word of words) counts[word] = (counts[word] ?? 0) + 1;
+  for (const key of keys) counts[key] = (counts[key] ?? 0) + 1;
   return counts;
 }

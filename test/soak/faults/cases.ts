@@ -28,13 +28,13 @@ const STEPS: readonly (readonly [string, Machine])[] = [
   ['discard', 'n1'],
   ['go', 'n2'],
 ];
-const DECIDED = ['discard', 'go'];
+const AFTER_COMMIT = ['discard', 'go'];
 /** The requests of an abort: the target discards its copy and the source resumes. */
 const ABORT: readonly (readonly [string, Machine])[] = [
   ['discard', 'n2'],
   ['resume', 'n1'],
 ];
-const GIVEN_UP: Place = { machine: 'n2', operation: 'host.prepared' };
+const ABORT_POINT: Place = { machine: 'n2', operation: 'host.prepared' };
 /** Fault points in home's agent on either side of its journal writes. */
 const AT_HOME = ['home.reserve', 'home.prepared.done', 'home.discard', 'home.go', 'home.go.done'];
 const PAIRS = [
@@ -46,22 +46,22 @@ const PAIRS = [
 const CUT_SECONDS = 20;
 const FULL_SECONDS = 30;
 /** Longer than any cut in this table. */
-const PATIENT = '--lost-ttl 20m';
-const IMPATIENT = '--lost-ttl 30s';
+const LONG_LOST_TTL = '--lost-ttl 20m';
+const SHORT_LOST_TTL = '--lost-ttl 30s';
 
 /** Returns all cases in a fixed order. */
 export function allCases(): readonly Case[] {
   return [
     ...STEPS.flatMap(([step, machine]) => atStep(step, machine)),
-    ...ABORT.flatMap(([step, machine]) => atStep(step, machine, GIVEN_UP)),
-    ...PAIRS.map((pair) => made({ machine: 'n1', operation: 'host.cantmove' }, cut(pair))),
+    ...ABORT.flatMap(([step, machine]) => atStep(step, machine, ABORT_POINT)),
+    ...PAIRS.map((pair) => makeCase({ machine: 'n1', operation: 'host.cantmove' }, cut(pair))),
     // The source never gets `unlock`, so the target waits until home's NFS server expires the source's lock.
-    made({ machine: 'head', operation: 'home.unlock' }, cut(['n1'])),
+    makeCase({ machine: 'head', operation: 'home.unlock' }, cut(['n1'])),
     // The source is cut off while it releases the lock, for longer than the request's timeout.
-    made({ machine: 'n1', operation: 'host.unlock' }, cut(['head', 'n1'], 60)),
+    makeCase({ machine: 'n1', operation: 'host.unlock' }, cut(['head', 'n1'], 60)),
     ...AT_HOME.flatMap((operation) => {
       const when: Place = { machine: 'head', operation };
-      return [made(when, agent('head')), made(when, power('head'))];
+      return [makeCase(when, agent('head')), makeCase(when, power('head'))];
     }),
     ...criu(),
     ...full(),
@@ -72,7 +72,7 @@ export function allCases(): readonly Case[] {
 /** Shuffles deterministically by the seed, so that any prefix is a random sample. */
 export function shuffled<T extends object>(all: readonly T[], seed: number): readonly T[] {
   const random = seededRandom(seed);
-  const keys = new Map(all.map((one) => [one, random()]));
+  const keys = new Map(all.map((item) => [item, random()]));
   return all.toSorted((a, b) => (keys.get(a) ?? 0) - (keys.get(b) ?? 0));
 }
 
@@ -81,14 +81,14 @@ function atStep(step: string, machine: Machine, fails?: Place): Case[] {
   return ['', '.done'].flatMap((moment) => {
     const when: Place = { machine, operation: `host.${step}${moment}` };
     const relays = moment === '' ? MACHINES.map(relay) : [];
-    const blows = [...MACHINES.map(agent), ...MACHINES.map(power), ...PAIRS.map((pair) => cut(pair)), ...relays];
-    return blows.map((blow) => made(when, blow, fails === undefined ? {} : { fails }));
+    const faults = [...MACHINES.map(agent), ...MACHINES.map(power), ...PAIRS.map((pair) => cut(pair)), ...relays];
+    return faults.map((fault) => makeCase(when, fault, fails === undefined ? {} : { fails }));
   });
 }
 
 function criu(): Case[] {
   const at = (machine: Machine, operation: string, after: number) =>
-    made({ machine, operation }, { kind: 'criu', machine, after });
+    makeCase({ machine, operation }, { kind: 'criu', machine, after });
   return [
     ...[0, 0.3, 1].map((after) => at('n1', 'host.dump', after)),
     ...[0, 0.5, 2].map((after) => at('n2', 'host.restore', after)),
@@ -99,10 +99,10 @@ function full(): Case[] {
   const of = (store: 'run' | 'images' | 'memory', seconds = FULL_SECONDS): Blow => {
     return { kind: 'full', machine: 'n2', store, seconds };
   };
-  const at = (operation: string, store: 'run' | 'images') => made({ machine: 'n2', operation }, of(store));
+  const at = (operation: string, store: 'run' | 'images') => makeCase({ machine: 'n2', operation }, of(store));
   return [
-    made('before', of('memory', 0), { stays: true }),
-    made('before', of('run', 0)),
+    makeCase('before', of('memory', 0), { stays: true }),
+    makeCase('before', of('run', 0)),
     at('host.receive', 'run'),
     at('host.restore', 'run'),
     at('host.restore', 'images'),
@@ -115,38 +115,41 @@ function full(): Case[] {
 function away(): Case[] {
   const n1 = (seconds: number) => cut(['n1'], seconds);
   return [
-    made('away', n1(5)),
-    made('away', n1(300)),
-    made('away', cut(['head', 'n1'], 300)),
-    made('away', n1(90), { options: IMPATIENT, fate: { lost: 'n1' } }),
-    made('away', power('n1'), { fate: { lost: 'n1' } }),
-    made('away', power('head')),
-    made('away', { kind: 'reboot', machine: 'head' }),
-    made({ machine: 'n2', operation: 'host.restore' }, { kind: 'reboot', machine: 'head' }),
-    ...(['head', 'n1'] as const).flatMap((machine) => [made('away', agent(machine)), made('away', relay(machine))]),
+    makeCase('away', n1(5)),
+    makeCase('away', n1(300)),
+    makeCase('away', cut(['head', 'n1'], 300)),
+    makeCase('away', n1(90), { options: SHORT_LOST_TTL, fate: { lost: 'n1' } }),
+    makeCase('away', power('n1'), { fate: { lost: 'n1' } }),
+    makeCase('away', power('head')),
+    makeCase('away', { kind: 'reboot', machine: 'head' }),
+    makeCase({ machine: 'n2', operation: 'host.restore' }, { kind: 'reboot', machine: 'head' }),
+    ...(['head', 'n1'] as const).flatMap((machine) => [
+      makeCase('away', agent(machine)),
+      makeCase('away', relay(machine)),
+    ]),
   ];
 }
 
-function made(when: Trial['when'], blow: Blow, more: Partial<Trial> = {}): Case {
+function makeCase(when: Trial['when'], fault: Blow, overrides: Partial<Trial> = {}): Case {
   const trial: Trial = {
     when,
-    blow,
-    fate: fateOf(when, blow, more.fails !== undefined),
+    blow: fault,
+    fate: fateOf(when, fault, overrides.fails !== undefined),
     locks: true,
-    ...(blow.kind === 'cut' ? { options: PATIENT } : {}),
-    ...more,
+    ...(fault.kind === 'cut' ? { options: LONG_LOST_TTL } : {}),
+    ...overrides,
   };
-  return { ...trial, name: `${phaseText(trial)}: ${blowText(blow)}` };
+  return { ...trial, name: `${phaseText(trial)}: ${faultText(fault)}` };
 }
 
 /** Returns the allowed outcome: a job may be lost only with the machine that owns it, or with its home. */
-function fateOf(when: Trial['when'], blow: Blow, aborted: boolean): Fate {
-  if (blow.kind === 'reboot') return 'ends with home';
-  if (blow.kind !== 'power') return 'whole';
-  if (blow.machine === 'head') return 'ends with home';
+function fateOf(when: Trial['when'], fault: Blow, aborted: boolean): Fate {
+  if (fault.kind === 'reboot') return 'ends with home';
+  if (fault.kind !== 'power') return 'whole';
+  if (fault.machine === 'head') return 'ends with home';
   const step = typeof when === 'object' ? when.operation.split('.')[1] : undefined;
-  const holder = !aborted && step !== undefined && DECIDED.includes(step) ? 'n2' : 'n1';
-  return blow.machine === holder ? { mayBeLost: holder } : 'whole';
+  const owner = !aborted && step !== undefined && AFTER_COMMIT.includes(step) ? 'n2' : 'n1';
+  return fault.machine === owner ? { mayBeLost: owner } : 'whole';
 }
 
 function phaseText({ when, fails }: Trial): string {
@@ -154,10 +157,10 @@ function phaseText({ when, fails }: Trial): string {
   return fails === undefined ? phase : `abort ${phase}`;
 }
 
-function blowText(blow: Blow): string {
-  if (blow.kind === 'cut') return `cut ${blow.of.join('-')} ${blow.seconds} s`;
-  if (blow.kind === 'criu') return `criu ${blow.machine} ${blow.after} s`;
-  return blow.kind === 'full' ? `full ${blow.store} ${blow.machine}` : `${blow.kind} ${blow.machine}`;
+function faultText(fault: Blow): string {
+  if (fault.kind === 'cut') return `cut ${fault.of.join('-')} ${fault.seconds} s`;
+  if (fault.kind === 'criu') return `criu ${fault.machine} ${fault.after} s`;
+  return fault.kind === 'full' ? `full ${fault.store} ${fault.machine}` : `${fault.kind} ${fault.machine}`;
 }
 
 function agent(machine: Machine): Blow {

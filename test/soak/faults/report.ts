@@ -31,16 +31,17 @@ export interface FaultsReport {
 
 export function reportOf(results: readonly Result[], seed: number, seconds: number): FaultsReport {
   const failed = results.filter(({ wrong }) => wrong.length > 0);
-  const having = (kind: Wrong['kind']) => failed.filter(({ wrong }) => wrong.some((one) => one.kind === kind)).length;
+  const countWith = (kind: Wrong['kind']) =>
+    failed.filter(({ wrong }) => wrong.some((violation) => violation.kind === kind)).length;
   return {
     seed,
     seconds: Math.round(seconds),
     cases: results.length,
     failed: failed.map(({ name, wrong }) => ({ name, wrong })),
-    lost: having('lost'),
-    doubled: having('doubled'),
-    leftOver: having('left over'),
-    hung: having('hangs'),
+    lost: countWith('lost'),
+    doubled: countWith('doubled'),
+    leftOver: countWith('left over'),
+    hung: countWith('hangs'),
     moves: {
       done: results.filter(({ moved }) => moved === true).length,
       failed: results.filter(({ moved }) => moved === false).length,

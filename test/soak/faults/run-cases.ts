@@ -8,12 +8,12 @@ import { judge, type Outcome } from '../../helpers/faulty-move/verdict.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 import { stopwatch } from '../common/soak-program.ts';
 import type { Result } from './report.ts';
-import { mayHold, type Round } from './together.ts';
+import { mayHold, type Round } from './rounds.ts';
 
 /** Timeout of a round, to which the duration of its fault is added. */
 const CASE_SECONDS = 900;
-const RENEW_SECONDS = 1500;
-const RENEW_TRIES = 3;
+const RESTART_SECONDS = 1500;
+const RESTART_TRIES = 3;
 const LINES_SHOWN = 15;
 const GUEST_STATES = `grep -Hos '"state":"[a-z]*"' /run/plumpos/guests/*/record.json`;
 
@@ -27,24 +27,24 @@ export interface RunOptions {
 
 /** Runs the rounds in sequence. After a failure it restarts all machines, so that the next round starts clean. */
 export async function* runRounds(rounds: readonly Round[], options: RunOptions): AsyncGenerator<readonly Result[]> {
-  await within(options, RENEW_SECONDS, (lab) => faultyAgents(lab, MACHINES));
+  await withLabTimeout(options, RESTART_SECONDS, (lab) => faultyAgents(lab, MACHINES));
   for (const round of rounds) {
     const results = await resultsOf(round, options);
     options.signal.throwIfAborted();
     yield results;
     if (results.every(({ wrong }) => wrong.length === 0)) continue;
     await showLogs(options);
-    await renewed(options);
+    await restartWithRetries(options);
   }
 }
 
 /** Restarts the lab, with retries because a boot can time out on a busy host. */
-async function renewed(options: RunOptions): Promise<void> {
+async function restartWithRetries(options: RunOptions): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
-      return await within(options, RENEW_SECONDS, renew);
+      return await withLabTimeout(options, RESTART_SECONDS, restartMachines);
     } catch (error) {
-      if (tries === RENEW_TRIES || options.signal.aborted) throw error;
+      if (tries === RESTART_TRIES || options.signal.aborted) throw error;
       options.say(`restarting the lab failed: ${messageOf(error)}`);
     }
   }
@@ -52,19 +52,19 @@ async function renewed(options: RunOptions): Promise<void> {
 
 async function resultsOf(round: Round, options: RunOptions): Promise<readonly Result[]> {
   const seconds = stopwatch();
-  const limit = CASE_SECONDS + Math.max(...round.map(longestOf));
+  const limit = CASE_SECONDS + Math.max(...round.map(faultSeconds));
   try {
-    const outcomes = await within(options, limit, async (lab) => {
+    const outcomes = await withLabTimeout(options, limit, async (lab) => {
       await settled(lab);
       // A lab head runs from RAM and loses `stay` with its power. Without it the balancer would move jobs too.
       await lab.answer('head', '/v1/ctl', { body: { stay: true } });
       return playRound(lab, round);
     });
-    return round.map((one, index) => {
+    return round.map((faultCase, index) => {
       const outcome = outcomes[index];
-      if (outcome === undefined) throw new Error(`the round returned no outcome for case '${one.name}'`);
+      if (outcome === undefined) throw new Error(`the round returned no outcome for case '${faultCase.name}'`);
       const { moved, status } = outcome;
-      return { name: one.name, seconds: seconds(), moved, status, wrong: judge(one, outcome) };
+      return { name: faultCase.name, seconds: seconds(), moved, status, wrong: judge(faultCase, outcome) };
     });
   } catch (error) {
     const hangs = error instanceof Error && error.name === 'TimeoutError';
@@ -81,27 +81,27 @@ async function playRound(lab: LabUnderTest, round: Round): Promise<readonly Outc
   return held.length > 1 ? playHeld(lab, first.blow, held) : [await play(lab, first)];
 }
 
-function longestOf({ blow }: Trial): number {
+function faultSeconds({ blow }: Trial): number {
   return 'seconds' in blow ? blow.seconds : 0;
 }
 
 /** Runs the work with a timeout. Lab commands that it started are aborted when it ends. */
-async function within<T>(
+async function withLabTimeout<T>(
   { room, signal }: RunOptions,
   seconds: number,
   work: (lab: LabUnderTest) => Promise<T>,
 ): Promise<T> {
-  const over = new AbortController();
-  const late = AbortSignal.timeout(seconds * 1000);
-  await using lab = new LabUnderTest(room, AbortSignal.any([signal, late, over.signal]));
+  const finished = new AbortController();
+  const timeout = AbortSignal.timeout(seconds * 1000);
+  await using lab = new LabUnderTest(room, AbortSignal.any([signal, timeout, finished.signal]));
   try {
     return await work(lab);
   } catch (error) {
     // A command that the timeout aborted only reports the abort, so throw the timeout instead.
-    late.throwIfAborted();
+    timeout.throwIfAborted();
     throw error;
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
@@ -119,7 +119,7 @@ async function showLogs({ room, say }: RunOptions): Promise<void> {
 }
 
 /** Restores the network, power-cycles all machines and starts the agents that have fault points. */
-async function renew(lab: LabUnderTest): Promise<void> {
+async function restartMachines(lab: LabUnderTest): Promise<void> {
   await lab.ok('mend');
   await lab.ok('kill', ...MACHINES);
   await lab.ok('start', ...MACHINES);

@@ -10,10 +10,10 @@ import type { Outcome } from './verdict.ts';
 const fixtures = path.resolve(import.meta.dirname, '../../fixtures/soak');
 const PROGRAMS = ['job.sh', 'count.pl', 'count.py', 'count.js', 'threads.c', 'look.py'];
 const USER = 'alice';
-const FOLDER = `/home/${USER}/soak`;
+const DIRECTORY = `/home/${USER}/soak`;
 
 /** A snapshot of the jobs at home. */
-export interface Look {
+export interface JobsSnapshot {
   /** Undefined if the agent did not answer. */
   readonly jobs: readonly JobView[] | undefined;
   /** The deputies' PIDs by plan id. */
@@ -39,17 +39,17 @@ export class JobsOnHead {
     const file = (name: string) =>
       `base64 -d >${name} <<'END'\n${readFileSync(path.join(fixtures, name)).toString('base64')}\nEND`;
     const script = ['rm -rf soak', 'mkdir soak', 'cd soak', ...PROGRAMS.map(file), 'gcc -pthread -o threads threads.c'];
-    await this.#do(['su', USER, '-s', '/bin/sh', '-c', `cd; set -e; ${script.join('\n')}`]);
+    await this.#exec(['su', USER, '-s', '/bin/sh', '-c', `cd; set -e; ${script.join('\n')}`]);
   }
 
   async start({ id, kind, ticks, where }: JobPlan): Promise<void> {
-    const words = [id, kind, `${ticks}`, where].join(' ');
-    const script = `cd ${FOLDER}; setsid sh job.sh ${words} </dev/null >/dev/null 2>&1 &`;
-    await this.#do(['su', USER, '-s', '/bin/sh', '-c', script]);
+    const args = [id, kind, `${ticks}`, where].join(' ');
+    const script = `cd ${DIRECTORY}; setsid sh job.sh ${args} </dev/null >/dev/null 2>&1 &`;
+    await this.#exec(['su', USER, '-s', '/bin/sh', '-c', script]);
   }
 
-  async look(): Promise<Look> {
-    const { jobs, pids, status } = JSON.parse(await this.#do(['python3', `${FOLDER}/look.py`])) as {
+  async snapshot(): Promise<JobsSnapshot> {
+    const { jobs, pids, status } = JSON.parse(await this.#exec(['python3', `${DIRECTORY}/look.py`])) as {
       jobs: JobView[] | null;
       pids: Record<string, string>;
       status: Record<string, string>;
@@ -63,7 +63,7 @@ export class JobsOnHead {
 
   /** Reads a job's status, output and file. */
   async outcome(id: string): Promise<Omit<Outcome, 'killedHosts'>> {
-    const all = JSON.parse(await this.#do(['python3', `${FOLDER}/look.py`, id])) as Record<
+    const all = JSON.parse(await this.#exec(['python3', `${DIRECTORY}/look.py`, id])) as Record<
       string,
       Record<'status' | 'out' | 'err' | 'seen', string | null>
     >;
@@ -78,7 +78,7 @@ export class JobsOnHead {
     return moveResult(await this.#lab.exec(this.#home, command, this.#signal));
   }
 
-  async #do(command: readonly string[]): Promise<string> {
+  async #exec(command: readonly string[]): Promise<string> {
     const run = await this.#lab.exec(this.#home, command, this.#signal);
     if (run.status !== 0) throw new Error(`${command.slice(0, 2).join(' ')} on ${this.#home}: ${run.stderr}`);
     return run.stdout;

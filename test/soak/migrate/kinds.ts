@@ -9,17 +9,17 @@ interface Kind {
   readonly ticks: readonly [number, number];
 }
 
-const usual = { witness: true, ticks: [120, 400] } as const;
+const defaults = { witness: true, ticks: [120, 400] } as const;
 
 export const KINDS = {
-  shell: { ...usual, status: 3 },
-  perl: { ...usual, status: 4 },
-  python: { ...usual, status: 5 },
-  node: { ...usual, status: 9 },
-  threads: { ...usual, status: 8 },
-  awk: { ...usual, status: 6 },
-  tree: { ...usual, status: 7 },
-  stream: { ...usual, status: 0, witness: false },
+  shell: { ...defaults, status: 3 },
+  perl: { ...defaults, status: 4 },
+  python: { ...defaults, status: 5 },
+  node: { ...defaults, status: 9 },
+  threads: { ...defaults, status: 8 },
+  awk: { ...defaults, status: 6 },
+  tree: { ...defaults, status: 7 },
+  stream: { ...defaults, status: 0, witness: false },
 } as const satisfies Record<string, Kind>;
 
 export type KindName = keyof typeof KINDS;
@@ -36,7 +36,7 @@ export interface JobPlan {
 }
 
 /** Returns the lines that a job must print. */
-export function rightOutput(ticks: number): readonly string[] {
+export function expectedOutput(ticks: number): readonly string[] {
   return [...numbers(ticks), 'whole'];
 }
 

@@ -1,5 +1,5 @@
 // Tracks where a soak job may be, so that its loss can be attributed to a power cut.
-import type { Look } from './jobs-on-head.ts';
+import type { JobsSnapshot } from './jobs-on-head.ts';
 import type { JobPlan } from './kinds.ts';
 
 /** The soak test's view of one job, from its start to its verdict. */
@@ -23,7 +23,7 @@ export class LiveJob {
   }
 
   /** Updates this job from a snapshot. */
-  see({ jobs, pids, ended }: Look): void {
+  update({ jobs, pids, ended }: JobsSnapshot): void {
     this.pid = pids[this.plan.id] ?? this.pid;
     this.ended = ended.has(this.plan.id);
     const view = jobs?.find(({ pid }) => pid === this.pid);

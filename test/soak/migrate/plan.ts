@@ -3,7 +3,7 @@ import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { type JobPlan, type KindName, KINDS } from './kinds.ts';
 
 /** The members and the job count of a run. */
-export interface Stage {
+export interface SoakCluster {
   /** The home of all jobs. Its power is never cut. */
   readonly home: string;
   readonly nodes: readonly string[];
@@ -24,34 +24,35 @@ export type Fault = { readonly delayMs: number } & (
 );
 
 /** Percent of all actions; the rest are migrations. */
-const SHARES = { agent: 7, cut: 7, power: 4 } as const;
-const LONGEST_DELAY_MS = 10_000;
+const FAULT_PERCENT = { agent: 7, cut: 7, power: 4 } as const;
+const MAX_DELAY_MS = 10_000;
 /** Far below `lost-ttl` (120 s), because emulated PCs on a busy host take long to reconnect. */
 const CUT_SECONDS = [2, 20] as const;
 const OFF_SECONDS = [1, 30] as const;
 
 /** Yields actions forever. The sequence depends only on the seed, not on the timing of a run. */
-export function* actions(stage: Stage, seed: number): Generator<Action, never> {
+export function* actions(stage: SoakCluster, seed: number): Generator<Action, never> {
   const random = seededRandom(seed);
   for (;;) yield nextAction(stage, random);
 }
 
-function nextAction(stage: Stage, random: () => number): Action {
+function nextAction(stage: SoakCluster, random: () => number): Action {
   const members = [stage.home, ...stage.nodes];
-  const dice = random() * 100;
-  if (dice >= SHARES.agent + SHARES.cut + SHARES.power)
+  const roll = random() * 100;
+  if (roll >= FAULT_PERCENT.agent + FAULT_PERCENT.cut + FAULT_PERCENT.power)
     return { kind: 'move', slot: between([0, stage.slots - 1], random), to: pick(members, random) };
-  const delayMs = between([0, LONGEST_DELAY_MS], random);
-  if (dice < SHARES.power)
+  const delayMs = between([0, MAX_DELAY_MS], random);
+  if (roll < FAULT_PERCENT.power)
     return { kind: 'power', member: pick(stage.nodes, random), seconds: between(OFF_SECONDS, random), delayMs };
-  if (dice < SHARES.power + SHARES.agent) return { kind: 'agent', member: pick(members, random), delayMs };
-  return { kind: 'cut', ...cable(stage, random), seconds: between(CUT_SECONDS, random), delayMs };
+  if (roll < FAULT_PERCENT.power + FAULT_PERCENT.agent)
+    return { kind: 'agent', member: pick(members, random), delayMs };
+  return { kind: 'cut', ...pickLink(stage, random), seconds: between(CUT_SECONDS, random), delayMs };
 }
 
 /** Picks a link to cut: between two members, or between one and all others. */
-function cable({ home, nodes }: Stage, random: () => number): { member: string; other: string | undefined } {
+function pickLink({ home, nodes }: SoakCluster, random: () => number): { member: string; other: string | undefined } {
   const member = pick(nodes, random);
-  const others = [undefined, home, ...nodes.filter((one) => one !== member)];
+  const others = [undefined, home, ...nodes.filter((node) => node !== member)];
   return { member, other: pick(others, random) };
 }
 
@@ -66,14 +67,14 @@ export function* jobsOf(slot: number, seed: number): Generator<JobPlan, never> {
 }
 
 /** Returns `to`, or the member after it if the job is already there. */
-export function destination({ home, nodes }: Stage, to: string, from: string): string {
+export function destination({ home, nodes }: SoakCluster, to: string, from: string): string {
   const members = [home, ...nodes];
   if (to !== from) return to;
   return members[(members.indexOf(to) + 1) % members.length] as string;
 }
 
-function between([least, most]: readonly [number, number], random: () => number): number {
-  return least + Math.floor(random() * (most - least + 1));
+function between([min, max]: readonly [number, number], random: () => number): number {
+  return min + Math.floor(random() * (max - min + 1));
 }
 
 function pick<T>(list: readonly T[], random: () => number): T {

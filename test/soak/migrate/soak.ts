@@ -1,27 +1,27 @@
 // Drives `plumpos soak migrate`: keeps the job slots filled, and executes the planned migrations and faults.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { LabUnderTest } from '../../helpers/lab.ts';
-import { breakRoom, faultText } from './break-room.ts';
+import { injectFault, faultText } from './inject-fault.ts';
 import { JobsOnHead } from './jobs-on-head.ts';
 import type { JobPlan } from './kinds.ts';
 import { LiveJob } from './live-job.ts';
-import { actions, destination, type Fault, jobsOf, type Stage } from './plan.ts';
+import { actions, destination, type Fault, jobsOf, type SoakCluster } from './plan.ts';
 import type { Tally } from './report.ts';
 import { judge } from './verdict.ts';
 
 /** Matches the agent's default limit of concurrent migrations. */
-const MOVES_AT_ONCE = 2;
+const MAX_CONCURRENT_MOVES = 2;
 /** Migrations requested during one fault. Further ones wait for the repair. */
-const MOVES_IN_A_FAULT = 5;
+const MAX_MOVES_PER_FAULT = 5;
 const POLL_INTERVAL_MS = 3000;
 const STEP_MS = 300;
 /** A migration is skipped and counted as failed if its job is not ready within this time. */
 const READY_SECONDS = 300;
 /** A job that is still running this long after the last migration counts as lost. */
-const LAST_SECONDS = 900;
+const DRAIN_TIMEOUT_SECONDS = 900;
 
 export interface SoakOptions {
-  readonly stage: Stage;
+  readonly stage: SoakCluster;
   readonly seed: number;
   /** The number of migrations to request. */
   readonly count: number;
@@ -42,7 +42,7 @@ export class Soak {
   #fault: Fault | undefined;
   #movesInFault = 0;
   #closing = false;
-  #broken: { readonly error: unknown } | undefined;
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(lab: LabUnderTest, options: SoakOptions) {
     const { stage, seed, signal } = options;
@@ -56,31 +56,31 @@ export class Soak {
   async run(): Promise<void> {
     const { stage, seed, count } = this.#options;
     await this.#head.prepare();
-    this.#background(this.#keepJobs());
-    let asked = 0;
+    this.#background(this.#superviseJobs());
+    let requested = 0;
     for (const action of actions(stage, seed)) {
-      if (asked === count) break;
+      if (requested === count) break;
       if (action.kind === 'move') {
-        asked++;
+        requested++;
         await this.#move(action.slot, action.to);
-      } else await this.#begin(action);
+      } else await this.#startFault(action);
     }
     await this.#until(() => this.#moving === 0 && this.#fault === undefined);
     this.#closing = true;
-    const late = performance.now() + LAST_SECONDS * 1000;
-    await this.#until(() => this.#slots.every((job) => job === undefined) || performance.now() > late);
+    const deadline = performance.now() + DRAIN_TIMEOUT_SECONDS * 1000;
+    await this.#until(() => this.#slots.every((job) => job === undefined) || performance.now() > deadline);
     const stuck = this.#slots.filter((job) => job !== undefined);
     this.#slots.fill(undefined);
-    for (const job of stuck) await this.#conclude(job);
+    for (const job of stuck) await this.#recordVerdict(job);
   }
 
   /** Polls the jobs and replaces those that have ended, until the run is closing and all slots are empty. */
-  async #keepJobs(): Promise<void> {
+  async #superviseJobs(): Promise<void> {
     while (!this.#closing || this.#slots.some((job) => job !== undefined)) {
-      await this.#look();
+      await this.#poll();
       for (const [slot, job] of this.#slots.entries()) {
         if (job?.ended) {
-          await this.#conclude(job);
+          await this.#recordVerdict(job);
           this.#slots[slot] = undefined;
         }
         if (this.#slots[slot] === undefined && !this.#closing) await this.#start(slot);
@@ -90,10 +90,10 @@ export class Soak {
   }
 
   /** Updates the jobs from a snapshot, and returns whether home's agent answered. */
-  async #look(): Promise<boolean> {
-    const look = await this.#head.look();
-    for (const job of this.#slots) job?.see(look);
-    return look.jobs !== undefined;
+  async #poll(): Promise<boolean> {
+    const snapshot = await this.#head.snapshot();
+    for (const job of this.#slots) job?.update(snapshot);
+    return snapshot.jobs !== undefined;
   }
 
   async #start(slot: number): Promise<void> {
@@ -105,7 +105,7 @@ export class Soak {
     await this.#head.start(plan);
   }
 
-  async #conclude({ plan, id, pid, killedHosts, story }: LiveJob): Promise<void> {
+  async #recordVerdict({ plan, id, pid, killedHosts, story }: LiveJob): Promise<void> {
     const outcome = await this.#head.outcome(plan.id);
     const verdict = judge(plan, { ...outcome, killedHosts: [...killedHosts] });
     this.tally.verdicts.push(verdict);
@@ -116,10 +116,10 @@ export class Soak {
 
   async #move(slot: number, to: string): Promise<void> {
     const { stage, say } = this.#options;
-    const late = performance.now() + READY_SECONDS * 1000;
+    const deadline = performance.now() + READY_SECONDS * 1000;
     const mayBegin = () =>
-      this.#moving < MOVES_AT_ONCE && (this.#fault === undefined || this.#movesInFault < MOVES_IN_A_FAULT);
-    await this.#until(() => mayBegin() && (this.#slots[slot]?.ready === true || performance.now() > late));
+      this.#moving < MAX_CONCURRENT_MOVES && (this.#fault === undefined || this.#movesInFault < MAX_MOVES_PER_FAULT);
+    await this.#until(() => mayBegin() && (this.#slots[slot]?.ready === true || performance.now() > deadline));
     const job = this.#slots[slot];
     if (job?.pid === undefined || job.host === undefined || !job.ready) {
       this.tally.moves.push({ kind: 'failed', cause: `no job was running for ${READY_SECONDS} s` });
@@ -130,7 +130,7 @@ export class Soak {
     this.#moving++;
     this.#movesInFault++;
     const { pid, plan } = job;
-    const going = this.#head.migrate(pid, target === stage.home ? 'home' : target).then((result) => {
+    const migration = this.#head.migrate(pid, target === stage.home ? 'home' : target).then((result) => {
       this.tally.moves.push(result);
       job.story.push(result.kind === 'done' ? `moved to ${target}` : `not moved to ${target}`);
       if (result.kind === 'done') job.host = result.to;
@@ -142,10 +142,10 @@ export class Soak {
       job.asked = undefined;
       this.#moving--;
     });
-    this.#background(going);
+    this.#background(migration);
   }
 
-  async #begin(fault: Fault): Promise<void> {
+  async #startFault(fault: Fault): Promise<void> {
     await this.#until(() => this.#fault === undefined);
     await wait(fault.delayMs, undefined, { signal: this.#options.signal });
     this.#fault = fault;
@@ -153,12 +153,12 @@ export class Soak {
     this.tally.faults[fault.kind] = (this.tally.faults[fault.kind] ?? 0) + 1;
     this.#options.say(faultText(fault));
     if (fault.kind === 'power') {
-      while (!(await this.#look())) await wait(STEP_MS, undefined, { signal: this.#options.signal });
-      this.#note(fault.member);
+      while (!(await this.#poll())) await wait(STEP_MS, undefined, { signal: this.#options.signal });
+      this.#recordPowerLoss(fault.member);
     }
     const { stage, signal } = this.#options;
     this.#background(
-      breakRoom(this.#lab, stage, fault, signal).then(() => {
+      injectFault(this.#lab, stage, fault, signal).then(() => {
         this.#fault = undefined;
         this.#options.say(`over: ${faultText(fault)}`);
       }),
@@ -166,19 +166,19 @@ export class Soak {
   }
 
   /** Records that every job that may be on this member may be lost with it. */
-  #note(member: string): void {
+  #recordPowerLoss(member: string): void {
     for (const job of this.#slots) job?.losesPower(member);
   }
 
   #background(work: Promise<void>): void {
     work.catch((error: unknown) => {
-      this.#broken ??= { error };
+      this.#failure ??= { error };
     });
   }
 
   async #until(condition: () => boolean): Promise<void> {
     for (;;) {
-      if (this.#broken !== undefined) throw this.#broken.error;
+      if (this.#failure !== undefined) throw this.#failure.error;
       if (condition()) return;
       await wait(STEP_MS, undefined, { signal: this.#options.signal });
     }

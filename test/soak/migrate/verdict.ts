@@ -1,5 +1,5 @@
 // Judges a finished soak job by comparing its status, output and file with its plan.
-import { type JobPlan, KINDS, numbers, rightOutput } from './kinds.ts';
+import { type JobPlan, KINDS, numbers, expectedOutput } from './kinds.ts';
 
 /** The observed result of a job. */
 export interface Outcome {
@@ -22,17 +22,17 @@ const LOST_STATUS = 125;
 /** Checks that the job ran exactly once and ended in an allowed way. */
 export function judge(plan: JobPlan, outcome: Outcome): Verdict {
   const { status, out, err, seen } = outcome;
-  const twice = firstTwice(out) ?? firstTwice(seen);
-  if (twice !== undefined) return { fate: 'doubled', why: `'${twice}' is there twice` };
+  const duplicate = firstDuplicate(out) ?? firstDuplicate(seen);
+  if (duplicate !== undefined) return { fate: 'doubled', why: `'${duplicate}' is there twice` };
   if (status === undefined) return lost('the job did not end');
-  const rightSeen = KINDS[plan.kind].witness ? numbers(plan.ticks) : [];
-  const wrong = difference(rightOutput(plan.ticks), out) ?? difference(rightSeen, seen);
+  const expectedSeen = KINDS[plan.kind].witness ? numbers(plan.ticks) : [];
+  const wrong = difference(expectedOutput(plan.ticks), out) ?? difference(expectedSeen, seen);
   if (status === KINDS[plan.kind].status)
     return wrong === undefined ? { fate: 'right' } : lost(`${wrong}, with the right status`);
   if (status !== LOST_STATUS) return lost(`status ${status}: ${err.join(' ')}`);
   const named = outcome.killedHosts.some((host) => err.some((line) => new RegExp(`\\b${host}\\b`).test(line)));
   if (!named) return lost(`status 125 without a power cut of its host: ${err.join(' ')}`);
-  if (!isBeginning(rightOutput(plan.ticks), out)) return lost('wrong output before its host lost its power');
+  if (!isPrefix(expectedOutput(plan.ticks), out)) return lost('wrong output before its host lost its power');
   return { fate: 'gone' };
 }
 
@@ -40,19 +40,19 @@ function lost(why: string): Verdict {
   return { fate: 'lost', why };
 }
 
-function firstTwice(lines: readonly string[]): string | undefined {
+function firstDuplicate(lines: readonly string[]): string | undefined {
   return lines.find((line, at) => lines.indexOf(line) < at);
 }
 
-function difference(right: readonly string[], lines: readonly string[]): string | undefined {
-  const at = right.findIndex((line, index) => lines[index] !== line);
-  if (at >= 0) return `line ${at + 1} is '${lines[at] ?? ''}' instead of '${right[at]}'`;
-  return lines.length > right.length ? `unexpected extra line '${lines[right.length]}'` : undefined;
+function difference(expected: readonly string[], lines: readonly string[]): string | undefined {
+  const at = expected.findIndex((line, index) => lines[index] !== line);
+  if (at >= 0) return `line ${at + 1} is '${lines[at] ?? ''}' instead of '${expected[at]}'`;
+  return lines.length > expected.length ? `unexpected extra line '${lines[expected.length]}'` : undefined;
 }
 
 /** Whether `lines` is a prefix of the expected lines. The last line may be truncated. */
-function isBeginning(right: readonly string[], lines: readonly string[]): boolean {
+function isPrefix(expected: readonly string[], lines: readonly string[]): boolean {
   const last = lines.at(-1) ?? '';
   const whole = lines.slice(0, -1);
-  return whole.every((line, at) => line === right[at]) && (right[whole.length] ?? '').startsWith(last);
+  return whole.every((line, at) => line === expected[at]) && (expected[whole.length] ?? '').startsWith(last);
 }

@@ -2,11 +2,11 @@
 import test from 'ava';
 import { ownBlow } from '../../helpers/faulty-move/trial.ts';
 import { allCases, type Case, shuffled } from '../../soak/faults/cases.ts';
-import { together } from '../../soak/faults/together.ts';
+import { groupIntoRounds } from '../../soak/faults/rounds.ts';
 
 const cases = allCases();
 const named = (name: string): Case => {
-  const found = cases.find((one) => one.name === name);
+  const found = cases.find((faultCase) => faultCase.name === name);
   if (found === undefined) throw new Error(`there is no case '${name}'`);
   return found;
 };
@@ -51,13 +51,13 @@ test('a case allows a lost job only if its owner or its home fails', (t) => {
   t.is(fate('host.dump: power head'), 'ends with home');
   t.is(fate('away: reboot head'), 'ends with home');
   t.deepEqual(fate('away: cut n1 90 s'), { lost: 'n1' });
-  const mayBeGone = cases.filter((one) => one.fate !== 'whole');
+  const mayBeGone = cases.filter((faultCase) => faultCase.fate !== 'whole');
   t.true(mayBeGone.every(({ blow, name }) => ['power', 'reboot'].includes(blow.kind) || name === 'away: cut n1 90 s'));
 });
 
 test('only the cut that is meant to end a job exceeds its lost-ttl', (t) => {
-  const patient = cases.filter(({ options, blow }) => blow.kind === 'cut' && options === '--lost-ttl 20m');
-  t.is(patient.length, cases.filter(({ blow }) => blow.kind === 'cut').length - 1);
+  const withLongTtl = cases.filter(({ options, blow }) => blow.kind === 'cut' && options === '--lost-ttl 20m');
+  t.is(withLongTtl.length, cases.filter(({ blow }) => blow.kind === 'cut').length - 1);
   t.is(named('away: cut n1 90 s').options, '--lost-ttl 30s');
 });
 
@@ -77,21 +77,21 @@ test('shuffling depends only on the seed and keeps every case', (t) => {
 });
 
 test('rounds cover every case, with up to three cases of one fault in table order', (t) => {
-  const rounds = together(cases);
+  const rounds = groupIntoRounds(cases);
   const names = (all: readonly Case[]) => all.map(({ name }) => name).toSorted();
   t.deepEqual(names(rounds.flat()), names(cases));
   for (const round of rounds) {
     t.true(round.length > 0 && round.length <= 3);
     t.deepEqual(
-      round.map((one) => cases.indexOf(one)),
-      round.map((one) => cases.indexOf(one)).toSorted((a, b) => a - b),
+      round.map((faultCase) => cases.indexOf(faultCase)),
+      round.map((faultCase) => cases.indexOf(faultCase)).toSorted((a, b) => a - b),
     );
     for (const { blow, options } of round) t.deepEqual([blow, options], [round[0]?.blow, round[0]?.options]);
   }
 });
 
 test('a case whose migration cannot pause beside others runs alone', (t) => {
-  const alone = together(cases).filter(({ length }) => length === 1);
+  const alone = groupIntoRounds(cases).filter(({ length }) => length === 1);
   const names = new Set(alone.flat().map(({ name }) => name));
   for (const name of [
     'home.unlock: cut n1 20 s',

@@ -15,7 +15,7 @@ interface Bench<T extends OptionTable> {
 }
 
 /** Returns the option values, or exits after `--help` or a usage error. It also makes Ctrl-C exit with 130. */
-export async function benchValues<const T extends OptionTable>({
+export async function parseBenchOptions<const T extends OptionTable>({
   name,
   summary,
   options,

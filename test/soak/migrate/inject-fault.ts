@@ -2,13 +2,18 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { killAgent } from '../../helpers/agents.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
-import type { Fault, Stage } from './plan.ts';
+import type { Fault, SoakCluster } from './plan.ts';
 
 const START_TRIES = 3;
-const BACK_SECONDS = 900;
+const REJOIN_SECONDS = 900;
 
 /** Injects a fault and returns once it has been repaired. */
-export async function breakRoom(lab: LabUnderTest, { home }: Stage, fault: Fault, signal: AbortSignal): Promise<void> {
+export async function injectFault(
+  lab: LabUnderTest,
+  { home }: SoakCluster,
+  fault: Fault,
+  signal: AbortSignal,
+): Promise<void> {
   if (fault.kind === 'agent') {
     await lab.on(fault.member, 'sh', '-c', killAgent(fault.member === home));
   } else if (fault.kind === 'cut') {
@@ -31,8 +36,8 @@ async function switchOn(lab: LabUnderTest, member: string): Promise<void> {
     if (tries === START_TRIES) throw new Error(`starting ${member} failed ${START_TRIES} times: ${stderr}`);
   }
   const isBack = (states: readonly string[]) => states.includes(`${member} alive`);
-  if (!isBack(await lab.poll(() => lab.states('head'), isBack, BACK_SECONDS)))
-    throw new Error(`${member} did not rejoin the cluster within ${BACK_SECONDS} s`);
+  if (!isBack(await lab.poll(() => lab.states('head'), isBack, REJOIN_SECONDS)))
+    throw new Error(`${member} did not rejoin the cluster within ${REJOIN_SECONDS} s`);
 }
 
 /** Describes a fault for the progress log. */

@@ -9,19 +9,23 @@ export type Round = readonly Case[];
 const MAX_HELD = 3;
 
 /** Faults that are injected from outside and therefore hit all paused migrations at once. */
-const FOR_ALL = ['agent', 'relay', 'power', 'cut'];
+const SHARED_FAULTS = ['agent', 'relay', 'power', 'cut'];
 
 /** Groups the cases that can share a fault, keeping their order. Every other case gets a round of its own. */
-export function together(cases: readonly Case[]): readonly Round[] {
-  const alike = Map.groupBy(cases, (one) =>
-    mayHold(one) ? JSON.stringify([one.blow, one.options, sideOf(one)]) : one.name,
+export function groupIntoRounds(cases: readonly Case[]): readonly Round[] {
+  const groups = Map.groupBy(cases, (faultCase) =>
+    mayHold(faultCase) ? JSON.stringify([faultCase.blow, faultCase.options, sideOf(faultCase)]) : faultCase.name,
   );
-  return [...alike.values()].flatMap((group) => spread(group, Math.ceil(group.length / MAX_HELD)));
+  return [...groups.values()].flatMap((group) => spread(group, Math.ceil(group.length / MAX_HELD)));
 }
 
 /** Whether the case's migration can pause beside others. `home.unlock` cannot: its fault expires all their locks. */
-export function mayHold(one: Case): one is Case & HeldTrial {
-  return typeof one.when === 'object' && one.when.operation !== 'home.unlock' && FOR_ALL.includes(one.blow.kind);
+export function mayHold(faultCase: Case): faultCase is Case & HeldTrial {
+  return (
+    typeof faultCase.when === 'object' &&
+    faultCase.when.operation !== 'home.unlock' &&
+    SHARED_FAULTS.includes(faultCase.blow.kind)
+  );
 }
 
 /** Returns `host`, `home` or `abort`. Each has its own sequence of fault points, so they do not share rounds. */
@@ -31,5 +35,5 @@ function sideOf({ when, fails }: Case): string | undefined {
 
 /** Deals the cases out round-robin, so that a round's phases are far apart. */
 function spread(group: readonly Case[], rounds: number): Round[] {
-  return Array.from({ length: rounds }, (_, round) => group.filter((_one, index) => index % rounds === round));
+  return Array.from({ length: rounds }, (_, round) => group.filter((_case, index) => index % rounds === round));
 }

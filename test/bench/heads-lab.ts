@@ -23,7 +23,7 @@ export interface Head {
 }
 
 /** The first head is the home, and the others accept guests. A lab that PLUMPOS_LAB names is reused and stays up. */
-export class HeadsRoom implements AsyncDisposable {
+export class HeadsLab implements AsyncDisposable {
   readonly lab: LabUnderTest;
   readonly home: Head;
   readonly hosts: readonly Head[];
@@ -37,36 +37,36 @@ export class HeadsRoom implements AsyncDisposable {
     this.hosts = heads.slice(1);
   }
 
-  static async open(heads: number, options: HeadsOptions = {}): Promise<HeadsRoom> {
+  static async open(heads: number, options: HeadsOptions = {}): Promise<HeadsLab> {
     const { hostMB = HOST_MB, balanced = false, up = [] } = options;
     const lab = new LabUnderTest(process.env['PLUMPOS_LAB']);
-    const room = new HeadsRoom(lab, heads);
+    const headsLab = new HeadsLab(lab, heads);
     try {
-      const memory = room.hosts.flatMap(({ name }) => ['--memory', `${name}=${hostMB}`]);
+      const memory = headsLab.hosts.flatMap(({ name }) => ['--memory', `${name}=${hostMB}`]);
       if (!lab.kept) await lab.up('0', `--head=${heads}`, '--life', '1440', ...memory, ...up);
-      await lab.ok('exec', room.home.name, '--', 'plumpos', 'ctl', balanced ? 'nostay' : 'stay');
-      for (const { name } of room.hosts) await lab.ok('exec', name, '--', 'plumpos', 'ctl', 'noblock');
-      return room;
+      await lab.ok('exec', headsLab.home.name, '--', 'plumpos', 'ctl', balanced ? 'nostay' : 'stay');
+      for (const { name } of headsLab.hosts) await lab.ok('exec', name, '--', 'plumpos', 'ctl', 'noblock');
+      return headsLab;
     } catch (error) {
-      await room[Symbol.asyncDispose]();
+      await headsLab[Symbol.asyncDispose]();
       throw error;
     }
   }
 
   /** Copies fixtures into alice's directory `bench` on a head. */
-  async lay({ name }: Head, files: readonly string[]): Promise<void> {
+  async copyFixtures({ name }: Head, files: readonly string[]): Promise<void> {
     await this.as(name, 'mkdir -p bench');
     for (const file of files) await this.write(name, `bench/${file}`, readFileSync(path.join(fixtures, file)));
   }
 
   async write(name: string, file: string, content: Uint8Array): Promise<void> {
-    const words = ['exec', name, '--', 'su', 'alice', '-s', '/bin/sh', '-c', `cd; umask 077; cat >${file}`];
-    const { status, stderr } = await this.lab.run(words, content);
+    const args = ['exec', name, '--', 'su', 'alice', '-s', '/bin/sh', '-c', `cd; umask 077; cat >${file}`];
+    const { status, stderr } = await this.lab.run(args, content);
     if (status !== 0) throw new Error(`writing ${file} on ${name} failed: ${stderr}`);
   }
 
   /** Sets up ssh keys, so that alice can log in from the home to the hosts. */
-  async letIn(): Promise<void> {
+  async setUpSsh(): Promise<void> {
     const { home } = this;
     const make = 'mkdir -p -m 700 .ssh; [ -e .ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519';
     await this.as(home.name, make);

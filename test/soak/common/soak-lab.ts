@@ -6,7 +6,7 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 const HOME = 'head';
 
 /** Starts a head with these nodes, which disposal shuts down. A lab that PLUMPOS_LAB names is reused and stays up. */
-export async function roomOf(nodes: readonly string[], { env, signal }: Io): Promise<LabUnderTest> {
+export async function openSoakLab(nodes: readonly string[], { env, signal }: Io): Promise<LabUnderTest> {
   const lab = new LabUnderTest(env['PLUMPOS_LAB']);
   if (lab.kept) {
     // Turn the balancer off, so that only the soak test moves jobs.
