@@ -100,7 +100,7 @@ export function mapNumbers(lines: readonly (MapLine & { readonly where?: string 
   return numbers;
 }
 
-/** The members there are, as a map that gives each the number it has. */
+/** A map that assigns each living member its current number. */
 export function mapOf(nodes: readonly NodeView[]): MapLine[] {
   const living = nodes.filter((node) => isLiving(node) && node.number > 0);
   return living

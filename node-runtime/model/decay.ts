@@ -1,13 +1,15 @@
-/** How fast a member forgets what its jobs used, as openMosix' setdecay sets it. */
+// The settings of openMosix's `setdecay`.
+
+/** How fast the recorded CPU use of a job decays on a member. */
 export interface Decay {
-  /** Seconds of one interval. */
+  /** Length of one interval in seconds. */
   readonly intervalS: number;
-  /** Of what was, so much of 1000 is left after an interval: jobs with the hints slowdecay and fastdecay. */
+  /** Thousandths of the recorded use that remain after an interval, for the hints slowdecay and fastdecay. */
   readonly slow: number;
   readonly fast: number;
 }
 
 export const MAX_INTERVAL_S = 3600;
 
-/** What holds where nothing was set: a second; fifteen sixteenths, a quarter. */
+/** The defaults: after one second, 15/16 (slow) or 1/4 (fast) remains. */
 export const DECAY: Decay = { intervalS: 1, slow: 938, fast: 250 };

@@ -1,18 +1,20 @@
-/** A route a DHCP server hands out (RFC 3442). */
+// The DHCP messages and lease terms that the client's state machine and its codec share.
+
+/** A route from a DHCP server (RFC 3442). */
 export interface DhcpRoute {
   /** Destination in CIDR form. */
   readonly to: string;
-  /** Router; `0.0.0.0` means on the link itself. */
+  /** The router. `0.0.0.0` means that the destination is on the link. */
   readonly via: string;
 }
 
-/** What a server grants with an address. */
+/** The settings that a server grants with an address. */
 export interface LeaseTerms {
   readonly address: string;
   /** Length of the network's prefix, 1 to 32. */
   readonly prefix: number;
   readonly server: string;
-  /** Seconds; Infinity for a lease without end. */
+  /** Infinity for a lease that never expires. */
   readonly leaseSeconds: number;
   /** Seconds from the grant until renewing (T1) and rebinding (T2), RFC 2131 §4.4.5. */
   readonly t1: number;
@@ -25,7 +27,7 @@ export interface LeaseTerms {
   readonly mtu?: number;
 }
 
-/** A message from a server, as far as a client cares. */
+/** The parts of a server's message that the client uses. */
 export type DhcpReply =
   | { readonly kind: 'offer' | 'ack'; readonly xid: number; readonly mac: string; readonly terms: LeaseTerms }
   | {
@@ -36,15 +38,15 @@ export type DhcpReply =
       readonly reason: string;
     };
 
-/** A message of a client. */
+/** A message that the client sends. */
 export interface DhcpRequest {
   readonly kind: 'discover' | 'request' | 'decline' | 'release';
   readonly xid: number;
-  /** Seconds since the client began. */
+  /** Seconds since the client began to acquire or renew the address. */
   readonly secs: number;
   /** Lower case, with colons. */
   readonly mac: string;
-  /** The client's own address where it may use it already: renewing, rebinding, release. */
+  /** The client's address, if it may already use it: when renewing, rebinding or releasing. */
   readonly ciaddr?: string;
   /** Option 50. */
   readonly requested?: string;

@@ -1,30 +1,33 @@
+// Resolves the NODE argument of a command to a member.
 import { PlumpError } from '../base/errors.ts';
 import { type NodeView, isLiving } from './member.ts';
 
 /**
- * The member a person means by NODE: a name, a number as showmap prints it (0x0adc, or decimal), a LAN or overlay
- * address, or the beginning of a key.
- * @throws PlumpError PLUMP_USAGE when nobody or more than one is meant.
+ * Finds the member that NODE refers to. NODE is a name, a number as showmap prints it (0x0adc, or decimal), a LAN or
+ * overlay address, or the beginning of a key.
+ * @throws PlumpError PLUMP_USAGE if no member or more than one matches.
  */
-export function findNode<T extends NodeView>(nodes: readonly T[], word: string): T {
-  const number = /^(0x[0-9a-f]{1,4}|\d{1,5})$/i.test(word) ? Number(word) : undefined;
+export function findNode<T extends NodeView>(nodes: readonly T[], query: string): T {
+  const number = /^(0x[0-9a-f]{1,4}|\d{1,5})$/i.test(query) ? Number(query) : undefined;
   const found = nodes.filter(
     (node) =>
-      node.name === word ||
+      node.name === query ||
       node.number === number ||
-      node.overlay === word ||
-      node.addresses.includes(word) ||
-      (word.length >= 6 && node.id.startsWith(word)),
+      node.overlay === query ||
+      node.addresses.includes(query) ||
+      (query.length >= 6 && node.id.startsWith(query)),
   );
-  // A machine that was started again may be listed twice: who lives is meant.
+  // A rebooted machine may be listed twice, so a living member takes precedence.
   const living = found.filter(isLiving);
-  const meant = living.length > 0 ? living : found;
-  const [only] = meant;
-  if (only !== undefined && meant.length === 1) return only;
+  const matches = living.length > 0 ? living : found;
+  const [only] = matches;
+  if (only !== undefined && matches.length === 1) return only;
   if (only === undefined)
-    throw new PlumpError('PLUMP_USAGE', `no member is called '${word}'`, { hint: "'plumpos nodes' lists the members" });
-  const numbers = meant.map((node) => numberText(node.number)).join(', ');
-  throw new PlumpError('PLUMP_USAGE', `${meant.length} members are called '${word}'`, {
+    throw new PlumpError('PLUMP_USAGE', `no member is called '${query}'`, {
+      hint: "'plumpos nodes' lists the members",
+    });
+  const numbers = matches.map((node) => numberText(node.number)).join(', ');
+  throw new PlumpError('PLUMP_USAGE', `${matches.length} members are called '${query}'`, {
     hint: `use a number: ${numbers}`,
   });
 }

@@ -1,3 +1,4 @@
+// The operations that a job's home and its hosts perform for each other. docs/migration-protocol.md gives their order.
 import type {
   DumpRecord,
   OffloadRequest,
@@ -13,64 +14,65 @@ import type {
 import type { HomeMount, JobSpec, JobTraits, JobUser, NfsAccess } from './job-spec.ts';
 
 /**
- * What a member does as host, asked for by a job's home: implemented by services/guests on the member itself and by
- * client-side calls of the members' API for all others. Every operation may be repeated (the answer may have been lost):
- * done already means done. Refusals are PlumpError PLUMP_REFUSED with the reason; a host that does not answer is
- * PLUMP_UNREACHABLE, and then it is not known whether it was done. `move` names the move an operation on the source
- * belongs to: the generation of its target. No generation is used twice, so a late message of an aborted move is known
- * as such (core/jobs/guest-gate refuses it before the host sees it).
+ * The operations that a home requests from a host. host/guests.ts implements them locally, and the RPC client
+ * implements them for other members. Every operation is idempotent, because a reply can be lost.
+ *
+ * A refusal is a PlumpError PLUMP_REFUSED with the reason. PLUMP_UNREACHABLE means that the host did not answer, so
+ * the outcome is unknown. `move` identifies a migration by the generation of its target. Generations are never reused,
+ * so host/core/host-request-guard.ts can reject a late request from an aborted migration.
  */
 export interface HostOps {
-  /** Sets memory aside and makes the token known; given back by itself when nothing follows for some time. */
+  /** Reserves memory and registers the token. The reservation expires if no further request follows. */
   reserve(ref: GuestRef, want: Reservation): Promise<void>;
   start(ref: GuestRef, spec: JobSpec, token: string): Promise<Started>;
-  /** Why it cannot move, in the old words, looked at now; empty when it can. */
+  /** Inspects the guest now and returns the reasons why it cannot migrate; empty if it can. */
   cantmove(ref: GuestRef): Promise<readonly string[]>;
-  /** f7 step 3: byte stream closed, network down; it still runs. */
+  /** Closes the guest's byte stream and takes its network down. The guest keeps running. */
   quiet(ref: GuestRef, move: number): Promise<QuiesceRecord>;
-  /** Steps 4 and 5: the memory goes straight to the target. From its success on the guest stays stopped until home answers, however long. */
+  /** Dumps the guest and streams its memory to the target. The guest then stays stopped until home decides. */
   dump(ref: GuestRef, to: ImageTarget): Promise<DumpRecord>;
-  /** Step 6: all other images. */
+  /** Sends the remaining images to the target. */
   send(ref: GuestRef, to: ImageTarget): Promise<void>;
-  /** Steps 7, 8: `queued` waits for its locks, `prepared` is whole, checked and stopped. */
+  /** Restores the guest. It is `queued` while it waits for its locks, and `prepared` once checked and stopped. */
   restore(ref: GuestRef, spec: JobSpec, token: string, record: DumpRecord): Promise<'queued' | 'prepared'>;
-  /** Step 9, on the source. */
+  /** Releases the guest's file locks on the source. */
   unlock(ref: GuestRef, move: number): Promise<void>;
-  /** Step 10: waits until a queued one is prepared. */
+  /** Waits until a queued guest is prepared. */
   prepared(ref: GuestRef): Promise<void>;
-  /** Step 13: network up, runs. */
+  /** Brings the network of a prepared guest up and lets it run. */
   go(ref: GuestRef): Promise<void>;
   /**
-   * A3 to A5 on the source, from whatever point the move had reached (an operation of it that still runs is ended first):
-   * locks taken again, sockets repaired, network up, runs. PLUMP_BUSY while somebody else holds one of its locks.
+   * Rolls a migration back on the source, from any step. It ends an operation that is still running, takes the locks
+   * again, repairs the sockets, brings the network up and lets the guest run. It fails with PLUMP_BUSY while another
+   * process holds one of the locks.
    */
   resume(ref: GuestRef, move: number): Promise<void>;
   /**
-   * Kills this generation, waits until its cgroup is empty, removes everything of it (12, A1). May come at any time, while
-   * another operation on it runs too: that one is rejected. Resolves to what the host knows of its end.
+   * Kills this generation, waits until its cgroup is empty and removes its resources. It may be called at any time; a
+   * concurrent operation on the guest is rejected. Resolves to what the host knows about the guest's end.
    */
   discard(ref: GuestRef): Promise<GuestExit>;
-  /** Once for each token. PLUMP_BUSY while the guest is being moved: nothing but the move may let its tasks go on. */
+  /** Delivers a signal once per token. PLUMP_BUSY during a migration, which alone may continue the guest's tasks. */
   signal(ref: GuestRef, signal: number, token: string): Promise<void>;
-  /** PLUMP_BUSY as for a signal. */
+  /** Fails with PLUMP_BUSY during a migration. */
   nice(ref: GuestRef, nice: number): Promise<void>;
-  /** What the balancer goes by has changed: the job was locked, masked … */
+  /** Updates the traits that the balancer uses, for example after the job was locked or its mask was changed. */
   steer(ref: GuestRef, traits: JobTraits): Promise<void>;
-  /** What this host holds; over the API: of the asking home only. */
+  /** Lists the guests of this host. A remote home sees only its own jobs. */
   list(): Promise<readonly GuestView[]>;
 }
 
-/** What a host has besides, for the other members: images that come in, first those of the memory, then the rest. */
+/** Receives images from another member: first those of the memory, then the rest. */
 export interface ImageReceiver {
-  /** @param sender overlay address the images come from; must be the one of the reservation */
+  /** @param sender overlay address that the images come from; it must match the reservation */
   receiveMemory(ref: GuestRef, sender: string, token: string, images: AsyncIterable<Uint8Array>): Promise<void>;
   receive(ref: GuestRef, sender: string, token: string, images: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** Which images. */
+/** The images travel in two streams. */
 export type ImagePart = 'memory' | 'rest';
 
-/** How a host sends images to another member: one stream. Rejects when the target refuses or is gone. */
+/** Sends one stream of images to another member. Rejects if the target refuses it or is unreachable. */
 export type SendImages = (
   ref: GuestRef,
   to: ImageTarget,
@@ -81,54 +83,54 @@ export type SendImages = (
 /** Where a job's packets go at home. */
 export type RouteTarget = 'here' | 'nowhere' | { readonly member: string };
 
-/** One port home listens on for a job. */
+/** A port on which home listens for a job. */
 export interface PublishedPort {
-  /** Dotted; missing: all addresses of home. */
+  /** A dotted IPv4 address. If it is missing, home listens on all its addresses. */
   readonly address?: string;
   readonly port: number;
 }
 
-/** A mount of home that a job cannot follow, and why. */
+/** A mount of home that other members cannot use, and the reason. */
 export interface UnfollowedMount {
   readonly path: string;
   readonly reason: string;
 }
 
-/** What is now at a path where home had something mounted: that, which is `served`; only the folder; nothing. */
+/** What is now at the path of an earlier mount: an exported mount, only the directory, or nothing. */
 export type MountFate = 'served' | 'folder' | 'nothing';
 
-/** A way to home's files, with what can be had by it. */
+/** NFS access to home's files, and which mounts it covers. */
 export interface GrantedAccess extends NfsAccess {
   fateOf(path: string): MountFate;
 }
 
 /**
- * Home's own kernel side: exports, routes, ports. `member` is an overlay address; home itself is one of them (a job that
- * came back lives on the loopback mount). Every operation may be repeated.
+ * The exports, routes and ports in home's kernel. `member` is an overlay address and may be home's own, because a job
+ * that has returned home uses a loopback NFS mount. Every operation is idempotent.
  */
 export interface HomeKernel {
-  /** f7 step 1: this member may use home's files as this user. Also opens again what {@link hold} closed. */
+  /** Lets the member use home's files as this user. It also reopens what {@link hold} closed. */
   grant(member: string, user: JobUser): Promise<GrantedAccess>;
-  /** Closes the port without loss: whatever uses it blocks until the next grant. */
+  /** Closes the NFS port without data loss: its users block until the next grant. */
   hold(member: string, user: JobUser): Promise<void>;
-  /** f7 §4: handles go stale, locks are freed, nothing can be written any more; the port is open so that tasks can die. */
+  /** Makes file handles stale, frees locks and rejects writes. The port stays open so that blocked tasks can exit. */
   fence(member: string, user: JobUser): Promise<void>;
-  /** f7 step 14: as fence, then the port closed. Only when none of the user's tasks is left on the member. */
+  /** Fences the member and closes the port. Call it only when none of the user's tasks is left there. */
   revoke(member: string, user: JobUser): Promise<void>;
-  /** Packets of a job's address. */
+  /** Routes the packets for a job's address. */
   route(id: string, address: string, to: RouteTarget): Promise<void>;
-  /** All ports home listens on for the job. */
+  /** Sets all ports on which home listens for the job. */
   publish(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
-  /** The job is over: its route and ports go, also those that an agent before this one opened. */
+  /** Removes the route and ports of an ended job, including those that an earlier agent opened. */
   release(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
   homeMounts(): Promise<{ readonly followed: readonly HomeMount[]; readonly unfollowed: readonly UnfollowedMount[] }>;
 }
 
-/** What a host tells a job's home; the sender must be the job's host. */
+/** The requests that a host sends to a job's home. The sender must be the job's current host. */
 export interface HomeOps {
   exited(ref: GuestRef, exit: GuestExit): Promise<void>;
-  /** This member wants to be rid of its guest (expel, leaving): done when it is gone. Rejects with the reason. */
+  /** Asks home to take the guest off this member (expel, shutdown). Resolves when it is gone, or rejects with why. */
   takeAway(ref: GuestRef): Promise<void>;
-  /** The balancer of this member found a better place for its guest. Home decides, moves it, and tells how it went. */
+  /** Proposes a target that this member's balancer found. Home decides, migrates the job and reports the outcome. */
   giveAway(ref: GuestRef, place: OffloadRequest): Promise<OffloadResult>;
 }

@@ -1,27 +1,27 @@
+// The files and mount points of a guest on its host.
 import type { GuestRef } from './guest.ts';
 import { PATHS } from './paths.ts';
 
-/** Where one life of a job is on its host. Everything carries the generation: both ends of a move may be one machine. */
+/** The paths of one generation of a job. They include the generation, because one machine may hold two at once. */
 export interface GuestPaths {
   readonly folder: string;
   /** The job's /dev, a small tmpfs. */
   readonly dev: string;
-  /** Where its pid 1 listens for the byte stream. */
+  /** The socket on which the job's PID 1 listens for the byte stream. */
   readonly socket: string;
-  /** Pid 1's program: inside the job, because its image names it. */
+  /** The executable of PID 1. It lies inside the job, because the CRIU image refers to it. */
   readonly init: string;
-  /** Mount point of its root; mounted only in the job's own mount namespace. */
+  /** Mount point of the job's root, mounted only in the job's own mount namespace. */
   readonly root: string;
   /** Mount points of home's other mounts during a restore. */
   readonly mounts: string;
-  /** CRIU's images, a tmpfs while there are any. */
+  /** Directory of the CRIU images. It is a tmpfs while they exist. */
   readonly images: string;
   readonly record: string;
-  /** What lets home's relay in. */
+  /** The file that admits the connection from home's relay. */
   readonly relay: string;
 }
 
-/** The paths of a guest. */
 export function guestPaths({ id, generation }: Pick<GuestRef, 'id' | 'generation'>): GuestPaths {
   const folder = `${GUESTS_FOLDER}/${id}-${generation}`;
   return {

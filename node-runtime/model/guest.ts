@@ -1,3 +1,4 @@
+// Types and decoders for the data that a home and a host exchange about a guest.
 import {
   amount,
   boolean,
@@ -13,10 +14,10 @@ import {
 import { overlayAddressText, tokenText } from './job-spec.ts';
 import { decodeLoadFigures } from './load-figures.ts';
 
-/** Shown to users: nothing in it that a terminal would obey. */
+/** Text that is shown to users must not contain terminal control characters. */
 const NO_CONTROLS = /^\P{Cc}*$/u;
 
-/** One life of a job on one host: home's overlay address, the job's id there, and its generation (+1 with each move). */
+/** Identifies one copy of a job: its home's overlay address, its ID, and a generation that grows with each move. */
 export const decodeGuestRef = object({
   home: overlayAddressText,
   id: text({ most: 8, pattern: /^[0-9a-f]{8}$/ }),
@@ -24,12 +25,12 @@ export const decodeGuestRef = object({
 });
 export type GuestRef = Decoded<typeof decodeGuestRef>;
 
-/** What a host is asked for before anything of the job goes there. */
+/** The request that a host must accept before a job starts there or migrates there. */
 export const decodeReservation = object({
   token: tokenText,
   uid: integer(0, 2 ** 32 - 2),
   memoryBytes: integer(),
-  /** Bytes of images that will come; 0 for a start. */
+  /** Size of the images that will arrive; 0 for a start. */
   imageBytes: integer(),
   /** CPU features the program may be using. */
   cpuFlags: list(text({ most: 32 }), 256),
@@ -37,59 +38,59 @@ export const decodeReservation = object({
   cpuBaseline: optional(boolean),
   /** Overlay address of the member that will send the images; missing for a start. */
   source: optional(overlayAddressText),
-  /** The job's own IPv4 address, so that its network is there before its images are; missing: it has its home's network. */
+  /** The job's IPv4 address, so that its network is ready before the images arrive. Missing with `--net host`. */
   address: optional(text({ most: 15, pattern: /^[\d.]+$/ })),
-  /** As {@link JobSpec} has it, for that network. */
+  /** See {@link JobSpec}. */
   ownResolver: optional(boolean),
-  /** Number under which the balancer here promised room to the source (for a start: to home); missing: nobody asked it. */
+  /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
   room: optional(integer(0, 2 ** 32 - 1)),
 });
 export type Reservation = Decoded<typeof decodeReservation>;
 
-/** A lock held through an open file or by a process, as the shim lists it (in this order of fields). */
+/** A file lock as the shim lists it, with the fields in the shim's order. */
 const lock = object({
-  /** Task inside the job and its descriptor. */
+  /** The PID inside the job, and the file descriptor. */
   inside: integer(1),
   fd: integer(),
   kind: choice('fcntl', 'flock', 'ofd', 'lease'),
   mode: choice('read', 'write'),
   start: integer(),
-  /** Last byte, or -1: to the end. */
+  /** The last locked byte, or -1 for the end of the file. */
   end: integer(-1),
   /** Device and inode. */
   file: text({ most: 64 }),
 });
 
-/** What is noted when a job falls quiet (f7 step 3). */
+/** The state that the source records when it quiesces a job. */
 export const decodeQuiesceRecord = object({
-  /** Tasks (pids inside) that were stopped before and stay so. */
+  /** PIDs, inside the job, of tasks that were already stopped. They stay stopped. */
   stopped: list(integer(1)),
   locks: list(lock),
 });
 export type QuiesceRecord = Decoded<typeof decodeQuiesceRecord>;
 
-/** A task as it was when it left; a restored one that differs is not let run. */
+/** A task at the time of the dump. A restored task that differs from it is not allowed to run. */
 const taskFacts = object({
   pid: integer(1),
   name: bytes(64),
   stopped: boolean,
-  /** Absolute paths, inside the job, of what it holds: sorted, each once. */
+  /** Absolute paths, inside the job, of the files that it holds; sorted and unique. */
   files: list(bytes(4096)),
 });
 
-/** What a source reports with its dump: compared at the target, and by home when the job comes home. */
+/** The source's report of a dump. The target checks the restored job against it. */
 export const decodeDumpRecord = object({
   quiet: decodeQuiesceRecord,
   bytes: integer(),
-  /** Freeze as CRIU reports it. */
+  /** How long the job was frozen, as CRIU reports it. */
   frozenMs: amount,
   tasks: list(taskFacts),
 });
 export type DumpRecord = Decoded<typeof decodeDumpRecord>;
 
-/** What became of a program that was to be started. */
+/** The result of starting a program. */
 export const decodeStarted = object({
-  /** errno of execve, when there is nothing to run. */
+  /** The errno of execve, if it failed. */
   exec: optional(integer(1, 4095)),
   text: optional(text({ most: 1024 })),
 });
@@ -98,7 +99,7 @@ export type Started = Decoded<typeof decodeStarted>;
 /** Reasons why a guest cannot move. */
 export const decodeReasons = list(text({ most: 512, pattern: NO_CONTROLS }), 256);
 
-/** How far a guest is on this host. `over`: its pid 1 is gone. */
+/** The states of a guest on its host. `over` means that its PID 1 has exited. */
 const GUEST_STATES = [
   'reserved',
   'starting',
@@ -121,51 +122,50 @@ export const decodeGuestView = object({
   command: bytes(4096),
   tasks: integer(),
   memoryBytes: integer(),
-  /** What the images of its memory take: what several tasks share is in those of each. */
+  /** Expected size of its memory images. Memory that several tasks share counts once for each. */
   imageBytes: integer(),
   /** CPU time used on this host. */
   cpuMs: integer(),
-  /** Time in which a task of it waited for a CPU there; 0 where the kernel does not tell. */
+  /** Time that its tasks waited for a CPU on this host; 0 if the kernel does not report it. */
   waitedMs: integer(),
 });
 export type GuestView = Decoded<typeof decodeGuestView>;
 
-/** How a guest ended, as its host saw it: its pid 1 is gone. */
+/** The host's report after a guest's PID 1 has exited. */
 export const decodeGuestExit = object({
-  /** What went wrong (out of memory …); missing when it ended by itself. */
+  /** The cause of an abnormal end, such as lack of memory. Missing if the guest ended by itself. */
   text: optional(text({ most: 1024, pattern: NO_CONTROLS })),
 });
 export type GuestExit = Decoded<typeof decodeGuestExit>;
 
-/** Why a balancer moves a job: see `AskReason` of model/load-message. */
-const GIVE_REASONS = ['load', 'memory', 'leave'] as const;
-export type OffloadReason = (typeof GIVE_REASONS)[number];
+/** Why a balancer moves a job. See `AskReason` in load-message.ts. */
+const OFFLOAD_REASONS = ['load', 'memory', 'leave'] as const;
+export type OffloadReason = (typeof OFFLOAD_REASONS)[number];
 
-/** A host's balancer found another place for a guest. */
+/** The target that a host's balancer proposes for a guest. */
 export const decodeOffloadRequest = object({
-  /** Overlay address of the member that holds room for it. */
+  /** Overlay address of the member that has reserved capacity for the guest. */
   to: overlayAddressText,
-  /** The number under which it does. */
+  /** ID of that reservation. */
   room: integer(0, 2 ** 32 - 1),
-  why: choice(...GIVE_REASONS),
+  why: choice(...OFFLOAD_REASONS),
 });
 export type OffloadRequest = Decoded<typeof decodeOffloadRequest>;
 
 /**
- * What became of it: it moved; it stays because home or the job wants so; home has its hands full now; it was begun and
- * failed at the target; or was given up, which may be anybody's fault.
+ * The result of an offload request. `stays`: home or the job's settings forbid the move. `busy`: home has too many
+ * migrations in progress. `failed`: the target failed. `aborted`: the migration failed for any other reason.
  */
 export const decodeOffloadResult = object({
   outcome: choice('moved', 'stays', 'busy', 'failed', 'aborted'),
-  /** The move was begun: the room that was held for it is used up. */
+  /** The migration began, so it has consumed the reservation. */
   begun: optional(boolean),
   text: optional(text({ most: 1024, pattern: NO_CONTROLS })),
 });
 export type OffloadResult = Decoded<typeof decodeOffloadResult>;
 
-/** Where images go. */
+/** The receiver of a guest's images. */
 export const decodeImageTarget = object({
-  /** Overlay address of the member that takes them. */
   overlay: overlayAddressText,
   generation: integer(1, 999_999),
   /** Token of that generation. */
@@ -173,15 +173,15 @@ export const decodeImageTarget = object({
 });
 export type ImageTarget = Decoded<typeof decodeImageTarget>;
 
-/** A member as a place for jobs, as it tells itself. */
+/** The load and capacity that a member reports for placing jobs. */
 export const decodeMemberLoad = object({
-  /** Processes that run or want to. */
+  /** Processes that are running or waiting for a CPU. */
   runnable: amount,
   cpus: integer(1),
   freeBytes: integer(),
-  /** Why it takes no guests now. */
+  /** Why the member accepts no guests at the moment. */
   closed: optional(text({ most: 256, pattern: NO_CONTROLS })),
-  /** As its balancer has it. */
+  /** The figures of its balancer. */
   figures: optional(decodeLoadFigures),
 });
 export type MemberLoad = Decoded<typeof decodeMemberLoad>;

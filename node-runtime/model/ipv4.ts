@@ -1,17 +1,19 @@
+// Checks for IPv4 addresses in dotted form.
+
 const DOTTED = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
 
-/** Is this an IPv4 address in dotted form, and nothing else? */
+/** Whether the whole text is a dotted IPv4 address. */
 export function isDotted(text: string): boolean {
   return DOTTED.test(text);
 }
 
-/** May a host have this address? */
+/** Whether a host can have this address: it is not in 0/8, loopback, multicast or reserved. */
 export function isHostAddress(text: string): boolean {
   const first = Number(text.split('.')[0]);
   return isDotted(text) && first > 0 && first !== 127 && first < 224;
 }
 
-/** An address a machine gave itself because nobody gave it one (RFC 3927). */
+/** Whether this is a self-assigned link-local address (RFC 3927). */
 export function isLinkLocal(address: string): boolean {
   return address.startsWith('169.254.');
 }

@@ -1,3 +1,4 @@
+// The specification from which a host starts or restores a job, and its decoder.
 import {
   boolean,
   bytes,
@@ -17,24 +18,24 @@ const id32 = integer(0, 2 ** 32 - 2);
 
 /** An IPv6 address of the overlay as the kernel writes it. */
 export const overlayAddressText = text({ most: 45, pattern: /^[0-9a-f:]+$/ });
-/** 32 lower-case hexadecimal digits that prove something. */
+/** A secret token of 32 lower-case hexadecimal digits. */
 export const tokenText = text({ most: 32, pattern: /^[0-9a-f]{32}$/ });
 
-/** Whose job it is: what a host may do at home is what she may do. */
+/** The owner of a job. A host gets exactly this user's access to home's files. */
 const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
 export type JobUser = Decoded<typeof decodeJobUser>;
 
-/** A regular file as stdin, stdout or stderr: opened again inside the job. */
+/** A regular file as stdin, stdout or stderr. It is reopened inside the job. */
 const fileStdio = object({ flags: integer(0, 2 ** 31), offset: integer(), path: bytes(4096) });
 
 /** The same open file or pipe as a lower descriptor, as after 2>&1. */
 const sameStdio = object({ same: integer(0, 1) });
 
-/** What the caller has as stdin, stdout, stderr. */
+/** The kind of the caller's stdin, stdout or stderr. */
 const decodeStdio = either(choice('pipe', 'null', 'tty', 'closed'), either(sameStdio, fileStdio));
 export type Stdio = Decoded<typeof decodeStdio>;
 
-/** A limit as getrlimit gives it: number of the resource; values in decimal, since 2^64 - 1 means unlimited. */
+/** A resource limit from getrlimit. The values are decimal strings, because 2^64 - 1 means unlimited. */
 const rlimit = object({
   resource: integer(0, 31),
   soft: text({ most: 20, pattern: /^\d+$/ }),
@@ -48,33 +49,33 @@ const terminal = object({
   termios: text({ most: 256, pattern: /^([0-9a-f]{2})*$/ }),
 });
 
-/** Processes and threads of a job, unless its user's own limit is lower. */
+/** Maximum number of processes and threads in a job, unless its user's own limit is lower. */
 export const MAX_TASKS = 4096;
-/** File systems a job can have of its home. */
+/** Maximum number of home's file systems that a job can mount. */
 export const MAX_MOUNTS = 256;
 
-/** One real mount of home below /, as every host mounts it, in order (parents first). */
+/** A mount of home. Every host mounts them in order, parents first. */
 const decodeHomeMount = object({
   path: bytes(4096),
   readOnly: boolean,
   noexec: boolean,
-  /** What is mounted there at home nobody else can have: the job finds an empty folder that takes nothing. */
+  /** Home cannot export this mount, so the job sees an empty, read-only directory. */
   empty: optional(boolean),
-  /** Home has it no more: wherever the job goes from now on it has neither. */
+  /** Home has unmounted it, so it is absent on every later host. */
   gone: optional(boolean),
 });
 export type HomeMount = Decoded<typeof decodeHomeMount>;
 
-/** How a host reaches home's files as one user: home's listener for her, and the secret name of the NFS client. */
+/** A host's access to home's files as one user: the port of that user's NFS listener, and the secret client ID. */
 export const decodeNfsAccess = object({
   port: integer(1, 65_535),
-  /** Folder of the export in NFS' own name space, e.g. `/1000`. */
+  /** Directory of the export in the NFS namespace, for example `/1000`. */
   root: bytes(64),
   identifier: text({ most: 128 }),
 });
 export type NfsAccess = Decoded<typeof decodeNfsAccess>;
 
-/** Bounds of a job's cgroup. */
+/** The limits of a job's cgroup. */
 const limits = object({
   memoryBytes: optional(integer(1)),
   /** Hundredths of a CPU. */
@@ -82,28 +83,28 @@ const limits = object({
   tasks: optional(integer(1)),
 });
 
-/** What the balancer of its host must know of a job beside what it measures; made anew for each host, and when its user steers it. */
+/** What a host's balancer needs to know about a job. Home sends it to each host, and again when the user changes it. */
 export const decodeJobTraits = object({
   hints: list(choice(...JOB_HINTS), 8),
-  /** `--nomig`, or it never leaves home. */
+  /** The job was started with `--nomig`, or can never leave home. */
   locked: boolean,
-  /** Overlay addresses of the members it may be on; missing: all. */
+  /** Overlay addresses of the members on which it may run. If it is missing, all are allowed. */
   only: optional(list(overlayAddressText, 4096)),
   mask: optional(decodeJobMask),
-  /** Since it was started. */
+  /** Time since the job started. */
   ageMs: integer(),
-  /** Since its last move before this one; missing: it has not moved yet. */
+  /** Time since its previous migration. Missing if it has not migrated before. */
   movedMs: optional(integer()),
 });
 export type JobTraits = Decoded<typeof decodeJobTraits>;
 
 /**
- * Everything a member needs to start a job or to take it in: as it is at home, with the user from the kernel. Texts of
- * the user are bytes (latin1). Made at home, the same for every generation but for `nfs`.
+ * Everything that a member needs to start or restore a job. Home builds it from the caller's state, and takes the user
+ * from the kernel. The user's strings are bytes, stored as latin1. `nfs` and `traits` differ between generations.
  */
 export const decodeJobSpec = object({
   user: decodeJobUser,
-  /** Of the first process inside: the deputy's pid. */
+  /** PID of the program inside the job. It equals the deputy's PID. */
   pid: integer(2, 2 ** 22),
   hostName: bytes(64),
   cwd: bytes(4096),
@@ -114,20 +115,20 @@ export const decodeJobSpec = object({
   env: list(bytes(), 200_000),
   stdio: list(decodeStdio, 3),
   terminal: optional(terminal),
-  /** Signals its caller ignores, as hexadecimal bits: bit n - 1 is signal n. */
+  /** Signals that the caller ignores, as a hexadecimal mask in which bit n - 1 is signal n. */
   ignore: optional(text({ most: 16, pattern: /^[0-9a-f]+$/ })),
   mounts: list(decodeHomeMount, MAX_MOUNTS),
-  /** It never leaves home: it sees everything that is mounted there, also what no host could follow (FUSE …). */
+  /** The job never leaves home, so it sees all mounts there, including those that cannot be exported, such as FUSE. */
   stays: boolean,
-  /** Missing: on home's own root, without NFS (only a first start at home). */
+  /** Missing if the job runs on home's own root without NFS, which happens only when it starts at home. */
   nfs: optional(decodeNfsAccess),
-  /** The job's own IPv4 address, or home's network itself. */
+  /** The job's own IPv4 address, or `host` for home's network. */
   network: either(choice('host'), object({ address: text({ most: 15, pattern: /^[\d.]+$/ }) })),
-  /** Home's resolver listens on home itself, or jobs cannot see its name: what they ask of 127.0.0.0/8 goes there. */
+  /** Home's resolver is reachable only on home itself, so the job's queries to 127.0.0.0/8 are forwarded there. */
   ownResolver: optional(boolean),
   limits,
   traits: optional(decodeJobTraits),
-  /** A host that hears nothing from home for so long kills the guest. */
+  /** A host kills the guest after it has heard nothing from home for this long. */
   orphanMs: integer(1000),
 });
 export type JobSpec = Decoded<typeof decodeJobSpec>;

@@ -1,53 +1,54 @@
-/** How a job stands, as `plumpos ps` shows it. */
+// Jobs and migrations as the local API reports them to the tools.
+
+/** The state of a job, as `plumpos ps` shows it. */
 export type JobState = 'queued' | 'starting' | 'running' | 'stopped' | 'moving' | 'lost' | 'ended';
 
-/** What its user tells the balancer of a job, by openMosix's names. */
+/** Hints from the user to the balancer, with openMosix's names. */
 export const JOB_HINTS = ['cpujob', 'iojob', 'nodecay', 'slowdecay', 'fastdecay'] as const;
 export type JobHint = (typeof JOB_HINTS)[number];
 
 /** One row of `plumpos ps --json`: a job of this home. */
 export interface JobView {
-  /** At home and inside the job. */
+  /** The PID is the same at home and inside the job. */
   readonly pid: number;
   readonly id: string;
   readonly uid: number;
   readonly state: JobState;
   /** Name of the member it is on. */
   readonly host: string;
-  /** Is that home itself? */
   readonly atHome: boolean;
   readonly moves: number;
   readonly tasks: number;
   readonly memoryBytes: number;
   /** CPU time on all hosts. */
   readonly cpuMs: number;
-  /** What it used in the last seconds, 100 = one CPU; missing: not known yet. */
+  /** CPU use in the last few seconds, where 100 is one CPU. Missing until it has been measured. */
   readonly cpuPercent?: number;
   /** Wall clock, ISO 8601. */
   readonly started: string;
-  /** It stays where it is. */
+  /** The job does not migrate. */
   readonly locked?: boolean;
   /** Names of the only members it may be on, or of those it may not be on. */
   readonly only?: readonly string[];
   readonly not?: readonly string[];
   readonly argv: readonly string[];
-  /** Exit status as a shell sees it, once it has ended and its deputy has told. */
+  /** Exit status as a shell sees it, once the deputy has reported it. */
   readonly status?: number;
   /** Why PlumpOS ended it. */
   readonly text?: string;
 }
 
-/** What can be said of a job that runs: words as its user types them. */
+/** A change to the policy of a running job. Members are named as the user typed them. */
 export interface JobPolicyRequest {
   readonly locked?: boolean;
-  /** With neither list: it may be everywhere. */
+  /** With neither list, the job may run on every member. */
   readonly mask?: { readonly only?: readonly string[] | undefined; readonly not?: readonly string[] | undefined };
   readonly hints?: readonly JobHint[];
 }
 
-/** One row of `plumpos ps --guests --json`: a job this member is host of. */
+/** One row of `plumpos ps --guests --json`: a job that this member hosts. */
 export interface HostedView {
-  /** Name of its home, or its overlay address where that is not known. */
+  /** The name of its home, or the overlay address if the name is unknown. */
   readonly home: string;
   readonly id: string;
   readonly generation: number;
@@ -61,7 +62,7 @@ export interface HostedView {
 
 /** Why a job stays where it is. */
 export interface WhyView {
-  /** Of the job itself; empty: it can move. */
+  /** Reasons that lie in the job itself; empty if it can migrate. */
   readonly reasons: readonly string[];
   /** Every other member that answers, and why it could not take the job. */
   readonly members: readonly { readonly name: string; readonly reasons: readonly string[] }[];
@@ -73,7 +74,7 @@ export interface MoveStep {
   readonly ms: number;
 }
 
-/** What is kept of a move. */
+/** The record of a finished migration. */
 export interface MoveReport {
   readonly id: string;
   readonly pid: number;
@@ -81,33 +82,33 @@ export interface MoveReport {
   readonly from: string;
   readonly to: string;
   readonly bytes: number;
-  /** Freeze as CRIU reports it. */
+  /** How long the job was frozen, as CRIU reports it. */
   readonly frozenMs: number;
-  /** Nothing was heard of the job so long, as its home sees it: from when its output was held back until it came from the target. */
+  /** The pause that home saw: from holding back the job's output until it arrived from the target. */
   readonly stillMs: number;
   readonly totalMs: number;
-  /** In their order. */
+  /** In the order of execution. */
   readonly steps: readonly MoveStep[];
 }
 
-/** A job that did not leave when all were to. */
+/** A job that expel or bring could not move. */
 export interface Stayed {
   readonly id: string;
-  /** At home, where this member is home. */
+  /** The job's PID, if this member is its home. */
   readonly pid?: number;
   readonly command: string;
   readonly reason: string;
 }
 
-/** How expel or bring went. */
+/** The result of expel or bring. */
 export interface SweepReport {
   readonly moved: number;
   readonly stayed: readonly Stayed[];
 }
 
-/** A member as a place for jobs, as `plumpos all` asks for it. */
+/** A member on which `plumpos all` could start a job. */
 export interface PlaceView {
   readonly overlay: string;
-  /** Why it takes no guests now; missing when it does. */
+  /** Why the member accepts no guests at the moment. Missing if it accepts them. */
   readonly closed?: string;
 }

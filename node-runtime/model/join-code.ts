@@ -1,3 +1,4 @@
+// Converts between the cluster secret and the join code that people type.
 import { PlumpError } from '../base/errors.ts';
 
 /** Length of a cluster secret in bytes. */
@@ -13,7 +14,7 @@ const GROUP = 4;
 const HINT = "'plumpos key show' on a machine that has the key prints the join code";
 
 /**
- * A cluster secret as people type it: 52 digits and a check digit, in groups of four, e.g. `7Q0V-…-M3TC-9`.
+ * Encodes a secret as 52 digits and a check digit, in groups of four, for example `7Q0V-…-M3TC-9`.
  * @throws PlumpError PLUMP_KEY when the secret is not 32 bytes long.
  */
 export function encodeJoinCode(secret: Uint8Array): string {
@@ -25,13 +26,13 @@ export function encodeJoinCode(secret: Uint8Array): string {
 }
 
 /**
- * The secret a typed join code stands for. Case, spaces and dashes do not matter; O is read as 0, I and L as 1.
- * @throws PlumpError PLUMP_KEY saying which of letter, length and check digit is wrong. The message never holds the code.
+ * Decodes a typed join code. Case, spaces and dashes are ignored; O is read as 0, and I and L as 1.
+ * @throws PlumpError PLUMP_KEY for a wrong letter, length or check digit. The message never contains the code.
  */
 export function decodeJoinCode(code: string): Uint8Array {
   const digits = Array.from(code.toUpperCase().replace(/[\s-]/g, ''), readDigit);
   if (digits.length !== CODE_DIGITS) throw wrongLength(digits.length);
-  // One digit typed wrongly and two neighbours swapped are always found; anything else by 31 chances in 32.
+  // The checksum detects every wrong digit and every swap of neighbours, and 31 of 32 other errors.
   if (checksum(digits) !== 0)
     throw new PlumpError('PLUMP_KEY', 'the check digit of the join code is wrong: something in it is mistyped', {
       hint: `compare it group by group; ${HINT}`,
@@ -84,15 +85,15 @@ function toBytes(digits: readonly number[]): Uint8Array {
 }
 
 /**
- * The digits as a polynomial over GF(32), evaluated at the primitive element alpha (Horner). Alpha's powers differ for
- * neighbours and are never zero, hence what it finds. Crockford's own check (modulo 37) needs `*~$=`, which neither a
- * kernel's command line nor a phone call likes.
+ * Evaluates the digits as a polynomial over GF(32) at the primitive element alpha, by Horner's method. The powers of
+ * alpha are never zero and differ between neighbours, so wrong and swapped digits change the result. Crockford's own
+ * check (modulo 37) needs the characters `*~$=`, which are awkward on a kernel command line and on the phone.
  */
 function checksum(digits: readonly number[]): number {
   return digits.reduce((sum, digit) => timesAlpha(sum) ^ digit, 0);
 }
 
-/** Times x in GF(2)[x] / (x^5 + x^2 + 1). */
+/** Multiplies by x in GF(2)[x] / (x^5 + x^2 + 1). */
 function timesAlpha(value: number): number {
   return ((value << 1) ^ (value & 16 ? 0b100101 : 0)) & 31;
 }

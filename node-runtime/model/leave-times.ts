@@ -1,13 +1,15 @@
-/** How long a member that leaves takes at most, in milliseconds: each limit is longer than what it waits for. */
+// The timeouts of a member's shutdown.
+
+/** In milliseconds. Each timeout is longer than the steps that it waits for. */
 export const LEAVE_TIMES = {
-  /** Guests are moved elsewhere. */
+  /** For migrating the guests away. */
   guests: 30_000,
-  /** Then own jobs end, as far as their hosts answer. */
+  /** For ending this member's own jobs afterwards, on the hosts that answer. */
   ownJobs: 10_000,
-  /** Then what is left here is killed, byebye said and leases given back; an agent that hangs in any of that ends itself. */
+  /** For the whole shutdown, including killing the rest, SSDP byebye and releasing leases. The agent then exits. */
   agent: 55_000,
-  /** Whoever waits for the agent (rootfs' shutdown, systemd, the loop of a head without it) would kill it. */
+  /** The agent's supervisor (the shutdown script, systemd, or the respawn loop of a head) kills it. */
   killed: 60_000,
-  /** Whoever asks for all that gives up. */
+  /** The client that requested the shutdown stops waiting. */
   asked: 90_000,
 } as const;

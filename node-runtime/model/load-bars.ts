@@ -1,11 +1,12 @@
+// Draws the bar chart of the members that `mon` and a node's screen show.
 import { durationText } from '../base/duration.ts';
 import { type NodeView, isLiving } from './member.ts';
 
-/** What a bar can be about. */
+/** The quantities that a bar can show. */
 export const BAR_KINDS = ['load', 'speed', 'memory', 'utilisation'] as const;
 export type BarKind = (typeof BAR_KINDS)[number];
 
-/** Room for a picture, in characters. */
+/** The space for a chart, in characters. */
 export interface PictureSize {
   readonly columns: number;
   readonly rows: number;
@@ -15,17 +16,17 @@ export interface PictureSize {
 interface Bar {
   readonly value: string;
   readonly filled: number;
-  /** Up to here what is left is shown, too. */
-  readonly most?: number;
+  /** The total. The part between `filled` and the total is drawn with another character. */
+  readonly total?: number;
 }
 
-/** A bar shorter than this says nothing: then the value stands alone. */
+/** If there is less space than this for a bar, only the value is shown. */
 const MIN_BAR = 4;
 
 /**
- * A line a member, by its number: its name, a bar, the value. Characters any screen has, no line longer than there is room for; when not
- * all members fit, the last line says how many more there are.
- * @param from so many members are left out at the beginning
+ * Returns one ASCII line per member, ordered by number, with its name, a bar and the value. Lines are cut to the
+ * width. If not all members fit, the last line says how many more there are.
+ * @param from number of members to skip
  */
 export function loadBars(
   nodes: readonly NodeView[],
@@ -43,30 +44,30 @@ export function loadBars(
 }
 
 function barLines(nodes: readonly NodeView[], kind: BarKind, scale: number, columns: number): string[] {
-  const rows = nodes.map((node) => ({ label: labelOf(node), bar: barOf(node, kind), words: wordsOf(node) }));
+  const rows = nodes.map((node) => ({ label: labelOf(node), bar: barOf(node, kind), status: statusText(node) }));
   const longest = Math.max(0, ...rows.map(({ label }) => label.length));
   const name = Math.min(longest, Math.max(MIN_BAR, Math.floor(columns / 3)));
   const value = Math.max(0, ...rows.map(({ bar }) => bar?.value.length ?? 0));
   const width = columns - name - value - 3;
-  return rows.map(({ label, bar, words }) => {
+  return rows.map(({ label, bar, status }) => {
     const start = `${label.slice(0, name).padEnd(name)}  `;
-    if (bar === undefined) return start + words;
+    if (bar === undefined) return start + status;
     if (width < MIN_BAR) return start + bar.value;
-    return `${start}${drawn(bar, scale, width).padEnd(width)} ${bar.value.padStart(value)}`;
+    return `${start}${drawBar(bar, scale, width).padEnd(width)} ${bar.value.padStart(value)}`;
   });
 }
 
-function drawn({ filled, most = 0 }: Bar, scale: number, width: number): string {
+function drawBar({ filled, total = 0 }: Bar, scale: number, width: number): string {
   const cells = (amount: number) => Math.max(0, Math.min(width, Math.round((amount * width) / scale)));
-  return '#'.repeat(cells(filled)).padEnd(cells(most), '+');
+  return '#'.repeat(cells(filled)).padEnd(cells(total), '+');
 }
 
-/** What the full width stands for: the same for all members. */
+/** The value that fills the whole width. It is the same for all members. */
 function scaleOf(nodes: readonly NodeView[], kind: BarKind): number {
-  const most = (least: number, of: (node: NodeView) => number) => Math.max(least, ...nodes.filter(isLiving).map(of));
+  const maxOf = (min: number, of: (node: NodeView) => number) => Math.max(min, ...nodes.filter(isLiving).map(of));
   if (kind === 'utilisation') return 100;
-  if (kind === 'load') return most(100, ({ load = 0 }) => load);
-  return kind === 'speed' ? most(1, ({ speed = 0 }) => speed) : most(1, ({ memoryMB }) => memoryMB);
+  if (kind === 'load') return maxOf(100, ({ load = 0 }) => load);
+  return kind === 'speed' ? maxOf(1, ({ speed = 0 }) => speed) : maxOf(1, ({ memoryMB }) => memoryMB);
 }
 
 function barOf(node: NodeView, kind: BarKind): Bar | undefined {
@@ -79,11 +80,11 @@ function barOf(node: NodeView, kind: BarKind): Bar | undefined {
     return speed === undefined ? undefined : { value: `${speed}${cpus > 1 ? ` x${cpus}` : ''}`, filled: speed };
   if (freeMB === undefined) return undefined;
   const used = Math.max(0, memoryMB - freeMB);
-  return { value: `${used}/${memoryMB}`, filled: used, most: memoryMB };
+  return { value: `${used}/${memoryMB}`, filled: used, total: memoryMB };
 }
 
-/** Where there is no bar. */
-function wordsOf(node: NodeView): string {
+/** The text for a member that has no bar. */
+function statusText(node: NodeView): string {
   if (isLiving(node)) return 'not known yet';
   return node.state === 'incompatible' ? node.state : `${node.state}, silent ${durationText(node.silentMs / 1000)}`;
 }

@@ -1,29 +1,30 @@
+// The load of a member, as members report it to each other and as the tools show it.
 import { boolean, type Decoded, integer, object, optional } from '../base/decoder.ts';
 import { MAX_SPEED, STANDARD_SPEED } from './speed.ts';
 
-/** Bounds of what gossip carries: an answer is no larger. */
-const MOST = 2 ** 31 - 1;
+/** The limits of the fields in gossip also apply to RPC replies. */
+const MAX_INT32 = 2 ** 31 - 1;
 const MAX_CPUS = 65_535;
 
-/** What a member says of its load: its gossip carries it, and it answers it when it is asked. */
+/** The load that a member reports, both in gossip and on request. */
 export const decodeLoadFigures = object({
-  /** CPU wanted: 100 = one CPU-bound process. */
-  work: integer(0, MOST),
-  /** Of one CPU; 10 000 = the reference. */
+  /** CPU demand, where 100 is one CPU-bound process. */
+  work: integer(0, MAX_INT32),
+  /** Speed of one CPU, where 10 000 is the reference. */
   speed: integer(1, MAX_SPEED),
   cpus: integer(1, MAX_CPUS),
-  /** Memory a new job could have, MB. */
-  freeMB: integer(0, MOST),
-  /** It takes no guests. */
+  /** Memory available to a new job, in MB. */
+  freeMB: integer(0, MAX_INT32),
+  /** The member accepts no guests. */
   blocked: boolean,
-  /** It is under memory pressure. */
+  /** The member is under memory pressure. */
   pressed: boolean,
-  /** Memory that nothing uses, not even as a cache, MB: not in gossip. */
-  unusedMB: optional(integer(0, MOST)),
+  /** Memory that is not even used as a cache, in MB. Gossip does not carry it. */
+  unusedMB: optional(integer(0, MAX_INT32)),
 });
 export type LoadFigures = Decoded<typeof decodeLoadFigures>;
 
-/** A load by another yardstick than the reference CPU (setyard): 100 = one CPU-bound process per CPU of that speed. */
+/** Rescales a load for `setyard`, so that 100 is one CPU-bound process per CPU of the speed `yard`. */
 export function loadByYard(load: number, yard: number): number {
   return Math.round((load * yard) / STANDARD_SPEED);
 }
@@ -32,18 +33,18 @@ export function loadByYard(load: number, yard: number): number {
 export interface NodeLoad {
   /** openMosix's load: 100 = one CPU-bound process per CPU of standard speed. */
   readonly load: number;
-  /** CPU time wanted of what it has, percent; 100 at most. */
+  /** CPU demand as a percentage of the member's CPUs, at most 100. */
   readonly utilisation: number;
-  /** Of one CPU, 10 000 = the reference. */
+  /** Speed of one CPU, where 10 000 is the reference. */
   readonly speed: number;
-  /** Memory a new job could have, MB. */
+  /** Memory available to a new job, in MB. */
   readonly freeMB: number;
-  /** Memory that nothing uses, not even as a cache, MB; only of a member that was asked. */
+  /** Memory that is not even used as a cache, in MB. It is known only if the member was asked directly. */
   readonly unusedMB?: number;
-  /** It takes no guests. */
+  /** The member accepts no guests. */
   readonly blocked: boolean;
-  /** It is under memory pressure. */
+  /** The member is under memory pressure. */
   readonly pressed: boolean;
-  /** How old that is (ms). */
+  /** Age of these figures. */
   readonly loadAgeMs: number;
 }

@@ -1,3 +1,4 @@
+// The RPC calls between members, with their decoders and timeouts.
 import { choice, type Decoder, integer, list, nothing, tuple } from '../base/decoder.ts';
 import {
   decodeDumpRecord,
@@ -16,11 +17,11 @@ import {
 import type { HomeOps, HostOps } from './guest-ops.ts';
 import { decodeJobSpec, decodeJobTraits, tokenText } from './job-spec.ts';
 
-/** One question of a member to another: POST /v1/NAME on the overlay, its arguments as a JSON list. */
+/** One call: POST /v1/NAME on the overlay, with the arguments as a JSON array. */
 export interface MemberCall {
   readonly args: Decoder<readonly unknown[]>;
   readonly value: Decoder<unknown>;
-  /** The asker gives up after so many milliseconds. */
+  /** The caller's timeout in milliseconds. */
   readonly ms: number;
 }
 
@@ -28,13 +29,13 @@ const ref = decodeGuestRef;
 const move = integer(1);
 const done = { value: nothing };
 
-/** What a member may ask another as host of its jobs. */
+/** The calls from a home to a host of its jobs. */
 export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   reserve: { args: tuple(ref, decodeReservation), ...done, ms: 5000 },
   start: { args: tuple(ref, decodeJobSpec, tokenText), value: decodeStarted, ms: 30_000 },
   cantmove: { args: tuple(ref), value: decodeReasons, ms: 30_000 },
   quiet: { args: tuple(ref, move), value: decodeQuiesceRecord, ms: 20_000 },
-  // As long as images get on: those of a large job take their time on a slow network.
+  // These may run as long as the images make progress: a large job takes a long time on a slow network.
   dump: { args: tuple(ref, decodeImageTarget), value: decodeDumpRecord, ms: 21_600_000 },
   send: { args: tuple(ref, decodeImageTarget), ...done, ms: 21_600_000 },
   restore: {
@@ -53,23 +54,23 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   list: { args: tuple(), value: list(decodeGuestView, 4096), ms: 5000 },
 };
 
-/** What a host may tell a home. */
+/** The calls from a host to a home. */
 export const HOME_CALLS: Readonly<Record<keyof HomeOps, MemberCall>> = {
   exited: { args: tuple(ref, decodeGuestExit), ...done, ms: 10_000 },
   takeAway: { args: tuple(ref), ...done, ms: 900_000 },
   giveAway: { args: tuple(ref, decodeOffloadRequest), value: decodeOffloadResult, ms: 900_000 },
 };
 
-/** What anybody may ask a member. */
+/** Returns a member's load. Any member may call it. */
 export const LOAD_CALL: MemberCall = { args: tuple(), value: decodeMemberLoad, ms: 5000 };
 
-/** What its wall clock says (ms since 1970), to whoever sets a clock by it. */
+/** Returns a member's wall clock in milliseconds since 1970, for setting the caller's clock. */
 export const TIME_CALL: MemberCall = { args: tuple(), value: integer(), ms: 2000 };
 
-/** Path of a call. */
+/** The URL path of a call. */
 export function callPath(name: string): string {
   return `/v1/${name}`;
 }
 
-/** Path of the images of a guest; who sends them is known by the address. */
+/** The URL path to which images are sent. The receiver identifies the sender by its address. */
 export const IMAGES_PATH = '/v1/images';

@@ -1,10 +1,11 @@
+// A member of the cluster: the entry that it announces, and the view that other members have of it.
 import type { CpuFacts } from './cpu-compatibility.ts';
 import type { NodeLoad } from './load-figures.ts';
 
-/** How a member is seen by others. */
+/** The state of a member as another member sees it. */
 export type MemberState = 'alive' | 'suspect' | 'dead' | 'left' | 'incompatible';
 
-/** One way to reach a member on a LAN: where its WireGuard socket answers. */
+/** An address on a LAN at which a member's WireGuard socket answers. */
 export interface Endpoint {
   /** IPv4 address, dotted. */
   readonly address: string;
@@ -13,13 +14,13 @@ export interface Endpoint {
   readonly prefix: number;
 }
 
-/** What a member says of itself; travels in gossip, the highest (incarnation, version) wins. */
+/** The facts that a member announces in gossip. The entry with the highest (incarnation, version) wins. */
 export interface MemberEntry extends CpuFacts {
-  /** WireGuard public key, base64: the identity. */
+  /** The WireGuard public key in base64, which identifies the member. */
   readonly id: string;
-  /** Number for people and old tools: low 16 bits of the first lease's address. */
+  /** The number for users and the openMosix tools. By default it is the low 16 bits of the first leased address. */
   readonly number: number;
-  /** A map file gave it its number: others that claim it too give way. */
+  /** The number comes from a map file, so this member keeps it in a collision. */
   readonly mapped: boolean;
   readonly name: string;
   readonly endpoints: readonly Endpoint[];
@@ -28,43 +29,43 @@ export interface MemberEntry extends CpuFacts {
   readonly incarnation: number;
   readonly version: number;
   readonly protocol: number;
-  /** Seconds since 1970 at which it booted: on a collision of numbers the older boot keeps it. */
+  /** Boot time in seconds since 1970. In a collision of numbers, the member that booted first keeps its number. */
   readonly booted: number;
   readonly kind: 'node' | 'head';
   readonly role: string;
   readonly image: string;
   readonly kernel: string;
-  /** Version of CRIU, empty where there is none. */
+  /** The version of CRIU; empty if there is none. */
   readonly criu: string;
   readonly cpus: number;
   readonly memoryMB: number;
-  /** MAC addresses of its wired NICs: how a machine is known again after a reboot gave it a new key. */
+  /** MAC addresses of its wired NICs. They identify the machine after a reboot has given it a new key. */
   readonly macs: readonly string[];
 }
 
-/** Does it take part? One that does not answer at the moment does, until it is called dead. */
+/** Whether the member takes part in the cluster. A suspect member does, until it is declared dead. */
 export function isLiving({ state }: { readonly state: MemberState }): boolean {
   return state === 'alive' || state === 'suspect';
 }
 
-/** Without entries of machines that are here again: since it was booted anew, each has another key. */
+/** Removes the old entries of machines that have rebooted and rejoined with a new key. */
 export function withoutPredecessors<T extends Pick<NodeView, 'name' | 'macs' | 'state'>>(members: readonly T[]): T[] {
-  // A network adapter may be plugged into another machine.
-  const cards = ({ name, macs }: T) => macs.map((mac) => `${name} ${mac}`);
-  const here = new Set(members.filter(isLiving).flatMap(cards));
+  // The name must match too, because a NIC may have been moved to another machine.
+  const nicKeys = ({ name, macs }: T) => macs.map((mac) => `${name} ${mac}`);
+  const living = new Set(members.filter(isLiving).flatMap(nicKeys));
   const isGone = ({ state }: T) => state === 'dead' || state === 'left';
-  return members.filter((one) => !isGone(one) || !cards(one).some((card) => here.has(card)));
+  return members.filter((member) => !isGone(member) || !nicKeys(member).some((key) => living.has(key)));
 }
 
-/** Protocol of the overlay's messages. A member with another one is listed as incompatible and never used. */
+/** Version of the protocol between members. A member with another version is listed as incompatible and not used. */
 export const PROTOCOL = 4;
 
-/** One row of `plumpos nodes --json`. Of load only what this member has heard. */
+/** One row of `plumpos nodes --json`. The load fields are present only if this member has received them. */
 export interface NodeView extends MemberEntry, Partial<NodeLoad> {
   readonly state: MemberState;
   /** LAN addresses, dotted. */
   readonly addresses: readonly string[];
   readonly self: boolean;
-  /** Milliseconds since the last sign of life; 0 for this member itself. */
+  /** Milliseconds since the member was last heard from; 0 for this member itself. */
   readonly silentMs: number;
 }

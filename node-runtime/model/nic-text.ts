@@ -1,3 +1,4 @@
+// Describes the state of a NIC for users.
 import type { NicStatus } from './status.ts';
 
 const TEXTS: Readonly<Record<string, string>> = {
@@ -19,7 +20,7 @@ const TEXTS: Readonly<Record<string, string>> = {
   REBINDING: 'leased, its server is silent',
 };
 
-/** What a network card is at, for people. */
+/** The state of a NIC in words. */
 export function nicStateText({ state, engine }: Pick<NicStatus, 'state' | 'engine'>): string {
   const text = TEXTS[state] ?? state;
   return engine === 'udhcpc' ? `${text} (busybox's client)` : text;

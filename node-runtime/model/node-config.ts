@@ -1,4 +1,6 @@
-/** What the medium says about the image (`plumpos/config.json`), as data. */
+// The configuration of an image, and of a node that has booted it.
+
+/** The contents of `plumpos/config.json` on the boot medium. */
 export interface ImageConfig {
   /** Format of this file. */
   readonly format: 1;
@@ -8,14 +10,14 @@ export interface ImageConfig {
   readonly version: string;
   /** Cluster secret as a join code (model/join-code.ts), absent from an image built with `--no-key`. */
   readonly join?: string;
-  /** Of an image with a root shell on its consoles: `open`, or the hash of the password it asks for. For the boot scripts only. */
+  /** Enables a root shell on the consoles: `open`, or the hash of its password. Only the boot scripts read it. */
   readonly rootShell?: string;
 }
 
-/** What `plumpos.role=` may say. */
+/** The valid values of `plumpos.role=`. */
 export const ROLES = ['single', 'server', 'half-duplex', 'adaptive', 'off'] as const;
 
-/** What a node's boot scripts hand to the agent: the image's configuration and what the kernel's command line adds. */
+/** The configuration that the boot scripts pass to the agent: that of the image, plus the kernel arguments. */
 export interface NodeConfig extends ImageConfig {
   /** `plumpos.hostname=` */
   readonly hostname?: string;
@@ -23,9 +25,9 @@ export interface NodeConfig extends ImageConfig {
   readonly addresses: readonly string[];
   /** `plumpos.nodhcp` */
   readonly noDhcp: boolean;
-  /** `plumpos.role=`: shown, without effect yet. */
+  /** `plumpos.role=`. It is displayed, but has no effect yet. */
   readonly role: (typeof ROLES)[number];
-  /** What `plumpos.role=` said where that is no role. */
+  /** The value of `plumpos.role=`, if it is not a valid role. */
   readonly unknownRole?: string;
   readonly debug: boolean;
 }

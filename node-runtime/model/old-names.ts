@@ -1,4 +1,6 @@
-/** Names of openMosix's tools that `plumpos` is also called by: links on the PATH of a member. A test holds them to the verbs. */
+// The names of the openMosix tools that `plumpos` also answers to.
+
+/** Each is a link on a member's PATH. A test checks that this list matches the aliases of the commands. */
 export const OLD_NAMES = [
   'showmap',
   'setpe',

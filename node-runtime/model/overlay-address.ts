@@ -1,10 +1,11 @@
+// Derives the overlay's IPv6 prefix from the cluster secret, and a member's address from its key.
 import { createHash } from 'node:crypto';
 import { deriveKey } from './derive-key.ts';
 
 /** Length of the cluster's prefix: all members are neighbours in one /64. */
 export const OVERLAY_PREFIX_LENGTH = 64;
 
-/** Whether a text is a WireGuard key: 32 bytes in base64, in their one spelling. */
+/** Whether a text is a WireGuard key: 32 bytes in canonical base64. */
 export function isWireGuardKey(text: string): boolean {
   return /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(text);
 }
@@ -16,21 +17,20 @@ export function overlayPrefix(secret: Uint8Array): string {
 }
 
 /**
- * The one address in the overlay that belongs to a WireGuard public key (base64): prefix and 64 bits of the key's
- * hash, in full form (four digits a group after the prefix). WireGuard lets only the holder of the key use it, so an
- * address proves who is speaking.
+ * The overlay address of a WireGuard public key (base64): the prefix, followed by 64 bits of the key's hash. WireGuard
+ * lets only the holder of the key use this address, so the address authenticates the sender.
  */
 export function overlayAddress(prefix: string, publicKey: string): string {
   const hash = createHash('sha256').update(Buffer.from(publicKey, 'base64')).digest('hex').slice(0, 16);
   return canonical(`${prefix}:${hash.match(/.{4}/g)?.join(':')}`);
 }
 
-/** As the kernel writes it (RFC 5952), so that texts can be compared: no leading zeros, the longest zeros as `::`. */
+/** Formats an address as the kernel does (RFC 5952), so that addresses can be compared as strings. */
 function canonical(address: string): string {
   return new URL(`http://[${address}]`).hostname.slice(1, -1);
 }
 
-/** The 64 bits of an overlay address that follow from its owner's key. @param address as {@link overlayAddress} gives it */
+/** The 64 bits of an address from {@link overlayAddress} that are derived from the key. */
 export function overlayBits(address: string): bigint {
   const [head = '', tail = ''] = address.split('::');
   const groups = (text: string) => text.split(':').filter(Boolean);

@@ -1,23 +1,24 @@
+// The copies of a diskless node's settings that other members store for its next boot.
 import { type Decoded, integer, object, optional, text, tuple } from '../base/decoder.ts';
 import type { MemberCall } from './member-api.ts';
 
 /**
- * Settings of a machine without a disk, as other members keep them for the time after its next boot. Of two the one with the higher
- * version is newer; the same version from two boots means that neither knew of the other.
+ * A replica with a higher version is newer. The same version from two different boots means that neither boot knew
+ * the other's settings.
  */
 export const decodeSettingsReplica = object({
-  /** MAC address of its first NIC, by which it is known again. */
+  /** MAC address of the node's first NIC, which identifies it across boots. */
   mac: text({ pattern: /^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/ }),
-  /** 0: it knows nothing yet, and asks. */
+  /** 0 means that the node has no settings yet and is asking for them. */
   version: integer(),
-  /** Boot in which they were set. */
+  /** ID of the boot in which the settings were made. */
   boot: text({ most: 64, pattern: /^[0-9a-f-]+$/ }),
-  /** JSON; what it means is up to the machine. */
+  /** JSON that only the node itself interprets. */
   settings: text({ most: 2048 }),
 });
 export type SettingsReplica = Decoded<typeof decodeSettingsReplica>;
 
-/** A machine tells what is to be kept, and hears what is kept of it if that is newer. */
+/** Stores the caller's replica. The reply is the stored replica, if that is newer. */
 export const REPLICATE_CALL: MemberCall = {
   args: tuple(decodeSettingsReplica),
   value: optional(decodeSettingsReplica),

@@ -1,6 +1,7 @@
+// The CPU speed of a member: its measurement, its stored form and its API view.
 import { type Decoded, integer, object, optional, text } from '../base/decoder.ts';
 
-/** Bounds of a speed: what is slower is no PC, and what is faster has no room in the load messages of members. */
+/** The range of a speed. No PC is slower, and a higher value does not fit into the load messages. */
 export const MIN_SPEED = 10;
 export const MAX_SPEED = 65_535;
 
@@ -10,7 +11,7 @@ export const STANDARD_SPEED = 10_000;
 /** A CPU as the kernel numbers it. */
 export interface LogicalCpu {
   readonly cpu: number;
-  /** CPUs of the same hardware core, itself among them. */
+  /** The CPUs of the same hardware core, including this one. */
   readonly siblings: readonly number[];
   /** 0 where the kernel does not know. */
   readonly maxKHz: number;
@@ -22,38 +23,38 @@ export interface Rates {
   readonly float: number;
 }
 
-/** A hardware core as it was measured. */
+/** The measured rates of a hardware core. */
 export interface CoreRates {
   /** One of its CPUs while nothing else runs on the core. */
   readonly alone: Rates;
-  /** One of its CPUs while all of them are busy; missing where there is only one. */
+  /** One of its CPUs while all of them are busy. Missing if the core has only one CPU. */
   readonly shared?: Rates;
 }
 
-const worth = integer(MIN_SPEED, MAX_SPEED);
+const speedValue = integer(MIN_SPEED, MAX_SPEED);
 
-/** What a machine was measured to be; 10 000 = the reference of docs/balance.md. */
+/** The measured speed of a machine, where 10 000 is the reference CPU of docs/balance.md. */
 const decodeMeasuredSpeed = object({
-  /** Of one CPU while all are busy, mean over the machine's: what a machine can do is this times its CPUs. */
-  speed: worth,
-  /** What `speed` is made of. */
-  integer: worth,
-  float: worth,
-  /** Of one CPU that has its hardware core to itself: the same where there are no SMT siblings. */
-  alone: worth,
+  /** Mean speed of one CPU while all are busy. The machine's capacity is this times its number of CPUs. */
+  speed: speedValue,
+  /** The two components of `speed`. */
+  integer: speedValue,
+  float: speedValue,
+  /** Speed of a CPU that has its core to itself. Without SMT it equals `speed`. */
+  alone: speedValue,
 });
 export type MeasuredSpeed = Decoded<typeof decodeMeasuredSpeed>;
 
-/** What is kept for the next agent; `boot`: the boot id of the machine at that time. */
+/** The measurement that is stored for the next agent, with the boot ID at the time it was made. */
 export const decodeStoredSpeed = object({ boot: text(), measured: decodeMeasuredSpeed });
 export type StoredSpeed = Decoded<typeof decodeStoredSpeed>;
 
 /** Answer of GET /v1/speed. */
 export const decodeSpeedView = object({
-  /** The one that counts now. */
-  speed: worth,
-  /** By hand (setspeed). */
-  set: optional(worth),
+  /** The speed in effect. */
+  speed: speedValue,
+  /** The speed from `setspeed`. */
+  set: optional(speedValue),
   /** Missing until it is measured. */
   measured: optional(decodeMeasuredSpeed),
 });

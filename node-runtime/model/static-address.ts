@@ -1,3 +1,4 @@
+// Parses the static IPv4 address of a NIC.
 import { PlumpError } from '../base/errors.ts';
 import { isHostAddress } from './ipv4.ts';
 
@@ -13,9 +14,13 @@ export function parseStaticAddress(cidr: string, gateway?: string): StaticAddres
   const [, address = '', prefix = ''] = /^([\d.]+)\/(\d{1,2})$/.exec(cidr) ?? [];
   const length = Number(prefix);
   if (!isHostAddress(address) || length < 1 || length > 32)
-    throw new PlumpError('PLUMP_CONFIG', `'${cidr}' is no address`, { hint: 'write it like 192.168.1.20/24' });
+    throw new PlumpError('PLUMP_CONFIG', `'${cidr}' is not an IPv4 address with a prefix length`, {
+      hint: 'write it like 192.168.1.20/24',
+    });
   if (gateway !== undefined && !isHostAddress(gateway))
-    throw new PlumpError('PLUMP_CONFIG', `'${gateway}' is no gateway address`, { hint: 'write it like 192.168.1.1' });
+    throw new PlumpError('PLUMP_CONFIG', `'${gateway}' is not a valid gateway address`, {
+      hint: 'write it like 192.168.1.1',
+    });
   return { address, prefix: length, ...(gateway === undefined ? {} : { gateway }) };
 }
 

@@ -1,18 +1,20 @@
-/** What the kernel says about a task, as far as it matters for moving it. */
+// The status of a task in a job.
+
+/** The fields of /proc/PID/status that matter for a migration. */
 export interface TaskStatus {
-  /** Host pid. */
+  /** The PID on the host. */
   readonly hostPid: number;
-  /** Pid inside the job. */
+  /** The PID inside the job. */
   readonly pid: number;
   readonly name: string;
-  /** `T` stopped, `t` traced … */
+  /** The state letter, such as `T` (stopped) or `t` (traced). */
   readonly state: string;
   readonly tracer: number;
   readonly uids: readonly number[];
   readonly gids: readonly number[];
   readonly groups: readonly number[];
   readonly noNewPrivileges: boolean;
-  /** Calls of it go through a filter (seccomp). */
+  /** The task has a seccomp filter. */
   readonly filtered: boolean;
   /** Inheritable, permitted, effective, bounding, ambient, as the kernel writes them. */
   readonly capabilities: readonly string[];

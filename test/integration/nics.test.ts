@@ -71,7 +71,10 @@ test.serial(
     const [fixed] = await agent.until((nics) => nics[0]?.state === 'static' && nics[0].address !== undefined);
     t.like(fixed, { address: '10.11.0.7', prefix: 24, router: '10.11.0.1' });
     const problems = agent.events.findLast(({ checks }) => checks)?.checks?.map(({ text }) => text);
-    t.deepEqual(problems, ["'nonsense' is no address", 'an address is set for eth9, but there is no such NIC']);
+    t.deepEqual(problems, [
+      "'nonsense' is not an IPv4 address with a prefix length",
+      'an address is set for eth9, but there is no such NIC',
+    ]);
     await node.plug('eth0', 0);
     await agent.until(leased(1));
     await kernelHas(node, 'eth1', ['10.11.0.7']);

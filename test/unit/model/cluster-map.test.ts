@@ -1,10 +1,11 @@
+// Parsing, checking and writing map files.
 import test from 'ava';
 import { decodeText } from '#runtime/base/decode-text.ts';
 import { mapNumbers, mapOf, mapText, parseLocatedMap, parseMap } from '#runtime/model/cluster-map.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 
-test('the maps of the openMosix HOWTO mean what they meant', (t) => {
+test('the example maps of the openMosix HOWTO are parsed as openMosix did', (t) => {
   const each = parseMap('1 192.168.1.1 1\n2 192.168.1.2 1\n3 192.168.1.3 1\n4 192.168.1.4 1\n');
   const range = parseMap('# the room\n1 192.168.1.1 4 # four in a row\n');
   t.deepEqual(mapNumbers(range), mapNumbers(each));
@@ -39,13 +40,13 @@ for (const [what, text, error] of [
     t.throws(() => parseMap(text), { code: 'PLUMP_CONFIG', message: error });
   });
 
-test('a map with one address twice, names nobody looked up, or no end is refused', (t) => {
+test('a map with a duplicate address, an unresolved name or too many members is refused', (t) => {
   t.throws(() => mapNumbers(parseMap('1 10.0.0.1 4\n9 10.0.0.3 1')), { message: /10\.0\.0\.3 is listed twice/ });
   t.throws(() => mapNumbers(parseMap('1 node1 1')), { message: /'node1' is not the address/ });
   t.throws(() => mapNumbers(parseMap('1 10.0.0.1 60000')), { message: /more than 4096/ });
 });
 
-test('what is written can be read again and gives everybody the number he has', (t) => {
+test('a written map can be read back and gives each member its current number', (t) => {
   const view = (index: number, patch: Partial<NodeView>): NodeView => ({
     ...memberEntry(index),
     state: 'alive',

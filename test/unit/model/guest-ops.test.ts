@@ -1,3 +1,4 @@
+// The decoders for the data that homes and hosts exchange.
 import test from 'ava';
 import {
   decodeDumpRecord,
@@ -14,12 +15,12 @@ import { jobSpec } from '../../helpers/job-spec.ts';
 
 const clone = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
-test('a job as it is sent to a host arrives as it left, bytes that are no Unicode included', (t) => {
+test('a job specification survives JSON unchanged, including bytes that are not UTF-8', (t) => {
   const spec = jobSpec({ env: ['NAME=J\u00fcrgen\u00ff', 'EMPTY='], cwd: '/home/\u00e4' });
   t.deepEqual(decodeJobSpec(clone(spec), 'job'), spec);
 });
 
-test('whatever is missing, too much or of the wrong kind in a job is refused, with its place', (t) => {
+test('a missing, unknown or invalid field of a job specification is refused and named', (t) => {
   const spec = jobSpec();
   const bad: readonly [object, string][] = [
     [{ ...spec, extra: 1 }, "'extra'"],
@@ -39,7 +40,7 @@ test('whatever is missing, too much or of the wrong kind in a job is refused, wi
   for (const value of [null, 3, 'job', []]) t.throws(() => decodeJobSpec(value, 'job'), { code: 'PLUMP_PROTOCOL' });
 });
 
-test('guests, reservations and records of dumps are decoded as strictly', (t) => {
+test('guest references, reservations and dump records are decoded strictly', (t) => {
   const ref = { home: 'fd12:1::7', id: '0badcafe', generation: 3 };
   t.deepEqual(decodeGuestRef(clone(ref), 'ref'), ref);
   for (const patch of [

@@ -1,3 +1,4 @@
+// Encoding and decoding join codes, and the errors for mistyped ones.
 import { randomBytes } from 'node:crypto';
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -13,10 +14,10 @@ const problem = (typed: string): PlumpError => {
     if (error instanceof PlumpError) return error;
     throw error;
   }
-  throw new Error(`'${typed}' was taken`);
+  throw new Error(`'${typed}' was accepted`);
 };
 
-test('a join code gives the secret back, however it is typed', (t) => {
+test('a join code decodes to its secret regardless of case, spacing and look-alike letters', (t) => {
   t.is(code, '0440-Y5GX-4GNK-4EA0-8X75-AQ33-D9RQ-GZW6-HPA9-Q8N9-P2VV-XHEC-TFD0-N');
   t.deepEqual(decodeJoinCode(code), secret);
   const sloppy = ` ${code.toLowerCase().replaceAll('-', ' ').replaceAll('0', 'o').replaceAll('1', 'l')}\n`;
@@ -27,7 +28,7 @@ test('a join code gives the secret back, however it is typed', (t) => {
   }
 });
 
-test('every single wrong character and every swapped pair is found', (t) => {
+test('every single wrong character and every swapped pair is detected', (t) => {
   const digits = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
   const bare = code.replaceAll('-', '');
   for (let i = 0; i < bare.length; i++) {
@@ -40,7 +41,7 @@ test('every single wrong character and every swapped pair is found', (t) => {
   }
 });
 
-test('a typing error is told clearly, and never shows the code', (t) => {
+test('the error for a mistyped code names the cause and never shows the code', (t) => {
   t.regex(problem(code.slice(0, -3)).message, /has 51 characters, 2 too few/);
   t.regex(problem(`${code}7`).message, /has 54 characters, 1 too many/);
   t.regex(problem('').message, /has 0 characters, 53 too few/);

@@ -1,3 +1,4 @@
+// The shutdown timeouts must agree with each other and with the shutdown script.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -5,9 +6,9 @@ import { LEAVE_TIMES } from '#runtime/model/leave-times.ts';
 
 const SHUTDOWN = path.resolve(import.meta.dirname, '../../../rootfs/root/usr/lib/plumpos/boot/shutdown');
 
-test('who leaves has the time for it: each limit is longer than what it waits for', (t) => {
+test('each shutdown timeout is longer than the steps that it waits for', (t) => {
   const { guests, ownJobs, agent, killed, asked } = LEAVE_TIMES;
-  // Killing what is left, byebye and the leases: its slowest part is a task that does not die, 10 s (host/guest.ts).
+  // The slowest part of the final cleanup is waiting 10 s for an unkillable task (host/guest.ts).
   t.true(guests + ownJobs + 10_000 < agent);
   t.true(agent < killed && killed < asked);
   const [, times, seconds] = /\$\(seq (\d+)\)[\s\S]*sleep ([\d.]+)/.exec(readFileSync(SHUTDOWN, 'utf8')) ?? [];

@@ -1,3 +1,4 @@
+// The minimum RAM must be the same in the boot scripts and in the build's output.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -5,7 +6,7 @@ import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 
-test('the screen of a PC with too little RAM names what the build prints', (t) => {
+test('a PC with too little RAM shows the same minimum that the build prints', (t) => {
   const script = readFileSync(path.join(root, 'rootfs/initrd/lib/plumpos/layers.sh'), 'utf8');
   const [, disc, network] = /at least (\d+) MB \((\d+) MB when it starts by network\)/.exec(script) ?? [];
   t.deepEqual([Number(disc), Number(network)], [MIN_RAM_MB.cd, MIN_RAM_MB.pxe]);

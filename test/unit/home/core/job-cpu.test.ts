@@ -17,7 +17,7 @@ function move(room: MoveRoom, job: Job, to: string) {
 const OTHER_LAYOUT = /the XSAVE layout of n2 \(2688 bytes, XCR0 0xff\) differs from the job's \(832 bytes, XCR0 0x7\)/;
 
 for (const cpuBaseline of [false, true])
-  test(`a job never migrates to another XSAVE layout, ${cpuBaseline ? 'even with' : 'without'} a baseline`, async (t) => {
+  test(`another XSAVE layout is refused ${cpuBaseline ? 'even with' : 'without'} a baseline`, async (t) => {
     const room = roomOf({ home: 'haswell', n1: 'zen4', n2: 'skylakeSp' });
     const job = await room.run('home', { cpuBaseline });
     await t.throwsAsync(move(room, job, 'n2'), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
