@@ -1,6 +1,7 @@
+// Tracks guests that are arriving on capacity that this member's balancer granted.
 import { PlumpError } from '../base/errors.ts';
 
-/** Guests on their way here for whom this member's balancer had promised room: until they are seen to run, the promise counts. */
+/** A grant keeps counting as load until its guest runs and is measured. */
 export class Arrivals {
   readonly #coming = new Map<string, { readonly landed: () => void; reserved: boolean }>();
 
@@ -9,14 +10,14 @@ export class Arrivals {
   }
 
   /**
-   * Uses a promise for a guest, once, however often it is asked for.
-   * @param setOut uses it, and returns what ends it; undefined: there is none (any more)
-   * @throws PlumpError PLUMP_BUSY when there is none
+   * Claims a grant for a guest and then calls `reserve`. Repeated calls for one guest claim only once.
+   * @param claim claims the grant and returns the function that ends it, or undefined if there is no such grant
+   * @throws PlumpError PLUMP_BUSY if there is no such grant
    */
   async reserve(key: string, setOut: () => (() => void) | undefined, reserve: () => Promise<void>): Promise<void> {
     if (this.#coming.has(key)) return reserve();
     const landed = setOut();
-    if (landed === undefined) throw new PlumpError('PLUMP_BUSY', 'no room is held for it there any more');
+    if (landed === undefined) throw new PlumpError('PLUMP_BUSY', 'the reservation for the job has expired');
     const coming = { landed, reserved: false };
     this.#coming.set(key, coming);
     try {
@@ -28,13 +29,13 @@ export class Arrivals {
     }
   }
 
-  /** It has come and is measured, or will not come. */
+  /** Stops counting a guest, because it is now measured or will not arrive. */
   end(key: string): void {
     this.#coming.get(key)?.landed();
     this.#coming.delete(key);
   }
 
-  /** Ends what does not come any more. */
+  /** Stops counting all guests that are no longer arriving. */
   settle(stillComes: (key: string) => boolean): void {
     for (const [key, { reserved }] of this.#coming) if (reserved && !stillComes(key)) this.end(key);
   }

@@ -1,20 +1,20 @@
+// The UDP socket in the overlay over which balancers exchange load messages.
 import type { Log } from '../base/log.ts';
 import { PORTS } from '../model/ports.ts';
 import type { Overlay } from '../overlay/overlay.ts';
 
-/** The balancers' datagrams, over UDP in the overlay. */
 export interface LoadSocket extends Disposable {
   send(to: string, bytes: Buffer): void;
 }
 
-/** @param receive throws at what is none; who sends it is known by its overlay address, for which WireGuard vouches */
+/** @param receive throws on a malformed datagram; `from` is an overlay address, which WireGuard authenticates */
 export function openLoadSocket(
   overlay: Pick<Overlay, 'udpSocket'>,
   log: Log,
   receive: (from: string, bytes: Buffer) => void,
 ): LoadSocket {
   const socket = overlay.udpSocket(PORTS.load);
-  socket.on('error', (error) => log.warn('the socket for load reported an error', { error: error.message }));
+  socket.on('error', (error) => log.warn('the load socket reported an error', { error: error.message }));
   socket.on('message', (bytes, from) => {
     try {
       receive(from.address, bytes);
@@ -25,7 +25,7 @@ export function openLoadSocket(
   let open = true;
   return {
     send(to, bytes) {
-      // Whoever cannot be reached is found out by membership.
+      // Send errors are ignored, because the membership protocol detects unreachable members.
       if (open) socket.send(bytes, PORTS.load, to, () => {});
     },
     [Symbol.dispose]() {

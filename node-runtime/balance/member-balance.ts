@@ -1,3 +1,5 @@
+// Connects the pure balancer to a real member: measures the machine, carries the datagrams, and asks the homes of
+// jobs to migrate them.
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
@@ -28,60 +30,59 @@ import { type LocalJob, localJob } from './local-job.ts';
 import { MemberBook } from './member-book.ts';
 import { PastMoves } from './past-moves.ts';
 
-/** What is read of this machine once a second. */
+/** The state of this machine, read once a second. */
 export interface MachineReading {
   readonly cpu: MachineCpu;
   readonly memory: MemoryState;
   readonly guests: readonly GuestReading[];
 }
 
-/** A member's load, and how old that is. */
+/** A member's load and the age of that information. */
 export interface KnownLoad {
   readonly figures: LoadFigures;
   readonly ageMs: number;
 }
 
-/** What the balancer of a member needs. */
 export interface MemberBalanceDeps {
-  /** Overlay address of this member. */
+  /** The overlay address of this member. */
   readonly self: string;
   members(): readonly NodeView[];
   read(): MachineReading;
   cpus(): number;
-  /** Of one CPU; 10 000 = the reference. */
+  /** Returns the speed of one CPU; 10 000 is the reference. */
   speed(): number;
   knobs(): Knobs;
-  /** How fast this member forgets what jobs used. */
+  /** Returns this member's `setdecay` setting. */
   decay(): Decay;
-  /** Moves in flight to or from one member, as homes let them. */
+  /** Returns how many concurrent migrations a home allows to or from one member. */
   moves(): number;
-  /** To the member with this overlay address. Never throws. */
+  /** Sends a datagram to an overlay address. Never throws. */
   send(to: string, bytes: Buffer): void;
-  /** Nothing is sent any more. */
+  /** Closes the socket. */
   close?(): void;
-  /** Where jobs of this home are now: overlay addresses of their hosts. */
+  /** Returns the overlay addresses of the members that host jobs of this home. */
   hosts(): ReadonlySet<string>;
-  /** A member as the home of its jobs. */
+  /** Returns the RPC interface of a member in its role as a home. */
   homeOf(member: string): HomeOps;
-  /** Version of the first entry: see `BalancerDeps`. */
+  /** The version of the first entry; see `BalancerDeps`. */
   readonly firstVersion: number;
   readonly clock: Clock;
   readonly random: () => number;
   readonly log: Log;
 }
 
-/** Answers are waited for so long: a PC that is busy, or a slow one, takes its time. It costs nothing where all answer. */
+/** The reply timeout allows for busy or slow PCs. A round ends earlier once all members have replied. */
 const ROUND_MS = 500;
-/** Home looks at the job and at the target before it sets out for it. */
+/** A reservation must last while the home checks the job and the target. */
 const RESERVE_MS = 10_000;
-/** Left for the host itself, beside what the balancer leaves (core/jobs/host-rules has both). */
+/** Memory left for the host itself, in addition to the balancer's `spareMB` (host-rules.ts reserves the sum). */
 const RESERVE_MB = 16;
-/** A job that was placed at home is seen there by then. */
+/** A job that was placed at home shows up in the readings within this time. */
 const PLACED_MS = 10_000;
-/** Whoever was sent away by `expel` is not back at once. */
+/** After `expel` the member takes no guests for this long, so that they do not return at once. */
 const CLEAR_MS = 60_000;
 
-/** The balancer of the real member: measures it, carries its datagrams, and has jobs moved by their homes. */
+/** The balancer as the agent runs it. */
 export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   readonly #deps: MemberBalanceDeps;
   readonly #book: MemberBook;
@@ -90,9 +91,9 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   readonly #arrivals = new Arrivals();
   readonly #past: PastMoves;
   readonly #balancer: Balancer;
-  /** Jobs on their way from here by our own wish, with their memory in MB. */
+  /** The jobs that this balancer is offloading, with their memory in MB. */
   readonly #leaving = new Map<string, number>();
-  /** Jobs of this home that were placed here, and until when they may not be seen yet. */
+  /** Jobs that were just placed at home, and until when they count without showing up in the readings. */
   readonly #placed = new Map<string, number>();
   #memory: MemoryState = { somePercent: 0, freeMB: 0, totalMB: 0 };
   #heardMs = Number.NEGATIVE_INFINITY;
@@ -120,19 +121,19 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     this.#deps.close?.();
   }
 
-  /** This member is about to go: it gives no promises any more, and others are told. */
+  /** Stops granting capacity and advertises that, because this member is about to leave. */
   close(): void {
     this.#closed = true;
     this.#balancer.setKnobs(CLOSED_KNOBS);
   }
 
-  /** All guests are sent away: for a while no other comes by itself. */
+  /** Refuses automatic arrivals for a while, because all guests are being expelled. */
   keepClear(): void {
     this.#clearUntilMs = this.#deps.clock.now() + CLEAR_MS;
     if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
   }
 
-  /** A datagram of another member. @throws PlumpError PLUMP_PROTOCOL when it is none */
+  /** Handles a datagram from another member. @throws PlumpError PLUMP_PROTOCOL if it is malformed */
   receive(from: string, bytes: Buffer): void {
     const sender = this.#book.at(from);
     if (sender === undefined || sender === this.#book.self) return;
@@ -141,25 +142,26 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     this.#balancer.receive(sender, message);
   }
 
-  /** Room that somebody asks for on the strength of a promise of this balancer; `reserve` sets it aside. */
+  /** Claims the capacity that this balancer granted for a guest, if any, and then calls the host's `reserve`. */
   reserve(ref: GuestRef, want: Reservation, reserve: () => Promise<void>): Promise<void> {
     const from = this.#book.at(want.source ?? ref.home);
     const { room } = want;
     const setOut = () => (from === undefined || room === undefined ? undefined : this.#balancer.arriving(from, room));
     if (room !== undefined) return this.#arrivals.reserve(guestKey(ref), setOut, reserve);
-    // From then on it is seen as a guest; one that is over before the next look would count on.
+    // From now on the job shows up as a guest. Expire its entry, or a job that ends before the next reading would
+    // keep counting.
     const isOwn = ref.home === this.#deps.self && this.#placed.has(ref.id);
     return isOwn ? reserve().then(() => void this.#placed.set(ref.id, this.#deps.clock.now())) : reserve();
   }
 
-  /** A guest ended here. */
+  /** Records that a guest ended here. */
   ended(ref: GuestRef): void {
     this.#meters.remove(guestKey(ref));
     this.#arrivals.end(guestKey(ref));
     this.#balancer.emptier();
   }
 
-  /** Where a job of this home should start. */
+  /** Chooses where a job of this home starts. Resolves to undefined if the balancer does not know enough. */
   place(job: Job, memoryBytes: number): Promise<ReservedPlacement | undefined> {
     const { clock, self } = this.#deps;
     if (this.#knobs().quiet || clock.now() - this.#heardMs > BALANCE.maxAgeMs) return Promise.resolve(undefined);
@@ -180,7 +182,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     );
   }
 
-  /** What is known of a member's load, by overlay address; undefined: nothing that is to be believed. */
+  /** Returns the load of the member with this overlay address, or undefined if no recent entry is known. */
   loadOf(member: string): KnownLoad | undefined {
     const handle = this.#book.at(member);
     const entry = handle === undefined ? undefined : this.#balancer.entryOf(handle);
@@ -286,7 +288,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     });
   }
 
-  /** Asks the job's home, and waits until it has moved it or says why not. */
+  /** Asks the job's home to migrate it, and waits for the result. */
   async #give({ ref, key, memoryMB }: GuestReading, place: OffloadRequest): Promise<OffloadResult> {
     const { clock, homeOf, log } = this.#deps;
     const begun = clock.now();
@@ -302,7 +304,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
       this.#meters.remove(key);
       return given;
     }
-    log.debug('a job stays that the balancer would have moved', { job: ref.id, why: given.text ?? given.outcome });
+    log.debug('the balancer could not migrate a job', { job: ref.id, why: given.text ?? given.outcome });
     return { ...given, outcome: this.#past.cameToNothing(ref, place, given.outcome, this.#book.at(place.to)) };
   }
 
@@ -321,7 +323,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
       if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
       this.#balancer.tick();
     } catch (error) {
-      this.#deps.log.warn('the balancer missed a second', { error: messageOf(error) });
+      this.#deps.log.warn('a balancer tick failed', { error: messageOf(error) });
     }
   }
 
@@ -330,7 +332,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     return this.#deps.clock.now() < this.#clearUntilMs ? { ...knobs, block: true } : knobs;
   }
 
-  /** Reads this machine, and who is a member. */
+  /** Reads the member list and the state of this machine. */
   #look(): void {
     const { clock, read, members } = this.#deps;
     for (const member of this.#book.update(members())) this.#balancer.gone(member);
@@ -346,13 +348,13 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
         this.#placed.delete(id);
   }
 
-  /** It runs, and was not seen to for a whole period yet. */
+  /** Returns whether the guest runs but has not been measured for a whole period yet. */
   #isYoung(guest: GuestReading | undefined): boolean {
     return guest?.runs === true && !this.#meters.isMeasured(guest.key);
   }
 }
 
-/** As the simulator's, but for what a real room needs: slow answers, and no more moves at once than homes let begin. */
+/** Adapts the defaults to real machines: slower replies, and no more concurrent migrations than homes allow. */
 function settingsOf({ moves }: MemberBalanceDeps): BalanceSettings {
   return {
     ...BALANCE,

@@ -1,33 +1,30 @@
+// Provides the load of all members for display, from gossip or by asking them directly.
 import type { Clock } from '../base/clock.ts';
 import { nodeLoad } from './core/node-load.ts';
 import { BALANCE } from './core/settings.ts';
 import type { LoadFigures, NodeLoad } from '../model/load-figures.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
 
-/** Where the load of members comes from. */
 export interface MemberLoadsDeps {
-  /** What the balancer of this member knows of one, by overlay address; undefined: nothing that is fresh enough. */
+  /** Returns the load that gossip reported for an overlay address, or undefined if no recent entry is known. */
   known(member: string): NodeLoad | undefined;
-  /** Asks the member itself; undefined: it has no balancer. */
+  /** Asks the member directly. Resolves to undefined if it runs no balancer. */
   ask(member: string): Promise<LoadFigures | undefined>;
   readonly clock: Clock;
 }
 
-/** Members asked for one list. The rest is asked for the next. */
+/** The maximum number of members asked per listing. The others are asked for the next one. */
 const MAX_ASKED = 64;
-/** A list waits so long for answers; what comes later is there for the next one (ms). */
+/** How long a listing waits for replies. Later replies are kept for the next one. */
 const MAX_WAIT_MS = 1000;
 
-/** An answer, or when there was none. */
+/** The reply of a member. `figures` is undefined if the request failed. */
 interface Answer {
   readonly atMs: number;
   readonly figures: LoadFigures | undefined;
 }
 
-/**
- * The load of every member. Gossip tells of all in a room, and of a sample in a large cluster; whoever it does not tell of is asked when
- * somebody wants to see it.
- */
+/** Gossip covers all members of a small cluster but only a sample of a large one. The rest is asked on demand. */
 export class MemberLoads {
   readonly #deps: MemberLoadsDeps;
   readonly #answers = new Map<string, Answer>();
@@ -37,12 +34,12 @@ export class MemberLoads {
     this.#deps = deps;
   }
 
-  /** The members with their load, as far as it is known. */
+  /** Returns the members with their load, where it is known. */
   views(nodes: readonly NodeView[]): NodeView[] {
     return nodes.map((node) => (isLiving(node) ? { ...node, ...this.#loadOf(node.overlay) } : node));
   }
 
-  /** Asks one member, or those whose load is not known. Done when they have answered, or after a second. */
+  /** Asks one member, or those whose load is unknown. Resolves when all have replied, or after a second. */
   async ask(nodes: readonly NodeView[], member?: string): Promise<void> {
     this.#forgetOld();
     const living = nodes.filter(isLiving).map(({ overlay }) => overlay);
@@ -71,7 +68,7 @@ export class MemberLoads {
     return asking;
   }
 
-  /** What is newer counts; what only an answer has stays. */
+  /** Merges gossip and the last reply. The newer one wins, and fields that only a reply has are kept. */
   #loadOf(member: string): Partial<NodeLoad> {
     const known = this.#deps.known(member);
     const answer = this.#answers.get(member);

@@ -1,22 +1,23 @@
+// Estimates the cost of a migration from the duration of this member's recent migrations.
 import type { Clock } from '../base/clock.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 
-/** What a wired LAN of PCs carries through WireGuard, as long as nothing else was seen, and the bounds of what may be (MB/s). */
+/** The initial estimate of the throughput of a wired LAN through WireGuard, and its bounds (MB/s). */
 const LINK_MBS = 50;
 const MIN_MBS = 1;
 const MAX_MBS = 1000;
-/** A move's fixed part as long as none was seen, and its bounds (s). */
+/** The initial estimate of the fixed part of a migration, and its bounds (s). */
 const USUAL_S = 1;
 const MIN_S = 0.2;
 const MAX_S = 30;
-/** Of the reference CPU, at least (s). Measured on emulated PCs of a tenth of its speed and less: half of this where they are idle, more where busy. */
+/** The minimum CPU cost in reference CPU seconds. Emulated PCs need half of this when idle and more when busy. */
 const MIN_CPU_S = 1;
 const KEPT = 3 / 4;
-/** What was seen is worth half after so long: jobs that seem too dear to move would never show that they are not. */
+/** Observations fade with this half-life. Otherwise a high estimate would prevent the migrations that correct it. */
 const HALF_LIFE_MS = 600_000;
 
-/** What moves from this member cost, as the last ones went. */
+/** A moving average of the fixed time and the throughput of migrations. */
 export class MoveCosts {
   readonly #clock: Clock;
   #fixedS = USUAL_S;
@@ -27,7 +28,7 @@ export class MoveCosts {
     this.#clock = clock;
   }
 
-  /** Freezing and restoring keep a CPU busy at one end or the other. @param speed of this member's; 10 000 = the reference */
+  /** Returns the cost on a member of this speed. During the fixed part, one CPU at either end is busy. */
   at(speed: number): MoveCost {
     const times = this.now;
     return { ...times, cpuS: Math.max(MIN_CPU_S, (times.fixedS * speed) / STANDARD_SPEED) };
@@ -39,14 +40,14 @@ export class MoveCosts {
     return { fixedS: worth * this.#fixedS + (1 - worth) * USUAL_S, linkMBs: 1 / secondsPerMB };
   }
 
-  /** A move of a job of that size took so long: what was to take most of it took more or less than was thought. */
+  /** Records a migration. Its deviation from the estimate is attributed to the part that was expected to dominate. */
   saw(seconds: number, memoryMB: number): void {
     const { fixedS, linkMBs } = this.now;
     this.#seenMs = this.#clock.now();
     this.#fixedS = fixedS;
     this.#secondsPerMB = 1 / linkMBs;
     const transferS = memoryMB / linkMBs;
-    // Of a large job it is the transfer, however fast the link was so far.
+    // For a large job that is the transfer, however fast the link has been so far.
     if (Math.max(transferS, memoryMB / LINK_MBS) > fixedS)
       this.#secondsPerMB = mean(this.#secondsPerMB, (seconds - fixedS) / memoryMB, 1 / MAX_MBS, 1 / MIN_MBS);
     else this.#fixedS = mean(fixedS, seconds - transferS, MIN_S, MAX_S);

@@ -1,3 +1,4 @@
+// Learns from finished migrations: their cost, which jobs get a cooldown, and whether a failure is the target's fault.
 import type { Clock } from '../base/clock.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { type Cooldown, JobCooldowns } from './core/job-cooldowns.ts';
@@ -5,12 +6,12 @@ import type { OffloadRequest, OffloadResult, GuestRef } from '../model/guest.ts'
 import type { Handle } from '../model/load-message.ts';
 import { MoveCosts } from './move-costs.ts';
 
-/** What became of moves from here says what the next ones cost, which jobs are left alone, and whose fault it was. */
+/** The migration history of one member. */
 export class PastMoves {
   readonly #clock: Clock;
   readonly #costs: MoveCosts;
   readonly #rests = new JobCooldowns();
-  /** By target: the job whose move there was given up last, where none has succeeded since. */
+  /** By target: the last job whose migration there was aborted, if none has succeeded since. */
   readonly #aborted = new Map<string, string>();
 
   constructor(clock: Clock) {
@@ -18,7 +19,7 @@ export class PastMoves {
     this.#costs = new MoveCosts(clock);
   }
 
-  /** @param speed of this member's CPUs; 10 000 = the reference */
+  /** @param speed the speed of this member's CPUs; 10 000 is the reference */
   costAt(speed: number): MoveCost {
     return this.#costs.at(speed);
   }
@@ -33,7 +34,7 @@ export class PastMoves {
     this.#aborted.delete(to);
   }
 
-  /** @returns the outcome as it is to be judged: `failed` is the target's fault */
+  /** Records a migration that did not happen. Returns `failed` only if the target is to blame. */
   cameToNothing(
     ref: GuestRef,
     { to, why }: OffloadRequest,
@@ -48,7 +49,7 @@ export class PastMoves {
     return judged;
   }
 
-  /** One job that comes to nothing everywhere is no target's fault; two in a row that do not get there are. */
+  /** A job that failed before is not the target's fault, but aborts of two different jobs in a row are. */
   #judge(job: string, target: string, outcome: OffloadResult['outcome']): OffloadResult['outcome'] {
     if (outcome !== 'failed' && outcome !== 'aborted') return outcome;
     if (this.#rests.knows(job)) return 'stays';
@@ -59,7 +60,7 @@ export class PastMoves {
   }
 }
 
-/** A job whatever its life. */
+/** Identifies a job across its generations. */
 function nameOf({ home, id }: GuestRef): string {
   return `${home} ${id}`;
 }

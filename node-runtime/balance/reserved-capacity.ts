@@ -1,8 +1,9 @@
+// Routes a host's `reserve` calls through its balancer.
 import type { GuestRef, Reservation } from '../model/guest.ts';
 import type { HostOps } from '../model/guest-ops.ts';
 import type { MemberBalance } from './member-balance.ts';
 
-/** A host whose balancer promises room: whoever comes on the strength of that uses the promise. */
+/** Wraps a host so that a guest that arrives on a grant of the balancer claims that grant. */
 export function withReservations<T extends HostOps>(host: T, balance: () => Pick<MemberBalance, 'reserve'>): T {
   return new Proxy(host, {
     get(target, key) {

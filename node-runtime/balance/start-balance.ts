@@ -1,3 +1,4 @@
+// Starts the balancer of this machine with its Linux readings and its overlay socket.
 import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
@@ -16,31 +17,30 @@ import { openLoadSocket } from './load-socket.ts';
 import { MemberBalance } from './member-balance.ts';
 import type { Speed } from './speed.ts';
 
-/** What the balancer of this machine needs. */
 export interface StartBalanceDeps {
   readonly overlay: Pick<Overlay, 'self' | 'udpSocket'>;
   members(): readonly NodeView[];
   guests(): readonly Guest[];
-  /** Where jobs of this home are: overlay addresses. */
+  /** Returns the overlay addresses of the members that host jobs of this home. */
   hosts(): ReadonlySet<string>;
   homeOf(member: string): HomeOps;
   readonly settings: SettingsFile;
   /** No job arrives or leaves until the speed is known. */
   readonly speed: Pick<Speed, 'known' | 'measuringUntilMs'>;
-  /** Why no guests can come; undefined: they can. */
+  /** Returns why this member cannot take guests, or undefined if it can. */
   unfit(): string | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** How many CPUs there are changes hardly ever. */
+/** The CPU count rarely changes, so it is refreshed only once in this many readings. */
 const LOOKS_FOR_CPUS = 10;
 
 /** Runs the balancer of this machine on the overlay. */
 export function startBalance(deps: StartBalanceDeps): MemberBalance {
   const { overlay, members, guests, hosts, homeOf, settings, clock, log } = deps;
   const socket = openLoadSocket(overlay, log, (from, bytes) => balance.receive(from, bytes));
-  // Asked dozens of times a second; the system reads the quotas of our cgroups for each answer.
+  // The count is cached: it is needed dozens of times a second, and each system query reads the cgroup quotas.
   let [cpus, looks] = [os.availableParallelism(), 0];
   const balance = new MemberBalance({
     self: overlay.self.overlay,
@@ -59,7 +59,7 @@ export function startBalance(deps: StartBalanceDeps): MemberBalance {
     close: () => socket[Symbol.dispose](),
     hosts,
     homeOf,
-    // The overlay's key, and with it the name of this member, lives as long as the boot.
+    // Uptime is enough, because the overlay key, and with it this member's identity, changes at each boot.
     firstVersion: 1 + Math.floor(VERSIONS_PER_SECOND * os.uptime()),
     clock,
     random: Math.random,

@@ -1,3 +1,4 @@
+// Collects the state of this member, its jobs and its guests for the files in /run/hpc.
 import { textOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';
 import { VERSION } from '../base/version.ts';
@@ -11,7 +12,6 @@ import type { SettingsFile } from '../settings/job-settings.ts';
 import type { Jobs } from '../agent/jobs.ts';
 import type { NodeView } from '../model/member.ts';
 
-/** What the facts are made from. */
 export interface FactsDeps {
   jobs(): Jobs | undefined;
   nodes(): readonly NodeView[];
@@ -20,16 +20,16 @@ export interface FactsDeps {
   readonly clock: Clock;
 }
 
-/** One job is asked so often why it cannot move, and each of them so often (ms): its host looks at all it holds for that. */
+/** A cantmove check inspects all of a job's resources, so one runs every 5 s at most, and once a minute per job. */
 const ASK_MS = 5000;
 const ASK_RETRY_MS = 60_000;
-/** Guests are measured so often (ms). */
+/** The interval at which guests are measured. */
 const MEASURE_MS = 5000;
 
-/** Gathers what the files of /run/hpc tell. */
+/** Caches the facts that are expensive to collect. */
 export class HpcFactsSource {
   readonly #deps: FactsDeps;
-  /** Why jobs cannot move, by job and host, and when that was asked. */
+  /** By job: the cantmove reasons, the generation that they belong to, and when they were requested. */
   readonly #reasons = new Map<Job, { readonly of: string; readonly at: number; readonly found: readonly string[] }>();
   #askedMs = Number.NEGATIVE_INFINITY;
   #guests: readonly HpcGuest[] = [];
@@ -39,7 +39,7 @@ export class HpcFactsSource {
     this.#deps = deps;
   }
 
-  /** Undefined while this member is in no cluster. */
+  /** Returns the current facts, or undefined while this member is not in a cluster. */
   now(): HpcFacts | undefined {
     const { nodes, settings, speed } = this.#deps;
     const jobs = this.#deps.jobs();
@@ -86,7 +86,7 @@ export class HpcFactsSource {
     this.#askedMs = now;
     const note = (found: readonly string[]) => this.#reasons.set(job, { of: lifeOf(job), at: now, found });
     note(this.#reasons.get(job)?.found ?? []);
-    // A host that is silent is asked again.
+    // If the host does not reply, a later check retries.
     home.held(job).then(note, () => {});
   }
 

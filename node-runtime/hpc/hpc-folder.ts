@@ -1,3 +1,4 @@
+// Keeps a directory of small files up to date, and reports what other processes write to them.
 import {
   chmodSync,
   closeSync,
@@ -19,27 +20,27 @@ import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { HpcFile } from './core/hpc-file.ts';
 
-/** After a file was touched: it was emptied first, and is written in a moment (ms). */
+/** The delay between a change notification and the read. A shell truncates a file before it writes to it. */
 const TAKE_MS = 20;
-/** A file that stays empty so long gets its text back (ms). */
+/** A file that stays empty for this long gets its text back. */
 const EMPTY_MS = 1000;
-/** Longer texts are none: a bit list of 65 535 members has 20 000 digits. */
+/** Larger files are ignored. The bit list of 65 535 members has about 20 000 digits. */
 const MAX_BYTES = 32 * 1024;
-/** Files of anybody else, as tests have them, are all hers. */
+/** Without root, as in tests, all files belong to the current user. */
 const IS_ROOT = process.getuid?.() === 0;
 const { O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 
-/** What is on the disk of a file; `text` undefined: not what it should be. */
+/** The last known state of a file. `text` is undefined if the file must be rewritten. */
 interface Shown {
   readonly text: string | undefined;
   readonly owner: number | undefined;
-  /** When it was written here; what was written since, others wrote. */
+  /** The modification time after our own write. A different one means that another process wrote the file. */
   readonly writtenMs?: number;
 }
 
 /**
- * A folder of small files that show what is, and may be written. Only what changes is written. Its folders are root's, so that nobody
- * puts anything else in the place of a file.
+ * A directory of status files, some of which are writable. Only changed files are rewritten. The subdirectories belong
+ * to root, so that no user can replace a file with something else.
  */
 export class HpcDirectory implements Disposable {
   readonly #root: string;
@@ -48,19 +49,19 @@ export class HpcDirectory implements Disposable {
   readonly #shown = new Map<string, Shown>();
   readonly #folders = new Map<string, FSWatcher | undefined>();
   readonly #touched = new Map<string, Disposable>();
-  /** The last {@link show} failed on its way. */
+  /** The last {@link show} failed partway. */
   #isHalfDone = false;
 
-  /** @param written somebody wrote that word; the file shows what is again with the next {@link show} */
+  /** @param written called with the value that was written to a file; the next {@link show} restores the file */
   constructor(root: string, clock: Clock, written: (path: string, word: string) => void) {
     this.#root = root;
     this.#clock = clock;
     this.#written = written;
-    // What an agent before us left.
+    // Remove what an earlier agent left behind.
     for (const name of readdirSync(root)) rmSync(path.join(root, name), { recursive: true, force: true });
   }
 
-  /** Makes the files be these. */
+  /** Creates, updates and removes files so that the directory holds exactly these. */
   show(files: readonly HpcFile[]): void {
     const changed = files.filter(({ path: name, text, owner }) => {
       const shown = this.#shown.get(name);
@@ -74,7 +75,7 @@ export class HpcDirectory implements Disposable {
       const shown = this.#shown.get(file.path);
       this.#put(file, shown === undefined || shown.owner !== file.owner);
     }
-    // A folder is watched when all of it is there: what we wrote first would wake us.
+    // Watch a directory only after it is filled, or our own writes would trigger the watcher.
     for (const { path: name, owner } of toWatch) if (owner !== undefined) this.#watch(path.dirname(name));
     this.#isHalfDone = false;
   }
@@ -92,7 +93,7 @@ export class HpcDirectory implements Disposable {
     for (const folder of this.#folders.keys()) this.#removeFolder(folder);
   }
 
-  /** Root can delete a folder of ours: it is made again, and with the next {@link show} all that was in it. */
+  /** Writes a file. If root deleted its directory, that is recreated and the next {@link show} refills it. */
   #put(file: HpcFile, fresh: boolean): void {
     const folder = path.dirname(file.path);
     this.#ensureFolder(folder);
@@ -108,7 +109,7 @@ export class HpcDirectory implements Disposable {
 
   #write({ path: name, text, owner }: HpcFile, fresh: boolean): void {
     const at = `${this.#root}/${name}`;
-    // Only root writes to what nobody may write to.
+    // Only root can write to a read-only file.
     if (!IS_ROOT && !fresh) chmodSync(at, 0o644);
     const fd = openSync(at, O_WRONLY | O_CREAT | O_NOFOLLOW, 0o600);
     try {
@@ -148,11 +149,11 @@ export class HpcDirectory implements Disposable {
     this.#touched.set(name, timer);
   }
 
-  /** @param waited it was empty for long enough */
+  /** Reads a changed file and reports its value. @param waited the file has already been empty for EMPTY_MS */
   #take(name: string, waited: boolean): void {
     const shown = this.#shown.get(name);
     const { text, writtenMs } = this.#read(name);
-    // The same word once more is another wish: `bring` may have left jobs away, or some have gone since.
+    // Writing the same value again is a new request: a repeated `bring` must fetch jobs that are still or again away.
     if (shown === undefined || (text === shown.text && writtenMs === shown.writtenMs)) return;
     const word = text?.trim();
     if (word === '' && !waited) return this.#touch(name, EMPTY_MS);
@@ -160,7 +161,7 @@ export class HpcDirectory implements Disposable {
     this.#written(name, word ?? '');
   }
 
-  /** Undefined: it is gone, is no file any more, or too long to mean anything. */
+  /** Returns no text if the file is missing, is not a regular file, or is too large. */
   #read(name: string): { readonly text?: string; readonly writtenMs?: number } {
     let fd: number | undefined;
     try {

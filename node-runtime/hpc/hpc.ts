@@ -1,3 +1,4 @@
+// The /run/hpc service: refreshes the openMosix-compatible files and carries out what is written to them.
 import type { Clock } from '../base/clock.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { type HpcFacts, hpcFiles, type HpcRequest, hpcRequest } from './core/hpc-files.ts';
@@ -5,7 +6,7 @@ import type { JobPolicyChange } from '../home/core/job-policy.ts';
 import type { SweepReport } from '../model/job.ts';
 import { HpcDirectory } from './hpc-folder.ts';
 
-/** What the files do: what the commands do. */
+/** The operations that a write can trigger. They are the same as those behind the commands. */
 export interface HpcActions {
   change(patch: Readonly<Record<string, unknown>>): unknown;
   expel(): Promise<SweepReport>;
@@ -14,13 +15,12 @@ export interface HpcActions {
   steerTo(uid: number, pid: number, change: JobPolicyChange): Promise<void>;
 }
 
-/** What the old file interface needs. */
 export interface HpcDeps {
   readonly folder: string;
-  /** Makes the folder, and takes it away. */
+  /** Create and remove the directory. */
   open(): void;
   close(): void;
-  /** Undefined while this member is in no cluster. */
+  /** Returns undefined while this member is not in a cluster. */
   facts(): HpcFacts | undefined;
   readonly doings: HpcActions;
   publish(type: string, text: string, fields?: Readonly<Record<string, unknown>>): void;
@@ -28,16 +28,16 @@ export interface HpcDeps {
 }
 
 const POLL_INTERVAL_MS = 1000;
-/** What is refused is told so often at most, for each file: everybody sees the events. */
+/** A refusal is published at most this often per file, because all users see the events. */
 const TELL_MS = 1000;
 
-/** openMosix' /proc/hpc as ordinary files: kept current, and what is written is done at once. */
+/** The /proc/hpc interface of openMosix, provided as ordinary files. */
 export class Hpc implements Disposable {
   readonly #deps: HpcDeps;
   readonly #told = new Map<string, number>();
   #shown: HpcDirectory | undefined;
   #timer: Disposable;
-  /** It could not be had; said once. */
+  /** The last refresh failed, and that has been published. */
   #failed = false;
 
   constructor(deps: HpcDeps) {
@@ -87,7 +87,7 @@ export class Hpc implements Disposable {
       const facts = this.#deps.facts();
       if (facts !== undefined && word !== '') {
         const done = this.#do(hpcRequest(path, word, facts), path);
-        // A move takes its time; what it was asked by shows what is.
+        // A migration takes a while, so restore the file that requested it right away.
         this.#refresh();
         await done;
       }
@@ -127,7 +127,7 @@ export class Hpc implements Disposable {
   }
 }
 
-/** A user wrote it, and everybody reads it on a terminal. */
+/** Removes control characters and truncates, because text written by one user appears on the terminals of others. */
 function plain(text: string, most: number): string {
   return text.replace(/\p{Cc}/gu, ' ').slice(0, most);
 }

@@ -1,3 +1,4 @@
+// Starts the /run/hpc service on this machine.
 import type { Clock } from '../base/clock.ts';
 import { PATHS } from '../model/paths.ts';
 import { closeHpcMount, openHpcMount } from '../linux/hpc-mount.ts';
@@ -8,7 +9,6 @@ import { Hpc, type HpcActions } from './hpc.ts';
 import { HpcFactsSource } from './hpc-facts.ts';
 import type { NodeView } from '../model/member.ts';
 
-/** What the files show, and what does what is written. */
 export interface StartHpcDeps {
   running(): Jobs | undefined;
   nodes(): readonly NodeView[];
@@ -19,7 +19,7 @@ export interface StartHpcDeps {
   readonly clock: Clock;
 }
 
-/** openMosix' files on this machine, for the scripts that know them. */
+/** Provides the openMosix files for scripts that use them. */
 export function startHpc(deps: StartHpcDeps): Hpc {
   const { running, nodes, jobs, speed, settings, events, clock } = deps;
   const facts = new HpcFactsSource({ jobs: running, nodes, settings, speed: () => speed.view().speed, clock });

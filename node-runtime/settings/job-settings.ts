@@ -1,3 +1,4 @@
+// The settings that `plumpos ctl` changes, and the file that stores them. See docs/settings.md.
 import { readFileSync } from 'node:fs';
 import { boolean, type Decoded, integer, object, optional } from '../base/decoder.ts';
 import type { HomeSettings } from '../home/core/home-context.ts';
@@ -6,35 +7,34 @@ import { DECAY, type Decay, MAX_INTERVAL_S } from '../model/decay.ts';
 import { MIN_SPEED, MAX_SPEED, STANDARD_SPEED } from '../model/speed.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 
-/** What `plumpos ctl` sets, as it is kept. */
+/** The format of settings.json. */
 const decodeJobSettings = object({
-  /** Takes no guests. */
+  /** The member takes no guests. */
   block: optional(boolean),
-  /** No automatic moves. */
+  /** No job migrates automatically. */
   stay: optional(boolean),
-  /** Own jobs stay at home. */
+  /** This member's own jobs stay at home. */
   lstay: optional(boolean),
-  /** Load is neither told nor heard. */
+  /** The member neither sends nor receives load gossip. */
   quiet: optional(boolean),
-  /** Own jobs were brought home and stay there until nolstay. */
+  /** `bring` fetched this member's own jobs, and they stay until `nolstay`. */
   brought: optional(boolean),
   lostTtlSeconds: optional(integer(1, 2 ** 31)),
   orphanTtlSeconds: optional(integer(1, 2 ** 31)),
   jobs: optional(integer(1, 250)),
   queue: optional(integer(0, 1_000_000)),
   moves: optional(integer(1, 64)),
-  /** Of one CPU, instead of what was measured. */
+  /** The speed of one CPU. It overrides the measured speed. */
   speed: optional(integer(MIN_SPEED, MAX_SPEED)),
-  /** The speed at which a CPU-bound process is a load of 100 where loads are shown. */
+  /** The speed at which one CPU-bound process is displayed as a load of 100. */
   yard: optional(integer(MIN_SPEED, MAX_SPEED)),
-  /** As model/decay has them. */
+  /** See model/decay.ts. */
   decaySeconds: optional(integer(1, MAX_INTERVAL_S)),
   slowDecay: optional(integer(0, 1000)),
   fastDecay: optional(integer(0, 1000)),
 });
 export type JobSettings = Decoded<typeof decodeJobSettings>;
 
-/** What holds where nothing was set. */
 const USUAL = {
   lostTtlSeconds: 120,
   orphanTtlSeconds: 900,
@@ -47,17 +47,17 @@ const USUAL = {
   fastDecay: DECAY.fast,
 } as const;
 
-/** Settings with a value for each number. */
+/** The settings with the numeric defaults filled in. */
 type Known = JobSettings & { readonly [K in keyof typeof USUAL]: number };
 
-/** The settings of a member's jobs, kept in a file. */
+/** A member's settings. Every change is written to the file before it takes effect. */
 export class SettingsFile {
   readonly #file: string;
   #settings: JobSettings;
-  /** Hears what was set by hand. */
+  /** Called with the names of the settings that {@link set} changed. */
   onSet: ((names: readonly string[]) => void) | undefined;
 
-  /** @param usual what holds where nothing was set (a head takes no guests until its owner says so) */
+  /** @param defaults further defaults for this member; for example, a head blocks guests until its owner allows them */
   constructor(file: string, usual: JobSettings) {
     this.#file = file;
     this.#settings = { ...usual, ...readSettings(file) };
@@ -67,19 +67,19 @@ export class SettingsFile {
     return { ...USUAL, ...this.#settings };
   }
 
-  /** @throws PlumpError PLUMP_PROTOCOL when a value cannot be, PLUMP_USAGE when two do not fit */
+  /** @throws PlumpError PLUMP_PROTOCOL if a value is invalid, PLUMP_USAGE if two values conflict */
   set(patch: unknown): JobSettings {
     this.#keep({ ...this.#settings, ...(patch as object) });
     this.onSet?.(Object.keys(patch as object));
     return this.get();
   }
 
-  /** What was set, and nothing else. */
+  /** Returns the stored settings, without the numeric defaults. */
   kept(): JobSettings {
     return this.#settings;
   }
 
-  /** All of what was set before takes the place of what is. @throws as {@link set} */
+  /** Replaces all settings with those from a replica. @throws PlumpError as {@link set} does */
   restore(settings: unknown): void {
     this.#keep(settings);
   }
@@ -96,7 +96,7 @@ export class SettingsFile {
     return { intervalS: decaySeconds, slow: slowDecay, fast: fastDecay };
   }
 
-  /** As the home needs them. */
+  /** Returns the settings in the form that the home uses. */
   forHome(): HomeSettings {
     const { jobs, queue, lostTtlSeconds, orphanTtlSeconds, moves, stay, lstay, brought } = this.get();
     return {
@@ -115,7 +115,7 @@ function checkDecay({ slowDecay, fastDecay }: Known): void {
   if (slowDecay < fastDecay)
     throw new PlumpError(
       'PLUMP_USAGE',
-      `slow decay keeps ${slowDecay} of 1000, fast decay ${fastDecay}: slow must keep as much at least`,
+      `the slow decay (${slowDecay}) must not be less than the fast decay (${fastDecay})`,
     );
 }
 

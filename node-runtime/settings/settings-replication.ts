@@ -1,3 +1,4 @@
+// Replicates the settings of diskless nodes to other members, so that they survive a reboot.
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import { integer, list, object, text } from '../base/decoder.ts';
@@ -12,14 +13,13 @@ import { saveState, loadState } from '../linux/state-file.ts';
 import type { EventRing } from '../events/events.ts';
 import type { SettingsFile } from './job-settings.ts';
 
-/** What it takes to keep settings over reboots. */
 export interface SettingsReplicationDeps {
   readonly settings: SettingsFile;
   readonly stateFolder: string;
-  /** Names this boot. */
+  /** The kernel's boot ID. */
   readonly boot: string;
   members(): readonly NodeView[];
-  /** Tells a member what is to be kept, by its overlay address; the answer is what it knows better. */
+  /** Sends this member's replica to an overlay address. The reply is the peer's copy if that takes precedence. */
   tell(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined>;
   readonly clock: Clock;
   readonly log: Log;
@@ -27,22 +27,19 @@ export interface SettingsReplicationDeps {
 }
 
 const POLL_INTERVAL_MS = 2000;
-/** Members told at once. */
+/** The maximum number of concurrent exchanges. */
 const MAX_TOLD = 4;
 
 const decodeKept = list(decodeSettingsReplica, MAX_KEPT);
 const decodeOwn = object({ version: integer(), boot: text(), touched: list(text(), 100) });
 
-/**
- * Settings of machines without a disk come back to them after a reboot from the members that keep them: this member's, if it is such a
- * machine, and those of others that it keeps.
- */
+/** Sends and restores this member's settings if it is a node, and stores the replicas of other nodes. */
 export class SettingsReplication implements Disposable {
   readonly #deps: SettingsReplicationDeps;
   readonly #keeper: ReplicaStore;
   readonly #file: string;
   #own: OwnState;
-  /** What each member was told last. */
+  /** By member: the state that it last received from this one. */
   readonly #told = new Map<string, string>();
   readonly #telling = new Set<string>();
   #timer: Disposable | undefined;
@@ -63,7 +60,7 @@ export class SettingsReplication implements Disposable {
     this.#deps.settings.onSet = undefined;
   }
 
-  /** What another member wants kept. @throws PlumpError PLUMP_DENIED */
+  /** Handles a replica from another member. @throws PlumpError PLUMP_DENIED if the MAC address is not the sender's */
   exchange(sender: string, given: SettingsReplica): SettingsReplica | undefined {
     const macs = this.#deps.members().find(({ overlay }) => overlay === sender)?.macs ?? [];
     return this.#keeper.exchange(given, macs);
@@ -93,7 +90,7 @@ export class SettingsReplication implements Disposable {
       this.#told.set(member, name);
       if (better !== undefined) this.#take(better, member);
     } catch (error) {
-      // An older member does not know the question.
+      // An older version does not have this call, so a retry would not help.
       if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#told.set(member, name);
       log.debug('settings could not be exchanged', { member, error: messageOf(error) });
     } finally {
@@ -122,7 +119,7 @@ export class SettingsReplication implements Disposable {
     saveState(this.#file, state);
   }
 
-  /** What tells this state from others. */
+  /** Identifies the current state of the settings. */
   #name(): string {
     return `${this.#own.version} ${this.#own.boot}`;
   }

@@ -28,7 +28,7 @@ const seeds: readonly Buffer[] = (
   ] satisfies LoadMessage[]
 ).map((message) => encodeLoad(message, book));
 
-test('garbage in load datagrams is refused or harmless, never a crash', (t) => {
+test('malformed load datagrams are rejected or harmless, and never crash the balancer', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   const room = new BalanceRoom(4);
@@ -47,11 +47,11 @@ test('garbage in load datagrams is refused or harmless, never a crash', (t) => {
     if (i % 1000 === 0) room.clock.pass(100);
   }
   room.clock.pass(30_000);
-  t.log(`${taken} were taken`);
+  t.log(`${taken} datagrams were accepted`);
   t.true(taken > 1000 && taken < INPUTS);
   t.is(
     room.counts().reduce((sum, count) => sum + count, 0),
     6,
-    'no job is lost by what others say',
+    'no datagram causes the loss of a job',
   );
 });

@@ -1,3 +1,4 @@
+// A cluster of pure balancers on a virtual clock, for tests of the algorithm.
 import { Balancer } from '#runtime/balance/core/balancer.ts';
 import type { BalanceHost } from '#runtime/balance/core/balance-host.ts';
 import type { JobFacts } from '#runtime/balance/core/job-choice.ts';
@@ -6,7 +7,7 @@ import type { Handle, LoadMessage } from '#runtime/model/load-message.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** A CPU-bound job without anything special. */
+/** Returns a CPU-bound job without hints or restrictions. */
 export function jobFacts(id: number, patch: Partial<JobFacts> = {}): JobFacts {
   return {
     id,
@@ -26,7 +27,7 @@ export function jobFacts(id: number, patch: Partial<JobFacts> = {}): JobFacts {
   };
 }
 
-/** One member of a {@link BalanceRoom}; its facts may be changed at any time. */
+/** One member of a {@link BalanceRoom}. A test may change its fields at any time. */
 export class RoomMember {
   readonly jobs: JobFacts[] = [];
   cpus = 1;
@@ -38,13 +39,13 @@ export class RoomMember {
   balancer!: Balancer;
 }
 
-/** Balancers on a network in memory; a move takes a second. */
+/** Pure balancers on an in-memory network, where every migration takes one second. */
 export class BalanceRoom {
   readonly clock = new VirtualClock();
   readonly members: RoomMember[] = [];
-  /** As `job id: from → to`. */
+  /** The completed migrations, as `job id: from → to`. */
   readonly moves: string[] = [];
-  /** What members think that a move takes from other jobs, in seconds of the reference CPU. */
+  /** The CPU cost of a migration that the members assume, in seconds of the reference CPU. */
   moveCpuS = 0;
   readonly #random: () => number;
   readonly #settings: BalanceSettings;
@@ -60,7 +61,7 @@ export class BalanceRoom {
     return this.members[handle] as RoomMember;
   }
 
-  /** How many jobs each has. */
+  /** Returns the number of jobs on each member. */
   counts(): number[] {
     return this.members.map((member) => member.jobs.length);
   }

@@ -5,7 +5,7 @@ import test from 'ava';
 import { closeHpcMount, openHpcMount } from '#runtime/linux/hpc-mount.ts';
 import { readMounts } from '#runtime/linux/mount-table.ts';
 
-test('the folder of the old files is a small file system that goes without a trace, also after an agent that was killed', (t) => {
+test('/run/hpc is a small file system that is removed completely, even after an agent was killed', (t) => {
   const room = mkdtempSync(path.join(tmpdir(), 'plumpos-hpc-'));
   t.teardown(() => rmSync(room, { recursive: true, force: true }));
   const folder = path.join(room, 'hpc');
@@ -13,7 +13,7 @@ test('the folder of the old files is a small file system that goes without a tra
   t.teardown(() => closeHpcMount(folder));
   openHpcMount(folder);
   openHpcMount(folder);
-  t.is(mounts().length, 1, 'what another agent left is taken over');
+  t.is(mounts().length, 1, 'an existing mount is reused');
   for (const option of ['nosuid', 'nodev', 'noexec']) t.true(mounts()[0]?.options.includes(option), option);
   t.throws(() => writeFileSync(path.join(folder, 'much'), Buffer.alloc(32 * 2 ** 20)), { code: 'ENOSPC' });
   closeHpcMount(folder);
@@ -21,5 +21,5 @@ test('the folder of the old files is a small file system that goes without a tra
   mkdirSync(path.join(folder, 'else'), { recursive: true });
   t.throws(() => openHpcMount(folder), { code: 'PLUMP_REFUSED' });
   closeHpcMount(folder);
-  t.true(existsSync(path.join(folder, 'else')), 'what is not ours stays');
+  t.true(existsSync(path.join(folder, 'else')), 'a foreign directory is left alone');
 });

@@ -9,7 +9,7 @@ import { runCommand } from '#runtime/linux/run-command.ts';
 import { HomeRoom } from '../helpers/home-room.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// The setup is in a hook, so that a run that matches only tests of other files does not wait for it.
 let room: HomeRoom;
 let program: string;
 test.before(async () => {
@@ -18,7 +18,7 @@ test.before(async () => {
 });
 test.after.always(() => room[Symbol.asyncDispose]());
 
-/** What is neither half nor twice as much; a neighbour on the same core may cost a third. */
+/** Rates within this factor count as equal. Another process on the same hardware core can cost a third. */
 const SAME = 1.6;
 const cpu = readCpus().at(-1)?.cpu ?? 0;
 
@@ -31,7 +31,7 @@ async function rates(): Promise<Rates> {
 const ratio = (a: number, b: number) => Math.max(a / b, b / a);
 const isSame = (a: Rates, b: Rates) => ratio(a.integer, b.integer) < SAME && ratio(a.float, b.float) < SAME;
 
-/** Of the same CPU, alone and with two others who want it. */
+/** Measures one CPU twice: alone, and while two busy loops compete for it. */
 async function aloneAndBusy(): Promise<[Rates, Rates]> {
   const alone = await rates();
   const loop = ['taskset', '-c', `${cpu}`, 'nice', '-n', '10', 'sh', '-c', 'while :; do :; done'];
@@ -42,15 +42,15 @@ async function aloneAndBusy(): Promise<[Rates, Rates]> {
   return [alone, busy];
 }
 
-test.serial('a CPU is as fast as it was a moment ago, and no slower for what else runs on it', async (t) => {
+test.serial('the measured speed of a CPU is repeatable and does not depend on competing processes', async (t) => {
   let [alone, busy] = await aloneAndBusy();
-  // The machine under this one may have been slower just then.
+  // The test machine may be a VM whose host was briefly busy.
   for (let tries = 0; tries < 3 && !isSame(alone, busy); tries++) [alone, busy] = await aloneAndBusy();
   t.log(`integer ${alone.integer}, busy ${busy.integer}; floating point ${alone.float}, busy ${busy.float}`);
   t.true(isSame(alone, busy));
 });
 
-test.serial('siblings are measured together too; a CPU that is not there is refused', async (t) => {
+test.serial('SMT siblings are also measured together, and an invalid CPU list is rejected', async (t) => {
   const cpus = readCpus()
     .map((one) => one.cpu)
     .slice(0, 2);
@@ -61,7 +61,7 @@ test.serial('siblings are measured together too; a CPU that is not there is refu
     await t.throwsAsync(runCommand(program, words), { code: 'PLUMP_TOOL' }, words.join(' '));
 });
 
-test.serial('a speed set by hand is told, outlives the agent, and holds until tune', async (t) => {
+test.serial('a speed set with setspeed is reported, survives an agent restart, and applies until tune', async (t) => {
   const say = async (command: string, uid = 0) => {
     const { status, stdout, stderr } = await room.sh(command, { uid });
     return [status, `${stdout}${stderr}`];

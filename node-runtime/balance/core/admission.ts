@@ -1,3 +1,4 @@
+// The target's side of probe and reserve: answers requests for capacity and offers capacity to overloaded members.
 import { type Handle, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { type BalanceContext, demandIn } from './balance-context.ts';
 import type { ClusterEstimate } from './cluster-estimate.ts';
@@ -5,20 +6,20 @@ import { admissibleJobs } from './capacity.ts';
 import { betterOff, capacity, slowness, type CpuDemand } from './slowness.ts';
 import { knowsBetter } from './targets.ts';
 
-/** Weight of the job an offer is made for: what is offered is room for CPU-bound ones. */
+/** The weight of a CPU-bound job. Offers are made for jobs of this weight. */
 export const CPU_BOUND = 100;
-/** Who had nothing to give is not offered room again for so long. */
+/** A member that had no job for an offer gets no further offer for this long. */
 const DECLINED_MS = 1000;
-/** Milliseconds after which another offer is made when nothing came of the last one. */
+/** The minimum time between two offers, unless the first is declined. */
 const OFFER_RETRY_MS = 500;
 
-/** A member that has too much to do, as it is known. */
+/** An overloaded member, as known from gossip. */
 interface Crowded {
   readonly member: Handle;
   readonly strain: CpuDemand;
 }
 
-/** Probe and reserve, the target's side: answers questions, and offers room to the crowded without being asked. */
+/** Decides how many jobs of other members this member accepts, and reserves capacity for them. */
 export class Admission {
   readonly #context: BalanceContext;
   #offerSeq = OFFER;
@@ -28,7 +29,7 @@ export class Admission {
     this.#context = context;
   }
 
-  /** Reserves what there is room for and says so; a refusal is an answer, too. */
+  /** Reserves as much of the requested capacity as possible and replies. A refusal is a grant of zero jobs. */
   asked(from: Handle, message: LoadMessage & { kind: 'ask' }): void {
     const { reservations, settings, clock } = this.#context;
     const { seq, weight, memoryMB } = message;
@@ -40,7 +41,7 @@ export class Admission {
     if (!sent && jobs > 0) reservations.release(from, seq, jobs);
   }
 
-  /** What was not used is free again. Who asked for it broke its word; who was only offered it did not need it. */
+  /** Drops expired reservations. A member that requested one and left it unused is penalized; an offer is not. */
   expire(): void {
     const { reservations, trust, refused, clock } = this.#context;
     const now = clock.now();
@@ -49,7 +50,7 @@ export class Admission {
       else refused.set(from, now + DECLINED_MS);
   }
 
-  /** Offers room to one crowded member, if there is room here and somebody knows of work that waits. */
+  /** Offers capacity to one overloaded member, if this member has any to spare. */
   offer(): void {
     const { clock, host, knobs, random, settings } = this.#context;
     const now = clock.now();
@@ -60,8 +61,8 @@ export class Admission {
     const crowded = this.#chooseCrowded(own, estimate);
     if (crowded === undefined) return;
     const { seekers, excess, mean } = estimate;
-    // All that are under the mean together should make so many offers as the crowded can use, and no more: each of these gets its part
-    // of them by what it has too much.
+    // Together, the members below the mean should make only as many offers as the overloaded members can use. Each
+    // overloaded member gets a part of them that is proportional to its excess work.
     const above = Math.max(100, crowded.strain.work - mean * capacity(crowded.strain));
     const part = Math.min(1, above / Math.max(100, excess));
     if (random() * part * Math.max(1, seekers) > settings.offersPerSecond) return;
@@ -78,7 +79,7 @@ export class Admission {
     if (jobs > 0) this.#makeOffer(crowded.member, jobs);
   }
 
-  /** A crowded member had nothing to give: with a CPU idle here another one is tried at once. */
+  /** Handles a declined offer. If a CPU is idle here, another overloaded member gets an offer at once. */
   declined(from: Handle): void {
     const { refused, clock, host } = this.#context;
     refused.set(from, clock.now() + DECLINED_MS);
@@ -107,7 +108,7 @@ export class Admission {
     return admissibleJobs(wanted, there, context.settings);
   }
 
-  /** One of the crowded from which a job would be better off here, by chance, the more the more it has too much. */
+  /** Picks a random member whose jobs would be better off here, weighted by its excess work. */
   #chooseCrowded(own: CpuDemand, { mean, scale }: ClusterEstimate): Crowded | undefined {
     const { view, settings, random, knobs, host } = this.#context;
     const now = this.#context.clock.now();
@@ -120,7 +121,7 @@ export class Admission {
         const member = table.memberAt(slot, now, settings.maxAgeMs);
         if (member === undefined || !this.#context.isWorthAsking(member)) continue;
         if (knobs.block && host.hasOwnAt?.(member) !== true) continue;
-        // The crowded stand for themselves, one of the sample for many.
+        // An entry of the crowded table represents one member, and an entry of the sample represents many.
         if (table === view.sample && view.crowded.slotOf(member) >= 0) continue;
         const strain = table.strainAt(slot);
         if (!betterOff(strain, own, CPU_BOUND, settings)) continue;

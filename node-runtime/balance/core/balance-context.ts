@@ -1,3 +1,4 @@
+// The state that the parts of one member's balancer share, and the views of this member's own load.
 import type { Clock } from '../../base/clock.ts';
 import {
   type AskReason,
@@ -19,21 +20,20 @@ import type { BalanceSettings } from './settings.ts';
 import type { CpuDemand } from './slowness.ts';
 import { PeerBackoff } from './peer-backoff.ts';
 
-/** Versions of an entry in a second, at most and on average. */
+/** The maximum average rate at which the version of an entry increases. */
 export const VERSIONS_PER_SECOND = 2;
 
-/** Everything a balancer is made of. */
 export interface BalancerDeps {
   readonly self: Handle;
   readonly host: BalanceHost;
   readonly clock: Clock;
   readonly random: () => number;
   readonly settings: BalanceSettings;
-  /** Version of the first entry: seconds from 2020 to the boot, times {@link VERSIONS_PER_SECOND} (it has 31 bits). */
+  /** The version of the first entry: elapsed seconds times {@link VERSIONS_PER_SECOND}. Versions have 31 bits. */
   readonly firstVersion: number;
 }
 
-/** What the parts of one member's balancer share. */
+/** Shared state of the prober, the offloader, admission and placement. */
 export class BalanceContext {
   readonly self: Handle;
   readonly host: BalanceHost;
@@ -44,10 +44,10 @@ export class BalanceContext {
   readonly meter = new LoadMeter();
   readonly trust: PeerBackoff;
   readonly reservations = new Reservations();
-  /** Who had no room, and until when it is not asked again. */
+  /** Members that recently refused a request or declined an offer, and until when they are skipped. */
   readonly refused = new Map<Handle, number>();
   knobs: Knobs = OPEN_KNOBS;
-  /** All jobs are to leave: `expel`, or the member is about to go. */
+  /** All jobs must leave, because of `expel` or because the member is leaving the cluster. */
   leaving = false;
   readonly #budget: ByteBudget;
   readonly #firstVersion: number;
@@ -69,8 +69,8 @@ export class BalanceContext {
   }
 
   /**
-   * What is told from now on is newer. At most twice a second on average: a member that was rebooted starts at the time of its boot,
-   * and must then be newer than it was.
+   * Increments the version of this member's entry, at most twice a second on average. A restarted balancer derives its
+   * first version from the time, and that version must exceed all earlier ones.
    */
   nextVersion(): void {
     const most = this.#firstVersion + (VERSIONS_PER_SECOND * (this.clock.now() - this.#bornMs)) / 1000 + 1;
@@ -79,18 +79,18 @@ export class BalanceContext {
     for (const [member, until] of this.refused) if (until <= now) this.refused.delete(member);
   }
 
-  /** This member with what was measured, for deciding that jobs leave. */
+  /** Returns this member's smoothed demand, which decides whether jobs leave. */
   measured(): CpuDemand {
-    // What left since the last measurement must not be counted as if it still were here.
+    // The smoothed value may still include jobs that left since the last measurement.
     return this.strain(Math.min(this.meter.mean, this.host.work() - (this.host.passingWork?.() ?? 0)));
   }
 
-  /** This member with what is on its way to it. */
+  /** Returns this member's demand including the jobs that are migrating to it. */
   present(): CpuDemand {
     return this.strain(this.host.work() + this.reservations.comingWork);
   }
 
-  /** This member with what is promised to others on top. */
+  /** Returns this member's demand including all reservations. */
   promised(): CpuDemand {
     return this.strain(this.host.work() + this.reservations.work);
   }
@@ -99,13 +99,13 @@ export class BalanceContext {
     return { work, cpus: this.host.cpus(), speed: this.host.speed() };
   }
 
-  /** Neither did it refuse just now, nor break its word. */
+  /** Returns false for a member that refused recently or is in backoff. */
   isWorthAsking(member: Handle): boolean {
     const now = this.clock.now();
     return this.trust.trusts(member, now) && (this.refused.get(member) ?? 0) <= now;
   }
 
-  /** Does it take no job from there now? Who takes no guests has its own back all the same from where memory runs out. */
+  /** Returns whether jobs from that member are refused. Despite `block`, a home rescues its jobs from low memory. */
   closedTo(from: Handle, reason: AskReason): boolean {
     const { host, knobs, leaving } = this;
     const isRefuge = reason === 'memory' && host.hasOwnAt?.(from) === true;
@@ -121,9 +121,9 @@ export class BalanceContext {
   }
 
   /**
-   * This member's own entry. Load is told as it is, not as MOSIX told it (falling slowly): there nobody asked before a process came,
-   * here everybody does, and who looks for work must not be sent where there is none any more. What is only reserved is not told: it
-   * is counted where it still is, and twice would make everybody believe in work that is not there.
+   * Builds this member's gossip entry. MOSIX let the advertised load fall slowly, because processes arrived without
+   * asking. Here every sender asks first, so the entry shows the current load and idle members do not offer capacity
+   * for work that is gone. Reservations are left out, because their jobs still count at the source.
    */
   entry(): Int32Array {
     const { host } = this;
@@ -140,7 +140,7 @@ export class BalanceContext {
     return entry;
   }
 
-  /** Sends what the budget allows. Gossip may use it up, and what gives room back; everything else leaves it a part. */
+  /** Sends a message if the byte budget allows. Only gossip and releases may use the last part of the budget. */
   send(to: Handle, message: LoadMessage): boolean {
     const gossip = message.kind === 'push' || message.kind === 'pull' || message.kind === 'release';
     const reserve = gossip ? 0 : this.settings.gossipReserve;
@@ -150,7 +150,7 @@ export class BalanceContext {
   }
 }
 
-/** How strained the owner of the first entry in a list says it is. */
+/** Returns the CPU demand in the first entry of a list, which is the sender's own. */
 export function demandIn(entries: Int32Array): CpuDemand {
   return {
     work: entries[FIELD.work] as number,
@@ -159,7 +159,7 @@ export function demandIn(entries: Int32Array): CpuDemand {
   };
 }
 
-/** Does the owner of the first entry in a list take no guests? */
+/** Returns whether the owner of the first entry in a list refuses guests. */
 export function takesOnlyOwn(entries: Int32Array): boolean {
   return ((entries[FIELD.flags] as number) & FLAG.blocked) !== 0;
 }

@@ -1,38 +1,39 @@
+// The interface between the pure balancer and the member that it runs on.
 import type { AskReason, Handle, LoadMessage } from '../../model/load-message.ts';
 import type { JobFacts } from './job-choice.ts';
 import type { MoveCost } from './move-cost.ts';
 
-/** What the balancer needs of the member it runs on; the agent and the simulator each bring theirs. */
+/** Implemented by the agent and by the simulator. */
 export interface BalanceHost {
-  /** Sends a datagram to another member. It may be lost, doubled or late. Never throws. */
+  /** Sends a datagram to another member. It may be lost, duplicated or delayed. Never throws. */
   send(to: Handle, message: LoadMessage): void;
-  /** Members that are alive, this one included. */
+  /** Returns the number of live members, including this one. */
   members(): number;
   isMember(member: Handle): boolean;
-  /** Any other member; undefined when there is none. */
+  /** Returns a random other member, or undefined if there is none. */
   randomMember(): Handle | undefined;
-  /** The jobs that run here now: neither those on their way here nor those on their way from here. */
+  /** Returns the jobs that run here, without those that are arriving or leaving. */
   jobs(): Iterable<JobFacts>;
   jobCount(): number;
-  /** Are jobs of this member there? It takes those back even when it takes no guests; missing: it takes none. */
+  /** Returns whether that member hosts jobs of this home. Such jobs may return despite `block`. Default: false. */
   hasOwnAt?(member: Handle): boolean;
-  /** CPU wanted here now, 100 = one CPU-bound process: jobs and everything else. */
+  /** Returns the current CPU demand of jobs and all other processes; 100 is one CPU-bound process. */
   work(): number;
-  /** The part of it that may be over before a job has left for it; missing: none is. */
+  /** Returns the part of the demand that may end before a job could migrate away. Default: 0. */
   passingWork?(): number;
   cpus(): number;
-  /** Of one CPU, calibrated; 10 000 = the reference. */
+  /** Returns the speed of one CPU; 10 000 is the reference. */
   speed(): number;
   freeMB(): number;
-  /** MB to free before the pressure on memory ends; 0: there is none. */
+  /** Returns how many MB must be freed to end memory pressure, or 0 if there is no pressure. */
   shortMB(): number;
-  /** What moving costs from here. */
+  /** Returns the expected cost of a migration from this member. */
   moveCost(): MoveCost;
-  /** Moves of this member's jobs to others that are under way. */
+  /** Returns the number and total size of the outgoing migrations in progress. */
   outgoing(): { readonly count: number; readonly memoryMB: number };
   /**
-   * Moves a job to a member that holds room for it under `seq`. {@link Balancer.moveEnded} tells how it went, or
-   * {@link Balancer.moveRefused} that it came to nothing.
+   * Migrates a job to a member that holds reservation `seq` for it. The host reports the result through
+   * {@link Balancer.moveEnded} or {@link Balancer.moveRefused}.
    */
   move(job: JobFacts, to: Handle, seq: number, reason: AskReason): void;
 }

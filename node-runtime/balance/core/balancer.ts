@@ -1,3 +1,4 @@
+// The entry point of the balancing algorithm: dispatches ticks, datagrams and job events to its parts.
 import { type Handle, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { LoadProber } from './load-prober.ts';
 import { BalanceContext, type BalancerDeps, demandIn, takesOnlyOwn } from './balance-context.ts';
@@ -7,9 +8,9 @@ import { type NewJob, type StartPlace, Starter } from './starter.ts';
 import { CPU_BOUND, Admission } from './admission.ts';
 
 /**
- * The balancer of one member: gossip of load, placement at start, and moves by probe and reserve. It decides alone, from what it
- * measures and what others say; nobody is master. Pure: time, chance and the member come from outside, and the simulator runs this
- * very class.
+ * The balancer of one member: load gossip, placement of new jobs, and migration by probe and reserve. There is no
+ * master; each member decides from its own measurements and from gossip. The clock, the randomness and the member are
+ * passed in, so the simulator runs this same class.
  */
 export class Balancer implements Disposable {
   readonly #context: BalanceContext;
@@ -26,7 +27,7 @@ export class Balancer implements Disposable {
     this.#starter = new Starter(this.#context, this.#asker);
   }
 
-  /** Once a period: measures, tells one member, gives jobs away or offers room. */
+  /** Runs once per period: measures the load, gossips to one member, then offloads jobs or offers capacity. */
   tick(): void {
     const { host, meter } = this.#context;
     this.#context.nextVersion();
@@ -37,7 +38,7 @@ export class Balancer implements Disposable {
     this.#taker.offer();
   }
 
-  /** A datagram of another member. */
+  /** Handles a datagram from another member. */
   receive(from: Handle, message: LoadMessage): void {
     const { host, view, clock, reservations, knobs } = this.#context;
     const gossip = message.kind === 'push' || message.kind === 'pull';
@@ -61,19 +62,22 @@ export class Balancer implements Disposable {
     }
   }
 
-  /** Where a new job of this member should start. */
+  /** Chooses the member on which a new job of this home starts. */
   place(job: NewJob, done: (place: StartPlace) => void): void {
     this.#starter.place(job, done);
   }
 
-  /** A job sets out for here; undefined: no room is held for it. The result ends what is held: the job has come, or will not. */
+  /**
+   * Claims a reservation for a job that starts migrating here.
+   * @returns a function to call once the job has arrived or failed to, or undefined if there is no such reservation
+   */
   arriving(from: Handle, seq: number): (() => void) | undefined {
     const { reservations } = this.#context;
     const held = reservations.setOut(from, seq);
     return held && (() => reservations.landed(held.weight, held.memoryMB));
   }
 
-  /** A job ended here or left. With nothing to do, waiting for the next period would be time lost: others are told, and asked. */
+  /** Handles a job that ended or left. An idle member advertises that at once instead of waiting for the next tick. */
   emptier(): void {
     if (this.#context.host.work() < CPU_BOUND) {
       this.#context.nextVersion();
@@ -82,43 +86,43 @@ export class Balancer implements Disposable {
     this.#taker.offer();
   }
 
-  /** How a move from here to `to` went. A target that took the job's place and failed broke its word. */
+  /** Records the result of a migration to `to`. A target that granted capacity and then failed is put in backoff. */
   moveEnded(to: Handle, done: boolean): void {
     this.#context.trust.ended(to, done, this.#context.clock.now());
     this.#sender.consider();
   }
 
   /**
-   * A move from here to `to` came to nothing, and nobody is to blame. `seq`: of the room to be given back, where the move was not even
-   * begun: the job's home had it otherwise.
+   * Records a migration to `to` that did not happen through no fault of the target.
+   * @param seq the reservation to release, if the job's home refused before the migration began
    */
   moveRefused(to: Handle, seq?: number): void {
     if (seq !== undefined) this.#asker.giveBack(to, seq, 1);
     this.#sender.stayed();
   }
 
-  /** How the start of a job of this member went there, for which it had set room aside. */
+  /** Records the result of starting a job of this home on a member that had reserved capacity for it. */
   startEnded(at: Handle, done: boolean): void {
     this.#context.trust.ended(at, done, this.#context.clock.now());
   }
 
-  /** A job of this member was starved there: its promises are worth nothing for a good while. */
+  /** Records that a member starved a job of this home, which puts it in a long backoff. */
   starved(by: Handle): void {
     this.#context.trust.broken(by, this.#context.clock.now(), STARVED);
   }
 
-  /** Home decides on each move of its jobs: may one go there? */
+  /** Returns whether jobs of this home may migrate to that member. The home approves each migration. */
   allows(member: Handle): boolean {
     return this.#context.trust.trusts(member, this.#context.clock.now());
   }
 
-  /** What is known of a member's load, of this one as it is now; undefined: nothing that is to be believed. */
+  /** Returns a member's load entry, or undefined if no recent one is known. This member's own is always current. */
   entryOf(member: Handle): Int32Array | undefined {
     const { self, view, clock } = this.#context;
     return member === self ? this.#context.entry() : view.entryOf(member, clock.now());
   }
 
-  /** A member is dead or has left. */
+  /** Forgets a member that died or left. */
   gone(member: Handle): void {
     this.#context.view.forget(member);
     this.#context.reservations.forget(member);
@@ -126,12 +130,11 @@ export class Balancer implements Disposable {
     this.#sender.forget(member);
   }
 
-  /** `stay`, `lstay`, `block`, `quiet`. */
   setKnobs(knobs: Knobs): void {
     this.#context.knobs = knobs;
   }
 
-  /** All jobs leave, and none come, until told otherwise: `expel`, or the member is about to go. */
+  /** While set, all jobs leave and none are accepted. Used for `expel` and before the member leaves the cluster. */
   setLeaving(leaving: boolean): void {
     this.#context.leaving = leaving;
     if (leaving) this.#sender.consider();
@@ -142,7 +145,7 @@ export class Balancer implements Disposable {
     this.#sender[Symbol.dispose]();
   }
 
-  /** Tells one random member what is known here. */
+  /** Pushes the known load entries to one random member. */
   #tell(): void {
     const { host, view, clock, knobs } = this.#context;
     const to = host.randomMember();
@@ -161,7 +164,7 @@ export class Balancer implements Disposable {
   }
 }
 
-/** Members told at once when there is nothing to do here. */
+/** The number of members that are notified at once when this member becomes idle. */
 const TOLD_WHEN_IDLE = 2;
-/** Starving a job is as bad as so many refusals. */
+/** Starving a job counts as this many refusals. */
 const STARVED = 8;

@@ -1,4 +1,6 @@
-/** A token bucket: so many bytes a second, so many at once. What does not fit is not sent; load is told again a second later. */
+// Limits the bandwidth that a member spends on load messages.
+
+/** A token bucket. A message that does not fit is dropped, which is harmless because gossip repeats every second. */
 export class ByteBudget {
   readonly #perMs: number;
   readonly #most: number;
@@ -12,7 +14,7 @@ export class ByteBudget {
     this.#at = now;
   }
 
-  /** Takes `bytes` if so many are there, and `reserve` are left for what matters more. */
+  /** Takes `bytes` from the bucket if at least `reserve` bytes remain for more important messages. */
   take(bytes: number, now: number, reserve = 0): boolean {
     this.#left = Math.min(this.#most, this.#left + (now - this.#at) * this.#perMs);
     this.#at = now;

@@ -1,3 +1,4 @@
+// Chooses the cores to measure and converts their measured rates into the speed of the machine.
 import {
   type CoreRates,
   MIN_SPEED,
@@ -9,25 +10,28 @@ import {
 import { STANDARD_SPEED } from '../../model/speed.ts';
 
 /**
- * The reference CPU, {@link STANDARD_SPEED}: rounds per millisecond of the kernels of `native/calibrate`. It is one core of the server the
- * program was written on (docs/balance.md), and stays so: speeds of members with different versions are compared.
+ * The rates of the reference CPU ({@link STANDARD_SPEED}) in rounds per millisecond; see docs/balance.md. They must
+ * never change, because members with different versions compare their speeds.
  */
 export const REFERENCE: Rates = { integer: 223_000, float: 475_000 };
 
-/** Cores that differ by less than this in their highest clock are taken for the same. */
+/** Cores whose maximum clock rates fall into the same step of this factor count as one kind. */
 const CLOCK_STEP = 1.1;
-/** Kinds of cores measured: performance and efficiency cores, and then some. */
+/** The maximum number of core kinds measured: performance cores, efficiency cores and two more. */
 const MAX_KINDS = 4;
 
-/** Hardware cores that are alike. */
+/** A group of identical hardware cores. */
 export interface CoreKind {
-  /** CPUs of the one that is measured. */
+  /** The logical CPUs of the core that is measured. */
   readonly cpus: readonly number[];
-  /** CPUs of all of them. */
+  /** The number of logical CPUs in the whole group. */
   readonly count: number;
 }
 
-/** Which cores to measure: the last one of each kind, for the first serves the interrupts. The rarest of very many kinds are left out. */
+/**
+ * Groups the cores by kind and drops the rarest kinds beyond the limit. The last core of each kind is measured,
+ * because the first one handles interrupts.
+ */
 export function kindsOfCores(cpus: readonly LogicalCpu[]): readonly CoreKind[] {
   const cores = Map.groupBy(cpus, ({ cpu, siblings }) => Math.min(cpu, ...siblings));
   const kinds = Map.groupBy(cores.values(), (core) => `${core.length} ${clockStep(core)}`);
@@ -41,8 +45,8 @@ export function kindsOfCores(cpus: readonly LogicalCpu[]): readonly CoreKind[] {
 }
 
 /**
- * The speed of a machine from that of one core of each kind.
- * @param rates in the order of the kinds, above 0
+ * Computes the speed of a machine from the rates of one core of each kind.
+ * @param rates positive rates, in the same order as `kinds`
  */
 export function measuredSpeed(kinds: readonly CoreKind[], rates: readonly CoreRates[]): MeasuredSpeed {
   const mean = (of: (core: CoreRates) => number) => {
@@ -58,7 +62,7 @@ export function measuredSpeed(kinds: readonly CoreKind[], rates: readonly CoreRa
   };
 }
 
-/** The geometric mean: twice as fast at one of the two counts as much as at the other, whichever the reference is. */
+/** Uses the geometric mean, so that doubling either rate has the same effect regardless of the reference values. */
 function worth({ integer, float }: Rates): number {
   return STANDARD_SPEED * Math.sqrt((integer / REFERENCE.integer) * (float / REFERENCE.float));
 }

@@ -1,56 +1,57 @@
+// Computes how many jobs a member accepts from a sender.
 import type { AskReason } from '../../model/load-message.ts';
 import type { ClusterEstimate } from './cluster-estimate.ts';
 import type { BalanceSettings } from './settings.ts';
 import { betterOff, capacity, type CpuDemand } from './slowness.ts';
 
-/** What another member wants room for. */
+/** A request for capacity. */
 export interface CapacityRequest {
   readonly reason: AskReason;
   readonly jobs: number;
-  /** Of the heaviest, 100 = one CPU. */
+  /** The CPU use of the heaviest job; 100 is one CPU. */
   readonly weight: number;
   readonly memoryMB: number;
-  /** The cluster's mean as the sender reckons it: it knows best what has left it already. */
+  /** The sender's estimate of the cluster's mean load. The sender knows best which jobs have already left it. */
   readonly mean: number;
-  /** Nobody asked: it is this member that looks for work. */
+  /** True if this member is making an offer rather than answering a request. */
   readonly offered: boolean;
-  /** How strained the sender is, all of these jobs included. */
+  /** The sender's CPU demand, including these jobs. */
   readonly from: CpuDemand;
 }
 
-/** A member as a target. */
+/** The state of the member that would accept the jobs. */
 export interface TargetCapacity {
-  /** What is reserved and on its way included. */
+  /** Its CPU demand, including reservations and arriving jobs. */
   readonly own: CpuDemand;
   readonly freeMB: number;
-  /** Jobs reserved or on their way. */
+  /** The number of jobs that are reserved or arriving. */
   readonly incoming: number;
   readonly estimate: ClusterEstimate;
-  /** Does it know a member that is clearly less crowded than itself? */
+  /** Whether it knows a member that is clearly less loaded. */
   readonly betterKnown: boolean;
 }
 
-/** Part of a job by which a share may be short of a whole one and still counts as one: an estimate is no better. */
+/** The fraction of a job that is ignored when a share is rounded, because the estimate is no more accurate. */
 const ROUNDING = 0.25;
 
-/** How many of those jobs a member takes; it reserves as much. */
+/** Returns how many of the requested jobs the member accepts and reserves capacity for. */
 export function admissibleJobs(wanted: CapacityRequest, there: TargetCapacity, settings: BalanceSettings): number {
   if (!(wanted.weight > 0)) return 0;
   const memory = Math.floor((there.freeMB - settings.spareMB) / Math.max(1, wanted.memoryMB));
   const most = Math.min(wanted.jobs, memory, settings.maxIncoming - there.incoming);
   if (most <= 0) return 0;
   const share = shareOf(wanted, there, settings);
-  // Who starts a job compares all answers; who must get rid of one cannot be choosy.
+  // A home that starts a job compares all replies itself, and a sender that must evict a job needs any target.
   if (wanted.reason === 'start') return 1;
   if (wanted.reason === 'leave' || wanted.reason === 'memory') return Math.min(most, Math.max(1, share));
   const fair = fairToBoth(wanted, there.own, most, settings);
   if (share >= 1) return Math.min(fair, share);
-  // Whatever is believed of the mean and of others (some may lie), it is better for both.
+  // The estimates may be wrong, because members can lie. A stuck sender gets capacity whenever both sides gain.
   if (wanted.reason === 'stuck') return Math.ceil(fair / 2);
   return there.betterKnown || wanted.offered ? 0 : Math.min(fair, 1);
 }
 
-/** Jobs up to which this member is no more loaded than the mean of all; an idle CPU takes one in any case. */
+/** Returns how many jobs bring this member up to the cluster's mean load. An idle CPU always accepts one. */
 function shareOf(wanted: CapacityRequest, { own, estimate }: TargetCapacity, settings: BalanceSettings): number {
   const { weight } = wanted;
   const mean = Math.min(wanted.mean, estimate.mean);
@@ -62,9 +63,9 @@ function shareOf(wanted: CapacityRequest, { own, estimate }: TargetCapacity, set
 }
 
 /**
- * A member that has so much to give away that questions and offers would take it minutes gives each taker more than its share; the
- * takers spread that further. It is what lets ten thousand members share out in 85 s what was started on one of them, at the
- * price of a second move for some jobs. 1 in every room of some hundred PCs.
+ * Returns the multiple of its share that a target accepts. If a sender has so many jobs that handing out single shares
+ * would take minutes, targets accept more and pass the surplus on. This lets thousands of members spread jobs that
+ * started on one of them, at the price of a second migration for some. The result is 1 up to several hundred members.
  */
 export function delegation(
   from: CpuDemand,
@@ -75,13 +76,13 @@ export function delegation(
   const { askBytes, bytesPerSecond, gossipReserve, offersPerSecond, drainS, maxDelegation } = settings;
   const takersPerSecond = (bytesPerSecond - gossipReserve) / askBytes + offersPerSecond;
   const excess = from.work - mean * capacity(from);
-  // Towards the end the others are nearly full: what is left fills up half of them.
+  // Towards the end the targets are nearly full, so assume that the remaining excess fills up half of them.
   const each = Math.min(mean * capacity(to), excess / (members / 2));
   const drained = takersPerSecond * drainS * Math.max(100, each);
   return Math.min(maxDelegation, Math.max(1, excess / drained));
 }
 
-/** So many that the last of them still is better off here. */
+/** Returns the largest number of jobs for which the last one is still better off here. */
 function fairToBoth(wanted: CapacityRequest, own: CpuDemand, most: number, settings: BalanceSettings): number {
   let count = 0;
   const { from, weight } = wanted;

@@ -1,33 +1,34 @@
+// Estimates the load of the whole cluster from the entries that one member knows.
 import { FIELD } from '../../model/load-message.ts';
 import type { EntryTable } from './entry-table.ts';
 import type { LoadView } from './load-view.ts';
 import { capacity, type CpuDemand } from './slowness.ts';
 
-/** What a member reckons of the whole cluster. A hint: good to a few percent, and wrong where members lie. */
+/** An estimate that is accurate to a few percent, unless members lie. */
 export interface ClusterEstimate {
-  /** There are so many. */
   readonly members: number;
-  /** CPU wanted per reference CPU, over all members: 100 = one CPU-bound process each. */
+  /** CPU demand per reference CPU over all members; 100 is one CPU-bound process each. */
   readonly mean: number;
   /**
-   * The mean if those of the sample that have too much stood for nobody else; the same where all are known. They are talked about more than
-   * others, so that thousands of members may seem twice as busy as they are, and jobs piled up by that may have no move left to get away.
+   * The mean if overloaded members in the sample represented only themselves. It equals `mean` if all members are
+   * known. Gossip favours overloaded members, so a cluster of thousands can seem twice as busy as it is, and jobs that
+   * pile up because of that may have no migration left to get away.
    */
   readonly minMean: number;
-  /** How many members are a job or more under the mean. */
+  /** The number of members that are at least one job below the mean. */
   readonly under: number;
-  /** How many are half a job or more under it: about so many look for work. */
+  /** The number of members that are at least half a job below the mean, and therefore look for work. */
   readonly seekers: number;
-  /** Members that one of the sample stands for. */
+  /** The number of members that each entry of the sample represents. */
   readonly scale: number;
-  /** Work that is where the mean is exceeded by a job or more, above that mean. */
+  /** The total work above the mean on members that exceed it by at least one job. */
   readonly excess: number;
 }
 
 /**
- * Reckons the cluster from a sample: crowded members stand for themselves, the sample for all others. (Otherwise the one member
- * where everything was started would be counted as often as it is heard of, or not at all.)
- * @param members there are, this one included.
+ * Estimates the cluster's load. The most crowded members represent only themselves, and the sample represents all
+ * others. Otherwise a single member on which all jobs started would be counted either many times or not at all.
+ * @param members the number of members, including this one
  */
 export function estimateCluster(
   view: LoadView,
@@ -39,7 +40,7 @@ export function estimateCluster(
   const all = sum(view, now, maxAgeMs);
   const rest = Math.max(0, members - 1 - all.crowded);
   const scale = all.seen === 0 ? 0 : rest / all.seen;
-  // Members of whom nothing is known yet are taken for idle ones like this.
+  // Until any other member is known, assume that all are idle and as fast as this one.
   const ownCapacity = capacity(own);
   const restCapacity = all.seen === 0 ? rest * ownCapacity : scale * all.capacity;
   const work = own.work + all.crowdedWork + scale * all.work;
@@ -86,7 +87,7 @@ function sum(view: LoadView, now: number, maxAgeMs: number): Sum {
   return all;
 }
 
-/** `usualLoad`: the mean of those that have not too much. */
+/** Counts the outliers of the sample. `usualLoad` is the mean load of the members that are not overloaded. */
 function sampleExtremes(
   { sample, crowded }: LoadView,
   now: number,

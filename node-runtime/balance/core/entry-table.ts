@@ -1,35 +1,35 @@
+// A fixed-size table of the load entries of other members.
 import { ENTRY_FIELDS, FIELD, FLAG, type Handle } from '../../model/load-message.ts';
 import { STANDARD_SPEED } from '../../model/speed.ts';
 import { slowness, type CpuDemand } from './slowness.ts';
 
 const NOBODY = -1;
 
-/** Which entry gives way in a full set. */
+/** The eviction policy: which entries a full set keeps. */
 type Keeps = 'newest' | 'slowest';
 
-/** Shape of a table: `sets` (a power of two) times `ways`. */
+/** A table has `sets` (a power of two) times `ways` slots. */
 export interface TableShape {
   readonly sets: number;
   readonly ways: number;
   readonly keeps: Keeps;
-  /** Differs from member to member, so that each knows others. */
+  /** Differs between members, so that each keeps a different sample. */
   readonly salt: number;
 }
 
 /**
- * Load entries of some members: of all in a room, of a random sample in a cluster of thousands, because nobody needs to know ten
- * thousand members to find one with room. A set-associative table: a member's entry can only stand in the few places of its set,
- * found by a salted hash; where they are taken, the oldest (or the least crowded) gives way. So memory and time are bounded
- * whatever the cluster's size, and which members are known is left to chance.
+ * A set-associative table of load entries. It holds every member of a small cluster and a random sample of a large
+ * one, which is enough to find a member with spare capacity. A salted hash assigns each member to a set, and a full
+ * set evicts its oldest (or least crowded) entry. Memory and time are therefore bounded for any cluster size.
  */
 export class EntryTable {
   readonly size: number;
   readonly #shape: TableShape;
   readonly #shift: number;
   readonly #fields: Int32Array;
-  /** When each entry was true, on this member's clock (ms). */
+  /** When each entry was measured, on this member's clock (ms). */
   readonly #born: Float64Array;
-  /** How slow a job goes at each, kept because it is looked at so often. */
+  /** The slowness of each entry, cached because it is read so often. */
   readonly #slow: Float64Array;
 
   constructor(shape: TableShape) {
@@ -42,8 +42,9 @@ export class EntryTable {
   }
 
   /**
-   * Takes the entry that stands at `at` in a flat list, unless a newer one is known. `first` hand, from the owner itself, the same
-   * version is newer, too: it changes within its second.
+   * Stores the entry at index `at` of a flat list, unless a newer one is known.
+   * @param first the entry comes directly from its owner. It then also replaces an entry of the same version, because
+   * the load can change without a new version.
    */
   take(list: Int32Array, at: number, now: number, first: boolean): void {
     const member = list[at + FIELD.member] as number;
@@ -62,7 +63,7 @@ export class EntryTable {
     this.#slow[slot] = slow;
   }
 
-  /** The member in a slot; undefined: nobody, or its entry is older than `maxAgeMs`. */
+  /** Returns the member in a slot, or undefined if the slot is empty or older than `maxAgeMs`. */
   memberAt(slot: number, now: number, maxAgeMs: number): Handle | undefined {
     const member = this.#fields[slot * ENTRY_FIELDS] as number;
     return member === NOBODY || now - (this.#born[slot] as number) > maxAgeMs ? undefined : member;
@@ -84,7 +85,7 @@ export class EntryTable {
     return (this.get(slot, FIELD.cpus) * this.get(slot, FIELD.speed)) / STANDARD_SPEED;
   }
 
-  /** Does it take guests, as far as is known? */
+  /** Returns whether the entry says that the member takes guests. */
   isOpen(slot: number): boolean {
     return (this.get(slot, FIELD.flags) & (FLAG.blocked | FLAG.pressed)) === 0;
   }
@@ -93,20 +94,20 @@ export class EntryTable {
     return now - (this.#born[slot] as number);
   }
 
-  /** The slot of a member, or -1. */
+  /** Returns the slot of a member, or -1. */
   slotOf(member: Handle): number {
     const slot = this.#find(member);
     return this.#fields[slot * ENTRY_FIELDS] === member ? slot : -1;
   }
 
-  /** Copies an entry to place `at` of a flat list, with its age now. */
+  /** Copies an entry to index `at` of a flat list, with its current age. */
   copy(slot: number, list: Int32Array, at: number, now: number): void {
     for (let field = 0; field < ENTRY_FIELDS; field++)
       list[at + field] = this.#fields[slot * ENTRY_FIELDS + field] as number;
     list[at + FIELD.ageMs] = Math.max(0, Math.round(this.ageAt(slot, now)));
   }
 
-  /** A job was sent there, or comes from there: what is known is put right until it speaks itself. */
+  /** Adjusts a member's entry for a migrated job, until its next entry arrives. */
   addWork(member: Handle, work: number): void {
     const slot = this.slotOf(member);
     if (slot < 0) return;
@@ -122,7 +123,7 @@ export class EntryTable {
     this.#slow[slot] = -1;
   }
 
-  /** The member's own place, else an empty one, else the one that gives way first. */
+  /** Returns the member's own slot, otherwise an empty one, otherwise the next one to evict. */
   #find(member: Handle): number {
     const { ways, salt, sets } = this.#shape;
     const set = sets === 1 ? 0 : Math.imul(member ^ salt, 0x9e3779b1) >>> this.#shift;

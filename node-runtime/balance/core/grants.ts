@@ -1,23 +1,24 @@
+// Tracks the capacity that other members have reserved for this member's jobs.
 import type { Handle } from '../../model/load-message.ts';
 import type { CpuDemand } from './slowness.ts';
 import { slowness } from './slowness.ts';
 
-/** Room that another member holds for jobs of this one. */
+/** A reservation on another member. */
 export interface Grant {
   readonly member: Handle;
   readonly seq: number;
   jobs: number;
-  /** Most a job there may use and need. */
+  /** The maximum CPU use and memory of each job. */
   readonly weight: number;
   readonly memoryMB: number;
   readonly until: number;
-  /** For jobs whose home it is, and no others: it takes no guests. */
+  /** The member takes no guests, so the grant is valid only for jobs whose home it is. */
   readonly ownOnly: boolean;
-  /** How strained it said it is, without those jobs. */
+  /** The CPU demand that the member reported, without the granted jobs. */
   there: CpuDemand;
 }
 
-/** Grants not used yet, best first: where a job is slowed down least, and those last who take no guests. */
+/** Unused grants, ordered by how little a job would be slowed down. Members that take no guests come last. */
 export class Grants {
   #list: Grant[] = [];
 
@@ -30,13 +31,13 @@ export class Grants {
     this.#list.sort((a, b) => Number(a.ownOnly) - Number(b.ownOnly) || after(a) - after(b));
   }
 
-  /** Those not expired, in order. */
+  /** Returns the grants that are neither used up nor expired, best first. */
   usable(now: number): readonly Grant[] {
     this.#list = this.#list.filter((grant) => grant.jobs > 0 && grant.until > now);
     return this.#list;
   }
 
-  /** One job goes there; what remains is ranked anew. */
+  /** Uses the grant for one job and adds that job to the member's demand. */
   use(grant: Grant, weight: number): void {
     grant.jobs--;
     grant.there = { ...grant.there, work: grant.there.work + weight };
@@ -46,7 +47,7 @@ export class Grants {
     return this.#list.some((grant) => grant.jobs > 0 && test(grant));
   }
 
-  /** Takes those out of hand. */
+  /** Removes the matching grants and returns those that still have capacity. */
   take(which: (grant: Grant) => boolean): readonly Grant[] {
     const taken = this.#list.filter(which);
     this.#list = this.#list.filter((grant) => !taken.includes(grant));

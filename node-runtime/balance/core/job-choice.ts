@@ -1,38 +1,39 @@
+// Decides which jobs may leave a member, and in which order.
 import type { JobHint } from '../../model/job.ts';
 import type { AskReason, Handle } from '../../model/load-message.ts';
 import type { BalanceSettings } from './settings.ts';
 
-/** A job as the balancer of its host sees it; its whole tree is one job. Times are of the member's clock, in ms. */
+/** A job, with its whole process tree, as its host's balancer sees it. Times are in ms on the member's clock. */
 export interface JobFacts {
   readonly id: number;
   readonly home: Handle;
-  /** CPU use, decayed: 100 = one CPU ({@link decayedUse}). */
+  /** Smoothed CPU use; 100 is one CPU (see `decayedUse`). */
   readonly weight: number;
   readonly memoryMB: number;
-  /** What its next host must have for it while it moves: its memory and its images. */
+  /** The memory that the target needs during the migration: the job's own plus its images. */
   readonly needMB: number;
   readonly startedMs: number;
-  /** When its last move ended, and the one before; -Infinity when there was none. */
+  /** When its last and its second-last migration ended, or -Infinity. */
   readonly movedMs: number;
   readonly movedBeforeMs: number;
   readonly hints: readonly JobHint[];
-  /** `lock`, `--nomig`, or a reason of eligibility: it cannot move, or must not. */
+  /** The job cannot or must not migrate: `lock`, `--nomig`, or a cantmove reason. */
   readonly pinned: boolean;
-  /** A move of it came to nothing just now: it stays for a while, unless its host leaves or runs out of memory. */
+  /** A migration failed recently, so the job stays unless its host leaves or runs out of memory. */
   readonly resting: boolean;
-  /** When its terminal was last used; -Infinity when it has none. */
+  /** When its terminal was last used, or -Infinity. */
   readonly ttyMs: number;
-  /** `--only` and `--not`: members it may be on; undefined: all. */
+  /** The members that `--only` and `--not` allow. Undefined allows all. */
   readonly mayBeOn: ((member: Handle) => boolean) | undefined;
 }
 
-/** Less CPU use than this is no reason to move a job for load: it waits for something else (100 = one CPU). */
+/** A job that uses less CPU than this (100 is one CPU) waits for something else, and does not migrate for load. */
 export const MIN_WEIGHT = 25;
 
-/** What a smaller one frees is less than CRIU takes to send it away (MB). */
+/** A smaller job frees less memory than CRIU needs to migrate it. */
 const MIN_FREED_MB = 8;
 
-/** May this job leave its host now, wherever to? Out of memory pressure, or when its host leaves, it may at once. */
+/** Returns whether the job may leave its host now. Only migrations for load are subject to delays and hints. */
 export function mayLeave(job: JobFacts, reason: AskReason, now: number, settings: BalanceSettings): boolean {
   if (job.pinned) return false;
   if (reason !== 'load') return true;
@@ -43,8 +44,8 @@ export function mayLeave(job: JobFacts, reason: AskReason, now: number, settings
 }
 
 /**
- * Up to `most` jobs that may leave, best first: for load those that never moved, then those that gain most for what the move
- * costs (CPU use times age, per memory). One pass, because the member where everything was started has thousands.
+ * Returns up to `limit` jobs that may leave, best first. Jobs that never migrated are preferred, then those that gain
+ * most for the cost (CPU use times age, divided by memory). It makes one pass, because a member can have thousands.
  */
 export function chooseJobs(
   jobs: Iterable<JobFacts>,
@@ -57,7 +58,7 @@ export function chooseJobs(
   for (const job of jobs) {
     if (!mayLeave(job, reason, now, settings)) continue;
     movable.push({ job, worth: worthOf(job, now) });
-    // Half of what is there is as good as all where there is so much.
+    // With this many candidates, looking at the rest would hardly improve the choice.
     if (movable.length >= 2 * most + 64) break;
   }
   movable.sort((a, b) => b.worth - a.worth || a.job.id - b.job.id);
@@ -70,14 +71,14 @@ function worthOf(job: JobFacts, now: number): number {
   return job.movedMs === Number.NEGATIVE_INFINITY ? worth : worth / 1000;
 }
 
-/** Would it be felt if that job left a member without memory? */
+/** Returns whether the job may leave and is large enough to relieve memory pressure. */
 export function relieves(job: JobFacts, now: number, settings: BalanceSettings): boolean {
   return job.memoryMB >= MIN_FREED_MB && mayLeave(job, 'memory', now, settings);
 }
 
 /**
- * The guest whose leaving helps a member under memory pressure: the smallest that frees `shortMB` by itself, else the largest.
- * Jobs of this home go only when no guest can, and small ones never.
+ * Returns the job to evict under memory pressure: the smallest that frees `shortMB`, otherwise the largest. This
+ * home's own jobs are chosen only if no guest can leave, and very small jobs never.
  */
 export function bestFitting(
   jobs: Iterable<JobFacts>,

@@ -1,22 +1,23 @@
+// Delays further migration attempts for jobs whose migration failed or was refused.
 import { nextBackoffMs } from '../../base/backoff.ts';
 import type { Handle } from '../../model/load-message.ts';
 
-/** A job whose move came to nothing is left alone so long, doubling each time (ms). */
+/** The cooldown after a failed migration doubles with each failure. */
 const BACKOFF = { initialMs: 10_000, maxMs: 300_000 };
-/** It could not be looked at now. */
+/** The cooldown after the job's home was too busy to decide or rejected the target. */
 const SOON_MS = 2000;
-/** So long it may go anywhere but to where its home would not let it: time enough to find another place. */
+/** How long a job avoids a target that its home rejected. This leaves enough time to find another one. */
 const ELSEWHERE_MS = 5000;
-/** Forgotten when it was not refused for so long after. */
+/** A job's record is dropped this long after its cooldown ends. */
 const FORGET_MS = 600_000;
 
-/** What became of a job's last moves, for the next one. */
+/** The restrictions on a job's next migration. */
 export interface Cooldown {
-  /** It stays, unless its host leaves or runs out of memory. */
+  /** The job stays unless its host leaves or runs out of memory. */
   readonly load: boolean;
-  /** Even then. */
+  /** The job stays even then. */
   readonly always: boolean;
-  /** It may go to others. */
+  /** A member that the job must not migrate to. */
   readonly not: Handle | undefined;
 }
 
@@ -30,8 +31,8 @@ interface Refusal {
 }
 
 /**
- * Jobs that are not to be moved for a while, because it did not work, or their home does not want it. `urgent`: their host leaves or
- * runs out of memory. What came to nothing for load may be tried for that all the same, as long as that does not come to nothing, too.
+ * Cooldowns by job. A migration is urgent if the host is leaving or out of memory. Urgent migrations have their own
+ * backoff, so a failed migration for load does not delay them.
  */
 export class JobCooldowns {
   readonly #refusals = new Map<string, Refusal>();
@@ -45,7 +46,7 @@ export class JobCooldowns {
     this.#refusals.set(job, { until: now + waitMs, waitMs, urgentUntil, urgentWaitMs });
   }
 
-  /** Its home had no time for it, or does not want it to be at that member. */
+  /** Records that the job's home was too busy to decide, or rejected the member `not`. */
   postponed(job: string, now: number, { urgent, not }: { urgent: boolean; not: Handle | undefined }): void {
     const until = now + SOON_MS;
     const urgentUntil = urgent ? until : now;
@@ -61,7 +62,7 @@ export class JobCooldowns {
     this.#refusals.delete(job);
   }
 
-  /** Did a move of it come to nothing before? Then it may be the job itself that cannot be moved. */
+  /** Returns whether a migration of this job failed before, which suggests that the job itself is the cause. */
   knows(job: string): boolean {
     return this.#refusals.has(job);
   }

@@ -1,72 +1,73 @@
+// Turns the raw CPU counters of a member and its jobs into the CPU demand that the balancer decides on.
 import { DECAY, type Decay } from '../../model/decay.ts';
 import type { JobHint } from '../../model/job.ts';
 import { decayedUse } from './load-meter.ts';
 
-/** What is read of a job that is here, or on its way here. */
+/** The counters and state of a job that is here or is arriving. */
 export interface JobReading {
-  /** Names this life of it. */
+  /** Identifies this generation of the job. */
   readonly key: string;
-  /** It runs, and nothing is being done with it; one that does not is coming, leaving, or stands still. */
+  /** The job is running normally: it is not arriving, leaving or frozen. */
   readonly runs: boolean;
-  /** Nothing of it ran here yet. */
+  /** The job has not run here yet. */
   readonly coming: boolean;
-  /** It is being started, sent or received: this machine works for that, not for it. */
+  /** The job is being started, sent or received, which costs this machine CPU time outside the job. */
   readonly inTransit: boolean;
-  /** CPU time its tasks have used here so far (ms). */
+  /** The CPU time that its tasks have used here so far. */
   readonly usedMs: number;
-  /** And waited for while others had the CPU, by task. */
+  /** The time that each task has waited for a CPU. */
   readonly waitedMs: ReadonlyMap<number, number>;
-  /** What of {@link usedMs} tasks that are still there have used, by task; missing where the kernel does not tell. */
+  /** The CPU time that each live task has used. Missing if the kernel has no schedstat. */
   readonly ranMs?: ReadonlyMap<number, number>;
-  /** Most it may use, 100 = one CPU; undefined: all there is. */
+  /** Its CPU limit, where 100 is one CPU, or undefined if it has none. */
   readonly most: number | undefined;
   readonly hints: readonly JobHint[];
 }
 
-/** What a job wants until that is measured: as a program that computes. */
+/** A job is assumed to be CPU-bound until it is measured. */
 const UNMEASURED = 100;
-/** Decisions are about whole jobs, and no measurement is exact: what a job wants is rounded to this (100 = one CPU). */
+/** A job's demand is rounded to this (100 is one CPU), because measurements are inexact and jobs migrate whole. */
 const GRAIN = 10;
-/** And what else is wanted counts from half a job on: a CPU on which little more than the agent runs is idle. */
+/** Background demand counts in steps of half a CPU, so that a CPU that runs little but the agent is idle. */
 const REST_GRAIN = 50;
 /**
- * What else is wanted is not taken from readings in which jobs came or went: dumping and restoring them is most of it, and over soon.
- * What goes on for longer than this (ms) is a load like any other.
+ * Background demand may not rise while jobs arrive or leave, because most of it is then short-lived dump and restore
+ * work. After this long it counts like any other load.
  */
 const MAX_HELD_MS = 10_000;
-/** But not while one and the same job has been coming or going for so long (ms): that is one slow move, and ends with it. */
+/** The limit above does not apply once a single job has been in transit this long: that is one slow migration. */
 const SLOW_TRANSIT_MS = 5000;
-/** Nor do jobs leave for what has not gone on for so long (ms): it may be over before they are gone. */
+/** Background demand must last this long before jobs leave because of it. Otherwise it may end before they are gone. */
 const LASTING_MS = 10_000;
-/** Between two readings; a shorter time says nothing (ms). */
+/** Readings that are closer together than this are too inexact to use. */
 const MIN_MS = 200;
 
 interface Metered<T> {
   readonly reading: T;
-  /** CPU wanted between the last two readings; undefined: not read twice yet. 100 = one CPU. */
+  /** The CPU demand between the last two readings (100 is one CPU), or undefined before the second reading. */
   readonly wanted: number | undefined;
   readonly weight: number;
-  /** What of the whole member's CPU time in between was its (ms). */
+  /** The job's part of the member's CPU time between those readings. */
   readonly usedMs: number;
   readonly waitedMs: number;
-  /** For how long it has been seen in transit without a break (ms). */
+  /** How long the job has been in transit without interruption. */
   readonly transitMs: number;
 }
 
-/** CPU time of a member so far. */
+/** The CPU time of the whole member so far. */
 export interface MachineCpu {
   readonly ms: number;
-  /** Is what was waited for part of it? */
+  /** Whether `ms` includes the time that tasks waited for a CPU. */
   readonly waits: boolean;
-  /** That part. */
+  /** The part of `ms` that tasks waited. */
   readonly waitedMs?: number;
   /** When the last speed measurement ended; Infinity while one runs. */
   readonly measuringUntilMs?: number;
 }
 
 /**
- * How much CPU this member's jobs want, read once a second. A job that waits in the queue of a busy CPU wants as much as one that
- * has it: what it used and what it waited for both count, of all its tasks.
+ * Measures the CPU demand of this member's jobs and of everything else (background demand) once a second. Demand is
+ * the time that tasks ran plus the time that they waited for a CPU, so it does not depend on how crowded the CPU is.
  */
 export class JobMeters<T extends JobReading> {
   readonly #decay: () => Decay;
@@ -74,15 +75,15 @@ export class JobMeters<T extends JobReading> {
   #atMs = Number.NEGATIVE_INFINITY;
   #cpuMs = 0;
   #cpuWaitedMs = 0;
-  /** CPU wanted by everything else. */
+  /** The CPU demand of everything that is not a job. */
   #rest = 0;
   #restMs = Number.NEGATIVE_INFINITY;
-  /** What else was wanted in the last {@link LASTING_MS}, oldest first. */
+  /** The background demand during the last {@link LASTING_MS}, oldest first. */
   #rests: readonly { readonly atMs: number; readonly rest: number }[] = [];
-  /** Wanted by jobs that have gone since the last reading. */
+  /** The demand of the jobs that were removed since the last reading. */
   #gone = 0;
 
-  /** @param decay how fast this member forgets what jobs used */
+  /** @param decay returns this member's `setdecay` setting */
   constructor(decay: () => Decay = () => DECAY) {
     this.#decay = decay;
   }
@@ -106,13 +107,13 @@ export class JobMeters<T extends JobReading> {
     this.#rests = [...recent, { atMs: now, rest: this.#rest }];
   }
 
-  /** Those that run here, and what they weigh (decayed, 100 = one CPU). */
+  /** Returns the running jobs with their smoothed CPU use; 100 is one CPU. */
   running(): { readonly reading: T; readonly weight: number }[] {
     const running = [...this.#jobs.values()].filter(({ reading }) => reading.runs);
     return running.map(({ reading, weight }) => ({ reading, weight: rounded(weight) }));
   }
 
-  /** Everything that was read last. */
+  /** Returns the last reading of every job. */
   all(): T[] {
     return [...this.#jobs.values()].map(({ reading }) => reading);
   }
@@ -121,7 +122,7 @@ export class JobMeters<T extends JobReading> {
     return this.#jobs.get(key)?.wanted !== undefined;
   }
 
-  /** It is here no more. */
+  /** Removes a job that ended or left. */
   remove(key: string): void {
     const job = this.#jobs.get(key);
     if (job === undefined) return;
@@ -130,8 +131,8 @@ export class JobMeters<T extends JobReading> {
   }
 
   /**
-   * CPU wanted here now.
-   * @param counts whether this job does: not one that is on its way elsewhere, nor one that is counted otherwise
+   * Returns the member's current CPU demand.
+   * @param counts returns false for a job that is leaving or is counted elsewhere
    */
   work(counts: (key: string) => boolean): number {
     let work = countedRest(this.#rest);
@@ -140,12 +141,12 @@ export class JobMeters<T extends JobReading> {
     return work;
   }
 
-  /** The part of {@link work} that is no job's and has not lasted yet. */
+  /** Returns the part of {@link work} that is background demand and has not yet lasted {@link LASTING_MS}. */
   passing(): number {
     return countedRest(this.#rest) - countedRest(Math.min(this.#rest, ...this.#rests.map(({ rest }) => rest)));
   }
 
-  /** How long tasks of this member waited for each millisecond that they had, since the last reading. */
+  /** Returns how long this member's tasks waited per millisecond that they ran, since the last reading. */
   #waitedPerMs({ ms, waitedMs = 0 }: MachineCpu): number {
     const waited = Math.max(0, waitedMs - this.#cpuWaitedMs);
     const ran = ms - this.#cpuMs - waited;
@@ -164,7 +165,7 @@ export class JobMeters<T extends JobReading> {
     this.#rest = isHeld ? Math.min(rest, this.#rest) : rest;
   }
 
-  /** Did jobs come or go since the last reading? */
+  /** Returns whether any job arrived or left since the last reading. */
   #isTransit(before: ReadonlyMap<string, Metered<T>>): boolean {
     if (this.#gone > 0 || this.#jobs.size !== before.size) return true;
     for (const [key, { reading }] of this.#jobs) {
@@ -174,7 +175,7 @@ export class JobMeters<T extends JobReading> {
     return false;
   }
 
-  /** What was no job's. Jobs that have gone take with them what they used last: as much as there is more than before, at most all they wanted. */
+  /** Returns the background demand. An increase is attributed to jobs that just left, up to their last demand. */
   #restIn(ms: number, cpu: MachineCpu, before: ReadonlyMap<string, Metered<T>>): number {
     let ofJobs = 0;
     for (const { usedMs, waitedMs } of this.#jobs.values()) ofJobs += usedMs + (cpu.waits ? waitedMs : 0);
@@ -202,11 +203,11 @@ function metered<T extends JobReading>(
   queue: number,
 ): Metered<T> {
   const usedMs = Math.max(0, reading.usedMs - (before?.reading.usedMs ?? 0));
-  // A compiler of a make is there for a moment: what it waited for is gone with it, and was as much as for others.
+  // Short-lived tasks, such as the compilers of a make, take their counters with them. Assume an average wait for them.
   const goneMs = reading.ranMs === undefined ? 0 : Math.max(0, usedMs - since(before?.reading.ranMs, reading.ranMs));
   const waitedMs = since(before?.reading.waitedMs, reading.waitedMs) + goneMs * queue;
   const transitMs = before?.reading.inTransit === true && reading.inTransit ? before.transitMs + ms : 0;
-  // While it was frozen or on its way it wanted nothing that could be seen.
+  // The demand of a job cannot be measured while it is frozen or in transit.
   if (before?.reading.runs !== true || !reading.runs)
     return { reading, wanted: undefined, weight: UNMEASURED, usedMs, waitedMs, transitMs };
   const wanted = Math.min(reading.most ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
@@ -214,7 +215,7 @@ function metered<T extends JobReading>(
   return { reading, wanted, weight: decayedUse(old, wanted, reading.hints, decay), usedMs, waitedMs, transitMs };
 }
 
-/** A task that has come since then has all of its time since then. */
+/** Sums the increase of per-task counters. A new task counts with all of its time. */
 function since(before: ReadonlyMap<number, number> | undefined, now: ReadonlyMap<number, number>): number {
   let sum = 0;
   for (const [task, ms] of now) sum += Math.max(0, ms - (before?.get(task) ?? 0));

@@ -1,17 +1,19 @@
-/** openMosix's knobs of a member, as `plumpos ctl` sets them. */
+// The openMosix switches that restrict a member's balancer.
+
+/** The switches as `plumpos ctl` sets them. */
 export interface Knobs {
-  /** No job leaves by itself. */
+  /** No job leaves automatically. */
   readonly stay: boolean;
-  /** This member's own jobs do not leave by themselves; guests may. */
+  /** This member's own jobs do not leave automatically, but guests may. */
   readonly lstay: boolean;
-  /** No guests are taken. */
+  /** The member takes no guests. */
   readonly block: boolean;
-  /** Nothing is told of load here, nor heard: nobody comes or goes for it. */
+  /** The member neither sends nor receives load gossip, so no job arrives or leaves for load. */
   readonly quiet: boolean;
 }
 
-/** A node as it boots. */
+/** The state of a node after boot. */
 export const OPEN_KNOBS: Knobs = { stay: false, lstay: false, block: false, quiet: false };
 
-/** Nothing comes and nothing goes. */
+/** No job arrives or leaves. */
 export const CLOSED_KNOBS: Knobs = { stay: true, lstay: true, block: true, quiet: false };

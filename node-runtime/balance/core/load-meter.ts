@@ -1,25 +1,26 @@
+// Exponential smoothing of a member's load and of each job's CPU use.
 import { DECAY, type Decay } from '../../model/decay.ts';
 import type { JobHint } from '../../model/job.ts';
 
 /**
- * A member's load, measured once a second, as in MOSIX: two estimates of the same thing, each wrong on its safe side.
- * To decide that jobs should leave, load rises slowly (5 parts old, 3 new) and falls at once; what others are shown rises at once and
- * falls slowly (7 old, 1 new), so that nobody hurries to a member that was idle for a moment.
+ * Smooths a member's load once a second as MOSIX does, with two estimates that each err on the safe side. The one that
+ * makes jobs leave rises slowly (5/8 old, 3/8 new) and falls at once. The advertised one rises at once and falls slowly
+ * (7/8 old, 1/8 new), so that a briefly idle member attracts no jobs.
  */
 export class LoadMeter {
-  /** For leaving. 100 = one CPU-bound process. */
+  /** The load that decides whether jobs leave; 100 is one CPU-bound process. */
   mean = 0;
-  /** For showing. */
+  /** The advertised load. Only the simulator's MOSIX rule uses it. */
   shown = 0;
 
-  /** @param work CPU wanted in the last second. */
+  /** @param work the CPU demand in the last second */
   update(work: number): void {
     this.mean = work > this.mean ? (5 * this.mean + 3 * work) / 8 : work;
     this.shown = work > this.shown ? work : (7 * this.shown + work) / 8;
   }
 }
 
-/** How much of the old value is left after a second without a hint (MOSIX: (3 · old + new) / 4). */
+/** The fraction of the old value that remains after one second for a job without hints, as in MOSIX. */
 const KEPT = 3 / 4;
 
 function keptIn1s(parts: number, { intervalS }: Decay): number {
@@ -27,8 +28,9 @@ function keptIn1s(parts: number, { intervalS }: Decay): number {
 }
 
 /**
- * CPU use of a job after one more second, 100 = one CPU. A tree is weighed whole: `wanted` is what all its tasks ran or waited for.
- * `cpujob` counts as a full CPU whatever it does now, `iojob` as a quarter of what is measured, `nodecay` as its busiest second.
+ * Returns a job's smoothed CPU use after one more second; 100 is one CPU. `wanted` is the time that all its tasks ran
+ * or waited for a CPU. A `cpujob` counts as at least one CPU, an `iojob` as a quarter of its measured use, and a
+ * `nodecay` job as its busiest second.
  */
 export function decayedUse(old: number, wanted: number, hints: readonly JobHint[], decay: Decay = DECAY): number {
   if (hints.includes('cpujob')) return Math.max(100, wanted);

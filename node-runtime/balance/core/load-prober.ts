@@ -1,25 +1,26 @@
+// The sender's side of probe and reserve: requests capacity from several members and collects their grants.
 import { FIELD, type Handle, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { type BalanceContext, demandIn, takesOnlyOwn } from './balance-context.ts';
 import type { Grant } from './grants.ts';
 import type { BalanceSettings } from './settings.ts';
 import type { CpuDemand } from './slowness.ts';
 
-/** Who had no room is not asked again for so long. */
+/** A member that refused a request is skipped for this long. */
 const REFUSED_MS = 2000;
 
-/** What is asked of every member of a round. */
+/** The request that every member of a round receives. */
 export type Question = Pick<LoadMessage & { kind: 'ask' }, 'reason' | 'jobs' | 'weight' | 'memoryMB' | 'mean'>;
 
 interface Round {
   readonly question: Question;
-  /** Who has not answered yet, and whether it looked as if it had room. */
+  /** The members that have not replied yet, and whether each advertised spare capacity. */
   readonly waiting: Map<Handle, boolean>;
   readonly grants: Grant[];
   readonly done: (grants: readonly Grant[]) => void;
   readonly timer: Disposable;
 }
 
-/** Probe and reserve, the sender's side: asks some members at once and collects what they reserved. */
+/** Runs rounds of capacity requests. */
 export class LoadProber {
   readonly #context: BalanceContext;
   readonly #rounds = new Map<number, Round>();
@@ -30,8 +31,8 @@ export class LoadProber {
   }
 
   /**
-   * Asks `best` (which look as if they had room) and `others`. `done` is called once, when all have answered or the time is over.
-   * @returns whether anybody was asked: the budget may be used up.
+   * Asks `best`, which advertise spare capacity, and `others`. Calls `done` once, after all replies or a timeout.
+   * @returns false if no request was sent, for example because the byte budget is used up
    */
   ask(best: readonly Handle[], others: readonly Handle[], question: Question, done: Round['done']): boolean {
     const { settings, clock } = this.#context;
@@ -49,7 +50,7 @@ export class LoadProber {
     return true;
   }
 
-  /** An answer. Late ones are worth nothing more: their reservation is given back. */
+  /** Handles a reply. The reservation of a late reply is released. */
   granted(from: Handle, message: LoadMessage & { kind: 'grant' }): void {
     const { clock, settings, trust } = this.#context;
     const round = this.#rounds.get(message.seq);
@@ -61,7 +62,7 @@ export class LoadProber {
     round.waiting.delete(from);
     const now = clock.now();
     const jobs = Math.min(message.jobs, round.question.jobs);
-    // It may have filled up since it was heard of; one whose own word in this very answer shows room is another matter.
+    // The member may have filled up since its last entry. It is penalized only if this reply itself shows capacity.
     const there = { ...demandIn(message.entries), work: message.promised };
     if (jobs === 0) this.#context.refused.set(from, now + REFUSED_MS);
     if (jobs === 0 && promising && hasRoom(message.entries, there, round.question, settings)) trust.broken(from, now);
@@ -92,7 +93,7 @@ export class LoadProber {
   }
 }
 
-/** By its own word a member could take such a job: it is open, and has an idle CPU and the memory for it. */
+/** Returns whether a member's own entry shows that it takes guests and has an idle CPU and memory for the job. */
 function hasRoom(entries: Int32Array, there: CpuDemand, job: Question, { spareMB }: BalanceSettings): boolean {
   const isOpen = entries[FIELD.flags] === 0 && (entries[FIELD.freeMB] ?? 0) >= job.memoryMB + spareMB;
   return isOpen && there.work + job.weight <= 100 * there.cpus;

@@ -1,21 +1,22 @@
+// Holds one member's knowledge of the load of the others, and selects the entries that it gossips.
 import { ENTRY_FIELDS, FIELD, type Handle } from '../../model/load-message.ts';
 import { EntryTable } from './entry-table.ts';
 import type { BalanceSettings } from './settings.ts';
 
-/** Known members beside the crowded ones: 32 sets of 4. A sample of 128 tells a mean to a few percent. */
+/** The sample has 32 sets of 4 entries. 128 entries estimate the mean to within a few percent. */
 const SETS = 32;
 const WAYS = 4;
-/** The most crowded members of the cluster, whom everybody should know: there work waits. */
+/** Every member tracks this many of the most crowded members, because that is where jobs wait. */
 const CROWDED = 4;
 const FRESH_MS = 3000;
 
 type ViewSettings = Pick<BalanceSettings, 'maxAgeMs' | 'entriesPerMessage'>;
 
-/** What one member knows of the others' load, and its part in telling each other. */
+/** The load entries received by gossip. */
 export class LoadView {
-  /** A random sample. */
+  /** A random sample of the members. */
   readonly sample: EntryTable;
-  /** The most crowded that were heard of. */
+  /** The most crowded members known. */
   readonly crowded: EntryTable;
   readonly #self: Handle;
   readonly #settings: ViewSettings;
@@ -30,7 +31,7 @@ export class LoadView {
     this.#random = random;
   }
 
-  /** Takes what is new of what a member told, its own entry first. `known` keeps out members that are dead or were never heard of. */
+  /** Merges received entries, the sender's own first. `known` filters out dead and unknown members. */
   take(entries: Int32Array, now: number, known: (member: Handle) => boolean): void {
     for (let at = 0; at < entries.length; at += ENTRY_FIELDS) {
       const member = entries[at + FIELD.member] as number;
@@ -42,8 +43,8 @@ export class LoadView {
   }
 
   /**
-   * What to tell: one's own entry, the crowded, and a random run of the sample, of bounded length. Of what is in `told`, which the
-   * other has just said, only what is known better.
+   * Builds a gossip message of bounded length: this member's entry, the crowded members, and a random run of the sample.
+   * @param received entries that the peer has just sent; these are included only if a newer version is known
    */
   tell(own: Int32Array, now: number, told?: Int32Array): Int32Array {
     const most = this.#settings.entriesPerMessage;
@@ -53,7 +54,7 @@ export class LoadView {
     for (let slot = 0; slot < this.crowded.size && count < most; slot++)
       if (this.#worthTelling(this.crowded, slot, now, told)) this.crowded.copy(slot, list, count++ * ENTRY_FIELDS, now);
     const start = Math.floor(this.#random() * this.sample.size);
-    // Fresh ones first: what is passed on while it is fresh is known to many before it is old.
+    // Fresh entries go first, so that they reach many members before they expire.
     for (const [least, below] of [
       [0, FRESH_MS],
       [FRESH_MS, this.#settings.maxAgeMs],
@@ -68,7 +69,7 @@ export class LoadView {
     return list.subarray(0, count * ENTRY_FIELDS);
   }
 
-  /** What is known of a member, with its age now; undefined: nothing that is to be believed. */
+  /** Returns a member's entry with its current age, or undefined if no recent one is known. */
   entryOf(member: Handle, now: number): Int32Array | undefined {
     for (const table of [this.sample, this.crowded]) {
       const slot = table.slotOf(member);
@@ -80,7 +81,7 @@ export class LoadView {
     return undefined;
   }
 
-  /** A member is dead or has left. */
+  /** Forgets a member that died or left. */
   forget(member: Handle): void {
     this.sample.forget(member);
     this.crowded.forget(member);
@@ -91,7 +92,7 @@ export class LoadView {
     this.crowded.addWork(member, work);
   }
 
-  /** Then it was told already. */
+  /** An entry that is also in the crowded table is already part of the message. */
   #isCrowded(slot: number): boolean {
     return this.crowded.slotOf(this.sample.get(slot, FIELD.member)) >= 0;
   }

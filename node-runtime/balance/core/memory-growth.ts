@@ -1,28 +1,29 @@
-/** A guest as far as its memory goes. */
+// Detects guests whose memory grows so fast that the host will soon run out.
+
 interface Sized {
   readonly key: string;
   readonly runs: boolean;
   readonly memoryMB: number;
 }
 
-/** So many readings in a row must show growth: what a program takes at its start is none. */
+/** Growth must show in this many consecutive readings, so that allocation at startup is ignored. */
 const READINGS = 3;
-/** Slower growth is left to the pressure that comes of it (MB/s). */
+/** Slower growth (MB/s) is left to the memory pressure check. */
 const MIN_MBS = 0.5;
-/** A move is found, agreed on and has frozen the guest within this (s). */
+/** The time in seconds that it takes to find a target, agree on the migration and freeze the guest. */
 const AHEAD_S = 5;
-/** Left for the host, and for CRIU (core/jobs/host-rules). */
+/** Memory left for the host itself and for CRIU (see host-rules.ts). */
 const RESERVE_MB = 48;
 
 interface Grown {
   readonly memoryMB: number;
-  /** The last steps, MB/s. */
+  /** The most recent growth rates in MB/s. */
   readonly rates: readonly number[];
 }
 
 /**
- * Guests that grow out of their host: when tasks begin to wait for memory, one that takes all there is has seconds left, and a move needs
- * those to be found, agreed on and begun.
+ * Predicts memory exhaustion. When the kernel reports pressure, a fast-growing guest has only seconds left, which is
+ * too late to begin a migration.
  */
 export class MemoryGrowth {
   #guests = new Map<string, Grown>();
@@ -36,7 +37,7 @@ export class MemoryGrowth {
     this.#atMs = now;
   }
 
-  /** Size of the smallest guest that will soon have taken all that is left, if it grows on; 0: there is none. */
+  /** Returns the size of the smallest guest that will soon use all free memory at its current rate, or 0. */
   outgrownMB(freeMB: number): number {
     const growing = [...this.#guests.values()].filter((guest) => {
       const rate = steadyRate(guest);

@@ -1,21 +1,22 @@
+// Decides whether a member is under memory pressure, and how much memory it must free.
 import type { BalanceSettings } from './settings.ts';
 
-/** Memory of a member as the kernel tells it. */
+/** A member's memory as the kernel reports it. */
 export interface MemoryState {
-  /** `some avg10` of /proc/pressure/memory: percent of the last ten seconds in which some task waited for memory. */
+  /** `some avg10` of /proc/pressure/memory: the percentage of the last 10 s in which a task waited for memory. */
   readonly somePercent: number;
-  /** MemAvailable, MB. */
+  /** MemAvailable in MB. */
   readonly freeMB: number;
   readonly totalMB: number;
 }
 
-/** Share of all memory that should be free when there is pressure. */
+/** The fraction of all memory that a member under pressure tries to have free. */
 const WANTED_FREE = 1 / 16;
 
 /**
- * MB that should leave so that the pressure ends before the OOM killer acts; 0: there is none. Little that is free is no pressure by
- * itself (caches fill all memory there is), unless hardly anything is left: by then tasks wait already. Nor are tasks that wait while
- * half of it is free: they are at a limit of their own (`run --mem`), and nobody would be helped if others left.
+ * Returns how many MB should leave to end the pressure before the OOM killer acts, or 0 if there is no pressure. Low
+ * free memory alone is not pressure, because caches fill all memory, unless almost nothing is left. Waiting tasks are
+ * not pressure either while half the memory is free: they are at their own limit (`run --mem`).
  */
 export function shortMemory(
   { somePercent, freeMB, totalMB }: MemoryState,

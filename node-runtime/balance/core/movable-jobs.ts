@@ -1,3 +1,4 @@
+// Filters a member's jobs down to those for which a migration is possible and worthwhile.
 import type { AskReason } from '../../model/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
 import { type JobFacts, MIN_WEIGHT, mayLeave } from './job-choice.ts';
@@ -6,9 +7,9 @@ import { betterOff, type CpuDemand } from './slowness.ts';
 import { type KnownCapacity, knownCapacity } from './targets.ts';
 
 /**
- * Jobs that may leave now. One that nobody with room could take, as far as is known, would only keep the others from leaving: it is
- * too heavy or too large for all of them, or must not be there. Those are left out, unless there are no others. One that has
- * room and for which the move does not pay yet is left out in any case: nobody is asked for room that would not be used.
+ * Yields the jobs that may leave now. A job that no known member could take (too heavy, too large or masked) would
+ * only hold up the others, so it is yielded only if there are no others. A job that fits somewhere but whose migration
+ * does not pay off yet is never yielded, so that no capacity is reserved in vain.
  */
 export function* movableJobs(context: BalanceContext, reason: AskReason): Iterable<JobFacts> {
   const { host, knobs, self, leaving, clock, settings } = context;
@@ -32,13 +33,13 @@ export function* movableJobs(context: BalanceContext, reason: AskReason): Iterab
   if (!fits) yield* unfit;
 }
 
-/** This member, as those that are asked are to be better: any is for who cannot stay. */
+/** Returns the demand that targets are compared with. For an urgent reason it is so high that any target is better. */
 export function demandFor(context: BalanceContext, reason: AskReason): CpuDemand {
   const own = context.measured();
   return reason === 'load' ? own : { ...own, work: Math.max(own.work, 1e6) };
 }
 
-/** Would the job get further there, the move included? */
+/** Returns whether the job would make more progress on the target, including the cost of the migration. */
 export function gains(context: BalanceContext, job: JobFacts, from: CpuDemand, there: CpuDemand): boolean {
   return betterOff(from, there, job.weight, context.settings) && pays(context, job, from, there);
 }

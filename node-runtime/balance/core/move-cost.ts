@@ -1,26 +1,27 @@
+// Decides whether a migration is worth its cost, and how many may run at once.
 import type { BalanceSettings } from './settings.ts';
 import { hasIdleCpu, slowness, type CpuDemand } from './slowness.ts';
 
-/** What a move costs the job that moves, and the jobs at both ends of it. */
+/** The cost of a migration to the migrating job and to the other jobs at both ends. */
 export interface MoveCost {
-  /** Seconds without the transfer: freeze, restore, questions (measured: the last moves of this member). */
+  /** Seconds spent on requests, freezing and restoring, as measured in this member's recent migrations. */
   readonly fixedS: number;
-  /** What the way between the two carries, MB/s. */
+  /** The throughput between the two members in MB/s. */
   readonly linkMBs: number;
-  /** CPU time that both ends spend on it together, in seconds of the reference CPU. */
+  /** The CPU time that both ends spend together, in seconds of the reference CPU. */
   readonly cpuS: number;
 }
 
-/** Seconds a move takes, in which the job does not get on. */
+/** Returns the duration of a migration in seconds. The job makes no progress in that time. */
 export function moveSeconds(memoryMB: number, { fixedS, linkMBs }: Omit<MoveCost, 'cpuS'>): number {
   return fixedS + memoryMB / linkMBs;
 }
 
 /**
- * Does a move pay? A job that has lived for so long is expected to live as long again (Harchol-Balter and Downey 1996); in that time
- * it must get further there, the move included, than here. From one busy CPU to another a move gets no more work done, it only shares it
- * out better: then the job must also gain as much as the move takes from all others.
- * @param from with the job, `to` without it.
+ * Returns whether a migration pays off. A job is expected to live as long again as it has lived (Harchol-Balter and
+ * Downey 1996). In that time it must make more progress at the target, including the migration, than here. A migration
+ * between two busy CPUs adds no throughput, so the job must then also gain the CPU time that the others lose.
+ * @param from the source's demand with the job; `to` is the target's demand without it
  */
 export function movePays(
   from: CpuDemand,
@@ -35,7 +36,7 @@ export function movePays(
   return gainedS > (hasIdleCpu(to, 100) ? 0 : job.cpuS);
 }
 
-/** How many more moves may begin: bounded in number and in the time all their images together take the link. */
+/** Returns how many more migrations may begin. Both their number and their total transfer time are limited. */
 export function freeSlots(
   jobs: number,
   flying: { readonly count: number; readonly memoryMB: number },

@@ -1,8 +1,9 @@
+// Converts gossip entries into the load figures that commands and the API show.
 import type { LoadFigures, NodeLoad } from '../../model/load-figures.ts';
 import { FIELD, FLAG } from '../../model/load-message.ts';
 import { openMosixLoad } from './slowness.ts';
 
-/** The figures in one entry of gossip. */
+/** Extracts the figures from one gossip entry. */
 export function figuresIn(entry: Int32Array): LoadFigures {
   const field = (name: keyof typeof FIELD) => entry[FIELD[name]] as number;
   return {
@@ -15,7 +16,7 @@ export function figuresIn(entry: Int32Array): LoadFigures {
   };
 }
 
-/** Those figures for people and tools. @param ageMs how old they are */
+/** Converts figures that are `ageMs` old into their displayed form. */
 export function nodeLoad(figures: LoadFigures, ageMs: number): NodeLoad {
   const { work, cpus, speed, freeMB, unusedMB, blocked, pressed } = figures;
   return {

@@ -1,3 +1,4 @@
+// Decides that jobs should leave this member, finds capacity for them on other members, and starts the migrations.
 import { nextBackoffMs } from '../../base/backoff.ts';
 import { type AskReason, type Handle, OFFER } from '../../model/load-message.ts';
 import type { LoadProber } from './load-prober.ts';
@@ -10,23 +11,23 @@ import { delegation } from './capacity.ts';
 import { capacity, hasOneTooMany } from './slowness.ts';
 import { bestKnown } from './targets.ts';
 
-/** Most members asked in one round, and most jobs asked for at once. */
+/** The maximum number of members asked in one round, and of jobs in one request. */
 const MAX_ASKED = 32;
 const MAX_JOBS = 64;
-/** With more jobs than this, choosing among them waits for the next look. */
+/** With more jobs than this, the choice of jobs is cached for `senderMs`. */
 const MANY_JOBS = 64;
-/** The wait between rounds in vain doubles so often: to 8 s. */
+/** The delay between failed rounds doubles up to this multiple of `senderMs`, which is 8 s. */
 const MAX_BACKOFF_FACTOR = 32;
-/** After so many it insists. */
+/** Failed rounds before requests are sent with the reason `stuck`. */
 const STUCK = 3;
-/** Members for each one that is known, in a large cluster. */
+/** A cluster counts as large when each known entry represents this many members. */
 const MANY_UNKNOWN = 2;
-/** PSI looks back ten seconds; the next guest is not sent before the first can be felt (ms). */
+/** PSI averages over 10 s, so the next eviction waits this long for the previous one to take effect. */
 const RELIEF_MS = 3000;
-/** Part of a job by which a share may be more than a whole one and still counts as one. */
+/** The fraction of a job that is ignored when a share is rounded. */
 const ROUNDING = 0.25;
 
-/** Gives jobs away: decides that some should leave, finds them room, and moves them. */
+/** Sends jobs away because of load or memory pressure, or because this member is leaving. */
 export class Offloader {
   readonly #context: BalanceContext;
   readonly #asker: LoadProber;
@@ -34,11 +35,11 @@ export class Offloader {
   #ready: JobFacts[] = [];
   #chosenMs = Number.NEGATIVE_INFINITY;
   #asking = false;
-  /** When the last guest that left has had time to relieve the pressure on memory, which is told with delay. */
+  /** When the last eviction will have had time to show in the memory pressure. */
   #relievedMs = Number.NEGATIVE_INFINITY;
-  /** Why jobs were to leave at the last look. */
+  /** The reason for offloading at the last check. */
   #lastReason: AskReason | undefined;
-  /** Rounds in a row that brought nothing, and when the next may be. */
+  /** The number of consecutive rounds without a usable grant. */
   #vain = 0;
   #backoffMs: number | undefined;
   #askAgainMs = Number.NEGATIVE_INFINITY;
@@ -49,7 +50,7 @@ export class Offloader {
     this.#asker = asker;
   }
 
-  /** Looks whether jobs should leave, uses the room there is for them, and asks for more. */
+  /** Checks whether jobs should leave, uses the available grants, and requests more if needed. */
   consider(): void {
     const reason = this.#reason();
     if (isMoreUrgent(reason, this.#lastReason)) this.#startAfresh();
@@ -69,7 +70,7 @@ export class Offloader {
     if (missing > 0 && !this.#asking && now >= this.#askAgainMs) this.#ask(reason, missing);
   }
 
-  /** Somebody holds room for jobs of this member: unasked, or as an answer. */
+  /** Handles capacity that another member offers without being asked. */
   offered(grant: Grant): void {
     if (grant.ownOnly) return this.#sendHome(grant);
     this.#grants.add(grant);
@@ -77,7 +78,7 @@ export class Offloader {
     this.#giveBackIdle();
   }
 
-  /** A member that takes no guests wants jobs of its own back that are better off there. */
+  /** Handles an offer from a member that takes no guests: returns those of its jobs that are better off at home. */
   #sendHome(grant: Grant): void {
     const { clock, host, settings } = this.#context;
     const { mean } = this.#context.estimate();
@@ -93,7 +94,7 @@ export class Offloader {
     if (grant.jobs > 0) this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
   }
 
-  /** A job stayed that was to leave: nothing is relieved. */
+  /** Records that a chosen job did not leave, so the next eviction need not wait. */
   stayed(): void {
     this.#relievedMs = Number.NEGATIVE_INFINITY;
   }
@@ -106,7 +107,7 @@ export class Offloader {
     this.#again?.[Symbol.dispose]();
   }
 
-  /** Who had no room for load may well have some for who cannot wait. */
+  /** Resets the backoff: a member that refused a load request may accept an urgent one. */
   #startAfresh(): void {
     this.#vain = 0;
     this.#askAgainMs = Number.NEGATIVE_INFINITY;
@@ -121,7 +122,7 @@ export class Offloader {
     return knobs.stay || knobs.quiet ? undefined : 'load';
   }
 
-  /** Can anything leave that would be felt? If not, and with enough left for a move, load counts as ever. */
+  /** Returns whether to evict for memory. If no job would help and a migration still fits, load balancing goes on. */
   #canRelieve(): boolean {
     const { host, clock, settings } = this.#context;
     if (host.freeMB() < settings.spareMB) return true;
@@ -129,13 +130,13 @@ export class Offloader {
     return false;
   }
 
-  /** With many jobs, choosing among them is worth a while. */
+  /** Returns whether the cached choice of jobs is still valid. */
   #isFresh(): boolean {
     const { host, clock, settings } = this.#context;
     return host.jobCount() > MANY_JOBS && clock.now() - this.#chosenMs < settings.senderMs;
   }
 
-  /** How many jobs to give away; those are ready to go, best first. */
+  /** Chooses the jobs to offload, best first, and returns their number. */
   #choose(reason: AskReason): number {
     const { host, settings, clock } = this.#context;
     const now = clock.now();
@@ -154,18 +155,18 @@ export class Offloader {
     return this.#ready.length;
   }
 
-  /** Jobs more than this member's share of the cluster's work; one, where another is known to be clearly better off. */
+  /** Returns the number of jobs above this member's share, or 1 if a job would clearly be better off elsewhere. */
   #excess(): number {
     const own = this.#context.measured();
     if (own.work < 100 || this.#context.host.members() < 2) return 0;
     const estimate = this.#context.estimate();
     const share = (estimate.mean * capacity(own)) / 100;
-    // The mean comes up to what is there only in the end: nearly a whole job is one.
+    // The estimated mean only approaches the real one, so almost a whole job counts as one.
     const excess = Math.floor(own.work / 100 - Math.ceil(share - ROUNDING) + ROUNDING);
     if (excess >= 1 && own.work > 100 * own.cpus) return excess;
-    // An idle CPU offers itself first to those who have more: they had nothing that may leave.
+    // Idle members make offers to busier members first. An offer here means that those had no movable job.
     if (hasOneTooMany(own, 100) && this.#grants.some(({ there }) => there.work + 100 <= 100 * there.cpus)) return 1;
-    // With no more than its share it leaves giving to those who have more, as long as there are enough of them.
+    // A member within its share leaves the spare capacity to busier members, as long as they can fill it.
     if (own.work < 100 * (share - ROUNDING) || estimate.excess >= 100 * Math.max(1, estimate.under)) return 0;
     return bestKnown(this.#context, own, { weight: 100, memoryMB: 0 }, 1).length;
   }
@@ -182,7 +183,7 @@ export class Offloader {
     let { mean } = this.#context.estimate();
     for (const grant of this.#grants.usable(clock.now()))
       while (grant.jobs > 0 && this.#slots() > 0) {
-        // What is too much for the lightest need not be tried with all the others.
+        // If the lightest job exceeds the target's share, all others do too.
         if (reason === 'load' && !this.#isWithinShare(lightest, grant, mean)) break;
         const index = this.#ready.findIndex((job) => this.#mayUse(job, grant, reason, mean));
         if (index < 0) break;
@@ -204,7 +205,7 @@ export class Offloader {
     );
   }
 
-  /** Room that was offered counts up to the share its owner should have: it may have known this member as it was seconds ago. */
+  /** Limits an offer to its owner's fair share, because the offer may be based on an entry that is seconds old. */
   #isWithinShare(weight: number, { seq, there }: Grant, mean: number): boolean {
     if (seq < OFFER || there.work + weight <= 100 * there.cpus) return true;
     const cluster = { mean, members: this.#context.host.members() };
@@ -218,7 +219,7 @@ export class Offloader {
     const weight = Math.ceil(Math.max(1, ...ready.map((job) => job.weight)));
     const memoryMB = Math.ceil(Math.max(0, ...ready.map((job) => job.needMB)));
     const own = this.#context.measured();
-    // How many a member takes is about its share: asking more members than needed leaves room reserved for nothing.
+    // A member accepts about its share. Asking more members than needed would reserve capacity for nothing.
     const { mean, scale } = this.#context.estimate();
     const each = Math.max(1, Math.floor(mean / weight));
     const rounds = Math.max(1, Math.ceil(missing / each / (settings.askBest + settings.askRandom)));
@@ -226,14 +227,15 @@ export class Offloader {
     const from = demandFor(this.#context, reason);
     const mayBe = (member: Handle) => ready.some((job) => job.mayBeOn?.(member) !== false);
     const best = bestKnown(this.#context, from, { weight, memoryMB }, asked - settings.askRandom, mayBe);
-    // Of these it may not be known that they would: some take no guests.
+    // Ask the jobs' homes too: a home that advertises `block` still takes its own jobs back.
     const others = reason === 'memory' ? ready.map(({ home }) => home).filter(mayBe) : [];
     for (let i = 0; i < settings.askRandom; i++) {
       const member = host.randomMember();
       if (member !== undefined && member !== self && mayBe(member)) others.push(member);
     }
     const stuck = reason === 'load' && this.#vain >= STUCK && own.work >= 1.5 * mean * capacity(own);
-    // Insisting gets room beyond the taker's share, where a job on its last move would have to stay. Among many another one has room soon.
+    // A `stuck` request gets capacity beyond the target's share, where a job with no migration left would have to
+    // stay. In a large cluster another member will soon have capacity, so such jobs wait instead.
     const mayWait = scale >= MANY_UNKNOWN && ready.every((job) => clock.now() - job.movedMs < settings.hopWindowMs);
     const why = stuck && !mayWait ? 'stuck' : reason;
     const question = { reason: why, jobs: ready.length, weight, memoryMB, mean: Math.round(mean) };
@@ -248,8 +250,8 @@ export class Offloader {
   }
 
   /**
-   * Jobs to ask room for. Each may fit somebody, but the heaviest and the largest together nobody: after a round in vain one of them
-   * counts, the next time another, and with it those that need no more.
+   * Returns the jobs to request capacity for. Each may fit somewhere although no member fits both the heaviest and the
+   * largest. After each failed round a different job therefore sets the limits, and only jobs within them are included.
    */
   #wanted(most: number): JobFacts[] {
     const ready = this.#ready.slice(0, most);
@@ -257,7 +259,7 @@ export class Offloader {
     return one === undefined ? ready : ready.filter((job) => job.weight <= one.weight && job.needMB <= one.needMB);
   }
 
-  /** Nobody had room: asking on and on would only keep them all from what they do. */
+  /** Backs off after a round without grants, because constant requests would only disturb the other members. */
   #waitAfter(grants: number): void {
     const { settings, random, clock } = this.#context;
     this.#vain = grants > 0 ? 0 : this.#vain + 1;
@@ -274,44 +276,43 @@ export class Offloader {
     });
   }
 
-  /** Nothing is to leave: others may have the room. */
+  /** Releases all grants, so that other senders can use the capacity. */
   #giveBack(): void {
     this.#giveBackLapsed(Number.POSITIVE_INFINITY);
   }
 
-  /** Room held until then is given back: whoever asks for it and lets it lapse is not trusted. */
+  /** Releases the grants that expire by `until`. A member that lets a requested reservation expire is penalized. */
   #giveBackLapsed(until: number): void {
     for (const grant of this.#grants.take((one) => one.until <= until))
       this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
   }
 
-  /** Room that none of these jobs fits into: held on to, it would keep them from asking for more. */
+  /** Releases grants that fit none of the chosen jobs, because they would suppress further requests. */
   #giveBackUnfit(): void {
     if (this.#ready.length === 0) return;
     const unfit = this.#grants.take((grant) => !this.#ready.some((job) => fits(job, grant)));
     for (const grant of unfit) this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
   }
 
-  /** What could not be used although more moves might begin is of no use here, if other jobs are not about to be chosen. */
+  /** Releases grants that stayed unused although a migration could begin, unless a new choice of jobs is due. */
   #giveBackIdle(): void {
     if (this.#context.host.jobCount() > MANY_JOBS) return;
     if (this.#ready.length === 0 || this.#slots() > 0) this.#giveBack();
   }
 }
 
-/** The first of these jobs, as many as weigh no more than `work` together; one in any case. */
+/** Returns the leading jobs whose total weight is at most `work`, and always at least one. */
 function notHeavierThan(jobs: readonly JobFacts[], work: number): JobFacts[] {
   let sum = 0;
   return jobs.filter((job, index) => (sum += job.weight) <= work || index === 0);
 }
 
-/** Is it room for that job, whatever there is to do there? */
+/** Returns whether the grant's limits and the job's mask allow the job, regardless of load. */
 function fits(job: JobFacts, { member, ownOnly, weight, memoryMB }: Grant): boolean {
   if ((ownOnly && job.home !== member) || job.weight > weight || job.needMB > memoryMB) return false;
   return job.mayBeOn?.(member) !== false;
 }
 
-/** Does the first leave less time than the second? */
 function isMoreUrgent(one: AskReason | undefined, other: AskReason | undefined): boolean {
   const urgency = [undefined, 'load', 'memory', 'leave'];
   return urgency.indexOf(one) > urgency.indexOf(other);

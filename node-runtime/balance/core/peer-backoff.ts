@@ -1,3 +1,4 @@
+// Tracks members that did not honour their advertised capacity.
 import { nextBackoffMs } from '../../base/backoff.ts';
 import type { Handle } from '../../model/load-message.ts';
 import type { BalanceSettings } from './settings.ts';
@@ -8,8 +9,8 @@ interface Record_ {
 }
 
 /**
- * Whom not to ask for a while. What a member advertises is only a hint: one that shows room and refuses, takes a job and fails it, or
- * lets it starve, is left alone, each time twice as long. Good work shortens that again.
+ * Advertised load is only a hint. A member that advertises capacity and then refuses, fails or starves a job is skipped
+ * for a time that doubles with each failure and halves with each success.
  */
 export class PeerBackoff {
   readonly #records = new Map<Handle, Record_>();
@@ -24,7 +25,7 @@ export class PeerBackoff {
     return record === undefined || now >= record.until;
   }
 
-  /** It broke its word; `times` as bad as a refusal. */
+  /** Records a failure that counts as `times` refusals. */
   broken(member: Handle, now: number, times = 1): void {
     const { distrustMs, maxDistrustMs } = this.#settings;
     const waitMs = nextBackoffMs(
@@ -35,7 +36,7 @@ export class PeerBackoff {
     this.#records.set(member, { until: now + waitMs, waitMs });
   }
 
-  /** It did what it promised. */
+  /** Records a success. */
   kept(member: Handle): void {
     const record = this.#records.get(member);
     if (record === undefined) return;
@@ -43,7 +44,7 @@ export class PeerBackoff {
     if (record.waitMs < this.#settings.distrustMs) this.#records.delete(member);
   }
 
-  /** How that went for which it had set room aside. */
+  /** Records the result of a start or migration for which the member had reserved capacity. */
   ended(member: Handle, done: boolean, now: number): void {
     if (done) this.kept(member);
     else this.broken(member, now);

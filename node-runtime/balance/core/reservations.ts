@@ -1,6 +1,6 @@
+// Tracks the capacity that this member has reserved for jobs of other members.
 import type { Handle } from '../../model/load-message.ts';
 
-/** Room held for another member's jobs. */
 interface Held {
   readonly from: Handle;
   readonly seq: number;
@@ -10,14 +10,14 @@ interface Held {
   readonly until: number;
 }
 
-/** What a target holds for others and what is on its way to it: it counts as if it were there already. */
+/** Reserved and arriving jobs, which count as if they were already here. */
 export class Reservations {
   readonly #held: Held[] = [];
-  /** Of both. */
+  /** Totals over reserved and arriving jobs. */
   jobs = 0;
   work = 0;
   memoryMB = 0;
-  /** Of what has set out alone: the rest is still counted where it is. */
+  /** The work of the arriving jobs only. Jobs that are merely reserved still count at their source. */
   comingWork = 0;
 
   hold(from: Handle, seq: number, jobs: number, weight: number, memoryMB: number, until: number): void {
@@ -25,15 +25,15 @@ export class Reservations {
     this.#count(jobs, weight, memoryMB);
   }
 
-  /** Gives up `jobs` of what is held under (from, seq). */
+  /** Releases `jobs` jobs of the reservation (from, seq). */
   release(from: Handle, seq: number, jobs: number): void {
     const held = this.#find(from, seq);
     if (held !== undefined) this.#drop(held, Math.min(jobs, held.jobs));
   }
 
   /**
-   * A job sets out for here on the strength of a reservation. It counts until {@link landed}.
-   * @returns the weight and memory to call {@link landed} with; undefined: nothing is held for it (any more).
+   * Claims a reservation for a job that starts migrating here. The job counts until {@link landed} is called.
+   * @returns the arguments for {@link landed}, or undefined if there is no such reservation
    */
   setOut(from: Handle, seq: number): { readonly weight: number; readonly memoryMB: number } | undefined {
     const held = this.#find(from, seq);
@@ -45,19 +45,19 @@ export class Reservations {
     return { weight, memoryMB };
   }
 
-  /** A job on its way has come (and is measured from now on), or will not come. */
+  /** Stops counting an arriving job, because it is now measured or will not arrive. */
   landed(weight: number, memoryMB: number): void {
     this.#count(-1, weight, memoryMB);
     this.comingWork -= weight;
   }
 
-  /** Gives up what is held for a member: it is dead. */
+  /** Releases all reservations of a member that died or left. */
   forget(from: Handle): void {
     const gone = this.#held.filter((held) => held.from === from);
     for (const held of gone) this.#drop(held, held.jobs);
   }
 
-  /** Drops what was not used in time; returns for whom it was held, and under which number. */
+  /** Drops the expired reservations and returns their owners and sequence numbers. */
   expire(now: number): readonly { readonly from: Handle; readonly seq: number }[] {
     if (this.#held.length === 0) return [];
     const late = this.#held.filter((held) => held.until <= now);

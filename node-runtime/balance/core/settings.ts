@@ -1,68 +1,66 @@
-/**
- * How the balancer behaves. Sources: MOSIX as read in Kerrighed's `mosix_probe.c` and gossimon, and models of our own
- * (docs/balance.md says which constant comes from where).
- */
+// The tuning constants of the balancer. docs/balance.md lists their sources.
+
 export interface BalanceSettings {
-  /** A push of load entries to one random member, and a look at one's own load, each so often (ms). */
+  /** The interval at which a member measures its load and gossips to one random member. */
   readonly periodMs: number;
-  /** A sender that has jobs to give away looks again so soon (ms). */
+  /** The interval between checks while a member has jobs to offload. */
   readonly senderMs: number;
-  /** Entries in one push or pull: they fit one datagram. */
+  /** Entries per push or pull. They must fit in one datagram. */
   readonly entriesPerMessage: number;
-  /** Older entries are not believed and not passed on (ms). */
+  /** Older entries are neither used nor forwarded. */
   readonly maxAgeMs: number;
-  /** Everything a member sends about load, headers included: bytes a second, and at once. */
+  /** The rate and burst limits for all load messages that a member sends, including headers. */
   readonly bytesPerSecond: number;
   readonly burstBytes: number;
-  /** Bytes that questions leave for gossip. */
+  /** The part of the byte budget that requests and grants must leave for gossip. */
   readonly gossipReserve: number;
-  /** Bytes of a question, headers included. */
+  /** The size of a request, including headers. */
   readonly askBytes: number;
-  /** A moved job counts so much at its target when a move is judged (MOSIX: 130 %): the margin against hopping. */
+  /** A job's weight is multiplied by this at the target (MOSIX: 130 %), so that it does not migrate straight back. */
   readonly margin: number;
-  /** What a job feels must fall by this factor at least: a gain of a few percent is noise. */
+  /** A job's slowness must fall by at least this factor, because a gain of a few percent is noise. */
   readonly minGain: number;
-  /** A job may move so long after its start, and again so long after each move (ms). */
+  /** The minimum time before a job may migrate: after its start, and after each migration. */
   readonly residencyStartMs: number;
   readonly residencyMoveMs: number;
-  /** Expected rest of a job's life is its age (Harchol-Balter and Downey 1996), this at least (s). */
+  /** A job's expected remaining life is its age (Harchol-Balter and Downey 1996), but at least this many seconds. */
   readonly minHorizonS: number;
-  /** Moves in flight from one member: this many, or a share of its jobs where that is more, never more than `maxOutgoing`. */
+  /** Concurrent outgoing migrations: `outgoing` or this share of the jobs, whichever is more, up to `maxOutgoing`. */
   readonly outgoing: number;
   readonly outgoingShare: number;
   readonly maxOutgoing: number;
-  /** All images in flight from one member together take its link no longer than this (s). */
+  /** No further migration begins while the images in flight need the link for this many seconds. */
   readonly maxTransferS: number;
-  /** Jobs on their way to one member, reserved ones included. */
+  /** The maximum number of reserved and arriving jobs on one member. */
   readonly maxIncoming: number;
-  /** Members asked in one round: so many of the best known, so many random ones. */
+  /** The number of best known and of random members that are asked in one round. */
   readonly askBest: number;
   readonly askRandom: number;
-  /** Answers are waited for so long (ms). */
+  /** The timeout for the replies of a round. */
   readonly roundMs: number;
-  /** A reservation not used by then is void (ms). */
+  /** An unused reservation expires after this time. */
   readonly reserveMs: number;
-  /** Most memory of a job that may come by an offer, MB: larger ones are asked for. */
+  /** The memory per job that an offer reserves. Larger jobs need a request. */
   readonly offeredMB: number;
-  /** Offers a crowded member should get each second from all others together. */
+  /** The total rate of offers that a crowded member should receive. */
   readonly offersPerSecond: number;
-  /** Seconds in which a member should have given away what it has too much of; takers help by more than their share. */
+  /** The seconds in which a member should shed its excess. If it cannot, targets accept more than their share. */
   readonly drainS: number;
-  /** Most of that help: multiples of a taker's share. */
+  /** The maximum multiple of its share that a target accepts in that case. */
   readonly maxDelegation: number;
-  /** Who refuses or breaks its word is left alone so long, doubling each time up to `maxDistrustMs`. */
+  /** The first and the longest backoff for a member that does not honour its advertised capacity. */
   readonly distrustMs: number;
   readonly maxDistrustMs: number;
-  /** A job moves at most twice in this time (ms): a third move would be hopping. */
+  /** A job migrates for load at most twice in this time. */
   readonly hopWindowMs: number;
-  /** A job whose terminal was used so recently is interactive and stays (ms). */
+  /** A job whose terminal was used this recently is interactive and does not migrate for load. */
   readonly interactiveMs: number;
-  /** Memory pressure (PSI `some` avg10, percent) from which a guest is sent away, and MB that must stay free at a target. */
+  /** The memory pressure (PSI `some` avg10, percent) at which a guest is evicted, and the MB a target keeps free. */
   readonly pressedPercent: number;
   readonly spareMB: number;
 }
 
-/** The balancer of a LAN of PCs. */
+/** The defaults for a LAN of PCs. The agent overrides a few of them in member-balance.ts. */
 export const BALANCE: BalanceSettings = {
   periodMs: 1000,
   senderMs: 250,

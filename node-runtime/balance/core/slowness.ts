@@ -1,51 +1,52 @@
+// The measures by which members are compared: capacity, load and slowness.
 import { STANDARD_SPEED } from '../../model/speed.ts';
 import type { BalanceSettings } from './settings.ts';
 
-/** What a member can do and what is wanted of it. */
+/** A member's CPUs and the demand on them. */
 export interface CpuDemand {
-  /** CPU wanted: 100 = one CPU-bound process. */
+  /** CPU demand; 100 is one CPU-bound process. */
   readonly work: number;
   readonly cpus: number;
-  /** Of one CPU; 10 000 = the reference. */
+  /** The speed of one CPU; 10 000 is the reference. */
   readonly speed: number;
 }
 
-/** CPUs of the reference that a member is worth. */
+/** Returns a member's computing power in reference CPUs. */
 export function capacity({ cpus, speed }: Omit<CpuDemand, 'work'>): number {
   return (cpus * speed) / STANDARD_SPEED;
 }
 
-/** Load as openMosix tells it: 100 = one CPU-bound process per CPU of standard speed. */
+/** Returns the load as openMosix reports it: 100 is one CPU-bound process per CPU of standard speed. */
 export function openMosixLoad(strain: CpuDemand): number {
   return strain.work / capacity(strain);
 }
 
 /**
- * How slow a CPU-bound job goes there: 100 = as if it had a reference CPU to itself, 200 = half as fast. A member with idle CPUs is
- * no faster for having more of them: that is where this differs from load.
+ * Returns how slowly a CPU-bound job runs: 100 is a reference CPU to itself, 200 is half as fast. Unlike load, slowness
+ * does not improve with more idle CPUs, because they make no job faster.
  */
 export function slowness(work: number, cpus: number, speed: number): number {
   return (Math.max(100, work / cpus) * STANDARD_SPEED) / speed;
 }
 
-/** Part of a job by which a CPU may be idle or wanted less than wholly: what is measured is no better. */
+/** The fraction of a job that is ignored in comparisons, because measurements are no more accurate. */
 const ROUNDING = 0.25;
 
-/** Is at least one job of that weight more there than there are CPUs for, this one included? */
+/** Returns whether the CPUs would still be fully used without one job of this weight. */
 export function hasOneTooMany({ work, cpus }: Omit<CpuDemand, 'speed'>, weight: number): boolean {
   return work - (1 - ROUNDING) * weight >= 100 * cpus;
 }
 
-/** Is there idle CPU for a job of that weight (100 = one CPU), or nearly? */
+/** Returns whether there is enough idle CPU, or nearly enough, for a job of this weight (100 is one CPU). */
 export function hasIdleCpu({ work, cpus }: Omit<CpuDemand, 'speed'>, weight: number): boolean {
   return work + (1 - ROUNDING) * weight <= 100 * cpus;
 }
 
 /**
- * Is a job of `weight` (100 = one CPU) better off there? It must gain something to speak of. And it counts for more at the target than
- * it is (the margin), so that what was gained is not lost again with the next small change; but not where it leaves a CPU that others
- * keep busy for one that is idle: there both gain, and what it left is no better when it is gone.
- * @param from with the job, `to` without it.
+ * Returns whether a job of `weight` (100 is one CPU) would run clearly faster on the target. The job counts as heavier
+ * there by `margin`, so that the next small change does not undo the gain. The margin does not apply when the job
+ * leaves a shared CPU for an idle one: both sides gain, and the source stays too busy to attract it back.
+ * @param from the source's demand with the job; `to` is the target's demand without it
  */
 export function betterOff(
   from: CpuDemand,

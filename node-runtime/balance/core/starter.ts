@@ -1,3 +1,4 @@
+// Chooses the member on which a new job starts.
 import type { Handle } from '../../model/load-message.ts';
 import type { LoadProber } from './load-prober.ts';
 import type { BalanceContext } from './balance-context.ts';
@@ -7,37 +8,37 @@ import { bestKnown } from './targets.ts';
 
 /** A job that is about to start. */
 export interface NewJob {
-  /** CPU it is expected to use, 100 = one CPU. */
+  /** The expected CPU use; 100 is one CPU. */
   readonly weight: number;
   readonly memoryMB: number;
   readonly mayBeOn: ((member: Handle) => boolean) | undefined;
 }
 
-/** Where a job starts: at home (`seq` undefined), or on a member that holds room for it under `seq`. */
+/** Where a job starts: at home (`seq` is undefined), or on a member that holds reservation `seq` for it. */
 export interface StartPlace {
   readonly member: Handle;
   readonly seq: number | undefined;
-  /** Home for want of anything better known: nobody was asked, or nobody had room or answered. */
+  /** Home is only the fallback: no member was asked, or none granted capacity in time. */
   readonly unsure?: true;
 }
 
-/** A job for which members were asked. */
+/** A job that waits for the replies to its request. */
 interface Undecided {
   readonly weight: number;
-  /** Home with it and all that asked before it; undefined: it does not fit there. */
+  /** The demand at home with this job and all earlier undecided ones, or undefined if it cannot run at home. */
   readonly here: CpuDemand | undefined;
-  /** Work of those before it that was counted at a member, and has gone to another since. */
+  /** By member: the work of earlier jobs that was counted there but has since been placed elsewhere. */
   readonly gone: Map<Handle, number>;
 }
 
 /**
- * Placement at start: the least load ÷ speed among what is known and what answers. It costs no move, so it is what balances most;
- * moves repair what it could not know.
+ * Places each new job where it is slowed down least. Placement costs no migration, so it does most of the balancing;
+ * migrations correct what it could not foresee.
  */
 export class Starter {
   readonly #context: BalanceContext;
   readonly #asker: LoadProber;
-  /** Jobs that wait for answers, the oldest first. */
+  /** The jobs that wait for replies, oldest first. */
   readonly #undecided: Undecided[] = [];
 
   constructor(context: BalanceContext, asker: LoadProber) {
@@ -45,7 +46,7 @@ export class Starter {
     this.#asker = asker;
   }
 
-  /** Finds a place and calls `done`, within the time of one round. */
+  /** Chooses a member and calls `done` within the timeout of one round. */
   place(job: NewJob, done: (place: StartPlace) => void): void {
     const { settings, host, self } = this.#context;
     const own = this.#context.promised();
@@ -77,7 +78,10 @@ export class Starter {
     return { member: taken.member, seq: taken.seq };
   }
 
-  /** Those that asked after it have it counted at home and wherever room was held for it. @param left where it does not go, of these */
+  /**
+   * Corrects the figures of later jobs, which counted this job at home and on every member that reserved for it.
+   * @param left those of these members on which the job does not start
+   */
   #decided(job: Undecided, left: readonly Handle[]): void {
     const index = this.#undecided.indexOf(job);
     this.#undecided.splice(index, 1);

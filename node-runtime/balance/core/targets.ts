@@ -1,11 +1,12 @@
+// Searches the known load entries for members that could take a job.
 import { FIELD, type Handle } from '../../model/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
 import { betterOff, slowness, type CpuDemand } from './slowness.ts';
 
-/** An entry of this age counts as twice as slow (ms). */
+/** A member whose entry has this age counts as twice as slow. */
 const DOUBT_MS = 10_000;
 
-/** A member where there may be room, as far as is known. */
+/** A member that may have spare capacity, according to gossip. */
 export interface KnownCapacity {
   readonly member: Handle;
   readonly there: CpuDemand;
@@ -13,7 +14,7 @@ export interface KnownCapacity {
   readonly ageMs: number;
 }
 
-/** Known members where a job of that weight would be better off, and that may be asked. */
+/** Returns the known members that may be asked and on which a job of this weight would be better off. */
 export function knownCapacity(context: BalanceContext, from: CpuDemand, weight: number): KnownCapacity[] {
   const { view, settings, clock } = context;
   const now = clock.now();
@@ -30,7 +31,7 @@ export function knownCapacity(context: BalanceContext, from: CpuDemand, weight: 
   return found;
 }
 
-/** Known members where a job of that weight and size would be better off, and may be, least slowed down first; at most `most`. */
+/** Returns up to `limit` known members that fit the job and on which it would be better off, best first. */
 export function bestKnown(
   context: BalanceContext,
   from: CpuDemand,
@@ -38,7 +39,7 @@ export function bestKnown(
   most: number,
   mayBeOn: (member: Handle) => boolean = () => true,
 ): Handle[] {
-  // What was heard long ago is less likely to hold; among equals chance decides, or all senders ask the same ones.
+  // Old entries are less reliable. Ties are broken at random, or all senders would ask the same members.
   const doubt = (ageMs: number) => 1 + ageMs / DOUBT_MS + context.random() / 100;
   return knownCapacity(context, from, job.weight)
     .filter(({ member, freeMB }) => freeMB >= job.memoryMB && mayBeOn(member))
@@ -50,7 +51,7 @@ export function bestKnown(
     .map(({ member }) => member);
 }
 
-/** Is somebody known who is so much less crowded than this member that jobs should rather go there? */
+/** Returns whether a known member is so much less loaded than this one that jobs should go there instead. */
 export function knowsBetter(context: BalanceContext, own: CpuDemand, weight: number): boolean {
   const { view, settings, trust, clock } = context;
   const now = clock.now();

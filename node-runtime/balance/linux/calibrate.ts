@@ -1,12 +1,13 @@
+// Runs the native calibrate program and parses its output.
 import { PlumpError } from '../../base/errors.ts';
 import type { CoreRates } from '../../model/speed.ts';
 import { CALIBRATE } from '../../linux/native-program.ts';
 import { runCommand, type RunCommand } from '../../linux/run-command.ts';
 
 /**
- * Measures hardware cores, all at the same time, within 2 s where the machine is not busy and 15 s where it is.
- * @param cores the CPUs of each, one or more
- * @throws PlumpError PLUMP_TOOL when the program fails, PLUMP_BUSY when it got too little of a CPU to say
+ * Measures hardware cores concurrently. This takes under 2 s on an idle machine and up to 15 s on a busy one.
+ * @param cores the logical CPUs of each core
+ * @throws PlumpError PLUMP_TOOL if the program fails, PLUMP_BUSY if it got too little CPU time for a result
  */
 export async function calibrate(
   cores: readonly (readonly number[])[],
@@ -21,7 +22,7 @@ export async function calibrate(
   return lines.map((line, i) => coreRates(line, (cores[i] ?? []).length));
 }
 
-/** `INTEGER FLOAT`, and the same of one of several busy siblings. */
+/** Parses `INTEGER FLOAT`, followed for an SMT core by the same two rates with all siblings busy. */
 function coreRates(line: string, cpus: number): CoreRates {
   const numbers = line.split(' ').map(Number);
   if (numbers.length !== (cpus > 1 ? 4 : 2) || !numbers.every((rate) => Number.isSafeInteger(rate) && rate >= 0))
@@ -33,5 +34,5 @@ function coreRates(line: string, cpus: number): CoreRates {
 }
 
 function notUnderstood(text: string): PlumpError {
-  return new PlumpError('PLUMP_TOOL', `calibrate said '${text.slice(0, 80)}'`);
+  return new PlumpError('PLUMP_TOOL', `cannot parse the output of calibrate: '${text.slice(0, 80)}'`);
 }

@@ -1,29 +1,30 @@
+// Reads from /proc how long the machine's tasks ran and waited for a CPU.
 import { readText } from '../../linux/read-text.ts';
 
-/** USER_HZ: what /proc/stat counts in. */
+/** USER_HZ, the unit of /proc/stat. */
 const TICKS_PER_SECOND = 100;
 const NS_PER_MS = 1e6;
-/** Field of a `cpu` line of /proc/schedstat: time that tasks waited to run there (ns). */
+/** The field of a `cpu` line in /proc/schedstat that holds the run queue wait time in ns. */
 const WAITED = 7;
 
-/** CPU time of a machine so far. */
+/** The CPU time of a machine since boot. */
 interface CpuTimes {
   readonly ms: number;
-  /** Is what tasks waited for in the queue of a CPU part of it? */
+  /** Whether `ms` includes the time that tasks waited in a run queue. */
   readonly waits: boolean;
-  /** That part. */
+  /** The part of `ms` that tasks waited. */
   readonly waitedMs: number;
 }
 
-/** CPU time that everything on this machine wanted so far: what ran, and what waited for a CPU where the kernel has /proc/schedstat. */
+/** Returns the total run time of all tasks, plus their wait time if the kernel has /proc/schedstat. */
 export function cpuTimes(): CpuTimes {
   return parseCpuTimes(readText('/proc/schedstat'), readText('/proc/stat'));
 }
 
 /**
- * What ran is from /proc/stat, since the other counts a task only when it gives up its CPU: a lone one may compute for seconds.
- * @param schedstat text of /proc/schedstat (versions 15 to 17), or empty
- * @param stat text of /proc/stat
+ * The run time comes from /proc/stat. Schedstat counts it only when a task gives up its CPU, which may take seconds.
+ * @param schedstat the text of /proc/schedstat (versions 15 to 17), or an empty string
+ * @param stat the text of /proc/stat
  */
 export function parseCpuTimes(schedstat: string, stat: string): CpuTimes {
   const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0] =
@@ -36,18 +37,18 @@ export function parseCpuTimes(schedstat: string, stat: string): CpuTimes {
   return { ms: ran + waitedMs, waits, waitedMs };
 }
 
-/** What a task had of a CPU so far, and waited for one (ms). */
+/** How long a task has run and waited for a CPU so far. */
 export interface TaskTimes {
   readonly ranMs: number;
   readonly waitedMs: number;
 }
 
-/** Zeros when it has ended, or the kernel does not tell. @param tid host's id of a thread */
+/** Returns zeros if the thread has ended or the kernel has no schedstat. @param tid the thread ID on the host */
 export function taskTimes(tid: number): TaskTimes {
   return parseTaskTimes(readText(`/proc/${tid}/schedstat`));
 }
 
-/** @param text of /proc/TID/schedstat: time on a CPU, time waited for one (ns), number of turns */
+/** @param text the text of /proc/TID/schedstat: run time (ns), wait time (ns) and number of time slices */
 export function parseTaskTimes(text: string): TaskTimes {
   const [ran = 0, waited = 0] = text.split(' ').map((ns) => (Number(ns) || 0) / NS_PER_MS);
   return { ranMs: ran, waitedMs: waited };

@@ -1,7 +1,8 @@
+// Reads the CPU topology and clock rates from sysfs.
 import type { LogicalCpu } from '../../model/speed.ts';
 import { readText } from '../../linux/read-text.ts';
 
-/** The CPUs this process may run on. Of one the kernel tells nothing about: a core of its own, of unknown clock. */
+/** Returns the CPUs that this process may use. A CPU without sysfs data counts as its own core with unknown clock. */
 export function readCpus(folder = '/sys/devices/system/cpu', status = readText('/proc/self/status')): LogicalCpu[] {
   const allowed = cpuList(/^Cpus_allowed_list:\s*(.*)$/m.exec(status)?.[1] ?? '0');
   return allowed.map((cpu) => {
@@ -11,7 +12,7 @@ export function readCpus(folder = '/sys/devices/system/cpu', status = readText('
   });
 }
 
-/** `0-2,8` as the kernel writes it. */
+/** Parses a kernel CPU list such as `0-2,8`. */
 function cpuList(text: string): number[] {
   return [...text.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
     Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => Number(first) + i),

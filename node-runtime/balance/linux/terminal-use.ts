@@ -1,3 +1,4 @@
+// Detects interactive jobs by the access time of their terminal.
 import { close, closeSync, fstatSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import { readDescriptor } from '../../linux/task-facts.ts';
@@ -7,21 +8,21 @@ const PTY = /^\/dev\/pts\/\d+$/;
 const { functions: libc } = dlopen(null, {
   pidfd_open: { arguments: ['i32', 'u32'], return: 'i32' },
   pidfd_getfd: { arguments: ['i32', 'i32', 'u32'], return: 'i32' },
-  // That of node:tty looks at what is no terminal, too, and would wait for it.
+  // The isatty of node:tty also inspects descriptors that are not terminals, and could block on them.
   isatty: { arguments: ['i32'], return: 'i32' },
 });
 
 /**
- * Wall clock (ms since 1970) at which a program last read from the terminal it has as one of its first descriptors, to eight seconds;
- * undefined when it has none. It is looked at by a descriptor of our own: what the program has there it may exchange at any moment for a
- * file of a home that does not answer.
+ * Returns when a process last read from a terminal on its descriptors 0 to 2 (ms since 1970, accurate to 8 s), or
+ * undefined if it has none. The descriptor is copied before it is inspected, because the process could at any moment
+ * replace it with a file on an unresponsive home.
  */
 export function terminalReadAt(hostPid: number): number | undefined {
   const task = libc.pidfd_open(hostPid, 0);
   if (task < 0) return undefined;
   try {
     for (const theirs of [0, 1, 2]) {
-      // To close even a copy of a file of NFS or FUSE waits for its server.
+      // Skip other files: closing even a copy of an NFS or FUSE descriptor waits for the server.
       if (!PTY.test(readDescriptor(hostPid, theirs))) continue;
       const fd = libc.pidfd_getfd(task, theirs, 0);
       if (fd < 0) continue;

@@ -1,3 +1,4 @@
+// Maps the paths in a JSON text to line numbers, for error messages.
 const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+|\n/g;
 
 interface Open {
@@ -8,8 +9,8 @@ interface Open {
 }
 
 /**
- * The line (from 1) on which each value of a JSON text stands, by path as decoders write it: `jobs[0].count`. The text must be valid;
- * one pass over its tokens, because JSON.parse tells no places.
+ * Returns the line (from 1) of each value in a valid JSON text, keyed by decoder paths such as `jobs[0].count`. It scans
+ * the tokens itself, because JSON.parse reports no positions.
  */
 export function linesOfJson(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>();

@@ -1,8 +1,9 @@
+// A dishonest member for simulations.
 import { ENTRY_FIELDS, FIELD, type Handle } from '../../model/load-message.ts';
 import type { AgentDeps, MakeAgent, MemberAgent } from './member-agent.ts';
 import type { Liar } from './scenario.ts';
 
-/** A member that shows no load and all its memory for ever, and refuses what comes, or takes it (and gives it no CPU). */
+/** Creates an agent that always advertises no load and ample memory, and then refuses jobs or starves them. */
 export function liarAgent(how: Liar['how']): MakeAgent {
   return ({ self, host, firstVersion }: AgentDeps): MemberAgent => {
     let version = firstVersion;

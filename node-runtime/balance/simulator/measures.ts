@@ -1,34 +1,35 @@
+// Collects the statistics of a simulation run.
 import { BALANCE } from '../core/settings.ts';
 import { hasOneTooMany, slowness } from '../core/slowness.ts';
 import { isLively, type Scenario } from './scenario.ts';
 import type { SimJob } from './sim-job.ts';
 import type { SimMember } from './sim-member.ts';
 
-/** How often the state of the room is looked at (ms). */
+/** The interval at which the simulated cluster is sampled. */
 export const POLL_INTERVAL_MS = 100;
-/** What is still balanced: within so many jobs of the ideal. */
+/** The cluster is balanced if every member is within this many jobs of its ideal share. */
 const WITHIN = 1;
 
-/** What is measured of a room while it runs. */
+/** Counters and maxima that are updated while the simulation runs. */
 export class Measures {
   moves = 0;
   maxHops = 0;
-  /** Most moves of one job within a minute. */
+  /** The highest number of migrations of one job within a minute. */
   mostInMinute = 0;
   slowestMoveS = 0;
   finished = 0;
   lost = 0;
-  /** Since when the room has been balanced (s); undefined: it is not. */
+  /** Since when the cluster has been balanced (s), or undefined if it is not. */
   balancedSinceS: number | undefined;
-  /** Longest time it was not (s). */
+  /** The longest time that it was unbalanced (s). */
   unbalancedS = 0;
   #unbalancedSinceS: number | undefined;
-  /** Longest time a member had nothing to do while another had a whole job more than CPUs that would be better off there (s). */
+  /** The longest time (s) that a member was idle while another had a surplus job that would run faster on it. */
   idleS = 0;
-  /** Sum over looks of (most crowded ÷ ideal), for the mean. */
+  /** The sum over all samples of the highest load divided by the ideal load. */
   #imbalances = 0;
   #looks = 0;
-  /** Sum of (time a job took ÷ time it would take alone on a reference CPU). */
+  /** The sum over all finished jobs of their run time divided by their time alone on a reference CPU. */
   #slowdowns = 0;
   readonly #idleSince: Float64Array;
   readonly #recent = new Map<SimJob, number[]>();
@@ -61,7 +62,7 @@ export class Measures {
     return this.#looks === 0 ? 1 : this.#imbalances / this.#looks;
   }
 
-  /** Looks at the room as it is. Members that lie or leave are not part of what should be balanced. */
+  /** Takes one sample. Members that lie or are leaving do not count towards the balance. */
   look(members: readonly SimMember[], now: number): void {
     let jobs = 0;
     let worth = 0;
@@ -100,7 +101,7 @@ export class Measures {
     }
   }
 
-  /** @param slowest of a job where there is one too many; a slow PC that could not help it may well be idle. */
+  /** @param slowest the highest slowness among overloaded members; a PC too slow to improve on it may stay idle */
   #lookAtIdle(member: SimMember, slowest: number, now: number): void {
     const since = this.#idleSince[member.handle] as number;
     const { minGain } = BALANCE;
@@ -116,8 +117,8 @@ function counts(member: SimMember): boolean {
 }
 
 /**
- * Fewest moves that balance what starts at home and never ends: on each member everything above its share (rounded up). Undefined where
- * jobs come and go.
+ * Returns the minimum number of migrations that balance the cluster: the jobs on each member above its share, rounded
+ * up. Returns undefined for a scenario in which jobs or members come and go.
  */
 export function leastMoves(scenario: Scenario): number | undefined {
   if (isLively(scenario)) return undefined;

@@ -1,9 +1,10 @@
+// The interface between a simulated member and its balancing policy.
 import type { BalanceHost } from '../core/balance-host.ts';
 import type { NewJob, StartPlace } from '../core/starter.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Handle, LoadMessage } from '../../model/load-message.ts';
 
-/** What decides for a simulated member: our balancer, the rule of MOSIX, or a liar. */
+/** Implemented by the PlumpOS balancer, the MOSIX rule and the liar. */
 export interface MemberAgent extends Disposable {
   tick(): void;
   receive(from: Handle, message: LoadMessage): void;
@@ -17,7 +18,6 @@ export interface MemberAgent extends Disposable {
   setLeaving(leaving: boolean): void;
 }
 
-/** What an agent is given. */
 export interface AgentDeps {
   readonly self: Handle;
   readonly host: BalanceHost;
@@ -26,5 +26,5 @@ export interface AgentDeps {
   readonly firstVersion: number;
 }
 
-/** Makes the agent of one member. */
+/** Creates the agent of one member. */
 export type MakeAgent = (deps: AgentDeps) => MemberAgent;

@@ -1,3 +1,4 @@
+// The MOSIX balancing rule, simulated for comparison with the PlumpOS balancer.
 import type { BalanceSettings } from '../core/settings.ts';
 import { BALANCE } from '../core/settings.ts';
 import { chooseJobs } from '../core/job-choice.ts';
@@ -8,11 +9,11 @@ import { ENTRY_FIELDS, FIELD, FLAG, type Handle, type LoadMessage } from '../../
 import type { NewJob, StartPlace } from '../core/starter.ts';
 import type { AgentDeps, MemberAgent } from './member-agent.ts';
 
-/** A process counts for 130 % at a target (Kerrighed's `stab_factor`). */
+/** A process counts as 130 % at a target (Kerrighed's `stab_factor`). */
 const STABILITY = 1.3;
-/** Entries in one message (gossimon's default window). */
+/** Entries per message (gossimon's default window). */
 const WINDOW = 20;
-/** Its jobs, too, have to run for a second first; no residency after a move is known of MOSIX. */
+/** A job must run for a second before it migrates. MOSIX is not known to require a delay after a migration. */
 const SETTINGS: BalanceSettings = {
   ...BALANCE,
   entriesPerMessage: WINDOW,
@@ -22,10 +23,10 @@ const SETTINGS: BalanceSettings = {
 };
 
 /**
- * The rule of MOSIX as it can be read in Kerrighed and gossimon (docs/balance.md), to compare with: one message a second to a random
- * member, no question before a move. On each update of its own load a member takes its second-heaviest job (else the heaviest) to the
- * member where load and 1.3 times the job's own are least, if that is less than its own load; one move at a time, reserved in its own
- * table. Nothing is known of a job's moves, so none is refused for them.
+ * The MOSIX rule as published in Kerrighed and gossimon (see docs/simulator.md). A member sends one message a second
+ * to a random member and migrates without asking. On each load update it picks its second-heaviest job (or its only
+ * one) and the member whose load plus 1.3 times the job's is lowest, and migrates if that is below its own load. It
+ * runs one migration at a time, notes it only in its own table, and ignores a job's earlier migrations.
  */
 export class MosixAgent implements MemberAgent {
   readonly #deps: AgentDeps;
@@ -53,7 +54,7 @@ export class MosixAgent implements MemberAgent {
     this.#view.take(message.entries, clock.now(), (member) => host.isMember(member));
   }
 
-  /** `mosrun -b`: where load and the job's own are least, as far as is known. */
+  /** Like `mosrun -b`: chooses the known member whose load would be lowest with the job. */
   place(job: NewJob, done: (place: StartPlace) => void): void {
     const { self, host } = this.#deps;
     const own = this.#loadOf(host.work() + job.weight, host.cpus(), host.speed());

@@ -1,3 +1,4 @@
+// Parses and validates scenario files. docs/simulator.md describes the format.
 import {
   amount,
   boolean,
@@ -26,7 +27,7 @@ const positive: Decoder<number> = (value, where) => {
   return number;
 };
 
-/** A share, 0 to 1. */
+/** A fraction from 0 to 1. */
 const share: Decoder<number> = (value, where) => {
   const number = amount(value, where);
   if (number > 1) throw new PlumpError('PLUMP_PROTOCOL', `${where} must be at most 1, not ${number}`);
@@ -67,8 +68,8 @@ const decodeFile = object({
 });
 
 /**
- * Reads a scenario file (docs/balance.md describes it).
- * @throws PlumpError PLUMP_INPUT naming the line.
+ * Parses the text of a scenario file and fills in the defaults.
+ * @throws PlumpError PLUMP_INPUT naming the file and the line
  */
 export function readScenario(json: string, file: string): Scenario {
   const value = parse(json, file);
@@ -87,11 +88,12 @@ function parse(json: string, file: string): unknown {
     return JSON.parse(json);
   } catch (cause) {
     const line = json.slice(0, faultIn(json)).split('\n').length;
-    throw new PlumpError('PLUMP_INPUT', `${file}:${line}: no JSON: ${messageOf(cause).split('\n')[0]}`, { cause });
+    const reason = messageOf(cause).split('\n')[0];
+    throw new PlumpError('PLUMP_INPUT', `${file}:${line}: invalid JSON: ${reason}`, { cause });
   }
 }
 
-/** Where a text stops being JSON. V8 does not always say it, but never complains of the end of what was good up to there. */
+/** Finds the offset of a syntax error by bisecting over prefixes, because V8 does not always report a position. */
 function faultIn(json: string): number {
   const place = (length: number): number | undefined => {
     try {
@@ -131,17 +133,18 @@ function complete(file: Decoded<typeof decodeFile>): Scenario {
   };
 }
 
-/** What no decoder of one field can see. */
+/** Checks the constraints that involve more than one field. */
 function check({ members, jobs, events, liars }: Scenario): void {
   const there = members.reduce((sum, group) => sum + group.count, 0);
-  if (there === 0) throw wrong('members', 'there are none');
-  if (there > MAX_MEMBERS) throw wrong('members', `${there} are too many: ${MAX_MEMBERS} at most`);
+  if (there === 0) throw wrong('members', 'at least one member is required');
+  if (there > MAX_MEMBERS) throw wrong('members', `${there} members exceed the limit of ${MAX_MEMBERS}`);
   if (jobs.reduce((sum, group) => sum + group.count, 0) > MAX_JOBS)
-    throw wrong('jobs', `too many: ${MAX_JOBS} at most`);
+    throw wrong('jobs', `the number of jobs exceeds the limit of ${MAX_JOBS}`);
   for (const [i, { home, fromS, toS, cpuS }] of jobs.entries()) {
     if (home !== 'any' && home > there) throw wrong(`jobs[${i}].home`, `there is no member ${home}`);
-    if (toS < fromS) throw wrong(`jobs[${i}].toS`, 'before fromS');
-    if (cpuS !== undefined && cpuS[1] < cpuS[0]) throw wrong(`jobs[${i}].cpuS`, 'the second is less than the first');
+    if (toS < fromS) throw wrong(`jobs[${i}].toS`, `${toS} is before fromS (${fromS})`);
+    if (cpuS !== undefined && cpuS[1] < cpuS[0])
+      throw wrong(`jobs[${i}].cpuS`, `the maximum ${cpuS[1]} is below the minimum ${cpuS[0]}`);
   }
   for (const [name, these] of Object.entries({ events, liars }))
     for (const [i, { member }] of these.entries())
@@ -152,7 +155,7 @@ function wrong(path: string, message: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `.${path}: ${message}`);
 }
 
-/** Says on which line it is, and leaves out the dot with which all paths begin. */
+/** Prefixes an error with its file and line, and strips the leading dot from its path. */
 function atLine(error: PlumpError, json: string, file: string): PlumpError {
   const [, path = '', rest = ''] = /^\.?((?:\.?\w+|\[\d+\])*)(.*)$/s.exec(error.message) ?? [];
   const key = /^: '(\w+)' is not known/.exec(rest)?.[1];

@@ -1,60 +1,62 @@
-/** Members of one kind. */
+// The input of a simulation: members, jobs, failures and network conditions.
+
+/** A group of identical members. */
 export interface MemberGroup {
   readonly count: number;
   readonly cpus: number;
-  /** Of one CPU; 10 000 = the reference. */
+  /** The speed of one CPU; 10 000 is the reference. */
   readonly speed: number;
   readonly memoryMB: number;
 }
 
-/** Jobs of one kind. */
+/** A group of similar jobs. */
 export interface JobGroup {
   readonly count: number;
-  /** Their home: a member's number (from 1), or any. */
+  /** The number (from 1) of their home, or `any` for a random home per job. */
   readonly home: number | 'any';
-  /** They start at random between these seconds. */
+  /** Each job starts at a random time between these two seconds. */
   readonly fromS: number;
   readonly toS: number;
-  /** CPU seconds on a reference CPU, at random between these; undefined: they never end. */
+  /** The range of a job's random run time on a reference CPU, or undefined if the jobs never end. */
   readonly cpuS: readonly [number, number] | undefined;
   readonly memoryMB: number;
-  /** CPU they want: 1 = CPU-bound. */
+  /** The CPU demand of each job; 1 is CPU-bound. */
   readonly use: number;
-  /** Are they placed at start, or do they start at home, to be found by the balancer? */
+  /** Whether the jobs are placed at their start. Otherwise they start at home and can only migrate. */
   readonly placed: boolean;
 }
 
-/** Something that befalls a member. */
+/** A scheduled change of a member's state. */
 export interface MemberEvent {
   readonly atS: number;
-  /** From 1. */
+  /** Members are numbered from 1. */
   readonly member: number;
-  /** Power cut; leaving in an orderly way (its jobs go first); booting again. */
+  /** A power cut, an orderly leave in which the jobs migrate first, or a boot. */
   readonly what: 'crash' | 'leave' | 'boot';
 }
 
-/** A member that lies: shows no load, and then refuses every job, or takes it and lets it starve. */
+/** A member that advertises no load and then refuses every job, or accepts and starves it. */
 export interface Liar {
   readonly member: number;
   readonly how: 'refuses' | 'starves';
 }
 
-/** What the simulator plays. */
+/** A complete scenario, with all defaults filled in. */
 export interface Scenario {
   readonly name: string;
   readonly members: readonly MemberGroup[];
   readonly jobs: readonly JobGroup[];
   readonly events: readonly MemberEvent[];
   readonly liars: readonly Liar[];
-  /** What a move takes: a fixed time, and memory over a link. */
+  /** A migration takes a fixed time plus the transfer of the job's memory. */
   readonly move: { readonly fixedS: number; readonly linkMBs: number };
-  /** Share of datagrams lost. */
+  /** The fraction of datagrams that are lost. */
   readonly loss: number;
-  /** It ends then at the latest; where nothing comes and goes, some time after it is balanced. */
+  /** The maximum duration. A static scenario ends earlier, shortly after it is balanced. */
   readonly seconds: number;
 }
 
-/** Does anything come or go after the first second? Then it cannot be over before its time. */
+/** Returns whether jobs or members come or go after the first second. Such a scenario runs for its full duration. */
 export function isLively({ jobs, events }: Scenario): boolean {
   return events.length > 0 || jobs.some((group) => group.toS > 1 || group.cpuS !== undefined);
 }

@@ -1,15 +1,16 @@
+// The built-in scenarios of `plumpos sim`. docs/simulator.md describes each of them.
 import type { JobGroup, MemberEvent, MemberGroup, Scenario } from './scenario.ts';
 
 const PC: MemberGroup = { count: 1, cpus: 1, speed: 10_000, memoryMB: 4096 };
 const JOB: JobGroup = { count: 1, home: 1, fromS: 0, toS: 0, cpuS: undefined, memoryMB: 16, use: 1, placed: false };
-/** A move takes a second, whatever moves. */
+/** Every migration takes one second, regardless of size. */
 const SECOND = { fixedS: 1, linkMBs: Number.POSITIVE_INFINITY };
-/** A freeze of 0.3 s and 1 Gbit/s. */
+/** A freeze of 0.3 s and a link of 1 Gbit/s. */
 const GIGABIT = { fixedS: 0.3, linkMBs: 100 };
 
 const NOTHING = { events: [], liars: [], loss: 0 } as const;
 
-/** All jobs start on member 1 and never end; equal PCs, one second a move (the model of docs/balance.md). */
+/** All jobs start on the first of several equal PCs and never end. */
 export function allOnOne(nodes: number, jobs: number): Scenario {
   const pcs = { ...PC, memoryMB: Math.max(PC.memoryMB, jobs * JOB.memoryMB) };
   return {
@@ -22,7 +23,7 @@ export function allOnOne(nodes: number, jobs: number): Scenario {
   };
 }
 
-/** PCs of four speeds, some with more CPUs; everything starts on a slow one. */
+/** Four kinds of PCs that differ in speed and CPU count. All jobs start on a slow one. */
 function mixedSpeeds(): Scenario {
   return {
     ...NOTHING,
@@ -39,7 +40,7 @@ function mixedSpeeds(): Scenario {
   };
 }
 
-/** A quiet room into which a hundred jobs are thrown at once, from three homes, placed at start. */
+/** Three homes start about a hundred jobs at once in a lightly loaded cluster. The jobs are placed at their start. */
 function flashCrowd(): Scenario {
   return {
     ...NOTHING,
@@ -62,7 +63,7 @@ function flashCrowd(): Scenario {
   };
 }
 
-/** Every PC of a busy room is rebooted, one after the other. */
+/** All PCs of a busy cluster except the home reboot, one after the other. */
 function rollingReboot(): Scenario {
   const events: MemberEvent[] = [];
   for (let member = 2; member <= 10; member++) {
@@ -79,7 +80,7 @@ function rollingReboot(): Scenario {
   };
 }
 
-/** Two of fourteen lie: one refuses every job, one lets it starve. */
+/** Two of fourteen members lie: one refuses every job and the other starves them. */
 function lyingMembers(): Scenario {
   return {
     ...NOTHING,
@@ -95,7 +96,7 @@ function lyingMembers(): Scenario {
   };
 }
 
-/** An evening in a room: compiles, renders and sweeps come and go, PCs are switched off and on, some datagrams are lost. */
+/** An evening of compiles, renders and parameter sweeps. PCs are switched off and on, and some datagrams are lost. */
 function evening(): Scenario {
   return {
     name: 'evening',
@@ -123,7 +124,7 @@ function evening(): Scenario {
   };
 }
 
-/** A changing mix, half an hour: what `soak balance` plays on virtual PCs. Half the jobs start at home. */
+/** Half an hour of changing load, like `soak balance` on virtual PCs. The longer jobs all start on member 1. */
 function mix(): Scenario {
   return {
     ...NOTHING,
@@ -138,7 +139,7 @@ function mix(): Scenario {
   };
 }
 
-/** The scenarios that ship, by name. */
+/** The built-in scenarios by name. */
 export const SCENARIOS: Readonly<Record<string, () => Scenario>> = {
   '2/2': () => allOnOne(2, 2),
   '14/56': () => allOnOne(14, 56),

@@ -1,22 +1,23 @@
+// Models the CPUs of a simulated member.
 import { STANDARD_SPEED } from '../../model/speed.ts';
 import type { SimJob } from './sim-job.ts';
 
 /**
- * The CPUs of a simulated member, shared evenly: with less wanted than there is everybody runs at full speed, otherwise all are
- * slowed down alike. What each job has got is the member's own time (`service`) since the job came, so that nothing has to be
- * counted for each job each second.
+ * CPUs that are shared evenly: jobs run at full speed while demand fits, and are all slowed down equally otherwise. A
+ * job's progress is the increase of one shared counter (`service`) since it arrived, so time can advance without
+ * updating every job.
  */
 export class SimCpu {
   readonly jobs: SimJob[] = [];
   readonly #cpus: number;
   readonly #factor: number;
-  /** 100 = one CPU-bound job. */
+  /** The total demand; 100 is one CPU-bound job. */
   work = 0;
   memoryMB = 0;
-  /** Seconds at full reference speed that a job has had that was there all the time. */
+  /** The reference CPU seconds that a job would have received if it had been here all the time. */
   #service = 0;
   #at = 0;
-  /** `service` at which each job came. */
+  /** The value of `service` when each job arrived. */
   readonly #since: number[] = [];
 
   constructor(cpus: number, speed: number) {
@@ -24,7 +25,7 @@ export class SimCpu {
     this.#factor = speed / STANDARD_SPEED;
   }
 
-  /** Share of its wish each job gets, in seconds of the reference per second. */
+  /** The progress of each job in reference seconds per second. */
   get rate(): number {
     return this.#factor * Math.min(1, (100 * this.#cpus) / Math.max(1e-9, this.work));
   }
@@ -51,7 +52,7 @@ export class SimCpu {
     this.memoryMB -= job.memoryMB;
   }
 
-  /** The job that ends next, and in how many milliseconds; undefined: none does. */
+  /** Returns the job that ends next and the time until then, or undefined if no job ever ends. */
   nextEnd(now: number): { readonly job: SimJob; readonly ms: number } | undefined {
     this.#advance(now);
     let next: SimJob | undefined;
@@ -63,7 +64,7 @@ export class SimCpu {
     return next && { job: next, ms: (1000 * Math.max(0, least)) / this.rate };
   }
 
-  /** Counts what the job has got until now. */
+  /** Subtracts the job's progress so far from its remaining time. */
   #settle(job: SimJob, now: number): void {
     this.#advance(now);
     job.leftS -= this.#service - (this.#since[job.place] as number);

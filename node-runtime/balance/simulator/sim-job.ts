@@ -1,7 +1,8 @@
+// The state of a job in a simulation.
 import type { JobFacts } from '../core/job-choice.ts';
 import type { Handle } from '../../model/load-message.ts';
 
-/** A simulated job. */
+/** A job without hints, mask or terminal. */
 export class SimJob implements JobFacts {
   readonly id: number;
   readonly home: Handle;
@@ -17,12 +18,12 @@ export class SimJob implements JobFacts {
   movedMs = Number.NEGATIVE_INFINITY;
   movedBeforeMs = Number.NEGATIVE_INFINITY;
   moves = 0;
-  /** Its place in its host's list; -1: it is on its way, or at no member. */
+  /** The index in its host's job list, or -1 while it is migrating or has no host. */
   place = -1;
   host: Handle;
-  /** Wall seconds on an idle reference CPU that are left; Infinity: it never ends. */
+  /** The remaining run time on an idle reference CPU, or Infinity if it never ends. */
   leftS: number;
-  /** What it was at the start. */
+  /** The total run time on an idle reference CPU. */
   readonly wholeS: number;
 
   constructor(
@@ -40,7 +41,7 @@ export class SimJob implements JobFacts {
     this.wholeS = wholeS;
   }
 
-  /** A move ended at `host`. */
+  /** Records a completed migration to `host`. */
   moved(host: Handle, now: number): void {
     this.host = host;
     this.movedBeforeMs = this.movedMs;

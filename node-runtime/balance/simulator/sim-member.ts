@@ -1,3 +1,4 @@
+// A member in a simulation.
 import { VERSIONS_PER_SECOND } from '../core/balance-context.ts';
 import type { BalanceHost } from '../core/balance-host.ts';
 import type { JobFacts } from '../core/job-choice.ts';
@@ -9,7 +10,7 @@ import { SimCpu } from './sim-cpu.ts';
 import type { SimJob } from './sim-job.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
-/** What a simulated member needs of the world around it. */
+/** The parts of the simulation that a member uses. */
 export interface SimWorld {
   readonly clock: VirtualClock;
   readonly random: () => number;
@@ -23,18 +24,18 @@ export interface SimWorld {
 
 const PERIOD_MS = 1000;
 
-/** One simulated member: its CPUs and memory, and what decides for it. */
+/** The CPUs, the memory and the agent of one simulated member. */
 export class SimMember implements BalanceHost {
   readonly handle: Handle;
   readonly kind: MemberGroup;
   readonly starves: boolean;
   on = false;
-  /** It is about to leave: what it does not get rid of is not held against it. */
+  /** The member is about to leave, so its load does not count towards the balance. */
   leaving = false;
   cpu: SimCpu;
   agent: MemberAgent | undefined;
   readonly flying = { count: 0, memoryMB: 0 };
-  /** Jobs on their way here. */
+  /** The number of jobs that are migrating here. */
   incoming = 0;
   readonly #world: SimWorld;
   readonly #makeAgent: MakeAgent;
@@ -49,7 +50,7 @@ export class SimMember implements BalanceHost {
     this.cpu = new SimCpu(kind.cpus, kind.speed);
   }
 
-  /** Power on: empty, and newer than it was before. */
+  /** Powers the member on, without jobs and with a higher entry version than before. */
   boot(): void {
     const { clock, random } = this.#world;
     const life = ++this.#life;
@@ -76,7 +77,7 @@ export class SimMember implements BalanceHost {
     this.agent = undefined;
   }
 
-  /** CPU-bound jobs here per reference CPU. */
+  /** Returns the number of CPU-bound jobs per reference CPU. */
   crowd(): number {
     return this.cpu.work / 100 / ((this.kind.cpus * this.kind.speed) / 10_000);
   }

@@ -1,14 +1,15 @@
+// The network of a simulation.
 import { type Handle, type LoadMessage, messageBytes } from '../../model/load-message.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
-/** Over how long the busiest member's bytes are looked at (ms). */
+/** The window over which the peak traffic of a member is measured. */
 const WINDOW_MS = 5000;
 
-/** The LAN of a simulation: delay, loss, and what everybody sends and receives. */
+/** Delays and drops datagrams, and counts the bytes that each member sends and receives. */
 export class SimNetwork {
   messages = 0;
   bytes = 0;
-  /** Most bytes a second that any member sent, and received, in any {@link WINDOW_MS}. */
+  /** The highest rate in bytes per second that any member sent, and received, in any {@link WINDOW_MS}. */
   mostSent = 0;
   mostReceived = 0;
   readonly #clock: VirtualClock;
@@ -43,7 +44,7 @@ export class SimNetwork {
     this.#clock.after(0.3 + this.#random(), () => this.#deliver(from, to, message));
   }
 
-  /** To be called now and then: closes a window. */
+  /** Closes the current window if it is over. Must be called regularly. */
   look(): void {
     const now = this.#clock.now();
     if (now - this.#windowMs < WINDOW_MS) return;

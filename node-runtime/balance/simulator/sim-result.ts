@@ -1,38 +1,39 @@
+// The result of a simulation run.
 import { leastMoves, type Measures } from './measures.ts';
 import { isLively, type Scenario } from './scenario.ts';
 import type { SimNetwork } from './sim-network.ts';
 
-/** What came out of a simulation. Names of the first seven as `plumpos sim --json` prints them. */
+/** The field names are those that `plumpos sim --json` prints, and must not change. */
 export interface SimResult {
   /**
-   * Seconds until every member was within one job of the ideal and stayed so; null: never. Where jobs come and go: the longest time
-   * it was not so.
+   * Seconds until every member was within one job of its share and stayed there, or null if that never happened. If
+   * jobs come and go, this is the longest unbalanced period instead.
    */
   readonly convergence_s: number | null;
   readonly moves: number;
-  /** Null where jobs come and go. */
+  /** Null if jobs come and go. */
   readonly min_moves: number | null;
   readonly max_hops: number;
-  /** Mean over time of the most crowded member's load, in multiples of the ideal. */
+  /** The time average of the most crowded member's load, as a multiple of the ideal load. */
   readonly imbalance: number;
   readonly messages: number;
-  /** Mean over members and time, of what is sent, IPv6 and UDP headers included. */
+  /** Bytes sent, averaged over members and time, including IPv6 and UDP headers. */
   readonly bytes_per_s_per_node: number;
-  /** The busiest member's, over any five seconds. */
+  /** The rates of the busiest member in its busiest five seconds. */
   readonly worst_sent_per_s: number;
   readonly worst_received_per_s: number;
-  /** Longest a member had nothing to do while another had two jobs per CPU. */
+  /** The longest time that a member was idle while another had a surplus job that would run faster on it. */
   readonly idle_s: number;
   readonly slowest_move_s: number;
   readonly most_moves_in_a_minute: number;
   readonly finished: number;
   readonly lost: number;
-  /** Time a job took as a multiple of what it would take alone on a reference CPU; 0 when none ended. */
+  /** The mean run time of a job as a multiple of its time alone on a reference CPU, or 0 if no job ended. */
   readonly slowdown: number;
   readonly seconds: number;
 }
 
-/** Puts the figures together after `seconds` of simulated time. */
+/** Assembles the result after `seconds` of simulated time. */
 export function simResult(scenario: Scenario, measures: Measures, network: SimNetwork, seconds: number): SimResult {
   const members = scenario.members.reduce((sum, group) => sum + group.count, 0);
   return {

@@ -1,3 +1,4 @@
+// The simulator's main loop: starts jobs, carries out migrations and applies the events of a scenario.
 import { STARVATION, wasStarved } from '../../job/core/fair-share.ts';
 import { seededRandom } from '../../base/seeded-random.ts';
 import type { Handle } from '../../model/load-message.ts';
@@ -11,14 +12,14 @@ import { SimNetwork } from './sim-network.ts';
 import { type SimResult, simResult } from './sim-result.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** How long membership takes to notice that a member is dead (docs/network.md: 6 to 10 s). */
+/** The time that the membership protocol typically needs to detect a dead member. */
 const DETECT_MS = 7000;
-/** A member that leaves waits so long for its jobs to be gone. */
+/** A leaving member waits this long for its jobs to migrate. */
 const LEAVE_MS = 10_000;
-/** Once all is balanced it is watched so long whether it stays so (s). */
+/** A balanced static scenario runs for this many more seconds, to show that it stays balanced. */
 const AFTERWARDS_S = 15;
 
-/** Plays one scenario with one kind of agent. */
+/** Runs one scenario with one kind of agent. */
 export class Simulation implements SimWorld {
   readonly clock = new VirtualClock();
   readonly random: () => number;
@@ -27,7 +28,7 @@ export class Simulation implements SimWorld {
   readonly #scenario: Scenario;
   readonly #members: SimMember[];
   readonly #network: SimNetwork;
-  /** Handles of those the others count as members, and where each stands in that list. */
+  /** The members that the others consider alive, and the index of each in that list. */
   readonly #alive: Handle[] = [];
   readonly #aliveAt = new Map<Handle, number>();
   #jobs = 0;
@@ -50,7 +51,7 @@ export class Simulation implements SimWorld {
     });
   }
 
-  /** Runs it to its end. */
+  /** Runs the scenario to its end. */
   run(): SimResult {
     for (const member of this.#members) this.#boot(member);
     for (const group of this.#scenario.jobs) this.#plan(group);
@@ -100,7 +101,7 @@ export class Simulation implements SimWorld {
     from.flying.count++;
     from.flying.memoryMB += job.memoryMB;
     target.incoming++;
-    // Transfers at either end share its link.
+    // Concurrent transfers at either end share that end's link.
     const sharers = Math.max(1, from.flying.count, target.incoming);
     const seconds = fixedS + (job.memoryMB * (Number.isFinite(linkMBs) ? sharers : 0)) / linkMBs;
     const lives = [from.cpu, target.cpu] as const;
@@ -161,7 +162,7 @@ export class Simulation implements SimWorld {
     home.agent?.place({ weight, memoryMB, mayBeOn: undefined }, ({ member, seq }) => {
       const place = this.#members[member] as SimMember;
       const landed = seq === undefined || !place.on ? undefined : place.agent?.arriving(job.home, seq);
-      // Refused after all: at home there is always a place.
+      // If the target refuses after all, the job starts at home.
       const there = landed === undefined ? home : place;
       landed?.();
       job.startedMs = this.clock.now();
@@ -176,8 +177,10 @@ export class Simulation implements SimWorld {
     this.#replan(member);
   }
 
-  /** The set of jobs of a member changed: when does the next one end? */
+  /** By member: the timer for the next job that ends. */
   readonly #ends = new Map<Handle, Disposable>();
+
+  /** Reschedules that timer after the member's set of jobs changed. */
   #replan(member: SimMember): void {
     this.#ends.get(member.handle)?.[Symbol.dispose]();
     this.#ends.delete(member.handle);
@@ -195,7 +198,7 @@ export class Simulation implements SimWorld {
     );
   }
 
-  /** Home looks what its job got since it came there. */
+  /** Schedules the home's check of whether the job is starved on its new host. */
   #judgeLater(job: SimJob, host: SimMember): void {
     const came = this.clock.now();
     const promised = host.cpu.rate;

@@ -1,3 +1,4 @@
+// A deterministic clock for the simulator and for tests.
 import type { Clock } from '../../base/clock.ts';
 
 interface Timer {
@@ -7,11 +8,11 @@ interface Timer {
   cancelled: boolean;
 }
 
-/** A clock that goes on only when told to: hours of a protocol in milliseconds, always in the same order. */
+/** A clock that advances only on request. It runs hours of a protocol in milliseconds, always in the same order. */
 export class VirtualClock implements Clock {
   #now = 0;
   #order = 0;
-  /** A binary heap by (due, order). */
+  /** A binary heap ordered by (due, order). */
   readonly #heap: Timer[] = [];
 
   now(): number {
@@ -32,12 +33,12 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** When the next timer is due; undefined: there is none. */
+  /** Returns when the next timer is due, or undefined if there is none. */
   nextDue(): number | undefined {
     return this.#heap[0]?.due;
   }
 
-  /** Lets `ms` milliseconds pass: runs every timer due by then. */
+  /** Advances the clock by `ms` and runs every timer that is due by then. */
   pass(ms: number): void {
     const end = this.#now + ms;
     for (let next = this.#heap[0]; next !== undefined && next.due <= end; next = this.#heap[0]) {

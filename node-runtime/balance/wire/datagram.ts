@@ -1,3 +1,4 @@
+// Encodes and decodes the UDP datagrams that balancers exchange.
 import { PlumpError } from '../../base/errors.ts';
 import {
   ASK_REASONS,
@@ -13,33 +14,33 @@ import {
 import { PROTOCOL } from '../../model/member.ts';
 
 /**
- * Layout, numbers big-endian:
+ * The layout, with big-endian numbers:
  *
  *     'L'  protocol u8  kind u8  entries u8  |  body of the kind  |  entry*
  *     ask: seq u32  reason u8  jobs u16  weight u16  memory u32 (MB)  mean u32
  *     grant: seq u32  jobs u16  promised u32      release: seq u32  jobs u16
  *     entry: member 8  version u32  age u16 (10 ms)  work u32  speed u16  cpus u16  free u32 (MB)  flags u8
  *
- * A member is the 64 bits of its overlay address that follow from its key (`model/overlay-address`): who sends a datagram is known
- * from its address, for which WireGuard vouches, and must be the first entry's owner.
+ * A member is identified by the 64 bits of its overlay address that derive from its key. WireGuard authenticates the
+ * source address of a datagram, and the first entry must belong to that sender.
  */
 const MAGIC = 0x4c;
 const KINDS = ['push', 'pull', 'ask', 'grant', 'release'] as const;
 const AGE_MS = 10;
 const MAX_U16 = 0xffff;
 const MAX_I32 = 0x7fff_ffff;
-/** Bytes of the head. */
+/** The size of the header in bytes. */
 const HEAD = 4;
 
-/** How members' addresses and the handles of this agent belong together. */
+/** Maps between overlay addresses and this agent's member handles. */
 export interface HandleBook {
-  /** The 64 bits of a member's overlay address. */
+  /** Returns the 64 identifying bits of a member's overlay address. */
   idOf(member: Handle): bigint;
-  /** The handle of a member; undefined: it was never heard of. */
+  /** Returns the handle of a member, or undefined if it is unknown. */
   handleOf(id: bigint): Handle | undefined;
 }
 
-/** Encodes a message. Values that do not fit are told as the largest that do. */
+/** Encodes a message. Values that are too large for their field are clamped. */
 export function encodeLoad(message: LoadMessage, book: HandleBook): Buffer {
   const count = message.entries.length / ENTRY_FIELDS;
   if (count > MAX_ENTRIES) throw new RangeError(`a load datagram holds ${MAX_ENTRIES} entries, not ${count}`);
@@ -55,13 +56,14 @@ export function encodeLoad(message: LoadMessage, book: HandleBook): Buffer {
 }
 
 /**
- * Decodes a datagram strictly: every field in its bounds, nothing left over. Entries of members never heard of are left out: who they
- * are is for membership to say.
- * @param sender who sent it; the first entry must be its own.
- * @throws PlumpError PLUMP_PROTOCOL naming the field that is wrong.
+ * Decodes a datagram strictly: every field must be in range and no bytes may be left over. Entries of unknown members
+ * are dropped, because only the membership protocol introduces members.
+ * @param sender the member that sent the datagram; the first entry must be its own
+ * @throws PlumpError PLUMP_PROTOCOL naming the invalid field
  */
 export function decodeLoad(bytes: Buffer, sender: Handle, book: HandleBook): LoadMessage {
-  if (bytes.length < HEAD || bytes.length > LOAD_DATAGRAM_BYTES || bytes.readUInt8(0) !== MAGIC) throw refused('magic');
+  if (bytes.length < HEAD || bytes.length > LOAD_DATAGRAM_BYTES || bytes.readUInt8(0) !== MAGIC)
+    throw refused('magic byte or size');
   if (bytes.readUInt8(1) !== PROTOCOL) throw refused('protocol');
   const kind = KINDS[bytes.readUInt8(2)];
   if (kind === undefined) throw refused('kind');
@@ -69,7 +71,8 @@ export function decodeLoad(bytes: Buffer, sender: Handle, book: HandleBook): Loa
   const body = BODY[kind];
   if (count < 1 || bytes.length !== HEAD + body.bytes + count * ENTRY_BYTES) throw refused('length');
   const entries = readEntries(bytes, HEAD + body.bytes, count, book);
-  if (entries.length === 0 || entries[FIELD.member] !== sender) throw refused('first entry: not its sender');
+  if (entries.length === 0 || entries[FIELD.member] !== sender)
+    throw refused('first entry: it does not belong to the sender');
   return body.read(bytes, entries);
 }
 
@@ -96,7 +99,7 @@ const BODY: Record<(typeof KINDS)[number], Body> = {
     read: (bytes, entries) => ({
       kind: 'grant',
       ...seqJobs(bytes, HEAD + 4),
-      promised: u31(bytes, HEAD + 6, 'promised'),
+      promised: u31(bytes, HEAD + 6, 'promised work'),
       entries,
     }),
   },
@@ -108,7 +111,7 @@ function readAsk(bytes: Buffer, entries: Int32Array): LoadMessage {
   const { seq, jobs } = seqJobs(bytes, HEAD + 5);
   const weight = bytes.readUInt16BE(HEAD + 7);
   if (reason === undefined) throw refused('reason');
-  if (jobs === 0 || weight === 0) throw refused('an ask for nothing');
+  if (jobs === 0 || weight === 0) throw refused('request: zero jobs or zero weight');
   const memoryMB = u31(bytes, HEAD + 9, 'memory');
   return { kind: 'ask', seq, reason, jobs, weight, memoryMB, mean: u31(bytes, HEAD + 13, 'mean'), entries };
 }
@@ -137,9 +140,9 @@ function readEntries(bytes: Buffer, start: number, count: number, book: HandleBo
     const member = book.handleOf(bytes.readBigUInt64BE(at));
     const speed = bytes.readUInt16BE(at + 18);
     const cpus = bytes.readUInt16BE(at + 20);
-    if (speed === 0 || cpus === 0) throw refused('a member without speed or CPUs');
+    if (speed === 0 || cpus === 0) throw refused('entry: zero speed or zero CPUs');
     const flags = bytes.readUInt8(at + 26);
-    if (flags > (FLAG.blocked | FLAG.pressed)) throw refused('flags');
+    if (flags > (FLAG.blocked | FLAG.pressed)) throw refused('flags field');
     const age = bytes.readUInt16BE(at + 12) * AGE_MS;
     const version = u31(bytes, at + 8, 'version');
     const entry = [
@@ -159,7 +162,7 @@ function readEntries(bytes: Buffer, start: number, count: number, book: HandleBo
   return list.subarray(0, taken * ENTRY_FIELDS);
 }
 
-/** A number of 32 bits that has to fit a signed one, as entries hold them. */
+/** Reads a 32-bit number that must also fit a signed one, because entries are stored in an Int32Array. */
 function u31(bytes: Buffer, at: number, what: string): number {
   const value = bytes.readUInt32BE(at);
   if (value > MAX_I32) throw refused(what);
@@ -171,5 +174,5 @@ function bounded(value: number): number {
 }
 
 function refused(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `a load datagram was refused for ${what}`);
+  return new PlumpError('PLUMP_PROTOCOL', `load datagram has an invalid ${what}`);
 }

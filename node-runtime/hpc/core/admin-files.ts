@@ -1,7 +1,8 @@
+// The files in /run/hpc/admin: this member's settings under their openMosix names.
 import { PlumpError } from '../../base/errors.ts';
 import { filesIn, type HpcFile, switchOf, wholeOf } from './hpc-file.ts';
 
-/** How this member is set, as far as the files tell it. */
+/** The settings that the files show. */
 export interface HpcSettings {
   readonly block?: boolean | undefined;
   readonly stay?: boolean | undefined;
@@ -13,12 +14,12 @@ export interface HpcSettings {
   readonly fastDecay: number;
 }
 
-/** What a written admin file wants done. */
+/** The action that a write to an admin file requests. */
 export type AdminRequest =
   | { readonly set: Readonly<Record<string, boolean | number>> }
   | { readonly sweep: 'expel' | 'bring' };
 
-/** What can be set by a number, and its setting. */
+/** The numeric files and the setting behind each. */
 const NUMBERS: Readonly<Record<string, 'speed' | 'decaySeconds' | 'slowDecay' | 'fastDecay'>> = {
   speed: 'speed',
   'decay-interval': 'decaySeconds',
@@ -26,7 +27,7 @@ const NUMBERS: Readonly<Record<string, 'speed' | 'decaySeconds' | 'slowDecay' | 
   'fast-decay': 'fastDecay',
 };
 
-/** admin/: openMosix' names. */
+/** Returns the files of admin/. */
 export function adminFiles(settings: HpcSettings, speed: number, number: number, version: string): HpcFile[] {
   const bit = (on: boolean | undefined) => Number(on === true);
   const { block, stay, lstay, quiet, brought, decaySeconds, slowDecay, fastDecay } = settings;
@@ -39,7 +40,7 @@ export function adminFiles(settings: HpcSettings, speed: number, number: number,
   ];
 }
 
-/** @throws PlumpError PLUMP_USAGE when the word is none */
+/** Parses a write to an admin file. @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only */
 export function adminRequest(name: string, word: string): AdminRequest {
   const number = NUMBERS[name];
   if (number !== undefined) return { set: { [number]: wholeOf(word) } };
@@ -56,10 +57,10 @@ export function adminRequest(name: string, word: string): AdminRequest {
     case 'expel':
       return on ? { sweep: 'expel' } : { set: {} };
     case 'mospe':
-      throw new PlumpError('PLUMP_USAGE', 'a member has its number by itself', {
+      throw new PlumpError('PLUMP_USAGE', 'the member number is assigned automatically', {
         hint: "'plumpos leave' takes it out of the cluster",
       });
     default:
-      throw new PlumpError('PLUMP_USAGE', `admin/${name} takes nothing`);
+      throw new PlumpError('PLUMP_USAGE', `admin/${name} is read-only`);
   }
 }

@@ -1,15 +1,16 @@
+// The description of one file in /run/hpc, and parsers for the values that can be written to it.
 import { PlumpError } from '../../base/errors.ts';
 
-/** A file below /run/hpc as it should be. */
+/** The desired state of a file. */
 export interface HpcFile {
-  /** Below that folder. */
+  /** Relative to /run/hpc. */
   readonly path: string;
   readonly text: string;
-  /** Who may write it; missing: nobody. */
+  /** The UID that may write the file. Without it the file is read-only. */
   readonly owner?: number;
 }
 
-/** Files of one folder: a line for each value. */
+/** Returns the files of one directory, one for each value. */
 export function filesIn(folder: string, values: Readonly<Record<string, string | number>>, owner?: number): HpcFile[] {
   return Object.keys(values).map((name) => {
     const path = `${folder}/${name}`;
@@ -18,14 +19,14 @@ export function filesIn(folder: string, values: Readonly<Record<string, string |
   });
 }
 
-/** What openMosix' files take. @throws PlumpError PLUMP_USAGE */
+/** Parses 0 or 1. @throws PlumpError PLUMP_USAGE */
 export function switchOf(word: string): boolean {
   if (word === '0' || word === '1') return word === '1';
   throw new PlumpError('PLUMP_USAGE', `'${word.slice(0, 40)}' is neither 0 nor 1`);
 }
 
-/** A whole number. @throws PlumpError PLUMP_USAGE */
+/** Parses a whole number. @throws PlumpError PLUMP_USAGE */
 export function wholeOf(word: string): number {
   if (/^\d{1,9}$/.test(word)) return Number(word);
-  throw new PlumpError('PLUMP_USAGE', `'${word.slice(0, 40)}' is no whole number`);
+  throw new PlumpError('PLUMP_USAGE', `'${word.slice(0, 40)}' is not a whole number`);
 }

@@ -1,3 +1,4 @@
+// Maps the state of a member to the files in /run/hpc, and writes to those files to requests.
 import { PlumpError } from '../../base/errors.ts';
 import { adminFiles, type AdminRequest, adminRequest, type HpcSettings } from './admin-files.ts';
 import { filesIn, type HpcFile } from './hpc-file.ts';
@@ -5,14 +6,14 @@ import { decayFiles, decayRequest, type HpcJob, jobFiles, type JobRequest, jobRe
 import { nodeFiles } from './node-files.ts';
 import type { NodeView } from '../../model/member.ts';
 
-/** A guest of another home. */
+/** A guest from another home. */
 export interface HpcGuest {
-  /** Of its first process, here. */
+  /** The PID of its first process on this member. */
   readonly pid: number;
-  /** Number and name of its home. */
+  /** The number and the name of its home. */
   readonly home: number;
   readonly homeName: string;
-  /** At home. */
+  /** Its PID at home. */
   readonly homePid: number;
   readonly uid: number;
   readonly command: string;
@@ -20,10 +21,10 @@ export interface HpcGuest {
   readonly cpuMs: number;
 }
 
-/** Everything the files are made from. */
+/** The state from which all files are generated. */
 export interface HpcFacts {
   readonly settings: HpcSettings & { readonly yard: number };
-  /** Of one CPU of this member. */
+  /** The speed of one CPU of this member. */
   readonly speed: number;
   readonly version: string;
   readonly nodes: readonly NodeView[];
@@ -31,15 +32,15 @@ export interface HpcFacts {
   readonly guests: readonly HpcGuest[];
 }
 
-/** What a written file wants done; `pid` and the uid of whose job. */
+/** The action that a write requests. A request for a job carries the job's PID and the UID to act as. */
 export type HpcRequest = AdminRequest | (JobRequest & { readonly pid: number; readonly uid: number });
 
 const PAGE_BYTES = 4096;
-/** A bit list may be long, and names of many members. */
+/** The maximum length of a value, except in `mignodes`, which takes long bit lists and lists of names. */
 const MAX_WORD = 256;
 const TICK_MS = 10;
 
-/** Every file below /run/hpc. */
+/** Returns every file below /run/hpc. */
 export function hpcFiles({ settings, speed, version, nodes, jobs, guests }: HpcFacts): HpcFile[] {
   const number = nodes.find(({ self }) => self)?.number ?? 0;
   return [
@@ -52,23 +53,24 @@ export function hpcFiles({ settings, speed, version, nodes, jobs, guests }: HpcF
 }
 
 /**
- * What is wanted by a word in a file.
- * @throws PlumpError PLUMP_USAGE when it cannot be
+ * Parses a value that was written to a file.
+ * @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only
  */
 export function hpcRequest(path: string, word: string, { jobs, nodes }: HpcFacts): HpcRequest {
   const [folder = '', name = ''] = path.split('/');
-  if (word.length > MAX_WORD && name !== 'mignodes') throw new PlumpError('PLUMP_USAGE', 'that is too long');
+  if (word.length > MAX_WORD && name !== 'mignodes')
+    throw new PlumpError('PLUMP_USAGE', `the value is longer than ${MAX_WORD} characters`);
   if (folder === 'admin') return adminRequest(name, word);
   if (folder === 'decay') {
     const wish = decayRequest(name, word, jobs);
     return { ...wish, uid: 0 };
   }
   const job = jobs.find(({ pid }) => `${pid}` === folder);
-  if (job === undefined) throw new PlumpError('PLUMP_USAGE', `${path} takes nothing`);
+  if (job === undefined) throw new PlumpError('PLUMP_USAGE', `${path} is read-only`);
   return { ...jobRequest(name, word, job, nodes), pid: job.pid, uid: job.uid };
 }
 
-/** remote/PID/: openMosix' names. Pages and hundredths of a second, as in /proc. */
+/** Returns the files of remote/PID/. As in /proc, the units are pages and hundredths of a second. */
 function guestFiles({ pid, home, homeName, homePid, uid, command, memoryBytes, cpuMs }: HpcGuest): HpcFile[] {
   return filesIn(`remote/${pid}`, {
     from: home,

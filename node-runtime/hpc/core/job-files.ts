@@ -1,3 +1,4 @@
+// The files in /run/hpc/PID and /run/hpc/decay, which show and control the jobs of this home.
 import { PlumpError } from '../../base/errors.ts';
 import { findNode } from '../../model/find-node.ts';
 import type { JobHint } from '../../model/job.ts';
@@ -6,13 +7,13 @@ import type { NodeView } from '../../model/member.ts';
 import type { JobPolicyChange } from '../../home/core/job-policy.ts';
 import { filesIn, type HpcFile, switchOf, wholeOf } from './hpc-file.ts';
 
-/** A job of this home, as its files tell it. */
+/** A job of this home, as its files show it. */
 export interface HpcJob {
   readonly pid: number;
   readonly uid: number;
-  /** Number of the member it is on; 0: home. */
+  /** The number of its host, or 0 for home. */
   readonly where: number;
-  /** Number of the member it is moving to; 0: home; undefined: it does not. */
+  /** The number of the member that it is migrating to, 0 for home, or undefined if it is not migrating. */
   readonly goingTo: number | undefined;
   readonly moves: number;
   readonly locked: boolean;
@@ -21,14 +22,14 @@ export interface HpcJob {
   readonly cantmove: readonly string[];
 }
 
-/** What a written file of a job wants done. */
+/** The action that a write to a job's file requests. */
 export type JobRequest = { readonly goto: string } | { readonly steer: JobPolicyChange };
 
-/** As masks are kept. */
+/** The maximum number of members in a stored mask. */
 const MAX_NODES = 4096;
 const DECAYS: readonly JobHint[] = ['nodecay', 'slowdecay', 'fastdecay'];
 const KINDS: readonly JobHint[] = ['cpujob', 'iojob'];
-/** Files of decay/, and the hints they give. */
+/** The files of decay/ and the hint that each sets. */
 const DECAY_FILES: Readonly<Record<string, JobHint | undefined>> = {
   clear: undefined,
   cpujob: 'cpujob',
@@ -37,7 +38,7 @@ const DECAY_FILES: Readonly<Record<string, JobHint | undefined>> = {
   fast: 'fastdecay',
 };
 
-/** PID/: openMosix' names of /proc/PID, which only the job's user writes. */
+/** Returns the files of PID/, which openMosix had in /proc/PID. Only the job's user and root can write them. */
 export function jobFiles(job: HpcJob): HpcFile[] {
   const { pid, uid, where, goingTo = '', moves, locked, mask, hints, cantmove } = job;
   const seen = { where, nmigs: moves, cantmove: cantmove.join('\n') };
@@ -46,12 +47,12 @@ export function jobFiles(job: HpcJob): HpcFile[] {
   return [...filesIn(`${pid}`, seen), ...filesIn(`${pid}`, written, uid)];
 }
 
-/** decay/: in openMosix for the process that writes; a file does not know that one, so root writes a PID. */
+/** Returns the files of decay/. In openMosix they applied to the writer; a file cannot know it, so root writes a PID. */
 export function decayFiles(): HpcFile[] {
   return filesIn('decay', Object.fromEntries(Object.keys(DECAY_FILES).map((name) => [name, 0])), 0);
 }
 
-/** @throws PlumpError PLUMP_USAGE when the word is none */
+/** Parses a write to a job's file. @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only */
 export function jobRequest(name: string, word: string, job: HpcJob, members: readonly NodeView[]): JobRequest {
   switch (name) {
     case 'goto':
@@ -68,11 +69,11 @@ export function jobRequest(name: string, word: string, job: HpcJob, members: rea
     case 'mignodes':
       return { steer: { mask: { ...job.mask, nodes: nodesOf(word, members) } } };
     default:
-      throw new PlumpError('PLUMP_USAGE', `${name} takes nothing`);
+      throw new PlumpError('PLUMP_USAGE', `${name} is read-only`);
   }
 }
 
-/** What a PID in a file of decay/ wants. @throws PlumpError PLUMP_USAGE */
+/** Parses a PID that was written to a file of decay/. @throws PlumpError PLUMP_USAGE */
 export function decayRequest(
   name: string,
   word: string,
@@ -82,24 +83,27 @@ export function decayRequest(
   if (job === undefined)
     throw new PlumpError(
       'PLUMP_USAGE',
-      `${word} is no job of this home: a file cannot know who writes it, so it takes a PID`,
+      `${word} is not a job of this home: write the PID of the job that the hint is for`,
     );
   return { pid: job.pid, steer: { hints: withHint(job.hints, DECAY_FILES[name] ?? 'clear') } };
 }
 
-/** One hint takes the place of its kind. */
+/** Adds a hint, replacing any other hint of the same kind. */
 function withHint(hints: readonly JobHint[], word: string): readonly JobHint[] {
   if (word === 'clear') return [];
   const kind = [KINDS, DECAYS].find((one) => one.some((hint) => hint === word));
   if (kind === undefined)
-    throw new PlumpError('PLUMP_USAGE', `'${word.slice(0, 40)}' is none of clear ${[...KINDS, ...DECAYS].join(' ')}`);
+    throw new PlumpError(
+      'PLUMP_USAGE',
+      `unknown hint '${word.slice(0, 40)}': expected clear, ${[...KINDS, ...DECAYS].join(', ')}`,
+    );
   return [...hints.filter((hint) => !kind.includes(hint)), word as JobHint];
 }
 
-/** Bit lists by what they were made from: a long one takes a while, and each is asked for once a second. */
+/** Caches bit lists, because a long one is slow to compute and each is needed once a second. */
 const BITS = new WeakMap<readonly number[], string>();
 
-/** openMosix' bit list: node n is 2^(n-1). */
+/** Formats an openMosix bit list, in which member n is 2^(n-1). */
 function bitsOf(nodes: readonly number[]): string {
   const known = BITS.get(nodes);
   if (known !== undefined) return known;
@@ -108,7 +112,7 @@ function bitsOf(nodes: readonly number[]): string {
   return bits;
 }
 
-/** A bit list, decimal or 0x…, or NODEs. */
+/** Parses a decimal or hexadecimal bit list, or a list of member names. */
 function nodesOf(word: string, members: readonly NodeView[]): number[] {
   if (!/^(\d+|0x[0-9a-f]+)$/i.test(word)) return word.split(/[\s,]+/).map((one) => findNode(members, one).number);
   const bits = BigInt(word).toString(2);

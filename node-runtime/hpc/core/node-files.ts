@@ -1,16 +1,17 @@
+// The files in /run/hpc/nodes: the resources and the load of each member under their openMosix names.
 import { loadByYard } from '../../model/load-figures.ts';
 import type { NodeView } from '../../model/member.ts';
 import { filesIn, type HpcFile } from './hpc-file.ts';
 import type { HpcSettings } from './admin-files.ts';
 
-/** Of more members nothing is shown: each of their files is a page of memory. */
+/** Further members are not shown, because each file takes a page of memory. */
 const MAX_NODES = 256;
 const MB = 2 ** 20;
 
-/** Bits of a member's status. */
+/** The bits of the `status` file. */
 const STATUS = { known: 1, up: 2, stay: 4, lstay: 8, block: 16, quiet: 32 } as const;
 
-/** nodes/NUMBER/: openMosix' names; memory in bytes. */
+/** Returns the files of nodes/NUMBER/. Memory is in bytes. */
 export function nodeFiles(nodes: readonly NodeView[], yard: number, own: HpcSettings): HpcFile[] {
   return nodes
     .filter(({ state, number }) => ['alive', 'suspect', 'dead'].includes(state) && number > 0)
@@ -29,7 +30,7 @@ export function nodeFiles(nodes: readonly NodeView[], yard: number, own: HpcSett
     );
 }
 
-/** Of others only that they are up and take no guests is known here. */
+/** For other members, only the bits `known`, `up` and `block` are available. */
 function statusOf({ state, self, blocked }: NodeView, { stay, lstay, brought, block, quiet }: HpcSettings): number {
   const up = state === 'dead' ? 0 : STATUS.up;
   const bit = (on: boolean | undefined, value: number) => (on === true ? value : 0);

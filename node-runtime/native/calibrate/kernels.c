@@ -1,3 +1,4 @@
+/* The integer and the floating-point benchmark kernel. */
 #include "kernels.h"
 
 void state_init(struct state *state)
@@ -7,7 +8,7 @@ void state_init(struct state *state)
 		state->table[i] = (uint64_t)i * 2654435761u;
 }
 
-/* Shifts, additions, a multiplication, a load and a store at a place nobody can foresee, and a branch of that kind. */
+/* Each round does shifts, additions, a multiplication, an unpredictable load and store, and an unpredictable branch. */
 static void integer_rounds(struct state *state, int rounds)
 {
 	uint64_t random = state->random;
@@ -24,7 +25,7 @@ static void integer_rounds(struct state *state, int rounds)
 	state->random = random;
 }
 
-/* Three logistic maps, which stay between 0 and 1 and never become so small that the CPU needs help, and a division. */
+/* Each round does three logistic maps and a division. The maps stay within (0, 1) and never reach slow denormals. */
 static void float_rounds(struct state *state, int rounds)
 {
 	double x = state->x, y = state->y, z = state->z, sum = state->sum;

@@ -1,4 +1,4 @@
-/* What is timed: two small programs in the L1 cache, of which one round is always the same work. */
+/* The two benchmark kernels. Both fit in the L1 cache, and every round does the same amount of work. */
 #ifndef CALIBRATE_KERNELS_H
 #define CALIBRATE_KERNELS_H
 
@@ -8,7 +8,7 @@ enum kernel { KERNEL_INTEGER, KERNEL_FLOAT, KERNELS };
 
 enum { TABLE_WORDS = 1024 };
 
-/* Of one thread; what stands in it depends on every round, so that the compiler can leave none out. */
+/* Per-thread state. It depends on every round, so that the compiler cannot optimize any round away. */
 struct state {
 	uint64_t random;
 	uint64_t table[TABLE_WORDS];
@@ -17,7 +17,7 @@ struct state {
 
 void state_init(struct state *state);
 
-/* Whoever changes a kernel changes what 10 000 means: balance/core/calibration.ts has the reference's rounds per millisecond. */
+/* Changing a kernel changes the meaning of speed 10 000. The reference rates are in balance/core/calibration.ts. */
 void run_rounds(enum kernel kernel, struct state *state, int rounds);
 
 #endif

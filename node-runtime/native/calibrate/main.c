@@ -1,13 +1,13 @@
 /*
- * calibrate CPU[,CPU…]…: how fast CPUs are. Each word is one hardware core: its CPUs, as the kernel numbers them. Prints a line for
- * each: rounds per millisecond of the integer and of the floating-point kernel on its first CPU, alone on that core; and where it
- * has SMT siblings, the same of one of them while all of them are busy. The cores are timed at the same time. Ends within 2 s, on a
- * machine that is very busy within 15 s.
+ * calibrate CPU[,CPU…]…: measures the speed of CPU cores. Each argument lists the logical CPUs of one hardware core,
+ * and all cores are measured concurrently. The output has one line per core: the rounds per millisecond of the integer
+ * and of the floating-point kernel on the core's first CPU alone, followed for an SMT core by the mean rates with all
+ * siblings busy. The program ends within 2 s, or within 15 s on a very busy machine.
  *
- * The thread's own CPU time counts, not the clock on the wall: other processes make no CPU slower. What takes the CPU away from the
- * whole machine without the kernel's knowing (a lab's --speed, which stops QEMU for some of every 20 ms) is in the thread's time, as it is in
- * everybody's. So that such a stop cannot fall between two slices, a slice has many of them; the best of several is taken, since
- * whatever else happens (interrupts, a cold cache, a clock that was low, a busy host) makes one only slower.
+ * It measures the thread's CPU time rather than wall time, so other processes do not lower the result. Time that the
+ * whole machine loses without its kernel knowing does count, as it does for every job. An example is the lab's --speed,
+ * which stops QEMU for part of every 20 ms; a slice spans many such periods, so it cannot fall between two stops. The
+ * best of several slices is used, because interrupts, a cold cache, a low clock or a busy host only slow a slice down.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -26,23 +26,24 @@ enum {
 	MAX_CORES = 8,
 	MAX_THREADS = 64,
 	SLICE_MS = 180,
-	/* A slice that was cut short says nothing below this. */
+	/* A slice that was cut shorter than this is discarded. */
 	MIN_SLICE_MS = 20,
 	ALONE_SLICES = 3,
 	SHARED_SLICES = 2,
-	/* Between two looks at the clock at first, doubled until it is POLL_INTERVAL_MS: a look is not for nothing, and no CPU's share of it the same. */
+	/* Rounds between two clock reads. They double until they take POLL_INTERVAL_MS, because the cost of a read
+	 * differs between CPUs and must stay negligible. */
 	CHUNK_FIRST = 1000,
 	POLL_INTERVAL_MS = 1,
-	/* A machine so busy that a slice does not come to its end: each has its own time, or the last ones would have none. */
+	/* The wall time limit on a busy machine. It applies per slice, so that the last slices get time too. */
 	SLICE_WALL_MS = 1500,
-	/* Who works has the right of way. */
+	/* Real work has priority. */
 	NICE = 10,
 };
 
 struct thread {
 	pthread_t id;
 	int core, cpu;
-	/* The first of its core: is there in both parts. */
+	/* The first thread of a core runs both alone and with its siblings. */
 	int first;
 	int failed;
 	double alone[KERNELS], shared[KERNELS];
@@ -51,7 +52,7 @@ struct thread {
 static struct thread threads[MAX_THREADS];
 static int thread_count, core_count, siblings[MAX_CORES];
 static pthread_barrier_t barrier;
-/* One of those that run has had its slice: the others would be alone from now on. */
+/* Set when one thread finishes its slice. The others then stop, because they would no longer share the core. */
 static int over;
 
 static double thread_ms(void)
@@ -61,7 +62,7 @@ static double thread_ms(void)
 	return now.tv_sec * 1e3 + now.tv_nsec / 1e6;
 }
 
-/* Rounds per millisecond, 0 when it had too little of the CPU to say. */
+/* Returns rounds per millisecond, or 0 if the thread got too little CPU time. */
 static double slice(enum kernel kernel, struct state *state)
 {
 	double start = thread_ms(), now = start, rounds = 0;
@@ -79,7 +80,7 @@ static double slice(enum kernel kernel, struct state *state)
 	return now - start < MIN_SLICE_MS ? 0 : rounds / (now - start);
 }
 
-/* All threads come here together; only those that take part run. */
+/* Records the best rate of each kernel. All threads must call this, but only those that take part run the kernels. */
 static void best_of(int slices, int takes_part, struct state *state, double best[KERNELS])
 {
 	for (int i = 0; i < slices * KERNELS; i++) {
@@ -108,16 +109,16 @@ static void *measure(void *argument)
 	return NULL;
 }
 
-/* `0,4`: one thread for each CPU of the core. 0 when it is no such list. */
-static int add_core(char *word)
+/* Adds one thread for each CPU in a list such as `0,4`. Returns 0 if the list is invalid. */
+static int add_core(char *list)
 {
 	int core = core_count++;
-	for (char *rest = word;; rest++) {
+	for (char *rest = list;; rest++) {
 		char *begin = rest;
 		long cpu = strtol(begin, &rest, 10);
 		if (rest == begin || cpu < 0 || cpu >= CPU_SETSIZE || thread_count == MAX_THREADS)
 			return 0;
-		threads[thread_count++] = (struct thread){ .core = core, .cpu = (int)cpu, .first = begin == word };
+		threads[thread_count++] = (struct thread){ .core = core, .cpu = (int)cpu, .first = begin == list };
 		siblings[core]++;
 		if (*rest != ',')
 			return *rest == 0;
@@ -137,7 +138,7 @@ static int run_all(void)
 	return 0;
 }
 
-/* Of siblings that are busy together: the mean of those that had a slice; 0 when none had. */
+/* Returns the mean rate of the siblings that completed a shared slice, or 0 if none did. */
 static double mean_shared(int core, enum kernel kernel)
 {
 	double sum = 0;
@@ -165,7 +166,7 @@ int main(int argc, char **argv)
 {
 	for (int i = 1; i < argc; i++)
 		if (core_count == MAX_CORES || !add_core(argv[i])) {
-			fprintf(stderr, "calibrate: '%s' is no core\n", argv[i]);
+			fprintf(stderr, "calibrate: '%s' is not a valid CPU list, or there are too many\n", argv[i]);
 			return 2;
 		}
 	if (core_count == 0) {

@@ -1,29 +1,30 @@
+// Versions this member's own settings, and merges them with a replica after a reboot.
 import type { SettingsReplica } from '../../model/settings-replica.ts';
 
-/** How far this machine is with its settings. */
+/** The version of this member's settings and the boot in which it was made. */
 export interface OwnState {
   readonly version: number;
   readonly boot: string;
-  /** Settings that were set since it was booted. */
+  /** The names of the settings that were changed since boot. */
   readonly touched: readonly string[];
 }
 
 type Settings = Readonly<Record<string, unknown>>;
 
-/** The state of one that was just booted. @param boot names that boot */
+/** Returns the state of a member that has just booted. */
 export function untouched(boot: string): OwnState {
   return { version: 0, boot, touched: [] };
 }
 
-/** Something was set here. @param boot the current one */
+/** Returns the state after the settings `keys` were changed during the current boot. */
 export function withSet(state: OwnState, keys: readonly string[], boot: string): OwnState {
   return { version: state.version + 1, boot, touched: [...new Set([...state.touched, ...keys])] };
 }
 
 /**
- * What another member kept is newer than what is here, or of another boot: it holds, but for what was set since this boot.
- * @param boot the current one
- * @returns undefined when it is nothing new
+ * Adopts a replica that is newer, or equally new but from another boot. Settings changed since this boot are kept.
+ * @param boot the current boot ID
+ * @returns undefined if the replica brings nothing new
  */
 export function withKept(
   state: OwnState,

@@ -1,20 +1,21 @@
+// Chooses the members that store the settings of a diskless node.
 import { createHash } from 'node:crypto';
 import type { NodeView } from '../../model/member.ts';
 
-/** Heads, and nodes, that keep something for a machine. In a room of so many all do. */
+/** The maximum number of heads, and of nodes, that hold a replica. In a smaller cluster all members hold one. */
 const MAX_EACH = 8;
 
 type Member = Pick<NodeView, 'overlay' | 'kind' | 'macs' | 'state' | 'self'>;
 
 /**
- * Members that keep the settings of the machine with that MAC address. They are the same ones after any of them was booted again
- * (rendezvous hashing: Thaler and Ravishankar 1998), because they go by their own MAC addresses. Heads, which have disks, come first.
+ * Returns the members that hold the settings of the machine with this MAC address. Rendezvous hashing (Thaler and
+ * Ravishankar 1998) over MAC addresses selects the same machines after any reboot. Heads have disks and come first.
  */
 export function replicaHolders<T extends Member>(mac: string, members: readonly T[]): T[] {
   const others = members.filter(({ state, self }) => state === 'alive' && !self);
   const some = (kind: T['kind']) => {
     const all = others.filter((one) => one.kind === kind);
-    // Asked every other second: where all of them keep it, none need be ranked.
+    // This runs every two seconds, so skip the hashing when all members qualify.
     return all.length <= MAX_EACH ? all : firstRanked(mac, all);
   };
   return [...some('head'), ...some('node')];

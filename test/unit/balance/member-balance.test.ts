@@ -7,7 +7,7 @@ import { memberEntry } from '../../helpers/member-room.ts';
 
 const moves = (all: BalancedRoom) => all.room.events.filter((event) => event.startsWith('job.moved'));
 
-test('six programs started at home spread over the room, each moved once, and the events say why', async (t) => {
+test('six jobs started at home spread over the cluster, and each event gives the reason', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   await all.start('home', 6);
   await all.room.clock.passGently(60_000);
@@ -15,10 +15,10 @@ test('six programs started at home spread over the room, each moved once, and th
   t.is(moves(all).length, 4, moves(all).join('\n'));
   for (const move of moves(all)) t.regex(move, / moved from home to n\d for load$/);
   await all.room.clock.passGently(120_000);
-  t.is(moves(all).length, 4, 'then nothing moves any more');
+  t.is(moves(all).length, 4, 'no further job migrates');
 });
 
-test('programs that may be anywhere are placed where there is least to do, with nothing to move', async (t) => {
+test('jobs started with --best are placed evenly and need no migration', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   await all.room.clock.passGently(5000);
   await all.start('best', 6);
@@ -27,18 +27,18 @@ test('programs that may be anywhere are placed where there is least to do, with 
   t.deepEqual(moves(all), []);
 });
 
-test('who has heard of nobody yet asks all members, as before', async (t) => {
+test('a job still starts when the balancer has received no gossip yet', async (t) => {
   const all = new BalancedRoom('n1');
   t.is(await all.at('home').place({ id: '0badcafe', wish: { where: 'best' } } as Job, 0), undefined);
   await all.start('best', 1);
   t.is(all.room.copies().length, 1);
 });
 
-test('guests of other homes are balanced by their host, which asks their home', async (t) => {
+test('a host balances its guests by asking their home', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   const jobs = await all.start('n1', 4);
   for (const { wish } of jobs) Object.assign(wish, { where: 'home' });
-  // They were started for n1 only; their hosts hear of it when they come somewhere.
+  // The jobs were started for n1 only, and their host keeps its own copy of that restriction.
   for (const guest of all.room.member('n1').host.guests.values())
     Object.assign(guest, { spec: { ...guest.spec, traits: { hints: [], locked: false, ageMs: 0 } } });
   await all.room.clock.passGently(60_000);
@@ -47,14 +47,14 @@ test('guests of other homes are balanced by their host, which asks their home', 
   t.true(moves(all).every((move) => /from n1 to (home|n2) for load/.test(move)));
 });
 
-test('a program that was started for one member stays there, however crowded it is', async (t) => {
+test('a job started for one member stays there, however crowded it is', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   await all.start('n1', 4);
   await all.room.clock.passGently(60_000);
   t.deepEqual(all.counts(), { home: 0, n1: 4, n2: 0 });
 });
 
-test('programs that may be nowhere else do not keep others from leaving', async (t) => {
+test('jobs that are restricted to their host do not hold up other jobs', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   await all.start('n1', 4);
   for (let pid = 1; pid <= 4; pid++) {
@@ -67,7 +67,7 @@ test('programs that may be nowhere else do not keep others from leaving', async 
   t.deepEqual(all.counts(), { home: 0, n1: 4, n2: 4 });
 });
 
-test('a mask is obeyed at start and by the balancer, from when it was set on', async (t) => {
+test('the balancer obeys a mask that is set at the start or changed later', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   const numbers = [...all.room.members.values()].map(
     ({ host }, index) => [host.name, memberEntry(index).number] as const,
@@ -83,7 +83,7 @@ test('a mask is obeyed at start and by the balancer, from when it was set on', a
   t.true((all.counts()['n1'] ?? 0) >= 2, JSON.stringify(all.counts()));
 });
 
-test('a member that blocks gets no program, neither at start nor later', async (t) => {
+test('a blocking member receives no jobs', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   all.knobs.set('n1', { block: true });
   await all.start('home', 6);
@@ -91,7 +91,7 @@ test('a member that blocks gets no program, neither at start nor later', async (
   t.deepEqual(all.counts(), { home: 3, n1: 0, n2: 3 });
 });
 
-test('stay holds the programs of a member, and those of a home wherever they are', async (t) => {
+test('stay holds the jobs on a member, and the jobs of a home', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   all.knobs.set('home', { stay: true });
   await all.start('home', 4);
@@ -103,7 +103,7 @@ test('stay holds the programs of a member, and those of a home wherever they are
   t.deepEqual(all.counts(), { home: 4, n1: 0, n2: 0 });
 });
 
-test('a move that home refuses is not asked for again at once, and the member that had room is not blamed', async (t) => {
+test('a migration that the home refuses is retried with backoff, and the target is not penalized', async (t) => {
   const all = new BalancedRoom('n1');
   const asked: number[] = [];
   const { homeFor } = all.room;
@@ -121,7 +121,7 @@ test('a move that home refuses is not asked for again at once, and the member th
   t.true(all.at('home').allows(all.room.member('n1').host.overlay));
 });
 
-test('a member is not blamed for programs that are killed on their way there, or that home cannot dump', async (t) => {
+test('a target is not penalized if the job cannot be dumped or is killed during the migration', async (t) => {
   const all = new BalancedRoom('n1');
   const { overlay } = all.room.member('n1').host;
   const [killed] = await all.start('home', 2);
@@ -133,14 +133,14 @@ test('a member is not blamed for programs that are killed on their way there, or
   };
   await untilMoving();
   while (moving() !== undefined) await all.room.clock.passGently(100);
-  t.true(all.at('home').allows(overlay), 'home could not dump it');
+  t.true(all.at('home').allows(overlay), 'the dump failed');
   const job = await untilMoving();
   if (job !== undefined) await all.room.outcome(all.room.home.deputyGone(job));
   await all.room.clock.passGently(2000);
-  t.true(all.at('home').allows(overlay), 'it was killed');
+  t.true(all.at('home').allows(overlay), 'the job was killed');
 });
 
-/** Programs whose moves all come to nothing, in one way. */
+/** Makes every migration of these jobs end with the given outcome. */
 function cannotMove(all: BalancedRoom, outcome: 'stays' | 'failed', pids: readonly number[]): void {
   const { homeFor } = all.room;
   const ids = () => all.room.home.jobs().flatMap(({ id, deputy }) => (pids.includes(deputy.pid) ? [id] : []));
@@ -154,7 +154,7 @@ function cannotMove(all: BalancedRoom, outcome: 'stays' | 'failed', pids: readon
   };
 }
 
-test('guests that may not leave keep no others on a member that runs out of memory', async (t) => {
+test('jobs that may not leave do not prevent an eviction under memory pressure', async (t) => {
   const all = new BalancedRoom('n1');
   cannotMove(all, 'stays', [1000, 1001, 1002, 1003]);
   await all.start('home', 5);
@@ -166,7 +166,7 @@ test('guests that may not leave keep no others on a member that runs out of memo
   t.is(all.counts()['n1'], 1, JSON.stringify(all.counts()));
 });
 
-test('a member is not blamed for good for programs that can be restored nowhere', async (t) => {
+test('jobs that cannot be restored anywhere do not keep a target in backoff forever', async (t) => {
   const all = new BalancedRoom('n1');
   cannotMove(all, 'failed', [1000, 1001]);
   await all.start('home', 2);
@@ -176,7 +176,7 @@ test('a member is not blamed for good for programs that can be restored nowhere'
   t.is(all.counts()['n1'], 1);
 });
 
-test('a member that no images get to is left alone after two programs', async (t) => {
+test('a target is put in backoff after the image transfers of two jobs fail', async (t) => {
   const all = new BalancedRoom('n1');
   const { overlay } = all.room.member('n1').host;
   all.room.member('home').host.faults.push({ on: 'send', what: 'is refused' }, { on: 'send', what: 'is refused' });
@@ -185,7 +185,7 @@ test('a member that no images get to is left alone after two programs', async (t
   t.false(all.at('home').allows(overlay));
 });
 
-test('a program that home would not move for load leaves a member that runs out of memory', async (t) => {
+test('a job that its home would not migrate for load is evicted under memory pressure', async (t) => {
   const all = new BalancedRoom('n1');
   all.room.settings = { ...all.room.settings, stay: true };
   await all.start('home', 2);
@@ -197,7 +197,7 @@ test('a program that home would not move for load leaves a member that runs out 
   t.regex(`${moves(all)[0]}`, / moved from home to n1 for memory$/);
 });
 
-test('a member without memory sends a guest away, and says so', async (t) => {
+test('a member that is out of memory evicts a guest, and the event gives the reason', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   const [job] = await all.start('n1', 1);
   Object.assign(job?.wish ?? {}, { where: 'best' });
@@ -209,7 +209,7 @@ test('a member without memory sends a guest away, and says so', async (t) => {
   t.regex(moves(all).join('\n'), / moved from n1 to (home|n2) for memory$/);
 });
 
-test('a member that leaves sends its guests away and gets none', async (t) => {
+test('a leaving member sends its guests away and receives no new ones', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   await all.start('home', 6);
   await all.room.clock.passGently(60_000);
@@ -219,7 +219,7 @@ test('a member that leaves sends its guests away and gets none', async (t) => {
   t.deepEqual(all.counts(), { home: 3, n1: 0, n2: 3 });
 });
 
-test('a member that was emptied gets no program by itself for a minute, and then its share', async (t) => {
+test('after expel a member receives no jobs for a minute, and then gets its share again', async (t) => {
   const all = new BalancedRoom('n1');
   await all.start('home', 4);
   await all.room.clock.passGently(30_000);
@@ -232,7 +232,7 @@ test('a member that was emptied gets no program by itself for a minute, and then
   t.deepEqual(all.counts(), { home: 2, n1: 2 });
 });
 
-test('a member that takes no guests takes its own programs back when it has less to do', async (t) => {
+test('a blocking home takes its own jobs back when it is less loaded', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   all.knobs.set('home', { block: true });
   all.knobs.set('n2', { block: true });
@@ -244,7 +244,7 @@ test('a member that takes no guests takes its own programs back when it has less
   t.deepEqual(all.counts(), { home: 2, n1: 2, n2: 0 });
 });
 
-test('a quiet member takes no part until it is told to', async (t) => {
+test('a quiet member receives no jobs until noquiet', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   all.quiet.add('n2');
   await all.start('home', 6);
@@ -255,7 +255,7 @@ test('a quiet member takes no part until it is told to', async (t) => {
   t.deepEqual(all.counts(), { home: 2, n1: 2, n2: 2 });
 });
 
-test('a member that says it is idle and lets programs wait loses them to their home, and gets no other for a while', async (t) => {
+test('jobs that starve on a host that claims to be idle return home, and the host is put in backoff', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   all.room.member('n1').host.starves = true;
   await all.start('home', 4);
@@ -265,17 +265,17 @@ test('a member that says it is idle and lets programs wait loses them to their h
   t.deepEqual(all.counts(), { home: 2, n1: 0, n2: 2 });
   const before = starved().length;
   await all.room.clock.passGently(600_000);
-  t.true(starved().length - before <= 4, `it is tried again ever more rarely: ${starved().length}`);
+  t.true(starved().length - before <= 4, `retries become rarer: ${starved().length}`);
 });
 
-test('a host that was held up for a while loses one job, and one that goes on so loses all', async (t) => {
+test('a briefly stalled host loses one job, and a host that stays stalled loses all', async (t) => {
   const takenBack = async (recovers: boolean) => {
     const all = new BalancedRoom('n1');
     const { host } = all.room.member('n1');
     await all.start('home', 8);
     await all.room.clock.passGently(120_000);
     t.is(all.counts()['n1'], 4);
-    // It seems idle then, and would be given more.
+    // A stalled host looks idle, and would otherwise receive more jobs.
     all.knobs.set('n1', { block: true });
     host.starves = true;
     for (let s = 0; s < 60 && all.counts()['n1'] === 4; s++) await all.room.clock.passGently(1000);
@@ -287,7 +287,7 @@ test('a host that was held up for a while loses one job, and one that goes on so
   t.is(await takenBack(false), 4);
 });
 
-test('what starves elsewhere is told, and left there where no job is to move by itself', async (t) => {
+test('under stay a starving job is reported but not migrated', async (t) => {
   const all = new BalancedRoom('n1');
   all.room.settings = { ...all.room.settings, stay: true };
   all.room.member('n1').host.starves = true;
@@ -298,12 +298,12 @@ test('what starves elsewhere is told, and left there where no job is to move by 
 });
 
 for (const on of ['reserve', 'start'] as const)
-  test(`a member that promises room and refuses to ${on} the program is left alone for a while`, async (t) => {
+  test(`a member that grants capacity and then refuses to ${on} the job is put in backoff`, async (t) => {
     const all = new BalancedRoom('n1');
     await all.room.clock.passGently(5000);
     const { host } = all.room.member('n1');
     await all.start('best', 1);
-    // It is asked again, since promised room may have lapsed.
+    // The home retries once, because the grant may have expired.
     for (let i = 0; i < 2; i++) host.faults.push({ on, what: 'is refused' });
     t.true(all.at('home').allows(host.overlay));
     await all.start('best', 1);
@@ -335,7 +335,7 @@ test('setdecay: a sleeping slowdecay job is migrated for its earlier CPU use onl
   t.deepEqual(await countsWithSleeper(DECAY), { home: 3, n1: 0 });
 });
 
-test('a program that does not want the CPU does not starve', async (t) => {
+test('a job that does not wait for a CPU is not reported as starved', async (t) => {
   const all = new BalancedRoom('n1');
   await all.start('n1', 1);
   await all.room.clock.passGently(120_000);

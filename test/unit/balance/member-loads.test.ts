@@ -11,7 +11,7 @@ const FIGURES = { work: 250, speed: 5000, cpus: 2, freeMB: 300, blocked: false, 
 
 const node = (overlay: string, state: NodeView['state'] = 'alive') => ({ overlay, state }) as NodeView;
 
-test('a member tells the load of all others that it heard of, and its own', async (t) => {
+test('every member reports its own load and the load of all members known by gossip', async (t) => {
   const all = new BalancedRoom('n1', 'n2');
   all.knobs.set('home', { stay: true });
   all.knobs.set('n2', { block: true });
@@ -31,7 +31,7 @@ test('a member tells the load of all others that it heard of, and its own', asyn
   t.is(viewsOf([...all.room.members.values()], all.room.member('n1').host.overlay).length, 3);
 });
 
-test('load is work per CPU of standard speed, and no member is busier than all the time', (t) => {
+test('load is work per CPU of standard speed, and utilisation is at most 100 %', (t) => {
   t.deepEqual(nodeLoad(FIGURES, 1234.5), {
     load: 250,
     utilisation: 100,
@@ -44,7 +44,7 @@ test('load is work per CPU of standard speed, and no member is busier than all t
   t.like(nodeLoad({ ...FIGURES, work: 100, speed: 20_000 }, 0), { load: 25, utilisation: 50 });
 });
 
-test('who is not heard of by gossip is asked, once for many lists, and known for ten seconds', async (t) => {
+test('a member missing from gossip is asked once, and its reply is cached for ten seconds', async (t) => {
   const clock = new VirtualClock();
   const asked: string[] = [];
   const known = new Map<string, NodeLoad>([['a', nodeLoad(FIGURES, 0)]]);
@@ -76,7 +76,7 @@ test('who is not heard of by gossip is asked, once for many lists, and known for
   t.deepEqual(asked, ['b', 'b']);
 });
 
-test('a member that is asked by name is asked though gossip told of it, and what only it knows is kept beside newer gossip', async (t) => {
+test('a named member is always asked, and fields that only its reply has survive newer gossip', async (t) => {
   const clock = new VirtualClock();
   const loads = new MemberLoads({
     known: () => nodeLoad({ ...FIGURES, work: 50 }, 500),
@@ -89,7 +89,7 @@ test('a member that is asked by name is asked though gossip told of it, and what
   t.like(loads.views([node('a')])[0], { load: 50, unusedMB: 7 });
 });
 
-test('a member that is silent or refuses keeps nobody waiting longer than a second, and not each time', async (t) => {
+test('a silent or failing member delays a listing by at most a second, and only once', async (t) => {
   const clock = new VirtualClock();
   let asked = 0;
   const silent = Promise.withResolvers<undefined>();

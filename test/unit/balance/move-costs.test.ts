@@ -2,7 +2,7 @@ import test from 'ava';
 import { MoveCosts } from '#runtime/balance/move-costs.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-/** What a member thinks that a move of so many MB takes, after it has seen these moves. */
+/** Returns the estimated duration of a migration of `memoryMB` after migrations of the sizes in `seen`. */
 function thought(memoryMB: number, seen: readonly number[], took: (memoryMB: number) => number): number {
   const costs = new MoveCosts(new VirtualClock());
   for (let i = 0; i < 10; i++) for (const size of seen) costs.saw(took(size), size);
@@ -12,7 +12,7 @@ function thought(memoryMB: number, seen: readonly number[], took: (memoryMB: num
 
 const about = (seconds: number, expected: number) => Math.abs(seconds - expected) < 0.15 * expected;
 
-test('what a move takes is learned from the last ones, of slow links and fast ones, of slow PCs and fast ones', (t) => {
+test('the migration time is learned from recent migrations, on slow and fast links and PCs', (t) => {
   const slowLink = (mb: number) => 1 + mb / 12.5;
   t.true(about(thought(500, [500], slowLink), slowLink(500)));
   t.true(about(thought(500, [16, 500, 30], slowLink), slowLink(500)));
@@ -22,14 +22,14 @@ test('what a move takes is learned from the last ones, of slow links and fast on
   t.true(about(thought(16, [16], slowPc), slowPc(16)));
 });
 
-test('one move that took very long does not make all others seem hopeless', (t) => {
+test('a single very slow migration has a limited effect on the estimate', (t) => {
   const costs = new MoveCosts(new VirtualClock());
   costs.saw(100_000, 500);
   costs.saw(100_000, 1);
   t.true(costs.now.linkMBs > 3 && costs.now.fixedS < 10, JSON.stringify(costs.now));
 });
 
-test('what was seen long ago is forgotten: a link that was slow may be a fast one now', (t) => {
+test('old observations fade, so the estimate for a slow link recovers', (t) => {
   const clock = new VirtualClock();
   const costs = new MoveCosts(clock);
   for (let i = 0; i < 10; i++) costs.saw(150, 300);
@@ -38,7 +38,7 @@ test('what was seen long ago is forgotten: a link that was slow may be a fast on
   t.true(costs.now.linkMBs > 25, JSON.stringify(costs.now));
 });
 
-test('a slow PC knows before its first move that moves take much of its CPU, and learns when they take more', (t) => {
+test('the CPU cost of a migration has a minimum, and rises with slow migrations', (t) => {
   const costs = new MoveCosts(new VirtualClock());
   t.is(costs.at(500).cpuS, 1);
   for (let i = 0; i < 20; i++) costs.saw(25, 1);

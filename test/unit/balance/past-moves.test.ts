@@ -2,7 +2,7 @@ import test from 'ava';
 import { PastMoves } from '#runtime/balance/past-moves.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-test('two programs that can be moved nowhere are blamed on a member once, not by turns for ever', (t) => {
+test('two jobs that cannot migrate anywhere count against a target only once', (t) => {
   const clock = new VirtualClock();
   const past = new PastMoves(clock);
   const place = { to: 'fd00::1', room: 1, why: 'load' } as const;

@@ -33,7 +33,7 @@ const job = {
   cantmove: [],
 };
 
-/** The files in a folder of its own, and what they made be done. */
+/** Runs the service in a temporary directory and records the actions that it triggers. */
 class Files {
   readonly folder = path.join(mkdtempSync(path.join(tmpdir(), 'hpc-')), 'hpc');
   readonly done: unknown[] = [];
@@ -84,21 +84,21 @@ class Files {
     return existsSync(this.at(name)) ? readFileSync(this.at(name), 'utf8') : undefined;
   }
 
-  /** Waits until it is so. */
+  /** Polls until the condition holds. */
   async until(t: ExecutionContext, what: string, isSo: () => boolean): Promise<void> {
     for (let i = 0; i < 500 && !isSo(); i++) await wait(20);
     t.true(isSo(), `${what}: ${JSON.stringify([this.done, this.events])}`);
   }
 }
 
-/** As an agent that was killed left it. */
+/** Creates the directory with a leftover from a killed agent. */
 function writeFolder(folder: string): void {
   mkdirSync(path.join(folder, '99'), { recursive: true });
 }
 
-test('the files are there, kept current, with the modes that keep everybody to his own, and go when the member leaves', async (t) => {
+test('the files are kept current, have the right owners and modes, and disappear when the member leaves', async (t) => {
   const files = new Files(t);
-  await files.until(t, 'they come', () => files.text('4711/lock') !== undefined);
+  await files.until(t, 'the files appear', () => files.text('4711/lock') !== undefined);
   t.deepEqual(readdirSync(files.folder).toSorted(), ['4711', 'admin', 'decay']);
   t.is(statSync(files.at('4711')).mode & 0o7777, 0o755);
   t.is(statSync(files.at('4711/lock')).mode & 0o7777, 0o644);
@@ -107,30 +107,30 @@ test('the files are there, kept current, with the modes that keep everybody to h
   const before = statSync(files.at('4711/nmigs')).mtimeMs;
   files.jobs = [{ ...job, where: 258 }];
   await files.until(t, 'a value changes', () => files.text('4711/where') === '258\n');
-  t.is(statSync(files.at('4711/nmigs')).mtimeMs, before, 'what has not changed is not written');
+  t.is(statSync(files.at('4711/nmigs')).mtimeMs, before, 'an unchanged file is not rewritten');
   files.jobs = [];
   await files.until(t, 'a job ends', () => !existsSync(files.at('4711')));
   files.joined = false;
   await files.until(t, 'the member leaves', () => !existsSync(files.folder));
   files.joined = true;
-  await files.until(t, 'it is back', () => files.text('admin/block') === '0\n');
+  await files.until(t, 'the files reappear', () => files.text('admin/block') === '0\n');
 });
 
-test('what is written is done at once, as by the commands', async (t) => {
+test('a write triggers the same action as the corresponding command', async (t) => {
   const files = new Files(t);
-  await files.until(t, 'they come', () => files.text('4711/lock') !== undefined);
+  await files.until(t, 'the files appear', () => files.text('4711/lock') !== undefined);
   writeFileSync(files.at('admin/block'), '1\n');
   await files.until(t, 'block', () => files.settings.block);
   writeFileSync(files.at('admin/bring'), '1');
   await files.until(t, 'bring', () => files.done.includes('bring'));
-  await files.until(t, 'it is told', () =>
+  await files.until(t, 'the result is published', () =>
     files.events.some((one) => one.includes('admin/bring: 2 moved; 9 awk stays: cantmove: io_uring')),
   );
-  await files.until(t, 'it shows what is', () => files.text('admin/bring') === '0\n');
+  await files.until(t, 'the file is restored', () => files.text('admin/bring') === '0\n');
   writeFileSync(files.at('4711/goto'), '258\n');
   await files.until(t, 'goto', () => JSON.stringify(files.done).includes('"to":"258"'));
   t.deepEqual(files.done.at(-1), { uid: UID, pid: 4711, to: '258' });
-  await files.until(t, 'it is empty again', () => files.text('4711/goto') === '');
+  await files.until(t, 'the file is empty again', () => files.text('4711/goto') === '');
   writeFileSync(files.at('4711/lock'), '1\n');
   await files.until(t, 'lock', () => JSON.stringify(files.done).includes('"locked":true'));
   t.deepEqual(
@@ -139,59 +139,59 @@ test('what is written is done at once, as by the commands', async (t) => {
   );
 });
 
-test('what is refused is put back and told, once a second at most', async (t) => {
+test('an invalid write is reverted and published, at most once a second', async (t) => {
   const files = new Files(t);
-  await files.until(t, 'they come', () => files.text('4711/lock') !== undefined);
+  await files.until(t, 'the files appear', () => files.text('4711/lock') !== undefined);
   writeFileSync(files.at('admin/block'), 'per\u001b[2Jhaps\n');
-  await files.until(t, 'it is told', () =>
+  await files.until(t, 'the refusal is published', () =>
     files.events.includes(`hpc.refused: ${files.at('admin/block')}: 'per [2Jhaps' is neither 0 nor 1`),
   );
-  await files.until(t, 'it is put back', () => files.text('admin/block') === '0\n');
+  await files.until(t, 'the file is restored', () => files.text('admin/block') === '0\n');
   t.false(files.settings.block);
   writeFileSync(files.at('4711/goto'), 'n9\n');
-  await files.until(t, 'a refused move is told', () =>
+  await files.until(t, 'the refused migration is published', () =>
     files.events.some((one) => one.endsWith("goto: no member is called 'n9' (look)")),
   );
-  // So old scripts stopped openMosix; root writes to what nobody may write to.
+  // Old scripts stopped openMosix this way, because root can write to a read-only file.
   chmodSync(files.at('admin/mospe'), 0o644);
   const number = files.text('admin/mospe');
   writeFileSync(files.at('admin/mospe'), '0\n');
-  await files.until(t, 'how a member leaves is told', () =>
+  await files.until(t, 'the event explains how to leave', () =>
     files.events.some((one) =>
-      one.endsWith("a member has its number by itself ('plumpos leave' takes it out of the cluster)"),
+      one.endsWith("the member number is assigned automatically ('plumpos leave' takes it out of the cluster)"),
     ),
   );
-  await files.until(t, 'it has its number again', () => files.text('admin/mospe') === number);
+  await files.until(t, 'the number is restored', () => files.text('admin/mospe') === number);
   writeFileSync(files.at('4711/lock'), 'x'.repeat(100_000));
-  await files.until(t, 'too long is nothing', () => files.text('4711/lock') === '0\n');
+  await files.until(t, 'an oversized value is ignored', () => files.text('4711/lock') === '0\n');
   writeFileSync(files.at('admin/stay'), '');
-  await files.until(t, 'emptied it is filled again', () => files.text('admin/stay') === '0\n');
+  await files.until(t, 'an emptied file is restored', () => files.text('admin/stay') === '0\n');
   rmSync(files.at('admin'), { recursive: true });
   await files.until(
     t,
-    'deleted it comes again',
+    'a deleted directory is restored',
     () => files.text('admin/stay') === '0\n' && files.text('admin/speed') === '10000\n',
   );
   for (let i = 0; i < 20; i++) {
     appendFileSync(files.at('decay/slow'), `${i}\n`);
     await wait(30);
   }
-  await files.until(t, 'it is put back', () => files.text('decay/slow') === '0\n');
+  await files.until(t, 'the file is restored', () => files.text('decay/slow') === '0\n');
   const told = files.events.filter((one) => one.includes('decay/slow'));
   t.true(told.length >= 1 && told.length < 10, told.join('\n'));
   if (UID !== 0) return;
   appendFileSync(files.at('4711/where'), '7\n');
-  await files.until(t, "root's scribbling goes", () => files.text('4711/where') === '0\n');
+  await files.until(t, 'a write by root to a read-only file is reverted', () => files.text('4711/where') === '0\n');
 });
 
-test('the same wish once more is one', async (t) => {
+test('writing the same value again repeats the action', async (t) => {
   const files = new Files(t);
-  await files.until(t, 'they come', () => files.text('admin/bring') !== undefined);
+  await files.until(t, 'the files appear', () => files.text('admin/bring') !== undefined);
   Object.assign(files.settings, { brought: true });
   for (let times = 1; times <= 2; times++) {
     writeFileSync(files.at('admin/bring'), '1\n');
-    await files.until(t, 'it is done', () => files.done.length === times);
-    await files.until(t, 'it is shown', () => files.text('admin/bring') === '1\n');
+    await files.until(t, 'the action ran', () => files.done.length === times);
+    await files.until(t, 'the file is restored', () => files.text('admin/bring') === '1\n');
     await wait(100);
   }
   t.deepEqual(files.done, ['bring', 'bring']);

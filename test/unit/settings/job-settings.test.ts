@@ -4,7 +4,7 @@ import path from 'node:path';
 import test from 'ava';
 import { SettingsFile } from '#runtime/settings/job-settings.ts';
 
-test('what is set is there for the next agent; what cannot be is refused and changes nothing', (t) => {
+test('settings survive an agent restart, and an invalid change has no effect', (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'settings-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'settings.json');
@@ -13,6 +13,9 @@ test('what is set is there for the next agent; what cannot be is refused and cha
   settings.set({ quiet: true, yard: 5000, decaySeconds: 2 });
   for (const bad of [{ volume: 11 }, { speed: 0 }, { yard: 'P4' }, { slowDecay: 1001 }])
     t.throws(() => settings.set(bad), { code: 'PLUMP_PROTOCOL' });
-  t.throws(() => settings.set({ slowDecay: 100 }), { code: 'PLUMP_USAGE', message: /slow must keep as much/ });
+  t.throws(() => settings.set({ slowDecay: 100 }), {
+    code: 'PLUMP_USAGE',
+    message: /slow decay \(100\) must not be less than the fast decay \(250\)/,
+  });
   t.like(new SettingsFile(file, {}).get(), { block: true, quiet: true, yard: 5000, decaySeconds: 2, slowDecay: 938 });
 });

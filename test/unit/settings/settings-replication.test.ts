@@ -10,7 +10,7 @@ import { SettingsReplication } from '#runtime/settings/settings-replication.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-/** Machines that keep settings for one another; each may be booted again, and has then forgotten everything if it has no disk. */
+/** Machines that replicate their settings. A reboot erases the state of every machine except a head. */
 class Room {
   readonly clock = new VirtualClock();
   readonly told: string[] = [];
@@ -67,7 +67,7 @@ class Room {
   }
 }
 
-test('what was set on a machine without a disk is there again after its next boot', async (t) => {
+test('a diskless node gets its settings back after a reboot', async (t) => {
   const room = new Room(t);
   room.boot('head0');
   room.boot('n1').set({ block: true, speed: 900 });
@@ -79,7 +79,7 @@ test('what was set on a machine without a disk is there again after its next boo
   t.deepEqual(room.told, ['n1 settings.back: settings of this machine came back from head0: block, speed']);
 });
 
-test('what was set before the others answered holds, and the newest of several is taken', async (t) => {
+test('the newest replica wins, but settings changed since boot are kept', async (t) => {
   const room = new Room(t);
   for (const name of ['head0', 'n2']) room.boot(name);
   const first = room.boot('n1');
@@ -96,10 +96,10 @@ test('what was set before the others answered holds, and the newest of several i
   t.deepEqual(again.kept(), { stay: true, speed: 500 });
   const third = room.boot('n1');
   await room.clock.passGently(5000);
-  t.deepEqual(third.kept(), { stay: true, speed: 500 }, 'and all know it');
+  t.deepEqual(third.kept(), { stay: true, speed: 500 }, 'the merged settings were replicated');
 });
 
-test('a head has a disk: what others kept of it does not matter', async (t) => {
+test('a head reads its settings from its disk, not from replicas', async (t) => {
   const room = new Room(t);
   room.boot('n1');
   room.boot('head0').set({ stay: true });

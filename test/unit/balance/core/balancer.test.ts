@@ -12,20 +12,20 @@ function roomWith(counts: readonly number[]): BalanceRoom {
   return room;
 }
 
-test('twelve jobs on one of three members are shared out, each moved once', (t) => {
+test('twelve jobs on one of three members spread evenly, and none migrates twice', (t) => {
   const room = roomWith([12, 0, 0]);
   room.clock.pass(15_000);
   t.deepEqual(room.counts(), [4, 4, 4]);
   t.is(room.moves.length, 8);
 });
 
-test('balanced members leave each other alone', (t) => {
+test('no job migrates in a balanced cluster', (t) => {
   const room = roomWith([4, 4, 5, 4]);
   room.clock.pass(120_000);
   t.deepEqual(room.moves, []);
 });
 
-test('fast members and those with more CPUs take more', (t) => {
+test('members with faster or more CPUs get more jobs', (t) => {
   const room = roomWith([24, 0, 0]);
   room.at(1).speed = 20_000;
   room.at(2).cpus = 3;
@@ -33,7 +33,7 @@ test('fast members and those with more CPUs take more', (t) => {
   t.deepEqual(room.counts(), [4, 8, 12]);
 });
 
-test('a quiet member neither tells nor hears, takes nothing and gives nothing away for load, but for memory it does', (t) => {
+test('a quiet member does not gossip or exchange jobs for load, but still evicts under memory pressure', (t) => {
   const room = roomWith([6, 0, 0]);
   room.at(1).balancer.setKnobs({ ...OPEN_KNOBS, quiet: true });
   room.clock.pass(30_000);
@@ -50,10 +50,10 @@ test('a quiet member neither tells nor hears, takes nothing and gives nothing aw
   room.at(2).balancer.setKnobs(OPEN_KNOBS);
   room.at(0).shortMB = 100;
   room.clock.pass(30_000);
-  t.true(room.moves.length > moved, 'memory is stronger');
+  t.true(room.moves.length > moved, 'memory pressure overrides quiet');
 });
 
-test('stay, lstay and block are obeyed while load would have it otherwise', (t) => {
+test('stay, lstay and block prevent migrations for load', (t) => {
   const stays = roomWith([6, 0]);
   stays.at(0).balancer.setKnobs({ ...OPEN_KNOBS, stay: true });
   const blocks = roomWith([6, 0]);
@@ -64,17 +64,17 @@ test('stay, lstay and block are obeyed while load would have it otherwise', (t) 
   for (const room of [stays, blocks, own]) room.clock.pass(30_000);
   t.deepEqual(stays.moves, []);
   t.deepEqual(blocks.moves, []);
-  t.deepEqual(own.moves.toSorted(), ['10: 0 → 1', '11: 0 → 1'], 'guests go, its own stay');
+  t.deepEqual(own.moves.toSorted(), ['10: 0 → 1', '11: 0 → 1'], 'under lstay only guests leave');
 });
 
-test('a member that leaves gets rid of all its jobs and takes none', (t) => {
+test('a leaving member offloads all its jobs and accepts none', (t) => {
   const room = roomWith([1, 6, 1]);
   room.at(1).balancer.setLeaving(true);
   room.clock.pass(20_000);
   t.deepEqual(room.counts(), [4, 0, 4]);
 });
 
-test('a tree is weighed whole: one that wants four CPUs counts as four jobs', (t) => {
+test('a process tree that wants four CPUs counts as four jobs', (t) => {
   const room = new BalanceRoom(2);
   room.at(0).jobs.push(jobFacts(1, { weight: 400 }), ...[2, 3, 4, 5].map((id) => jobFacts(id)));
   room.clock.pass(30_000);
@@ -82,7 +82,7 @@ test('a tree is weighed whole: one that wants four CPUs counts as four jobs', (t
   t.deepEqual(weights, [400, 400]);
 });
 
-test('a job that nobody could take keeps no others from leaving: it is too heavy, or too large', (t) => {
+test('a job that is too heavy or too large for every target does not hold up other jobs', (t) => {
   const heavy = new BalanceRoom(3);
   heavy.at(0).cpus = 4;
   heavy.at(0).jobs.push(jobFacts(1, { weight: 400 }), ...[2, 3, 4, 5].map((id) => jobFacts(id)));
@@ -99,7 +99,7 @@ test('a job that nobody could take keeps no others from leaving: it is too heavy
   );
 });
 
-test('a heavy job and a large one leave for different members when none could take both', (t) => {
+test('a heavy job and a large job migrate to different members when none can take both', (t) => {
   const room = new BalanceRoom(3);
   const held = [3, 4, 5, 6, 7, 8].map((id) => jobFacts(id, { pinned: true }));
   room.at(0).jobs.push(jobFacts(1, { weight: 400 }), jobFacts(2, { memoryMB: 2000 }), ...held);
@@ -113,7 +113,7 @@ test('a heavy job and a large one leave for different members when none could ta
   t.deepEqual(room.moves.toSorted(), ['1: 0 → 1', '2: 0 → 2']);
 });
 
-test('room that is offered for small jobs keeps nobody from asking for large ones', (t) => {
+test('offers sized for small jobs do not suppress requests for large jobs', (t) => {
   const room = new BalanceRoom(14, { outgoing: 2, outgoingShare: 0, reserveMs: 10_000 });
   room.at(0).memoryMB = 20_000;
   for (let id = 0; id < 100; id++) room.at(0).jobs.push(jobFacts(id, { memoryMB: 100 }));
@@ -121,7 +121,7 @@ test('room that is offered for small jobs keeps nobody from asking for large one
   t.true(room.at(0).jobs.length < 50, `${room.at(0).jobs.length} are left`);
 });
 
-test('work that cannot leave keeps nobody else crowded beside an idle member', (t) => {
+test('a member with many pinned jobs does not keep another from offloading to an idle member', (t) => {
   const room = new BalanceRoom(3);
   room.at(2).jobs.push(...[1, 2, 3].map((id) => jobFacts(id, { pinned: true })));
   room.clock.pass(10_000);
@@ -130,7 +130,7 @@ test('work that cannot leave keeps nobody else crowded beside an idle member', (
   t.deepEqual(room.counts(), [1, 1, 3]);
 });
 
-test('what cannot be relieved of memory is relieved of work', (t) => {
+test('load balancing continues under memory pressure when no job is large enough to evict', (t) => {
   const room = new BalanceRoom(2);
   room.at(0).jobs.push(...[1, 2, 3, 4, 5, 6].map((id) => jobFacts(id, { memoryMB: 4 })));
   room.at(0).shortMB = 1;
@@ -138,7 +138,7 @@ test('what cannot be relieved of memory is relieved of work', (t) => {
   t.deepEqual(room.counts(), [3, 3]);
 });
 
-test('who refuses because another has more room is not blamed for that', (t) => {
+test('a member that refuses because it knows a better target is not penalized', (t) => {
   const room = new BalanceRoom(3);
   room.at(1).jobs.push(jobFacts(1, { weight: 40, pinned: true }));
   room.clock.pass(10_000);
@@ -149,7 +149,7 @@ test('who refuses because another has more room is not blamed for that', (t) => 
   }
 });
 
-test('a job too heavy for its own home, which takes no guests, keeps no others from going back there', (t) => {
+test('a job too heavy for its blocking home does not keep other jobs from returning there', (t) => {
   const room = new BalanceRoom(2);
   room.at(0).balancer.setKnobs({ ...OPEN_KNOBS, block: true });
   room.at(1).cpus = 2;
@@ -158,7 +158,7 @@ test('a job too heavy for its own home, which takes no guests, keeps no others f
   t.deepEqual(room.moves, ['2: 1 → 0']);
 });
 
-test('an idle CPU takes what is one too many elsewhere, be it somewhat slower or the gain small', (t) => {
+test('an idle CPU takes a surplus job even if it is somewhat slower or the gain is small', (t) => {
   const slower = roomWith([2, 0]);
   slower.at(1).speed = 6000;
   const small = roomWith([5, 0, 0]);
@@ -168,33 +168,33 @@ test('an idle CPU takes what is one too many elsewhere, be it somewhat slower or
   for (const room of [slower, small, slow]) room.clock.pass(120_000);
   t.deepEqual(slower.moves, ['0: 0 → 1']);
   t.is(small.moves.length, 1);
-  t.deepEqual(slow.moves, [], 'half as fast is no gain');
+  t.deepEqual(slow.moves, [], 'a CPU of half the speed is no gain');
 });
 
-test('jobs that wait for other things than a CPU are left where they are', (t) => {
+test('jobs that mostly wait for I/O do not migrate', (t) => {
   const room = new BalanceRoom(2);
   room.at(0).jobs.push(...[1, 2, 3, 4, 5, 6].map((id) => jobFacts(id, { weight: 20 })));
   room.clock.pass(30_000);
   t.deepEqual(room.moves, []);
 });
 
-test('a move that does not pay is not made', (t) => {
+test('a migration that does not pay off is not made', (t) => {
   const room = new BalanceRoom(2);
   for (let id = 0; id < 3; id++) room.at(0).jobs.push(jobFacts(id, { memoryMB: 1200, startedMs: 0 }));
   room.clock.pass(5000);
-  t.deepEqual(room.moves, [], '13 s of copying for jobs that are a few seconds old');
+  t.deepEqual(room.moves, [], 'a 13 s transfer does not pay off for jobs that are seconds old');
   room.clock.pass(60_000);
-  t.is(room.moves.length, 1, 'for old ones it pays');
+  t.is(room.moves.length, 1, 'it pays off once the jobs are older');
 });
 
-test('masks of a job are obeyed', (t) => {
+test('the balancer obeys the mask of a job', (t) => {
   const room = new BalanceRoom(3);
   for (let id = 0; id < 6; id++) room.at(0).jobs.push(jobFacts(id, { mayBeOn: (member) => member !== 1 }));
   room.clock.pass(30_000);
   t.deepEqual(room.counts(), [3, 0, 3]);
 });
 
-test('the guest that fits best leaves a member under memory pressure, whatever its load', (t) => {
+test('memory pressure evicts the best-fitting guest regardless of load', (t) => {
   const room = roomWith([0, 3, 3]);
   room.at(0).memoryMB = 256;
   room.at(0).jobs.push(jobFacts(20, { home: 1, memoryMB: 40 }), jobFacts(21, { home: 1, memoryMB: 150, ttyMs: 0 }));
@@ -206,7 +206,7 @@ test('the guest that fits best leaves a member under memory pressure, whatever i
   t.is(room.moves.filter((move) => move.includes(': 0 →')).length, 1);
 });
 
-test('who runs out of memory has a guest away at once, however long it asked in vain for load', (t) => {
+test('memory pressure evicts a guest at once, even after many failed requests for load', (t) => {
   for (let second = 60; second < 70; second++) {
     const room = roomWith([0, 4, 4]);
     room.at(0).balancer.setKnobs({ ...OPEN_KNOBS, block: true });
@@ -218,7 +218,7 @@ test('who runs out of memory has a guest away at once, however long it asked in 
   }
 });
 
-test('who takes no guests has its own program back from where memory runs out, if nobody else has room', (t) => {
+test('a blocking home takes its own job back from a host that is out of memory if no other member can', (t) => {
   const short = (others: number) => {
     const room = new BalanceRoom(2 + others);
     room.at(0).balancer.setKnobs({ ...OPEN_KNOBS, block: true });
@@ -229,17 +229,17 @@ test('who takes no guests has its own program back from where memory runs out, i
   };
   const alone = short(0);
   alone.clock.pass(2000);
-  t.deepEqual(alone.moves, ['1: 1 → 0'], 'a program of the other is no business of its');
+  t.deepEqual(alone.moves, ['1: 1 → 0'], 'a job of another home is not accepted');
   const three = short(1);
   three.clock.pass(2000);
   t.is(three.moves[0], '1: 1 → 2');
   const both = short(0);
   both.at(0).shortMB = 1;
   both.clock.pass(5000);
-  t.deepEqual(both.moves, [], 'it has none left itself');
+  t.deepEqual(both.moves, [], 'the home is under memory pressure itself');
 });
 
-test('a new job starts where it is least slowed down, and at home among equals', (t) => {
+test('a new job starts where it is slowed down least, and at home if all are equal', (t) => {
   const room = roomWith([0, 0, 0]);
   for (const [handle, id] of [
     [0, 1],
@@ -253,14 +253,14 @@ test('a new job starts where it is least slowed down, and at home among equals',
   room.at(1).balancer.place(job, (place) => places.push(place));
   room.clock.pass(100);
   t.is(places[0]?.member, 2);
-  t.truthy(room.at(2).balancer.arriving(1, places[0]?.seq ?? -1), 'room is held there');
+  t.truthy(room.at(2).balancer.arriving(1, places[0]?.seq ?? -1), 'the target holds a reservation');
   const even = roomWith([0, 0, 0]);
   even.clock.pass(3000);
   even.at(1).balancer.place(job, (place) => places.push(place));
-  t.deepEqual(places[1], { member: 1, seq: undefined }, 'without asking anybody');
+  t.deepEqual(places[1], { member: 1, seq: undefined }, 'no other member is asked');
 });
 
-test('starts from many homes at once do not all go to the same member', (t) => {
+test('simultaneous starts from several homes go to different members', (t) => {
   const room = roomWith([1, 1, 1, 1, 0, 0, 0, 0]);
   room.clock.pass(5000);
   const places: number[] = [];
@@ -273,7 +273,7 @@ test('starts from many homes at once do not all go to the same member', (t) => {
   t.is(new Set(places).size, 4, places.join(' '));
 });
 
-test('starts from one home at once are shared out as if they had come one by one', (t) => {
+test('simultaneous starts from one home are spread as if they had come one by one', (t) => {
   for (const cpus of [
     [2, 1, 1],
     [1, 1, 1],
@@ -292,7 +292,7 @@ test('starts from one home at once are shared out as if they had come one by one
   }
 });
 
-test('a dead member is asked for nothing and holds nothing', (t) => {
+test('balancing continues after a member dies, and an unknown reservation is refused', (t) => {
   const room = roomWith([8, 0, 0]);
   room.clock.pass(1500);
   room.at(0).balancer.gone(2);
@@ -300,7 +300,7 @@ test('a dead member is asked for nothing and holds nothing', (t) => {
   t.notThrows(() => room.clock.pass(5000));
 });
 
-test('what a member sends stays within its budget, also where everything was started', (t) => {
+test('every member stays within its byte budget, including the one on which all jobs started', (t) => {
   const room = roomWith([400, ...Array.from({ length: 99 }, () => 0)]);
   room.clock.pass(20_000);
   const bytes = (sent: readonly LoadMessage[]) => sent.reduce((sum, message) => sum + messageBytes(message), 0);
@@ -308,7 +308,7 @@ test('what a member sends stays within its budget, also where everything was sta
   t.true(bytes(room.at(0).sent) > 0);
 });
 
-test('a start at home for want of answers is told as such: whoever knows better may place it', (t) => {
+test('a placement at home for lack of grants is marked as unsure', (t) => {
   const room = new BalanceRoom(2);
   room.at(0).jobs.push(...[1, 2].map((id) => jobFacts(id, { pinned: true })));
   const places: StartPlace[] = [];

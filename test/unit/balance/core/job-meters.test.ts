@@ -10,7 +10,7 @@ function reading(key: string, usedMs: number, waited: Readonly<Record<number, nu
 const all = () => true;
 const whole = (ms: number, waits = true) => ({ ms, waits });
 
-test('a job that waits for a crowded CPU wants as much of it as one that has it', (t) => {
+test('a job that waits for a crowded CPU has the same demand as one that runs', (t) => {
   const meters = new JobMeters();
   meters.update(0, [reading('a', 0, { 10: 0 }), reading('b', 0, { 20: 0 })], whole(0));
   meters.update(1000, [reading('a', 900, { 10: 100 }), reading('b', 100, { 20: 900 })], whole(2600));
@@ -18,29 +18,29 @@ test('a job that waits for a crowded CPU wants as much of it as one that has it'
     meters.running().map(({ weight }) => weight),
     [100, 100],
   );
-  t.is(meters.work(all), 250, 'with all that is no job');
+  t.is(meters.work(all), 250, 'background demand is included');
   t.is(
     meters.work((key) => key !== 'a'),
     150,
-    'what leaves is not counted any more',
+    'a leaving job is not counted',
   );
 });
 
-test('where the kernel tells nothing of what waits, the jobs do', (t) => {
+test('without schedstat, the wait time of jobs still counts as demand', (t) => {
   const meters = new JobMeters();
   meters.update(0, [reading('a', 0, { 10: 0 })], whole(0, false));
   meters.update(1000, [reading('a', 400, { 10: 600 })], whole(1000, false));
-  t.is(meters.work(all), 150, 'the job wants a CPU, something else used 60 %');
+  t.is(meters.work(all), 150, 'the job wants one CPU, and other processes used 60 %');
 });
 
-test('all tasks of a tree count, those that have ended with what they used', (t) => {
+test('all tasks of a job count, including the CPU time of those that ended', (t) => {
   const meters = new JobMeters();
   meters.update(0, [reading('a', 5000, { 1: 70, 2: 3000 })], whole(0));
   meters.update(2000, [reading('a', 8000, { 1: 570, 3: 500 })], whole(5000));
   t.is(meters.running()[0]?.weight, 200);
 });
 
-test('a job weighs what it used lately, by its hints, and never more than it may have', (t) => {
+test('the weight of a job follows its recent use and its hints, up to its CPU limit', (t) => {
   const meters = new JobMeters();
   const at = (usedMs: number) => [
     reading('plain', usedMs),
@@ -58,7 +58,7 @@ test('a job weighs what it used lately, by its hints, and never more than it may
   );
 });
 
-test('what comes, or was not read twice yet, counts as a job that computes; what stands still does not', (t) => {
+test('an arriving or unmeasured job counts as CPU-bound, and a frozen job does not count', (t) => {
   const meters = new JobMeters();
   meters.update(-2000, [], whole(0));
   meters.update(-1000, [], whole(500));
@@ -66,7 +66,7 @@ test('what comes, or was not read twice yet, counts as a job that computes; what
   t.is(meters.work(all), 150);
   t.false(meters.isMeasured('comes'));
   meters.update(1000, [reading('comes', 0), { ...reading('dumped', 0), runs: false }], whole(1500));
-  t.is(meters.work(all), 150, 'it has just come');
+  t.is(meters.work(all), 150, 'the job has only just arrived');
   meters.update(2000, [reading('comes', 300)], whole(2300));
   t.true(meters.isMeasured('comes'));
   t.is(meters.work(all), 80);
@@ -74,7 +74,7 @@ test('what comes, or was not read twice yet, counts as a job that computes; what
   t.is(meters.work(all), 50);
 });
 
-test('what a job used before it went is not mistaken for something else', (t) => {
+test('the last CPU use of a job that left is not mistaken for background load', (t) => {
   const meters = new JobMeters();
   const two = (usedMs: number) => [reading('a', usedMs), reading('b', usedMs)];
   meters.update(0, two(0), whole(0));
@@ -82,16 +82,12 @@ test('what a job used before it went is not mistaken for something else', (t) =>
   t.is(meters.work(all), 100);
   meters.remove('b');
   meters.update(2000, [reading('a', 1200)], whole(2950));
-  t.is(
-    meters.work(all),
-    70,
-    'of 1200 ms that are of no job 500 may be of the one that has gone, the others of its end',
-  );
+  t.is(meters.work(all), 70, 'the unattributed 1200 ms belong to the job that left and to its cleanup');
   meters.update(3000, [reading('a', 2200)], whole(4600));
-  t.is(meters.work(all), 150, 'but then something else computes');
+  t.is(meters.work(all), 150, 'later CPU use is background load');
 });
 
-test('what it takes to move a job is no load however slow the move, unless jobs come without end', (t) => {
+test('the CPU cost of a migration is not load, however slow it is, unless jobs keep arriving', (t) => {
   const meters = new JobMeters();
   const moved = (state: { runs?: boolean; inTransit?: boolean }) => [reading('a', 0), { ...reading('b', 0), ...state }];
   let cpuMs = 0;
@@ -102,23 +98,23 @@ test('what it takes to move a job is no load however slow the move, unless jobs 
   second(1, {}, 100);
   t.is(rest(), 0);
   second(2, { runs: false, inTransit: true }, 3000);
-  t.is(rest(), 0, 'it is dumped');
+  t.is(rest(), 0, 'the job is being dumped');
   meters.remove('b');
   meters.update(3000, [reading('a', 0)], whole((cpuMs += 2500)));
-  t.is(rest(), 0, 'it has gone');
+  t.is(rest(), 0, 'the job has left');
   for (const at of [4, 5]) meters.update(1000 * at, [reading('a', 0)], whole((cpuMs += 1000)));
-  t.is(rest(), 100, 'something else computes');
+  t.is(rest(), 100, 'another process is computing');
   for (let at = 6; at <= 60; at++) second(at, { runs: false, inTransit: true }, 2000);
-  t.is(rest(), 100, 'another comes, and takes a minute for it');
+  t.is(rest(), 100, 'another job takes a minute to arrive');
   const another = (at: number) =>
     meters.update(1000 * at, [{ ...reading(`${at}`, 0), runs: false, inTransit: true }], whole((cpuMs += 3000)));
   for (let at = 61; at < 70; at++) another(at);
-  t.is(rest(), 100, 'one comes every second');
+  t.is(rest(), 100, 'a job arrives every second');
   another(70);
-  t.is(rest(), 200, 'and that goes on');
+  t.is(rest(), 200, 'after ten seconds the cost counts as load');
 });
 
-test('what else computes is passing until it has gone on for ten seconds', (t) => {
+test('background load is transient until it has lasted ten seconds', (t) => {
   const meters = new JobMeters();
   let cpuMs = 0;
   const second = (at: number, ms: number) => meters.update(1000 * at, [reading('a', 0)], whole((cpuMs += ms)));
@@ -144,7 +140,7 @@ test('a speed measurement does not count as load, but jobs and later background 
   t.is(workAt(16, 14_900), 200);
 });
 
-test('what is measured is never exact: a CPU is idle on which little runs, and a job that computes wants one', (t) => {
+test('demand is rounded: light background load is idle, and a CPU-bound job is one CPU', (t) => {
   const meters = new JobMeters();
   meters.update(0, [reading('a', 0)], whole(0));
   meters.update(1000, [reading('a', 1037)], whole(1520));
@@ -152,7 +148,7 @@ test('what is measured is never exact: a CPU is idle on which little runs, and a
   t.is(meters.running()[0]?.weight, 100);
 });
 
-test('a job whose move came to nothing is left alone, longer each time', (t) => {
+test('the cooldown of a job grows with each failed migration', (t) => {
   const rests = new JobCooldowns();
   const rest = (now: number, job = 'a') => rests.of(job, now).load;
   rests.refused('a', 0);
@@ -163,13 +159,17 @@ test('a job whose move came to nothing is left alone, longer each time', (t) => 
   t.true(rest(29_999));
   rests.postponed('a', 30_000, { urgent: false, not: 7 });
   t.true(rest(31_999));
-  t.false(rest(32_000), 'its home was busy: that is over soon');
-  t.deepEqual([rests.of('a', 34_999).not, rests.of('a', 35_000).not], [7, undefined], 'another place is tried first');
+  t.false(rest(32_000), 'the cooldown for a busy home is short');
+  t.deepEqual(
+    [rests.of('a', 34_999).not, rests.of('a', 35_000).not],
+    [7, undefined],
+    'the rejected target is avoided for 5 s',
+  );
   rests.forget('a');
   t.false(rest(20_000));
 });
 
-test('a job that was not moved for load may leave a member without memory, and is not tried for that on and on', (t) => {
+test('urgent migrations have their own cooldown, independent of failures for load', (t) => {
   const rests = new JobCooldowns();
   for (let i = 0; i < 6; i++) rests.refused('a', 0);
   t.deepEqual(rests.of('a', 0), { load: true, always: false, not: undefined });
@@ -178,14 +178,14 @@ test('a job that was not moved for load may leave a member without memory, and i
   t.false(rests.of('a', 10_000).always);
 });
 
-test('what the short tasks of a parallel make waited for is its own, not that of something else', (t) => {
+test('the wait time of the short-lived tasks of a parallel make counts for the job', (t) => {
   const meters = new JobMeters();
   const make = (usedMs: number, ranMs: number) => ({
     ...reading('make', usedMs, { 1: 0 }),
     ranMs: new Map([[1, ranMs]]),
   });
   meters.update(0, [make(0, 0)], { ms: 0, waits: true, waitedMs: 0 });
-  // Eight compilers on four CPUs, all of them new and gone within the second.
+  // Eight compilers run on four CPUs, and all of them start and end within the second.
   meters.update(1000, [make(4000, 100)], { ms: 8000, waits: true, waitedMs: 4000 });
   t.is(meters.running()[0]?.weight, 790);
   t.is(meters.work(all), 790);

@@ -23,7 +23,7 @@ function join(...entries: Int32Array[]): Int32Array {
 const viewOf = (seed = 1) => new LoadView(0, BALANCE, seededRandom(seed));
 const workOf = (view: LoadView, member: number) => view.sample.get(view.sample.slotOf(member), FIELD.work);
 
-test('newer entries replace older ones, and hearsay never what the owner itself said later', (t) => {
+test('newer entries replace older ones, and a forwarded entry never replaces a newer one', (t) => {
   const view = viewOf();
   view.take(join(entry(1, 0), entry(5, 100, { version: 3 })), 0, known);
   view.take(join(entry(1, 0), entry(5, 900, { version: 2 })), 10, known);
@@ -31,10 +31,10 @@ test('newer entries replace older ones, and hearsay never what the owner itself 
   view.take(join(entry(1, 0), entry(5, 300, { version: 4 })), 20, known);
   t.is(workOf(view, 5), 300);
   view.take(entry(5, 400, { version: 4 }), 30, known);
-  t.is(workOf(view, 5), 400, 'first hand the same version counts');
+  t.is(workOf(view, 5), 400, 'the owner may replace an entry with the same version');
 });
 
-test('entries grow old on the way, and old ones are not believed', (t) => {
+test('entries keep aging when they are forwarded, and old entries expire', (t) => {
   const view = viewOf();
   view.take(join(entry(1, 0), entry(5, 100, { ageMs: BALANCE.maxAgeMs - 100 })), 0, known);
   const slot = view.sample.slotOf(5);
@@ -45,7 +45,7 @@ test('entries grow old on the way, and old ones are not believed', (t) => {
   t.is(told[at + FIELD.ageMs], BALANCE.maxAgeMs - 50);
 });
 
-test('of ten thousand members a bounded sample is known, and the most crowded always', (t) => {
+test('the view of ten thousand members is a bounded sample that includes the most crowded one', (t) => {
   const view = viewOf();
   for (let member = 1; member <= 10_000; member++)
     view.take(entry(member, member === 777 ? 4_000_000 : 100), member / 10, known);
@@ -53,12 +53,12 @@ test('of ten thousand members a bounded sample is known, and the most crowded al
   t.true(view.crowded.slotOf(777) >= 0);
   const told = view.tell(entry(0, 0), 1000);
   t.true(told.length / ENTRY_FIELDS <= BALANCE.entriesPerMessage);
-  t.true(messageBytes({ kind: 'push', entries: told }) <= 1000, 'two such a second are 2 kB/s');
+  t.true(messageBytes({ kind: 'push', entries: told }) <= 1000, 'two messages a second fit in 2 kB/s');
   t.is(told[ENTRY_FIELDS + FIELD.member] === 777 || told.includes(777), true);
   t.true(BALANCE.entriesPerMessage <= MAX_ENTRIES);
 });
 
-test('an answer leaves out what the other has just said, unless it is known better', (t) => {
+test('a pull omits the entries of the push unless it has newer versions', (t) => {
   const view = viewOf();
   view.take(join(entry(1, 0), entry(5, 100, { version: 3 }), entry(6, 100, { version: 3 })), 0, known);
   const answer = view.tell(
@@ -71,7 +71,7 @@ test('an answer leaves out what the other has just said, unless it is known bett
   t.deepEqual(new Set(members), new Set([0, 1, 6]));
 });
 
-test('the mean of a cluster is reckoned from a sample, its crowded member counted once', (t) => {
+test('the mean load is estimated from the sample, with a crowded member counted once', (t) => {
   const view = viewOf();
   view.take(entry(777, 400_000), 0, known);
   for (let member = 1; member <= 1000; member++) if (member !== 777) view.take(entry(member, 100), 0, known);
@@ -80,17 +80,17 @@ test('the mean of a cluster is reckoned from a sample, its crowded member counte
   t.true(Math.abs(excess - 399_500) < 100, `${excess}`);
 });
 
-test('crowded members in the sample, who are talked about most, do not raise what others are filled up to', (t) => {
+test('overloaded members in the sample do not raise the level that targets are filled to', (t) => {
   const view = viewOf();
   for (let member = 1; member <= 40; member++) view.take(entry(member, member % 2 === 0 ? 3000 : 100), 0, known);
   const among = (members: number) =>
     estimateCluster(view, { work: 100, cpus: 1, speed: 10_000 }, members, 0, BALANCE.maxAgeMs);
   const [large, small] = [among(3200), among(30)];
   t.true(large.mean > 1000 && large.minMean < 150, JSON.stringify(large));
-  t.is(small.minMean, small.mean, 'where all are known');
+  t.is(small.minMean, small.mean, 'both are equal if all members are known');
 });
 
-test('members that died, or were never heard of, are not known', (t) => {
+test('dead and unknown members are not stored', (t) => {
   const view = viewOf();
   view.take(join(entry(1, 0), entry(5, 0)), 0, (member) => member !== 5);
   t.is(view.sample.slotOf(5), -1);

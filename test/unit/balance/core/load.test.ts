@@ -6,13 +6,13 @@ import { wasStarved } from '#runtime/job/core/fair-share.ts';
 import { PeerBackoff } from '#runtime/balance/core/peer-backoff.ts';
 import { BALANCE } from '#runtime/balance/core/settings.ts';
 
-test('load is told in units of openMosix: 100 is one CPU-bound process per CPU of standard speed', (t) => {
+test('load uses the openMosix unit: 100 is one CPU-bound process per CPU of standard speed', (t) => {
   t.is(openMosixLoad({ work: 100, cpus: 1, speed: 10_000 }), 100);
   t.is(openMosixLoad({ work: 400, cpus: 4, speed: 10_000 }), 100);
   t.is(openMosixLoad({ work: 100, cpus: 1, speed: 5000 }), 200);
 });
 
-test('load for leaving rises slowly and falls at once; load for showing the other way round', (t) => {
+test('the load for offloading rises slowly and falls at once; the MOSIX advertised load does the opposite', (t) => {
   const meter = new LoadMeter();
   meter.update(800);
   t.is(meter.mean, 300);
@@ -24,41 +24,41 @@ test('load for leaving rises slowly and falls at once; load for showing the othe
   t.is(meter.shown, 700);
 });
 
-test('the hints of a job bend its decay as openMosix called them', (t) => {
+test('the openMosix hints change how the CPU use of a job decays', (t) => {
   t.is(decayedUse(100, 0, []), 75);
   t.is(decayedUse(100, 0, ['fastdecay']), 25);
   t.is(decayedUse(100, 0, ['slowdecay']), 93.8);
   const decay = { intervalS: 2, slow: 810, fast: 0 };
-  t.is(Math.round(decayedUse(100, 0, ['slowdecay'], decay)), 90, 'set per interval of two seconds');
+  t.is(Math.round(decayedUse(100, 0, ['slowdecay'], decay)), 90, 'the factor applies per two seconds');
   t.is(decayedUse(100, 50, ['fastdecay'], decay), 50);
   t.is(decayedUse(100, 0, ['nodecay']), 100);
   t.is(decayedUse(0, 10, ['cpujob']), 100);
   t.is(decayedUse(0, 100, ['iojob', 'fastdecay']), 18.75);
 });
 
-test('idle CPUs do not make a job faster, a faster CPU does', (t) => {
+test('a faster CPU lowers slowness, but more idle CPUs do not', (t) => {
   t.is(slowness(100, 1, 10_000), 100);
   t.is(slowness(100, 8, 10_000), 100);
   t.is(slowness(100, 1, 20_000), 50);
   t.is(slowness(400, 2, 10_000), 200);
 });
 
-test('a job goes where it is clearly better off, and never where the next one would send it back', (t) => {
+test('a job migrates only for a clear gain, and never where it would be sent back', (t) => {
   const pc = (work: number, speed = 10_000, cpus = 1) => ({ work, speed, cpus });
   t.true(betterOff(pc(200), pc(0), 100, BALANCE));
   t.true(betterOff(pc(500), pc(300), 100, BALANCE));
   t.false(betterOff(pc(200), pc(100), 100, BALANCE));
   t.false(betterOff(pc(500), pc(400), 100, BALANCE));
   t.true(betterOff(pc(100), pc(0, 20_000), 100, BALANCE), 'a lone job goes to a PC of twice the speed');
-  t.false(betterOff(pc(100), pc(0, 10_500), 100, BALANCE), 'but not for a few percent');
+  t.false(betterOff(pc(100), pc(0, 10_500), 100, BALANCE), 'a few percent are not enough');
   t.true(betterOff(pc(200), pc(300, 10_000, 4), 100, BALANCE), 'the fourth CPU of four is free');
   t.false(betterOff(pc(100), pc(0, 10_000, 4), 100, BALANCE), 'four idle CPUs are no better than one');
-  t.true(betterOff(pc(200), pc(0, 6000), 100, BALANCE), 'two on one CPU: an idle one may be slower');
-  t.true(betterOff(pc(500, 10_000, 4), pc(0), 100, BALANCE), 'so for the fifth on four');
-  t.false(betterOff(pc(150), pc(0, 8500), 100, BALANCE), 'but a lone job stays beside what else there is to do');
+  t.true(betterOff(pc(200), pc(0, 6000), 100, BALANCE), 'a shared CPU is left even for a slower idle one');
+  t.true(betterOff(pc(500, 10_000, 4), pc(0), 100, BALANCE), 'the fifth job on four CPUs leaves');
+  t.false(betterOff(pc(150), pc(0, 8500), 100, BALANCE), 'a lone job does not flee from background load');
 });
 
-test('a member that breaks its word is left alone, each time twice as long; good work shortens that', (t) => {
+test('the backoff for an unreliable member doubles with each failure and shrinks with each success', (t) => {
   const trust = new PeerBackoff({ distrustMs: 5000, maxDistrustMs: 20_000 });
   t.true(trust.trusts(1, 0));
   trust.broken(1, 0);
@@ -68,24 +68,24 @@ test('a member that breaks its word is left alone, each time twice as long; good
   t.false(trust.trusts(1, 14_999));
   trust.broken(1, 15_000);
   trust.broken(1, 35_000);
-  t.true(trust.trusts(1, 55_000), 'not for ever');
+  t.true(trust.trusts(1, 55_000), 'the backoff is capped');
   for (let i = 0; i < 3; i++) trust.kept(1);
   trust.broken(1, 100_000);
   t.true(trust.trusts(1, 105_000));
 });
 
-test('a job was starved when it got less than a quarter of what was promised while it wanted to run', (t) => {
+test('a runnable job is starved if it gets less than a quarter of its promised CPU time', (t) => {
   t.true(wasStarved(1, 0, 10, 0.25));
   t.true(wasStarved(1, 2.4, 10, 0.25));
   t.false(wasStarved(0.5, 2, 10, 0.25));
-  t.false(wasStarved(1, 0, 0, 0.25), 'it slept');
+  t.false(wasStarved(1, 0, 0, 0.25), 'a sleeping job is not starved');
 });
 
-test('a budget of bytes holds over any time', (t) => {
+test('the byte budget limits the long-term rate and keeps a reserve', (t) => {
   const budget = new ByteBudget(1000, 1000, 0);
   let sent = 0;
   for (let now = 0; now <= 10_000; now += 10) if (budget.take(100, now)) sent += 100;
   t.is(sent, 11_000);
   t.true(new ByteBudget(1000, 1000, 0).take(400, 0, 600));
-  t.false(new ByteBudget(1000, 1000, 0).take(401, 0, 600), 'what others need is left');
+  t.false(new ByteBudget(1000, 1000, 0).take(401, 0, 600), 'the reserve is not used');
 });

@@ -1,20 +1,20 @@
 import test from 'ava';
 import { MemoryGrowth } from '#runtime/balance/core/memory-growth.ts';
 
-/** Reads a guest once a second. */
+/** Feeds one reading per second for a single guest. */
 function read(growth: MemoryGrowth, sizes: readonly number[], from = 0): void {
   for (const [second, memoryMB] of sizes.entries())
     growth.update(1000 * (from + second), [{ key: 'a', runs: true, memoryMB }]);
 }
 
-test('a guest that grows and grows is to leave some seconds before it has taken all there is', (t) => {
+test('a steadily growing guest is reported some seconds before memory runs out', (t) => {
   const growth = new MemoryGrowth();
   read(growth, [10, 20, 30, 40]);
-  t.is(growth.outgrownMB(300), 0, 'there is plenty');
-  t.is(growth.outgrownMB(95), 40, 'it takes 50 MB in five seconds, and 48 MB are to stay');
+  t.is(growth.outgrownMB(300), 0, 'plenty of memory is free');
+  t.is(growth.outgrownMB(95), 40, 'it grows by 50 MB in five seconds, and 48 MB must stay free');
 });
 
-test('what a program takes at its start, or once, is no growth; nor is little', (t) => {
+test('a one-time allocation and slow growth are ignored', (t) => {
   const started = new MemoryGrowth();
   read(started, [0, 100, 100, 100, 100]);
   t.is(started.outgrownMB(60), 0);
@@ -23,7 +23,7 @@ test('what a program takes at its start, or once, is no growth; nor is little', 
   t.is(slow.outgrownMB(49), 0);
 });
 
-test('of several the smallest goes, and one that is gone is forgotten', (t) => {
+test('the smallest growing guest is reported, and guests that left are forgotten', (t) => {
   const growth = new MemoryGrowth();
   for (const second of [0, 1, 2, 3])
     growth.update(1000 * second, [

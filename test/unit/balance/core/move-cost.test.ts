@@ -1,7 +1,7 @@
 import test from 'ava';
 import { BalanceRoom, jobFacts } from '../../../helpers/balance-room.ts';
 
-test('where moves are dear, busy members neither move jobs nor ask for room, and one that falls idle gets work at once', (t) => {
+test('if migrations are expensive, busy members request no capacity, but an idle member gets a job at once', (t) => {
   const room = new BalanceRoom(2);
   for (let id = 0; id < 10; id++) room.at(id < 7 ? 0 : 1).jobs.push(jobFacts(id));
   room.moveCpuS = 100;

@@ -3,7 +3,7 @@ import { calibrate } from '#runtime/balance/linux/calibrate.ts';
 
 const saying = (output: string) => async () => output;
 
-test('each core is one line: alone, and with all its siblings busy', async (t) => {
+test('each output line gives the rates of one core, alone and with busy siblings', async (t) => {
   const words: string[] = [];
   const rates = await calibrate([[0, 4], [6]], async (_file, args) => {
     words.push(...args);
@@ -16,7 +16,7 @@ test('each core is one line: alone, and with all its siblings busy', async (t) =
   ]);
 });
 
-test('a measurement that is none is refused', async (t) => {
+test('malformed output and zero rates are rejected', async (t) => {
   for (const output of ['', '5\n', '5 six\n', '5 6 7 8\n', '5 6\n7 8\n', '-5 6\n'])
     await t.throwsAsync(calibrate([[0]], saying(output)), { code: 'PLUMP_TOOL' }, output);
   await t.throwsAsync(calibrate([[0]], saying('5 0\n')), { code: 'PLUMP_BUSY' });

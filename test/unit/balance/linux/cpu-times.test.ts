@@ -13,22 +13,22 @@ cpu0 100 20 30 40000 500 6 4 0 0 0
 procs_running 3
 `;
 
-test('what ran and what waited on all CPUs is what was wanted', (t) => {
+test('CPU demand is the run time plus the wait time of all CPUs', (t) => {
   t.deepEqual(parseCpuTimes(SCHEDSTAT, STAT), { ms: 71_600, waits: true, waitedMs: 70_000 });
 });
 
-test('a kernel without /proc/schedstat tells what ran', (t) => {
+test('without /proc/schedstat only the run time counts', (t) => {
   t.deepEqual(parseCpuTimes('', STAT), { ms: 1600, waits: false, waitedMs: 0 });
   t.deepEqual(parseCpuTimes('', ''), { ms: 0, waits: false, waitedMs: 0 });
   t.deepEqual(parseCpuTimes('version 99\ncpu0 odd\n', STAT), { ms: 1600, waits: false, waitedMs: 0 });
 });
 
-test('what a task waited for is the second number of its schedstat', (t) => {
+test('the schedstat of a task gives its run time and its wait time', (t) => {
   t.deepEqual(parseTaskTimes('85788000 2500000 2\n'), { ranMs: 85.788, waitedMs: 2.5 });
   t.deepEqual(parseTaskTimes(''), { ranMs: 0, waitedMs: 0 });
 });
 
-test('memory is told by what is available and by how long tasks waited for it', (t) => {
+test('the memory state comes from MemAvailable and the pressure stall information', (t) => {
   const meminfo = 'MemTotal:         524288 kB\nMemFree:  1 kB\nMemAvailable:    131072 kB\n';
   const pressure = 'some avg10=12.34 avg60=0.00 avg300=0.00 total=0\nfull avg10=9.00 avg60=0.00 avg300=0.00 total=0\n';
   t.deepEqual(parseMemoryState(meminfo, pressure), { somePercent: 12.34, freeMB: 128, totalMB: 512 });

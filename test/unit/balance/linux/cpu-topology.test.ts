@@ -3,7 +3,7 @@ import test from 'ava';
 import { readCpus } from '#runtime/balance/linux/cpu-topology.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
-test('the CPUs a process may use are read with their siblings and clocks, as far as the kernel tells', (t) => {
+test('the allowed CPUs are read with their siblings and clock rates, where sysfs has them', (t) => {
   const siblings = (cpu: number) => `cpu${cpu}/topology/thread_siblings_list`;
   const clock = 'cpu8/cpufreq/cpuinfo_max_freq';
   const folder = folderWith(t, [siblings(1), siblings(8), clock]);
@@ -17,7 +17,7 @@ test('the CPUs a process may use are read with their siblings and clocks, as far
   ]);
 });
 
-test('this very machine has a CPU, and it is its own sibling', (t) => {
+test('the test machine has at least one CPU, and each CPU is its own sibling', (t) => {
   const cpus = readCpus();
   t.true(cpus.length > 0 && cpus.every(({ cpu, siblings }) => siblings.includes(cpu)));
 });

@@ -17,7 +17,7 @@ function complaint(lines: readonly string[]): string {
 
 const MEMBERS = '  "members": [{ "count": 3 }],';
 
-test('a scenario file says what differs from the usual', (t) => {
+test('omitted fields of a scenario file get their defaults', (t) => {
   const scenario = read(['{', MEMBERS, '  "jobs": [{ "count": 5, "cpuS": [1, 2], "fromS": 4 }],', '  "seconds": 9 }']);
   t.deepEqual(scenario.members, [{ count: 3, cpus: 1, speed: 10_000, memoryMB: 4096 }]);
   t.like(scenario.jobs[0], { count: 5, home: 1, fromS: 4, toS: 4, placed: false });
@@ -45,26 +45,26 @@ const WRONG: readonly (readonly [string, readonly string[], RegExp])[] = [
   ],
   ['a missing field', ['{', MEMBERS, '  "seconds": 5 }'], /^room\.json:1: jobs must be/],
   [
-    'a member that is not there',
+    'a nonexistent member',
     ['{', MEMBERS, '  "jobs": [{ "home": 4 }] }'],
     /^room\.json:3: jobs\[0\]\.home: there is no member 4/,
   ],
   [
     'an end before its start',
     ['{', MEMBERS, '  "jobs": [{ "fromS": 4,', '  "toS": 2 }] }'],
-    /^room\.json:4: jobs\[0\]\.toS: before/,
+    /^room\.json:4: jobs\[0\]\.toS: 2 is before fromS \(4\)/,
   ],
-  ['no members', ['{ "members": [],', '"jobs": [] }'], /^room\.json:1: members: there are none/],
-  ['text that is no JSON', ['{', MEMBERS, '  "jobs": ,', '  "seconds": 5 }'], /^room\.json:3: no JSON/],
-  ['a file that breaks off', ['{', MEMBERS, '  "jobs": ['], /^room\.json:3: no JSON/],
+  ['no members', ['{ "members": [],', '"jobs": [] }'], /^room\.json:1: members: at least one member is required/],
+  ['invalid JSON', ['{', MEMBERS, '  "jobs": ,', '  "seconds": 5 }'], /^room\.json:3: invalid JSON/],
+  ['a truncated text', ['{', MEMBERS, '  "jobs": ['], /^room\.json:3: invalid JSON/],
 ];
 
 for (const [name, lines, message] of WRONG)
-  test(`${name} in a scenario file is named with its line`, (t) => {
+  test(`the error for ${name} in a scenario file names the line`, (t) => {
     t.regex(complaint(lines), message);
   });
 
-test('lines are found behind strings that look like JSON', (t) => {
+test('line numbers are correct after strings that contain JSON syntax', (t) => {
   const lines = linesOfJson('{"a": "x: {\\"[,",\n"b": [1,\n{"c": null}]}');
   t.deepEqual(
     [...lines].filter(([path]) => path !== ''),

@@ -9,13 +9,13 @@ import type { SimResult } from '#runtime/balance/simulator/sim-result.ts';
 const shipped = (name: string) => (SCENARIOS[name] as () => Scenario)();
 const text = (name: string, result: SimResult) => `${name}: ${JSON.stringify(result)}`;
 
-test('the same seed gives the same run, another seed another', (t) => {
+test('the same seed gives the same run, and another seed a different one', (t) => {
   const first = playOurs(allOnOne(14, 56), 7);
   t.deepEqual(playOurs(allOnOne(14, 56), 7), first);
   t.notDeepEqual(playOurs(allOnOne(14, 56), 8), first);
 });
 
-test('14 members share out 56 jobs within 15 seconds, with hardly a move too many, and better than MOSIX', (t) => {
+test('14 members balance 56 jobs within 15 seconds, with almost no extra migrations and faster than MOSIX', (t) => {
   for (const seed of [1, 2, 3]) {
     const ours = playOurs(allOnOne(14, 56), seed);
     const mosix = playMosix(allOnOne(14, 56), seed);
@@ -28,7 +28,7 @@ test('14 members share out 56 jobs within 15 seconds, with hardly a move too man
   }
 });
 
-test('convergence grows at most by half for each doubling, and what members send is bounded', (t) => {
+test('doubling the cluster raises the convergence time by at most half, and traffic stays bounded', (t) => {
   const sizes = [100, 200, 400];
   const times = sizes.map((nodes) => {
     const run = playOurs(allOnOne(nodes, 4 * nodes), 1);
@@ -44,34 +44,34 @@ test('convergence grows at most by half for each doubling, and what members send
   }
 });
 
-test('in a changing mix nothing hops and nobody is idle for long while others have too much', (t) => {
+test('under changing load no job bounces, and no member stays idle while others are overloaded', (t) => {
   const mix = playOurs({ ...shipped('mix'), seconds: 600 }, 1);
   t.log(text('mix', mix));
   t.true(mix.most_moves_in_a_minute <= 2);
   t.true(mix.idle_s <= 2 + mix.slowest_move_s);
 });
 
-test('members that lie are found out: their jobs come back, and all others share them', (t) => {
+test('the cluster converges although two members lie', (t) => {
   const liar = playOurs(shipped('liar'), 1);
   t.log(text('liar', liar));
   t.true(liar.convergence_s !== null);
 });
 
-test('faster members take more, and each job moves once', (t) => {
+test('members of mixed speeds converge with almost no extra migrations', (t) => {
   const mixed = playOurs(shipped('mixed'), 1);
   t.log(text('mixed', mixed));
   t.true((mixed.convergence_s ?? 999) < 40);
   t.true(mixed.moves <= 1.1 * (mixed.min_moves ?? 0));
 });
 
-test('members are rebooted one after the other and no job is lost; an empty one has work at once', (t) => {
+test('a rolling reboot loses no job, and each rebooted member gets work at once', (t) => {
   const reboot = playOurs(shipped('reboot'), 1);
   t.log(text('reboot', reboot));
   t.is(reboot.lost, 0);
   t.true(reboot.idle_s <= 2 + reboot.slowest_move_s);
 });
 
-test('a crowd of starts is placed without moves to speak of', (t) => {
+test('a burst of starts needs less than half the migrations of MOSIX', (t) => {
   const flash = playOurs(shipped('flash'), 1);
   const mosix = playMosix(shipped('flash'), 1);
   t.log(text('flash', flash));
@@ -80,7 +80,7 @@ test('a crowd of starts is placed without moves to speak of', (t) => {
   t.true(flash.idle_s <= 2 + flash.slowest_move_s);
 });
 
-test('in an evening of people who come and go, none of their PCs is driven out, and only what was on one that crashed is lost', (t) => {
+test('in the evening scenario no job bounces, slowdown is low, and at most two jobs are lost in the crash', (t) => {
   const evening = playOurs(shipped('evening'), 1);
   t.log(text('evening', evening));
   t.true(evening.most_moves_in_a_minute <= 2);
@@ -88,7 +88,7 @@ test('in an evening of people who come and go, none of their PCs is driven out, 
   t.true((evening.slowdown ?? 9) < 1.1);
 });
 
-test('simulated CPUs are shared evenly, and a job is done when it had its time', (t) => {
+test('simulated CPUs are shared evenly, and a job ends when it has received its CPU time', (t) => {
   const cpu = new SimCpu(1, 20_000);
   const job = (id: number, wholeS: number) => new SimJob(id, 0, { weight: 100, memoryMB: 1, wholeS });
   const [a, b] = [job(1, 10), job(2, 4)];

@@ -22,18 +22,18 @@ const MESSAGES: readonly LoadMessage[] = [
 ];
 
 for (const message of MESSAGES)
-  test(`a ${message.kind} arrives as it was sent, and costs what the balancer reckons`, (t) => {
+  test(`a message of kind ${message.kind} survives encoding, and has the size that the budget assumes`, (t) => {
     const bytes = encodeLoad(message, book);
     t.deepEqual(decodeLoad(bytes, 3, book), message);
     t.is(bytes.length + 48, messageBytes(message));
   });
 
-test('who speaks for another one is refused', (t) => {
+test('a datagram whose first entry belongs to another member is rejected', (t) => {
   const error = t.throws(() => decodeLoad(encodeLoad({ kind: 'push', entries }, book), 9, book));
-  t.regex(error?.message ?? '', /first entry: not its sender/);
+  t.regex(error?.message ?? '', /first entry: it does not belong to the sender/);
 });
 
-test('entries of members that were never heard of are left out, the rest is read', (t) => {
+test('entries of unknown members are dropped, and the others are decoded', (t) => {
   const strangers: HandleBook = {
     ...book,
     handleOf: (id) => (book.handleOf(id) === 9 ? undefined : book.handleOf(id)),
@@ -42,7 +42,7 @@ test('entries of members that were never heard of are left out, the rest is read
   t.deepEqual(read, own);
 });
 
-test('what is out of bounds is refused by name', (t) => {
+test('the error for an invalid datagram names the field', (t) => {
   const good = encodeLoad(MESSAGES[2] as LoadMessage, book);
   const change = (at: number, value: number) => {
     const bytes = Buffer.from(good);
@@ -54,7 +54,7 @@ test('what is out of bounds is refused by name', (t) => {
   t.throws(change(2, 5), { message: /kind/ });
   t.throws(change(3, 2), { message: /length/ });
   t.throws(change(8, 9), { message: /reason/ });
-  t.throws(change(10, 0), { message: /nothing/ });
+  t.throws(change(10, 0), { message: /zero jobs/ });
   t.throws(change(good.length - 1, 4), { message: /flags/ });
   t.throws(() => decodeLoad(Buffer.concat([good, Buffer.alloc(1)]), 3, book), { message: /length/ });
   t.throws(() => decodeLoad(Buffer.alloc(0), 3, book), { message: /magic/ });

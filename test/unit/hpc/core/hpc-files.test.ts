@@ -39,7 +39,7 @@ const facts: HpcFacts = {
   ],
 };
 
-test('the files have the names of openMosix, and the values of now', (t) => {
+test('the files have their openMosix names and the current values', (t) => {
   const files = new Map(hpcFiles(facts).map((file) => [file.path, file]));
   const text = (path: string) => files.get(path)?.text;
   const values = (folder: string) =>
@@ -74,7 +74,7 @@ test('the files have the names of openMosix, and the values of now', (t) => {
   });
   t.is(text('nodes/1/status'), '27\n', 'up, brought home, takes no guests');
   t.is(text('nodes/3/status'), '1\n', 'known, not up');
-  t.is(text('nodes/4/status'), undefined, 'it left');
+  t.is(text('nodes/4/status'), undefined, 'a member that left has no files');
   t.deepEqual(values('4711'), {
     where: '2',
     nmigs: '3',
@@ -102,7 +102,7 @@ test('the files have the names of openMosix, and the values of now', (t) => {
   t.is(files.get('4711/where')?.owner, undefined);
 });
 
-test('what is written means what the commands do', (t) => {
+test('each write maps to the request of the corresponding command', (t) => {
   const wish = (path: string, word: string) => hpcRequest(path, word, facts);
   t.deepEqual(wish('admin/block', '0'), { set: { block: false } });
   t.deepEqual(wish('admin/lstay', '0'), { set: { lstay: false, brought: false } });
@@ -124,7 +124,7 @@ test('what is written means what the commands do', (t) => {
   t.deepEqual(wish('decay/clear', '4711'), { pid: 4711, uid: 0, steer: { hints: [] } });
 });
 
-test('a word that cannot be is one error', (t) => {
+test('an invalid value or a read-only file is a usage error', (t) => {
   for (const [path, word] of [
     ['admin/block', '2'],
     ['admin/speed', 'fast'],

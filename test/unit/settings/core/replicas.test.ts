@@ -9,26 +9,30 @@ const keepsake = (version: number, boot: string, settings: object): SettingsRepl
   return { mac: MAC, version, boot, settings: JSON.stringify(settings) };
 };
 
-test('a member keeps the newest it was told, and tells it to who knows less', (t) => {
+test('the store keeps the newest replica and returns it to a sender with an older one', (t) => {
   const written: (readonly SettingsReplica[])[] = [];
   const keeper = new ReplicaStore([], (all) => written.push(all));
   t.is(keeper.exchange(keepsake(0, 'a', {}), [MAC]), undefined);
-  t.deepEqual(written, [], 'who only asks has nothing to keep');
+  t.deepEqual(written, [], 'a replica of version 0 is not stored');
   const first = keepsake(3, 'a', { block: true });
   t.is(keeper.exchange(first, [MAC]), undefined);
   t.deepEqual(written, [[first]]);
   t.deepEqual(keeper.exchange(keepsake(0, 'b', {}), [MAC]), first);
-  t.deepEqual(keeper.exchange(keepsake(3, 'b', {}), [MAC]), first, 'that of another boot is not the same');
+  t.deepEqual(
+    keeper.exchange(keepsake(3, 'b', {}), [MAC]),
+    first,
+    'the same version from another boot is a different state',
+  );
   t.is(keeper.exchange(keepsake(4, 'b', {}), [MAC]), undefined);
   t.deepEqual(new ReplicaStore(written.at(-1) ?? [], () => {}).exchange(first, [MAC]), keepsake(4, 'b', {}));
 });
 
-test('nobody has a say about the settings of another machine', (t) => {
+test('a member cannot exchange the settings of another machine', (t) => {
   const keeper = new ReplicaStore([], () => t.fail());
   t.throws(() => keeper.exchange(keepsake(9, 'a', {}), ['52:54:00:00:00:02']), { code: 'PLUMP_DENIED' });
 });
 
-test('the machine heard of longest ago is forgotten for a new one', (t) => {
+test('a full store drops the least recently updated replica', (t) => {
   let all: readonly SettingsReplica[] = [];
   const keeper = new ReplicaStore([], (now) => (all = now));
   const macs = Array.from(
@@ -40,7 +44,7 @@ test('the machine heard of longest ago is forgotten for a new one', (t) => {
   t.deepEqual([all[0]?.mac, all.at(-1)?.mac], [macs[1], macs.at(-1)]);
 });
 
-test('a machine that was booted takes what was kept, and keeps what was set since', (t) => {
+test('a rebooted machine adopts its replica and keeps the settings changed since boot', (t) => {
   const kept = { version: 7, boot: 'old', settings: { block: true, speed: 900 } };
   const fresh = untouched('new');
   t.deepEqual(withKept(fresh, {}, kept, 'new'), {
@@ -54,7 +58,7 @@ test('a machine that was booted takes what was kept, and keeps what was set sinc
   });
 });
 
-test('what is as old as this, or older, is nothing new, unless another boot set it', (t) => {
+test('an older or equal replica is ignored, unless it is equal and from another boot', (t) => {
   const state = withSet(untouched('new'), ['block'], 'new');
   const settings = { block: true };
   t.is(withKept(state, settings, { version: 1, boot: 'new', settings: {} }, 'new'), undefined);
@@ -65,7 +69,7 @@ test('what is as old as this, or older, is nothing new, unless another boot set 
   });
 });
 
-test('in a room all keep for all, in a large cluster the same few do after any of them was booted again', (t) => {
+test('all members of a small cluster hold a replica; in a large one the same few do after any reboot', (t) => {
   const member = (k: number, kind: 'node' | 'head', life = 1) => {
     return { overlay: `fd00::${life}:${k}`, kind, macs: [`52:54:00:00:01:${k}`], state: 'alive', self: false } as const;
   };
@@ -84,5 +88,5 @@ test('in a room all keep for all, in a large cluster the same few do after any o
   t.is(keepers.length, 8);
   const again = many.map((one, k) => (keepers.includes(one) ? member(k, 'node', 2) : one)).toReversed();
   t.deepEqual(names(replicaHolders(MAC, again)), names(keepers));
-  t.notDeepEqual(names(replicaHolders('52:54:00:00:00:09', many)), names(keepers), 'and others for another machine');
+  t.notDeepEqual(names(replicaHolders('52:54:00:00:00:09', many)), names(keepers), 'another machine has other holders');
 });
