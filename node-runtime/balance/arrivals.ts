@@ -3,10 +3,10 @@ import { PlumpError } from '../base/errors.ts';
 
 /** A grant keeps counting as load until its guest runs and is measured. */
 export class Arrivals {
-  readonly #coming = new Map<string, { readonly landed: () => void; reserved: boolean }>();
+  readonly #arriving = new Map<string, { readonly landed: () => void; reserved: boolean }>();
 
   has(key: string): boolean {
-    return this.#coming.has(key);
+    return this.#arriving.has(key);
   }
 
   /**
@@ -14,12 +14,12 @@ export class Arrivals {
    * @param claim claims the grant and returns the function that ends it, or undefined if there is no such grant
    * @throws PlumpError PLUMP_BUSY if there is no such grant
    */
-  async reserve(key: string, setOut: () => (() => void) | undefined, reserve: () => Promise<void>): Promise<void> {
-    if (this.#coming.has(key)) return reserve();
-    const landed = setOut();
-    if (landed === undefined) throw new PlumpError('PLUMP_BUSY', 'the reservation for the job has expired');
-    const coming = { landed, reserved: false };
-    this.#coming.set(key, coming);
+  async reserve(key: string, claim: () => (() => void) | undefined, reserve: () => Promise<void>): Promise<void> {
+    if (this.#arriving.has(key)) return reserve();
+    const finish = claim();
+    if (finish === undefined) throw new PlumpError('PLUMP_BUSY', 'the reservation for the job has expired');
+    const coming = { landed: finish, reserved: false };
+    this.#arriving.set(key, coming);
     try {
       await reserve();
       coming.reserved = true;
@@ -31,12 +31,12 @@ export class Arrivals {
 
   /** Stops counting a guest, because it is now measured or will not arrive. */
   end(key: string): void {
-    this.#coming.get(key)?.landed();
-    this.#coming.delete(key);
+    this.#arriving.get(key)?.landed();
+    this.#arriving.delete(key);
   }
 
   /** Stops counting all guests that are no longer arriving. */
-  settle(stillComes: (key: string) => boolean): void {
-    for (const [key, { reserved }] of this.#coming) if (reserved && !stillComes(key)) this.end(key);
+  settle(isArriving: (key: string) => boolean): void {
+    for (const [key, { reserved }] of this.#arriving) if (reserved && !isArriving(key)) this.end(key);
   }
 }

@@ -80,7 +80,7 @@ const RESERVE_MB = 16;
 /** A job that was placed at home shows up in the readings within this time. */
 const PLACED_MS = 10_000;
 /** After `expel` the member takes no guests for this long, so that they do not return at once. */
-const CLEAR_MS = 60_000;
+const EXPEL_BLOCK_MS = 60_000;
 
 /** The balancer as the agent runs it. */
 export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
@@ -96,8 +96,8 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   /** Jobs that were just placed at home, and until when they count without showing up in the readings. */
   readonly #placed = new Map<string, number>();
   #memory: MemoryState = { somePercent: 0, freeMB: 0, totalMB: 0 };
-  #heardMs = Number.NEGATIVE_INFINITY;
-  #clearUntilMs = Number.NEGATIVE_INFINITY;
+  #lastReceivedMs = Number.NEGATIVE_INFINITY;
+  #blockedUntilMs = Number.NEGATIVE_INFINITY;
   #closed = false;
   #timer: Disposable;
 
@@ -109,7 +109,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const { clock, random, firstVersion } = deps;
     const self = this.#book.self;
     this.#balancer = new Balancer({ self, host: this, clock, random, firstVersion, settings: settingsOf(deps) });
-    this.#look();
+    this.#readMachine();
     this.#balancer.setKnobs(this.#knobs());
     this.#timer = clock.after(random() * BALANCE.periodMs, () => this.#tick());
   }
@@ -129,7 +129,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   /** Refuses automatic arrivals for a while, because all guests are being expelled. */
   keepClear(): void {
-    this.#clearUntilMs = this.#deps.clock.now() + CLEAR_MS;
+    this.#blockedUntilMs = this.#deps.clock.now() + EXPEL_BLOCK_MS;
     if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
   }
 
@@ -138,7 +138,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const sender = this.#book.at(from);
     if (sender === undefined || sender === this.#book.self) return;
     const message = decodeLoad(bytes, sender, this.#book);
-    this.#heardMs = this.#deps.clock.now();
+    this.#lastReceivedMs = this.#deps.clock.now();
     this.#balancer.receive(sender, message);
   }
 
@@ -146,8 +146,8 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   reserve(ref: GuestRef, want: Reservation, reserve: () => Promise<void>): Promise<void> {
     const from = this.#book.at(want.source ?? ref.home);
     const { room } = want;
-    const setOut = () => (from === undefined || room === undefined ? undefined : this.#balancer.arriving(from, room));
-    if (room !== undefined) return this.#arrivals.reserve(guestKey(ref), setOut, reserve);
+    const claim = () => (from === undefined || room === undefined ? undefined : this.#balancer.arriving(from, room));
+    if (room !== undefined) return this.#arrivals.reserve(guestKey(ref), claim, reserve);
     // From now on the job shows up as a guest. Expire its entry, or a job that ends before the next reading would
     // keep counting.
     const isOwn = ref.home === this.#deps.self && this.#placed.has(ref.id);
@@ -164,15 +164,15 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   /** Chooses where a job of this home starts. Resolves to undefined if the balancer does not know enough. */
   place(job: Job, memoryBytes: number): Promise<ReservedPlacement | undefined> {
     const { clock, self } = this.#deps;
-    if (this.#knobs().quiet || clock.now() - this.#heardMs > BALANCE.maxAgeMs) return Promise.resolve(undefined);
+    if (this.#knobs().quiet || clock.now() - this.#lastReceivedMs > BALANCE.maxAgeMs) return Promise.resolve(undefined);
     const { where, hints, mask } = job.wish;
     const weight = hints?.includes('iojob') === true ? 25 : 100;
-    const may = (member: Handle) =>
+    const isAllowed = (member: Handle) =>
       (typeof where !== 'object' || where.includes(this.#overlayOf(member) ?? '')) &&
       maskAllows(mask, this.#book.viewOf(member)?.number);
     return new Promise((resolve) =>
       this.#balancer.place(
-        { weight, memoryMB: Math.ceil(memoryBytes / 2 ** 20), mayBeOn: may },
+        { weight, memoryMB: Math.ceil(memoryBytes / 2 ** 20), mayBeOn: isAllowed },
         ({ member, seq, unsure }) => {
           const there = unsure === true ? undefined : this.#overlayOf(member);
           if (there === self) this.#placed.set(job.id, clock.now() + PLACED_MS);
@@ -227,13 +227,13 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   jobs(): LocalJob[] {
-    return this.#here().map(({ reading, weight }) =>
-      localJob(reading, weight, this.#past.restOf(reading.ref), this.#book),
+    return this.#localJobs().map(({ reading, weight }) =>
+      localJob(reading, weight, this.#past.cooldownOf(reading.ref), this.#book),
     );
   }
 
   jobCount(): number {
-    return this.#here().length;
+    return this.#localJobs().length;
   }
 
   hasOwnAt(member: Handle): boolean {
@@ -247,7 +247,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   passingWork(): number {
-    return this.#meters.passing();
+    return this.#meters.transient();
   }
 
   cpus(): number {
@@ -281,7 +281,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     if (overlay === undefined || this.#closed) return this.#balancer.moveRefused(to, seq);
     this.#leaving.set(reading.key, reading.memoryMB);
     const why = reason === 'memory' || reason === 'leave' ? reason : 'load';
-    void this.#give(reading, { to: overlay, room: seq, why }).then(({ outcome, begun }) => {
+    void this.#requestOffload(reading, { to: overlay, room: seq, why }).then(({ outcome, begun }) => {
       if (this.#closed) return;
       if (outcome === 'moved' || outcome === 'failed') this.#balancer.moveEnded(to, outcome === 'moved');
       else this.#balancer.moveRefused(to, begun ? undefined : seq);
@@ -289,26 +289,26 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   /** Asks the job's home to migrate it, and waits for the result. */
-  async #give({ ref, key, memoryMB }: GuestReading, place: OffloadRequest): Promise<OffloadResult> {
+  async #requestOffload({ ref, key, memoryMB }: GuestReading, place: OffloadRequest): Promise<OffloadResult> {
     const { clock, homeOf, log } = this.#deps;
     const begun = clock.now();
-    let given: OffloadResult;
+    let result: OffloadResult;
     try {
-      given = await homeOf(ref.home).giveAway(ref, place);
+      result = await homeOf(ref.home).giveAway(ref, place);
     } catch (error) {
-      given = { outcome: 'stays', text: messageOf(error) };
+      result = { outcome: 'stays', text: messageOf(error) };
     }
     this.#leaving.delete(key);
-    if (given.outcome === 'moved') {
+    if (result.outcome === 'moved') {
       this.#past.succeeded(ref, place, (clock.now() - begun) / 1000, memoryMB);
       this.#meters.remove(key);
-      return given;
+      return result;
     }
-    log.debug('the balancer could not migrate a job', { job: ref.id, why: given.text ?? given.outcome });
-    return { ...given, outcome: this.#past.cameToNothing(ref, place, given.outcome, this.#book.at(place.to)) };
+    log.debug('the balancer could not migrate a job', { job: ref.id, why: result.text ?? result.outcome });
+    return { ...result, outcome: this.#past.failed(ref, place, result.outcome, this.#book.at(place.to)) };
   }
 
-  #here() {
+  #localJobs() {
     return this.#meters.running().filter(({ reading }) => !this.#leaving.has(reading.key));
   }
 
@@ -319,7 +319,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   #tick(): void {
     this.#timer = this.#deps.clock.after(BALANCE.periodMs, () => this.#tick());
     try {
-      this.#look();
+      this.#readMachine();
       if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
       this.#balancer.tick();
     } catch (error) {
@@ -329,11 +329,11 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   #knobs(): Knobs {
     const knobs = this.#deps.knobs();
-    return this.#deps.clock.now() < this.#clearUntilMs ? { ...knobs, block: true } : knobs;
+    return this.#deps.clock.now() < this.#blockedUntilMs ? { ...knobs, block: true } : knobs;
   }
 
   /** Reads the member list and the state of this machine. */
-  #look(): void {
+  #readMachine(): void {
     const { clock, read, members } = this.#deps;
     for (const member of this.#book.update(members())) this.#balancer.gone(member);
     const now = clock.now();
@@ -342,14 +342,14 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     this.#meters.update(now, guests, cpu);
     this.#growth.update(now, guests);
     const there = new Map(guests.map((guest) => [guest.key, guest]));
-    this.#arrivals.settle((key) => there.get(key)?.coming === true || this.#isYoung(there.get(key)));
+    this.#arrivals.settle((key) => there.get(key)?.coming === true || this.#isUnmeasured(there.get(key)));
     for (const [id, until] of this.#placed)
       if (until <= now || guests.some(({ ref }) => ref.id === id && ref.home === this.#deps.self))
         this.#placed.delete(id);
   }
 
   /** Returns whether the guest runs but has not been measured for a whole period yet. */
-  #isYoung(guest: GuestReading | undefined): boolean {
+  #isUnmeasured(guest: GuestReading | undefined): boolean {
     return guest?.runs === true && !this.#meters.isMeasured(guest.key);
   }
 }

@@ -19,7 +19,7 @@ const MAX_ASKED = 64;
 const MAX_WAIT_MS = 1000;
 
 /** The reply of a member. `figures` is undefined if the request failed. */
-interface Answer {
+interface LoadReply {
   readonly atMs: number;
   readonly figures: LoadFigures | undefined;
 }
@@ -27,7 +27,7 @@ interface Answer {
 /** Gossip covers all members of a small cluster but only a sample of a large one. The rest is asked on demand. */
 export class MemberLoads {
   readonly #deps: MemberLoadsDeps;
-  readonly #answers = new Map<string, Answer>();
+  readonly #answers = new Map<string, LoadReply>();
   readonly #asking = new Map<string, Promise<void>>();
 
   constructor(deps: MemberLoadsDeps) {
@@ -45,18 +45,20 @@ export class MemberLoads {
     const living = nodes.filter(isLiving).map(({ overlay }) => overlay);
     const asked =
       member === undefined
-        ? living.filter((one) => !this.#answers.has(one) && this.#deps.known(one) === undefined).slice(0, MAX_ASKED)
-        : living.filter((one) => one === member);
+        ? living
+            .filter((address) => !this.#answers.has(address) && this.#deps.known(address) === undefined)
+            .slice(0, MAX_ASKED)
+        : living.filter((address) => address === member);
     if (asked.length === 0) return;
-    const all = Promise.all(asked.map((one) => this.#ask(one)));
+    const all = Promise.all(asked.map((address) => this.#ask(address)));
     const late = Promise.withResolvers<void>();
     using _timer = this.#deps.clock.after(MAX_WAIT_MS, () => late.resolve());
     await Promise.race([all, late.promise]);
   }
 
   #ask(member: string): Promise<void> {
-    const there = this.#asking.get(member);
-    if (there !== undefined) return there;
+    const pending = this.#asking.get(member);
+    if (pending !== undefined) return pending;
     const asking = this.#deps
       .ask(member)
       .catch(() => undefined)

@@ -8,21 +8,21 @@ const LINK_MBS = 50;
 const MIN_MBS = 1;
 const MAX_MBS = 1000;
 /** The initial estimate of the fixed part of a migration, and its bounds (s). */
-const USUAL_S = 1;
+const INITIAL_S = 1;
 const MIN_S = 0.2;
 const MAX_S = 30;
 /** The minimum CPU cost in reference CPU seconds. Emulated PCs need half of this when idle and more when busy. */
 const MIN_CPU_S = 1;
-const KEPT = 3 / 4;
+const RETENTION = 3 / 4;
 /** Observations fade with this half-life. Otherwise a high estimate would prevent the migrations that correct it. */
 const HALF_LIFE_MS = 600_000;
 
 /** A moving average of the fixed time and the throughput of migrations. */
 export class MoveCosts {
   readonly #clock: Clock;
-  #fixedS = USUAL_S;
+  #fixedS = INITIAL_S;
   #secondsPerMB = 1 / LINK_MBS;
-  #seenMs = 0;
+  #observedMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -35,15 +35,15 @@ export class MoveCosts {
   }
 
   get now(): Omit<MoveCost, 'cpuS'> {
-    const worth = 0.5 ** ((this.#clock.now() - this.#seenMs) / HALF_LIFE_MS);
-    const secondsPerMB = worth * this.#secondsPerMB + (1 - worth) / LINK_MBS;
-    return { fixedS: worth * this.#fixedS + (1 - worth) * USUAL_S, linkMBs: 1 / secondsPerMB };
+    const weight = 0.5 ** ((this.#clock.now() - this.#observedMs) / HALF_LIFE_MS);
+    const secondsPerMB = weight * this.#secondsPerMB + (1 - weight) / LINK_MBS;
+    return { fixedS: weight * this.#fixedS + (1 - weight) * INITIAL_S, linkMBs: 1 / secondsPerMB };
   }
 
   /** Records a migration. Its deviation from the estimate is attributed to the part that was expected to dominate. */
-  saw(seconds: number, memoryMB: number): void {
+  record(seconds: number, memoryMB: number): void {
     const { fixedS, linkMBs } = this.now;
-    this.#seenMs = this.#clock.now();
+    this.#observedMs = this.#clock.now();
     this.#fixedS = fixedS;
     this.#secondsPerMB = 1 / linkMBs;
     const transferS = memoryMB / linkMBs;
@@ -54,6 +54,6 @@ export class MoveCosts {
   }
 }
 
-function mean(old: number, seen: number, least: number, most: number): number {
-  return KEPT * old + (1 - KEPT) * Math.min(most, Math.max(least, seen));
+function mean(old: number, seen: number, min: number, max: number): number {
+  return RETENTION * old + (1 - RETENTION) * Math.min(max, Math.max(min, seen));
 }

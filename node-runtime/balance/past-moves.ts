@@ -10,7 +10,7 @@ import { MoveCosts } from './move-costs.ts';
 export class PastMoves {
   readonly #clock: Clock;
   readonly #costs: MoveCosts;
-  readonly #rests = new JobCooldowns();
+  readonly #cooldowns = new JobCooldowns();
   /** By target: the last job whose migration there was aborted, if none has succeeded since. */
   readonly #aborted = new Map<string, string>();
 
@@ -24,35 +24,35 @@ export class PastMoves {
     return this.#costs.at(speed);
   }
 
-  restOf(ref: GuestRef): Cooldown {
-    return this.#rests.of(nameOf(ref), this.#clock.now());
+  cooldownOf(ref: GuestRef): Cooldown {
+    return this.#cooldowns.of(jobKey(ref), this.#clock.now());
   }
 
   succeeded(ref: GuestRef, { to }: OffloadRequest, seconds: number, memoryMB: number): void {
-    this.#costs.saw(seconds, memoryMB);
-    this.#rests.forget(nameOf(ref));
+    this.#costs.record(seconds, memoryMB);
+    this.#cooldowns.forget(jobKey(ref));
     this.#aborted.delete(to);
   }
 
   /** Records a migration that did not happen. Returns `failed` only if the target is to blame. */
-  cameToNothing(
+  failed(
     ref: GuestRef,
     { to, why }: OffloadRequest,
     outcome: OffloadResult['outcome'],
     target?: Handle,
   ): OffloadResult['outcome'] {
-    const job = nameOf(ref);
+    const job = jobKey(ref);
     const urgent = why !== 'load';
     const judged = this.#judge(job, to, outcome);
-    if (judged === 'busy') this.#rests.postponed(job, this.#clock.now(), { urgent, not: target });
-    else this.#rests.refused(job, this.#clock.now(), urgent);
+    if (judged === 'busy') this.#cooldowns.postponed(job, this.#clock.now(), { urgent, not: target });
+    else this.#cooldowns.refused(job, this.#clock.now(), urgent);
     return judged;
   }
 
   /** A job that failed before is not the target's fault, but aborts of two different jobs in a row are. */
   #judge(job: string, target: string, outcome: OffloadResult['outcome']): OffloadResult['outcome'] {
     if (outcome !== 'failed' && outcome !== 'aborted') return outcome;
-    if (this.#rests.knows(job)) return 'stays';
+    if (this.#cooldowns.hasFailedBefore(job)) return 'stays';
     if (outcome === 'failed') return outcome;
     const last = this.#aborted.get(target);
     this.#aborted.set(target, job);
@@ -61,6 +61,6 @@ export class PastMoves {
 }
 
 /** Identifies a job across its generations. */
-function nameOf({ home, id }: GuestRef): string {
+function jobKey({ home, id }: GuestRef): string {
   return `${home} ${id}`;
 }

@@ -34,20 +34,20 @@ export interface StartBalanceDeps {
 }
 
 /** The CPU count rarely changes, so it is refreshed only once in this many readings. */
-const LOOKS_FOR_CPUS = 10;
+const CPU_COUNT_READINGS = 10;
 
 /** Runs the balancer of this machine on the overlay. */
 export function startBalance(deps: StartBalanceDeps): MemberBalance {
   const { overlay, members, guests, hosts, homeOf, settings, clock, log } = deps;
   const socket = openLoadSocket(overlay, log, (from, bytes) => balance.receive(from, bytes));
   // The count is cached: it is needed dozens of times a second, and each system query reads the cgroup quotas.
-  let [cpus, looks] = [os.availableParallelism(), 0];
+  let [cpus, readings] = [os.availableParallelism(), 0];
   const balance = new MemberBalance({
     self: overlay.self.overlay,
     members,
     read: () => {
       const cpu = { ...cpuTimes(), measuringUntilMs: deps.speed.measuringUntilMs() };
-      if (++looks % LOOKS_FOR_CPUS === 0) cpus = os.availableParallelism();
+      if (++readings % CPU_COUNT_READINGS === 0) cpus = os.availableParallelism();
       return { cpu, memory: memoryState(), guests: readGuests(guests(), clock, cpu.waits) };
     },
     cpus: () => cpus,

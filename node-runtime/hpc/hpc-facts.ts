@@ -21,8 +21,8 @@ export interface FactsDeps {
 }
 
 /** A cantmove check inspects all of a job's resources, so one runs every 5 s at most, and once a minute per job. */
-const ASK_MS = 5000;
-const ASK_RETRY_MS = 60_000;
+const CHECK_INTERVAL_MS = 5000;
+const JOB_CHECK_INTERVAL_MS = 60_000;
 /** The interval at which guests are measured. */
 const MEASURE_MS = 5000;
 
@@ -31,7 +31,7 @@ export class HpcFactsSource {
   readonly #deps: FactsDeps;
   /** By job: the cantmove reasons, the generation that they belong to, and when they were requested. */
   readonly #reasons = new Map<Job, { readonly of: string; readonly at: number; readonly found: readonly string[] }>();
-  #askedMs = Number.NEGATIVE_INFINITY;
+  #checkedMs = Number.NEGATIVE_INFINITY;
   #guests: readonly HpcGuest[] = [];
   #measuredMs = Number.NEGATIVE_INFINITY;
 
@@ -47,7 +47,7 @@ export class HpcFactsSource {
     const all = nodes();
     const numbers = new Map(all.map(({ overlay, number, self }) => [overlay, self ? 0 : number]));
     const living = jobs.home.jobs().filter(({ end, host }) => end === undefined && host !== '');
-    this.#askOne(jobs, living);
+    this.#checkNextJob(jobs, living);
     return {
       settings: settings.get(),
       speed: speed(),
@@ -73,21 +73,21 @@ export class HpcFactsSource {
     };
   }
 
-  #askOne({ home }: Jobs, living: readonly Job[]): void {
+  #checkNextJob({ home }: Jobs, living: readonly Job[]): void {
     const now = this.#deps.clock.now();
-    if (now - this.#askedMs < ASK_MS) return;
+    if (now - this.#checkedMs < CHECK_INTERVAL_MS) return;
     for (const job of this.#reasons.keys()) if (job.end !== undefined) this.#reasons.delete(job);
     const at = (job: Job) => {
       const known = this.#reasons.get(job);
-      return known === undefined || known.of !== lifeOf(job) ? Number.NEGATIVE_INFINITY : known.at;
+      return known === undefined || known.of !== generationKey(job) ? Number.NEGATIVE_INFINITY : known.at;
     };
     const [job] = living.filter(isSettled).toSorted((a, b) => at(a) - at(b));
-    if (job === undefined || now - at(job) < ASK_RETRY_MS) return;
-    this.#askedMs = now;
-    const note = (found: readonly string[]) => this.#reasons.set(job, { of: lifeOf(job), at: now, found });
-    note(this.#reasons.get(job)?.found ?? []);
+    if (job === undefined || now - at(job) < JOB_CHECK_INTERVAL_MS) return;
+    this.#checkedMs = now;
+    const store = (found: readonly string[]) => this.#reasons.set(job, { of: generationKey(job), at: now, found });
+    store(this.#reasons.get(job)?.found ?? []);
     // If the host does not reply, a later check retries.
-    home.held(job).then(note, () => {});
+    home.held(job).then(store, () => {});
   }
 
   #guestsOf({ guests }: Jobs, all: readonly NodeView[]): readonly HpcGuest[] {
@@ -100,7 +100,7 @@ export class HpcFactsSource {
   }
 }
 
-function lifeOf({ id, generation }: Job): string {
+function generationKey({ id, generation }: Job): string {
   return `${id} ${generation}`;
 }
 

@@ -24,11 +24,11 @@ export function startHpc(deps: StartHpcDeps): Hpc {
   const { running, nodes, jobs, speed, settings, events, clock } = deps;
   const facts = new HpcFactsSource({ jobs: running, nodes, settings, speed: () => speed.view().speed, clock });
   return new Hpc({
-    folder: PATHS.hpc,
+    directory: PATHS.hpc,
     open: () => openHpcMount(PATHS.hpc),
     close: () => closeHpcMount(PATHS.hpc),
     facts: () => facts.now(),
-    doings: jobs,
+    actions: jobs,
     publish: (type, text, fields) => events.publish(type, text, fields),
     clock,
   });

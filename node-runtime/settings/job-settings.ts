@@ -35,7 +35,7 @@ const decodeJobSettings = object({
 });
 export type JobSettings = Decoded<typeof decodeJobSettings>;
 
-const USUAL = {
+const DEFAULTS = {
   lostTtlSeconds: 120,
   orphanTtlSeconds: 900,
   jobs: 200,
@@ -48,7 +48,7 @@ const USUAL = {
 } as const;
 
 /** The settings with the numeric defaults filled in. */
-type Known = JobSettings & { readonly [K in keyof typeof USUAL]: number };
+type EffectiveSettings = JobSettings & { readonly [K in keyof typeof DEFAULTS]: number };
 
 /** A member's settings. Every change is written to the file before it takes effect. */
 export class SettingsFile {
@@ -58,35 +58,35 @@ export class SettingsFile {
   onSet: ((names: readonly string[]) => void) | undefined;
 
   /** @param defaults further defaults for this member; for example, a head blocks guests until its owner allows them */
-  constructor(file: string, usual: JobSettings) {
+  constructor(file: string, defaults: JobSettings) {
     this.#file = file;
-    this.#settings = { ...usual, ...readSettings(file) };
+    this.#settings = { ...defaults, ...readSettings(file) };
   }
 
-  get(): Known {
-    return { ...USUAL, ...this.#settings };
+  get(): EffectiveSettings {
+    return { ...DEFAULTS, ...this.#settings };
   }
 
   /** @throws PlumpError PLUMP_PROTOCOL if a value is invalid, PLUMP_USAGE if two values conflict */
   set(patch: unknown): JobSettings {
-    this.#keep({ ...this.#settings, ...(patch as object) });
+    this.#save({ ...this.#settings, ...(patch as object) });
     this.onSet?.(Object.keys(patch as object));
     return this.get();
   }
 
   /** Returns the stored settings, without the numeric defaults. */
-  kept(): JobSettings {
+  stored(): JobSettings {
     return this.#settings;
   }
 
   /** Replaces all settings with those from a replica. @throws PlumpError as {@link set} does */
   restore(settings: unknown): void {
-    this.#keep(settings);
+    this.#save(settings);
   }
 
-  #keep(settings: unknown): void {
+  #save(settings: unknown): void {
     const decoded = decodeJobSettings(settings, 'set');
-    checkDecay({ ...USUAL, ...decoded });
+    checkDecay({ ...DEFAULTS, ...decoded });
     replaceFile(this.#file, `${JSON.stringify(decoded)}\n`, 0o600);
     this.#settings = decoded;
   }
@@ -111,7 +111,7 @@ export class SettingsFile {
   }
 }
 
-function checkDecay({ slowDecay, fastDecay }: Known): void {
+function checkDecay({ slowDecay, fastDecay }: EffectiveSettings): void {
   if (slowDecay < fastDecay)
     throw new PlumpError(
       'PLUMP_USAGE',

@@ -4,9 +4,9 @@ import type { Clock } from '../base/clock.ts';
 import { integer, list, object, text } from '../base/decoder.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
-import { ReplicaStore, MAX_KEPT } from './core/replica-store.ts';
+import { ReplicaStore, MAX_REPLICAS } from './core/replica-store.ts';
 import { replicaHolders } from './core/replica-holders.ts';
-import { type OwnState, untouched, withKept, withSet } from './core/own-replica.ts';
+import { type OwnState, untouched, withReplica, withSet } from './core/own-replica.ts';
 import { decodeSettingsReplica, type SettingsReplica } from '../model/settings-replica.ts';
 import type { NodeView } from '../model/member.ts';
 import { saveState, loadState } from '../linux/state-file.ts';
@@ -28,20 +28,20 @@ export interface SettingsReplicationDeps {
 
 const POLL_INTERVAL_MS = 2000;
 /** The maximum number of concurrent exchanges. */
-const MAX_TOLD = 4;
+const MAX_EXCHANGES = 4;
 
-const decodeKept = list(decodeSettingsReplica, MAX_KEPT);
+const decodeReplicas = list(decodeSettingsReplica, MAX_REPLICAS);
 const decodeOwn = object({ version: integer(), boot: text(), touched: list(text(), 100) });
 
 /** Sends and restores this member's settings if it is a node, and stores the replicas of other nodes. */
 export class SettingsReplication implements Disposable {
   readonly #deps: SettingsReplicationDeps;
-  readonly #keeper: ReplicaStore;
+  readonly #store: ReplicaStore;
   readonly #file: string;
   #own: OwnState;
   /** By member: the state that it last received from this one. */
-  readonly #told = new Map<string, string>();
-  readonly #telling = new Set<string>();
+  readonly #sent = new Map<string, string>();
+  readonly #sending = new Set<string>();
   #timer: Disposable | undefined;
 
   constructor(deps: SettingsReplicationDeps) {
@@ -49,10 +49,12 @@ export class SettingsReplication implements Disposable {
     this.#deps = deps;
     this.#file = path.join(stateFolder, 'own-settings.json');
     this.#own = loadState(this.#file, decodeOwn, log) ?? untouched(boot);
-    const kept = path.join(stateFolder, 'keepsakes.json');
-    this.#keeper = new ReplicaStore(loadState(kept, decodeKept, log) ?? [], (all) => saveState(kept, all));
+    const replicasFile = path.join(stateFolder, 'keepsakes.json');
+    this.#store = new ReplicaStore(loadState(replicasFile, decodeReplicas, log) ?? [], (all) =>
+      saveState(replicasFile, all),
+    );
     deps.settings.onSet = (keys) => this.#change(withSet(this.#own, keys, boot));
-    this.#look();
+    this.#poll();
   }
 
   [Symbol.dispose](): void {
@@ -63,54 +65,59 @@ export class SettingsReplication implements Disposable {
   /** Handles a replica from another member. @throws PlumpError PLUMP_DENIED if the MAC address is not the sender's */
   exchange(sender: string, given: SettingsReplica): SettingsReplica | undefined {
     const macs = this.#deps.members().find(({ overlay }) => overlay === sender)?.macs ?? [];
-    return this.#keeper.exchange(given, macs);
+    return this.#store.exchange(given, macs);
   }
 
-  #look(): void {
+  #poll(): void {
     const { clock, members } = this.#deps;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
     const all = members();
-    const self = all.find((one) => one.self);
+    const self = all.find((view) => view.self);
     const mac = self?.macs[0];
     if (self?.kind !== 'node' || mac === undefined) return;
-    const keepers = replicaHolders(mac, all);
-    for (const told of this.#told.keys()) if (!all.some(({ overlay }) => overlay === told)) this.#told.delete(told);
-    for (const { overlay } of keepers)
-      if (this.#told.get(overlay) !== this.#name() && !this.#telling.has(overlay) && this.#telling.size < MAX_TOLD)
-        void this.#tell(overlay, mac);
+    const holders = replicaHolders(mac, all);
+    for (const address of this.#sent.keys())
+      if (!all.some(({ overlay }) => overlay === address)) this.#sent.delete(address);
+    for (const { overlay } of holders)
+      if (
+        this.#sent.get(overlay) !== this.#stateKey() &&
+        !this.#sending.has(overlay) &&
+        this.#sending.size < MAX_EXCHANGES
+      )
+        void this.#sendTo(overlay, mac);
   }
 
-  async #tell(member: string, mac: string): Promise<void> {
+  async #sendTo(member: string, mac: string): Promise<void> {
     const { settings, log } = this.#deps;
     const { version, boot } = this.#own;
-    const name = this.#name();
-    this.#telling.add(member);
+    const name = this.#stateKey();
+    this.#sending.add(member);
     try {
-      const better = await this.#deps.tell(member, { mac, version, boot, settings: JSON.stringify(settings.kept()) });
-      this.#told.set(member, name);
-      if (better !== undefined) this.#take(better, member);
+      const newer = await this.#deps.tell(member, { mac, version, boot, settings: JSON.stringify(settings.stored()) });
+      this.#sent.set(member, name);
+      if (newer !== undefined) this.#adopt(newer, member);
     } catch (error) {
       // An older version does not have this call, so a retry would not help.
-      if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#told.set(member, name);
+      if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#sent.set(member, name);
       log.debug('settings could not be exchanged', { member, error: messageOf(error) });
     } finally {
-      this.#telling.delete(member);
+      this.#sending.delete(member);
     }
   }
 
-  #take(kept: SettingsReplica, member: string): void {
+  #adopt(replica: SettingsReplica, member: string): void {
     const { settings, boot, events, members } = this.#deps;
-    const parsed = { ...kept, settings: JSON.parse(kept.settings) as Readonly<Record<string, unknown>> };
-    const now = withKept(this.#own, settings.kept(), parsed, boot);
+    const parsed = { ...replica, settings: JSON.parse(replica.settings) as Readonly<Record<string, unknown>> };
+    const now = withReplica(this.#own, settings.stored(), parsed, boot);
     if (now === undefined) return;
     settings.restore(now.settings);
     this.#change(now.state);
     const from = members().find(({ overlay }) => overlay === member)?.name ?? member;
-    const names = Object.keys(settings.kept()).join(', ');
+    const names = Object.keys(settings.stored()).join(', ');
     events.publish(
       'settings.back',
       `settings of this machine came back from ${from}: ${names || 'none'}`,
-      settings.kept(),
+      settings.stored(),
     );
   }
 
@@ -120,7 +127,7 @@ export class SettingsReplication implements Disposable {
   }
 
   /** Identifies the current state of the settings. */
-  #name(): string {
+  #stateKey(): string {
     return `${this.#own.version} ${this.#own.boot}`;
   }
 }

@@ -31,26 +31,26 @@ const seeds: readonly Buffer[] = (
 test('malformed load datagrams are rejected or harmless, and never crash the balancer', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
-  const room = new BalanceRoom(4);
-  for (let id = 0; id < 6; id++) room.at(0).jobs.push(jobFacts(id));
-  let taken = 0;
+  const cluster = new BalanceRoom(4);
+  for (let id = 0; id < 6; id++) cluster.at(0).jobs.push(jobFacts(id));
+  let accepted = 0;
   for (let i = 0; i < INPUTS; i++) {
     const bytes = i % 4 === 0 ? fuzz.bytes(fuzz.below(1300)) : fuzz.mutate(seeds[i % seeds.length] as Buffer);
     try {
       const message = decodeLoad(bytes, 1, book);
-      taken++;
-      room.at(0).balancer.receive(1, message);
+      accepted++;
+      cluster.at(0).balancer.receive(1, message);
     } catch (error) {
       if (!(error instanceof PlumpError) || error.code !== 'PLUMP_PROTOCOL')
         throw new Error(`seed ${fuzz.seed}, input ${i}: ${bytes.toString('hex')}`, { cause: error });
     }
-    if (i % 1000 === 0) room.clock.pass(100);
+    if (i % 1000 === 0) cluster.clock.pass(100);
   }
-  room.clock.pass(30_000);
-  t.log(`${taken} datagrams were accepted`);
-  t.true(taken > 1000 && taken < INPUTS);
+  cluster.clock.pass(30_000);
+  t.log(`${accepted} datagrams were accepted`);
+  t.true(accepted > 1000 && accepted < INPUTS);
   t.is(
-    room.counts().reduce((sum, count) => sum + count, 0),
+    cluster.counts().reduce((sum, count) => sum + count, 0),
     6,
     'no datagram causes the loss of a job',
   );

@@ -38,7 +38,7 @@ async function aloneAndBusy(): Promise<[Rates, Rates]> {
   const [file, ...args] = endsWithUs(loop, 'KILL');
   const others = [1, 2].map(() => spawn(file, args, { stdio: 'ignore' }));
   const busy = await rates();
-  for (const one of others) one.kill('SIGKILL');
+  for (const item of others) item.kill('SIGKILL');
   return [alone, busy];
 }
 
@@ -52,34 +52,37 @@ test.serial('the measured speed of a CPU is repeatable and does not depend on co
 
 test.serial('SMT siblings are also measured together, and an invalid CPU list is rejected', async (t) => {
   const cpus = readCpus()
-    .map((one) => one.cpu)
+    .map((item) => item.cpu)
     .slice(0, 2);
   const [core] = await calibrate([cpus], (_file, args) => runCommand(program, args));
   t.is(core?.shared === undefined, cpus.length === 1);
   t.true((core?.shared?.integer ?? 1) > 0);
-  for (const words of [['1000'], ['0,'], ['x'], ['-1'], ['0;1'], []])
-    await t.throwsAsync(runCommand(program, words), { code: 'PLUMP_TOOL' }, words.join(' '));
+  for (const args of [['1000'], ['0,'], ['x'], ['-1'], ['0;1'], []])
+    await t.throwsAsync(runCommand(program, args), { code: 'PLUMP_TOOL' }, args.join(' '));
 });
 
 test.serial('a speed set with setspeed is reported, survives an agent restart, and applies until tune', async (t) => {
-  const say = async (command: string, uid = 0) => {
+  const run = async (command: string, uid = 0) => {
     const { status, stdout, stderr } = await room.sh(command, { uid });
     return [status, `${stdout}${stderr}`];
   };
-  t.deepEqual(await say('plumpos ctl getspeed', 1234), [0, '10000\n']);
-  t.is((await say('plumpos ctl setspeed 5000', 1234))[0], 1);
-  t.deepEqual(await say('plumpos mosctl setspeed 5000'), [0, '']);
-  for (const word of ['0', '65536', 'fast', ''])
-    t.regex((await say(`plumpos ctl setspeed ${word}`)).join(' '), /^2 plumpos: plumpos ctl setspeed: .*\n {2}.*10000/);
+  t.deepEqual(await run('plumpos ctl getspeed', 1234), [0, '10000\n']);
+  t.is((await run('plumpos ctl setspeed 5000', 1234))[0], 1);
+  t.deepEqual(await run('plumpos mosctl setspeed 5000'), [0, '']);
+  for (const value of ['0', '65536', 'fast', ''])
+    t.regex(
+      (await run(`plumpos ctl setspeed ${value}`)).join(' '),
+      /^2 plumpos: plumpos ctl setspeed: .*\n {2}.*10000/,
+    );
   await room.killAgent();
   await room.startAgent();
-  t.deepEqual(await say('plumpos ctl getspeed here --json'), [0, '{"speed":5000}\n']);
-  t.regex((await say('plumpos ctl'))[1] as string, /^speed 5000, set by hand$/m);
-  t.regex((await say('plumpos ctl getspeed nobody')).join(' '), /^2 .*no member is called 'nobody'/);
-  const [status, answer] = await say('plumpos tune --json');
+  t.deepEqual(await run('plumpos ctl getspeed here --json'), [0, '{"speed":5000}\n']);
+  t.regex((await run('plumpos ctl'))[1] as string, /^speed 5000, set by hand$/m);
+  t.regex((await run('plumpos ctl getspeed nobody')).join(' '), /^2 .*no member is called 'nobody'/);
+  const [status, answer] = await run('plumpos tune --json');
   t.is(status, 0);
   const view = JSON.parse(answer as string) as SpeedView;
   t.is(view.set, undefined);
   t.is(view.speed, view.measured?.speed ?? 0);
-  t.deepEqual(await say('plumpos ctl getspeed'), [0, `${view.speed}\n`]);
+  t.deepEqual(await run('plumpos ctl getspeed'), [0, `${view.speed}\n`]);
 });

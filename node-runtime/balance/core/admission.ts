@@ -16,7 +16,7 @@ const OFFER_RETRY_MS = 500;
 /** An overloaded member, as known from gossip. */
 interface Crowded {
   readonly member: Handle;
-  readonly strain: CpuDemand;
+  readonly demand: CpuDemand;
 }
 
 /** Decides how many jobs of other members this member accepts, and reserves capacity for them. */
@@ -30,12 +30,12 @@ export class Admission {
   }
 
   /** Reserves as much of the requested capacity as possible and replies. A refusal is a grant of zero jobs. */
-  asked(from: Handle, message: LoadMessage & { kind: 'ask' }): void {
+  handleRequest(from: Handle, message: LoadMessage & { kind: 'ask' }): void {
     const { reservations, settings, clock } = this.#context;
     const { seq, weight, memoryMB } = message;
     const there = demandIn(message.entries);
     const closed = this.#context.closedTo(from, message.reason);
-    const jobs = closed ? 0 : this.#room({ ...message, offered: false, from: there });
+    const jobs = closed ? 0 : this.#admissible({ ...message, offered: false, from: there });
     if (jobs > 0) reservations.hold(from, seq, jobs, weight, memoryMB, clock.now() + settings.reserveMs);
     const sent = this.#context.send(from, this.#grant(seq, jobs, weight));
     if (!sent && jobs > 0) reservations.release(from, seq, jobs);
@@ -43,10 +43,10 @@ export class Admission {
 
   /** Drops expired reservations. A member that requested one and left it unused is penalized; an offer is not. */
   expire(): void {
-    const { reservations, trust, refused, clock } = this.#context;
+    const { reservations, backoff, refused, clock } = this.#context;
     const now = clock.now();
     for (const { from, seq } of reservations.expire(now))
-      if (seq < OFFER) trust.broken(from, now);
+      if (seq < OFFER) backoff.failed(from, now);
       else refused.set(from, now + DECLINED_MS);
   }
 
@@ -63,18 +63,18 @@ export class Admission {
     const { seekers, excess, mean } = estimate;
     // Together, the members below the mean should make only as many offers as the overloaded members can use. Each
     // overloaded member gets a part of them that is proportional to its excess work.
-    const above = Math.max(100, crowded.strain.work - mean * capacity(crowded.strain));
+    const above = Math.max(100, crowded.demand.work - mean * capacity(crowded.demand));
     const part = Math.min(1, above / Math.max(100, excess));
     if (random() * part * Math.max(1, seekers) > settings.offersPerSecond) return;
     this.#offeredMs = now;
-    const jobs = this.#room({
+    const jobs = this.#admissible({
       reason: 'load',
       jobs: settings.maxIncoming,
       weight: CPU_BOUND,
       memoryMB: settings.offeredMB,
       mean,
       offered: true,
-      from: crowded.strain,
+      from: crowded.demand,
     });
     if (jobs > 0) this.#makeOffer(crowded.member, jobs);
   }
@@ -95,7 +95,7 @@ export class Admission {
     if (!this.#context.send(member, this.#grant(seq, jobs, CPU_BOUND))) reservations.release(member, seq, jobs);
   }
 
-  #room(wanted: Parameters<typeof admissibleJobs>[0]): number {
+  #admissible(request: Parameters<typeof admissibleJobs>[0]): number {
     const context = this.#context;
     const own = context.promised();
     const there = {
@@ -103,31 +103,31 @@ export class Admission {
       freeMB: context.freeMB(),
       incoming: context.reservations.jobs,
       estimate: context.estimate(),
-      betterKnown: wanted.reason === 'load' && !wanted.offered && knowsBetter(context, own, wanted.weight),
+      betterKnown: request.reason === 'load' && !request.offered && knowsBetter(context, own, request.weight),
     };
-    return admissibleJobs(wanted, there, context.settings);
+    return admissibleJobs(request, there, context.settings);
   }
 
   /** Picks a random member whose jobs would be better off here, weighted by its excess work. */
   #chooseCrowded(own: CpuDemand, { mean, scale }: ClusterEstimate): Crowded | undefined {
     const { view, settings, random, knobs, host } = this.#context;
     const now = this.#context.clock.now();
-    const least = settings.minGain * slowness(own.work + CPU_BOUND, own.cpus, own.speed);
+    const minSlowness = settings.minGain * slowness(own.work + CPU_BOUND, own.cpus, own.speed);
     let chosen: Crowded | undefined;
-    let all = 0;
+    let totalExcess = 0;
     for (const table of [view.crowded, view.sample])
       for (let slot = 0; slot < table.size; slot++) {
-        if (table.slownessAt(slot) < least) continue;
+        if (table.slownessAt(slot) < minSlowness) continue;
         const member = table.memberAt(slot, now, settings.maxAgeMs);
         if (member === undefined || !this.#context.isWorthAsking(member)) continue;
         if (knobs.block && host.hasOwnAt?.(member) !== true) continue;
         // An entry of the crowded table represents one member, and an entry of the sample represents many.
         if (table === view.sample && view.crowded.slotOf(member) >= 0) continue;
-        const strain = table.strainAt(slot);
-        if (!betterOff(strain, own, CPU_BOUND, settings)) continue;
-        const above = Math.max(100, strain.work - mean * capacity(strain)) * (table === view.sample ? scale : 1);
-        all += above;
-        if (random() * all < above) chosen = { member, strain };
+        const demand = table.demandAt(slot);
+        if (!betterOff(demand, own, CPU_BOUND, settings)) continue;
+        const above = Math.max(100, demand.work - mean * capacity(demand)) * (table === view.sample ? scale : 1);
+        totalExcess += above;
+        if (random() * totalExcess < above) chosen = { member, demand };
       }
     return chosen;
   }

@@ -42,7 +42,7 @@ export class BalanceContext {
   readonly settings: BalanceSettings;
   readonly view: LoadView;
   readonly meter = new LoadMeter();
-  readonly trust: PeerBackoff;
+  readonly backoff: PeerBackoff;
   readonly reservations = new Reservations();
   /** Members that recently refused a request or declined an offer, and until when they are skipped. */
   readonly refused = new Map<Handle, number>();
@@ -51,7 +51,7 @@ export class BalanceContext {
   leaving = false;
   readonly #budget: ByteBudget;
   readonly #firstVersion: number;
-  readonly #bornMs: number;
+  readonly #startedMs: number;
   #version: number;
 
   constructor({ self, host, clock, random, settings, firstVersion }: BalancerDeps) {
@@ -61,11 +61,11 @@ export class BalanceContext {
     this.random = random;
     this.settings = settings;
     this.view = new LoadView(self, settings, random);
-    this.trust = new PeerBackoff(settings);
+    this.backoff = new PeerBackoff(settings);
     this.#budget = new ByteBudget(settings.bytesPerSecond, settings.burstBytes, clock.now());
     this.#version = firstVersion;
     this.#firstVersion = firstVersion;
-    this.#bornMs = clock.now();
+    this.#startedMs = clock.now();
   }
 
   /**
@@ -73,8 +73,8 @@ export class BalanceContext {
    * first version from the time, and that version must exceed all earlier ones.
    */
   nextVersion(): void {
-    const most = this.#firstVersion + (VERSIONS_PER_SECOND * (this.clock.now() - this.#bornMs)) / 1000 + 1;
-    if (this.#version < most) this.#version++;
+    const maxVersion = this.#firstVersion + (VERSIONS_PER_SECOND * (this.clock.now() - this.#startedMs)) / 1000 + 1;
+    if (this.#version < maxVersion) this.#version++;
     const now = this.clock.now();
     for (const [member, until] of this.refused) if (until <= now) this.refused.delete(member);
   }
@@ -82,34 +82,34 @@ export class BalanceContext {
   /** Returns this member's smoothed demand, which decides whether jobs leave. */
   measured(): CpuDemand {
     // The smoothed value may still include jobs that left since the last measurement.
-    return this.strain(Math.min(this.meter.mean, this.host.work() - (this.host.passingWork?.() ?? 0)));
+    return this.demandOf(Math.min(this.meter.mean, this.host.work() - (this.host.passingWork?.() ?? 0)));
   }
 
   /** Returns this member's demand including the jobs that are migrating to it. */
   present(): CpuDemand {
-    return this.strain(this.host.work() + this.reservations.comingWork);
+    return this.demandOf(this.host.work() + this.reservations.comingWork);
   }
 
   /** Returns this member's demand including all reservations. */
   promised(): CpuDemand {
-    return this.strain(this.host.work() + this.reservations.work);
+    return this.demandOf(this.host.work() + this.reservations.work);
   }
 
-  strain(work: number): CpuDemand {
+  demandOf(work: number): CpuDemand {
     return { work, cpus: this.host.cpus(), speed: this.host.speed() };
   }
 
   /** Returns false for a member that refused recently or is in backoff. */
   isWorthAsking(member: Handle): boolean {
     const now = this.clock.now();
-    return this.trust.trusts(member, now) && (this.refused.get(member) ?? 0) <= now;
+    return this.backoff.allows(member, now) && (this.refused.get(member) ?? 0) <= now;
   }
 
   /** Returns whether jobs from that member are refused. Despite `block`, a home rescues its jobs from low memory. */
   closedTo(from: Handle, reason: AskReason): boolean {
     const { host, knobs, leaving } = this;
-    const isRefuge = reason === 'memory' && host.hasOwnAt?.(from) === true;
-    return (knobs.block && !isRefuge) || knobs.quiet || leaving || host.shortMB() > 0;
+    const isRescue = reason === 'memory' && host.hasOwnAt?.(from) === true;
+    return (knobs.block && !isRescue) || knobs.quiet || leaving || host.shortMB() > 0;
   }
 
   freeMB(): number {

@@ -14,17 +14,17 @@ import { CPU_BOUND, Admission } from './admission.ts';
  */
 export class Balancer implements Disposable {
   readonly #context: BalanceContext;
-  readonly #asker: LoadProber;
-  readonly #sender: Offloader;
-  readonly #taker: Admission;
+  readonly #prober: LoadProber;
+  readonly #offloader: Offloader;
+  readonly #admission: Admission;
   readonly #starter: Starter;
 
   constructor(deps: BalancerDeps) {
     this.#context = new BalanceContext(deps);
-    this.#asker = new LoadProber(this.#context);
-    this.#sender = new Offloader(this.#context, this.#asker);
-    this.#taker = new Admission(this.#context);
-    this.#starter = new Starter(this.#context, this.#asker);
+    this.#prober = new LoadProber(this.#context);
+    this.#offloader = new Offloader(this.#context, this.#prober);
+    this.#admission = new Admission(this.#context);
+    this.#starter = new Starter(this.#context, this.#prober);
   }
 
   /** Runs once per period: measures the load, gossips to one member, then offloads jobs or offers capacity. */
@@ -32,10 +32,10 @@ export class Balancer implements Disposable {
     const { host, meter } = this.#context;
     this.#context.nextVersion();
     meter.update(host.work());
-    this.#taker.expire();
-    this.#tell();
-    this.#sender.consider();
-    this.#taker.offer();
+    this.#admission.expire();
+    this.#gossip();
+    this.#offloader.consider();
+    this.#admission.offer();
   }
 
   /** Handles a datagram from another member. */
@@ -43,22 +43,22 @@ export class Balancer implements Disposable {
     const { host, view, clock, reservations, knobs } = this.#context;
     const gossip = message.kind === 'push' || message.kind === 'pull';
     if (knobs.quiet && gossip) return;
-    if (!knobs.quiet) view.take(message.entries, clock.now(), (member) => host.isMember(member));
+    if (!knobs.quiet) view.merge(message.entries, clock.now(), (member) => host.isMember(member));
     switch (message.kind) {
       case 'push':
         return void this.#context.send(from, {
           kind: 'pull',
-          entries: view.tell(this.#context.entry(), clock.now(), message.entries),
+          entries: view.gossipEntries(this.#context.entry(), clock.now(), message.entries),
         });
       case 'pull':
         return;
       case 'ask':
-        return this.#taker.asked(from, message);
+        return this.#admission.handleRequest(from, message);
       case 'grant':
-        return message.seq < OFFER ? this.#asker.granted(from, message) : this.#offered(from, message);
+        return message.seq < OFFER ? this.#prober.granted(from, message) : this.#offered(from, message);
       case 'release':
         reservations.release(from, message.seq, message.jobs);
-        return message.seq < OFFER ? undefined : this.#taker.declined(from);
+        return message.seq < OFFER ? undefined : this.#admission.declined(from);
     }
   }
 
@@ -73,23 +73,23 @@ export class Balancer implements Disposable {
    */
   arriving(from: Handle, seq: number): (() => void) | undefined {
     const { reservations } = this.#context;
-    const held = reservations.setOut(from, seq);
-    return held && (() => reservations.landed(held.weight, held.memoryMB));
+    const reservation = reservations.claim(from, seq);
+    return reservation && (() => reservations.finishArrival(reservation.weight, reservation.memoryMB));
   }
 
   /** Handles a job that ended or left. An idle member advertises that at once instead of waiting for the next tick. */
   emptier(): void {
     if (this.#context.host.work() < CPU_BOUND) {
       this.#context.nextVersion();
-      for (let i = 0; i < TOLD_WHEN_IDLE; i++) this.#tell();
+      for (let i = 0; i < IDLE_NOTIFICATIONS; i++) this.#gossip();
     }
-    this.#taker.offer();
+    this.#admission.offer();
   }
 
   /** Records the result of a migration to `to`. A target that granted capacity and then failed is put in backoff. */
   moveEnded(to: Handle, done: boolean): void {
-    this.#context.trust.ended(to, done, this.#context.clock.now());
-    this.#sender.consider();
+    this.#context.backoff.ended(to, done, this.#context.clock.now());
+    this.#offloader.consider();
   }
 
   /**
@@ -97,23 +97,23 @@ export class Balancer implements Disposable {
    * @param seq the reservation to release, if the job's home refused before the migration began
    */
   moveRefused(to: Handle, seq?: number): void {
-    if (seq !== undefined) this.#asker.giveBack(to, seq, 1);
-    this.#sender.stayed();
+    if (seq !== undefined) this.#prober.release(to, seq, 1);
+    this.#offloader.stayed();
   }
 
   /** Records the result of starting a job of this home on a member that had reserved capacity for it. */
   startEnded(at: Handle, done: boolean): void {
-    this.#context.trust.ended(at, done, this.#context.clock.now());
+    this.#context.backoff.ended(at, done, this.#context.clock.now());
   }
 
   /** Records that a member starved a job of this home, which puts it in a long backoff. */
   starved(by: Handle): void {
-    this.#context.trust.broken(by, this.#context.clock.now(), STARVED);
+    this.#context.backoff.failed(by, this.#context.clock.now(), STARVATION_PENALTY);
   }
 
   /** Returns whether jobs of this home may migrate to that member. The home approves each migration. */
   allows(member: Handle): boolean {
-    return this.#context.trust.trusts(member, this.#context.clock.now());
+    return this.#context.backoff.allows(member, this.#context.clock.now());
   }
 
   /** Returns a member's load entry, or undefined if no recent one is known. This member's own is always current. */
@@ -126,8 +126,8 @@ export class Balancer implements Disposable {
   gone(member: Handle): void {
     this.#context.view.forget(member);
     this.#context.reservations.forget(member);
-    this.#context.trust.forget(member);
-    this.#sender.forget(member);
+    this.#context.backoff.forget(member);
+    this.#offloader.forget(member);
   }
 
   setKnobs(knobs: Knobs): void {
@@ -137,34 +137,34 @@ export class Balancer implements Disposable {
   /** While set, all jobs leave and none are accepted. Used for `expel` and before the member leaves the cluster. */
   setLeaving(leaving: boolean): void {
     this.#context.leaving = leaving;
-    if (leaving) this.#sender.consider();
+    if (leaving) this.#offloader.consider();
   }
 
   [Symbol.dispose](): void {
-    this.#asker[Symbol.dispose]();
-    this.#sender[Symbol.dispose]();
+    this.#prober[Symbol.dispose]();
+    this.#offloader[Symbol.dispose]();
   }
 
   /** Pushes the known load entries to one random member. */
-  #tell(): void {
+  #gossip(): void {
     const { host, view, clock, knobs } = this.#context;
     const to = host.randomMember();
     if (to === undefined || knobs.quiet) return;
-    this.#context.send(to, { kind: 'push', entries: view.tell(this.#context.entry(), clock.now()) });
+    this.#context.send(to, { kind: 'push', entries: view.gossipEntries(this.#context.entry(), clock.now()) });
   }
 
   #offered(from: Handle, message: LoadMessage & { kind: 'grant' }): void {
-    const { clock, settings, trust } = this.#context;
+    const { clock, settings, backoff } = this.#context;
     const { seq, jobs } = message;
-    if (!trust.trusts(from, clock.now())) return this.#asker.giveBack(from, seq, jobs);
+    if (!backoff.allows(from, clock.now())) return this.#prober.release(from, seq, jobs);
     const until = clock.now() + settings.reserveMs * 0.8;
     const there = { ...demandIn(message.entries), work: message.promised };
-    const room = { weight: CPU_BOUND, memoryMB: settings.offeredMB, ownOnly: takesOnlyOwn(message.entries) };
-    this.#sender.offered({ member: from, seq, jobs, ...room, until, there });
+    const limits = { weight: CPU_BOUND, memoryMB: settings.offeredMB, ownOnly: takesOnlyOwn(message.entries) };
+    this.#offloader.offered({ member: from, seq, jobs, ...limits, until, there });
   }
 }
 
 /** The number of members that are notified at once when this member becomes idle. */
-const TOLD_WHEN_IDLE = 2;
+const IDLE_NOTIFICATIONS = 2;
 /** Starving a job counts as this many refusals. */
-const STARVED = 8;
+const STARVATION_PENALTY = 8;

@@ -36,9 +36,9 @@ export function kindsOfCores(cpus: readonly LogicalCpu[]): readonly CoreKind[] {
   const cores = Map.groupBy(cpus, ({ cpu, siblings }) => Math.min(cpu, ...siblings));
   const kinds = Map.groupBy(cores.values(), (core) => `${core.length} ${clockStep(core)}`);
   return [...kinds.values()]
-    .map((alike) => ({
-      cpus: (alike.at(-1) ?? []).map(({ cpu }) => cpu),
-      count: alike.reduce((sum, core) => sum + core.length, 0),
+    .map((group) => ({
+      cpus: (group.at(-1) ?? []).map(({ cpu }) => cpu),
+      count: group.reduce((sum, core) => sum + core.length, 0),
     }))
     .toSorted((a, b) => b.count - a.count)
     .slice(0, MAX_KINDS);
@@ -50,28 +50,28 @@ export function kindsOfCores(cpus: readonly LogicalCpu[]): readonly CoreKind[] {
  */
 export function measuredSpeed(kinds: readonly CoreKind[], rates: readonly CoreRates[]): MeasuredSpeed {
   const mean = (of: (core: CoreRates) => number) => {
-    const sum = kinds.reduce((all, { count }, i) => all + count * of(rates[i] as CoreRates), 0);
-    return bounded(sum / kinds.reduce((all, { count }) => all + count, 0));
+    const sum = kinds.reduce((total, { count }, i) => total + count * of(rates[i] as CoreRates), 0);
+    return clampSpeed(sum / kinds.reduce((total, { count }) => total + count, 0));
   };
   const busy = ({ alone, shared = alone }: CoreRates) => shared;
   return {
-    speed: mean((core) => worth(busy(core))),
+    speed: mean((core) => speedOf(busy(core))),
     integer: mean((core) => (STANDARD_SPEED * busy(core).integer) / REFERENCE.integer),
     float: mean((core) => (STANDARD_SPEED * busy(core).float) / REFERENCE.float),
-    alone: mean(({ alone }) => worth(alone)),
+    alone: mean(({ alone }) => speedOf(alone)),
   };
 }
 
 /** Uses the geometric mean, so that doubling either rate has the same effect regardless of the reference values. */
-function worth({ integer, float }: Rates): number {
+function speedOf({ integer, float }: Rates): number {
   return STANDARD_SPEED * Math.sqrt((integer / REFERENCE.integer) * (float / REFERENCE.float));
 }
 
-function bounded(speed: number): number {
+function clampSpeed(speed: number): number {
   return Math.min(MAX_SPEED, Math.max(MIN_SPEED, Math.round(speed)));
 }
 
 function clockStep(core: readonly LogicalCpu[]): number {
-  const most = Math.max(...core.map(({ maxKHz }) => maxKHz));
-  return most > 0 ? Math.round(Math.log(most) / Math.log(CLOCK_STEP)) : 0;
+  const highestKHz = Math.max(...core.map(({ maxKHz }) => maxKHz));
+  return highestKHz > 0 ? Math.round(Math.log(highestKHz) / Math.log(CLOCK_STEP)) : 0;
 }

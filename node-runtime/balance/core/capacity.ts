@@ -35,31 +35,31 @@ export interface TargetCapacity {
 const ROUNDING = 0.25;
 
 /** Returns how many of the requested jobs the member accepts and reserves capacity for. */
-export function admissibleJobs(wanted: CapacityRequest, there: TargetCapacity, settings: BalanceSettings): number {
-  if (!(wanted.weight > 0)) return 0;
-  const memory = Math.floor((there.freeMB - settings.spareMB) / Math.max(1, wanted.memoryMB));
-  const most = Math.min(wanted.jobs, memory, settings.maxIncoming - there.incoming);
-  if (most <= 0) return 0;
-  const share = shareOf(wanted, there, settings);
+export function admissibleJobs(request: CapacityRequest, target: TargetCapacity, settings: BalanceSettings): number {
+  if (!(request.weight > 0)) return 0;
+  const memory = Math.floor((target.freeMB - settings.spareMB) / Math.max(1, request.memoryMB));
+  const limit = Math.min(request.jobs, memory, settings.maxIncoming - target.incoming);
+  if (limit <= 0) return 0;
+  const share = shareOf(request, target, settings);
   // A home that starts a job compares all replies itself, and a sender that must evict a job needs any target.
-  if (wanted.reason === 'start') return 1;
-  if (wanted.reason === 'leave' || wanted.reason === 'memory') return Math.min(most, Math.max(1, share));
-  const fair = fairToBoth(wanted, there.own, most, settings);
+  if (request.reason === 'start') return 1;
+  if (request.reason === 'leave' || request.reason === 'memory') return Math.min(limit, Math.max(1, share));
+  const fair = fairToBoth(request, target.own, limit, settings);
   if (share >= 1) return Math.min(fair, share);
   // The estimates may be wrong, because members can lie. A stuck sender gets capacity whenever both sides gain.
-  if (wanted.reason === 'stuck') return Math.ceil(fair / 2);
-  return there.betterKnown || wanted.offered ? 0 : Math.min(fair, 1);
+  if (request.reason === 'stuck') return Math.ceil(fair / 2);
+  return target.betterKnown || request.offered ? 0 : Math.min(fair, 1);
 }
 
 /** Returns how many jobs bring this member up to the cluster's mean load. An idle CPU always accepts one. */
-function shareOf(wanted: CapacityRequest, { own, estimate }: TargetCapacity, settings: BalanceSettings): number {
-  const { weight } = wanted;
-  const mean = Math.min(wanted.mean, estimate.mean);
-  const times = delegation(wanted.from, own, { mean, members: estimate.members }, settings);
+function shareOf(request: CapacityRequest, { own, estimate }: TargetCapacity, settings: BalanceSettings): number {
+  const { weight } = request;
+  const mean = Math.min(request.mean, estimate.mean);
+  const times = delegation(request.from, own, { mean, members: estimate.members }, settings);
   const share = (times > 1 ? times * mean : Math.min(mean, estimate.minMean)) * capacity(own);
-  const room = Math.floor(Math.ceil(share / weight - ROUNDING) - own.work / weight);
+  const belowShare = Math.floor(Math.ceil(share / weight - ROUNDING) - own.work / weight);
   const idle = Math.floor((100 * own.cpus - own.work) / weight);
-  return Math.max(room, idle);
+  return Math.max(belowShare, idle);
 }
 
 /**
@@ -74,19 +74,19 @@ export function delegation(
   settings: BalanceSettings,
 ): number {
   const { askBytes, bytesPerSecond, gossipReserve, offersPerSecond, drainS, maxDelegation } = settings;
-  const takersPerSecond = (bytesPerSecond - gossipReserve) / askBytes + offersPerSecond;
+  const targetsPerSecond = (bytesPerSecond - gossipReserve) / askBytes + offersPerSecond;
   const excess = from.work - mean * capacity(from);
   // Towards the end the targets are nearly full, so assume that the remaining excess fills up half of them.
   const each = Math.min(mean * capacity(to), excess / (members / 2));
-  const drained = takersPerSecond * drainS * Math.max(100, each);
+  const drained = targetsPerSecond * drainS * Math.max(100, each);
   return Math.min(maxDelegation, Math.max(1, excess / drained));
 }
 
 /** Returns the largest number of jobs for which the last one is still better off here. */
-function fairToBoth(wanted: CapacityRequest, own: CpuDemand, most: number, settings: BalanceSettings): number {
+function fairToBoth(request: CapacityRequest, own: CpuDemand, limit: number, settings: BalanceSettings): number {
   let count = 0;
-  const { from, weight } = wanted;
-  while (count < most) {
+  const { from, weight } = request;
+  while (count < limit) {
     const left = { ...from, work: from.work - count * weight };
     if (!betterOff(left, { ...own, work: own.work + count * weight }, weight, settings)) break;
     count++;

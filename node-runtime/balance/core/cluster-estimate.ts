@@ -37,21 +37,21 @@ export function estimateCluster(
   now: number,
   maxAgeMs: number,
 ): ClusterEstimate {
-  const all = sum(view, now, maxAgeMs);
-  const rest = Math.max(0, members - 1 - all.crowded);
-  const scale = all.seen === 0 ? 0 : rest / all.seen;
+  const totals = sum(view, now, maxAgeMs);
+  const rest = Math.max(0, members - 1 - totals.crowded);
+  const scale = totals.seen === 0 ? 0 : rest / totals.seen;
   // Until any other member is known, assume that all are idle and as fast as this one.
   const ownCapacity = capacity(own);
-  const restCapacity = all.seen === 0 ? rest * ownCapacity : scale * all.capacity;
-  const work = own.work + all.crowdedWork + scale * all.work;
-  const allCapacity = ownCapacity + all.crowdedCapacity + restCapacity;
+  const restCapacity = totals.seen === 0 ? rest * ownCapacity : scale * totals.capacity;
+  const work = own.work + totals.crowdedWork + scale * totals.work;
+  const allCapacity = ownCapacity + totals.crowdedCapacity + restCapacity;
   const mean = work / allCapacity;
   const each = Math.max(1, scale);
   const { under, seekers, excess, usualLoad } = sampleExtremes(view, now, maxAgeMs, mean);
   return {
     members,
     mean,
-    minMean: mean - ((each - 1) * (all.work - usualLoad * all.capacity)) / allCapacity,
+    minMean: mean - ((each - 1) * (totals.work - usualLoad * totals.capacity)) / allCapacity,
     scale: each,
     under: each * under,
     seekers: each * seekers,
@@ -69,22 +69,22 @@ interface Sum {
 }
 
 function sum(view: LoadView, now: number, maxAgeMs: number): Sum {
-  const all: Sum = { work: 0, capacity: 0, seen: 0, crowdedWork: 0, crowdedCapacity: 0, crowded: 0 };
+  const totals: Sum = { work: 0, capacity: 0, seen: 0, crowdedWork: 0, crowdedCapacity: 0, crowded: 0 };
   const { crowded, sample } = view;
   for (let slot = 0; slot < crowded.size; slot++) {
     if (crowded.memberAt(slot, now, maxAgeMs) === undefined) continue;
-    all.crowded++;
-    all.crowdedWork += crowded.get(slot, FIELD.work);
-    all.crowdedCapacity += crowded.capacityAt(slot);
+    totals.crowded++;
+    totals.crowdedWork += crowded.get(slot, FIELD.work);
+    totals.crowdedCapacity += crowded.capacityAt(slot);
   }
   for (let slot = 0; slot < sample.size; slot++) {
     const member = sample.memberAt(slot, now, maxAgeMs);
     if (member === undefined || crowded.slotOf(member) >= 0) continue;
-    all.seen++;
-    all.work += sample.get(slot, FIELD.work);
-    all.capacity += sample.capacityAt(slot);
+    totals.seen++;
+    totals.work += sample.get(slot, FIELD.work);
+    totals.capacity += sample.capacityAt(slot);
   }
-  return all;
+  return totals;
 }
 
 /** Counts the outliers of the sample. `usualLoad` is the mean load of the members that are not overloaded. */

@@ -3,16 +3,16 @@ import { ENTRY_FIELDS, FIELD, FLAG, type Handle } from '../../model/load-message
 import { STANDARD_SPEED } from '../../model/speed.ts';
 import { slowness, type CpuDemand } from './slowness.ts';
 
-const NOBODY = -1;
+const EMPTY = -1;
 
 /** The eviction policy: which entries a full set keeps. */
-type Keeps = 'newest' | 'slowest';
+type EvictionPolicy = 'newest' | 'slowest';
 
 /** A table has `sets` (a power of two) times `ways` slots. */
 export interface TableShape {
   readonly sets: number;
   readonly ways: number;
-  readonly keeps: Keeps;
+  readonly keeps: EvictionPolicy;
   /** Differs between members, so that each keeps a different sample. */
   readonly salt: number;
 }
@@ -28,7 +28,7 @@ export class EntryTable {
   readonly #shift: number;
   readonly #fields: Int32Array;
   /** When each entry was measured, on this member's clock (ms). */
-  readonly #born: Float64Array;
+  readonly #measuredMs: Float64Array;
   /** The slowness of each entry, cached because it is read so often. */
   readonly #slow: Float64Array;
 
@@ -36,8 +36,8 @@ export class EntryTable {
     this.#shape = shape;
     this.size = shape.sets * shape.ways;
     this.#shift = 32 - Math.log2(shape.sets);
-    this.#fields = new Int32Array(this.size * ENTRY_FIELDS).fill(NOBODY);
-    this.#born = new Float64Array(this.size).fill(Number.NEGATIVE_INFINITY);
+    this.#fields = new Int32Array(this.size * ENTRY_FIELDS).fill(EMPTY);
+    this.#measuredMs = new Float64Array(this.size).fill(Number.NEGATIVE_INFINITY);
     this.#slow = new Float64Array(this.size).fill(-1);
   }
 
@@ -46,34 +46,34 @@ export class EntryTable {
    * @param first the entry comes directly from its owner. It then also replaces an entry of the same version, because
    * the load can change without a new version.
    */
-  take(list: Int32Array, at: number, now: number, first: boolean): void {
+  merge(list: Int32Array, at: number, now: number, first: boolean): void {
     const member = list[at + FIELD.member] as number;
     const slot = this.#find(member);
-    const born = now - (list[at + FIELD.ageMs] as number);
+    const measuredMs = now - (list[at + FIELD.ageMs] as number);
     const slow = slownessIn(list, at);
-    const held = this.#fields[slot * ENTRY_FIELDS] as number;
-    if (held === member) {
+    const occupant = this.#fields[slot * ENTRY_FIELDS] as number;
+    if (occupant === member) {
       const older = this.#fields[slot * ENTRY_FIELDS + FIELD.version] as number;
       const version = list[at + FIELD.version] as number;
       if (first ? version < older : version <= older) return;
-    } else if (held !== NOBODY && !this.#givesWay(slot, born, slow)) return;
+    } else if (occupant !== EMPTY && !this.#canEvict(slot, measuredMs, slow)) return;
     for (let field = 0; field < ENTRY_FIELDS; field++)
       this.#fields[slot * ENTRY_FIELDS + field] = list[at + field] as number;
-    this.#born[slot] = born;
+    this.#measuredMs[slot] = measuredMs;
     this.#slow[slot] = slow;
   }
 
   /** Returns the member in a slot, or undefined if the slot is empty or older than `maxAgeMs`. */
   memberAt(slot: number, now: number, maxAgeMs: number): Handle | undefined {
     const member = this.#fields[slot * ENTRY_FIELDS] as number;
-    return member === NOBODY || now - (this.#born[slot] as number) > maxAgeMs ? undefined : member;
+    return member === EMPTY || now - (this.#measuredMs[slot] as number) > maxAgeMs ? undefined : member;
   }
 
   get(slot: number, field: number): number {
     return this.#fields[slot * ENTRY_FIELDS + field] as number;
   }
 
-  strainAt(slot: number): CpuDemand {
+  demandAt(slot: number): CpuDemand {
     return { work: this.get(slot, FIELD.work), cpus: this.get(slot, FIELD.cpus), speed: this.get(slot, FIELD.speed) };
   }
 
@@ -91,7 +91,7 @@ export class EntryTable {
   }
 
   ageAt(slot: number, now: number): number {
-    return now - (this.#born[slot] as number);
+    return now - (this.#measuredMs[slot] as number);
   }
 
   /** Returns the slot of a member, or -1. */
@@ -118,8 +118,8 @@ export class EntryTable {
   forget(member: Handle): void {
     const slot = this.slotOf(member);
     if (slot < 0) return;
-    this.#fields.fill(NOBODY, slot * ENTRY_FIELDS, (slot + 1) * ENTRY_FIELDS);
-    this.#born[slot] = Number.NEGATIVE_INFINITY;
+    this.#fields.fill(EMPTY, slot * ENTRY_FIELDS, (slot + 1) * ENTRY_FIELDS);
+    this.#measuredMs[slot] = Number.NEGATIVE_INFINITY;
     this.#slow[slot] = -1;
   }
 
@@ -128,17 +128,17 @@ export class EntryTable {
     const { ways, salt, sets } = this.#shape;
     const set = sets === 1 ? 0 : Math.imul(member ^ salt, 0x9e3779b1) >>> this.#shift;
     const first = set * ways;
-    const strengths = this.#shape.keeps === 'newest' ? this.#born : this.#slow;
-    let weakest = first;
+    const priorities = this.#shape.keeps === 'newest' ? this.#measuredMs : this.#slow;
+    let victim = first;
     for (let slot = first; slot < first + ways; slot++) {
       if (this.#fields[slot * ENTRY_FIELDS] === member) return slot;
-      if ((strengths[slot] as number) < (strengths[weakest] as number)) weakest = slot;
+      if ((priorities[slot] as number) < (priorities[victim] as number)) victim = slot;
     }
-    return weakest;
+    return victim;
   }
 
-  #givesWay(slot: number, born: number, slow: number): boolean {
-    if (this.#shape.keeps === 'newest') return born > (this.#born[slot] as number);
+  #canEvict(slot: number, measuredMs: number, slow: number): boolean {
+    if (this.#shape.keeps === 'newest') return measuredMs > (this.#measuredMs[slot] as number);
     return slow > (this.#slow[slot] as number);
   }
 }

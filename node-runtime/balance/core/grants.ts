@@ -28,7 +28,7 @@ export class Grants {
 
   add(grant: Grant): void {
     this.#list.push(grant);
-    this.#list.sort((a, b) => Number(a.ownOnly) - Number(b.ownOnly) || after(a) - after(b));
+    this.#list.sort((a, b) => Number(a.ownOnly) - Number(b.ownOnly) || slownessAfter(a) - slownessAfter(b));
   }
 
   /** Returns the grants that are neither used up nor expired, best first. */
@@ -59,6 +59,6 @@ export class Grants {
   }
 }
 
-function after({ there, weight }: Grant): number {
+function slownessAfter({ there, weight }: Grant): number {
   return slowness(there.work + weight, there.cpus, there.speed);
 }

@@ -50,22 +50,22 @@ export function mayLeave(job: JobFacts, reason: AskReason, now: number, settings
 export function chooseJobs(
   jobs: Iterable<JobFacts>,
   reason: AskReason,
-  most: number,
+  limit: number,
   now: number,
   settings: BalanceSettings,
 ): JobFacts[] {
   const movable: { readonly job: JobFacts; readonly worth: number }[] = [];
   for (const job of jobs) {
     if (!mayLeave(job, reason, now, settings)) continue;
-    movable.push({ job, worth: worthOf(job, now) });
+    movable.push({ job, worth: priorityOf(job, now) });
     // With this many candidates, looking at the rest would hardly improve the choice.
-    if (movable.length >= 2 * most + 64) break;
+    if (movable.length >= 2 * limit + 64) break;
   }
   movable.sort((a, b) => b.worth - a.worth || a.job.id - b.job.id);
-  return movable.slice(0, most).map(({ job }) => job);
+  return movable.slice(0, limit).map(({ job }) => job);
 }
 
-function worthOf(job: JobFacts, now: number): number {
+function priorityOf(job: JobFacts, now: number): number {
   const age = Math.max(1000, now - job.startedMs);
   const worth = (job.weight * age) / (16 + job.memoryMB);
   return job.movedMs === Number.NEGATIVE_INFINITY ? worth : worth / 1000;
@@ -89,8 +89,8 @@ export function bestFitting(
 ): JobFacts | undefined {
   const movable = [...jobs].filter((job) => relieves(job, now, settings));
   const guests = movable.filter((job) => job.home !== self);
-  const these = guests.length > 0 ? guests : movable;
-  const enough = these.filter((job) => job.memoryMB >= shortMB);
+  const candidates = guests.length > 0 ? guests : movable;
+  const enough = candidates.filter((job) => job.memoryMB >= shortMB);
   const bySize = (a: JobFacts, b: JobFacts) => a.memoryMB - b.memoryMB || a.id - b.id;
-  return enough.toSorted(bySize)[0] ?? these.toSorted(bySize).at(-1);
+  return enough.toSorted(bySize)[0] ?? candidates.toSorted(bySize).at(-1);
 }

@@ -5,9 +5,9 @@ import type { Handle } from '../../model/load-message.ts';
 /** The cooldown after a failed migration doubles with each failure. */
 const BACKOFF = { initialMs: 10_000, maxMs: 300_000 };
 /** The cooldown after the job's home was too busy to decide or rejected the target. */
-const SOON_MS = 2000;
+const POSTPONE_MS = 2000;
 /** How long a job avoids a target that its home rejected. This leaves enough time to find another one. */
-const ELSEWHERE_MS = 5000;
+const AVOID_TARGET_MS = 5000;
 /** A job's record is dropped this long after its cooldown ends. */
 const FORGET_MS = 600_000;
 
@@ -38,19 +38,19 @@ export class JobCooldowns {
   readonly #refusals = new Map<string, Refusal>();
 
   refused(job: string, now: number, urgent = false): void {
-    for (const [one, { until }] of this.#refusals) if (now - until > FORGET_MS) this.#refusals.delete(one);
-    const waited = this.#waited(job);
-    const waitMs = nextBackoffMs(BACKOFF, waited.waitMs);
-    const urgentWaitMs = urgent ? nextBackoffMs(BACKOFF, waited.urgentWaitMs) : waited.urgentWaitMs;
+    for (const [key, { until }] of this.#refusals) if (now - until > FORGET_MS) this.#refusals.delete(key);
+    const delays = this.#delaysOf(job);
+    const waitMs = nextBackoffMs(BACKOFF, delays.waitMs);
+    const urgentWaitMs = urgent ? nextBackoffMs(BACKOFF, delays.urgentWaitMs) : delays.urgentWaitMs;
     const urgentUntil = urgent ? now + (urgentWaitMs ?? 0) : now;
     this.#refusals.set(job, { until: now + waitMs, waitMs, urgentUntil, urgentWaitMs });
   }
 
   /** Records that the job's home was too busy to decide, or rejected the member `not`. */
   postponed(job: string, now: number, { urgent, not }: { urgent: boolean; not: Handle | undefined }): void {
-    const until = now + SOON_MS;
+    const until = now + POSTPONE_MS;
     const urgentUntil = urgent ? until : now;
-    this.#refusals.set(job, { ...this.#waited(job), until, urgentUntil, not, notUntil: now + ELSEWHERE_MS });
+    this.#refusals.set(job, { ...this.#delaysOf(job), until, urgentUntil, not, notUntil: now + AVOID_TARGET_MS });
   }
 
   of(job: string, now: number): Cooldown {
@@ -63,11 +63,11 @@ export class JobCooldowns {
   }
 
   /** Returns whether a migration of this job failed before, which suggests that the job itself is the cause. */
-  knows(job: string): boolean {
+  hasFailedBefore(job: string): boolean {
     return this.#refusals.has(job);
   }
 
-  #waited(job: string): Pick<Refusal, 'waitMs' | 'urgentWaitMs'> {
+  #delaysOf(job: string): Pick<Refusal, 'waitMs' | 'urgentWaitMs'> {
     const { waitMs, urgentWaitMs } = this.#refusals.get(job) ?? {};
     return { waitMs, urgentWaitMs };
   }

@@ -29,7 +29,7 @@ const UNMEASURED = 100;
 /** A job's demand is rounded to this (100 is one CPU), because measurements are inexact and jobs migrate whole. */
 const GRAIN = 10;
 /** Background demand counts in steps of half a CPU, so that a CPU that runs little but the agent is idle. */
-const REST_GRAIN = 50;
+const BACKGROUND_GRAIN = 50;
 /**
  * Background demand may not rise while jobs arrive or leave, because most of it is then short-lived dump and restore
  * work. After this long it counts like any other load.
@@ -45,7 +45,7 @@ const MIN_MS = 200;
 interface Metered<T> {
   readonly reading: T;
   /** The CPU demand between the last two readings (100 is one CPU), or undefined before the second reading. */
-  readonly wanted: number | undefined;
+  readonly demand: number | undefined;
   readonly weight: number;
   /** The job's part of the member's CPU time between those readings. */
   readonly usedMs: number;
@@ -76,10 +76,10 @@ export class JobMeters<T extends JobReading> {
   #cpuMs = 0;
   #cpuWaitedMs = 0;
   /** The CPU demand of everything that is not a job. */
-  #rest = 0;
-  #restMs = Number.NEGATIVE_INFINITY;
+  #background = 0;
+  #backgroundMs = Number.NEGATIVE_INFINITY;
   /** The background demand during the last {@link LASTING_MS}, oldest first. */
-  #rests: readonly { readonly atMs: number; readonly rest: number }[] = [];
+  #backgroundHistory: readonly { readonly atMs: number; readonly background: number }[] = [];
   /** The demand of the jobs that were removed since the last reading. */
   #gone = 0;
 
@@ -93,18 +93,22 @@ export class JobMeters<T extends JobReading> {
     if (ms < MIN_MS) return;
     const before = this.#jobs;
     const decay = this.#decay();
-    const queue = this.#waitedPerMs(cpu);
+    const waitRatio = this.#waitedPerMs(cpu);
     this.#jobs = new Map(
-      readings.map((reading) => [reading.key, metered(before.get(reading.key), reading, ms, decay, queue)]),
+      readings.map((reading) => [reading.key, metered(before.get(reading.key), reading, ms, decay, waitRatio)]),
     );
     if (Number.isFinite(ms))
-      this.#takeRest(now, this.#isTransit(before), this.#withoutCalibration(this.#restIn(ms, cpu, before), cpu));
-    else this.#restMs = now;
+      this.#updateBackground(
+        now,
+        this.#isTransit(before),
+        this.#withoutCalibration(this.#backgroundIn(ms, cpu, before), cpu),
+      );
+    else this.#backgroundMs = now;
     this.#atMs = now;
     this.#cpuMs = cpu.ms;
     this.#cpuWaitedMs = cpu.waitedMs ?? 0;
-    const recent = this.#rests.filter(({ atMs }) => now - atMs <= LASTING_MS);
-    this.#rests = [...recent, { atMs: now, rest: this.#rest }];
+    const recent = this.#backgroundHistory.filter(({ atMs }) => now - atMs <= LASTING_MS);
+    this.#backgroundHistory = [...recent, { atMs: now, background: this.#background }];
   }
 
   /** Returns the running jobs with their smoothed CPU use; 100 is one CPU. */
@@ -119,14 +123,14 @@ export class JobMeters<T extends JobReading> {
   }
 
   isMeasured(key: string): boolean {
-    return this.#jobs.get(key)?.wanted !== undefined;
+    return this.#jobs.get(key)?.demand !== undefined;
   }
 
   /** Removes a job that ended or left. */
   remove(key: string): void {
     const job = this.#jobs.get(key);
     if (job === undefined) return;
-    this.#gone += job.wanted ?? UNMEASURED;
+    this.#gone += job.demand ?? UNMEASURED;
     this.#jobs.delete(key);
   }
 
@@ -135,15 +139,18 @@ export class JobMeters<T extends JobReading> {
    * @param counts returns false for a job that is leaving or is counted elsewhere
    */
   work(counts: (key: string) => boolean): number {
-    let work = countedRest(this.#rest);
-    for (const [key, { reading, wanted }] of this.#jobs)
-      if ((reading.runs || reading.coming) && counts(key)) work += rounded(wanted ?? UNMEASURED);
+    let work = countedBackground(this.#background);
+    for (const [key, { reading, demand }] of this.#jobs)
+      if ((reading.runs || reading.coming) && counts(key)) work += rounded(demand ?? UNMEASURED);
     return work;
   }
 
   /** Returns the part of {@link work} that is background demand and has not yet lasted {@link LASTING_MS}. */
-  passing(): number {
-    return countedRest(this.#rest) - countedRest(Math.min(this.#rest, ...this.#rests.map(({ rest }) => rest)));
+  transient(): number {
+    return (
+      countedBackground(this.#background) -
+      countedBackground(Math.min(this.#background, ...this.#backgroundHistory.map(({ background }) => background)))
+    );
   }
 
   /** Returns how long this member's tasks waited per millisecond that they ran, since the last reading. */
@@ -154,45 +161,45 @@ export class JobMeters<T extends JobReading> {
   }
 
   /** A speed measurement is not load, so background demand cannot rise in an interval that overlaps one. */
-  #withoutCalibration(rest: number, { measuringUntilMs = Number.NEGATIVE_INFINITY }: MachineCpu): number {
-    return measuringUntilMs > this.#atMs ? Math.min(rest, this.#rest) : rest;
+  #withoutCalibration(background: number, { measuringUntilMs = Number.NEGATIVE_INFINITY }: MachineCpu): number {
+    return measuringUntilMs > this.#atMs ? Math.min(background, this.#background) : background;
   }
 
-  #takeRest(now: number, transit: boolean, rest: number): void {
-    if (this.#jobs.values().some(({ transitMs }) => transitMs >= SLOW_TRANSIT_MS)) this.#restMs = now;
-    const isHeld = transit && now - this.#restMs < MAX_HELD_MS;
-    if (!isHeld) this.#restMs = now;
-    this.#rest = isHeld ? Math.min(rest, this.#rest) : rest;
+  #updateBackground(now: number, transit: boolean, background: number): void {
+    if (this.#jobs.values().some(({ transitMs }) => transitMs >= SLOW_TRANSIT_MS)) this.#backgroundMs = now;
+    const isHeld = transit && now - this.#backgroundMs < MAX_HELD_MS;
+    if (!isHeld) this.#backgroundMs = now;
+    this.#background = isHeld ? Math.min(background, this.#background) : background;
   }
 
   /** Returns whether any job arrived or left since the last reading. */
   #isTransit(before: ReadonlyMap<string, Metered<T>>): boolean {
     if (this.#gone > 0 || this.#jobs.size !== before.size) return true;
     for (const [key, { reading }] of this.#jobs) {
-      const then = before.get(key);
-      if (then === undefined || then.reading.inTransit || reading.inTransit) return true;
+      const previous = before.get(key);
+      if (previous === undefined || previous.reading.inTransit || reading.inTransit) return true;
     }
     return false;
   }
 
   /** Returns the background demand. An increase is attributed to jobs that just left, up to their last demand. */
-  #restIn(ms: number, cpu: MachineCpu, before: ReadonlyMap<string, Metered<T>>): number {
+  #backgroundIn(ms: number, cpu: MachineCpu, before: ReadonlyMap<string, Metered<T>>): number {
     let ofJobs = 0;
     for (const { usedMs, waitedMs } of this.#jobs.values()) ofJobs += usedMs + (cpu.waits ? waitedMs : 0);
-    const rest = Math.max(0, (100 * (cpu.ms - this.#cpuMs - ofJobs)) / ms);
+    const background = Math.max(0, (100 * (cpu.ms - this.#cpuMs - ofJobs)) / ms);
     let gone = this.#gone;
-    for (const [key, { wanted }] of before) if (!this.#jobs.has(key)) gone += wanted ?? UNMEASURED;
+    for (const [key, { demand }] of before) if (!this.#jobs.has(key)) gone += demand ?? UNMEASURED;
     this.#gone = 0;
-    return Math.max(rest - gone, Math.min(rest, this.#rest));
+    return Math.max(background - gone, Math.min(background, this.#background));
   }
 }
 
-function countedRest(rest: number): number {
-  return Math.floor(rest / REST_GRAIN) * REST_GRAIN;
+function countedBackground(background: number): number {
+  return Math.floor(background / BACKGROUND_GRAIN) * BACKGROUND_GRAIN;
 }
 
-function rounded(wanted: number): number {
-  return Math.round(wanted / GRAIN) * GRAIN;
+function rounded(demand: number): number {
+  return Math.round(demand / GRAIN) * GRAIN;
 }
 
 function metered<T extends JobReading>(
@@ -200,23 +207,24 @@ function metered<T extends JobReading>(
   reading: T,
   ms: number,
   decay: Decay,
-  queue: number,
+  waitRatio: number,
 ): Metered<T> {
   const usedMs = Math.max(0, reading.usedMs - (before?.reading.usedMs ?? 0));
   // Short-lived tasks, such as the compilers of a make, take their counters with them. Assume an average wait for them.
-  const goneMs = reading.ranMs === undefined ? 0 : Math.max(0, usedMs - since(before?.reading.ranMs, reading.ranMs));
-  const waitedMs = since(before?.reading.waitedMs, reading.waitedMs) + goneMs * queue;
+  const goneMs =
+    reading.ranMs === undefined ? 0 : Math.max(0, usedMs - increaseOf(before?.reading.ranMs, reading.ranMs));
+  const waitedMs = increaseOf(before?.reading.waitedMs, reading.waitedMs) + goneMs * waitRatio;
   const transitMs = before?.reading.inTransit === true && reading.inTransit ? before.transitMs + ms : 0;
   // The demand of a job cannot be measured while it is frozen or in transit.
   if (before?.reading.runs !== true || !reading.runs)
-    return { reading, wanted: undefined, weight: UNMEASURED, usedMs, waitedMs, transitMs };
-  const wanted = Math.min(reading.most ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
-  const old = before.wanted === undefined ? wanted : before.weight;
-  return { reading, wanted, weight: decayedUse(old, wanted, reading.hints, decay), usedMs, waitedMs, transitMs };
+    return { reading, demand: undefined, weight: UNMEASURED, usedMs, waitedMs, transitMs };
+  const demand = Math.min(reading.most ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
+  const old = before.demand === undefined ? demand : before.weight;
+  return { reading, demand, weight: decayedUse(old, demand, reading.hints, decay), usedMs, waitedMs, transitMs };
 }
 
 /** Sums the increase of per-task counters. A new task counts with all of its time. */
-function since(before: ReadonlyMap<number, number> | undefined, now: ReadonlyMap<number, number>): number {
+function increaseOf(before: ReadonlyMap<number, number> | undefined, now: ReadonlyMap<number, number>): number {
   let sum = 0;
   for (const [task, ms] of now) sum += Math.max(0, ms - (before?.get(task) ?? 0));
   return sum;

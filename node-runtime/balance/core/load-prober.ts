@@ -6,13 +6,13 @@ import type { BalanceSettings } from './settings.ts';
 import type { CpuDemand } from './slowness.ts';
 
 /** A member that refused a request is skipped for this long. */
-const REFUSED_MS = 2000;
+const REFUSAL_SKIP_MS = 2000;
 
 /** The request that every member of a round receives. */
-export type Question = Pick<LoadMessage & { kind: 'ask' }, 'reason' | 'jobs' | 'weight' | 'memoryMB' | 'mean'>;
+export type ProbeRequest = Pick<LoadMessage & { kind: 'ask' }, 'reason' | 'jobs' | 'weight' | 'memoryMB' | 'mean'>;
 
 interface Round {
-  readonly question: Question;
+  readonly question: ProbeRequest;
   /** The members that have not replied yet, and whether each advertised spare capacity. */
   readonly waiting: Map<Handle, boolean>;
   readonly grants: Grant[];
@@ -34,7 +34,7 @@ export class LoadProber {
    * Asks `best`, which advertise spare capacity, and `others`. Calls `done` once, after all replies or a timeout.
    * @returns false if no request was sent, for example because the byte budget is used up
    */
-  ask(best: readonly Handle[], others: readonly Handle[], question: Question, done: Round['done']): boolean {
+  ask(best: readonly Handle[], others: readonly Handle[], question: ProbeRequest, done: Round['done']): boolean {
     const { settings, clock } = this.#context;
     const seq = (this.#seq = (this.#seq + 1) % OFFER);
     const waiting = new Map<Handle, boolean>();
@@ -52,11 +52,11 @@ export class LoadProber {
 
   /** Handles a reply. The reservation of a late reply is released. */
   granted(from: Handle, message: LoadMessage & { kind: 'grant' }): void {
-    const { clock, settings, trust } = this.#context;
+    const { clock, settings, backoff } = this.#context;
     const round = this.#rounds.get(message.seq);
-    const promising = round?.waiting.get(from);
-    if (round === undefined || promising === undefined) {
-      if (message.jobs > 0) this.giveBack(from, message.seq, message.jobs);
+    const advertisedCapacity = round?.waiting.get(from);
+    if (round === undefined || advertisedCapacity === undefined) {
+      if (message.jobs > 0) this.release(from, message.seq, message.jobs);
       return;
     }
     round.waiting.delete(from);
@@ -64,8 +64,9 @@ export class LoadProber {
     const jobs = Math.min(message.jobs, round.question.jobs);
     // The member may have filled up since its last entry. It is penalized only if this reply itself shows capacity.
     const there = { ...demandIn(message.entries), work: message.promised };
-    if (jobs === 0) this.#context.refused.set(from, now + REFUSED_MS);
-    if (jobs === 0 && promising && hasRoom(message.entries, there, round.question, settings)) trust.broken(from, now);
+    if (jobs === 0) this.#context.refused.set(from, now + REFUSAL_SKIP_MS);
+    if (jobs === 0 && advertisedCapacity && showsCapacity(message.entries, there, round.question, settings))
+      backoff.failed(from, now);
     if (jobs > 0) {
       const { weight, memoryMB } = round.question;
       const until = now + settings.reserveMs * 0.8;
@@ -75,7 +76,7 @@ export class LoadProber {
     if (round.waiting.size === 0) this.#end(message.seq);
   }
 
-  giveBack(member: Handle, seq: number, jobs: number): void {
+  release(member: Handle, seq: number, jobs: number): void {
     this.#context.send(member, { kind: 'release', seq, jobs, entries: this.#context.entry() });
   }
 
@@ -94,7 +95,12 @@ export class LoadProber {
 }
 
 /** Returns whether a member's own entry shows that it takes guests and has an idle CPU and memory for the job. */
-function hasRoom(entries: Int32Array, there: CpuDemand, job: Question, { spareMB }: BalanceSettings): boolean {
+function showsCapacity(
+  entries: Int32Array,
+  there: CpuDemand,
+  job: ProbeRequest,
+  { spareMB }: BalanceSettings,
+): boolean {
   const isOpen = entries[FIELD.flags] === 0 && (entries[FIELD.freeMB] ?? 0) >= job.memoryMB + spareMB;
   return isOpen && there.work + job.weight <= 100 * there.cpus;
 }

@@ -32,37 +32,43 @@ export class LoadView {
   }
 
   /** Merges received entries, the sender's own first. `known` filters out dead and unknown members. */
-  take(entries: Int32Array, now: number, known: (member: Handle) => boolean): void {
+  merge(entries: Int32Array, now: number, known: (member: Handle) => boolean): void {
     for (let at = 0; at < entries.length; at += ENTRY_FIELDS) {
       const member = entries[at + FIELD.member] as number;
       if (member === this.#self || (entries[at + FIELD.ageMs] as number) > this.#settings.maxAgeMs) continue;
       if (!known(member)) continue;
-      this.sample.take(entries, at, now, at === 0);
-      this.crowded.take(entries, at, now, at === 0);
+      this.sample.merge(entries, at, now, at === 0);
+      this.crowded.merge(entries, at, now, at === 0);
     }
   }
 
   /**
-   * Builds a gossip message of bounded length: this member's entry, the crowded members, and a random run of the sample.
+   * Builds a gossip message of bounded length: the own entry, the crowded members, and a random run of the sample.
    * @param received entries that the peer has just sent; these are included only if a newer version is known
    */
-  tell(own: Int32Array, now: number, told?: Int32Array): Int32Array {
-    const most = this.#settings.entriesPerMessage;
-    const list = new Int32Array(most * ENTRY_FIELDS);
+  gossipEntries(own: Int32Array, now: number, received?: Int32Array): Int32Array {
+    const maxEntries = this.#settings.entriesPerMessage;
+    const list = new Int32Array(maxEntries * ENTRY_FIELDS);
     list.set(own.subarray(0, ENTRY_FIELDS));
     let count = 1;
-    for (let slot = 0; slot < this.crowded.size && count < most; slot++)
-      if (this.#worthTelling(this.crowded, slot, now, told)) this.crowded.copy(slot, list, count++ * ENTRY_FIELDS, now);
+    for (let slot = 0; slot < this.crowded.size && count < maxEntries; slot++)
+      if (this.#isWorthSending(this.crowded, slot, now, received))
+        this.crowded.copy(slot, list, count++ * ENTRY_FIELDS, now);
     const start = Math.floor(this.#random() * this.sample.size);
     // Fresh entries go first, so that they reach many members before they expire.
-    for (const [least, below] of [
+    for (const [minAgeMs, maxAgeMs] of [
       [0, FRESH_MS],
       [FRESH_MS, this.#settings.maxAgeMs],
     ] as const)
-      for (let step = 0; step < this.sample.size && count < most; step++) {
+      for (let step = 0; step < this.sample.size && count < maxEntries; step++) {
         const slot = (start + step) % this.sample.size;
         const age = this.sample.ageAt(slot, now);
-        if (age < least || age >= below || this.#isCrowded(slot) || !this.#worthTelling(this.sample, slot, now, told))
+        if (
+          age < minAgeMs ||
+          age >= maxAgeMs ||
+          this.#isCrowded(slot) ||
+          !this.#isWorthSending(this.sample, slot, now, received)
+        )
           continue;
         this.sample.copy(slot, list, count++ * ENTRY_FIELDS, now);
       }
@@ -97,12 +103,12 @@ export class LoadView {
     return this.crowded.slotOf(this.sample.get(slot, FIELD.member)) >= 0;
   }
 
-  #worthTelling(table: EntryTable, slot: number, now: number, told: Int32Array | undefined): boolean {
+  #isWorthSending(table: EntryTable, slot: number, now: number, received: Int32Array | undefined): boolean {
     const member = table.memberAt(slot, now, this.#settings.maxAgeMs);
     if (member === undefined) return false;
-    if (told === undefined) return true;
-    for (let at = 0; at < told.length; at += ENTRY_FIELDS)
-      if (told[at] === member) return table.get(slot, FIELD.version) > (told[at + FIELD.version] as number);
+    if (received === undefined) return true;
+    for (let at = 0; at < received.length; at += ENTRY_FIELDS)
+      if (received[at] === member) return table.get(slot, FIELD.version) > (received[at + FIELD.version] as number);
     return true;
   }
 }

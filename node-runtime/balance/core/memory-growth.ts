@@ -1,6 +1,6 @@
 // Detects guests whose memory grows so fast that the host will soon run out.
 
-interface Sized {
+interface GuestSize {
   readonly key: string;
   readonly runs: boolean;
   readonly memoryMB: number;
@@ -15,7 +15,7 @@ const AHEAD_S = 5;
 /** Memory left for the host itself and for CRIU (see host-rules.ts). */
 const RESERVE_MB = 48;
 
-interface Grown {
+interface GrowthHistory {
   readonly memoryMB: number;
   /** The most recent growth rates in MB/s. */
   readonly rates: readonly number[];
@@ -26,14 +26,16 @@ interface Grown {
  * too late to begin a migration.
  */
 export class MemoryGrowth {
-  #guests = new Map<string, Grown>();
+  #guests = new Map<string, GrowthHistory>();
   #atMs = Number.NEGATIVE_INFINITY;
 
-  update(now: number, guests: readonly Sized[]): void {
+  update(now: number, guests: readonly GuestSize[]): void {
     const seconds = (now - this.#atMs) / 1000;
     if (seconds <= 0) return;
     const running = guests.filter(({ runs }) => runs);
-    this.#guests = new Map(running.map(({ key, memoryMB }) => [key, grown(this.#guests.get(key), memoryMB, seconds)]));
+    this.#guests = new Map(
+      running.map(({ key, memoryMB }) => [key, withReading(this.#guests.get(key), memoryMB, seconds)]),
+    );
     this.#atMs = now;
   }
 
@@ -47,12 +49,12 @@ export class MemoryGrowth {
   }
 }
 
-function grown(before: Grown | undefined, memoryMB: number, seconds: number): Grown {
+function withReading(before: GrowthHistory | undefined, memoryMB: number, seconds: number): GrowthHistory {
   if (before === undefined) return { memoryMB, rates: [] };
   return { memoryMB, rates: [...before.rates, (memoryMB - before.memoryMB) / seconds].slice(-READINGS) };
 }
 
-function steadyRate({ rates }: Grown): number {
+function steadyRate({ rates }: GrowthHistory): number {
   const rate = Math.min(...rates);
   return rates.length < READINGS || rate < MIN_MBS ? 0 : rate;
 }

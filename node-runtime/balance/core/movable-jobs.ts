@@ -15,7 +15,7 @@ export function* movableJobs(context: BalanceContext, reason: AskReason): Iterab
   const { host, knobs, self, leaving, clock, settings } = context;
   const now = clock.now();
   const from = demandFor(context, reason);
-  const rooms = knownCapacity(context, from, MIN_WEIGHT);
+  const targets = knownCapacity(context, from, MIN_WEIGHT);
   const unfit: JobFacts[] = [];
   let fits = false;
   for (const job of host.jobs()) {
@@ -24,11 +24,12 @@ export function* movableJobs(context: BalanceContext, reason: AskReason): Iterab
       job.needMB <= freeMB &&
       job.mayBeOn?.(member) !== false &&
       (reason !== 'load' || betterOff(from, there, job.weight, settings));
-    const isWorth = (room: KnownCapacity) => takes(room) && (reason !== 'load' || pays(context, job, from, room.there));
-    if (rooms.length === 0 || rooms.some(isWorth)) {
+    const isWorthwhile = (target: KnownCapacity) =>
+      takes(target) && (reason !== 'load' || pays(context, job, from, target.there));
+    if (targets.length === 0 || targets.some(isWorthwhile)) {
       fits = true;
       yield job;
-    } else if (!rooms.some(takes)) unfit.push(job);
+    } else if (!targets.some(takes)) unfit.push(job);
   }
   if (!fits) yield* unfit;
 }

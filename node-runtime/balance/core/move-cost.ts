@@ -39,11 +39,11 @@ export function movePays(
 /** Returns how many more migrations may begin. Both their number and their total transfer time are limited. */
 export function freeSlots(
   jobs: number,
-  flying: { readonly count: number; readonly memoryMB: number },
+  inFlight: { readonly count: number; readonly memoryMB: number },
   linkMBs: number,
   settings: BalanceSettings,
 ): number {
-  if (flying.memoryMB >= linkMBs * settings.maxTransferS) return 0;
+  if (inFlight.memoryMB >= linkMBs * settings.maxTransferS) return 0;
   const share = Math.floor(jobs * settings.outgoingShare);
-  return Math.max(0, Math.min(settings.maxOutgoing, Math.max(settings.outgoing, share)) - flying.count);
+  return Math.max(0, Math.min(settings.maxOutgoing, Math.max(settings.outgoing, share)) - inFlight.count);
 }

@@ -19,9 +19,9 @@ const MANY_JOBS = 64;
 /** The delay between failed rounds doubles up to this multiple of `senderMs`, which is 8 s. */
 const MAX_BACKOFF_FACTOR = 32;
 /** Failed rounds before requests are sent with the reason `stuck`. */
-const STUCK = 3;
+const STUCK_ROUNDS = 3;
 /** A cluster counts as large when each known entry represents this many members. */
-const MANY_UNKNOWN = 2;
+const LARGE_CLUSTER_SCALE = 2;
 /** PSI averages over 10 s, so the next eviction waits this long for the previous one to take effect. */
 const RELIEF_MS = 3000;
 /** The fraction of a job that is ignored when a share is rounded. */
@@ -30,7 +30,7 @@ const ROUNDING = 0.25;
 /** Sends jobs away because of load or memory pressure, or because this member is leaving. */
 export class Offloader {
   readonly #context: BalanceContext;
-  readonly #asker: LoadProber;
+  readonly #prober: LoadProber;
   readonly #grants = new Grants();
   #ready: JobFacts[] = [];
   #chosenMs = Number.NEGATIVE_INFINITY;
@@ -40,34 +40,34 @@ export class Offloader {
   /** The reason for offloading at the last check. */
   #lastReason: AskReason | undefined;
   /** The number of consecutive rounds without a usable grant. */
-  #vain = 0;
+  #failedRounds = 0;
   #backoffMs: number | undefined;
-  #askAgainMs = Number.NEGATIVE_INFINITY;
-  #again: Disposable | undefined;
+  #retryAtMs = Number.NEGATIVE_INFINITY;
+  #recheckTimer: Disposable | undefined;
 
-  constructor(context: BalanceContext, asker: LoadProber) {
+  constructor(context: BalanceContext, prober: LoadProber) {
     this.#context = context;
-    this.#asker = asker;
+    this.#prober = prober;
   }
 
   /** Checks whether jobs should leave, uses the available grants, and requests more if needed. */
   consider(): void {
     const reason = this.#reason();
-    if (isMoreUrgent(reason, this.#lastReason)) this.#startAfresh();
+    if (isMoreUrgent(reason, this.#lastReason)) this.#resetBackoff();
     this.#lastReason = reason;
-    if (reason === undefined) return this.#giveBack();
-    const give = this.#isFresh() ? this.#ready.length : this.#choose(reason);
-    if (give > 0) this.#lookAgain();
-    else if (!this.#isFresh()) {
-      this.#vain = 0;
-      this.#giveBack();
+    if (reason === undefined) return this.#releaseAll();
+    const readyCount = this.#isChoiceCached() ? this.#ready.length : this.#choose(reason);
+    if (readyCount > 0) this.#scheduleRecheck();
+    else if (!this.#isChoiceCached()) {
+      this.#failedRounds = 0;
+      this.#releaseAll();
     }
-    this.#giveBackLapsed(this.#context.clock.now());
+    this.#releaseExpiring(this.#context.clock.now());
     this.#use(reason);
-    this.#giveBackUnfit();
+    this.#releaseUnfit();
     const missing = Math.min(this.#ready.length, this.#slots()) - this.#grants.jobs;
     const now = this.#context.clock.now();
-    if (missing > 0 && !this.#asking && now >= this.#askAgainMs) this.#ask(reason, missing);
+    if (missing > 0 && !this.#asking && now >= this.#retryAtMs) this.#ask(reason, missing);
   }
 
   /** Handles capacity that another member offers without being asked. */
@@ -75,7 +75,7 @@ export class Offloader {
     if (grant.ownOnly) return this.#sendHome(grant);
     this.#grants.add(grant);
     this.consider();
-    this.#giveBackIdle();
+    this.#releaseUnused();
   }
 
   /** Handles an offer from a member that takes no guests: returns those of its jobs that are better off at home. */
@@ -83,15 +83,15 @@ export class Offloader {
     const { clock, host, settings } = this.#context;
     const { mean } = this.#context.estimate();
     const own = [...host.jobs()].filter((job) => this.#mayUse(job, grant, 'load', mean));
-    const most = this.#reason() === 'load' ? Math.min(grant.jobs, this.#slots()) : 0;
-    for (const job of chooseJobs(own, 'load', most, clock.now(), settings))
+    const limit = this.#reason() === 'load' ? Math.min(grant.jobs, this.#slots()) : 0;
+    for (const job of chooseJobs(own, 'load', limit, clock.now(), settings))
       if (this.#mayUse(job, grant, 'load', this.#context.estimate().mean)) {
         grant.jobs--;
         grant.there = { ...grant.there, work: grant.there.work + job.weight };
         this.#context.view.addWork(grant.member, job.weight);
         host.move(job, grant.member, grant.seq, 'load');
       }
-    if (grant.jobs > 0) this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
+    if (grant.jobs > 0) this.#prober.release(grant.member, grant.seq, grant.jobs);
   }
 
   /** Records that a chosen job did not leave, so the next eviction need not wait. */
@@ -104,13 +104,13 @@ export class Offloader {
   }
 
   [Symbol.dispose](): void {
-    this.#again?.[Symbol.dispose]();
+    this.#recheckTimer?.[Symbol.dispose]();
   }
 
   /** Resets the backoff: a member that refused a load request may accept an urgent one. */
-  #startAfresh(): void {
-    this.#vain = 0;
-    this.#askAgainMs = Number.NEGATIVE_INFINITY;
+  #resetBackoff(): void {
+    this.#failedRounds = 0;
+    this.#retryAtMs = Number.NEGATIVE_INFINITY;
     this.#chosenMs = Number.NEGATIVE_INFINITY;
     this.#context.refused.clear();
   }
@@ -131,7 +131,7 @@ export class Offloader {
   }
 
   /** Returns whether the cached choice of jobs is still valid. */
-  #isFresh(): boolean {
+  #isChoiceCached(): boolean {
     const { host, clock, settings } = this.#context;
     return host.jobCount() > MANY_JOBS && clock.now() - this.#chosenMs < settings.senderMs;
   }
@@ -148,10 +148,10 @@ export class Offloader {
       this.#ready = guest === undefined || waits ? [] : [guest];
       return this.#ready.length;
     }
-    const most = reason === 'leave' ? MAX_JOBS : this.#excess();
-    const wanted = Math.min(most, Math.max(1, slots));
-    const chosen = most <= 0 ? [] : chooseJobs(movableJobs(this.#context, reason), reason, wanted, now, settings);
-    this.#ready = reason === 'leave' ? chosen : notHeavierThan(chosen, 100 * most);
+    const limit = reason === 'leave' ? MAX_JOBS : this.#excess();
+    const wanted = Math.min(limit, Math.max(1, slots));
+    const chosen = limit <= 0 ? [] : chooseJobs(movableJobs(this.#context, reason), reason, wanted, now, settings);
+    this.#ready = reason === 'leave' ? chosen : notHeavierThan(chosen, 100 * limit);
     return this.#ready.length;
   }
 
@@ -209,13 +209,13 @@ export class Offloader {
   #isWithinShare(weight: number, { seq, there }: Grant, mean: number): boolean {
     if (seq < OFFER || there.work + weight <= 100 * there.cpus) return true;
     const cluster = { mean, members: this.#context.host.members() };
-    const most = delegation(this.#context.measured(), there, cluster, this.#context.settings) * mean * capacity(there);
-    return there.work + weight <= 100 * Math.ceil(most / 100 - ROUNDING);
+    const limit = delegation(this.#context.measured(), there, cluster, this.#context.settings) * mean * capacity(there);
+    return there.work + weight <= 100 * Math.ceil(limit / 100 - ROUNDING);
   }
 
   #ask(reason: AskReason, missing: number): void {
     const { host, settings, self, clock } = this.#context;
-    const ready = this.#wanted(Math.min(missing, MAX_JOBS));
+    const ready = this.#jobsToRequest(Math.min(missing, MAX_JOBS));
     const weight = Math.ceil(Math.max(1, ...ready.map((job) => job.weight)));
     const memoryMB = Math.ceil(Math.max(0, ...ready.map((job) => job.needMB)));
     const own = this.#context.measured();
@@ -233,19 +233,20 @@ export class Offloader {
       const member = host.randomMember();
       if (member !== undefined && member !== self && mayBe(member)) others.push(member);
     }
-    const stuck = reason === 'load' && this.#vain >= STUCK && own.work >= 1.5 * mean * capacity(own);
+    const stuck = reason === 'load' && this.#failedRounds >= STUCK_ROUNDS && own.work >= 1.5 * mean * capacity(own);
     // A `stuck` request gets capacity beyond the target's share, where a job with no migration left would have to
     // stay. In a large cluster another member will soon have capacity, so such jobs wait instead.
-    const mayWait = scale >= MANY_UNKNOWN && ready.every((job) => clock.now() - job.movedMs < settings.hopWindowMs);
+    const mayWait =
+      scale >= LARGE_CLUSTER_SCALE && ready.every((job) => clock.now() - job.movedMs < settings.hopWindowMs);
     const why = stuck && !mayWait ? 'stuck' : reason;
     const question = { reason: why, jobs: ready.length, weight, memoryMB, mean: Math.round(mean) };
-    this.#asking = this.#asker.ask(best, others, question, (grants) => {
+    this.#asking = this.#prober.ask(best, others, question, (grants) => {
       this.#asking = false;
       const useful = grants.filter((grant) => ready.some((job) => fits(job, grant)));
-      if (reason === this.#lastReason) this.#waitAfter(useful.length);
+      if (reason === this.#lastReason) this.#updateBackoff(useful.length);
       for (const grant of grants) this.#grants.add(grant);
       this.consider();
-      this.#giveBackIdle();
+      this.#releaseUnused();
     });
   }
 
@@ -253,51 +254,53 @@ export class Offloader {
    * Returns the jobs to request capacity for. Each may fit somewhere although no member fits both the heaviest and the
    * largest. After each failed round a different job therefore sets the limits, and only jobs within them are included.
    */
-  #wanted(most: number): JobFacts[] {
-    const ready = this.#ready.slice(0, most);
-    const one = ready[(this.#vain - 1) % ready.length];
-    return one === undefined ? ready : ready.filter((job) => job.weight <= one.weight && job.needMB <= one.needMB);
+  #jobsToRequest(limit: number): JobFacts[] {
+    const ready = this.#ready.slice(0, limit);
+    const candidate = ready[(this.#failedRounds - 1) % ready.length];
+    return candidate === undefined
+      ? ready
+      : ready.filter((job) => job.weight <= candidate.weight && job.needMB <= candidate.needMB);
   }
 
   /** Backs off after a round without grants, because constant requests would only disturb the other members. */
-  #waitAfter(grants: number): void {
+  #updateBackoff(grants: number): void {
     const { settings, random, clock } = this.#context;
-    this.#vain = grants > 0 ? 0 : this.#vain + 1;
-    if (this.#vain === 0) return;
+    this.#failedRounds = grants > 0 ? 0 : this.#failedRounds + 1;
+    if (this.#failedRounds === 0) return;
     const policy = { initialMs: 2 * settings.senderMs, maxMs: MAX_BACKOFF_FACTOR * settings.senderMs };
-    this.#backoffMs = nextBackoffMs(policy, this.#vain > 1 ? this.#backoffMs : undefined);
-    this.#askAgainMs = clock.now() + this.#backoffMs * (0.5 + random());
+    this.#backoffMs = nextBackoffMs(policy, this.#failedRounds > 1 ? this.#backoffMs : undefined);
+    this.#retryAtMs = clock.now() + this.#backoffMs * (0.5 + random());
   }
 
-  #lookAgain(): void {
-    this.#again ??= this.#context.clock.after(this.#context.settings.senderMs, () => {
-      this.#again = undefined;
+  #scheduleRecheck(): void {
+    this.#recheckTimer ??= this.#context.clock.after(this.#context.settings.senderMs, () => {
+      this.#recheckTimer = undefined;
       this.consider();
     });
   }
 
   /** Releases all grants, so that other senders can use the capacity. */
-  #giveBack(): void {
-    this.#giveBackLapsed(Number.POSITIVE_INFINITY);
+  #releaseAll(): void {
+    this.#releaseExpiring(Number.POSITIVE_INFINITY);
   }
 
   /** Releases the grants that expire by `until`. A member that lets a requested reservation expire is penalized. */
-  #giveBackLapsed(until: number): void {
-    for (const grant of this.#grants.take((one) => one.until <= until))
-      this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
+  #releaseExpiring(until: number): void {
+    for (const grant of this.#grants.take((candidate) => candidate.until <= until))
+      this.#prober.release(grant.member, grant.seq, grant.jobs);
   }
 
   /** Releases grants that fit none of the chosen jobs, because they would suppress further requests. */
-  #giveBackUnfit(): void {
+  #releaseUnfit(): void {
     if (this.#ready.length === 0) return;
     const unfit = this.#grants.take((grant) => !this.#ready.some((job) => fits(job, grant)));
-    for (const grant of unfit) this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
+    for (const grant of unfit) this.#prober.release(grant.member, grant.seq, grant.jobs);
   }
 
   /** Releases grants that stayed unused although a migration could begin, unless a new choice of jobs is due. */
-  #giveBackIdle(): void {
+  #releaseUnused(): void {
     if (this.#context.host.jobCount() > MANY_JOBS) return;
-    if (this.#ready.length === 0 || this.#slots() > 0) this.#giveBack();
+    if (this.#ready.length === 0 || this.#slots() > 0) this.#releaseAll();
   }
 }
 
@@ -313,7 +316,7 @@ function fits(job: JobFacts, { member, ownOnly, weight, memoryMB }: Grant): bool
   return job.mayBeOn?.(member) !== false;
 }
 
-function isMoreUrgent(one: AskReason | undefined, other: AskReason | undefined): boolean {
+function isMoreUrgent(candidate: AskReason | undefined, other: AskReason | undefined): boolean {
   const urgency = [undefined, 'load', 'memory', 'leave'];
-  return urgency.indexOf(one) > urgency.indexOf(other);
+  return urgency.indexOf(candidate) > urgency.indexOf(other);
 }

@@ -3,7 +3,7 @@ import { nextBackoffMs } from '../../base/backoff.ts';
 import type { Handle } from '../../model/load-message.ts';
 import type { BalanceSettings } from './settings.ts';
 
-interface Record_ {
+interface BackoffState {
   until: number;
   waitMs: number;
 }
@@ -13,20 +13,20 @@ interface Record_ {
  * for a time that doubles with each failure and halves with each success.
  */
 export class PeerBackoff {
-  readonly #records = new Map<Handle, Record_>();
+  readonly #records = new Map<Handle, BackoffState>();
   readonly #settings: Pick<BalanceSettings, 'distrustMs' | 'maxDistrustMs'>;
 
   constructor(settings: Pick<BalanceSettings, 'distrustMs' | 'maxDistrustMs'>) {
     this.#settings = settings;
   }
 
-  trusts(member: Handle, now: number): boolean {
+  allows(member: Handle, now: number): boolean {
     const record = this.#records.get(member);
     return record === undefined || now >= record.until;
   }
 
   /** Records a failure that counts as `times` refusals. */
-  broken(member: Handle, now: number, times = 1): void {
+  failed(member: Handle, now: number, times = 1): void {
     const { distrustMs, maxDistrustMs } = this.#settings;
     const waitMs = nextBackoffMs(
       { initialMs: distrustMs, maxMs: maxDistrustMs },
@@ -37,7 +37,7 @@ export class PeerBackoff {
   }
 
   /** Records a success. */
-  kept(member: Handle): void {
+  succeeded(member: Handle): void {
     const record = this.#records.get(member);
     if (record === undefined) return;
     record.waitMs /= 2;
@@ -46,8 +46,8 @@ export class PeerBackoff {
 
   /** Records the result of a start or migration for which the member had reserved capacity. */
   ended(member: Handle, done: boolean, now: number): void {
-    if (done) this.kept(member);
-    else this.broken(member, now);
+    if (done) this.succeeded(member);
+    else this.failed(member, now);
   }
 
   forget(member: Handle): void {

@@ -1,7 +1,7 @@
 // Tracks the capacity that this member has reserved for jobs of other members.
 import type { Handle } from '../../model/load-message.ts';
 
-interface Held {
+interface Reservation {
   readonly from: Handle;
   readonly seq: number;
   jobs: number;
@@ -12,7 +12,7 @@ interface Held {
 
 /** Reserved and arriving jobs, which count as if they were already here. */
 export class Reservations {
-  readonly #held: Held[] = [];
+  readonly #reservations: Reservation[] = [];
   /** Totals over reserved and arriving jobs. */
   jobs = 0;
   work = 0;
@@ -21,7 +21,7 @@ export class Reservations {
   comingWork = 0;
 
   hold(from: Handle, seq: number, jobs: number, weight: number, memoryMB: number, until: number): void {
-    this.#held.push({ from, seq, jobs, weight, memoryMB, until });
+    this.#reservations.push({ from, seq, jobs, weight, memoryMB, until });
     this.#count(jobs, weight, memoryMB);
   }
 
@@ -32,10 +32,10 @@ export class Reservations {
   }
 
   /**
-   * Claims a reservation for a job that starts migrating here. The job counts until {@link landed} is called.
-   * @returns the arguments for {@link landed}, or undefined if there is no such reservation
+   * Claims a reservation for a job that starts migrating here. The job counts until {@link finishArrival} is called.
+   * @returns the arguments for {@link finishArrival}, or undefined if there is no such reservation
    */
-  setOut(from: Handle, seq: number): { readonly weight: number; readonly memoryMB: number } | undefined {
+  claim(from: Handle, seq: number): { readonly weight: number; readonly memoryMB: number } | undefined {
     const held = this.#find(from, seq);
     if (held === undefined) return undefined;
     const { weight, memoryMB } = held;
@@ -46,33 +46,33 @@ export class Reservations {
   }
 
   /** Stops counting an arriving job, because it is now measured or will not arrive. */
-  landed(weight: number, memoryMB: number): void {
+  finishArrival(weight: number, memoryMB: number): void {
     this.#count(-1, weight, memoryMB);
     this.comingWork -= weight;
   }
 
   /** Releases all reservations of a member that died or left. */
   forget(from: Handle): void {
-    const gone = this.#held.filter((held) => held.from === from);
+    const gone = this.#reservations.filter((held) => held.from === from);
     for (const held of gone) this.#drop(held, held.jobs);
   }
 
   /** Drops the expired reservations and returns their owners and sequence numbers. */
   expire(now: number): readonly { readonly from: Handle; readonly seq: number }[] {
-    if (this.#held.length === 0) return [];
-    const late = this.#held.filter((held) => held.until <= now);
-    for (const held of late) this.#drop(held, held.jobs);
-    return late;
+    if (this.#reservations.length === 0) return [];
+    const expired = this.#reservations.filter((held) => held.until <= now);
+    for (const held of expired) this.#drop(held, held.jobs);
+    return expired;
   }
 
-  #find(from: Handle, seq: number): Held | undefined {
-    return this.#held.find((held) => held.from === from && held.seq === seq && held.jobs > 0);
+  #find(from: Handle, seq: number): Reservation | undefined {
+    return this.#reservations.find((held) => held.from === from && held.seq === seq && held.jobs > 0);
   }
 
-  #drop(held: Held, jobs: number): void {
+  #drop(held: Reservation, jobs: number): void {
     this.#count(-jobs, held.weight, held.memoryMB);
     held.jobs -= jobs;
-    if (held.jobs <= 0) this.#held.splice(this.#held.indexOf(held), 1);
+    if (held.jobs <= 0) this.#reservations.splice(this.#reservations.indexOf(held), 1);
   }
 
   #count(jobs: number, weight: number, memoryMB: number): void {

@@ -17,8 +17,8 @@ export function capacity({ cpus, speed }: Omit<CpuDemand, 'work'>): number {
 }
 
 /** Returns the load as openMosix reports it: 100 is one CPU-bound process per CPU of standard speed. */
-export function openMosixLoad(strain: CpuDemand): number {
-  return strain.work / capacity(strain);
+export function openMosixLoad(demand: CpuDemand): number {
+  return demand.work / capacity(demand);
 }
 
 /**

@@ -37,13 +37,13 @@ interface Undecided {
  */
 export class Starter {
   readonly #context: BalanceContext;
-  readonly #asker: LoadProber;
+  readonly #prober: LoadProber;
   /** The jobs that wait for replies, oldest first. */
   readonly #undecided: Undecided[] = [];
 
-  constructor(context: BalanceContext, asker: LoadProber) {
+  constructor(context: BalanceContext, prober: LoadProber) {
     this.#context = context;
-    this.#asker = asker;
+    this.#prober = prober;
   }
 
   /** Chooses a member and calls `done` within the timeout of one round. */
@@ -57,8 +57,9 @@ export class Starter {
     const fits = host.freeMB() - settings.spareMB >= job.memoryMB && job.mayBeOn?.(self) !== false;
     if (fits && best.length === 0 && here.work <= 100 * here.cpus) return done({ member: self, seq: undefined });
     const question = { reason: 'start' as const, jobs: 1, weight: job.weight, memoryMB: job.memoryMB, mean: 0 };
-    const one: Undecided = { weight: job.weight, here: fits ? here : undefined, gone: new Map() };
-    if (this.#asker.ask(best, others, question, (grants) => done(this.#decide(one, grants)))) this.#undecided.push(one);
+    const pending: Undecided = { weight: job.weight, here: fits ? here : undefined, gone: new Map() };
+    if (this.#prober.ask(best, others, question, (grants) => done(this.#decide(pending, grants))))
+      this.#undecided.push(pending);
     else done({ member: self, seq: undefined, unsure: true });
   }
 
@@ -71,7 +72,7 @@ export class Starter {
     const [first] = grants.toSorted((a, b) => slowAt(a) - slowAt(b));
     const taken = first !== undefined && slowAt(first) * settings.minGain <= hereSlow ? first : undefined;
     const unused = grants.filter((grant) => grant !== taken);
-    for (const grant of unused) this.#asker.giveBack(grant.member, grant.seq, grant.jobs);
+    for (const grant of unused) this.#prober.release(grant.member, grant.seq, grant.jobs);
     this.#decided(job, [...unused.map(({ member }) => member), ...(taken === undefined ? [] : [self])]);
     if (taken === undefined) return { member: self, seq: undefined, ...(first === undefined ? { unsure: true } : {}) };
     view.addWork(taken.member, job.weight);

@@ -4,7 +4,7 @@ import type { BalanceContext } from './balance-context.ts';
 import { betterOff, slowness, type CpuDemand } from './slowness.ts';
 
 /** A member whose entry has this age counts as twice as slow. */
-const DOUBT_MS = 10_000;
+const STALENESS_MS = 10_000;
 
 /** A member that may have spare capacity, according to gossip. */
 export interface KnownCapacity {
@@ -23,7 +23,7 @@ export function knownCapacity(context: BalanceContext, from: CpuDemand, weight: 
   for (let slot = 0; slot < view.sample.size; slot++) {
     const member = view.sample.memberAt(slot, now, settings.maxAgeMs);
     if (member === undefined || view.sample.slownessAt(slot) >= here || !view.sample.isOpen(slot)) continue;
-    const there = view.sample.strainAt(slot);
+    const there = view.sample.demandAt(slot);
     if (!betterOff(from, there, weight, settings) || !context.isWorthAsking(member)) continue;
     const freeMB = view.sample.get(slot, FIELD.freeMB) - settings.spareMB;
     found.push({ member, there, freeMB, ageMs: view.sample.ageAt(slot, now) });
@@ -36,32 +36,32 @@ export function bestKnown(
   context: BalanceContext,
   from: CpuDemand,
   job: { readonly weight: number; readonly memoryMB: number },
-  most: number,
+  limit: number,
   mayBeOn: (member: Handle) => boolean = () => true,
 ): Handle[] {
   // Old entries are less reliable. Ties are broken at random, or all senders would ask the same members.
-  const doubt = (ageMs: number) => 1 + ageMs / DOUBT_MS + context.random() / 100;
+  const agePenalty = (ageMs: number) => 1 + ageMs / STALENESS_MS + context.random() / 100;
   return knownCapacity(context, from, job.weight)
     .filter(({ member, freeMB }) => freeMB >= job.memoryMB && mayBeOn(member))
     .map(({ member, there, ageMs }) => {
-      return { member, slow: slowness(there.work + job.weight, there.cpus, there.speed) * doubt(ageMs) };
+      return { member, slow: slowness(there.work + job.weight, there.cpus, there.speed) * agePenalty(ageMs) };
     })
     .toSorted((a, b) => a.slow - b.slow)
-    .slice(0, most)
+    .slice(0, limit)
     .map(({ member }) => member);
 }
 
 /** Returns whether a known member is so much less loaded than this one that jobs should go there instead. */
 export function knowsBetter(context: BalanceContext, own: CpuDemand, weight: number): boolean {
-  const { view, settings, trust, clock } = context;
+  const { view, settings, backoff, clock } = context;
   const now = clock.now();
   const here = slowness(own.work + weight, own.cpus, own.speed);
   for (let slot = 0; slot < view.sample.size; slot++) {
     const member = view.sample.memberAt(slot, now, settings.maxAgeMs);
     if (member === undefined || view.sample.slownessAt(slot) >= here || !view.sample.isOpen(slot)) continue;
-    const there = view.sample.strainAt(slot);
+    const there = view.sample.demandAt(slot);
     if (slowness(there.work + weight, there.cpus, there.speed) * settings.minGain >= here) continue;
-    if (trust.trusts(member, now)) return true;
+    if (backoff.allows(member, now)) return true;
   }
   return false;
 }

@@ -18,7 +18,7 @@ export async function calibrate(
     cores.map((cpus) => cpus.join(',')),
   );
   const lines = output.trim().split('\n');
-  if (lines.length !== cores.length) throw notUnderstood(output);
+  if (lines.length !== cores.length) throw parseError(output);
   return lines.map((line, i) => coreRates(line, (cores[i] ?? []).length));
 }
 
@@ -26,13 +26,13 @@ export async function calibrate(
 function coreRates(line: string, cpus: number): CoreRates {
   const numbers = line.split(' ').map(Number);
   if (numbers.length !== (cpus > 1 ? 4 : 2) || !numbers.every((rate) => Number.isSafeInteger(rate) && rate >= 0))
-    throw notUnderstood(line);
+    throw parseError(line);
   if (numbers.includes(0)) throw new PlumpError('PLUMP_BUSY', 'the machine is too busy to be measured');
   const [integer = 0, float = 0, sharedInteger = 0, sharedFloat = 0] = numbers;
   const alone = { integer, float };
   return cpus > 1 ? { alone, shared: { integer: sharedInteger, float: sharedFloat } } : { alone };
 }
 
-function notUnderstood(text: string): PlumpError {
+function parseError(text: string): PlumpError {
   return new PlumpError('PLUMP_TOOL', `cannot parse the output of calibrate: '${text.slice(0, 80)}'`);
 }

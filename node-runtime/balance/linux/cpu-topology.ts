@@ -3,11 +3,11 @@ import type { LogicalCpu } from '../../model/speed.ts';
 import { readText } from '../../linux/read-text.ts';
 
 /** Returns the CPUs that this process may use. A CPU without sysfs data counts as its own core with unknown clock. */
-export function readCpus(folder = '/sys/devices/system/cpu', status = readText('/proc/self/status')): LogicalCpu[] {
+export function readCpus(directory = '/sys/devices/system/cpu', status = readText('/proc/self/status')): LogicalCpu[] {
   const allowed = cpuList(/^Cpus_allowed_list:\s*(.*)$/m.exec(status)?.[1] ?? '0');
   return allowed.map((cpu) => {
-    const siblings = cpuList(readText(`${folder}/cpu${cpu}/topology/thread_siblings_list`));
-    const maxKHz = Number(readText(`${folder}/cpu${cpu}/cpufreq/cpuinfo_max_freq`));
+    const siblings = cpuList(readText(`${directory}/cpu${cpu}/topology/thread_siblings_list`));
+    const maxKHz = Number(readText(`${directory}/cpu${cpu}/cpufreq/cpuinfo_max_freq`));
     return { cpu, siblings: siblings.length > 0 ? siblings : [cpu], maxKHz: maxKHz > 0 ? maxKHz : 0 };
   });
 }

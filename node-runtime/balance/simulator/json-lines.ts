@@ -9,8 +9,8 @@ interface Open {
 }
 
 /**
- * Returns the line (from 1) of each value in a valid JSON text, keyed by decoder paths such as `jobs[0].count`. It scans
- * the tokens itself, because JSON.parse reports no positions.
+ * Returns the line (from 1) of each value in a valid JSON text, keyed by decoder paths such as `jobs[0].count`. It
+ * scans the tokens itself, because JSON.parse reports no positions.
  */
 export function linesOfJson(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>();

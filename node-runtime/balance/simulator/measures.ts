@@ -1,7 +1,7 @@
 // Collects the statistics of a simulation run.
 import { BALANCE } from '../core/settings.ts';
 import { hasOneTooMany, slowness } from '../core/slowness.ts';
-import { isLively, type Scenario } from './scenario.ts';
+import { isDynamic, type Scenario } from './scenario.ts';
 import type { SimJob } from './sim-job.ts';
 import type { SimMember } from './sim-member.ts';
 
@@ -15,7 +15,7 @@ export class Measures {
   moves = 0;
   maxHops = 0;
   /** The highest number of migrations of one job within a minute. */
-  mostInMinute = 0;
+  maxMovesPerMinute = 0;
   slowestMoveS = 0;
   finished = 0;
   lost = 0;
@@ -28,7 +28,7 @@ export class Measures {
   idleS = 0;
   /** The sum over all samples of the highest load divided by the ideal load. */
   #imbalances = 0;
-  #looks = 0;
+  #samples = 0;
   /** The sum over all finished jobs of their run time divided by their time alone on a reference CPU. */
   #slowdowns = 0;
   readonly #idleSince: Float64Array;
@@ -45,7 +45,7 @@ export class Measures {
     const recent = (this.#recent.get(job) ?? []).filter((at) => now - at < 60_000);
     recent.push(now);
     this.#recent.set(job, recent);
-    this.mostInMinute = Math.max(this.mostInMinute, recent.length);
+    this.maxMovesPerMinute = Math.max(this.maxMovesPerMinute, recent.length);
   }
 
   ended(job: SimJob, now: number): void {
@@ -59,35 +59,35 @@ export class Measures {
   }
 
   get imbalance(): number {
-    return this.#looks === 0 ? 1 : this.#imbalances / this.#looks;
+    return this.#samples === 0 ? 1 : this.#imbalances / this.#samples;
   }
 
   /** Takes one sample. Members that lie or are leaving do not count towards the balance. */
-  look(members: readonly SimMember[], now: number): void {
+  sample(members: readonly SimMember[], now: number): void {
     let jobs = 0;
-    let worth = 0;
+    let capacities = 0;
     let slowest = 0;
     for (const member of members) {
       if (!counts(member)) continue;
       jobs += member.cpu.work / 100;
-      worth += (member.kind.cpus * member.kind.speed) / 10_000;
+      capacities += (member.kind.cpus * member.kind.speed) / 10_000;
       if (hasOneTooMany({ work: member.cpu.work, cpus: member.kind.cpus }, 100))
         slowest = Math.max(slowest, slowness(member.cpu.work, member.kind.cpus, member.kind.speed));
     }
-    const ideal = jobs / Math.max(1e-9, worth);
+    const ideal = jobs / Math.max(1e-9, capacities);
     let balanced = true;
-    let most = 0;
+    let maxCrowd = 0;
     for (const member of members) {
-      this.#lookAtIdle(member, slowest, now);
+      this.#trackIdle(member, slowest, now);
       if (!counts(member)) continue;
-      const should = (ideal * member.kind.cpus * member.kind.speed) / 10_000;
-      if (Math.abs(member.cpu.work / 100 - should) > WITHIN + 1e-6) balanced = false;
-      most = Math.max(most, member.crowd());
+      const idealJobs = (ideal * member.kind.cpus * member.kind.speed) / 10_000;
+      if (Math.abs(member.cpu.work / 100 - idealJobs) > WITHIN + 1e-6) balanced = false;
+      maxCrowd = Math.max(maxCrowd, member.crowd());
     }
     this.#noteBalance(balanced, now / 1000);
     if (jobs === 0) return;
-    this.#imbalances += most / ideal;
-    this.#looks++;
+    this.#imbalances += maxCrowd / ideal;
+    this.#samples++;
   }
 
   #noteBalance(balanced: boolean, nowS: number): void {
@@ -102,7 +102,7 @@ export class Measures {
   }
 
   /** @param slowest the highest slowness among overloaded members; a PC too slow to improve on it may stay idle */
-  #lookAtIdle(member: SimMember, slowest: number, now: number): void {
+  #trackIdle(member: SimMember, slowest: number, now: number): void {
     const since = this.#idleSince[member.handle] as number;
     const { minGain } = BALANCE;
     const gains = minGain * slowness(100, member.kind.cpus, member.kind.speed) <= slowest;
@@ -120,17 +120,17 @@ function counts(member: SimMember): boolean {
  * Returns the minimum number of migrations that balance the cluster: the jobs on each member above its share, rounded
  * up. Returns undefined for a scenario in which jobs or members come and go.
  */
-export function leastMoves(scenario: Scenario): number | undefined {
-  if (isLively(scenario)) return undefined;
+export function minMoves(scenario: Scenario): number | undefined {
+  if (isDynamic(scenario)) return undefined;
   const kinds = scenario.members.flatMap((group) => Array.from({ length: group.count }, () => group));
-  const worth = kinds.map(({ cpus, speed }) => (cpus * speed) / 10_000);
-  const all = worth.reduce((sum, one) => sum + one, 0);
+  const capacities = kinds.map(({ cpus, speed }) => (cpus * speed) / 10_000);
+  const all = capacities.reduce((sum, value) => sum + value, 0);
   const jobs = scenario.jobs.reduce((sum, group) => sum + group.count, 0);
   const at = new Map<number, number>();
   for (const group of scenario.jobs)
     if (group.home !== 'any' && !group.placed) at.set(group.home, (at.get(group.home) ?? 0) + group.count);
-  let least = 0;
+  let minimum = 0;
   for (const [member, count] of at)
-    least += Math.max(0, count - Math.ceil((jobs * (worth[member - 1] ?? 0)) / all - 1e-9));
-  return least;
+    minimum += Math.max(0, count - Math.ceil((jobs * (capacities[member - 1] ?? 0)) / all - 1e-9));
+  return minimum;
 }

@@ -45,13 +45,14 @@ export class MosixAgent implements MemberAgent {
     this.#version++;
     this.#meter.update(host.work());
     const to = host.randomMember();
-    if (to !== undefined) host.send(to, { kind: 'push', entries: this.#view.tell(this.#entry(), clock.now()) });
+    if (to !== undefined)
+      host.send(to, { kind: 'push', entries: this.#view.gossipEntries(this.#entry(), clock.now()) });
     this.#decide();
   }
 
   receive(_from: Handle, message: LoadMessage): void {
     const { host, clock } = this.#deps;
-    this.#view.take(message.entries, clock.now(), (member) => host.isMember(member));
+    this.#view.merge(message.entries, clock.now(), (member) => host.isMember(member));
   }
 
   /** Like `mosrun -b`: chooses the known member whose load would be lowest with the job. */
@@ -129,7 +130,7 @@ export class MosixAgent implements MemberAgent {
     const entry = new Int32Array(ENTRY_FIELDS);
     entry[FIELD.member] = self;
     entry[FIELD.version] = this.#version;
-    entry[FIELD.work] = Math.round(Math.max(this.#meter.shown, host.work()));
+    entry[FIELD.work] = Math.round(Math.max(this.#meter.advertised, host.work()));
     entry[FIELD.speed] = host.speed();
     entry[FIELD.cpus] = host.cpus();
     entry[FIELD.freeMB] = Math.floor(host.freeMB());

@@ -87,22 +87,22 @@ function parse(json: string, file: string): unknown {
   try {
     return JSON.parse(json);
   } catch (cause) {
-    const line = json.slice(0, faultIn(json)).split('\n').length;
+    const line = json.slice(0, syntaxErrorOffset(json)).split('\n').length;
     const reason = messageOf(cause).split('\n')[0];
     throw new PlumpError('PLUMP_INPUT', `${file}:${line}: invalid JSON: ${reason}`, { cause });
   }
 }
 
 /** Finds the offset of a syntax error by bisecting over prefixes, because V8 does not always report a position. */
-function faultIn(json: string): number {
+function syntaxErrorOffset(json: string): number {
   const place = (length: number): number | undefined => {
     try {
       JSON.parse(json.slice(0, length));
       return undefined;
     } catch (error) {
       const message = messageOf(error);
-      const told = /at position (\d+)/.exec(message)?.[1];
-      if (told !== undefined) return Number(told) < length ? Number(told) : undefined;
+      const position = /at position (\d+)/.exec(message)?.[1];
+      if (position !== undefined) return Number(position) < length ? Number(position) : undefined;
       return message.includes('end of JSON') ? undefined : length - 1;
     }
   };
@@ -119,10 +119,10 @@ function faultIn(json: string): number {
 function complete(file: Decoded<typeof decodeFile>): Scenario {
   return {
     name: file.name ?? 'scenario',
-    members: file.members.map((one) => ({ count: 1, cpus: 1, speed: 10_000, memoryMB: 4096, ...one })),
-    jobs: file.jobs.map(({ cpuS, ...one }) => {
-      const fromS = one.fromS ?? 0;
-      const job = { count: 1, home: 1, fromS, toS: fromS, memoryMB: 16, use: 1, placed: false, ...one };
+    members: file.members.map((entry) => ({ count: 1, cpus: 1, speed: 10_000, memoryMB: 4096, ...entry })),
+    jobs: file.jobs.map(({ cpuS, ...entry }) => {
+      const fromS = entry.fromS ?? 0;
+      const job = { count: 1, home: 1, fromS, toS: fromS, memoryMB: 16, use: 1, placed: false, ...entry };
       return { ...job, cpuS: cpuS === undefined ? undefined : ([cpuS[0], cpuS[1]] as const) };
     }),
     events: file.events ?? [],
@@ -135,23 +135,23 @@ function complete(file: Decoded<typeof decodeFile>): Scenario {
 
 /** Checks the constraints that involve more than one field. */
 function check({ members, jobs, events, liars }: Scenario): void {
-  const there = members.reduce((sum, group) => sum + group.count, 0);
-  if (there === 0) throw wrong('members', 'at least one member is required');
-  if (there > MAX_MEMBERS) throw wrong('members', `${there} members exceed the limit of ${MAX_MEMBERS}`);
+  const memberCount = members.reduce((sum, group) => sum + group.count, 0);
+  if (memberCount === 0) throw invalid('members', 'at least one member is required');
+  if (memberCount > MAX_MEMBERS) throw invalid('members', `${memberCount} members exceed the limit of ${MAX_MEMBERS}`);
   if (jobs.reduce((sum, group) => sum + group.count, 0) > MAX_JOBS)
-    throw wrong('jobs', `the number of jobs exceeds the limit of ${MAX_JOBS}`);
+    throw invalid('jobs', `the number of jobs exceeds the limit of ${MAX_JOBS}`);
   for (const [i, { home, fromS, toS, cpuS }] of jobs.entries()) {
-    if (home !== 'any' && home > there) throw wrong(`jobs[${i}].home`, `there is no member ${home}`);
-    if (toS < fromS) throw wrong(`jobs[${i}].toS`, `${toS} is before fromS (${fromS})`);
+    if (home !== 'any' && home > memberCount) throw invalid(`jobs[${i}].home`, `there is no member ${home}`);
+    if (toS < fromS) throw invalid(`jobs[${i}].toS`, `${toS} is before fromS (${fromS})`);
     if (cpuS !== undefined && cpuS[1] < cpuS[0])
-      throw wrong(`jobs[${i}].cpuS`, `the maximum ${cpuS[1]} is below the minimum ${cpuS[0]}`);
+      throw invalid(`jobs[${i}].cpuS`, `the maximum ${cpuS[1]} is below the minimum ${cpuS[0]}`);
   }
-  for (const [name, these] of Object.entries({ events, liars }))
-    for (const [i, { member }] of these.entries())
-      if (member > there) throw wrong(`${name}[${i}].member`, `there is no member ${member}`);
+  for (const [name, entries] of Object.entries({ events, liars }))
+    for (const [i, { member }] of entries.entries())
+      if (member > memberCount) throw invalid(`${name}[${i}].member`, `there is no member ${member}`);
 }
 
-function wrong(path: string, message: string): PlumpError {
+function invalid(path: string, message: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `.${path}: ${message}`);
 }
 

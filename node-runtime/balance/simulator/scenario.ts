@@ -57,6 +57,6 @@ export interface Scenario {
 }
 
 /** Returns whether jobs or members come or go after the first second. Such a scenario runs for its full duration. */
-export function isLively({ jobs, events }: Scenario): boolean {
+export function isDynamic({ jobs, events }: Scenario): boolean {
   return events.length > 0 || jobs.some((group) => group.toS > 1 || group.cpuS !== undefined);
 }

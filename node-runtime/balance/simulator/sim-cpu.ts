@@ -56,12 +56,12 @@ export class SimCpu {
   nextEnd(now: number): { readonly job: SimJob; readonly ms: number } | undefined {
     this.#advance(now);
     let next: SimJob | undefined;
-    let least = Number.POSITIVE_INFINITY;
+    let soonest = Number.POSITIVE_INFINITY;
     for (const job of this.jobs) {
       const left = job.leftS - (this.#service - (this.#since[job.place] as number));
-      if (left < least) [next, least] = [job, left];
+      if (left < soonest) [next, soonest] = [job, left];
     }
-    return next && { job: next, ms: (1000 * Math.max(0, least)) / this.rate };
+    return next && { job: next, ms: (1000 * Math.max(0, soonest)) / this.rate };
   }
 
   /** Subtracts the job's progress so far from its remaining time. */

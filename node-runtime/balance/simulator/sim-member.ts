@@ -34,12 +34,12 @@ export class SimMember implements BalanceHost {
   leaving = false;
   cpu: SimCpu;
   agent: MemberAgent | undefined;
-  readonly flying = { count: 0, memoryMB: 0 };
+  readonly inFlight = { count: 0, memoryMB: 0 };
   /** The number of jobs that are migrating here. */
   incoming = 0;
   readonly #world: SimWorld;
   readonly #makeAgent: MakeAgent;
-  #life = 0;
+  #bootCount = 0;
 
   constructor(handle: Handle, kind: MemberGroup, world: SimWorld, makeAgent: MakeAgent, starves: boolean) {
     this.handle = handle;
@@ -53,17 +53,17 @@ export class SimMember implements BalanceHost {
   /** Powers the member on, without jobs and with a higher entry version than before. */
   boot(): void {
     const { clock, random } = this.#world;
-    const life = ++this.#life;
+    const bootCount = ++this.#bootCount;
     this.on = true;
     this.leaving = false;
     this.cpu = new SimCpu(this.kind.cpus, this.kind.speed);
-    this.flying.count = 0;
-    this.flying.memoryMB = 0;
+    this.inFlight.count = 0;
+    this.inFlight.memoryMB = 0;
     const firstVersion = 1 + Math.floor((VERSIONS_PER_SECOND * clock.now()) / 1000);
     const agent = this.#makeAgent({ self: this.handle, host: this, clock, random, firstVersion });
     this.agent = agent;
     const tick = () => {
-      if (life !== this.#life || !this.on) return;
+      if (bootCount !== this.#bootCount || !this.on) return;
       agent.tick();
       clock.after(PERIOD_MS, tick);
     };
@@ -72,7 +72,7 @@ export class SimMember implements BalanceHost {
 
   powerOff(): void {
     this.on = false;
-    this.#life++;
+    this.#bootCount++;
     this.agent?.[Symbol.dispose]();
     this.agent = undefined;
   }
@@ -132,7 +132,7 @@ export class SimMember implements BalanceHost {
   }
 
   outgoing(): { readonly count: number; readonly memoryMB: number } {
-    return this.flying;
+    return this.inFlight;
   }
 
   move(job: JobFacts, to: Handle, seq: number): void {

@@ -10,8 +10,8 @@ export class SimNetwork {
   messages = 0;
   bytes = 0;
   /** The highest rate in bytes per second that any member sent, and received, in any {@link WINDOW_MS}. */
-  mostSent = 0;
-  mostReceived = 0;
+  peakSent = 0;
+  peakReceived = 0;
   readonly #clock: VirtualClock;
   readonly #random: () => number;
   readonly #loss: number;
@@ -45,18 +45,18 @@ export class SimNetwork {
   }
 
   /** Closes the current window if it is over. Must be called regularly. */
-  look(): void {
+  sample(): void {
     const now = this.#clock.now();
     if (now - this.#windowMs < WINDOW_MS) return;
     const seconds = (now - this.#windowMs) / 1000;
     this.#windowMs = now;
-    this.mostSent = Math.max(this.mostSent, most(this.#sent) / seconds);
-    this.mostReceived = Math.max(this.mostReceived, most(this.#received) / seconds);
+    this.peakSent = Math.max(this.peakSent, maxOf(this.#sent) / seconds);
+    this.peakReceived = Math.max(this.peakReceived, maxOf(this.#received) / seconds);
     this.#sent.fill(0);
     this.#received.fill(0);
   }
 }
 
-function most(values: Float64Array): number {
+function maxOf(values: Float64Array): number {
   return values.reduce((high, value) => Math.max(high, value), 0);
 }

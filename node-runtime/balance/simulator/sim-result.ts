@@ -1,6 +1,6 @@
 // The result of a simulation run.
-import { leastMoves, type Measures } from './measures.ts';
-import { isLively, type Scenario } from './scenario.ts';
+import { minMoves, type Measures } from './measures.ts';
+import { isDynamic, type Scenario } from './scenario.ts';
 import type { SimNetwork } from './sim-network.ts';
 
 /** The field names are those that `plumpos sim --json` prints, and must not change. */
@@ -37,18 +37,18 @@ export interface SimResult {
 export function simResult(scenario: Scenario, measures: Measures, network: SimNetwork, seconds: number): SimResult {
   const members = scenario.members.reduce((sum, group) => sum + group.count, 0);
   return {
-    convergence_s: rounded(isLively(scenario) ? measures.unbalancedS : (measures.balancedSinceS ?? null), 1),
+    convergence_s: rounded(isDynamic(scenario) ? measures.unbalancedS : (measures.balancedSinceS ?? null), 1),
     moves: measures.moves,
-    min_moves: leastMoves(scenario) ?? null,
+    min_moves: minMoves(scenario) ?? null,
     max_hops: measures.maxHops,
     imbalance: rounded(measures.imbalance, 2),
     messages: network.messages,
     bytes_per_s_per_node: Math.round(network.bytes / seconds / members),
-    worst_sent_per_s: Math.round(network.mostSent),
-    worst_received_per_s: Math.round(network.mostReceived),
+    worst_sent_per_s: Math.round(network.peakSent),
+    worst_received_per_s: Math.round(network.peakReceived),
     idle_s: rounded(measures.idleS, 1),
     slowest_move_s: rounded(measures.slowestMoveS, 1),
-    most_moves_in_a_minute: measures.mostInMinute,
+    most_moves_in_a_minute: measures.maxMovesPerMinute,
     finished: measures.finished,
     lost: measures.lost,
     slowdown: rounded(measures.slowdown, 2),

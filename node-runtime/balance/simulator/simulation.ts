@@ -5,7 +5,7 @@ import type { Handle } from '../../model/load-message.ts';
 import { liarAgent } from './liar-agent.ts';
 import { POLL_INTERVAL_MS, Measures } from './measures.ts';
 import type { MakeAgent } from './member-agent.ts';
-import { isLively, type JobGroup, type MemberEvent, type Scenario } from './scenario.ts';
+import { isDynamic, type JobGroup, type MemberEvent, type Scenario } from './scenario.ts';
 import { SimJob } from './sim-job.ts';
 import { SimMember, type SimWorld } from './sim-member.ts';
 import { SimNetwork } from './sim-network.ts';
@@ -17,7 +17,7 @@ const DETECT_MS = 7000;
 /** A leaving member waits this long for its jobs to migrate. */
 const LEAVE_MS = 10_000;
 /** A balanced static scenario runs for this many more seconds, to show that it stays balanced. */
-const AFTERWARDS_S = 15;
+const SETTLE_S = 15;
 
 /** Runs one scenario with one kind of agent. */
 export class Simulation implements SimWorld {
@@ -40,7 +40,7 @@ export class Simulation implements SimWorld {
     const kinds = scenario.members.flatMap((group) => Array.from({ length: group.count }, () => group));
     this.measures = new Measures(kinds.length);
     this.#members = kinds.map((kind, handle) => {
-      const liar = scenario.liars.find((one) => one.member === handle + 1);
+      const liar = scenario.liars.find((entry) => entry.member === handle + 1);
       const make = liar === undefined ? makeAgent : liarAgent(liar.how);
       return new SimMember(handle, kind, this, make, liar !== undefined);
     });
@@ -55,15 +55,15 @@ export class Simulation implements SimWorld {
   run(): SimResult {
     for (const member of this.#members) this.#boot(member);
     for (const group of this.#scenario.jobs) this.#plan(group);
-    for (const event of this.#scenario.events) this.clock.after(event.atS * 1000, () => this.#befall(event));
-    const lively = isLively(this.#scenario);
+    for (const event of this.#scenario.events) this.clock.after(event.atS * 1000, () => this.#applyEvent(event));
+    const dynamic = isDynamic(this.#scenario);
     const end = this.#scenario.seconds * 1000;
     while (this.clock.now() < end) {
       this.clock.pass(POLL_INTERVAL_MS);
-      this.measures.look(this.#members, this.clock.now());
-      this.#network.look();
+      this.measures.sample(this.#members, this.clock.now());
+      this.#network.sample();
       const since = this.measures.balancedSinceS;
-      if (!lively && since !== undefined && this.clock.now() / 1000 - since > AFTERWARDS_S) break;
+      if (!dynamic && since !== undefined && this.clock.now() / 1000 - since > SETTLE_S) break;
     }
     return simResult(this.#scenario, this.measures, this.#network, this.clock.now() / 1000);
   }
@@ -98,11 +98,11 @@ export class Simulation implements SimWorld {
     const { fixedS, linkMBs } = this.moveCost;
     from.cpu.remove(job, this.clock.now());
     this.#replan(from);
-    from.flying.count++;
-    from.flying.memoryMB += job.memoryMB;
+    from.inFlight.count++;
+    from.inFlight.memoryMB += job.memoryMB;
     target.incoming++;
     // Concurrent transfers at either end share that end's link.
-    const sharers = Math.max(1, from.flying.count, target.incoming);
+    const sharers = Math.max(1, from.inFlight.count, target.incoming);
     const seconds = fixedS + (job.memoryMB * (Number.isFinite(linkMBs) ? sharers : 0)) / linkMBs;
     const lives = [from.cpu, target.cpu] as const;
     this.clock.after(seconds * 1000, () => this.#moveDone(job, [from, target], lives, seconds, landed));
@@ -121,14 +121,14 @@ export class Simulation implements SimWorld {
     const fromLives = from.on && from.cpu === lives[0];
     const targetLives = target.on && target.cpu === lives[1];
     if (fromLives) {
-      from.flying.count--;
-      from.flying.memoryMB -= job.memoryMB;
+      from.inFlight.count--;
+      from.inFlight.memoryMB -= job.memoryMB;
     }
     if (targetLives) {
       job.moved(target.handle, now);
       this.measures.moved(job, now, seconds);
       this.#arrive(job, target);
-      if (this.#scenario.liars.length > 0) this.#judgeLater(job, target);
+      if (this.#scenario.liars.length > 0) this.#scheduleStarvationCheck(job, target);
     } else if (fromLives) this.#arrive(job, from);
     else this.measures.lost++;
     if (fromLives) from.agent?.moveEnded(target.handle, targetLives);
@@ -144,8 +144,8 @@ export class Simulation implements SimWorld {
     for (let i = 0; i < group.count; i++) {
       const atS = group.fromS + this.random() * (group.toS - group.fromS);
       const home = group.home === 'any' ? Math.floor(this.random() * this.#members.length) : group.home - 1;
-      const [least, most] = group.cpuS ?? [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
-      const wholeS = group.cpuS === undefined ? least : least + this.random() * (most - least);
+      const [minS, maxS] = group.cpuS ?? [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
+      const wholeS = group.cpuS === undefined ? minS : minS + this.random() * (maxS - minS);
       const facts = { weight: 100 * group.use, memoryMB: group.memoryMB, wholeS };
       const job = new SimJob(this.#jobs++, home, facts);
       if (atS === 0) this.#start(job, group.placed);
@@ -184,7 +184,7 @@ export class Simulation implements SimWorld {
   #replan(member: SimMember): void {
     this.#ends.get(member.handle)?.[Symbol.dispose]();
     this.#ends.delete(member.handle);
-    if (member.starves || !isLively(this.#scenario)) return;
+    if (member.starves || !isDynamic(this.#scenario)) return;
     const next = member.cpu.nextEnd(this.clock.now());
     if (next === undefined || !Number.isFinite(next.ms)) return;
     this.#ends.set(
@@ -199,11 +199,11 @@ export class Simulation implements SimWorld {
   }
 
   /** Schedules the home's check of whether the job is starved on its new host. */
-  #judgeLater(job: SimJob, host: SimMember): void {
-    const came = this.clock.now();
+  #scheduleStarvationCheck(job: SimJob, host: SimMember): void {
+    const arrivedMs = this.clock.now();
     const promised = host.cpu.rate;
     this.clock.after(STARVATION.judgeMs, () => {
-      if (job.host !== host.handle || job.place < 0 || job.movedMs !== came) return;
+      if (job.host !== host.handle || job.place < 0 || job.movedMs !== arrivedMs) return;
       const wanted = STARVATION.judgeMs / 1000;
       const got = host.starves ? 0 : host.cpu.rate * wanted;
       if (!wasStarved(promised, got, wanted, STARVATION.minWork)) return;
@@ -214,24 +214,24 @@ export class Simulation implements SimWorld {
     });
   }
 
-  #befall(event: MemberEvent): void {
+  #applyEvent(event: MemberEvent): void {
     const member = this.#members[event.member - 1] as SimMember;
     if (event.what === 'boot') {
       if (!member.on) this.#boot(member);
     } else if (event.what === 'crash') {
-      this.#cut(member);
-      this.clock.after(DETECT_MS, () => this.#bury(member));
+      this.#powerOff(member);
+      this.clock.after(DETECT_MS, () => this.#declareDead(member));
     } else {
       member.leaving = true;
       member.agent?.setLeaving(true);
       this.clock.after(LEAVE_MS, () => {
-        this.#cut(member);
-        this.#bury(member);
+        this.#powerOff(member);
+        this.#declareDead(member);
       });
     }
   }
 
-  #cut(member: SimMember): void {
+  #powerOff(member: SimMember): void {
     if (!member.on) return;
     this.measures.lost += member.cpu.jobs.length;
     for (const job of member.cpu.jobs) job.place = -1;
@@ -239,7 +239,7 @@ export class Simulation implements SimWorld {
     member.powerOff();
   }
 
-  #bury(member: SimMember): void {
+  #declareDead(member: SimMember): void {
     const at = this.#aliveAt.get(member.handle);
     if (member.on || at === undefined) return;
     const last = this.#alive.pop() as Handle;

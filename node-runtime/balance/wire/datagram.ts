@@ -30,7 +30,7 @@ const AGE_MS = 10;
 const MAX_U16 = 0xffff;
 const MAX_I32 = 0x7fff_ffff;
 /** The size of the header in bytes. */
-const HEAD = 4;
+const HEADER_BYTES = 4;
 
 /** Maps between overlay addresses and this agent's member handles. */
 export interface HandleBook {
@@ -62,30 +62,30 @@ export function encodeLoad(message: LoadMessage, book: HandleBook): Buffer {
  * @throws PlumpError PLUMP_PROTOCOL naming the invalid field
  */
 export function decodeLoad(bytes: Buffer, sender: Handle, book: HandleBook): LoadMessage {
-  if (bytes.length < HEAD || bytes.length > LOAD_DATAGRAM_BYTES || bytes.readUInt8(0) !== MAGIC)
-    throw refused('magic byte or size');
-  if (bytes.readUInt8(1) !== PROTOCOL) throw refused('protocol');
+  if (bytes.length < HEADER_BYTES || bytes.length > LOAD_DATAGRAM_BYTES || bytes.readUInt8(0) !== MAGIC)
+    throw invalid('magic byte or size');
+  if (bytes.readUInt8(1) !== PROTOCOL) throw invalid('protocol');
   const kind = KINDS[bytes.readUInt8(2)];
-  if (kind === undefined) throw refused('kind');
+  if (kind === undefined) throw invalid('kind');
   const count = bytes.readUInt8(3);
   const body = BODY[kind];
-  if (count < 1 || bytes.length !== HEAD + body.bytes + count * ENTRY_BYTES) throw refused('length');
-  const entries = readEntries(bytes, HEAD + body.bytes, count, book);
+  if (count < 1 || bytes.length !== HEADER_BYTES + body.bytes + count * ENTRY_BYTES) throw invalid('length');
+  const entries = readEntries(bytes, HEADER_BYTES + body.bytes, count, book);
   if (entries.length === 0 || entries[FIELD.member] !== sender)
-    throw refused('first entry: it does not belong to the sender');
+    throw invalid('first entry: it does not belong to the sender');
   return body.read(bytes, entries);
 }
 
 function writeBody(out: Buffer, message: LoadMessage): number {
-  if (message.kind === 'push' || message.kind === 'pull') return HEAD;
-  let at = out.writeUInt32BE(message.seq, HEAD);
+  if (message.kind === 'push' || message.kind === 'pull') return HEADER_BYTES;
+  let at = out.writeUInt32BE(message.seq, HEADER_BYTES);
   if (message.kind === 'ask') at = out.writeUInt8(ASK_REASONS.indexOf(message.reason), at);
   at = out.writeUInt16BE(Math.min(MAX_U16, message.jobs), at);
-  if (message.kind === 'grant') return out.writeUInt32BE(bounded(message.promised), at);
+  if (message.kind === 'grant') return out.writeUInt32BE(clampU31(message.promised), at);
   if (message.kind === 'release') return at;
   at = out.writeUInt16BE(Math.min(MAX_U16, message.weight), at);
-  at = out.writeUInt32BE(bounded(message.memoryMB), at);
-  return out.writeUInt32BE(bounded(message.mean), at);
+  at = out.writeUInt32BE(clampU31(message.memoryMB), at);
+  return out.writeUInt32BE(clampU31(message.mean), at);
 }
 
 type Body = { readonly bytes: number; readonly read: (bytes: Buffer, entries: Int32Array) => LoadMessage };
@@ -98,26 +98,26 @@ const BODY: Record<(typeof KINDS)[number], Body> = {
     bytes: 10,
     read: (bytes, entries) => ({
       kind: 'grant',
-      ...seqJobs(bytes, HEAD + 4),
-      promised: u31(bytes, HEAD + 6, 'promised work'),
+      ...seqJobs(bytes, HEADER_BYTES + 4),
+      promised: u31(bytes, HEADER_BYTES + 6, 'promised work'),
       entries,
     }),
   },
-  release: { bytes: 6, read: (bytes, entries) => ({ kind: 'release', ...seqJobs(bytes, HEAD + 4), entries }) },
+  release: { bytes: 6, read: (bytes, entries) => ({ kind: 'release', ...seqJobs(bytes, HEADER_BYTES + 4), entries }) },
 };
 
 function readAsk(bytes: Buffer, entries: Int32Array): LoadMessage {
-  const reason = ASK_REASONS[bytes.readUInt8(HEAD + 4)];
-  const { seq, jobs } = seqJobs(bytes, HEAD + 5);
-  const weight = bytes.readUInt16BE(HEAD + 7);
-  if (reason === undefined) throw refused('reason');
-  if (jobs === 0 || weight === 0) throw refused('request: zero jobs or zero weight');
-  const memoryMB = u31(bytes, HEAD + 9, 'memory');
-  return { kind: 'ask', seq, reason, jobs, weight, memoryMB, mean: u31(bytes, HEAD + 13, 'mean'), entries };
+  const reason = ASK_REASONS[bytes.readUInt8(HEADER_BYTES + 4)];
+  const { seq, jobs } = seqJobs(bytes, HEADER_BYTES + 5);
+  const weight = bytes.readUInt16BE(HEADER_BYTES + 7);
+  if (reason === undefined) throw invalid('reason');
+  if (jobs === 0 || weight === 0) throw invalid('request: zero jobs or zero weight');
+  const memoryMB = u31(bytes, HEADER_BYTES + 9, 'memory');
+  return { kind: 'ask', seq, reason, jobs, weight, memoryMB, mean: u31(bytes, HEADER_BYTES + 13, 'mean'), entries };
 }
 
 function seqJobs(bytes: Buffer, jobsAt: number): { readonly seq: number; readonly jobs: number } {
-  return { seq: bytes.readUInt32BE(HEAD), jobs: bytes.readUInt16BE(jobsAt) };
+  return { seq: bytes.readUInt32BE(HEADER_BYTES), jobs: bytes.readUInt16BE(jobsAt) };
 }
 
 function writeEntry(out: Buffer, to: number, entries: Int32Array, from: number, book: HandleBook): number {
@@ -140,9 +140,9 @@ function readEntries(bytes: Buffer, start: number, count: number, book: HandleBo
     const member = book.handleOf(bytes.readBigUInt64BE(at));
     const speed = bytes.readUInt16BE(at + 18);
     const cpus = bytes.readUInt16BE(at + 20);
-    if (speed === 0 || cpus === 0) throw refused('entry: zero speed or zero CPUs');
+    if (speed === 0 || cpus === 0) throw invalid('entry: zero speed or zero CPUs');
     const flags = bytes.readUInt8(at + 26);
-    if (flags > (FLAG.blocked | FLAG.pressed)) throw refused('flags field');
+    if (flags > (FLAG.blocked | FLAG.pressed)) throw invalid('flags field');
     const age = bytes.readUInt16BE(at + 12) * AGE_MS;
     const version = u31(bytes, at + 8, 'version');
     const entry = [
@@ -165,14 +165,14 @@ function readEntries(bytes: Buffer, start: number, count: number, book: HandleBo
 /** Reads a 32-bit number that must also fit a signed one, because entries are stored in an Int32Array. */
 function u31(bytes: Buffer, at: number, what: string): number {
   const value = bytes.readUInt32BE(at);
-  if (value > MAX_I32) throw refused(what);
+  if (value > MAX_I32) throw invalid(what);
   return value;
 }
 
-function bounded(value: number): number {
+function clampU31(value: number): number {
   return Math.max(0, Math.min(MAX_I32, Math.round(value)));
 }
 
-function refused(what: string): PlumpError {
+function invalid(what: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `load datagram has an invalid ${what}`);
 }

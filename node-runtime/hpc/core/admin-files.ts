@@ -1,6 +1,6 @@
 // The files in /run/hpc/admin: this member's settings under their openMosix names.
 import { PlumpError } from '../../base/errors.ts';
-import { filesIn, type HpcFile, switchOf, wholeOf } from './hpc-file.ts';
+import { filesIn, type HpcFile, parseSwitch, parseWholeNumber } from './hpc-file.ts';
 
 /** The settings that the files show. */
 export interface HpcSettings {
@@ -32,19 +32,19 @@ export function adminFiles(settings: HpcSettings, speed: number, number: number,
   const bit = (on: boolean | undefined) => Number(on === true);
   const { block, stay, lstay, quiet, brought, decaySeconds, slowDecay, fastDecay } = settings;
   const switches = { block: bit(block), stay: bit(stay), lstay: bit(lstay), quiet: bit(quiet) };
-  const doings = { bring: bit(brought), expel: 0 };
+  const actions = { bring: bit(brought), expel: 0 };
   const numbers = { speed, 'decay-interval': decaySeconds, 'slow-decay': slowDecay, 'fast-decay': fastDecay };
   return [
-    ...filesIn('admin', { ...switches, ...doings, ...numbers }, 0),
+    ...filesIn('admin', { ...switches, ...actions, ...numbers }, 0),
     ...filesIn('admin', { mospe: number, version: `PlumpOS ${version}` }),
   ];
 }
 
 /** Parses a write to an admin file. @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only */
-export function adminRequest(name: string, word: string): AdminRequest {
+export function adminRequest(name: string, value: string): AdminRequest {
   const number = NUMBERS[name];
-  if (number !== undefined) return { set: { [number]: wholeOf(word) } };
-  const on = name === 'mospe' || switchOf(word);
+  if (number !== undefined) return { set: { [number]: parseWholeNumber(value) } };
+  const on = name === 'mospe' || parseSwitch(value);
   switch (name) {
     case 'block':
     case 'stay':

@@ -11,22 +11,26 @@ export interface HpcFile {
 }
 
 /** Returns the files of one directory, one for each value. */
-export function filesIn(folder: string, values: Readonly<Record<string, string | number>>, owner?: number): HpcFile[] {
+export function filesIn(
+  directory: string,
+  values: Readonly<Record<string, string | number>>,
+  owner?: number,
+): HpcFile[] {
   return Object.keys(values).map((name) => {
-    const path = `${folder}/${name}`;
+    const path = `${directory}/${name}`;
     const text = values[name] === '' ? '' : `${values[name]}\n`;
     return owner === undefined ? { path, text } : { path, text, owner };
   });
 }
 
 /** Parses 0 or 1. @throws PlumpError PLUMP_USAGE */
-export function switchOf(word: string): boolean {
-  if (word === '0' || word === '1') return word === '1';
-  throw new PlumpError('PLUMP_USAGE', `'${word.slice(0, 40)}' is neither 0 nor 1`);
+export function parseSwitch(value: string): boolean {
+  if (value === '0' || value === '1') return value === '1';
+  throw new PlumpError('PLUMP_USAGE', `'${value.slice(0, 40)}' is neither 0 nor 1`);
 }
 
 /** Parses a whole number. @throws PlumpError PLUMP_USAGE */
-export function wholeOf(word: string): number {
-  if (/^\d{1,9}$/.test(word)) return Number(word);
-  throw new PlumpError('PLUMP_USAGE', `'${word.slice(0, 40)}' is not a whole number`);
+export function parseWholeNumber(value: string): number {
+  if (/^\d{1,9}$/.test(value)) return Number(value);
+  throw new PlumpError('PLUMP_USAGE', `'${value.slice(0, 40)}' is not a whole number`);
 }

@@ -37,7 +37,7 @@ export type HpcRequest = AdminRequest | (JobRequest & { readonly pid: number; re
 
 const PAGE_BYTES = 4096;
 /** The maximum length of a value, except in `mignodes`, which takes long bit lists and lists of names. */
-const MAX_WORD = 256;
+const MAX_VALUE_LENGTH = 256;
 const TICK_MS = 10;
 
 /** Returns every file below /run/hpc. */
@@ -56,18 +56,18 @@ export function hpcFiles({ settings, speed, version, nodes, jobs, guests }: HpcF
  * Parses a value that was written to a file.
  * @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only
  */
-export function hpcRequest(path: string, word: string, { jobs, nodes }: HpcFacts): HpcRequest {
-  const [folder = '', name = ''] = path.split('/');
-  if (word.length > MAX_WORD && name !== 'mignodes')
-    throw new PlumpError('PLUMP_USAGE', `the value is longer than ${MAX_WORD} characters`);
-  if (folder === 'admin') return adminRequest(name, word);
-  if (folder === 'decay') {
-    const wish = decayRequest(name, word, jobs);
-    return { ...wish, uid: 0 };
+export function hpcRequest(path: string, value: string, { jobs, nodes }: HpcFacts): HpcRequest {
+  const [directory = '', name = ''] = path.split('/');
+  if (value.length > MAX_VALUE_LENGTH && name !== 'mignodes')
+    throw new PlumpError('PLUMP_USAGE', `the value is longer than ${MAX_VALUE_LENGTH} characters`);
+  if (directory === 'admin') return adminRequest(name, value);
+  if (directory === 'decay') {
+    const request = decayRequest(name, value, jobs);
+    return { ...request, uid: 0 };
   }
-  const job = jobs.find(({ pid }) => `${pid}` === folder);
+  const job = jobs.find(({ pid }) => `${pid}` === directory);
   if (job === undefined) throw new PlumpError('PLUMP_USAGE', `${path} is read-only`);
-  return { ...jobRequest(name, word, job, nodes), pid: job.pid, uid: job.uid };
+  return { ...jobRequest(name, value, job, nodes), pid: job.pid, uid: job.uid };
 }
 
 /** Returns the files of remote/PID/. As in /proc, the units are pages and hundredths of a second. */

@@ -5,7 +5,7 @@ import type { JobHint } from '../../model/job.ts';
 import type { JobMask } from '../../model/job-mask.ts';
 import type { NodeView } from '../../model/member.ts';
 import type { JobPolicyChange } from '../../home/core/job-policy.ts';
-import { filesIn, type HpcFile, switchOf, wholeOf } from './hpc-file.ts';
+import { filesIn, type HpcFile, parseSwitch, parseWholeNumber } from './hpc-file.ts';
 
 /** A job of this home, as its files show it. */
 export interface HpcJob {
@@ -47,27 +47,27 @@ export function jobFiles(job: HpcJob): HpcFile[] {
   return [...filesIn(`${pid}`, seen), ...filesIn(`${pid}`, written, uid)];
 }
 
-/** Returns the files of decay/. In openMosix they applied to the writer; a file cannot know it, so root writes a PID. */
+/** Returns the files of decay/. A plain file cannot identify its writer as openMosix did, so root writes a PID. */
 export function decayFiles(): HpcFile[] {
   return filesIn('decay', Object.fromEntries(Object.keys(DECAY_FILES).map((name) => [name, 0])), 0);
 }
 
 /** Parses a write to a job's file. @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only */
-export function jobRequest(name: string, word: string, job: HpcJob, members: readonly NodeView[]): JobRequest {
+export function jobRequest(name: string, value: string, job: HpcJob, members: readonly NodeView[]): JobRequest {
   switch (name) {
     case 'goto':
     case 'migrate':
-      return { goto: word === '0' ? 'home' : word === '-1' || word === 'balance' ? 'best' : word };
+      return { goto: value === '0' ? 'home' : value === '-1' || value === 'balance' ? 'best' : value };
     case 'lock':
-      return { steer: { locked: switchOf(word) } };
+      return { steer: { locked: parseSwitch(value) } };
     case 'decay':
-      return { steer: { hints: word.split(/\s+/).reduce(withHint, job.hints) } };
+      return { steer: { hints: value.split(/\s+/).reduce(withHint, job.hints) } };
     case 'migfilter':
-      return { steer: { mask: { ...job.mask, filter: switchOf(word) } } };
+      return { steer: { mask: { ...job.mask, filter: parseSwitch(value) } } };
     case 'migpolicy':
-      return { steer: { mask: { ...job.mask, allow: switchOf(word) } } };
+      return { steer: { mask: { ...job.mask, allow: parseSwitch(value) } } };
     case 'mignodes':
-      return { steer: { mask: { ...job.mask, nodes: nodesOf(word, members) } } };
+      return { steer: { mask: { ...job.mask, nodes: nodesOf(value, members) } } };
     default:
       throw new PlumpError('PLUMP_USAGE', `${name} is read-only`);
   }
@@ -76,28 +76,28 @@ export function jobRequest(name: string, word: string, job: HpcJob, members: rea
 /** Parses a PID that was written to a file of decay/. @throws PlumpError PLUMP_USAGE */
 export function decayRequest(
   name: string,
-  word: string,
+  value: string,
   jobs: readonly HpcJob[],
 ): JobRequest & { readonly pid: number } {
-  const job = jobs.find(({ pid }) => pid === wholeOf(word));
+  const job = jobs.find(({ pid }) => pid === parseWholeNumber(value));
   if (job === undefined)
     throw new PlumpError(
       'PLUMP_USAGE',
-      `${word} is not a job of this home: write the PID of the job that the hint is for`,
+      `${value} is not a job of this home: write the PID of the job that the hint is for`,
     );
   return { pid: job.pid, steer: { hints: withHint(job.hints, DECAY_FILES[name] ?? 'clear') } };
 }
 
 /** Adds a hint, replacing any other hint of the same kind. */
-function withHint(hints: readonly JobHint[], word: string): readonly JobHint[] {
-  if (word === 'clear') return [];
-  const kind = [KINDS, DECAYS].find((one) => one.some((hint) => hint === word));
+function withHint(hints: readonly JobHint[], value: string): readonly JobHint[] {
+  if (value === 'clear') return [];
+  const kind = [KINDS, DECAYS].find((entry) => entry.some((hint) => hint === value));
   if (kind === undefined)
     throw new PlumpError(
       'PLUMP_USAGE',
-      `unknown hint '${word.slice(0, 40)}': expected clear, ${[...KINDS, ...DECAYS].join(', ')}`,
+      `unknown hint '${value.slice(0, 40)}': expected clear, ${[...KINDS, ...DECAYS].join(', ')}`,
     );
-  return [...hints.filter((hint) => !kind.includes(hint)), word as JobHint];
+  return [...hints.filter((hint) => !kind.includes(hint)), value as JobHint];
 }
 
 /** Caches bit lists, because a long one is slow to compute and each is needed once a second. */
@@ -113,9 +113,9 @@ function bitsOf(nodes: readonly number[]): string {
 }
 
 /** Parses a decimal or hexadecimal bit list, or a list of member names. */
-function nodesOf(word: string, members: readonly NodeView[]): number[] {
-  if (!/^(\d+|0x[0-9a-f]+)$/i.test(word)) return word.split(/[\s,]+/).map((one) => findNode(members, one).number);
-  const bits = BigInt(word).toString(2);
+function nodesOf(value: string, members: readonly NodeView[]): number[] {
+  if (!/^(\d+|0x[0-9a-f]+)$/i.test(value)) return value.split(/[\s,]+/).map((entry) => findNode(members, entry).number);
+  const bits = BigInt(value).toString(2);
   const nodes: number[] = [];
   for (let at = bits.length - 1; at >= 0; at--) if (bits[at] === '1') nodes.push(bits.length - at);
   const last = nodes.at(-1) ?? 0;

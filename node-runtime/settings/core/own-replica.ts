@@ -26,17 +26,17 @@ export function withSet(state: OwnState, keys: readonly string[], boot: string):
  * @param boot the current boot ID
  * @returns undefined if the replica brings nothing new
  */
-export function withKept(
+export function withReplica(
   state: OwnState,
   settings: Settings,
-  kept: Pick<SettingsReplica, 'version' | 'boot'> & { readonly settings: Settings },
+  replica: Pick<SettingsReplica, 'version' | 'boot'> & { readonly settings: Settings },
   boot: string,
 ): { readonly state: OwnState; readonly settings: Settings } | undefined {
-  const same = kept.version === state.version && kept.boot === state.boot;
-  if (same || kept.version < state.version) return undefined;
+  const same = replica.version === state.version && replica.boot === state.boot;
+  if (same || replica.version < state.version) return undefined;
   const { touched } = state;
   if (touched.length === 0)
-    return { state: { ...state, version: kept.version, boot: kept.boot }, settings: kept.settings };
+    return { state: { ...state, version: replica.version, boot: replica.boot }, settings: replica.settings };
   const own = Object.fromEntries(touched.map((key) => [key, settings[key]]));
-  return { state: { version: kept.version + 1, boot, touched }, settings: { ...kept.settings, ...own } };
+  return { state: { version: replica.version + 1, boot, touched }, settings: { ...replica.settings, ...own } };
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { NodeView } from '../../model/member.ts';
 
 /** The maximum number of heads, and of nodes, that hold a replica. In a smaller cluster all members hold one. */
-const MAX_EACH = 8;
+const MAX_HOLDERS_PER_KIND = 8;
 
 type Member = Pick<NodeView, 'overlay' | 'kind' | 'macs' | 'state' | 'self'>;
 
@@ -14,17 +14,17 @@ type Member = Pick<NodeView, 'overlay' | 'kind' | 'macs' | 'state' | 'self'>;
 export function replicaHolders<T extends Member>(mac: string, members: readonly T[]): T[] {
   const others = members.filter(({ state, self }) => state === 'alive' && !self);
   const some = (kind: T['kind']) => {
-    const all = others.filter((one) => one.kind === kind);
+    const all = others.filter((member) => member.kind === kind);
     // This runs every two seconds, so skip the hashing when all members qualify.
-    return all.length <= MAX_EACH ? all : firstRanked(mac, all);
+    return all.length <= MAX_HOLDERS_PER_KIND ? all : firstRanked(mac, all);
   };
   return [...some('head'), ...some('node')];
 }
 
 function firstRanked<T extends Member>(mac: string, members: readonly T[]): T[] {
-  const ranked = members.map((one) => ({ one, rank: rankOf(mac, one) }));
+  const ranked = members.map((member) => ({ member, rank: rankOf(mac, member) }));
   const sorted = ranked.toSorted((a, b) => (a.rank < b.rank ? -1 : 1));
-  return sorted.slice(0, MAX_EACH).map(({ one }) => one);
+  return sorted.slice(0, MAX_HOLDERS_PER_KIND).map(({ member }) => member);
 }
 
 function rankOf(mac: string, { macs, overlay }: Member): string {

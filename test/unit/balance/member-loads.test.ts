@@ -12,13 +12,13 @@ const FIGURES = { work: 250, speed: 5000, cpus: 2, freeMB: 300, blocked: false, 
 const node = (overlay: string, state: NodeView['state'] = 'alive') => ({ overlay, state }) as NodeView;
 
 test('every member reports its own load and the load of all members known by gossip', async (t) => {
-  const all = new BalancedRoom('n1', 'n2');
-  all.knobs.set('home', { stay: true });
-  all.knobs.set('n2', { block: true });
-  await all.start('home', 3);
-  await all.room.clock.passGently(10_000);
+  const cluster = new BalancedRoom('n1', 'n2');
+  cluster.knobs.set('home', { stay: true });
+  cluster.knobs.set('n2', { block: true });
+  await cluster.start('home', 3);
+  await cluster.room.clock.passGently(10_000);
   const at = (on: string, of: string) => {
-    const known = all.at(on).loadOf(all.room.member(of).host.overlay);
+    const known = cluster.at(on).loadOf(cluster.room.member(of).host.overlay);
     return known && nodeLoad(known.figures, known.ageMs);
   };
   for (const on of ['home', 'n1', 'n2']) {
@@ -27,8 +27,8 @@ test('every member reports its own load and the load of all members known by gos
     t.like(at(on, 'n2'), { load: 0, blocked: true }, on);
   }
   t.is(at('home', 'home')?.loadAgeMs, 0);
-  t.is(all.at('home').loadOf('fd00::77'), undefined);
-  t.is(viewsOf([...all.room.members.values()], all.room.member('n1').host.overlay).length, 3);
+  t.is(cluster.at('home').loadOf('fd00::77'), undefined);
+  t.is(viewsOf([...cluster.room.members.values()], cluster.room.member('n1').host.overlay).length, 3);
 });
 
 test('load is work per CPU of standard speed, and utilisation is at most 100 %', (t) => {

@@ -9,7 +9,7 @@ test('two jobs that cannot migrate anywhere count against a target only once', (
   const judged: string[] = [];
   for (let round = 0; round < 4; round++)
     for (const id of ['0badcafe', 'cafebabe']) {
-      judged.push(past.cameToNothing({ home: 'fd00::2', id, generation: 1 }, place, 'aborted'));
+      judged.push(past.failed({ home: 'fd00::2', id, generation: 1 }, place, 'aborted'));
       clock.pass(60_000);
     }
   t.deepEqual(judged, ['stays', 'failed', ...Array<string>(6).fill('stays')]);

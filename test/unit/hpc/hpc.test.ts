@@ -35,7 +35,7 @@ const job = {
 
 /** Runs the service in a temporary directory and records the actions that it triggers. */
 class Files {
-  readonly folder = path.join(mkdtempSync(path.join(tmpdir(), 'hpc-')), 'hpc');
+  readonly directory = path.join(mkdtempSync(path.join(tmpdir(), 'hpc-')), 'hpc');
   readonly done: unknown[] = [];
   readonly events: string[] = [];
   settings = { block: false, decaySeconds: 1, slowDecay: 938, fastDecay: 250, yard: 10_000 };
@@ -49,11 +49,11 @@ class Files {
       return { moved: 2, stayed: [{ id: '1', pid: 9, command: 'awk', reason: 'cantmove: io_uring' }] };
     };
     this.hpc = new Hpc({
-      folder: this.folder,
-      open: () => writeFolder(this.folder),
-      close: () => rmSync(this.folder, { recursive: true }),
+      directory: this.directory,
+      open: () => createDirectory(this.directory),
+      close: () => rmSync(this.directory, { recursive: true }),
       facts: () => (this.joined ? this.#facts() : undefined),
-      doings: {
+      actions: {
         change: (patch) => Object.assign(this.settings, patch),
         expel: sweep('expel'),
         bring: sweep('bring'),
@@ -68,7 +68,7 @@ class Files {
     });
     t.teardown(() => {
       this.hpc[Symbol.dispose]();
-      rmSync(path.dirname(this.folder), { recursive: true });
+      rmSync(path.dirname(this.directory), { recursive: true });
     });
   }
 
@@ -77,7 +77,7 @@ class Files {
   }
 
   at(name: string): string {
-    return path.join(this.folder, name);
+    return path.join(this.directory, name);
   }
 
   text(name: string): string | undefined {
@@ -85,21 +85,21 @@ class Files {
   }
 
   /** Polls until the condition holds. */
-  async until(t: ExecutionContext, what: string, isSo: () => boolean): Promise<void> {
-    for (let i = 0; i < 500 && !isSo(); i++) await wait(20);
-    t.true(isSo(), `${what}: ${JSON.stringify([this.done, this.events])}`);
+  async until(t: ExecutionContext, what: string, condition: () => boolean): Promise<void> {
+    for (let i = 0; i < 500 && !condition(); i++) await wait(20);
+    t.true(condition(), `${what}: ${JSON.stringify([this.done, this.events])}`);
   }
 }
 
 /** Creates the directory with a leftover from a killed agent. */
-function writeFolder(folder: string): void {
-  mkdirSync(path.join(folder, '99'), { recursive: true });
+function createDirectory(directory: string): void {
+  mkdirSync(path.join(directory, '99'), { recursive: true });
 }
 
 test('the files are kept current, have the right owners and modes, and disappear when the member leaves', async (t) => {
   const files = new Files(t);
   await files.until(t, 'the files appear', () => files.text('4711/lock') !== undefined);
-  t.deepEqual(readdirSync(files.folder).toSorted(), ['4711', 'admin', 'decay']);
+  t.deepEqual(readdirSync(files.directory).toSorted(), ['4711', 'admin', 'decay']);
   t.is(statSync(files.at('4711')).mode & 0o7777, 0o755);
   t.is(statSync(files.at('4711/lock')).mode & 0o7777, 0o644);
   t.is(statSync(files.at('4711/lock')).uid, UID);
@@ -111,7 +111,7 @@ test('the files are kept current, have the right owners and modes, and disappear
   files.jobs = [];
   await files.until(t, 'a job ends', () => !existsSync(files.at('4711')));
   files.joined = false;
-  await files.until(t, 'the member leaves', () => !existsSync(files.folder));
+  await files.until(t, 'the member leaves', () => !existsSync(files.directory));
   files.joined = true;
   await files.until(t, 'the files reappear', () => files.text('admin/block') === '0\n');
 });
@@ -124,7 +124,7 @@ test('a write triggers the same action as the corresponding command', async (t) 
   writeFileSync(files.at('admin/bring'), '1');
   await files.until(t, 'bring', () => files.done.includes('bring'));
   await files.until(t, 'the result is published', () =>
-    files.events.some((one) => one.includes('admin/bring: 2 moved; 9 awk stays: cantmove: io_uring')),
+    files.events.some((event) => event.includes('admin/bring: 2 moved; 9 awk stays: cantmove: io_uring')),
   );
   await files.until(t, 'the file is restored', () => files.text('admin/bring') === '0\n');
   writeFileSync(files.at('4711/goto'), '258\n');
@@ -134,7 +134,7 @@ test('a write triggers the same action as the corresponding command', async (t) 
   writeFileSync(files.at('4711/lock'), '1\n');
   await files.until(t, 'lock', () => JSON.stringify(files.done).includes('"locked":true'));
   t.deepEqual(
-    files.events.filter((one) => one.startsWith('hpc.refused')),
+    files.events.filter((event) => event.startsWith('hpc.refused')),
     [],
   );
 });
@@ -150,15 +150,15 @@ test('an invalid write is reverted and published, at most once a second', async 
   t.false(files.settings.block);
   writeFileSync(files.at('4711/goto'), 'n9\n');
   await files.until(t, 'the refused migration is published', () =>
-    files.events.some((one) => one.endsWith("goto: no member is called 'n9' (look)")),
+    files.events.some((event) => event.endsWith("goto: no member is called 'n9' (look)")),
   );
   // Old scripts stopped openMosix this way, because root can write to a read-only file.
   chmodSync(files.at('admin/mospe'), 0o644);
   const number = files.text('admin/mospe');
   writeFileSync(files.at('admin/mospe'), '0\n');
   await files.until(t, 'the event explains how to leave', () =>
-    files.events.some((one) =>
-      one.endsWith("the member number is assigned automatically ('plumpos leave' takes it out of the cluster)"),
+    files.events.some((event) =>
+      event.endsWith("the member number is assigned automatically ('plumpos leave' takes it out of the cluster)"),
     ),
   );
   await files.until(t, 'the number is restored', () => files.text('admin/mospe') === number);
@@ -177,8 +177,8 @@ test('an invalid write is reverted and published, at most once a second', async 
     await wait(30);
   }
   await files.until(t, 'the file is restored', () => files.text('decay/slow') === '0\n');
-  const told = files.events.filter((one) => one.includes('decay/slow'));
-  t.true(told.length >= 1 && told.length < 10, told.join('\n'));
+  const refusals = files.events.filter((event) => event.includes('decay/slow'));
+  t.true(refusals.length >= 1 && refusals.length < 10, refusals.join('\n'));
   if (UID !== 0) return;
   appendFileSync(files.at('4711/where'), '7\n');
   await files.until(t, 'a write by root to a read-only file is reverted', () => files.text('4711/where') === '0\n');

@@ -5,9 +5,9 @@ import test from 'ava';
 import { SettingsFile } from '#runtime/settings/job-settings.ts';
 
 test('settings survive an agent restart, and an invalid change has no effect', (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'settings-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  const file = path.join(folder, 'settings.json');
+  const directory = mkdtempSync(path.join(tmpdir(), 'settings-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'settings.json');
   const settings = new SettingsFile(file, { block: true });
   t.deepEqual(settings.decay(), { intervalS: 1, slow: 938, fast: 250 });
   settings.set({ quiet: true, yard: 5000, decaySeconds: 2 });

@@ -11,49 +11,49 @@ import { memberEntry } from '../../helpers/member-room.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
 /** Machines that replicate their settings. A reboot erases the state of every machine except a head. */
-class Room {
+class Cluster {
   readonly clock = new VirtualClock();
-  readonly told: string[] = [];
-  readonly #folder: string;
-  readonly #machines = new Map<string, { settings: SettingsFile; keepsakes: SettingsReplication; overlay: string }>();
+  readonly events: string[] = [];
+  readonly #directory: string;
+  readonly #machines = new Map<string, { settings: SettingsFile; replication: SettingsReplication; overlay: string }>();
   #boots = 0;
 
   constructor(t: ExecutionContext) {
-    this.#folder = mkdtempSync(path.join(tmpdir(), 'keepsakes-'));
-    t.teardown(() => rmSync(this.#folder, { recursive: true }));
+    this.#directory = mkdtempSync(path.join(tmpdir(), 'replication-'));
+    t.teardown(() => rmSync(this.#directory, { recursive: true }));
   }
 
   boot(name: string): SettingsFile {
     this.off(name);
     const boot = `${++this.#boots}`;
-    const stateFolder = path.join(this.#folder, `${name}-${name.startsWith('head') ? '' : boot}`);
+    const stateFolder = path.join(this.#directory, `${name}-${name.startsWith('head') ? '' : boot}`);
     mkdirSync(stateFolder, { recursive: true });
     const overlay = `fd00::${boot}`;
     const settings = new SettingsFile(path.join(stateFolder, 'settings.json'), {});
-    const keepsakes = new SettingsReplication({
+    const replication = new SettingsReplication({
       settings,
       stateFolder,
       boot,
       members: () => this.#views(overlay),
       tell: async (member, own) => {
-        const there = [...this.#machines.values()].find((one) => one.overlay === member);
+        const there = [...this.#machines.values()].find((machine) => machine.overlay === member);
         if (there === undefined) throw new PlumpError('PLUMP_UNREACHABLE', 'it is off');
-        return there.keepsakes.exchange(overlay, own);
+        return there.replication.exchange(overlay, own);
       },
       clock: this.clock,
       log: makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false }),
       events: {
         publish: (type: string, text: string) => {
-          this.told.push(`${name} ${type}: ${text}`);
+          this.events.push(`${name} ${type}: ${text}`);
         },
       },
     });
-    this.#machines.set(name, { settings, keepsakes, overlay });
+    this.#machines.set(name, { settings, replication, overlay });
     return settings;
   }
 
   off(name: string): void {
-    this.#machines.get(name)?.keepsakes[Symbol.dispose]();
+    this.#machines.get(name)?.replication[Symbol.dispose]();
     this.#machines.delete(name);
   }
 
@@ -68,44 +68,44 @@ class Room {
 }
 
 test('a diskless node gets its settings back after a reboot', async (t) => {
-  const room = new Room(t);
-  room.boot('head0');
-  room.boot('n1').set({ block: true, speed: 900 });
-  await room.clock.passGently(5000);
-  const again = room.boot('n1');
-  t.deepEqual(again.kept(), {});
-  await room.clock.passGently(5000);
-  t.deepEqual(again.kept(), { block: true, speed: 900 });
-  t.deepEqual(room.told, ['n1 settings.back: settings of this machine came back from head0: block, speed']);
+  const cluster = new Cluster(t);
+  cluster.boot('head0');
+  cluster.boot('n1').set({ block: true, speed: 900 });
+  await cluster.clock.passGently(5000);
+  const again = cluster.boot('n1');
+  t.deepEqual(again.stored(), {});
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { block: true, speed: 900 });
+  t.deepEqual(cluster.events, ['n1 settings.back: settings of this machine came back from head0: block, speed']);
 });
 
 test('the newest replica wins, but settings changed since boot are kept', async (t) => {
-  const room = new Room(t);
-  for (const name of ['head0', 'n2']) room.boot(name);
-  const first = room.boot('n1');
+  const cluster = new Cluster(t);
+  for (const name of ['head0', 'n2']) cluster.boot(name);
+  const first = cluster.boot('n1');
   first.set({ block: true });
-  await room.clock.passGently(5000);
-  room.off('head0');
+  await cluster.clock.passGently(5000);
+  cluster.off('head0');
   first.set({ speed: 900, block: undefined });
   first.set({ stay: true });
-  await room.clock.passGently(5000);
-  room.boot('head0');
-  const again = room.boot('n1');
+  await cluster.clock.passGently(5000);
+  cluster.boot('head0');
+  const again = cluster.boot('n1');
   again.set({ speed: 500 });
-  await room.clock.passGently(5000);
-  t.deepEqual(again.kept(), { stay: true, speed: 500 });
-  const third = room.boot('n1');
-  await room.clock.passGently(5000);
-  t.deepEqual(third.kept(), { stay: true, speed: 500 }, 'the merged settings were replicated');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { stay: true, speed: 500 });
+  const third = cluster.boot('n1');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(third.stored(), { stay: true, speed: 500 }, 'the merged settings were replicated');
 });
 
 test('a head reads its settings from its disk, not from replicas', async (t) => {
-  const room = new Room(t);
-  room.boot('n1');
-  room.boot('head0').set({ stay: true });
-  await room.clock.passGently(5000);
-  const again = room.boot('head0');
-  await room.clock.passGently(5000);
-  t.deepEqual(again.kept(), { stay: true });
-  t.deepEqual(room.told, []);
+  const cluster = new Cluster(t);
+  cluster.boot('n1');
+  cluster.boot('head0').set({ stay: true });
+  await cluster.clock.passGently(5000);
+  const again = cluster.boot('head0');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { stay: true });
+  t.deepEqual(cluster.events, []);
 });

@@ -2,7 +2,7 @@ import test from 'ava';
 import { kindsOfCores, measuredSpeed, REFERENCE } from '#runtime/balance/core/calibration.ts';
 import type { LogicalCpu, Rates } from '#runtime/model/speed.ts';
 
-const one = [{ cpus: [0], count: 1 }];
+const singleCore = [{ cpus: [0], count: 1 }];
 const times = (integer: number, float = integer): Rates => ({
   integer: REFERENCE.integer * integer,
   float: REFERENCE.float * float,
@@ -17,9 +17,14 @@ const smt = (cores: number) =>
   Array.from({ length: 2 * cores }, (_, n) => cpu(n, [n % cores, (n % cores) + cores], 3_000_000));
 
 test('speed is the geometric mean of the integer and floating-point rates, with 10000 as the reference', (t) => {
-  t.like(measuredSpeed(one, [{ alone: times(1) }]), { speed: 10_000, integer: 10_000, float: 10_000, alone: 10_000 });
-  t.like(measuredSpeed(one, [{ alone: times(2, 0.5) }]), { speed: 10_000, integer: 20_000, float: 5000 });
-  t.is(measuredSpeed(one, [{ alone: times(0.25) }]).speed, 2500);
+  t.like(measuredSpeed(singleCore, [{ alone: times(1) }]), {
+    speed: 10_000,
+    integer: 10_000,
+    float: 10_000,
+    alone: 10_000,
+  });
+  t.like(measuredSpeed(singleCore, [{ alone: times(2, 0.5) }]), { speed: 10_000, integer: 20_000, float: 5000 });
+  t.is(measuredSpeed(singleCore, [{ alone: times(0.25) }]).speed, 2500);
 });
 
 test('the speed of an SMT CPU is its speed with busy siblings, and its speed alone is also reported', (t) => {
@@ -37,8 +42,8 @@ test('the speed of a machine with unequal cores is the mean over all its CPUs', 
 });
 
 test('speed is clamped to the range that a load message can carry', (t) => {
-  t.is(measuredSpeed(one, [{ alone: { integer: 1, float: 1 } }]).speed, 10);
-  t.is(measuredSpeed(one, [{ alone: times(50) }]).speed, 65_535);
+  t.is(measuredSpeed(singleCore, [{ alone: { integer: 1, float: 1 } }]).speed, 10);
+  t.is(measuredSpeed(singleCore, [{ alone: times(50) }]).speed, 65_535);
 });
 
 test('one core of each kind is measured, avoiding the core that handles interrupts', (t) => {

@@ -7,87 +7,87 @@ import { BALANCE } from '#runtime/balance/core/settings.ts';
 
 const pc = (work: number, cpus = 1, speed = 10_000) => ({ work, cpus, speed });
 
-function room(wanted: Partial<CapacityRequest> = {}, there: Partial<TargetCapacity> = {}): number {
+function granted(request: Partial<CapacityRequest> = {}, target: Partial<TargetCapacity> = {}): number {
   return admissibleJobs(
-    { reason: 'load', jobs: 8, weight: 100, memoryMB: 16, mean: 400, offered: false, from: pc(5600), ...wanted },
+    { reason: 'load', jobs: 8, weight: 100, memoryMB: 16, mean: 400, offered: false, from: pc(5600), ...request },
     {
       own: pc(0),
       freeMB: 4096,
       incoming: 0,
       estimate: { members: 14, mean: 400, minMean: 400, under: 13, seekers: 13, excess: 5200, scale: 1 },
       betterKnown: false,
-      ...there,
+      ...target,
     },
     BALANCE,
   );
 }
 
 test("a member accepts jobs up to its share of the cluster's load", (t) => {
-  t.is(room(), 4);
-  t.is(room({}, { own: pc(300) }), 1);
-  t.is(room({}, { own: pc(400), betterKnown: true }), 0);
-  t.is(room({}, { own: pc(400) }), 1, 'one more if it knows no better target');
-  t.is(room({ offered: true }, { own: pc(400) }), 0, 'it makes no offer beyond its share');
-  t.is(room({ jobs: 20 }, { own: pc(0, 4) }), 16, 'four CPUs, four shares');
-  t.is(room({ jobs: 20 }, { own: pc(0, 1, 20_000) }), 8, 'twice the speed, two shares');
+  t.is(granted(), 4);
+  t.is(granted({}, { own: pc(300) }), 1);
+  t.is(granted({}, { own: pc(400), betterKnown: true }), 0);
+  t.is(granted({}, { own: pc(400) }), 1, 'one more if it knows no better target');
+  t.is(granted({ offered: true }, { own: pc(400) }), 0, 'it makes no offer beyond its share');
+  t.is(granted({ jobs: 20 }, { own: pc(0, 4) }), 16, 'four CPUs, four shares');
+  t.is(granted({ jobs: 20 }, { own: pc(0, 1, 20_000) }), 8, 'twice the speed, two shares');
 });
 
 test("the lower of the sender's and the target's estimate of the mean applies", (t) => {
-  t.is(room({ mean: 200 }), 2);
-  t.is(room({ mean: 100_000 }), 4);
+  t.is(granted({ mean: 200 }), 2);
+  t.is(granted({ mean: 100_000 }), 4);
 });
 
 test('an idle CPU accepts a job regardless of the mean', (t) => {
-  t.is(room({ mean: 10, from: pc(200) }), 1);
-  t.is(room({ mean: 10, from: pc(1000) }, { own: pc(100, 4) }), 3);
+  t.is(granted({ mean: 10, from: pc(200) }), 1);
+  t.is(granted({ mean: 10, from: pc(1000) }, { own: pc(100, 4) }), 3);
 });
 
 test('a job is refused if it would not be better off', (t) => {
-  t.is(room({ from: pc(100) }), 0);
-  t.is(room({ from: pc(200) }, { own: pc(100) }), 0);
-  t.is(room({ from: pc(300) }), 1, 'a second job would leave the sender less loaded than the target');
+  t.is(granted({ from: pc(100) }), 0);
+  t.is(granted({ from: pc(200) }, { own: pc(100) }), 0);
+  t.is(granted({ from: pc(300) }), 1, 'a second job would leave the sender less loaded than the target');
 });
 
 test('free memory and the limit on incoming jobs cap a grant', (t) => {
-  t.is(room({ memoryMB: 1000 }, { freeMB: 2100 }), 2);
-  t.is(room({ memoryMB: 5000 }), 0);
-  t.is(room({}, { incoming: BALANCE.maxIncoming }), 0);
-  t.is(room({ weight: 0 }), 0);
+  t.is(granted({ memoryMB: 1000 }, { freeMB: 2100 }), 2);
+  t.is(granted({ memoryMB: 5000 }), 0);
+  t.is(granted({}, { incoming: BALANCE.maxIncoming }), 0);
+  t.is(granted({ weight: 0 }), 0);
 });
 
 test('requests for memory, leave and start are limited by memory but not by load', (t) => {
-  t.is(room({ reason: 'memory', jobs: 1, from: pc(100) }, { own: pc(900) }), 1);
-  t.is(room({ reason: 'leave', from: pc(100) }, { own: pc(900) }), 1);
-  t.is(room({ reason: 'start', jobs: 1, from: pc(0) }, { own: pc(900) }), 1);
-  t.is(room({ reason: 'memory', jobs: 1, memoryMB: 5000 }), 0);
+  t.is(granted({ reason: 'memory', jobs: 1, from: pc(100) }, { own: pc(900) }), 1);
+  t.is(granted({ reason: 'leave', from: pc(100) }, { own: pc(900) }), 1);
+  t.is(granted({ reason: 'start', jobs: 1, from: pc(0) }, { own: pc(900) }), 1);
+  t.is(granted({ reason: 'memory', jobs: 1, memoryMB: 5000 }), 0);
 });
 
 test('a stuck request is granted even if the target is already at the mean', (t) => {
-  t.is(room({ mean: 200, from: pc(2400) }, { own: pc(200), betterKnown: true }), 0);
-  t.is(room({ reason: 'stuck', mean: 200, from: pc(2400) }, { own: pc(200), betterKnown: true }), 4);
+  t.is(granted({ mean: 200, from: pc(2400) }, { own: pc(200), betterKnown: true }), 0);
+  t.is(granted({ reason: 'stuck', mean: 200, from: pc(2400) }, { own: pc(200), betterKnown: true }), 4);
 });
 
 test('targets accept more than their share from a member with tens of thousands of jobs', (t) => {
-  t.is(room({ jobs: 64, from: pc(4_000_000) }), BALANCE.maxIncoming);
+  t.is(granted({ jobs: 64, from: pc(4_000_000) }), BALANCE.maxIncoming);
 });
 
 test('a reservation counts until it is used, released or expired', (t) => {
-  const held = new Reservations();
-  held.hold(7, 1, 3, 100, 16, 5000);
-  held.hold(8, 1, 1, 50, 8, 6000);
-  t.deepEqual([held.jobs, held.work, held.memoryMB, held.comingWork], [4, 350, 56, 0]);
-  t.is(held.setOut(9, 1), undefined, 'another member cannot claim it');
-  t.deepEqual(held.setOut(7, 1), { weight: 100, memoryMB: 16 });
-  t.deepEqual([held.jobs, held.work, held.comingWork], [4, 350, 100]);
-  held.landed(100, 16);
-  held.release(7, 1, 1);
+  const reservations = new Reservations();
+  reservations.hold(7, 1, 3, 100, 16, 5000);
+  reservations.hold(8, 1, 1, 50, 8, 6000);
+  t.deepEqual([reservations.jobs, reservations.work, reservations.memoryMB, reservations.comingWork], [4, 350, 56, 0]);
+  t.is(reservations.claim(9, 1), undefined, 'another member cannot claim it');
+  t.deepEqual(reservations.claim(7, 1), { weight: 100, memoryMB: 16 });
+  t.deepEqual([reservations.jobs, reservations.work, reservations.comingWork], [4, 350, 100]);
+  reservations.finishArrival(100, 16);
+  reservations.release(7, 1, 1);
   t.deepEqual(
-    held.expire(5000).map(({ from, seq }) => [from, seq]),
+    reservations.expire(5000).map(({ from, seq }) => [from, seq]),
     [[7, 1]],
   );
-  t.is(held.setOut(7, 1), undefined);
-  held.forget(8);
-  t.deepEqual([held.jobs, held.work, held.memoryMB, held.comingWork], [0, 0, 0, 0]);
+  t.is(reservations.claim(7, 1), undefined);
+  reservations.forget(8);
+  t.deepEqual([reservations.jobs, reservations.work, reservations.memoryMB, reservations.comingWork], [0, 0, 0, 0]);
 });
 
 test('a migration pays off if the job makes more progress on the target in its expected life', (t) => {

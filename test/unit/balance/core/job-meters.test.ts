@@ -121,12 +121,12 @@ test('background load is transient until it has lasted ten seconds', (t) => {
   for (let at = 0; at < 5; at++) second(at, 100);
   for (let at = 5; at <= 14; at++) {
     second(at, 1000);
-    t.deepEqual([meters.work(all), meters.passing()], [100, 100], `second ${at}`);
+    t.deepEqual([meters.work(all), meters.transient()], [100, 100], `second ${at}`);
   }
   second(15, 1000);
-  t.is(meters.passing(), 0);
+  t.is(meters.transient(), 0);
   second(16, 100);
-  t.deepEqual([meters.work(all), meters.passing()], [0, 0]);
+  t.deepEqual([meters.work(all), meters.transient()], [0, 0]);
 });
 
 test('a speed measurement does not count as load, but jobs and later background work do', (t) => {
@@ -149,33 +149,33 @@ test('demand is rounded: light background load is idle, and a CPU-bound job is o
 });
 
 test('the cooldown of a job grows with each failed migration', (t) => {
-  const rests = new JobCooldowns();
-  const rest = (now: number, job = 'a') => rests.of(job, now).load;
-  rests.refused('a', 0);
+  const cooldowns = new JobCooldowns();
+  const rest = (now: number, job = 'a') => cooldowns.of(job, now).load;
+  cooldowns.refused('a', 0);
   t.true(rest(9_999));
   t.false(rest(10_000));
   t.false(rest(0, 'b'));
-  rests.refused('a', 10_000);
+  cooldowns.refused('a', 10_000);
   t.true(rest(29_999));
-  rests.postponed('a', 30_000, { urgent: false, not: 7 });
+  cooldowns.postponed('a', 30_000, { urgent: false, not: 7 });
   t.true(rest(31_999));
   t.false(rest(32_000), 'the cooldown for a busy home is short');
   t.deepEqual(
-    [rests.of('a', 34_999).not, rests.of('a', 35_000).not],
+    [cooldowns.of('a', 34_999).not, cooldowns.of('a', 35_000).not],
     [7, undefined],
     'the rejected target is avoided for 5 s',
   );
-  rests.forget('a');
+  cooldowns.forget('a');
   t.false(rest(20_000));
 });
 
 test('urgent migrations have their own cooldown, independent of failures for load', (t) => {
-  const rests = new JobCooldowns();
-  for (let i = 0; i < 6; i++) rests.refused('a', 0);
-  t.deepEqual(rests.of('a', 0), { load: true, always: false, not: undefined });
-  rests.refused('a', 0, true);
-  t.true(rests.of('a', 9_999).always);
-  t.false(rests.of('a', 10_000).always);
+  const cooldowns = new JobCooldowns();
+  for (let i = 0; i < 6; i++) cooldowns.refused('a', 0);
+  t.deepEqual(cooldowns.of('a', 0), { load: true, always: false, not: undefined });
+  cooldowns.refused('a', 0, true);
+  t.true(cooldowns.of('a', 9_999).always);
+  t.false(cooldowns.of('a', 10_000).always);
 });
 
 test('the wait time of the short-lived tasks of a parallel make counts for the job', (t) => {

@@ -16,12 +16,12 @@ test('the load for offloading rises slowly and falls at once; the MOSIX advertis
   const meter = new LoadMeter();
   meter.update(800);
   t.is(meter.mean, 300);
-  t.is(meter.shown, 800);
+  t.is(meter.advertised, 800);
   meter.update(800);
   t.is(meter.mean, 487.5);
   meter.update(0);
   t.is(meter.mean, 0);
-  t.is(meter.shown, 700);
+  t.is(meter.advertised, 700);
 });
 
 test('the openMosix hints change how the CPU use of a job decays', (t) => {
@@ -59,19 +59,19 @@ test('a job migrates only for a clear gain, and never where it would be sent bac
 });
 
 test('the backoff for an unreliable member doubles with each failure and shrinks with each success', (t) => {
-  const trust = new PeerBackoff({ distrustMs: 5000, maxDistrustMs: 20_000 });
-  t.true(trust.trusts(1, 0));
-  trust.broken(1, 0);
-  t.false(trust.trusts(1, 4999));
-  t.true(trust.trusts(1, 5000));
-  trust.broken(1, 5000);
-  t.false(trust.trusts(1, 14_999));
-  trust.broken(1, 15_000);
-  trust.broken(1, 35_000);
-  t.true(trust.trusts(1, 55_000), 'the backoff is capped');
-  for (let i = 0; i < 3; i++) trust.kept(1);
-  trust.broken(1, 100_000);
-  t.true(trust.trusts(1, 105_000));
+  const backoff = new PeerBackoff({ distrustMs: 5000, maxDistrustMs: 20_000 });
+  t.true(backoff.allows(1, 0));
+  backoff.failed(1, 0);
+  t.false(backoff.allows(1, 4999));
+  t.true(backoff.allows(1, 5000));
+  backoff.failed(1, 5000);
+  t.false(backoff.allows(1, 14_999));
+  backoff.failed(1, 15_000);
+  backoff.failed(1, 35_000);
+  t.true(backoff.allows(1, 55_000), 'the backoff is capped');
+  for (let i = 0; i < 3; i++) backoff.succeeded(1);
+  backoff.failed(1, 100_000);
+  t.true(backoff.allows(1, 105_000));
 });
 
 test('a runnable job is starved if it gets less than a quarter of its promised CPU time', (t) => {

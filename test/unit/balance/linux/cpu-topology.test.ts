@@ -6,11 +6,11 @@ import { folderWith } from '../../../helpers/folder-with.ts';
 test('the allowed CPUs are read with their siblings and clock rates, where sysfs has them', (t) => {
   const siblings = (cpu: number) => `cpu${cpu}/topology/thread_siblings_list`;
   const clock = 'cpu8/cpufreq/cpuinfo_max_freq';
-  const folder = folderWith(t, [siblings(1), siblings(8), clock]);
-  writeFileSync(`${folder}/${siblings(1)}`, '0-1\n');
-  writeFileSync(`${folder}/${siblings(8)}`, '8,10\n');
-  writeFileSync(`${folder}/${clock}`, '3400000\n');
-  t.deepEqual(readCpus(folder, 'Name:\tx\nCpus_allowed:\tf0\nCpus_allowed_list:\t1-2,8\n'), [
+  const directory = folderWith(t, [siblings(1), siblings(8), clock]);
+  writeFileSync(`${directory}/${siblings(1)}`, '0-1\n');
+  writeFileSync(`${directory}/${siblings(8)}`, '8,10\n');
+  writeFileSync(`${directory}/${clock}`, '3400000\n');
+  t.deepEqual(readCpus(directory, 'Name:\tx\nCpus_allowed:\tf0\nCpus_allowed_list:\t1-2,8\n'), [
     { cpu: 1, siblings: [0, 1], maxKHz: 0 },
     { cpu: 2, siblings: [2], maxKHz: 0 },
     { cpu: 8, siblings: [8, 10], maxKHz: 3_400_000 },

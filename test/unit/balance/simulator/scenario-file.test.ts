@@ -5,7 +5,7 @@ import { readScenario } from '#runtime/balance/simulator/scenario-file.ts';
 
 const read = (lines: readonly string[]) => readScenario(lines.join('\n'), 'room.json');
 
-function complaint(lines: readonly string[]): string {
+function errorOf(lines: readonly string[]): string {
   try {
     read(lines);
   } catch (error) {
@@ -61,7 +61,7 @@ const WRONG: readonly (readonly [string, readonly string[], RegExp])[] = [
 
 for (const [name, lines, message] of WRONG)
   test(`the error for ${name} in a scenario file names the line`, (t) => {
-    t.regex(complaint(lines), message);
+    t.regex(errorOf(lines), message);
   });
 
 test('line numbers are correct after strings that contain JSON syntax', (t) => {

@@ -42,11 +42,11 @@ const facts: HpcFacts = {
 test('the files have their openMosix names and the current values', (t) => {
   const files = new Map(hpcFiles(facts).map((file) => [file.path, file]));
   const text = (path: string) => files.get(path)?.text;
-  const values = (folder: string) =>
+  const values = (directory: string) =>
     Object.fromEntries(
       [...files]
-        .filter(([path]) => path.startsWith(`${folder}/`))
-        .map(([path, one]) => [path.slice(folder.length + 1), one.text.trim()]),
+        .filter(([path]) => path.startsWith(`${directory}/`))
+        .map(([path, file]) => [path.slice(directory.length + 1), file.text.trim()]),
     );
   t.deepEqual(values('admin'), {
     block: '1',
@@ -103,29 +103,29 @@ test('the files have their openMosix names and the current values', (t) => {
 });
 
 test('each write maps to the request of the corresponding command', (t) => {
-  const wish = (path: string, word: string) => hpcRequest(path, word, facts);
-  t.deepEqual(wish('admin/block', '0'), { set: { block: false } });
-  t.deepEqual(wish('admin/lstay', '0'), { set: { lstay: false, brought: false } });
-  t.deepEqual(wish('admin/bring', '1'), { sweep: 'bring' });
-  t.deepEqual(wish('admin/expel', '1'), { sweep: 'expel' });
-  t.deepEqual(wish('admin/slow-decay', '975'), { set: { slowDecay: 975 } });
+  const request = (path: string, value: string) => hpcRequest(path, value, facts);
+  t.deepEqual(request('admin/block', '0'), { set: { block: false } });
+  t.deepEqual(request('admin/lstay', '0'), { set: { lstay: false, brought: false } });
+  t.deepEqual(request('admin/bring', '1'), { sweep: 'bring' });
+  t.deepEqual(request('admin/expel', '1'), { sweep: 'expel' });
+  t.deepEqual(request('admin/slow-decay', '975'), { set: { slowDecay: 975 } });
   const mine = { pid: 4711, uid: 1000 };
-  t.deepEqual(wish('4711/goto', '0'), { ...mine, goto: 'home' });
-  t.deepEqual(wish('4711/migrate', '-1'), { ...mine, goto: 'best' });
-  t.deepEqual(wish('4711/goto', '2'), { ...mine, goto: '2' });
-  t.deepEqual(wish('4711/lock', '1'), { ...mine, steer: { locked: true } });
-  t.deepEqual(wish('4711/migfilter', '0'), { ...mine, steer: { mask: { ...job.mask, filter: false } } });
-  t.deepEqual(wish('4711/mignodes', '5'), { ...mine, steer: { mask: { ...job.mask, nodes: [1, 3] } } });
-  t.deepEqual(wish('4711/mignodes', '0x6'), { ...mine, steer: { mask: { ...job.mask, nodes: [2, 3] } } });
-  t.deepEqual(wish('4711/mignodes', 'm1 m0'), { ...mine, steer: { mask: { ...job.mask, nodes: [2, 1] } } });
-  t.deepEqual(wish('4711/mignodes', '0'), { ...mine, steer: { mask: { ...job.mask, nodes: [] } } });
-  t.deepEqual(wish('4711/decay', 'iojob slowdecay'), { ...mine, steer: { hints: ['iojob', 'slowdecay'] } });
-  t.deepEqual(wish('decay/fast', '4711'), { pid: 4711, uid: 0, steer: { hints: ['cpujob', 'fastdecay'] } });
-  t.deepEqual(wish('decay/clear', '4711'), { pid: 4711, uid: 0, steer: { hints: [] } });
+  t.deepEqual(request('4711/goto', '0'), { ...mine, goto: 'home' });
+  t.deepEqual(request('4711/migrate', '-1'), { ...mine, goto: 'best' });
+  t.deepEqual(request('4711/goto', '2'), { ...mine, goto: '2' });
+  t.deepEqual(request('4711/lock', '1'), { ...mine, steer: { locked: true } });
+  t.deepEqual(request('4711/migfilter', '0'), { ...mine, steer: { mask: { ...job.mask, filter: false } } });
+  t.deepEqual(request('4711/mignodes', '5'), { ...mine, steer: { mask: { ...job.mask, nodes: [1, 3] } } });
+  t.deepEqual(request('4711/mignodes', '0x6'), { ...mine, steer: { mask: { ...job.mask, nodes: [2, 3] } } });
+  t.deepEqual(request('4711/mignodes', 'm1 m0'), { ...mine, steer: { mask: { ...job.mask, nodes: [2, 1] } } });
+  t.deepEqual(request('4711/mignodes', '0'), { ...mine, steer: { mask: { ...job.mask, nodes: [] } } });
+  t.deepEqual(request('4711/decay', 'iojob slowdecay'), { ...mine, steer: { hints: ['iojob', 'slowdecay'] } });
+  t.deepEqual(request('decay/fast', '4711'), { pid: 4711, uid: 0, steer: { hints: ['cpujob', 'fastdecay'] } });
+  t.deepEqual(request('decay/clear', '4711'), { pid: 4711, uid: 0, steer: { hints: [] } });
 });
 
 test('an invalid value or a read-only file is a usage error', (t) => {
-  for (const [path, word] of [
+  for (const [path, value] of [
     ['admin/block', '2'],
     ['admin/speed', 'fast'],
     ['admin/mospe', '1'],
@@ -139,7 +139,7 @@ test('an invalid value or a read-only file is a usage error', (t) => {
     ['decay/slow', '1'],
     ['decay/slow', 'x'],
   ] as const)
-    t.throws(() => hpcRequest(path, word, facts), { code: 'PLUMP_USAGE' }, path);
+    t.throws(() => hpcRequest(path, value, facts), { code: 'PLUMP_USAGE' }, path);
   t.deepEqual(
     hpcFiles({ ...facts, jobs: [{ ...job, mask: NO_MASK }] }).find(({ path }) => path === '4711/mignodes')?.text,
     '0\n',
