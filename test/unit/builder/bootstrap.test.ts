@@ -37,7 +37,7 @@ function clone(t: ExecutionContext, own: Readonly<Record<string, string>>, pinne
     const ran = stdout.split('\n').flatMap((line) => /^ran \S+ \S*clone\/(.*)$/.exec(line)?.[1] ?? []);
     return { status, ran, errors: stderr.split('\n').filter((line) => line !== '') };
   };
-  return { run, npmRuns: () => readFileSync(env.LOG, 'utf8').trimEnd().split('\n') };
+  return { run, directory: path.join(pc, 'clone'), npmRuns: () => readFileSync(env.LOG, 'utf8').trimEnd().split('\n') };
 }
 
 /** Node.js of the distribution. */
@@ -95,4 +95,13 @@ test('a fresh clone fetches its packages once, and hands each verb to the progra
   t.deepEqual(ran('man'), both('man'));
   t.deepEqual(ran('man', '--help'), ['node-runtime/tools.ts man --help']);
   t.deepEqual(npmRuns(), ['npm ci --include=dev --include=optional --ignore-scripts --loglevel=error']);
+});
+
+test('a copy that npm installed never runs npm, and says so if its Node.js is missing', (t) => {
+  const { run, npmRuns, directory } = clone(t, { npm: NPM, node: node('v20.19.2') });
+  rmSync(path.join(directory, 'package-lock.json'));
+  const { status, errors } = run('build');
+  t.is(status, 78);
+  t.regex(errors.join('\n'), /^plumpos: \S+\/bin\/node is missing: install PlumpOS with 'npm install -g'[^\n]*$/);
+  t.throws(npmRuns, { code: 'ENOENT' });
 });
