@@ -1,10 +1,13 @@
 import { statSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
+import path from 'node:path';
 import { textOf } from '../../base/byte-text.ts';
 import { withFileOn } from './file-on-mount.ts';
 
 const SETUID = 0o4000;
 const SETGID = 0o2000;
+/** Every program in /snap/bin is a link to this one, which starts it through the privileged snap-confine. */
+const SNAP = '/usr/bin/snap';
 
 const { functions: libc } = dlopen(null, {
   getxattr: { arguments: ['string', 'string', 'pointer', 'u64'], return: 'i64' },
@@ -17,6 +20,8 @@ const { functions: libc } = dlopen(null, {
  * @param mount the file system of this machine's that it is on, if links do not lead it elsewhere; bytes, too
  */
 export function programRemarks(name: string, file: string, mount: string): string[] {
+  if (file === SNAP && path.basename(name) !== 'snap')
+    return [`${name} is a snap, and snaps need privileges and cannot start in a job: install it in another form`];
   const right = withFileOn(textOf(mount), textOf(file), rightOf);
   return right === undefined ? [] : [`${name} ${right}: in a job it runs without that right`];
 }

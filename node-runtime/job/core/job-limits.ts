@@ -2,11 +2,14 @@ import type { JobSpec } from '../../model/job-spec.ts';
 
 type Limits = JobSpec['rlimits'];
 
-/** RLIMIT_NICE and RLIMIT_RTPRIO. */
+/** RLIMIT_NOFILE, RLIMIT_NICE and RLIMIT_RTPRIO. */
+const OPEN_FILES = 7;
 const NICE = 13;
 const REAL_TIME = 14;
+/** The default of fs.nr_open, which nodes keep. They can neither start nor restore a job with a higher limit. */
+const MAX_OPEN_FILES = 1_048_576n;
 /** Nobody makes itself less nice than 0 (RLIMIT_NICE counts from 20 down). */
-const MOST: Readonly<Record<number, bigint>> = { [NICE]: 20n, [REAL_TIME]: 0n };
+const MOST: Readonly<Record<number, bigint>> = { [OPEN_FILES]: MAX_OPEN_FILES, [NICE]: 20n, [REAL_TIME]: 0n };
 
 /**
  * The limits of a job: those its caller wants, else her own, and no more than the kernel lets her have. No job comes before the

@@ -90,3 +90,10 @@ test('add-ons that do not fit into RAM end the boot instead of being left out in
   t.regex(whole, /goes on/);
   t.true(Number(/size=(\d+)k/.exec(whole)?.[1]) >= 5000 * 4, whole);
 });
+
+test('a node that finds no medium says to write the image raw, and names Ventoy and Rufus', async (t) => {
+  const stubs = 'modprobe() { :; }\ncoldplug() { :; }\ndrives() { :; }\nsleep() { :; }\nsay() { :; }';
+  const { said, exitCode } = await sh(`${script('medium.sh')}\n${FAIL}\n${stubs}\nfind_medium`);
+  t.is(exitCode, 9);
+  t.regex(said, /^no PlumpOS medium found\n.*written raw.*dd.*\nVentoy and Rufus's ISO mode/);
+});

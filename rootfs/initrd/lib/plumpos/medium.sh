@@ -44,6 +44,8 @@ find_medium() {
 			'Take the other PlumpOS medium out and switch the machine off and on.'
 	fi
 	fail 'no PlumpOS medium found' \
-		'The CD or USB stick that this machine was started from does not answer: no driver of' \
-		'this kernel knows its controller, or it was taken out too early. Start from another port or drive, or by network.'
+		'A USB stick must be written raw: with dd, Etcher, or Rufus in DD mode.' \
+		"Ventoy and Rufus's ISO mode do not work." \
+		'Otherwise the medium was removed too early, or this kernel has no driver for' \
+		'its controller. Boot from another port or drive, or from the network.'
 }

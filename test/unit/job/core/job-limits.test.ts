@@ -39,3 +39,9 @@ test('limits are read as the kernel tells them', (t) => {
   ]);
   t.is(readLimits(process.pid).length, 16);
 });
+
+test('an open-files limit above the maximum of a node is lowered to it, so that the job can start there', (t) => {
+  const limit = (soft: string, hard: string) => [{ resource: 7, soft, hard }];
+  t.deepEqual(jobLimits([], limit('1024', '1073741816')), limit('1024', '1048576'));
+  t.deepEqual(jobLimits([], limit('1073741816', '1073741816')), limit('1048576', '1048576'));
+});
