@@ -1,6 +1,7 @@
+// The rows of docs/migration.md: what can migrate, what cannot, and the test that proves each claim.
 import { FILES, KINDS, type MigrationRow, PINNED, TOLD } from './migration-files.ts';
 
-/** What belongs together. */
+/** One section of the page. */
 export interface MigrationChapter {
   readonly title: string;
   readonly rows: readonly MigrationRow[];
@@ -15,37 +16,37 @@ const STREAM = 'a stream through a migrating job arrives whole, and deputy, shim
 
 const PROGRAMS: readonly MigrationRow[] = [
   {
-    what: 'one computing process: awk, perl, python3',
+    what: 'a CPU-bound process: awk, perl, python3',
     moves: 'yes',
-    how: 'memory, registers and pid as they were',
-    openMosix: 'yes: this awk line was its test',
+    how: 'memory, registers and PID are preserved',
+    openMosix: 'yes: awk was its own test',
     test: TRIP,
   },
   {
     what: 'threads',
     moves: 'yes',
-    how: 'all together',
-    openMosix: 'no: nothing that uses pthreads',
+    how: 'all threads move together',
+    openMosix: 'no: programs that use pthreads',
     test: TRIP,
   },
   {
     what: 'Node.js',
     moves: 'yes',
-    how: 'its threads and timers',
+    how: 'including its threads and timers',
     openMosix: 'no: threads (Java: only with green threads)',
     test: TRIP,
   },
   {
-    what: 'a tree of processes in pipes: `shell \\| awk \\| sort`',
+    what: 'a pipeline of processes: `shell \\| awk \\| sort`',
     moves: 'yes',
-    how: 'the whole job, as one',
-    openMosix: 'each process by itself',
+    how: 'the job moves as a whole',
+    openMosix: 'each process separately',
     test: TRIP,
   },
   {
-    what: 'a shell with its jobs: sessions, process groups, stopped and ended children',
+    what: 'a shell with its jobs: sessions, process groups, stopped and exited children',
     moves: 'yes',
-    how: 'what was stopped stays so',
+    how: 'stopped processes stay stopped',
     openMosix: '',
     test: KINDS,
   },
@@ -57,7 +58,7 @@ const PROGRAMS: readonly MigrationRow[] = [
     test: `${TOLD} a debugger`,
   },
   {
-    what: 'a user namespace of its own (rootless containers, browsers)',
+    what: 'a nested user namespace (rootless containers, browsers)',
     moves: 'no',
     how: '`nested user namespace`',
     openMosix: '',
@@ -66,7 +67,7 @@ const PROGRAMS: readonly MigrationRow[] = [
   {
     what: "root's programs",
     moves: 'no',
-    how: "`root's programs stay at home`: nobody else may do at home what root may",
+    how: "`root's programs stay at home`: no other member gets root access to home",
     openMosix: '',
     test: PINNED,
   },
@@ -78,7 +79,7 @@ const PROGRAMS: readonly MigrationRow[] = [
     test: PINNED,
   },
   {
-    what: 'what was started with `--nomig`, nomig, runhome, runon',
+    what: 'a job started with `--nomig`, nomig, runhome or runon',
     moves: 'no',
     how: '`locked (--nomig, plumpos lock)`',
     openMosix: 'no: nomig, runhome, /proc/PID/lock',
@@ -90,7 +91,7 @@ const MEMORY: readonly MigrationRow[] = [
   {
     what: 'System V shared memory, semaphores, message queues',
     moves: 'yes',
-    how: 'of one job; jobs do not share them',
+    how: 'within one job; jobs cannot share them',
     openMosix: 'no: shared memory (a patch stayed alpha)',
     test: KINDS,
   },
@@ -111,7 +112,7 @@ const MEMORY: readonly MigrationRow[] = [
   {
     what: 'huge pages (MAP_HUGETLB)',
     moves: 'no',
-    how: '`huge pages`: no member keeps any ready',
+    how: '`huge pages`: members do not reserve any',
     openMosix: '',
     test: `${TOLD} huge pages`,
   },
@@ -123,21 +124,21 @@ const OTHERS: readonly MigrationRow[] = [
   {
     what: 'pipes and FIFOs inside the job',
     moves: 'yes',
-    how: 'no byte lost or doubled',
+    how: 'no data is lost or repeated',
     openMosix: 'yes',
     test: KINDS,
   },
   {
-    what: 'stdin, stdout, stderr: pipes and files of home',
+    what: 'stdin, stdout, stderr: pipes and files at home',
     moves: 'yes',
-    how: 'no byte lost or doubled',
+    how: 'no data is lost or repeated',
     openMosix: 'yes',
     test: STREAM,
   },
   {
     what: 'the terminal',
     moves: 'yes',
-    how: 'size, settings, job control',
+    how: 'including size, settings and job control',
     openMosix: '',
     test: 'an interactive shell on a node keeps working while it migrates',
   },
@@ -145,28 +146,28 @@ const OTHERS: readonly MigrationRow[] = [
     what: 'unix sockets inside the job',
     moves: 'yes',
     how: '',
-    openMosix: 'the process does, the socket stays',
+    openMosix: 'the process moves, the socket stays',
     test: KINDS,
   },
   {
-    what: 'a unix socket that leads out of the job (X11, ssh-agent); only at home can there be one',
+    what: 'a unix socket connected outside the job (X11, ssh-agent), which is possible only at home',
     moves: 'no',
     how: '`unix socket connected to PATH outside the job`',
-    openMosix: 'the process does, the socket stays',
+    openMosix: 'the process moves, the socket stays',
     test: `${TOLD} a unix socket that leads out of the job`,
   },
   {
-    what: 'TCP with the outside: a server (`--publish`), connections that the program makes itself (ssh, a database)',
+    what: 'external TCP connections, both incoming (`--publish`) and outgoing',
     moves: 'yes',
-    how: 'the peer sees the address of home, and a pause',
-    openMosix: 'the process does, the socket stays: every byte goes by way of home',
+    how: 'the peer sees the address of home and notices only a pause',
+    openMosix: 'the process moves, and all its traffic goes through home',
     test: 'a server keeps its incoming and outgoing connections over ten migrations',
   },
   {
     what: 'TCP and UDP inside the job',
     moves: 'yes',
     how: '',
-    openMosix: 'the process does, the socket stays',
+    openMosix: 'the process moves, the socket stays',
     test: KINDS,
   },
   {
@@ -186,14 +187,14 @@ const OTHERS: readonly MigrationRow[] = [
   {
     what: 'timers, eventfd, epoll, signalfd, timerfd',
     moves: 'yes',
-    how: 'the pause shows on the wall clock only',
+    how: 'only the wall clock shows the pause',
     openMosix: '',
     test: KINDS,
   },
   {
     what: 'io_uring',
     moves: 'no',
-    how: '`io_uring`; programs in jobs get none (ENOSYS) and go on without',
+    how: '`io_uring`; jobs get ENOSYS when they ask for one, so programs fall back to other calls',
     openMosix: '',
     test: `${TOLD} an io_uring`,
   },
@@ -211,7 +212,7 @@ const MEMBERS: readonly MigrationRow[] = [
   {
     what: 'between members booted with Secure Boot (kernel lockdown)',
     moves: 'yes',
-    how: 'as between others',
+    how: '',
     openMosix: '',
     test: 'a job moves between nodes that were booted with Secure Boot, whose kernels are locked down',
   },
@@ -223,21 +224,21 @@ const MEMBERS: readonly MigrationRow[] = [
     test: 'a migration to a larger XSAVE area is refused, and the job stays healthy',
   },
   {
-    what: 'to a member whose CPU lacks what the program may be using',
+    what: 'to a member whose CPU lacks a feature that the program may be using',
     moves: 'no',
-    how: '`the CPU of n2 lacks avx2`: it may use what any member has that it was on, so it need not get back to an older one',
+    how: '`the CPU of n2 lacks avx2`: the target needs the features of every earlier host',
     openMosix: '',
     test: LACKS,
   },
   {
-    what: 'to a member without room for its memory and its images; from one without room for an image of what it shares by System V or has in /dev/shm',
+    what: 'to a member without memory for the job and its images, or from one without memory for an image of its System V and /dev/shm data',
     moves: 'no',
     how: '`not enough memory on n2: …`',
     openMosix: '',
     test: LACKS,
   },
   {
-    what: 'to or from a member whose CRIU does not work on its kernel, or that has none',
+    what: 'to or from a member whose CRIU is missing or does not work on its kernel',
     moves: 'no',
     how: '`n2 has CRIU 3.17.1, which does not work on its kernel 6.18.44`',
     openMosix: 'the same kernel version on every machine',
@@ -249,6 +250,6 @@ export const MIGRATION: readonly MigrationChapter[] = [
   { title: 'Programs', rows: PROGRAMS },
   { title: 'Memory', rows: MEMORY },
   { title: 'Files', rows: FILES },
-  { title: 'Between programs, and with the world', rows: OTHERS },
+  { title: 'IPC, network and timers', rows: OTHERS },
   { title: 'Members', rows: MEMBERS },
 ];
