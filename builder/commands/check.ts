@@ -6,6 +6,8 @@ import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { openTools } from '../host/open-tools.ts';
 import type { Tools } from '../host/tool-tree.ts';
+import { BUILD_OPTIONS } from '../plan/build-options.ts';
+import type { RootCompression } from '../plan/kernel-boot-checks.ts';
 import { findKernels, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
 import { chosenModules } from '../steps/pack-modules.ts';
@@ -42,6 +44,7 @@ export const checkVerb = defineVerb({
   ],
   options: {
     kernel: { type: 'list', value: '[NAME=]PATH', help: 'a kernel folder, kernel .deb, kernel build tree or bzImage' },
+    compress: BUILD_OPTIONS.compress,
     json: { type: 'flag', help: 'one JSON object a kernel' },
   },
   async run({ values, io }) {
@@ -53,7 +56,7 @@ export const checkVerb = defineVerb({
     const tools = await openTools('image', { env: io.env, signal: io.signal, notice: io.err });
     let fit = true;
     for (const source of sources) {
-      const report = await check(tools, source, cacheFolder(io.env));
+      const report = await check(tools, source, cacheFolder(io.env), values.compress);
       fit &&= report.boots;
       io.out(values.json ? `${JSON.stringify(report)}\n` : readable(report));
     }
@@ -61,9 +64,9 @@ export const checkVerb = defineVerb({
   },
 });
 
-async function check(tools: Tools, source: KernelSource, cache: string): Promise<Report> {
+async function check(tools: Tools, source: KernelSource, cache: string, compress: RootCompression): Promise<Report> {
   await using scratch = await scratchFolder(cache);
-  const kernel = await inspectKernel(tools, source, path.join(scratch.path, 'kernel'));
+  const kernel = await inspectKernel(tools, source, path.join(scratch.path, 'kernel'), compress);
   const lists = path.join(root, 'rootfs/modules.json');
   const index = kernel.modules?.index;
   const choice = index && chooseModules(index, decodeModuleLists(await readFile(lists, 'utf8'), lists), false);
@@ -97,6 +100,8 @@ function readable(report: Report): string {
     ...report.findings.map((one) => `  ${one.level.padEnd(7)}  ${one.feature}: ${one.text}`),
   ];
   if (report.findings.length === 0) lines.push('  fit: everything PlumpOS needs is there');
+  else if (report.boots && report.findings.some(({ feature }) => feature === 'configuration'))
+    lines.push('  may boot: without its configuration or modules, that cannot be checked');
   else lines.push(report.boots ? '  boots, with the limits above' : '  does not boot: an image with it is refused');
   return `${lines.join('\n')}\n`;
 }

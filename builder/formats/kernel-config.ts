@@ -6,9 +6,9 @@ export type KernelConfig = ReadonlyMap<string, string>;
 /** Reads a `.config`. Lines it does not know are comments to the kernel too, and are skipped. */
 export function parseKernelConfig(text: string): KernelConfig {
   const config = new Map<string, string>();
-  for (const line of text.split('\n')) {
+  for (const line of text.split(/\r?\n/)) {
     const found = /^CONFIG_([A-Z0-9a-z_]+)=(.*)$/.exec(line);
-    if (found) config.set(found[1] as string, found[2] as string);
+    if (found) config.set(found[1] as string, (found[2] as string).trim());
   }
   return config;
 }

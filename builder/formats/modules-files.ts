@@ -10,6 +10,8 @@ export interface ModuleIndex {
   readonly soft: ReadonlyMap<string, readonly string[]>;
   /** Built into the kernel. */
   readonly builtin: ReadonlySet<string>;
+  /** For a module that overrides one below `kernel/`, the path of the overridden module. */
+  readonly overridden?: ReadonlyMap<string, string>;
 }
 
 /** Texts of the files of one `lib/modules/RELEASE/`; a missing file is an empty text. */

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
+import { findImage } from './kernel-files.ts';
 
 /** Forms in which a kernel may be given (DESIGN §2). */
 export type KernelForm = 'stock' | 'folder' | 'deb' | 'tree' | 'bare';
@@ -44,10 +45,10 @@ function fromOption(spec: string, cwd: string): KernelSource {
 
 function formOf(file: string): KernelForm {
   if (!statSync(file).isDirectory()) return file.endsWith('.deb') ? 'deb' : 'bare';
-  if (isFile(path.join(file, 'bzImage'))) return 'folder';
-  if (isFile(path.join(file, 'arch/x86/boot/bzImage'))) return 'tree';
+  if (isFile(path.join(file, 'arch/x86/boot/bzImage')) && !isFile(path.join(file, 'bzImage'))) return 'tree';
+  if (findImage(file) !== undefined) return 'folder';
   const unbuilt = existsSync(path.join(file, 'Kbuild'));
-  throw new PlumpError('PLUMP_KERNEL', `${file} has no bzImage`, {
+  throw new PlumpError('PLUMP_KERNEL', `${file} has no bzImage or vmlinuz`, {
     hint: unbuilt ? "it looks like a kernel source tree: run 'make bzImage modules' there first" : FOLDER_HINT,
   });
 }

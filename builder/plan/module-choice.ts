@@ -31,22 +31,34 @@ function strings(value: unknown): string[] {
   return value;
 }
 
+/** The initrd needs these modules wherever a kernel keeps them. The patterns only find them below `kernel/`. */
+const BOOT_MODULES = new Set(
+  'squashfs overlay loop isofs sr_mod sd_mod ahci ata_piix usb_storage xhci_pci ehci_pci virtio_blk virtio_pci'.split(
+    ' ',
+  ),
+);
+
 /**
- * Chooses modules by pattern and adds what they need. A name on the `never` list stays out unless another module needs it.
- * `everything` takes all modules for the node; the initrd keeps to its list, or it would not fit into little RAM.
+ * Chooses modules by pattern and adds their dependencies. A module on the `never` list stays out unless another one
+ * needs it. The node gets every out-of-tree module, because the user installed those on purpose.
+ * @param everything gives the node all modules. The initrd keeps to its list so that it fits into little RAM.
  */
 export function chooseModules(index: ModuleIndex, lists: ModuleLists, everything: boolean): ModuleChoice {
   const never = lists.never.map(pattern);
+  const all = [...index.paths.keys()];
   const matching = (patterns: readonly string[]) => {
     const wanted = patterns.map(pattern);
-    return [...index.paths].filter(([, file]) => {
-      const plain = file.replace(MODULE_FILE, '.ko');
-      return wanted.some((one) => one.test(plain)) && !never.some((one) => one.test(plain));
+    return all.filter((name) => {
+      const file = (index.overridden?.get(name) ?? index.paths.get(name) ?? '').replace(MODULE_FILE, '.ko');
+      return wanted.some((regex) => regex.test(file)) && !never.some((regex) => regex.test(file));
     });
   };
-  const names = (found: [string, string][]) => found.map(([name]) => name);
-  const initrd = moduleClosure(index, names(matching(lists.medium)));
-  const node = everything ? new Set(index.paths.keys()) : moduleClosure(index, names(matching(lists.node)));
+  const outOfTree = all.filter((name) => !index.paths.get(name)?.startsWith('kernel/'));
+  const initrd = moduleClosure(index, [
+    ...matching(lists.medium),
+    ...outOfTree.filter((name) => BOOT_MODULES.has(name)),
+  ]);
+  const node = everything ? new Set(all) : moduleClosure(index, [...matching(lists.node), ...outOfTree]);
   return { initrd, node };
 }
 

@@ -10,8 +10,10 @@ import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
 import { checkKernelName, nameFromRelease, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
 import { type BuildContext, type KernelPart, made } from './build-context.ts';
+import { locateKernel } from './collect-kernel.ts';
 import { chosenModules, type ModuleFile, squashModules } from './pack-modules.ts';
 import { prepareKernel } from './prepare-kernels.ts';
+import { listModuleFiles } from './unpack-kernel.ts';
 
 /** In the folder of a finished part: its files on the node, for the manifest. */
 export const FILE_LIST = 'files.json';
@@ -32,13 +34,13 @@ export async function makeKernelPart(
   const { plan, cache } = context;
   const lists = path.join(plan.root, 'rootfs/modules.json');
   const inputs: StepInputs = {
-    source: await hashSource(source),
+    source: await hashKernelSource(source),
     lists: await hashFile(lists),
     compress: plan.options.compress,
     allModules: plan.options['all-modules'],
     epoch: plan.list.epoch,
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
-    recipe: 6,
+    recipe: 8,
   };
   const made = await cache.result('kernel', inputs, (folder) => fill(context, source, lists, folder));
   const facts = JSON.parse(await readFile(path.join(made.folder, 'facts.json'), 'utf8')) as Facts;
@@ -62,7 +64,7 @@ async function fill(context: BuildContext, source: KernelSource, lists: string, 
   const tools = made(context, 'tools');
   const scratch = path.join(folder, '.scratch');
   const { plan, signal } = context;
-  const kernel = await prepareKernel(tools, source, path.join(scratch, 'kernel'));
+  const kernel = await prepareKernel(tools, source, path.join(scratch, 'kernel'), plan.options.compress);
   const choice =
     kernel.modules &&
     chooseModules(
@@ -103,21 +105,29 @@ async function listed({ path: file, source }: ModuleFile): Promise<Omit<Manifest
   return { path: `/usr/${file}`, sha256: await hashFile(source), bytes: statSync(source).size };
 }
 
-/** Hash over what a kernel is made from. Of a build tree, whose modules are many, names, sizes and times stand for contents. */
-async function hashSource({ form, path: from }: KernelSource): Promise<string> {
-  // The stock kernel is a .deb like any other: given by its path it is the same.
+/** Hashes the files that a kernel is made from. Unpacked modules are many, so names, sizes and times stand for them. */
+export async function hashKernelSource(source: KernelSource): Promise<string> {
+  const { form, path: from } = source;
+  // The stock kernel has the same key as its .deb given by path.
   if (form === 'deb' || form === 'stock') return `deb ${await hashFile(from)}`;
-  if (form === 'bare') return `bare ${await hashFile(from)}`;
-  const sum = createHash('sha256').update(form);
-  if (form === 'folder') {
-    for (const name of ['bzImage', 'modules.tgz', 'config', 'System.map'])
-      if (existsSync(path.join(from, name))) sum.update(`${name} ${await hashFile(path.join(from, name))}\n`);
-    return sum.digest('hex');
-  }
-  sum.update(await hashFile(path.join(from, 'arch/x86/boot/bzImage')));
-  for (const file of globSync('**/*.ko', { cwd: from }).toSorted()) {
-    const { size, mtimeMs } = statSync(path.join(from, file));
-    sum.update(`${file} ${size} ${mtimeMs}\n`);
+  const sum = createHash('sha256').update(`${form}\n`);
+  const addContents = async (files: readonly (string | undefined)[]) => {
+    for (const file of files)
+      if (file !== undefined && existsSync(file)) sum.update(`${path.basename(file)} ${await hashFile(file)}\n`);
+  };
+  const addMetadata = (directory: string, files: readonly string[]) => {
+    for (const file of files) {
+      const { size, mtimeMs } = statSync(path.join(directory, file));
+      sum.update(`${file} ${size} ${mtimeMs}\n`);
+    }
+  };
+  if (form === 'tree') {
+    await addContents(['arch/x86/boot/bzImage', '.config', 'modules.order'].map((file) => path.join(from, file)));
+    addMetadata(from, globSync('**/*.ko', { cwd: from }).toSorted());
+  } else {
+    const { image, files } = locateKernel(source);
+    await addContents([image, files.config, ...files.archives]);
+    if (files.moduleDirectory !== undefined) addMetadata(files.moduleDirectory, listModuleFiles(files.moduleDirectory));
   }
   return sum.digest('hex');
 }

@@ -16,6 +16,7 @@ test.before(async () => {
 test.after.always(() => place[Symbol.dispose]());
 
 const bad = (message: RegExp): Refusal => ({ status: 78, code: 'PLUMP_KERNEL', message });
+const installedImage = () => path.join(kernel.unpacked, 'boot', `vmlinuz-${kernel.release}`);
 const build = (folder: string) => (at: Workplace) => at.run('build', '--kernel', folder);
 
 test.serial('a folder without bzImage, a file that is no kernel, a 32-bit kernel', async (t) => {
@@ -107,7 +108,10 @@ test.serial('all four forms of a kernel are looked at: folder, package, build tr
   await writeKernelFolder(kernel, place.path('mine'));
   writeBuildTree(kernel, place.path('src'));
   place.write('vmlinuz', readFileSync(place.path('mine/bzImage')));
-  const forms = ['mine', kernel.deb, 'src', 'vmlinuz'].flatMap((form) => ['--kernel', form]);
+  const alone = await place.run('check', '--kernel', 'vmlinuz');
+  t.is(alone.status, 78, "Debian's kernel needs modules to mount the root file system");
+  t.regex(alone.stdout, /error +root: .*no modules were found.*CONFIG_SQUASHFS/);
+  const forms = ['mine', kernel.deb, 'src', installedImage()].flatMap((form) => ['--kernel', form]);
   const { status, stdout, stderr } = await place.run('check', ...forms, '--json');
   t.is(status, 0, stderr);
   const reports = stdout
@@ -119,14 +123,21 @@ test.serial('all four forms of a kernel are looked at: folder, package, build tr
     ['folder', 'deb', 'tree', 'bare'].map((form) => [form, kernel.release, true]),
   );
   const [folder, , tree, bare] = reports;
-  t.deepEqual([tree?.modules, bare?.modules], [folder?.modules, 0]);
-  t.deepEqual([tree?.taken, bare?.taken], [folder?.taken, 0]);
+  t.deepEqual([tree?.modules, bare?.modules], [folder?.modules, folder?.modules]);
+  t.deepEqual([tree?.taken, bare?.taken], [folder?.taken, folder?.taken]);
   t.true((folder?.taken ?? 0) > 50);
-  t.regex(bare?.findings[0]?.text ?? '', /^unknown: /);
 });
 
 test.serial('a build tree and a bare bzImage become entries of the menus', async (t) => {
-  const options = ['--kernel', 'TREE=src', '--kernel', 'BARE=vmlinuz', '--out', 'forms', '--no-secure-boot'];
+  const options = [
+    '--kernel',
+    'TREE=src',
+    '--kernel',
+    `BARE=${installedImage()}`,
+    '--out',
+    'forms',
+    '--no-secure-boot',
+  ];
   const { status, stderr } = await place.run('build', ...options);
   t.is(status, 0, stderr);
   t.regex(place.read('forms/pxe/plumpos.ipxe'), /item TREE [^]*item BARE [^]*--default TREE/);
