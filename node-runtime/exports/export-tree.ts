@@ -1,3 +1,4 @@
+// Maintains the directory tree that a home exports over NFS: one bind mount per user and file system.
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -7,19 +8,19 @@ import { type MountEntry, readMounts } from '../linux/mount-table.ts';
 import { bindMount, hasFileHandles, MOUNT, mount, unmount } from '../linux/mounts.ts';
 import type { ExportedFolder, RefusedFolder } from './linux/rpc-caches.ts';
 
-/** A user's part of the tree: which mount of home has which number there. Numbers stay, or open files would change. */
+/** A user's part of the tree. Each mount keeps its index, because the handles of open files depend on it. */
 export interface UserTree {
   readonly slot: number;
   readonly uid: number;
   readonly gid: number;
-  /** Paths of home's mounts; the position is the number, fsid = slot × MAX_MOUNTS + it. Empty: it is gone. */
+  /** The paths of the home's mounts, with '' for one that is gone. A mount's fsid is slot × MAX_MOUNTS + index. */
   paths: readonly string[];
 }
 
-/** Instead of the path of a mount that home no longer has. */
+/** Replaces the path of a mount that the home no longer has. */
 const GONE = '';
 
-/** What is exported: beside each other in one folder, a bind of each of home's mounts for each user. */
+/** All bind mounts are siblings in one directory. */
 export class ExportTree {
   readonly #folder: string;
 
@@ -27,27 +28,27 @@ export class ExportTree {
     this.#folder = folder;
   }
 
-  /** The pseudo root. */
+  /** The NFS pseudo root. */
   get folder(): string {
     return this.#folder;
   }
 
-  /** Makes the empty tree, on a file system of its own that nobody else's mounts see, and no job's copy of home's mounts holds. */
+  /** Creates the empty tree on an unbindable tmpfs, so that no job's copy of the home's mounts keeps it busy. */
   prepare(): void {
     mkdirSync(this.#folder, { recursive: true });
     mount({ source: 'tmpfs', target: this.#folder, type: 'tmpfs', data: 'mode=0555,size=64k' });
     mount({ source: 'none', target: this.#folder, flags: MOUNT.unbindable });
   }
 
-  /** Home's mounts as they are now. */
+  /** Returns the home's current mounts. */
   homeMounts(): ChosenMounts {
     return choose(readMounts());
   }
 
   /**
-   * Adds what was mounted at home since, of what she may go to (`wanted`); what is there stays, for the jobs that have it, unless something
-   * else was put in its place. Returns the tree's folders.
-   * @throws PlumpError PLUMP_REFUSED when there were too many
+   * Binds the mounts in `wanted` that are not bound yet, and returns their exports. Existing binds stay for the jobs that
+   * use them, unless another file system has been mounted at the same path.
+   * @throws PlumpError PLUMP_REFUSED if the user has run out of indexes
    */
   follow(user: UserTree, wanted: readonly HomeMount[]): ExportedFolder[] {
     const seen = readMounts();
@@ -77,20 +78,20 @@ export class ExportTree {
     const now = missing.length === 0 ? new Map() : new Map(readMounts().map((one) => [one.path, one]));
     for (const path of missing) {
       if (this.#isCurrent(user, path, now)) continue;
-      // Whoever may change a folder above it can have put a link there meanwhile.
+      // A user who can write to a parent directory may have replaced the path with a symbolic link in the meantime.
       unmount(this.#place(user, path));
       throw new PlumpError('PLUMP_REFUSED', `what is mounted at ${textOf(path)} has just changed`);
     }
   }
 
-  /** A mount may be a single file. */
+  /** The source may be a single file. */
   #bind(source: string, target: string): void {
     if (statSync(source).isDirectory()) mkdirSync(target, { recursive: true });
     else writeFileSync(target, '');
     bindMount(source, target, MOUNT.noSuid | MOUNT.noDevices);
   }
 
-  /** Every folder a user ever had; those of mounts that are gone have no path any more. */
+  /** Returns every export that the user has had. Those of mounts that are gone have no path. */
   all(user: UserTree): RefusedFolder[] {
     return user.paths.map((path, index) => ({
       path: path === GONE ? undefined : this.#place(user, path),
@@ -98,7 +99,7 @@ export class ExportTree {
     }));
   }
 
-  /** Lets go of home's mounts, of one user's or all: their disks can be taken out. They are bound again when they are wanted. */
+  /** Removes the binds of one user or of all users, so that disks can be unplugged. `follow` binds them again. */
   unbind(user?: UserTree): void {
     const folder = this.#folder + (user === undefined ? '/' : rootOf(user));
     this.#unmount((path) =>
@@ -114,7 +115,7 @@ export class ExportTree {
     for (const { path } of readMounts().toReversed()) if (isOurs(path)) unmount(textOf(path));
   }
 
-  /** Whether what is bound there, if anything, is what home has there now: another disk may have been put in its place. */
+  /** False if the bind refers to another file system than the one that is now mounted at the path. */
   #isCurrent(user: UserTree, path: string, mounts: ReadonlyMap<string, MountEntry>): boolean {
     const [bound, source] = [mounts.get(this.#place(user, path)), mounts.get(path)];
     return bound === undefined || (bound.device === source?.device && bound.root === source.root);
@@ -125,7 +126,7 @@ export class ExportTree {
   }
 }
 
-/** Name of a user's root folder, as hosts mount it. */
+/** The path by which hosts mount a user's root directory. */
 export function rootOf({ slot }: Pick<UserTree, 'slot'>): string {
   return `/${slot}`;
 }

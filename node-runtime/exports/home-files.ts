@@ -1,3 +1,4 @@
+// Grants, suspends and revokes the access of hosts to the home's files.
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
@@ -42,25 +43,24 @@ type Files = Decoded<typeof decodeFiles>;
 type User = { -readonly [K in keyof Files['users'][number]]: Files['users'][number][K] } & UserTree;
 type Grant = { -readonly [K in keyof Files['grants'][number]]: Files['grants'][number][K] };
 
-/** What of Linux is used here. */
 export interface HomeFilesDeps {
   readonly namespace: NetworkNamespace;
   readonly nfsd: Nfsd;
   readonly tree: ExportTree;
   readonly gate: OverlayFirewall;
-  /** Overlay address of this member. */
+  /** The overlay address of this member. */
   readonly self: string;
-  /** Kept while the machine runs: an agent that is started again goes on with it. */
+  /** Lasts until the next boot, so that a restarted agent can continue. */
   readonly stateFile: string;
-  /** Of these mounts those that this user may go to: a host has no more of home's disks than her program at home. */
+  /** Selects the mounts that the user can reach. A host must not see more than the user's programs see at home. */
   passable(user: JobUser, mounts: readonly HomeMount[]): Promise<readonly HomeMount[]>;
-  /** Starts what the server needs beside the kernel; done once, before the first thread. */
+  /** Starts the NFS server's helper processes. It is called before the first server thread starts. */
   helpers(): void;
 }
 
 /**
- * Home's files for members that host its jobs: one NFS listener per user, opened to a member while it hosts a job of hers,
- * fenced in the order of evidence f7 §4. The server starts with the first grant. One request at a time.
+ * Each user has one NFS listener, which is open to a member while that member hosts a job of the user. The server starts
+ * with the first grant. Requests run one at a time.
  */
 export class HomeFiles {
   readonly #deps: HomeFilesDeps;
@@ -76,7 +76,7 @@ export class HomeFiles {
     if (deps.nfsd.running) deps.helpers();
   }
 
-  /** Opens home's files to a member, as this user. */
+  /** Gives a member access to the home's files with this user's rights. */
   grant(member: string, user: JobUser): Promise<GrantedAccess> {
     return this.#queue.run(async () => {
       if (user.uid === 0) throw new PlumpError('PLUMP_REFUSED', "root's programs stay at home");
@@ -86,7 +86,7 @@ export class HomeFiles {
       const entry = this.#userOf(user) ?? (await this.#addUser(user));
       if (!this.#deps.nfsd.running) this.#deps.nfsd.serve();
       const grant = this.#grantOf(member, entry) ?? this.#addGrant(member, entry);
-      // A client that comes back after a fence must be another one to the server.
+      // The server must treat a client that returns after a fence as a new client.
       if (grant.state === 'fenced' || grant.state === 'closed') grant.identifier = newIdentifier();
       this.#write([
         addressLine(member),
@@ -105,7 +105,7 @@ export class HomeFiles {
     });
   }
 
-  /** Closes the port: whatever uses it blocks until the next grant. */
+  /** Closes the port, so that file access blocks until the next grant. */
   hold(member: string, user: JobUser): Promise<void> {
     return this.#change(member, user, async (entry, grant) => {
       if (grant.state !== 'open') return;
@@ -114,22 +114,25 @@ export class HomeFiles {
     });
   }
 
-  /** Nothing more can be written, locks are free; the port is open, so that tasks that wait for an answer can die. */
+  /**
+   * Stops all writes and frees the member's locks: first the exports are refused, then the client is expired. The port
+   * is opened last, so that tasks that wait for a reply get an error and can exit.
+   */
   fence(member: string, user: JobUser): Promise<void> {
     return this.#change(member, user, (entry, grant) => this.#fence(member, entry, grant));
   }
 
-  /** As {@link fence}, then the port closed. */
+  /** Fences the member, then closes the port. */
   revoke(member: string, user: JobUser): Promise<void> {
     return this.#change(member, user, async (entry, grant) => {
-      // Closed: one that was never opened.
+      // A grant in the state 'closed' was never opened.
       if (grant.state === 'open' || grant.state === 'held') await this.#fence(member, entry, grant);
       if (grant.state !== 'closed') await this.#deps.gate.closeNfs(member, entry.port);
-      // The next one has another identifier anyway.
+      // The record can go, because the next grant gets a new identifier.
       this.#grants.splice(this.#grants.indexOf(grant), 1);
       const isHers = this.#grants.some(({ slot }) => slot === entry.slot);
       if (!isHers && entry.paths.length > MAX_MOUNTS / 2) {
-        // Nobody has anything of hers open: her numbers can be given again.
+        // No host has a file of this user open, so the user's mount indexes can be reused.
         this.#deps.tree.unbind(entry);
         entry.paths = [];
       }
@@ -137,8 +140,8 @@ export class HomeFiles {
   }
 
   /**
-   * Nobody uses home's files any more. Only then can the kernel's caches be emptied, which keep every disk in use: in
-   * between others' files would be stale, for good (evidence f4 §3). Folders that are left are made again by the next grant.
+   * Flushes the kernel's export caches, which keep every exported disk busy, and removes the binds. This is safe only
+   * when no grant is in use, because a flush makes open files permanently stale. The next grant rebuilds the tree.
    */
   #letGo(): void {
     this.#deps.namespace.run(forgetExports);
@@ -159,7 +162,7 @@ export class HomeFiles {
       const grant = entry && this.#grantOf(member, entry);
       if (!entry || !grant) return;
       await change(entry, grant);
-      // One that is fenced needs nothing: whoever asks for what the caches do not know is refused.
+      // A fenced grant needs no cache entries, because a request that misses the caches is refused.
       if (this.#grants.every(({ state }) => state === 'fenced')) this.#letGo();
       this.#keep();
     });
@@ -184,7 +187,7 @@ export class HomeFiles {
         await this.#deps.nfsd.listen({ port, address: this.#deps.self, uid, gid, groups });
         break;
       } catch (error) {
-        // An agent that was killed made it and could not write it down.
+        // A killed agent may have created this listener without recording it.
         if (!/in use/i.test(messageOf(error))) throw error;
       }
     }
@@ -199,7 +202,7 @@ export class HomeFiles {
     return grant;
   }
 
-  /** Other groups are another identity: a listener cannot be changed. */
+  /** A listener's groups are fixed, so the same uid with other groups counts as another user. */
   #userOf({ uid, gid, groups }: JobUser): User | undefined {
     const sorted = (ids: readonly number[]) => String(ids.toSorted((a, b) => a - b));
     const same = (one: User) => sorted(one.groups) === sorted(groups);
@@ -219,7 +222,7 @@ export class HomeFiles {
   }
 }
 
-/** Nobody else's NFS client may call itself so: it could end this one's state. */
+/** The identifier is random, because another NFS client with the same one could destroy this client's state. */
 function newIdentifier(): string {
   return `plumpos-${randomBytes(16).toString('hex')}`;
 }
@@ -228,7 +231,7 @@ function fatesOf(served: readonly HomeMount[], others: readonly UnfollowedMount[
   const paths = new Set(served.map(({ path }) => path));
   return (path) => {
     if (paths.has(path)) return 'served';
-    // What is mounted there may be silent, and must not be looked at.
+    // A file system that is not exported may hang, so its path must not be accessed.
     return touchedMounts(others, [path]).length > 0 || existsSync(textOf(path)) ? 'folder' : 'nothing';
   };
 }

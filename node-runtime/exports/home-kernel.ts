@@ -1,3 +1,4 @@
+// Wires up the kernel side of a home: the NFS server, the NAT for its jobs, and their helper processes.
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
@@ -15,18 +16,17 @@ import { HomeFiles } from './home-files.ts';
 import { exitCommand, HomeNetwork } from './home-network.ts';
 import { PassableMounts } from './passable-mounts.ts';
 
-/** What home's kernel side is started with. */
 export interface HomeKernelOptions {
   readonly network: JobNetwork;
-  /** Folder for what lasts until the next boot. */
+  /** The directory for state that lasts until the next boot. */
   readonly run: string;
-  /** Folder for what the NFS server must know after it was started again; on a disk where there is one. */
+  /** The directory for the NFS server's recovery state. It is on a disk if the member has one. */
   readonly state: string;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** The kernel's part in being a home. Starts nothing before it is asked to; disposing it takes everything away. */
+/** Each part starts on first use. Disposing the result stops and removes all of them. */
 export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncDisposable {
   const { run, clock, log } = options;
   const { self, namespace, gate, links } = options.network;
@@ -48,7 +48,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     gate,
     forwards: new ExitForwards(control, clock),
     log,
-    // Outside: its connections are this machine's, like those of every program at home.
+    // The NAT runs outside the overlay's namespace, so its connections look like those of any program at home.
     startExit: (restarted) => helpers.start('exit', exitCommand(namespace.path, control), { restarted }),
   });
   return {
@@ -68,7 +68,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
   };
 }
 
-/** Processes beside the kernel, each started once. */
+/** Starts each helper process at most once. */
 class Helpers implements AsyncDisposable {
   readonly #options: HomeKernelOptions;
   readonly #running = new Map<string, SupervisedProcess>();
@@ -78,7 +78,7 @@ class Helpers implements AsyncDisposable {
     mkdirSync(path.join(options.state, 'cld'), { recursive: true, mode: 0o700 });
   }
 
-  /** Inside the overlay's network namespace. */
+  /** Starts the helper inside the overlay's network namespace. */
   startInside(name: string, command: readonly [string, readonly string[]]): void {
     this.start(name, command, { around: (action) => this.#options.network.namespace.run(action) });
   }

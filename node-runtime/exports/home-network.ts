@@ -1,3 +1,4 @@
+// The home's side of its jobs' network: routes to each job's address, and the ports that jobs publish.
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
@@ -7,17 +8,16 @@ import type { JobLinks } from '../job/linux/job-links.ts';
 import { HOME_EXIT } from '../overlay/linux/overlay-filter.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 
-/** What home's side of jobs' network needs. */
 export interface HomeNetworkDeps {
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
   readonly forwards: ExitForwards;
   readonly log: Log;
-  /** Starts the way out (user-space NAT), once. `restarted`: it forgot what it listened on. */
+  /** Starts the user-space NAT unless it runs. `restarted` is called after a restart, which loses its forwards. */
   startExit(restarted: () => void): void;
 }
 
-/** Home's side of its jobs' network: where the packets of each job's address go, and which ports of home are a job's. */
+/** Requests run one at a time. */
 export class HomeNetwork {
   readonly #deps: HomeNetworkDeps;
   readonly #queue = new SerialQueue();
@@ -38,7 +38,7 @@ export class HomeNetwork {
     });
   }
 
-  /** @throws PlumpError PLUMP_REFUSED when a port is taken; none of them is published then. */
+  /** @throws PlumpError PLUMP_REFUSED if a port is taken, in which case none is published */
   publish(id: string, address: string, ports: readonly PublishedPort[]): Promise<void> {
     return this.#queue.run(async () => {
       if (ports.length === 0) return;
@@ -60,7 +60,7 @@ export class HomeNetwork {
     return ports.filter(({ port }) => !others.some((one) => one.port === port));
   }
 
-  /** What listens for a job of this home already is none of its user's other jobs'. */
+  /** A port that one job has published is not available to any other, even of the same user. */
   #checkFree(id: string, ports: readonly PublishedPort[]): void {
     const free = this.#notOthers(id, ports);
     const taken = ports.find((one) => !free.includes(one));
@@ -69,7 +69,7 @@ export class HomeNetwork {
 
   release(id: string, address: string, ports: readonly PublishedPort[]): Promise<void> {
     return this.#queue.run(async () => {
-      // The way out outlives the agent, with all that it listens on.
+      // The NAT outlives the agent, so it may still have forwards that an earlier agent added.
       if (ports.length > 0 && !this.#published.has(id)) {
         this.#startExit();
         this.#published.set(id, this.#notOthers(id, ports));
@@ -84,7 +84,7 @@ export class HomeNetwork {
     this.#deps.startExit(() => {
       const again = [...this.#published.values()].flat();
       this.#listen(again).catch((error: unknown) =>
-        this.#deps.log.error('ports of jobs are not listened on any more', { error: messageOf(error) }),
+        this.#deps.log.error('cannot reopen the published ports of jobs', { error: messageOf(error) }),
       );
     });
   }
@@ -102,9 +102,9 @@ export class HomeNetwork {
   }
 }
 
-/** How the way out is started: nothing of the machine's forwarding or firewall is touched (evidence f6 §4). */
+/** The command line of the NAT. slirp4netns runs in user space, so the machine's forwarding and firewall stay as they are. */
 export function exitCommand(namespaceFile: string, controlSocket: string): readonly [string, readonly string[]] {
-  // Its own network is one for documentation (RFC 5737): jobs could not reach a real one of the same numbers.
+  // Its subnet is reserved for documentation (RFC 5737), because jobs could not reach a real network with that prefix.
   const options = ['--configure', '--cidr=192.0.2.0/24', '--mtu=1380', '--disable-host-loopback', '--netns-type=path'];
   return ['slirp4netns', [...options, `--api-socket=${controlSocket}`, namespaceFile, HOME_EXIT]];
 }

@@ -1,3 +1,4 @@
+// Selects the home's mounts that a user can reach. The user's job could not mount the others.
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import { emptyMounts, passableMounts } from '../job/core/home-mounts.ts';
@@ -5,7 +6,7 @@ import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { HomeMount, JobUser } from '../model/job-spec.ts';
 import { askForFiles } from '../linux/access-check.ts';
 
-/** So long an answer holds: who starts hundreds of programs would ask hundreds of times, each time with a process. */
+/** Each check starts a process, so results are cached for a user who starts hundreds of jobs at once. */
 const HOLDS_MS = 1000;
 
 interface Answer {
@@ -13,7 +14,6 @@ interface Answer {
   readonly passable: Promise<readonly HomeMount[]>;
 }
 
-/** Home's mounts without those that a user may not go to: her own job could not mount them. */
 export class PassableMounts {
   readonly #clock: Clock;
   readonly #answers = new Map<string, Answer>();
@@ -22,7 +22,7 @@ export class PassableMounts {
     this.#clock = clock;
   }
 
-  /** @param unfollowed stand as empty folders in the answer */
+  /** @param unfollowed mounts that appear as empty directories in the result */
   of(
     user: JobUser,
     followed: readonly HomeMount[],
@@ -43,8 +43,8 @@ export class PassableMounts {
 }
 
 async function ask(user: JobUser, mounts: readonly HomeMount[]): Promise<readonly HomeMount[]> {
-  // What is mounted at an empty one may be silent: only the way there is asked for. The EFI partition of most PCs is closed itself;
-  // some mounts are single files.
+  // An unexported file system may hang, so only its parent directory is checked. For the others the mount point itself
+  // is checked, because on most PCs the EFI partition is closed to users. ENOTDIR means that the mount is a single file.
   const wanted = mounts.map((one) => ({ path: `${one.empty ? path.dirname(one.path) : one.path}/.`, modes: '' }));
   const { answers } = await askForFiles({ user, root: '/' }, wanted);
   return passableMounts(mounts, (index) => ![undefined, 'ENOTDIR'].includes(answers[index]?.error));

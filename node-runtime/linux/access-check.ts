@@ -1,45 +1,46 @@
+// Checks which files a job's user can open, by running `shim access` with that user's credentials.
 import os from 'node:os';
 import type { JobUser } from '../model/job-spec.ts';
 import { runShim } from './shim.ts';
 
-/** A file as CRIU would open it, or the link in /proc of one whose size is wanted. */
+/** A file that CRIU would reopen, or the /proc link of a file whose size is needed. */
 export interface WantedFile {
   readonly path: string;
-  /** Of `r` and `w`; empty: only the way there. */
+  /** Any of `r` and `w`. If empty, only the lookup of the path is checked. */
   readonly modes: string;
 }
 
-/** What became of the question. */
+/** The result for one file. */
 export interface FileAnswer {
-  /** Name of the error (`EACCES`, `ENOENT` …); missing when it could be opened. */
+  /** The errno name, such as `EACCES`. Missing if the file can be opened. */
   readonly error?: string;
-  /** What it occupies and how many names it has, where its size was wanted. */
+  /** The file's disk usage and link count, if its size was requested. */
   readonly bytes?: number;
   readonly names?: number;
 }
 
-/** Of each file, in order; not `whole`: it was not asked about all of them. */
+/** One answer per file, in order. `whole` is false if the check ended before it reached every file. */
 export interface FileAnswers {
   readonly answers: readonly FileAnswer[];
   readonly whole: boolean;
 }
 
-/** Whose rights count, and where. */
+/** The credentials and the root directory to check with. */
 export interface AccessPlace {
   readonly user: JobUser;
-  /** Of one of the job's tasks: `/proc/PID/root`. */
+  /** `/proc/PID/root` of one of the job's tasks. */
   readonly root: string;
   readonly shim?: string;
 }
 
-/** Asks for the size of a file instead; its path is one of this machine's. */
+/** The mode that requests a file's size. The path is then resolved on this machine, not inside the job. */
 export const SIZE = 's';
-/** A server that is silent for longer is no reason to stay. */
+/** A file server that takes longer than this does not count as a reason against migration. */
 const CHECK_MS = 5000;
 
 /**
- * Asks, as the job's user, which files she could open: it is the file server who answers, as it will at the restore.
- * In a process of its own, since that server may be silent.
+ * Checks as the job's user which files can be opened, so that the file server answers as it will during a restore. The
+ * check runs in a child process, because that server may hang.
  */
 export async function askForFiles(
   { user, root, shim }: AccessPlace,
@@ -62,7 +63,7 @@ export async function askForFiles(
   return { answers: files.map((_, index) => answers.get(index) ?? {}), whole: status === 0 };
 }
 
-/** `NUMBER ERRNO` or `NUMBER size BYTES NAMES`. */
+/** Parses `INDEX ERRNO` or `INDEX size BYTES LINKS`. */
 function answerOf(line: string): [number, FileAnswer] {
   const [, number, bytes, names] = /^(\d+) size (\d+) (\d+)$/.exec(line) ?? [];
   if (number !== undefined) return [Number(number), { bytes: Number(bytes), names: Number(names) }];

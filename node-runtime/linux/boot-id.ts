@@ -1,6 +1,7 @@
+// Reads the kernel's boot ID.
 import { readText } from './read-text.ts';
 
-/** Names the current boot of this machine: the kernel draws it. */
+/** A random ID that the kernel generates at each boot. */
 export function bootId(): string {
   return readText('/proc/sys/kernel/random/boot_id').trim();
 }

@@ -1,8 +1,9 @@
+// Opens a UDP socket that is bound to one NIC, which Node.js cannot do by itself.
 import { dlopen } from 'node:ffi';
 import { PlumpError } from '../base/errors.ts';
 
 const AF_INET = 2;
-/** A datagram socket, closed on exec, not blocking. */
+/** SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK. */
 const DATAGRAM = 2 | 0o2000000 | 0o4000;
 const SOL_SOCKET = 1;
 const SO_REUSEADDR = 2;
@@ -17,9 +18,9 @@ const { functions: libc } = dlopen(null, {
 });
 
 /**
- * A UDP socket that hears and sends on one NIC only, bound to `port` on all its addresses; may broadcast, and others
- * may have the same port. Node's own sockets cannot be bound to a device.
- * @returns its descriptor, for `dgram`'s `bind({ fd })`
+ * Opens a UDP socket on `port` that receives and sends on one NIC only. It may broadcast, and it shares the port with
+ * other sockets.
+ * @returns the descriptor, for `bind({ fd })` of node:dgram
  */
 export function openDeviceSocket(nic: string, port: number): number {
   const fd = libc.socket(AF_INET, DATAGRAM, 0);

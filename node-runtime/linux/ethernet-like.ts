@@ -1,14 +1,15 @@
+// Decides from sysfs whether a network interface leads to a physical LAN.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** ARPHRD_ETHER of linux/if_arp.h. */
 const ETHERNET = '1';
-/** Interfaces on a card that lead elsewhere than to its LAN. */
+/** These device types sit on a NIC but do not lead to its LAN. */
 const TUNNELS = ['vxlan', 'geneve', 'macsec'];
 
 /**
- * Does the interface lead to a LAN by a network card: is it one, or a bridge, bond, team, VLAN or macvlan on one (on any number of
- * these)? Bridges of virtual machines and containers only, veth, tunnels and WireGuard do not.
+ * True for a NIC, and for any stack of bridges, bonds, teams, VLANs and macvlans on a NIC. False for veth, tunnels,
+ * WireGuard, and bridges that connect only virtual machines or containers.
  * @param sysfs replaced in tests
  */
 export function isEthernetLike(name: string, sysfs: string = '/sys/class/net'): boolean {
@@ -16,7 +17,7 @@ export function isEthernetLike(name: string, sysfs: string = '/sys/class/net'): 
   if (existsSync(path.join(folder, 'device'))) return true;
   if (read(folder, 'type') !== ETHERNET) return false;
   if (TUNNELS.some((type) => read(folder, 'uevent').includes(`DEVTYPE=${type}`))) return false;
-  // A link `lower_NAME` for each interface this one stands on; the kernel allows no loops, and 8 levels.
+  // sysfs has a `lower_NAME` link for each underlying interface. The kernel allows 8 levels and no cycles.
   return lowers(folder).some((lower) => isEthernetLike(lower, sysfs));
 }
 

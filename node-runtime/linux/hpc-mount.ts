@@ -1,16 +1,17 @@
+// Mounts and unmounts the tmpfs behind /run/hpc.
 import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { MOUNT, mount, unmount } from './mounts.ts';
 import { readMounts } from './mount-table.ts';
 
-/** By this it is known as ours. */
+/** The source name identifies the mount as ours. */
 const SOURCE = 'plumpos-hpc';
-/** Users write files there: so much memory is theirs to fill, and no more. */
+/** Users can write files there, so the size is limited. */
 const OPTIONS = 'mode=0755,size=16m';
 
 /**
- * A small file system of its own, in memory. What an agent that was killed left is taken over.
- * @throws PlumpError PLUMP_REFUSED when something else is there
+ * Mounts the tmpfs, or reuses the one that a killed agent left.
+ * @throws PlumpError PLUMP_REFUSED if the directory has other content
  */
 export function openHpcMount(folder: string): void {
   if (isMounted(folder)) return;
@@ -26,7 +27,7 @@ export function openHpcMount(folder: string): void {
   });
 }
 
-/** Takes it away, if it is ours; whoever still stands in it keeps an empty folder. */
+/** Unmounts and removes the directory if the mount is ours. A process that is still inside sees an empty directory. */
 export function closeHpcMount(folder: string): void {
   if (!isMounted(folder)) return;
   unmount(folder);

@@ -1,12 +1,10 @@
+// Reads and writes key files, which hold the cluster secret as a join code on their first line.
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { decodeJoinCode, encodeJoinCode } from '../model/join-code.ts';
 
-/**
- * The cluster secret in a key file: the join code on its first line.
- * @throws PlumpError PLUMP_KEY naming the file: missing, unreadable, or holding no join code.
- */
+/** @throws PlumpError PLUMP_KEY, naming the file, if it is missing, is unreadable or holds no join code */
 export function readKeyFile(file: string): Uint8Array {
   let text: string;
   try {
@@ -28,7 +26,7 @@ export function readKeyFile(file: string): Uint8Array {
   }
 }
 
-/** The secret of a key file, or undefined where there is no such file. */
+/** Like {@link readKeyFile}, but returns undefined if the file does not exist. */
 export function readKeyFileIfThere(file: string): Uint8Array | undefined {
   try {
     return readKeyFile(file);
@@ -38,7 +36,7 @@ export function readKeyFileIfThere(file: string): Uint8Array | undefined {
   }
 }
 
-/** Writes a key file for its owner alone (mode 0600), whole or not at all. */
+/** Writes a key file atomically, with mode 0600. */
 export function writeKeyFile(file: string, secret: Uint8Array): void {
   mkdirSync(path.dirname(file), { recursive: true });
   const beside = `${file}.new`;

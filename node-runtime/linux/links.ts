@@ -1,28 +1,29 @@
+// Lists the NICs in sysfs and watches them for changes.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import { readText } from './read-text.ts';
 
-/** A network card as the kernel shows it. */
+/** A NIC as the kernel reports it. */
 export interface Link {
   readonly name: string;
   readonly mac: string;
   readonly index: number;
   readonly driver: string;
-  /** Cable plugged in and the other end there; only known once the card is up. */
+  /** Whether the link is established. It is false while the interface is down. */
   readonly carrier: boolean;
 }
 
 const ETHERNET = '1';
 const NET = '/sys/class/net';
 
-/** A device behind it and no antenna: a card of the machine itself, not a bridge or a tunnel. */
+/** True for a physical NIC that is not wireless. Bridges and tunnels have no `device`. */
 export function isWiredNic(name: string): boolean {
   return existsSync(`${NET}/${name}/device`) && !existsSync(`${NET}/${name}/phy80211`);
 }
 
-/** All Ethernet cards `accept` takes, in the kernel's order. */
+/** Returns the Ethernet interfaces that `accept` selects, ordered by interface index. */
 export function readLinks(accept: (name: string) => boolean): Link[] {
   return readdirSync(NET)
     .filter((name) => name !== 'lo' && read(name, 'type') === ETHERNET && accept(name))
@@ -36,12 +37,12 @@ export function readLinks(accept: (name: string) => boolean): Link[] {
     .toSorted((a, b) => a.index - b.index);
 }
 
-/** In bytes; 0 of one that has gone. */
+/** Returns the MTU in bytes, or 0 if the interface is gone. */
 export function readMtu(name: string): number {
   return Number(read(name, 'mtu'));
 }
 
-/** Empty: `carrier` of a card that is down, or a card that has just gone. */
+/** Returns '' if the interface is gone, and for `carrier` while it is down. */
 function read(name: string, file: string): string {
   return readText(`${NET}/${name}/${file}`).trim();
 }
@@ -56,13 +57,13 @@ function driverOf(name: string): string {
 
 const GATHER_MS = 50;
 const START_RETRY_MS = 2000;
-/** What changes before the watcher listens, or while it is gone, is seen by looking all the same. */
+/** These polls catch changes that happen before `ip monitor` listens, or while it restarts. */
 const LOOK_AT_FIRST_MS = [100, 300, 1000, 2000];
 const POLL_INTERVAL_MS = 10_000;
 
 /**
- * Calls back, once per burst, whenever a link may have changed. `ip -j monitor` prints no JSON (evidence f3 §5): it is a
- * trigger only.
+ * Calls `changed` whenever a link may have changed, once per burst of events. `ip -j monitor` prints no JSON, so its
+ * output serves only as a trigger.
  */
 export function watchLinks(clock: Clock, changed: () => void): Disposable {
   const timers = new Set<Disposable>();

@@ -1,26 +1,26 @@
+// Reads memory usage and memory pressure from /proc.
 import { readText } from './read-text.ts';
 
 const KB = 1024;
 const MB = 1024 * KB;
 
-/** Memory of this machine now. */
 export function memoryState(): ReturnType<typeof parseMemoryState> {
   return parseMemoryState(readText('/proc/meminfo'), readText('/proc/pressure/memory'));
 }
 
-/** Bytes of memory a new program could have. */
+/** The bytes of memory that are available to a new program (MemAvailable). */
 export function availableBytes(): number {
   return bytesOf(readText('/proc/meminfo'), 'MemAvailable');
 }
 
-/** MB of memory that nothing uses, not even as a cache. */
+/** The megabytes that are not used at all, not even as a cache (MemFree). */
 export function unusedMB(): number {
   return Math.floor(bytesOf(readText('/proc/meminfo'), 'MemFree') / MB);
 }
 
 /**
- * @param meminfo text of /proc/meminfo
- * @param pressure text of /proc/pressure/memory; empty where the kernel has none: then tasks never wait
+ * @param meminfo the text of /proc/meminfo
+ * @param pressure the text of /proc/pressure/memory; empty on a kernel without it, which counts as no pressure
  */
 export function parseMemoryState(meminfo: string, pressure: string) {
   const mb = (name: string) => bytesOf(meminfo, name) / MB;

@@ -1,27 +1,28 @@
+// Parses /proc/PID/mountinfo.
 import { readBytes } from './read-text.ts';
 
-/** A mount as /proc/PID/mountinfo shows it. Paths are bytes (latin1). */
+/** One line of mountinfo. Paths are byte strings (latin1). */
 export interface MountEntry {
-  /** Number of this mount, and of the one it is on. */
+  /** The IDs of this mount and of its parent mount. */
   readonly id: number;
   readonly parent: number;
   readonly path: string;
-  /** Number of the file system's device, `MAJOR:MINOR`: the same for each of its mounts. */
+  /** `MAJOR:MINOR`. All mounts of one file system have the same device. */
   readonly device: string;
-  /** What of the file system is mounted: `/` or a folder of it. */
+  /** The directory of the file system that is mounted; `/` for all of it. */
   readonly root: string;
   readonly type: string;
   readonly source: string;
-  /** Flags of this mount. */
+  /** The options of this mount. */
   readonly options: readonly string[];
-  /** Options of the file system. */
+  /** The options of the file system. */
   readonly superOptions: readonly string[];
 }
 
-/** The lines of our own table as it was read last: it is read several times for each job, and few of them change. */
+/** Caches the parsed lines of our own table, which is read several times per job and rarely changes. */
 let ownLines = new Map<string, MountEntry | undefined>();
 
-/** All mounts of a process, in the order they were made. */
+/** Returns the mounts of a process, oldest first. */
 export function readMounts(pid: number | 'self' = 'self'): MountEntry[] {
   const text = readBytes(`/proc/${pid}/mountinfo`);
   if (pid !== 'self') return parseMounts(text);
@@ -29,7 +30,7 @@ export function readMounts(pid: number | 'self' = 'self'): MountEntry[] {
   return [...ownLines.values()].filter((entry) => entry !== undefined);
 }
 
-/** The text of mountinfo; lines that are none are left out. */
+/** Parses the text of mountinfo and skips malformed lines. */
 export function parseMounts(text: string): MountEntry[] {
   return text.split('\n').flatMap((line) => parseLine(line) ?? []);
 }

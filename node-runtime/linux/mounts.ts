@@ -1,3 +1,4 @@
+// Wraps mount(2) and related system calls.
 import { dlopen, getInt32 } from 'node:ffi';
 import { getSystemErrorMessage } from 'node:util';
 import { PlumpError } from '../base/errors.ts';
@@ -27,7 +28,7 @@ const { functions: libc } = dlopen(null, {
   __errno_location: { arguments: [], return: 'pointer' },
 });
 
-/** What is to be mounted, as for mount(2). */
+/** The arguments of mount(2). */
 export interface MountRequest {
   readonly source: string;
   readonly target: string;
@@ -37,8 +38,8 @@ export interface MountRequest {
 }
 
 /**
- * mount(2), in the calling thread's network namespace where that matters. Only for file systems that cannot hang: a mount
- * over the network would stop the whole agent.
+ * Calls mount(2), in the calling thread's network namespace. Use it only for file systems that cannot hang: the call is
+ * synchronous, so a network mount would block the whole agent.
  * @throws PlumpError PLUMP_SYSTEM
  */
 export function mount({ source, target, type = 'none', flags = 0, data = '' }: MountRequest): void {
@@ -46,8 +47,8 @@ export function mount({ source, target, type = 'none', flags = 0, data = '' }: M
 }
 
 /**
- * A bind mount of one mount (not of those below it), with its own flags from the beginning. Private: otherwise what is
- * mounted below it is mounted below the source, too, wherever systemd runs.
+ * Makes a non-recursive bind mount with the given flags. The mount is private, because under systemd anything mounted
+ * below it would otherwise propagate to the source.
  */
 export function bindMount(source: string, target: string, flags: number): void {
   mount({ source, target, flags: MOUNT.bind });
@@ -55,16 +56,16 @@ export function bindMount(source: string, target: string, flags: number): void {
   mount({ source: 'none', target, flags: MOUNT.bind | MOUNT.remount | flags });
 }
 
-/** Takes whatever is mounted there away, at once; open files keep it alive. Nothing there is no error. */
+/** Detaches the mount at once; open files keep it alive. It is no error if nothing is mounted. */
 export function unmount(target: string): void {
   if (libc.umount2(target, MNT_DETACH) === 0) return;
   const error = errno();
   if (error !== EINVAL && error !== ENOENT) throw failure(`unmount ${target}`, error);
 }
 
-/** Whether the file system there has file handles that last, which NFS needs (name_to_handle_at(2)). */
+/** Whether the file system supports persistent file handles (name_to_handle_at(2)), which NFS needs. */
 export function hasFileHandles(path: string): boolean {
-  // Room for no handle at all: the answer is that it is too small, or that there are none.
+  // The buffer has no space for a handle, so the call fails with either EOVERFLOW or EOPNOTSUPP.
   const [handle, mountId] = [new Uint8Array(8), new Uint8Array(4)];
   return libc.name_to_handle_at(AT_FDCWD, path, handle, mountId, 0) === 0 || errno() !== EOPNOTSUPP;
 }

@@ -1,3 +1,4 @@
+// Creates, enters and removes named network namespaces.
 import { closeSync, mkdirSync, openSync, rmdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import path from 'node:path';
@@ -7,7 +8,7 @@ const CLONE_NEWNET = 0x4000_0000;
 const MS_BIND = 4096n;
 const MNT_DETACH = 2;
 const NSFS_MAGIC = 0x6e73_6673;
-/** The network namespace of the calling thread, which is always the main one here. */
+/** The network namespace of the calling thread, which is always the main thread. */
 const OWN = '/proc/thread-self/ns/net';
 
 const { functions: libc } = dlopen(null, {
@@ -17,23 +18,23 @@ const { functions: libc } = dlopen(null, {
   umount2: { arguments: ['string', 'i32'], return: 'i32' },
 });
 
-/** Where a network namespace can be entered and left. */
+/** An open network namespace. */
 export interface NetworkNamespace {
-  /** It was made just now: nothing is in it. */
+  /** True if the namespace was just created and is therefore empty. */
   readonly fresh: boolean;
-  /** Absolute path of its name: what `ip`, `nsenter` and mounts take. */
+  /** The absolute path of the namespace file, as `ip`, `nsenter` and mounts take it. */
   readonly path: string;
   /**
-   * Does `action` inside and comes back. Strictly synchronous: sockets opened and children started by it belong to the
-   * namespace, whatever is awaited later runs outside.
+   * Runs `action` synchronously inside the namespace. Sockets and child processes that it creates belong to the
+   * namespace. Code after an `await` runs outside.
    */
   run<T>(action: () => T): T;
 }
 
 /**
- * A named network namespace, made if it is not there. It stays until {@link removeNamespace}: it must survive the agent.
- * @param file its name: a file this function makes and mounts the namespace on, as `ip netns` does, but without making
- * the folder a mount of its own, which would be left behind
+ * Opens a named network namespace, and creates it if necessary. It outlives the agent, until {@link removeNamespace}.
+ * @param file the file to mount the namespace on. Unlike `ip netns`, this does not turn the directory into a mount point,
+ * which would be left behind.
  */
 export function openNamespace(file: string): NetworkNamespace & Disposable {
   const fresh = !isNamespace(file);
@@ -51,15 +52,15 @@ export function openNamespace(file: string): NetworkNamespace & Disposable {
   };
 }
 
-/** Takes the name away; the namespace ends with the last process, socket or descriptor in it. */
+/** Removes the name. The namespace ends when its last process, socket or descriptor is gone. */
 export function removeNamespace(file: string): void {
-  // A crash between mounting twice cannot be excluded; names are unmounted until none is left.
+  // After a crash the file may carry more than one mount.
   while (isNamespace(file)) if (libc.umount2(file, MNT_DETACH) !== 0) throw failure('unmount', file);
   rmSync(file, { force: true });
   try {
     rmdirSync(path.dirname(file));
   } catch {
-    // Others have namespaces there, or made the folder a mount: it is not ours alone.
+    // Other programs have namespaces in the directory, or have made it a mount point.
   }
 }
 
@@ -86,7 +87,7 @@ function enter<T>(inside: number, home: number, action: () => T): T {
   }
 }
 
-/** An agent that stays in the wrong namespace would offer its API and take leases there: it ends instead. */
+/** Aborts on failure, because the agent would otherwise serve its API and request leases in the wrong namespace. */
 function goHome(home: number): void {
   if (libc.setns(home, CLONE_NEWNET) !== 0) process.abort();
 }

@@ -1,27 +1,28 @@
+// Runs nftables commands, through either the nft program or libnftables.
 import { dlopen, toString } from 'node:ffi';
 import { PlumpError } from '../base/errors.ts';
 import type { NetworkNamespace } from './netns.ts';
 import type { RunCommand } from './run-command.ts';
 
 /**
- * Does commands of nft(8), all or none of them, in one network namespace, and gives what they print.
- * @throws PlumpError PLUMP_TOOL with nft's own words
+ * Runs nft(8) commands as one transaction in one network namespace, and returns their output.
+ * @throws PlumpError PLUMP_TOOL with nft's error message
  */
 export type Nft = (commands: string) => Promise<string>;
 
 const CLOSE_RANGE_CLOEXEC = 4;
-/** A machine busy with something else takes this long to load nft for the first time (20 s seen on a slow virtual PC). */
+/** The first start of nft is slow on a busy machine: it took 20 s on a slow virtual PC. */
 const NFT_MS = 90_000;
 
-/** By the program: slow to start, and then gone. `inside` runs in the namespace. */
+/** Uses the program, which starts slowly but holds no memory afterwards. `inside` must run it in the namespace. */
 export function nftProgram(inside: RunCommand): Nft {
-  // As `-`, but nft would open /dev/stdin, a link which somebody must have made at boot.
+  // With `-f -`, nft opens /dev/stdin, and that link exists only if something created it at boot.
   return (commands) => inside('nft', ['-f', '/proc/self/fd/0'], { input: commands, timeoutMs: NFT_MS });
 }
 
 /**
- * By its library (libnftables(3)), which is loaded with the first command: what the program does in a quarter of a second
- * on a slow machine is done in a fiftieth.
+ * Uses libnftables(3), which is loaded for the first command. On a slow machine a command takes 20 ms this way, and
+ * 250 ms with the program.
  */
 export function nftLibrary(namespace: NetworkNamespace): Nft {
   let opened: ((commands: string) => string) | undefined;
@@ -36,7 +37,7 @@ const { functions: libc } = dlopen(null, {
   close_range: { arguments: ['u32', 'u32', 'i32'], return: 'i32' },
 });
 
-/** A library opens descriptors without close-on-exec; Node.js has none that a child should have beyond the three. */
+/** The library opens descriptors without close-on-exec. No child needs to inherit any beyond the standard three. */
 function keepFromChildren(): void {
   if (libc.close_range(3, 0xffff_ffff, CLOSE_RANGE_CLOEXEC) !== 0)
     throw new PlumpError('PLUMP_SYSTEM', 'close_range failed: descriptors of the agent could be inherited');
@@ -51,7 +52,7 @@ function openLibrary(): (commands: string) => string {
     nft_ctx_get_error_buffer: { arguments: ['pointer'], return: 'pointer' },
     nft_run_cmd_from_buffer: { arguments: ['pointer', 'string'], return: 'i32' },
   });
-  // Its socket to the kernel stays in the namespace it is opened in, and would be every child's, jobs' too.
+  // The context's netlink socket stays in the current namespace. Children, including jobs, must not inherit it.
   const context = nft.nft_ctx_new(0);
   keepFromChildren();
   nft.nft_ctx_buffer_output(context);

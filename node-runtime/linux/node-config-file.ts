@@ -1,11 +1,9 @@
+// Reads the agent's config.json, which the boot scripts write on a node and `join` writes on a head.
 import { readFileSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { type NodeConfig, ROLES } from '../model/node-config.ts';
 
-/**
- * Reads what the boot scripts (or `join`, on a head) wrote for the agent.
- * @throws PlumpError PLUMP_CONFIG naming the file and the field that is wrong.
- */
+/** @throws PlumpError PLUMP_CONFIG, naming the file and the invalid field */
 export function readNodeConfig(file: string): NodeConfig {
   try {
     return decodeNodeConfig(JSON.parse(readFileSync(file, 'utf8')));
@@ -14,7 +12,7 @@ export function readNodeConfig(file: string): NodeConfig {
   }
 }
 
-/** Decodes a {@link NodeConfig}; keys it does not know are left out. Throws an Error naming the field. */
+/** Ignores unknown keys. Throws an Error that names the invalid field. */
 function decodeNodeConfig(value: unknown): NodeConfig {
   if (typeof value !== 'object' || value === null) throw new Error('it is not an object');
   const all = value as Record<string, unknown>;
@@ -26,7 +24,7 @@ function decodeNodeConfig(value: unknown): NodeConfig {
   if (role === undefined) throw new Error(`role is ${JSON.stringify(all['role'])}`);
   const addresses = all['addresses'];
   if (!Array.isArray(addresses) || !addresses.every((one) => typeof one === 'string'))
-    throw new Error('addresses is not a list of texts');
+    throw new Error('addresses is not a list of strings');
   return {
     format: 1,
     image: text(all, 'image'),
@@ -43,7 +41,7 @@ function decodeNodeConfig(value: unknown): NodeConfig {
 
 function text(all: Record<string, unknown>, key: string): string {
   const value = all[key];
-  if (typeof value !== 'string') throw new Error(`${key} is not a text`);
+  if (typeof value !== 'string') throw new Error(`${key} is not a string`);
   return value;
 }
 

@@ -1,19 +1,19 @@
+// Reads a process's state from /proc, and signals a process without mistaking a reused pid for it.
 import os from 'node:os';
 import { readBytes } from './read-text.ts';
 
-/** A living process. */
 export interface ProcessState {
-  /** Its start time, as /proc/PID/stat has it: with the pid, the name of the process for good. */
+  /** The start time from /proc/PID/stat. Together with the pid it identifies the process uniquely. */
   readonly start: string;
-  /** It was stopped by a signal. */
+  /** Whether a signal has stopped the process. */
   readonly stopped: boolean;
-  /** It blocks SIGCHLD: a deputy always does, but while it stops itself because its job has stopped. */
+  /** Whether SIGCHLD is blocked. A deputy blocks it, except while it stops itself because its job has stopped. */
   readonly blocksChild: boolean;
 }
 
 const CHILD_BIT = 1 << (os.constants.signals.SIGCHLD - 1);
 
-/** Undefined when there is none, or only what is left of it until its parent looks. */
+/** Returns undefined if the process does not exist or is a zombie. */
 export function processState(pid: number): ProcessState | undefined {
   try {
     const stat = readBytes(`/proc/${pid}/stat`);
@@ -26,12 +26,12 @@ export function processState(pid: number): ProcessState | undefined {
   }
 }
 
-/** Sends a signal to the process that has this pid and began then; nothing when it is gone. */
+/** Signals the process with this pid and start time. Does nothing if that process is gone. */
 export function signalProcess(pid: number, start: string, signal: number): void {
   if (processState(pid)?.start !== start) return;
   try {
     process.kill(pid, signal);
   } catch {
-    // It ended this very moment.
+    // The process exited after the check.
   }
 }

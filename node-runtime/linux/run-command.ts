@@ -1,12 +1,13 @@
+// Runs an external program with a timeout.
 import { spawn } from 'node:child_process';
 import { dlopen } from 'node:ffi';
 import { writeSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 
 /**
- * Runs an outside program and gives its standard output. The child is started before the call returns (so it belongs to
- * the namespace the caller is in at that moment), and killed after `timeoutMs`.
- * @throws PlumpError PLUMP_TOOL with the command and its own words
+ * Runs a program and returns its standard output. The child starts before the call returns, so it inherits the caller's
+ * current network namespace. It is killed after `timeoutMs`.
+ * @throws PlumpError PLUMP_TOOL with the command line and the program's error output
  */
 export type RunCommand = (
   file: string,
@@ -21,7 +22,7 @@ const { functions: libc } = dlopen(null, {
   close: { arguments: ['i32'], return: 'i32' },
 });
 
-/** {@link RunCommand} on this machine. */
+/** The real implementation of {@link RunCommand}. */
 export const runCommand: RunCommand = (file, args, { input = '', timeoutMs = 20_000 } = {}) =>
   new Promise((resolve, reject) => {
     const stdin = inMemory(input);
@@ -30,7 +31,7 @@ export const runCommand: RunCommand = (file, args, { input = '', timeoutMs = 20_
     const output = { out: '', err: '' };
     const timer = setTimeout(() => {
       child.kill('SIGKILL');
-      // Where it waits for a server that is gone nothing ends it.
+      // Reject without waiting: even SIGKILL does not end a process that is blocked on a dead file server.
       failed(`took longer than ${Math.round(timeoutMs / 1000)} s`);
     }, timeoutMs);
     const failed = (why: string, cause?: unknown) => {
@@ -52,13 +53,13 @@ export const runCommand: RunCommand = (file, args, { input = '', timeoutMs = 20_
   });
 
 /**
- * The text as a file in memory. Node's pipes to a child are sockets, and `wg` and `nft` open /dev/stdin, which is refused
- * for a socket ("No such device or address", seen); and keys must not lie in a file on a disk.
+ * Returns a memfd that holds the text. `wg` and `nft` open /dev/stdin, which fails with ENXIO on the sockets that
+ * Node.js uses as pipes. A regular file is no option, because the input may contain keys.
  */
 function inMemory(text: string): number {
   const fd = libc.memfd_create('input', MFD_CLOEXEC);
   if (fd < 0) throw new PlumpError('PLUMP_SYSTEM', 'memfd_create failed');
-  // At a given place, so that the child reads from the beginning.
+  // An explicit position leaves the file offset at 0, where the child starts to read.
   if (text !== '') writeSync(fd, text, 0);
   return fd;
 }

@@ -1,47 +1,48 @@
+// Runs the shim, the C program that launches, inspects, dumps and restores jobs.
 import { spawn } from 'node:child_process';
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '../base/errors.ts';
 import { SHIM } from './native-program.ts';
 
-/** One `key=value` for the shim. Values are bytes (latin1). */
+/** One `key=value` record of the shim's input. Values are byte strings (latin1). */
 export type ShimRecord = readonly [key: string, value: string];
 
 const MAX_OUTPUT = 4 * 2 ** 20;
 const LAST_WORDS_MS = 1000;
 
 /**
- * A CRIU whose memory is no longer taken has so long to give its dump up by itself (ms). Only then are the tasks sure to be as they
- * were: it changes their registers and code for moments, and nobody else could put them back. One that takes longer waits for something.
+ * How long CRIU gets to abort a dump by itself after its channel is closed. CRIU temporarily changes the registers and
+ * code of the tasks, and only CRIU can undo that. If it takes longer, it is blocked.
  */
 export const GIVE_UP_MS = 10_000;
 
-/** How the shim ended, and what it said. */
+/** The shim's exit status (undefined if a signal killed it) and its output. */
 export interface ShimEnd {
   readonly status: number | undefined;
   readonly out: string;
   readonly err: string;
 }
 
-/** What is run, and how long it may take. */
+/** One invocation of the shim. */
 export interface ShimCall {
   readonly args: readonly string[];
   readonly records?: readonly ShimRecord[];
-  /** Its standard input, where it takes no records. */
+  /** Standard input, for subcommands that take no records. */
   readonly input?: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** Is given what it has as descriptor 3, a stream both ways, and `alive`, which lets its time begin anew. */
+  /** Receives a duplex stream to the shim's descriptor 3, and `alive`, which restarts the timeout. */
   readonly channel?: (stream: Duplex, alive: () => void) => void;
-  /** Hears what it says while it runs. */
+  /** Receives standard output as it arrives. */
   readonly heard?: (text: string) => void;
-  /** Another one than the machine's. */
+  /** Replaces the installed shim. */
   readonly program?: string;
 }
 
 /**
- * Runs the shim to its end. It is killed after the time given, or when `signal` aborts; what it became by then
- * (CRIU, which has children in the job's cgroup) is the caller's to clear away. One with a `channel` is not killed at once
- * when `signal` aborts: that is closed, and it has {@link GIVE_UP_MS} more.
+ * Runs the shim until it exits. It is killed after the timeout or when `signal` aborts. The caller must clean up what
+ * it has started by then, such as CRIU's children in the job's cgroup. If the call has a `channel`, an abort closes that
+ * instead, and the kill follows after {@link GIVE_UP_MS}.
  */
 export function runShim({
   args,
@@ -58,7 +59,7 @@ export function runShim({
     const more = channel ? (['pipe'] as const) : [];
     const child = spawn(program, [...args], { stdio: ['pipe', 'pipe', 'pipe', ...more], cwd: '/', env });
     const kill = () => void child.kill('SIGKILL');
-    // The children of one that failed or was killed, by whomever, may hang with its output open.
+    // If the shim fails or is killed, its children may hang and keep its output open.
     const hangUp = () => [child.stdout, child.stderr].forEach((stream) => void stream.destroy());
     child.once('exit', (status) => status !== 0 && setTimeout(hangUp, LAST_WORDS_MS).unref());
     let timer = setTimeout(kill, timeoutMs);
@@ -84,7 +85,7 @@ export function runShim({
     };
     child.on('error', (cause) => {
       done();
-      reject(new PlumpError('PLUMP_SYSTEM', `${program} does not start: ${cause.message}`, { cause }));
+      reject(new PlumpError('PLUMP_SYSTEM', `cannot start ${program}: ${cause.message}`, { cause }));
     });
     child.on('close', (status) => {
       done();

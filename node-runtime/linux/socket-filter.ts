@@ -1,3 +1,4 @@
+// Attaches classic BPF filters to sockets.
 import { dlopen, getRawPointer } from 'node:ffi';
 
 const SOL_SOCKET = 1;
@@ -12,12 +13,12 @@ const { functions: libc } = dlopen(null, {
 /** One instruction of classic BPF (linux/filter.h): code, jump when true, jump when false, operand. */
 export type Instruction = readonly [code: number, jt: number, jf: number, k: number];
 
-/** "return 0": of every packet nothing is kept. */
+/** `ret #0`, which drops every packet. */
 const KEEP_NOTHING: readonly Instruction[] = [[0x06, 0, 0, 0]];
 
 /**
- * Lets the kernel throw away what arrives at a socket and the filter does not keep. A thrown away packet costs this
- * process nothing, while one that is read and dropped costs as much as one that is used. A socket that is gone is no error.
+ * Makes the kernel drop the packets that the filter rejects. They then cost this process nothing, whereas reading and
+ * discarding a packet costs as much as using it. A closed socket is no error.
  */
 export function filterSocket(fd: number, filter: readonly Instruction[]): void {
   const code = Buffer.alloc(INSTRUCTION_BYTES * filter.length);
@@ -27,14 +28,14 @@ export function filterSocket(fd: number, filter: readonly Instruction[]): void {
     code.writeUInt8(jf, INSTRUCTION_BYTES * i + 3);
     code.writeUInt32LE(k, INSTRUCTION_BYTES * i + 4);
   }
-  // struct sock_fprog: number of instructions (16 bits, padded), address of the first.
+  // struct sock_fprog: the instruction count (16 bits, padded), then a pointer to the instructions.
   const program = Buffer.alloc(16);
   program.writeUInt16LE(filter.length, 0);
   program.writeBigUInt64LE(getRawPointer(code), 8);
   libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, program, program.length);
 }
 
-/** Lets the kernel throw away everything that arrives at a socket, or nothing any more. */
+/** Drops every packet that arrives at the socket, or removes the filter. */
 export function muteSocket(fd: number, muted: boolean): void {
   if (muted) filterSocket(fd, KEEP_NOTHING);
   else libc.setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, Buffer.alloc(16), 16);

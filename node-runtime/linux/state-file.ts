@@ -1,10 +1,11 @@
+// Stores JSON state for the next agent, and reads it back.
 import { readFileSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { Decoder } from '../base/decoder.ts';
 import { replaceFile } from './replace-file.ts';
 
-/** What was kept for the next agent, or undefined when nothing was. @throws PlumpError PLUMP_PROTOCOL when it is damaged. */
+/** Returns undefined if the file cannot be read. @throws PlumpError PLUMP_PROTOCOL if its content is damaged */
 export function readState<T>(file: string, decode: Decoder<T>): T | undefined {
   let text: string;
   try {
@@ -19,7 +20,7 @@ export function readState<T>(file: string, decode: Decoder<T>): T | undefined {
   }
 }
 
-/** As {@link readState}; what is damaged is told in the log, and given up. */
+/** Like {@link readState}, but logs a damaged file and returns undefined. */
 export function loadState<T>(file: string, decode: Decoder<T>, log: Pick<Log, 'warn'>): T | undefined {
   try {
     return readState(file, decode);
@@ -29,7 +30,7 @@ export function loadState<T>(file: string, decode: Decoder<T>, log: Pick<Log, 'w
   }
 }
 
-/** Whole or not at all. Readable by root only. */
+/** Writes the state atomically, readable only by root. */
 export function saveState(file: string, state: unknown): void {
   replaceFile(file, JSON.stringify(state), 0o600);
 }

@@ -1,12 +1,13 @@
+// Reads a task's credentials, namespaces and open files from /proc.
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import type { TaskStatus } from '../model/task.ts';
 import { readBytes } from './read-text.ts';
 
-/** Namespaces a task can be in, by their names in /proc/PID/ns. */
+/** The namespace types, by their names in /proc/PID/ns. */
 const NAMESPACES = ['net', 'mnt', 'pid', 'ipc', 'uts', 'user'] as const;
 export type Namespaces = Readonly<Record<(typeof NAMESPACES)[number], string>>;
 
-/** One process; undefined when it has ended meanwhile. */
+/** Returns undefined if the process has exited. */
 export function readTask(hostPid: number): TaskStatus | undefined {
   try {
     return parseStatus(hostPid, readBytes(`/proc/${hostPid}/status`));
@@ -15,7 +16,7 @@ export function readTask(hostPid: number): TaskStatus | undefined {
   }
 }
 
-/** The text of /proc/PID/status. */
+/** Parses the text of /proc/PID/status. */
 export function parseStatus(hostPid: number, text: string): TaskStatus {
   const field = (name: string) => new RegExp(`^${name}:[ \\t]*(.*)$`, 'm').exec(text)?.[1] ?? '';
   const numbers = (name: string) => field(name).split(/\s+/).filter(Boolean).map(Number);
@@ -38,32 +39,32 @@ export function readNamespaces(pid: number | 'self'): Namespaces {
   return Object.fromEntries(NAMESPACES.map((name) => [name, link(`/proc/${pid}/ns/${name}`)])) as Namespaces;
 }
 
-/** Inode of a namespace's name: as `net:[INODE]` of the tasks in it. */
+/** The inode of a namespace file. Tasks in that namespace show it as `net:[INODE]`. */
 export function namespaceInode(file: string): number {
   return statSync(file).ino;
 }
 
-/** Every link in /proc/PID/fd: descriptor and what it leads to, e.g. `/tmp/x`, `socket:[123]`, `anon_inode:[io_uring]`. */
+/** Returns each descriptor with its link target, such as `/tmp/x`, `socket:[123]` or `anon_inode:[io_uring]`. */
 export function readDescriptors(pid: number): { readonly fd: number; readonly target: string }[] {
   return names(`/proc/${pid}/fd`).map((name) => ({ fd: Number(name), target: readDescriptor(pid, Number(name)) }));
 }
 
-/** What one descriptor leads to; empty when it is closed. */
+/** Returns the link target of a descriptor, or '' if it is closed. */
 export function readDescriptor(pid: number, fd: number): string {
   return link(`/proc/${pid}/fd/${fd}`);
 }
 
-/** The directory a task is in; one that was deleted says so at its end. */
+/** Returns a task's working directory. The path of a deleted directory ends in ` (deleted)`. */
 export function readWorkingFolder(pid: number): string {
   return link(`/proc/${pid}/cwd`);
 }
 
-/** What a task has for `/`, as its job names it. */
+/** Returns a task's root directory, as a path inside the job. */
 export function readRootFolder(pid: number): string {
   return link(`/proc/${pid}/root`);
 }
 
-/** Absolute paths, inside the job, of what a task holds: files, program and libraries, folders. Sorted, each once. */
+/** Returns the sorted, unique paths inside the job of a task's open files, mapped files and directories. */
 export function readHeldPaths(pid: number): string[] {
   const descriptors = readDescriptors(pid).map(({ target }) => target);
   const mapped = names(`/proc/${pid}/map_files`).map((name) => link(`/proc/${pid}/map_files/${name}`));
@@ -72,7 +73,7 @@ export function readHeldPaths(pid: number): string[] {
     .toSorted();
 }
 
-/** Its program, the directory it is in, and its root. */
+/** Returns a task's executable, working directory and root directory. */
 export function readOwnPaths(pid: number): string[] {
   return ['exe', 'cwd', 'root'].map((name) => link(`/proc/${pid}/${name}`));
 }
@@ -89,7 +90,7 @@ function link(file: string): string {
   try {
     return readlinkSync(file, 'latin1');
   } catch {
-    // Gone between listing and looking.
+    // The link disappeared after it was listed.
     return '';
   }
 }

@@ -1,3 +1,4 @@
+// Steps or slews this machine's wall clock.
 import { dlopen } from 'node:ffi';
 import { PlumpError } from '../base/errors.ts';
 
@@ -8,14 +9,14 @@ const { functions: libc } = dlopen(null, {
   adjtime: { arguments: ['pointer', 'pointer'], return: 'i32' },
 });
 
-/** Sets this machine's wall clock, for everybody on it (clock_settime(2)). @param wallMs since 1970 */
+/** Steps the clock (clock_settime(2)). @param wallMs milliseconds since 1970 */
 export function setWallClock(wallMs: number): void {
   const ms = Math.round(wallMs);
   const time = new BigInt64Array([BigInt(Math.floor(ms / 1000)), BigInt((ms % 1000) * 1_000_000)]);
   if (libc.clock_settime(CLOCK_REALTIME, bytesOf(time)) !== 0) throw failure();
 }
 
-/** Lets the wall clock gain (or lose) so many milliseconds, half a millisecond a second: nobody sees it jump (adjtime(3)). */
+/** Adjusts the clock by `ms` gradually, at 0.5 ms per second, so that it never jumps (adjtime(3)). */
 export function slewWallClock(ms: number): void {
   const seconds = Math.floor(ms / 1000);
   const time = new BigInt64Array([BigInt(seconds), BigInt(Math.round(ms * 1000) - seconds * 1_000_000)]);

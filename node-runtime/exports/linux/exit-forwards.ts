@@ -1,10 +1,11 @@
+// Manages the TCP port forwards of slirp4netns, the NAT for a home's jobs, through its API socket.
 import { connect } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { type Clock, sleep } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
 
-/** Address of the namespace's end of the way out: where slirp4netns hands connections to. */
+/** The address inside the namespace to which slirp4netns forwards connections. */
 const INNER_ADDRESS = '192.0.2.100';
 const TRIES = 50;
 const TRY_MS = 100;
@@ -19,7 +20,6 @@ interface Entries {
   readonly entries?: readonly Forward[];
 }
 
-/** TCP ports of this machine that the way out (slirp4netns) listens on, by its control socket. */
 export class ExitForwards {
   readonly #socket: string;
   readonly #clock: Clock;
@@ -29,7 +29,7 @@ export class ExitForwards {
     this.#clock = clock;
   }
 
-  /** @throws PlumpError PLUMP_REFUSED when the port is taken. */
+  /** @throws PlumpError PLUMP_REFUSED if the port is taken */
   async add({ address = '0.0.0.0', port }: PublishedPort): Promise<void> {
     if ((await this.#list()).some((one) => one.host_port === port && one.host_addr === address)) return;
     const added = await this.#ask('add_hostfwd', {
@@ -48,14 +48,14 @@ export class ExitForwards {
   }
 
   async #list(): Promise<readonly Forward[]> {
-    // Debian 12's gives the entries bare, where its manual has them in a `return`.
+    // Debian 12's version returns the entries at the top level, although its manual puts them below `return`.
     const answer = (await this.#ask('list_hostfwd')) as Entries & { return?: Entries };
     const { entries } = answer.return ?? answer;
-    if (!entries) throw new PlumpError('PLUMP_SYSTEM', "the way out of jobs' network does not tell its ports");
+    if (!entries) throw new PlumpError('PLUMP_SYSTEM', 'slirp4netns did not list its port forwards');
     return entries;
   }
 
-  /** One question a connection. It may have been started a moment ago only. */
+  /** The API takes one request per connection. The call retries, because slirp4netns may still be starting. */
   async #ask(execute: string, args?: object): Promise<object> {
     for (let i = 0; ; i++) {
       try {
@@ -64,7 +64,7 @@ export class ExitForwards {
         return (await json(socket)) as object;
       } catch (cause) {
         if (i === TRIES)
-          throw new PlumpError('PLUMP_SYSTEM', "the way out of jobs' network does not answer", { cause });
+          throw new PlumpError('PLUMP_SYSTEM', `slirp4netns does not answer on ${this.#socket}`, { cause });
         await sleep(this.#clock, TRY_MS);
       }
     }

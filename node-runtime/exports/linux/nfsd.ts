@@ -1,3 +1,4 @@
+// Controls the kernel's NFS server through its control files.
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { EXPORTER } from '../../linux/native-program.ts';
@@ -8,19 +9,17 @@ import { readText } from '../../linux/read-text.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 
 const THREADS = 8;
-/** Short, so that nobody at home waits long for a host that fell silent. */
+/** The lease is short, so that programs at home do not wait long for a host that stopped responding. */
 const LEASE_SECONDS = 10;
-/** First, or the kernel asks for a portmapper that is not there. */
+/** NFSv2 and v3 must be off before a listener is added, or the kernel calls a portmapper that does not exist. */
 const VERSIONS = '-2 -3 +4 -4.0 +4.1 +4.2';
 
-/** Where the server's control files are mounted. */
+/** The mount points of the server's control file systems. */
 export interface NfsdPaths {
   readonly control: string;
-  /** For nfsdcld: the kernel asks it who may take locks again after a restart. */
+  /** The rpc_pipefs through which the kernel asks nfsdcld who may reclaim locks after a restart. */
   readonly pipes: string;
 }
-
-/** The programs' part in it. */
 
 /** A listener whose connections have the rights of one user. */
 export interface UserListener {
@@ -31,10 +30,7 @@ export interface UserListener {
   readonly groups: readonly number[];
 }
 
-/**
- * The kernel's NFS server in the overlay's namespace, by writes to its control files. It outlives the agent: what a dead
- * one started is taken over as it is.
- */
+/** The server in the overlay's namespace. It outlives the agent, and the next agent takes it over unchanged. */
 export class Nfsd {
   readonly #namespace: NetworkNamespace;
   readonly #paths: NfsdPaths;
@@ -50,7 +46,7 @@ export class Nfsd {
     return Number(this.#read('threads')) > 0;
   }
 
-  /** Mounts the control files, of this namespace's server; no thread runs yet. `nfsdcld` must be started next. */
+  /** Mounts the control files and configures the server, but starts no thread. Start `nfsdcld` next. */
   async prepare(): Promise<void> {
     await this.#run('modprobe', ['nfsd']);
     for (const [type, target] of [
@@ -67,19 +63,19 @@ export class Nfsd {
     this.#write('versions', VERSIONS);
   }
 
-  /** Starts serving. At least one listener must be there: a server without any would open the standard port for everybody. */
+  /** Starts the threads. Add a listener first, or the server opens the standard port to everyone. */
   serve(): void {
     this.#write('threads', String(THREADS));
   }
 
-  /** Stops serving: listeners, and what the caches allowed, are gone. */
+  /** Stops the server, which drops its listeners and its export caches. */
   stop(): void {
     if (this.running) this.#write('threads', '0');
     unmount(this.#paths.control);
     unmount(this.#paths.pipes);
   }
 
-  /** @throws PlumpError PLUMP_TOOL when the port is taken. */
+  /** @throws PlumpError PLUMP_TOOL if the port is taken */
   async listen({ port, address, uid, gid, groups }: UserListener): Promise<void> {
     const map = (ids: readonly number[]) => [...new Set([0, ...ids])].map((id) => `${id} ${id} 1`).join(';');
     const args = [
@@ -93,7 +89,7 @@ export class Nfsd {
     await this.#namespace.run(() => this.#run(EXPORTER, args));
   }
 
-  /** Forgets everything NFS clients hold whose name holds `identifier`: opens, locks, delegations. */
+  /** Drops the opens, locks and delegations of every client whose name contains `identifier`. */
   async expireClients(identifier: string): Promise<void> {
     const folder = `${this.#paths.control}/clients`;
     const matching = readdirSync(folder).filter((id) => {
@@ -102,7 +98,7 @@ export class Nfsd {
     });
     for (const id of matching)
       await writeFile(`${folder}/${id}/ctl`, 'expire\n').catch((error: unknown) => {
-        // It took its leave by itself meanwhile.
+        // The client may have disconnected in the meantime.
         if (existsSync(`${folder}/${id}`)) throw error;
       });
   }

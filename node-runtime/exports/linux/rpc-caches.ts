@@ -1,7 +1,8 @@
+// Formats and writes entries of the kernel's sunrpc caches, which tell the NFS server who may access what.
 import { writeFileSync } from 'node:fs';
 import { PlumpError } from '../../base/errors.ts';
 
-/** Flags of an export, of include/uapi/linux/nfsd/export.h. */
+/** Export flags, from include/uapi/linux/nfsd/export.h. */
 const EXPORT = {
   readOnly: 0x1,
   insecurePort: 0x2,
@@ -15,7 +16,6 @@ const EXPORT = {
 const FOR_EVER = 2_147_483_647;
 const NOBODY = 65_534;
 
-/** One exported folder. */
 export interface ExportedFolder {
   readonly path: string;
   /** 0 is the pseudo root. */
@@ -24,44 +24,44 @@ export interface ExportedFolder {
   readonly gid: number;
   readonly readOnly: boolean;
   /**
-   * A file handle is good only if the user may pass all folders above the file. Without it a forged handle reads others'
-   * files (evidence f4 §2).
+   * If true, a file handle is valid only if the user can traverse every directory above the file. Without this check, a
+   * forged handle can read other users' files.
    */
   readonly subtreeCheck: boolean;
 }
 
-/** One that is to be refused; without a path when it is no longer in the tree. */
+/** An export to refuse. It has no path if it is no longer in the tree. */
 export interface RefusedFolder {
   readonly path: string | undefined;
   readonly fsid: number;
 }
 
-/** A line for a channel of the kernel's caches. */
+/** A line for the `channel` file of one cache. */
 export interface CacheLine {
   readonly cache: 'auth.unix.ip' | 'nfsd.export' | 'nfsd.fh';
   readonly line: string;
-  /** The folder it names may have another name by now. */
+  /** ENOENT is tolerated, because the directory may have been renamed. */
   readonly mayMiss?: true;
 }
 
-/** Name of a member among NFS' "domains". */
+/** The member's name as an NFS authentication domain. */
 export function domainOf(address: string): string {
   return `m${address.replaceAll(':', '.')}`;
 }
 
-/** Which domain an address belongs to. */
+/** Maps an address to its domain. */
 export function addressLine(address: string): CacheLine {
   return { cache: 'auth.unix.ip', line: `nfsd ${address} ${FOR_EVER} ${domainOf(address)}` };
 }
 
-/** The root of NFS' own name space: only what is exported below it is seen. */
+/** Exports the NFSv4 pseudo root, in which a client sees only the exports below it. */
 export function pseudoRootLines(address: string, path: string): CacheLine[] {
   const flags =
     EXPORT.readOnly | EXPORT.insecurePort | EXPORT.allSquash | EXPORT.noSubtreeCheck | EXPORT.fsid | EXPORT.v4root;
   return lines(address, path, 0, `${FOR_EVER} ${flags} ${NOBODY} ${NOBODY} 0`);
 }
 
-/** The folder may be used by the member, with the rights the listener's user namespace leaves. */
+/** Exports a directory to a member, with the rights that the listener's user namespace allows. */
 export function allowLines(address: string, folder: ExportedFolder): CacheLine[] {
   const flags =
     EXPORT.insecurePort |
@@ -73,21 +73,21 @@ export function allowLines(address: string, folder: ExportedFolder): CacheLine[]
   return lines(address, folder.path, folder.fsid, `${FOR_EVER} ${flags} ${folder.uid} ${folder.gid} ${folder.fsid}`);
 }
 
-/** The folder is no longer the member's: what it has open goes stale. */
+/** Withdraws an export from a member, whose open files become stale. */
 export function refuseLines(address: string, { path, fsid }: RefusedFolder): CacheLine[] {
   const domain = domainOf(address);
   const exported = (at: string) =>
     ({ cache: 'nfsd.export', line: `${domain} ${quote(at)} ${FOR_EVER}`, mayMiss: true }) as const;
   return [
-    // This alone makes handles stale.
+    // This entry alone makes the handles stale.
     { cache: 'nfsd.fh', line: `${domain} 1 ${fsidText(fsid)} ${FOR_EVER}` },
     ...(path === undefined ? [] : [exported(path)]),
   ];
 }
 
 /**
- * Writes entries, in order, into the caches of the calling thread's network namespace.
- * @throws PlumpError PLUMP_SYSTEM naming the entry that the kernel refuses.
+ * Writes the entries, in order, to the caches of the calling thread's network namespace.
+ * @throws PlumpError PLUMP_SYSTEM, naming the entry that the kernel refuses
  */
 export function writeCaches(entries: readonly CacheLine[]): void {
   for (const { cache, line, mayMiss } of entries) {
@@ -100,9 +100,9 @@ export function writeCaches(entries: readonly CacheLine[]): void {
   }
 }
 
-/** Forgets what was said of exports, to whomever, in the calling thread's network namespace: nothing of theirs is in use any more. */
+/** Flushes all exports in the calling thread's network namespace, so that their file systems are no longer busy. */
 export function forgetExports(): void {
-  // Linux wants a time and takes the one that is.
+  // Linux requires a timestamp, but ignores it and uses the current time.
   for (const cache of ['nfsd.fh', 'nfsd.export']) writeFileSync(`/proc/net/rpc/${cache}/flush`, '1\n');
 }
 
@@ -114,14 +114,14 @@ function lines(address: string, path: string, fsid: number, terms: string): Cach
   ];
 }
 
-/** The four bytes as the kernel compares them: least significant first. */
+/** Encodes an fsid as the kernel compares it: four bytes, little-endian. */
 function fsidText(fsid: number): string {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32LE(fsid);
   return String.raw`\x${bytes.toString('hex')}`;
 }
 
-/** A word of a line: blanks and backslashes as octal numbers. */
+/** Escapes whitespace and backslashes in a field as octal. */
 function quote(word: string): string {
   return word.replace(/[\\\s]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
 }

@@ -1,3 +1,4 @@
+// Keeps a helper process running across crashes of the helper and of the agent.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync, closeSync, rmSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
@@ -11,27 +12,24 @@ import { replaceFile } from '../../linux/replace-file.ts';
 export interface SupervisedProcessSpec {
   readonly file: string;
   readonly args: readonly string[];
-  /** Where its pid and start time are kept, so that the next agent finds it; `.log` beside it is what it says. */
+  /** Holds the pid and start time for the next agent. The process's output goes to this path plus `.log`. */
   readonly pidFile: string;
-  /** Starts it: may enter a namespace around it. */
+  /** Wraps the spawn call, for example to enter a namespace. */
   readonly around?: <T>(action: () => T) => T;
-  /** Called whenever it was started again, since it forgot everything. */
+  /** Called after each restart, because the process has lost its state. */
   readonly restarted?: () => void;
 }
 
 const POLL_INTERVAL_MS = 1000;
 const SIGTERM_WAIT_MS = 3000;
 
-/**
- * Keeps one helper process running: starts it, or takes over the one a dead agent left, and starts it again when it is gone.
- * Disposing ends it.
- */
+/** Starts the process or adopts the one that a dead agent left, and restarts it when it exits. Disposing stops it. */
 export class SupervisedProcess implements AsyncDisposable {
   readonly #spec: SupervisedProcessSpec;
   readonly #clock: Clock;
   readonly #log: Log;
   #timer: Disposable | undefined;
-  /** It was started by this process, which learns of its end. One that was taken over is looked at. */
+  /** True while the process is our child, whose exit is an event. An adopted process has to be polled. */
   #isOurs = false;
   #closed = false;
 
@@ -59,13 +57,13 @@ export class SupervisedProcess implements AsyncDisposable {
       spawn(file, [...args], { detached: true, stdio: ['ignore', out, out], cwd: '/' }),
     );
     closeSync(out);
-    child.on('error', (error) => this.#log.error(`${file} does not start`, { error: error.message }));
+    child.on('error', (error) => this.#log.error(`cannot start ${file}`, { error: error.message }));
     child.unref();
     const pid = child.pid ?? 0;
     try {
       replaceFile(pidFile, `${pid} ${processState(pid)?.start ?? ''}`, 0o600);
     } catch (error) {
-      // The next agent would not find it, and start another.
+      // Without the pid file, the next agent would start a second instance.
       child.kill('SIGKILL');
       throw error;
     }
@@ -82,7 +80,7 @@ export class SupervisedProcess implements AsyncDisposable {
     try {
       this.#start();
     } catch (error) {
-      return this.#log.warn(`${this.#spec.file} cannot be started yet`, { error: messageOf(error) });
+      return this.#log.warn(`cannot restart ${this.#spec.file} yet`, { error: messageOf(error) });
     }
     this.#spec.restarted?.();
   }
@@ -92,7 +90,7 @@ export class SupervisedProcess implements AsyncDisposable {
     this.#timer?.[Symbol.dispose]();
     this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
       if (leftRunning(this.#spec.pidFile) === undefined) {
-        this.#log.warn(`${this.#spec.file} ended and is started again`, { said: lastWords(this.#spec.pidFile) });
+        this.#log.warn(`${this.#spec.file} exited; restarting it`, { said: lastWords(this.#spec.pidFile) });
         this.#startAgain();
       }
       this.#watch();
@@ -100,7 +98,7 @@ export class SupervisedProcess implements AsyncDisposable {
   }
 }
 
-/** The process of a pid file, if it is still the same one. */
+/** Returns the pid in the file if that process still runs. */
 function leftRunning(pidFile: string): number | undefined {
   const [pid, start] = readText(pidFile).split(' ');
   const now = processState(Number(pid))?.start;

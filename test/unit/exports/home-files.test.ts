@@ -1,3 +1,4 @@
+// When a home releases the disks that it exports.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -8,7 +9,7 @@ import { forgetExports } from '#runtime/exports/linux/rpc-caches.ts';
 const alice = { uid: 1000, gid: 1000, groups: [] };
 const bob = { uid: 1001, gid: 1001, groups: [] };
 
-/** Home's files with a kernel that only notes what happens to home's mounts. */
+/** A HomeFiles with a fake kernel that records the binds, unbinds and cache flushes. */
 function homeFiles(folder: string) {
   const done: string[] = [];
   const nothing = async () => {};
@@ -31,7 +32,7 @@ function homeFiles(folder: string) {
   return { files: new HomeFiles(deps as unknown as HomeFilesDeps), done };
 }
 
-test('a disk of home can be taken out when the last job elsewhere that could use it has ended, and not before', async (t) => {
+test('the home releases its disks when the last grant is revoked or fenced, and not before', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-files-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const { files, done } = homeFiles(folder);
@@ -40,8 +41,8 @@ test('a disk of home can be taken out when the last job elsewhere that could use
   await files.revoke('fd00::2', alice);
   t.deepEqual(done, ['bind', 'bind']);
   await files.revoke('fd00::3', bob);
-  t.deepEqual(done.splice(0), ['bind', 'bind', 'forget', 'unbind all'], "the kernel's own hold on it goes first");
+  t.deepEqual(done.splice(0), ['bind', 'bind', 'forget', 'unbind all'], 'the caches are flushed before the unbind');
   await files.grant('fd00::2', alice);
   await files.fence('fd00::2', alice);
-  t.deepEqual(done, ['bind', 'forget', 'unbind all'], 'a host that is cut off, for good perhaps, does not keep them');
+  t.deepEqual(done, ['bind', 'forget', 'unbind all'], 'a fenced host does not keep the disks busy');
 });

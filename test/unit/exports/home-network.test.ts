@@ -1,8 +1,9 @@
+// Releasing the ports that jobs have published.
 import test from 'ava';
 import type { PublishedPort } from '#runtime/model/guest-ops.ts';
 import { HomeNetwork, type HomeNetworkDeps } from '#runtime/exports/home-network.ts';
 
-/** A home whose way out goes on listening while its agents come and go. */
+/** A home whose NAT keeps its forwards across agent restarts. */
 function home() {
   const listening = new Set<number>();
   const done = () => Promise.resolve();
@@ -15,14 +16,14 @@ function home() {
   return { listening, agent: () => new HomeNetwork(deps as unknown as HomeNetworkDeps) };
 }
 
-test('a port that an agent before this one opened is free again when its job ends', async (t) => {
+test('a port that an earlier agent published is closed when its job ends', async (t) => {
   const { listening, agent } = home();
   await agent().publish('a', '10.0.0.1', [{ port: 8080 }]);
   await agent().release('a', '10.0.0.1', [{ port: 8080 }]);
   t.deepEqual([...listening], []);
 });
 
-test('the end of a job closes no port that another one has by now', async (t) => {
+test('releasing a job does not close a port that another job has published since', async (t) => {
   const { listening, agent } = home();
   const network = agent();
   await network.publish('b', '10.0.0.2', [{ port: 8080 }]);

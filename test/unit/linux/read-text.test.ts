@@ -1,10 +1,11 @@
+// Reading kernel files as byte strings.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { readText } from '#runtime/linux/read-text.ts';
 
-test('a file is read byte for byte, be it ASCII, UTF-8 or neither; one that is not there is empty', (t) => {
+test('readText returns the exact bytes in any encoding, and an empty string for a missing file', (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'file');

@@ -1,20 +1,21 @@
+// Timeouts and aborts of a shim call.
 import test from 'ava';
 import { runShim, type ShimCall } from '#runtime/linux/shim.ts';
 
-test('a shim that takes too long is over, whatever its children do with its output', async (t) => {
+test('a shim call ends at its timeout even if a child keeps the output open', async (t) => {
   const begun = performance.now();
   const end = await runShim({ program: '/bin/sh', args: ['-c', 'sleep 20 & exec sleep 20'], timeoutMs: 200 });
   t.is(end.status, undefined);
   t.true(performance.now() - begun < 15_000);
 });
 
-test('a shim that somebody else has killed is over before its children are, and its words are heard', async (t) => {
+test('a call whose shim is killed returns the output so far and does not wait for its children', async (t) => {
   const script = '(sleep 20; echo late) & echo words; kill -9 $$';
   const end = await runShim({ program: '/bin/sh', args: ['-c', script], timeoutMs: 60_000 });
   t.deepEqual(end, { status: undefined, out: 'words\n', err: '' });
 });
 
-test('a dump that is given up loses its channel and comes to its own end; what has no channel is killed', async (t) => {
+test('an abort closes the channel of a dump and lets it exit, but kills a call without a channel', async (t) => {
   const givenUp = (script: string, more: Partial<ShimCall> = {}) => {
     const stop = new AbortController();
     const call = { program: '/bin/sh', args: ['-c', script], timeoutMs: 60_000, ...more };

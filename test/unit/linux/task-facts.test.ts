@@ -1,3 +1,4 @@
+// Reading a task's status, descriptors and namespaces from /proc.
 import test from 'ava';
 import { parseStatus, readDescriptors, readHeldPaths, readNamespaces, readTask } from '#runtime/linux/task-facts.ts';
 
@@ -5,7 +6,7 @@ const STATUS = `Name:\tmy prog\nState:\tT (stopped)\nTgid:\t900\nTracerPid:\t0\n
 Groups:\t44 100 2000 \nNSpid:\t900\t17\nCapInh:\t0000000000000000\nCapPrm:\t0000000000000000\nCapEff:\t0000000000000000
 CapBnd:\t000001ffffffffff\nCapAmb:\t0000000000000000\nNoNewPrivs:\t1\n`;
 
-test("a task's rights are read as the kernel tells them, its pid as the job sees it", (t) => {
+test("parseStatus returns a task's credentials and its pid inside the job", (t) => {
   t.like(parseStatus(900, STATUS), {
     hostPid: 900,
     pid: 17,
@@ -18,14 +19,14 @@ test("a task's rights are read as the kernel tells them, its pid as the job sees
   t.is(parseStatus(900, STATUS).capabilities[3], '000001ffffffffff');
 });
 
-test('who has no further groups has none, whatever stands on the next line', (t) => {
+test('an empty Groups line gives no groups and does not consume the next line', (t) => {
   for (const none of ['Groups:\t \n', 'Groups:\t\n']) {
     const status = STATUS.replace('Groups:\t44 100 2000 \n', `${none}NStgid:\t900\t17\n`);
     t.deepEqual(parseStatus(900, status).groups, []);
   }
 });
 
-test('what this very process is and holds can be read; a process that is gone is undefined', (t) => {
+test('the facts of the current process can be read, and a missing process gives undefined', (t) => {
   t.is(readTask(process.pid)?.hostPid, process.pid);
   t.is(readTask(2 ** 22 + 1), undefined);
   t.true(readDescriptors(process.pid).some(({ fd }) => fd === 0));

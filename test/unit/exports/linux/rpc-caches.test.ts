@@ -1,9 +1,10 @@
+// The lines that are written to the NFS server's caches.
 import test from 'ava';
 import { addressLine, allowLines, domainOf, pseudoRootLines, refuseLines } from '#runtime/exports/linux/rpc-caches.ts';
 
 const folder = { path: '/run/x/3/my disk', fsid: 770, uid: 1000, gid: 100, readOnly: false, subtreeCheck: true };
 
-test('a member is allowed a folder as one user, root squashed to her, folders checked', (t) => {
+test("an export squashes root to the job's user and enables the subtree check", (t) => {
   const lines = allowLines('fd00::2', folder).map((one) => `${one.cache}: ${one.line}`);
   t.deepEqual(lines, [
     String.raw`nfsd.export: mfd00..2 /run/x/3/my\040disk 2147483647 8710 1000 100 770`,
@@ -11,13 +12,13 @@ test('a member is allowed a folder as one user, root squashed to her, folders ch
   ]);
 });
 
-test('read-only folders, and those whose file system cannot be checked, have their flags', (t) => {
+test('read-only exports and exports without a subtree check get their flags', (t) => {
   const flags = (change: object) => Number(allowLines('fd00::2', { ...folder, ...change })[0]?.line.split(' ')[3]);
   t.is(flags({ readOnly: true }), 8711);
   t.is(flags({ subtreeCheck: false }), 9734);
 });
 
-test('a refused folder leaves lines without rights for the same keys', (t) => {
+test('refusing an export writes negative entries for the same keys', (t) => {
   const [handle, exported] = refuseLines('fd00::2', folder).map((one) => one.line);
   t.is(exported, String.raw`mfd00..2 /run/x/3/my\040disk 2147483647`);
   t.is(handle, String.raw`mfd00..2 1 \x02030000 2147483647`);
@@ -25,7 +26,7 @@ test('a refused folder leaves lines without rights for the same keys', (t) => {
   t.deepEqual(
     gone.map((one) => one.line),
     [handle],
-    'what home no longer has cannot be named any more',
+    'a mount that is gone has no path to refuse',
   );
 });
 
