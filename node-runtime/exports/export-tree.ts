@@ -6,7 +6,7 @@ import { checksFolders, chooseMounts, type ChosenMounts, exportedAs } from '../j
 import { type HomeMount, MAX_MOUNTS } from '../model/job-spec.ts';
 import { type MountEntry, readMounts } from '../linux/mount-table.ts';
 import { bindMount, hasFileHandles, MOUNT, mount, unmount } from '../linux/mounts.ts';
-import type { ExportedFolder, RefusedFolder } from './linux/rpc-caches.ts';
+import type { ExportedDirectory, RefusedDirectory } from './linux/rpc-caches.ts';
 
 /** A user's part of the tree. Each mount keeps its index, because the handles of open files depend on it. */
 export interface UserTree {
@@ -22,22 +22,22 @@ const GONE = '';
 
 /** All bind mounts are siblings in one directory. */
 export class ExportTree {
-  readonly #folder: string;
+  readonly #directory: string;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** The NFS pseudo root. */
-  get folder(): string {
-    return this.#folder;
+  get directory(): string {
+    return this.#directory;
   }
 
   /** Creates the empty tree on an unbindable tmpfs, so that no job's copy of the home's mounts keeps it busy. */
   prepare(): void {
-    mkdirSync(this.#folder, { recursive: true });
-    mount({ source: 'tmpfs', target: this.#folder, type: 'tmpfs', data: 'mode=0555,size=64k' });
-    mount({ source: 'none', target: this.#folder, flags: MOUNT.unbindable });
+    mkdirSync(this.#directory, { recursive: true });
+    mount({ source: 'tmpfs', target: this.#directory, type: 'tmpfs', data: 'mode=0555,size=64k' });
+    mount({ source: 'none', target: this.#directory, flags: MOUNT.unbindable });
   }
 
   /** Returns the home's current mounts. */
@@ -50,36 +50,36 @@ export class ExportTree {
    * use them, unless another file system has been mounted at the same path.
    * @throws PlumpError PLUMP_REFUSED if the user has run out of indexes
    */
-  follow(user: UserTree, wanted: readonly HomeMount[]): ExportedFolder[] {
-    const seen = readMounts();
-    const sources = new Map(seen.map((one) => [one.path, one]));
+  follow(user: UserTree, wanted: readonly HomeMount[]): ExportedDirectory[] {
+    const mounts = readMounts();
+    const sources = new Map(mounts.map((entry) => [entry.path, entry]));
     const names = new Set(wanted.map(({ path }) => path));
-    const kept = user.paths.map((path) => (!names.has(path) || this.#isCurrent(user, path, sources) ? path : GONE));
-    const gone = user.paths.filter((path, index) => path !== GONE && kept[index] === GONE);
-    for (const path of gone) unmount(this.#place(user, path));
-    const paths = [...kept, ...[...names].filter((path) => !kept.includes(path))];
+    const retained = user.paths.map((path) => (!names.has(path) || this.#isCurrent(user, path, sources) ? path : GONE));
+    const gone = user.paths.filter((path, index) => path !== GONE && retained[index] === GONE);
+    for (const path of gone) unmount(this.#bindPath(user, path));
+    const paths = [...retained, ...[...names].filter((path) => !retained.includes(path))];
     if (paths.length > MAX_MOUNTS)
       throw new PlumpError('PLUMP_REFUSED', `home has had more than ${MAX_MOUNTS} file systems mounted by now`);
     user.paths = paths;
-    this.#bindAll(user, wanted, gone.length > 0 ? readMounts() : seen);
-    return wanted.map((one) => {
-      const target = this.#place(user, one.path);
-      const type = sources.get(one.path)?.type ?? '';
+    this.#bindAll(user, wanted, gone.length > 0 ? readMounts() : mounts);
+    return wanted.map((entry) => {
+      const target = this.#bindPath(user, entry.path);
+      const type = sources.get(entry.path)?.type ?? '';
       const { slot, uid, gid } = user;
-      const fsid = slot * MAX_MOUNTS + user.paths.indexOf(one.path);
-      return { path: target, fsid, uid, gid, readOnly: one.readOnly, subtreeCheck: checksFolders({ type }) };
+      const fsid = slot * MAX_MOUNTS + user.paths.indexOf(entry.path);
+      return { path: target, fsid, uid, gid, readOnly: entry.readOnly, subtreeCheck: checksFolders({ type }) };
     });
   }
 
   #bindAll(user: UserTree, wanted: readonly HomeMount[], mounts: readonly MountEntry[]): void {
-    const bound = new Set(mounts.map((one) => one.path));
-    const missing = wanted.map(({ path }) => path).filter((path) => !bound.has(this.#place(user, path)));
-    for (const path of missing) this.#bind(textOf(path), this.#place(user, path));
-    const now = missing.length === 0 ? new Map() : new Map(readMounts().map((one) => [one.path, one]));
+    const bound = new Set(mounts.map((entry) => entry.path));
+    const missing = wanted.map(({ path }) => path).filter((path) => !bound.has(this.#bindPath(user, path)));
+    for (const path of missing) this.#bind(textOf(path), this.#bindPath(user, path));
+    const now = missing.length === 0 ? new Map() : new Map(readMounts().map((entry) => [entry.path, entry]));
     for (const path of missing) {
       if (this.#isCurrent(user, path, now)) continue;
       // A user who can write to a parent directory may have replaced the path with a symbolic link in the meantime.
-      unmount(this.#place(user, path));
+      unmount(this.#bindPath(user, path));
       throw new PlumpError('PLUMP_REFUSED', `what is mounted at ${textOf(path)} has just changed`);
     }
   }
@@ -92,23 +92,23 @@ export class ExportTree {
   }
 
   /** Returns every export that the user has had. Those of mounts that are gone have no path. */
-  all(user: UserTree): RefusedFolder[] {
+  all(user: UserTree): RefusedDirectory[] {
     return user.paths.map((path, index) => ({
-      path: path === GONE ? undefined : this.#place(user, path),
+      path: path === GONE ? undefined : this.#bindPath(user, path),
       fsid: user.slot * MAX_MOUNTS + index,
     }));
   }
 
   /** Removes the binds of one user or of all users, so that disks can be unplugged. `follow` binds them again. */
   unbind(user?: UserTree): void {
-    const folder = this.#folder + (user === undefined ? '/' : rootOf(user));
+    const directory = this.#directory + (user === undefined ? '/' : rootOf(user));
     this.#unmount((path) =>
-      user === undefined ? path.startsWith(folder) : path === folder || path.startsWith(`${folder}-`),
+      user === undefined ? path.startsWith(directory) : path === directory || path.startsWith(`${directory}-`),
     );
   }
 
   remove(): void {
-    this.#unmount((path) => path === this.#folder || path.startsWith(`${this.#folder}/`));
+    this.#unmount((path) => path === this.#directory || path.startsWith(`${this.#directory}/`));
   }
 
   #unmount(isOurs: (path: string) => boolean): void {
@@ -117,12 +117,12 @@ export class ExportTree {
 
   /** False if the bind refers to another file system than the one that is now mounted at the path. */
   #isCurrent(user: UserTree, path: string, mounts: ReadonlyMap<string, MountEntry>): boolean {
-    const [bound, source] = [mounts.get(this.#place(user, path)), mounts.get(path)];
+    const [bound, source] = [mounts.get(this.#bindPath(user, path)), mounts.get(path)];
     return bound === undefined || (bound.device === source?.device && bound.root === source.root);
   }
 
-  #place(user: UserTree, path: string): string {
-    return this.#folder + exportedAs(rootOf(user), path);
+  #bindPath(user: UserTree, path: string): string {
+    return this.#directory + exportedAs(rootOf(user), path);
   }
 }
 

@@ -15,7 +15,7 @@ import {
   addressLine,
   allowLines,
   type CacheLine,
-  forgetExports,
+  flushExports,
   pseudoRootLines,
   refuseLines,
   writeCaches,
@@ -70,9 +70,9 @@ export class HomeFiles {
 
   constructor(deps: HomeFilesDeps) {
     this.#deps = deps;
-    const kept = deps.nfsd.running ? readState(deps.stateFile, decodeFiles) : undefined;
-    this.#users = kept?.users.map((one) => ({ ...one })) ?? [];
-    this.#grants = kept?.grants.map((one) => ({ ...one })) ?? [];
+    const saved = deps.nfsd.running ? readState(deps.stateFile, decodeFiles) : undefined;
+    this.#users = saved?.users.map((item) => ({ ...item })) ?? [];
+    this.#grants = saved?.grants.map((item) => ({ ...item })) ?? [];
     if (deps.nfsd.running) deps.helpers();
   }
 
@@ -80,7 +80,7 @@ export class HomeFiles {
   grant(member: string, user: JobUser): Promise<GrantedAccess> {
     return this.#queue.run(async () => {
       if (user.uid === 0) throw new PlumpError('PLUMP_REFUSED', "root's programs stay at home");
-      if (!this.#deps.nfsd.running) await this.#begin();
+      if (!this.#deps.nfsd.running) await this.#prepareServer();
       const { followed, unfollowed } = this.#deps.tree.homeMounts();
       const wanted = await this.#deps.passable(user, followed);
       const entry = this.#userOf(user) ?? (await this.#addUser(user));
@@ -90,11 +90,11 @@ export class HomeFiles {
       if (grant.state === 'fenced' || grant.state === 'closed') grant.identifier = newIdentifier();
       this.#write([
         addressLine(member),
-        ...pseudoRootLines(member, this.#deps.tree.folder),
-        ...this.#deps.tree.follow(entry, wanted).flatMap((folder) => allowLines(member, folder)),
+        ...pseudoRootLines(member, this.#deps.tree.directory),
+        ...this.#deps.tree.follow(entry, wanted).flatMap((directory) => allowLines(member, directory)),
       ]);
       grant.state = 'open';
-      this.#keep();
+      this.#save();
       await this.#deps.gate.openNfs(member, entry.port);
       return {
         port: entry.port,
@@ -130,8 +130,8 @@ export class HomeFiles {
       if (grant.state !== 'closed') await this.#deps.gate.closeNfs(member, entry.port);
       // The record can go, because the next grant gets a new identifier.
       this.#grants.splice(this.#grants.indexOf(grant), 1);
-      const isHers = this.#grants.some(({ slot }) => slot === entry.slot);
-      if (!isHers && entry.paths.length > MAX_MOUNTS / 2) {
+      const hasOtherGrants = this.#grants.some(({ slot }) => slot === entry.slot);
+      if (!hasOtherGrants && entry.paths.length > MAX_MOUNTS / 2) {
         // No host has a file of this user open, so the user's mount indexes can be reused.
         this.#deps.tree.unbind(entry);
         entry.paths = [];
@@ -143,14 +143,14 @@ export class HomeFiles {
    * Flushes the kernel's export caches, which keep every exported disk busy, and removes the binds. This is safe only
    * when no grant is in use, because a flush makes open files permanently stale. The next grant rebuilds the tree.
    */
-  #letGo(): void {
-    this.#deps.namespace.run(forgetExports);
+  #releaseDisks(): void {
+    this.#deps.namespace.run(flushExports);
     this.#deps.tree.unbind();
     for (const user of this.#users) user.paths = [];
   }
 
   async #fence(member: string, entry: User, grant: Grant): Promise<void> {
-    this.#write(this.#deps.tree.all(entry).flatMap((folder) => refuseLines(member, folder)));
+    this.#write(this.#deps.tree.all(entry).flatMap((directory) => refuseLines(member, directory)));
     await this.#deps.nfsd.expireClients(grant.identifier);
     grant.state = 'fenced';
     await this.#deps.gate.openNfs(member, entry.port);
@@ -163,12 +163,12 @@ export class HomeFiles {
       if (!entry || !grant) return;
       await change(entry, grant);
       // A fenced grant needs no cache entries, because a request that misses the caches is refused.
-      if (this.#grants.every(({ state }) => state === 'fenced')) this.#letGo();
-      this.#keep();
+      if (this.#grants.every(({ state }) => state === 'fenced')) this.#releaseDisks();
+      this.#save();
     });
   }
 
-  async #begin(): Promise<void> {
+  async #prepareServer(): Promise<void> {
     const { nfsd, tree, helpers } = this.#deps;
     tree.remove();
     tree.prepare();
@@ -179,7 +179,7 @@ export class HomeFiles {
   }
 
   async #addUser({ uid, gid, groups }: JobUser): Promise<User> {
-    let slot = Math.max(0, ...this.#users.map((one) => one.slot)) + 1;
+    let slot = Math.max(0, ...this.#users.map((item) => item.slot)) + 1;
     let port = NFS_PORTS.first + slot - 1;
     for (; ; slot++, port++) {
       if (port > NFS_PORTS.last) throw new PlumpError('PLUMP_REFUSED', 'no NFS port is left for another user');
@@ -205,19 +205,19 @@ export class HomeFiles {
   /** A listener's groups are fixed, so the same uid with other groups counts as another user. */
   #userOf({ uid, gid, groups }: JobUser): User | undefined {
     const sorted = (ids: readonly number[]) => String(ids.toSorted((a, b) => a - b));
-    const same = (one: User) => sorted(one.groups) === sorted(groups);
-    return this.#users.find((one) => one.uid === uid && one.gid === gid && same(one));
+    const same = (item: User) => sorted(item.groups) === sorted(groups);
+    return this.#users.find((item) => item.uid === uid && item.gid === gid && same(item));
   }
 
   #grantOf(member: string, { slot }: User): Grant | undefined {
-    return this.#grants.find((one) => one.member === member && one.slot === slot);
+    return this.#grants.find((item) => item.member === member && item.slot === slot);
   }
 
   #write(entries: readonly CacheLine[]): void {
     this.#deps.namespace.run(() => writeCaches(entries));
   }
 
-  #keep(): void {
+  #save(): void {
     saveState(this.#deps.stateFile, { users: this.#users, grants: this.#grants } satisfies Files);
   }
 }

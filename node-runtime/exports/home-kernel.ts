@@ -83,10 +83,14 @@ class Helpers implements AsyncDisposable {
     this.start(name, command, { around: (action) => this.#options.network.namespace.run(action) });
   }
 
-  start(name: string, [file, args]: readonly [string, readonly string[]], more: Partial<SupervisedProcessSpec>): void {
+  start(
+    name: string,
+    [file, args]: readonly [string, readonly string[]],
+    overrides: Partial<SupervisedProcessSpec>,
+  ): void {
     if (this.#running.has(name)) return;
     const { run, clock, log } = this.#options;
-    const spec = { file, args, pidFile: path.join(run, `${name}.pid`), ...more };
+    const spec = { file, args, pidFile: path.join(run, `${name}.pid`), ...overrides };
     this.#running.set(name, new SupervisedProcess(spec, clock, log));
   }
 

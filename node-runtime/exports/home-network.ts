@@ -46,7 +46,7 @@ export class HomeNetwork {
       this.#startExit();
       this.#published.set(id, ports);
       try {
-        for (const one of ports) await this.#deps.gate.publish(one.port, address);
+        for (const published of ports) await this.#deps.gate.publish(published.port, address);
         await this.#listen(ports);
       } catch (error) {
         await this.#unpublish(id);
@@ -55,15 +55,15 @@ export class HomeNetwork {
     });
   }
 
-  #notOthers(id: string, ports: readonly PublishedPort[]): PublishedPort[] {
+  #withoutForeignPorts(id: string, ports: readonly PublishedPort[]): PublishedPort[] {
     const others = [...this.#published].flatMap(([owner, theirs]) => (owner === id ? [] : theirs));
-    return ports.filter(({ port }) => !others.some((one) => one.port === port));
+    return ports.filter(({ port }) => !others.some((published) => published.port === port));
   }
 
   /** A port that one job has published is not available to any other, even of the same user. */
   #checkFree(id: string, ports: readonly PublishedPort[]): void {
-    const free = this.#notOthers(id, ports);
-    const taken = ports.find((one) => !free.includes(one));
+    const free = this.#withoutForeignPorts(id, ports);
+    const taken = ports.find((published) => !free.includes(published));
     if (taken) throw new PlumpError('PLUMP_REFUSED', `port ${taken.port} of home is taken by another job`);
   }
 
@@ -72,7 +72,7 @@ export class HomeNetwork {
       // The NAT outlives the agent, so it may still have forwards that an earlier agent added.
       if (ports.length > 0 && !this.#published.has(id)) {
         this.#startExit();
-        this.#published.set(id, this.#notOthers(id, ports));
+        this.#published.set(id, this.#withoutForeignPorts(id, ports));
       }
       await this.#unpublish(id);
       await this.#deps.gate.placeJob(address, []);
@@ -82,21 +82,21 @@ export class HomeNetwork {
 
   #startExit(): void {
     this.#deps.startExit(() => {
-      const again = [...this.#published.values()].flat();
-      this.#listen(again).catch((error: unknown) =>
+      const allPorts = [...this.#published.values()].flat();
+      this.#listen(allPorts).catch((error: unknown) =>
         this.#deps.log.error('cannot reopen the published ports of jobs', { error: messageOf(error) }),
       );
     });
   }
 
   async #listen(ports: readonly PublishedPort[]): Promise<void> {
-    for (const one of ports) await this.#deps.forwards.add(one);
+    for (const published of ports) await this.#deps.forwards.add(published);
   }
 
   async #unpublish(id: string): Promise<void> {
-    for (const one of this.#published.get(id) ?? []) {
-      await this.#deps.forwards.remove(one);
-      await this.#deps.gate.unpublish(one.port);
+    for (const published of this.#published.get(id) ?? []) {
+      await this.#deps.forwards.remove(published);
+      await this.#deps.gate.unpublish(published.port);
     }
     this.#published.delete(id);
   }

@@ -1,7 +1,7 @@
 import { type HeldTrait, reasonsToStay, type TaskTraits } from './core/eligibility.ts';
 import type { JobUser } from '../model/job-spec.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
-import { readDescriptors, readNamespaces, readTask, readWorkingFolder } from '../linux/task-facts.ts';
+import { readDescriptors, readNamespaces, readTask, readWorkingDirectory } from '../linux/task-facts.ts';
 import type { TaskStatus } from '../model/task.ts';
 import { outsidePeers } from './linux/unix-peers.ts';
 import type { Guest } from './guest.ts';
@@ -90,7 +90,7 @@ function traitsOf(task: TaskStatus, held: readonly HeldTrait[], refused: readonl
     name,
     ...(tracer === undefined ? {} : { tracer }),
     userNamespace: readNamespaces(hostPid).user,
-    cwd: readWorkingFolder(hostPid),
+    cwd: readWorkingDirectory(hostPid),
     held,
     refused,
   };

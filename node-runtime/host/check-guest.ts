@@ -10,7 +10,7 @@ import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../criu/wire
 import { isRealTime, readLimits } from '../job/linux/process-limits.ts';
 import { readMounts } from '../linux/mount-table.ts';
 import { readText } from '../linux/read-text.ts';
-import { namespaceInode, readHeldPaths, readNamespaces, readRootFolder, readTask } from '../linux/task-facts.ts';
+import { namespaceInode, readHeldPaths, readNamespaces, readRootDirectory, readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
 import { tasksOf } from './quiesce-guest.ts';
 import { isKernels, openedByRoot } from './refused-files.ts';
@@ -22,7 +22,7 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
   const tasks = tasksOf(guest).map((task) => ({
     ...task,
     files: readHeldPaths(task.hostPid),
-    root: readRootFolder(task.hostPid),
+    root: readRootDirectory(task.hostPid),
     namespaces: readNamespaces(task.hostPid),
     spared: Number(readText(`/proc/${task.hostPid}/oom_score_adj`)) < 0,
     realTime: isRealTime(task.hostPid) || mayBeRealTime(readLimits(task.hostPid)),

@@ -1,5 +1,5 @@
 import type { JobUser } from '../model/job-spec.ts';
-import { askForFiles, type FileAnswer, SIZE, type WantedFile } from '../linux/access-check.ts';
+import { checkFileAccess, type FileAnswer, SIZE, type WantedFile } from '../linux/access-check.ts';
 import { GHOST_LIMIT_MB } from '../criu/criu-args.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
 
@@ -26,7 +26,7 @@ export async function openedByRoot(pids: readonly number[], user: JobUser, shim?
   const held = (await Promise.all(pids.map(readOpenResources))).flat();
   const files = held.flatMap(({ target, modes }) => (isKernels(target) ? [{ path: target, modes }] : []));
   const place = { user, root: `/proc/${pids[0]}/root`, ...(shim === undefined ? {} : { shim }) };
-  const { answers, whole } = await askForFiles(place, files);
+  const { answers, whole } = await checkFileAccess(place, files);
   if (!whole) return ['nobody knows whether its user could open the files of the kernel that it has open'];
   // What is not there is of a process that has ended: nobody was denied it.
   const denied = files.filter((_, index) => ![undefined, 'ENOENT'].includes(answers[index]?.error));
@@ -50,7 +50,7 @@ export async function refusals(
     asked.flatMap(({ pid, things }) => things.map((thing) => wanted(pid, thing))),
     keyOf,
   );
-  const { answers } = await askForFiles(
+  const { answers } = await checkFileAccess(
     place,
     [...files.values()].map(([one]) => one as WantedFile),
   );

@@ -26,7 +26,7 @@ export interface FileAnswers {
 }
 
 /** The credentials and the root directory to check with. */
-export interface AccessPlace {
+export interface AccessContext {
   readonly user: JobUser;
   /** `/proc/PID/root` of one of the job's tasks. */
   readonly root: string;
@@ -36,14 +36,14 @@ export interface AccessPlace {
 /** The mode that requests a file's size. The path is then resolved on this machine, not inside the job. */
 export const SIZE = 's';
 /** A file server that takes longer than this does not count as a reason against migration. */
-const CHECK_MS = 5000;
+const CHECK_TIMEOUT_MS = 5000;
 
 /**
  * Checks as the job's user which files can be opened, so that the file server answers as it will during a restore. The
  * check runs in a child process, because that server may hang.
  */
-export async function askForFiles(
-  { user, root, shim }: AccessPlace,
+export async function checkFileAccess(
+  { user, root, shim }: AccessContext,
   files: readonly WantedFile[],
 ): Promise<FileAnswers> {
   if (files.length === 0) return { answers: [], whole: true };
@@ -56,15 +56,15 @@ export async function askForFiles(
       ...user.groups.map((group) => ['group', String(group)] as const),
       ...files.map(({ path, modes }) => ['arg', `${modes || '-'}:${path}`] as const),
     ],
-    timeoutMs: CHECK_MS,
+    timeoutMs: CHECK_TIMEOUT_MS,
     ...(shim === undefined ? {} : { program: shim }),
   });
-  const answers = new Map(out.split('\n').map(answerOf));
+  const answers = new Map(out.split('\n').map(parseAnswer));
   return { answers: files.map((_, index) => answers.get(index) ?? {}), whole: status === 0 };
 }
 
 /** Parses `INDEX ERRNO` or `INDEX size BYTES LINKS`. */
-function answerOf(line: string): [number, FileAnswer] {
+function parseAnswer(line: string): [number, FileAnswer] {
   const [, number, bytes, names] = /^(\d+) size (\d+) (\d+)$/.exec(line) ?? [];
   if (number !== undefined) return [Number(number), { bytes: Number(bytes), names: Number(names) }];
   const [, refused, errno] = /^(\d+) (\d+)$/.exec(line) ?? [];

@@ -13,25 +13,27 @@ const TUNNELS = ['vxlan', 'geneve', 'macsec'];
  * @param sysfs replaced in tests
  */
 export function isEthernetLike(name: string, sysfs: string = '/sys/class/net'): boolean {
-  const folder = path.join(sysfs, name);
-  if (existsSync(path.join(folder, 'device'))) return true;
-  if (read(folder, 'type') !== ETHERNET) return false;
-  if (TUNNELS.some((type) => read(folder, 'uevent').includes(`DEVTYPE=${type}`))) return false;
+  const directory = path.join(sysfs, name);
+  if (existsSync(path.join(directory, 'device'))) return true;
+  if (read(directory, 'type') !== ETHERNET) return false;
+  if (TUNNELS.some((type) => read(directory, 'uevent').includes(`DEVTYPE=${type}`))) return false;
   // sysfs has a `lower_NAME` link for each underlying interface. The kernel allows 8 levels and no cycles.
-  return lowers(folder).some((lower) => isEthernetLike(lower, sysfs));
+  return lowers(directory).some((lower) => isEthernetLike(lower, sysfs));
 }
 
-function lowers(folder: string): string[] {
+function lowers(directory: string): string[] {
   try {
-    return readdirSync(folder).flatMap((entry) => (entry.startsWith('lower_') ? [entry.slice('lower_'.length)] : []));
+    return readdirSync(directory).flatMap((entry) =>
+      entry.startsWith('lower_') ? [entry.slice('lower_'.length)] : [],
+    );
   } catch {
     return [];
   }
 }
 
-function read(folder: string, file: string): string {
+function read(directory: string, file: string): string {
   try {
-    return readFileSync(path.join(folder, file), 'latin1').trim();
+    return readFileSync(path.join(directory, file), 'latin1').trim();
   } catch {
     return '';
   }

@@ -13,14 +13,14 @@ const OPTIONS = 'mode=0755,size=16m';
  * Mounts the tmpfs, or reuses the one that a killed agent left.
  * @throws PlumpError PLUMP_REFUSED if the directory has other content
  */
-export function openHpcMount(folder: string): void {
-  if (isMounted(folder)) return;
-  if (existsSync(folder) && readdirSync(folder).length > 0)
-    throw new PlumpError('PLUMP_REFUSED', `${folder} is not empty: it belongs to something else`);
-  mkdirSync(folder, { recursive: true });
+export function openHpcMount(directory: string): void {
+  if (isMounted(directory)) return;
+  if (existsSync(directory) && readdirSync(directory).length > 0)
+    throw new PlumpError('PLUMP_REFUSED', `${directory} is not empty: it belongs to something else`);
+  mkdirSync(directory, { recursive: true });
   mount({
     source: SOURCE,
-    target: folder,
+    target: directory,
     type: 'tmpfs',
     flags: MOUNT.noSuid | MOUNT.noDevices | MOUNT.noExec,
     data: OPTIONS,
@@ -28,12 +28,12 @@ export function openHpcMount(folder: string): void {
 }
 
 /** Unmounts and removes the directory if the mount is ours. A process that is still inside sees an empty directory. */
-export function closeHpcMount(folder: string): void {
-  if (!isMounted(folder)) return;
-  unmount(folder);
-  rmdirSync(folder);
+export function closeHpcMount(directory: string): void {
+  if (!isMounted(directory)) return;
+  unmount(directory);
+  rmdirSync(directory);
 }
 
-function isMounted(folder: string): boolean {
-  return readMounts().some(({ path, source }) => path === folder && source === SOURCE);
+function isMounted(directory: string): boolean {
+  return readMounts().some(({ path, source }) => path === directory && source === SOURCE);
 }

@@ -39,9 +39,9 @@ export function readKeyFileIfThere(file: string): Uint8Array | undefined {
 /** Writes a key file atomically, with mode 0600. */
 export function writeKeyFile(file: string, secret: Uint8Array): void {
   mkdirSync(path.dirname(file), { recursive: true });
-  const beside = `${file}.new`;
-  rmSync(beside, { force: true });
-  writeFileSync(beside, `${encodeJoinCode(secret)}\n`, { mode: 0o600, flag: 'wx' });
-  chmodSync(beside, 0o600);
-  renameSync(beside, file);
+  const temporary = `${file}.new`;
+  rmSync(temporary, { force: true });
+  writeFileSync(temporary, `${encodeJoinCode(secret)}\n`, { mode: 0o600, flag: 'wx' });
+  chmodSync(temporary, 0o600);
+  renameSync(temporary, file);
 }

@@ -55,10 +55,10 @@ function driverOf(name: string): string {
   }
 }
 
-const GATHER_MS = 50;
+const DEBOUNCE_MS = 50;
 const START_RETRY_MS = 2000;
 /** These polls catch changes that happen before `ip monitor` listens, or while it restarts. */
-const LOOK_AT_FIRST_MS = [100, 300, 1000, 2000];
+const INITIAL_POLLS_MS = [100, 300, 1000, 2000];
 const POLL_INTERVAL_MS = 10_000;
 
 /**
@@ -67,7 +67,7 @@ const POLL_INTERVAL_MS = 10_000;
  */
 export function watchLinks(clock: Clock, changed: () => void): Disposable {
   const timers = new Set<Disposable>();
-  let gathering = false;
+  let pending = false;
   let child: ChildProcess | undefined;
   const after = (ms: number, action: () => void) => {
     const timer = clock.after(ms, () => {
@@ -76,27 +76,27 @@ export function watchLinks(clock: Clock, changed: () => void): Disposable {
     });
     timers.add(timer);
   };
-  const gather = () => {
-    if (gathering) return;
-    gathering = true;
-    after(GATHER_MS, () => {
-      gathering = false;
+  const debounce = () => {
+    if (pending) return;
+    pending = true;
+    after(DEBOUNCE_MS, () => {
+      pending = false;
       changed();
     });
   };
-  const begin = () => {
+  const startMonitor = () => {
     child = spawn('ip', ['-o', 'monitor', 'link'], { stdio: ['ignore', 'pipe', 'ignore'] });
-    child.stdout?.on('data', gather);
+    child.stdout?.on('data', debounce);
     child.on('error', () => {});
-    child.on('close', () => child && after(START_RETRY_MS, begin));
-    for (const ms of LOOK_AT_FIRST_MS) after(ms, changed);
+    child.on('close', () => child && after(START_RETRY_MS, startMonitor));
+    for (const ms of INITIAL_POLLS_MS) after(ms, changed);
   };
-  const lookNowAndThen = () => {
+  const poll = () => {
     changed();
-    after(POLL_INTERVAL_MS, lookNowAndThen);
+    after(POLL_INTERVAL_MS, poll);
   };
-  begin();
-  after(POLL_INTERVAL_MS, lookNowAndThen);
+  startMonitor();
+  after(POLL_INTERVAL_MS, poll);
   return {
     [Symbol.dispose]: () => {
       const last = child;

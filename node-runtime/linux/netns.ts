@@ -9,7 +9,7 @@ const MS_BIND = 4096n;
 const MNT_DETACH = 2;
 const NSFS_MAGIC = 0x6e73_6673;
 /** The network namespace of the calling thread, which is always the main thread. */
-const OWN = '/proc/thread-self/ns/net';
+const CURRENT_NAMESPACE = '/proc/thread-self/ns/net';
 
 const { functions: libc } = dlopen(null, {
   setns: { arguments: ['i32', 'i32'], return: 'i32' },
@@ -38,16 +38,16 @@ export interface NetworkNamespace {
  */
 export function openNamespace(file: string): NetworkNamespace & Disposable {
   const fresh = !isNamespace(file);
-  if (fresh) make(file);
-  const home = openSync(OWN, 'r');
+  if (fresh) create(file);
+  const original = openSync(CURRENT_NAMESPACE, 'r');
   const inside = openSync(file, 'r');
   return {
     fresh,
     path: file,
-    run: (action) => enter(inside, home, action),
+    run: (action) => enter(inside, original, action),
     [Symbol.dispose]() {
       closeSync(inside);
-      closeSync(home);
+      closeSync(original);
     },
   };
 }
@@ -64,32 +64,32 @@ export function removeNamespace(file: string): void {
   }
 }
 
-function make(file: string): void {
+function create(file: string): void {
   mkdirSync(path.dirname(file), { recursive: true });
   writeFileSync(file, '');
-  const home = openSync(OWN, 'r');
+  const original = openSync(CURRENT_NAMESPACE, 'r');
   try {
     if (libc.unshare(CLONE_NEWNET) !== 0) throw failure('make', file);
-    const mounted = libc.mount(OWN, file, 'none', MS_BIND, null) === 0;
-    goHome(home);
+    const mounted = libc.mount(CURRENT_NAMESPACE, file, 'none', MS_BIND, null) === 0;
+    returnTo(original);
     if (!mounted) throw failure('name', file);
   } finally {
-    closeSync(home);
+    closeSync(original);
   }
 }
 
-function enter<T>(inside: number, home: number, action: () => T): T {
+function enter<T>(inside: number, original: number, action: () => T): T {
   if (libc.setns(inside, CLONE_NEWNET) !== 0) throw failure('enter', 'plumpos');
   try {
     return action();
   } finally {
-    goHome(home);
+    returnTo(original);
   }
 }
 
 /** Aborts on failure, because the agent would otherwise serve its API and request leases in the wrong namespace. */
-function goHome(home: number): void {
-  if (libc.setns(home, CLONE_NEWNET) !== 0) process.abort();
+function returnTo(original: number): void {
+  if (libc.setns(original, CLONE_NEWNET) !== 0) process.abort();
 }
 
 function isNamespace(file: string): boolean {

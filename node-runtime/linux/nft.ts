@@ -12,12 +12,12 @@ export type Nft = (commands: string) => Promise<string>;
 
 const CLOSE_RANGE_CLOEXEC = 4;
 /** The first start of nft is slow on a busy machine: it took 20 s on a slow virtual PC. */
-const NFT_MS = 90_000;
+const NFT_TIMEOUT_MS = 90_000;
 
 /** Uses the program, which starts slowly but holds no memory afterwards. `inside` must run it in the namespace. */
 export function nftProgram(inside: RunCommand): Nft {
   // With `-f -`, nft opens /dev/stdin, and that link exists only if something created it at boot.
-  return (commands) => inside('nft', ['-f', '/proc/self/fd/0'], { input: commands, timeoutMs: NFT_MS });
+  return (commands) => inside('nft', ['-f', '/proc/self/fd/0'], { input: commands, timeoutMs: NFT_TIMEOUT_MS });
 }
 
 /**
@@ -38,7 +38,7 @@ const { functions: libc } = dlopen(null, {
 });
 
 /** The library opens descriptors without close-on-exec. No child needs to inherit any beyond the standard three. */
-function keepFromChildren(): void {
+function setCloseOnExec(): void {
   if (libc.close_range(3, 0xffff_ffff, CLOSE_RANGE_CLOEXEC) !== 0)
     throw new PlumpError('PLUMP_SYSTEM', 'close_range failed: descriptors of the agent could be inherited');
 }
@@ -54,15 +54,15 @@ function openLibrary(): (commands: string) => string {
   });
   // The context's netlink socket stays in the current namespace. Children, including jobs, must not inherit it.
   const context = nft.nft_ctx_new(0);
-  keepFromChildren();
+  setCloseOnExec();
   nft.nft_ctx_buffer_output(context);
   nft.nft_ctx_buffer_error(context);
   return (commands) => {
     const failed = nft.nft_run_cmd_from_buffer(context, commands) !== 0;
-    keepFromChildren();
+    setCloseOnExec();
     const printed = toString(nft.nft_ctx_get_output_buffer(context)) ?? '';
-    const words = toString(nft.nft_ctx_get_error_buffer(context)) ?? '';
-    if (failed) throw new PlumpError('PLUMP_TOOL', `nft: ${words.trim() || 'failed'}`);
+    const stderr = toString(nft.nft_ctx_get_error_buffer(context)) ?? '';
+    if (failed) throw new PlumpError('PLUMP_TOOL', `nft: ${stderr.trim() || 'failed'}`);
     return printed;
   };
 }

@@ -15,41 +15,41 @@ export function readNodeConfig(file: string): NodeConfig {
 /** Ignores unknown keys. Throws an Error that names the invalid field. */
 function decodeNodeConfig(value: unknown): NodeConfig {
   if (typeof value !== 'object' || value === null) throw new Error('it is not an object');
-  const all = value as Record<string, unknown>;
-  if (all['format'] !== 1) throw new Error(`its format is ${JSON.stringify(all['format'])}, not 1`);
-  const join = optional(all, 'join');
-  const hostname = optional(all, 'hostname');
-  const unknownRole = optional(all, 'unknownRole');
-  const role = ROLES.find((one) => one === all['role']);
-  if (role === undefined) throw new Error(`role is ${JSON.stringify(all['role'])}`);
-  const addresses = all['addresses'];
-  if (!Array.isArray(addresses) || !addresses.every((one) => typeof one === 'string'))
+  const fields = value as Record<string, unknown>;
+  if (fields['format'] !== 1) throw new Error(`its format is ${JSON.stringify(fields['format'])}, not 1`);
+  const join = optional(fields, 'join');
+  const hostname = optional(fields, 'hostname');
+  const unknownRole = optional(fields, 'unknownRole');
+  const role = ROLES.find((item) => item === fields['role']);
+  if (role === undefined) throw new Error(`role is ${JSON.stringify(fields['role'])}`);
+  const addresses = fields['addresses'];
+  if (!Array.isArray(addresses) || !addresses.every((item) => typeof item === 'string'))
     throw new Error('addresses is not a list of strings');
   return {
     format: 1,
-    image: text(all, 'image'),
-    version: text(all, 'version'),
+    image: text(fields, 'image'),
+    version: text(fields, 'version'),
     addresses,
-    noDhcp: flag(all, 'noDhcp'),
+    noDhcp: flag(fields, 'noDhcp'),
     role,
-    debug: flag(all, 'debug'),
+    debug: flag(fields, 'debug'),
     ...(join === undefined ? {} : { join }),
     ...(hostname === undefined ? {} : { hostname }),
     ...(unknownRole === undefined ? {} : { unknownRole }),
   };
 }
 
-function text(all: Record<string, unknown>, key: string): string {
-  const value = all[key];
+function text(fields: Record<string, unknown>, key: string): string {
+  const value = fields[key];
   if (typeof value !== 'string') throw new Error(`${key} is not a string`);
   return value;
 }
 
-function optional(all: Record<string, unknown>, key: string): string | undefined {
-  return all[key] === undefined ? undefined : text(all, key);
+function optional(fields: Record<string, unknown>, key: string): string | undefined {
+  return fields[key] === undefined ? undefined : text(fields, key);
 }
 
-function flag(all: Record<string, unknown>, key: string): boolean {
-  if (typeof all[key] !== 'boolean') throw new Error(`${key} is neither true nor false`);
-  return all[key];
+function flag(fields: Record<string, unknown>, key: string): boolean {
+  if (typeof fields[key] !== 'boolean') throw new Error(`${key} is neither true nor false`);
+  return fields[key];
 }

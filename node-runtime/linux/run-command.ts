@@ -25,7 +25,7 @@ const { functions: libc } = dlopen(null, {
 /** The real implementation of {@link RunCommand}. */
 export const runCommand: RunCommand = (file, args, { input = '', timeoutMs = 20_000 } = {}) =>
   new Promise((resolve, reject) => {
-    const stdin = inMemory(input);
+    const stdin = memfdWith(input);
     const child = spawn(file, args, { stdio: [stdin, 'pipe', 'pipe'], env: { ...process.env, LC_ALL: 'C' } });
     libc.close(stdin);
     const output = { out: '', err: '' };
@@ -34,9 +34,9 @@ export const runCommand: RunCommand = (file, args, { input = '', timeoutMs = 20_
       // Reject without waiting: even SIGKILL does not end a process that is blocked on a dead file server.
       failed(`took longer than ${Math.round(timeoutMs / 1000)} s`);
     }, timeoutMs);
-    const failed = (why: string, cause?: unknown) => {
+    const failed = (reason: string, cause?: unknown) => {
       clearTimeout(timer);
-      reject(new PlumpError('PLUMP_TOOL', `${file} ${args.join(' ')}: ${why}`, { cause }));
+      reject(new PlumpError('PLUMP_TOOL', `${file} ${args.join(' ')}: ${reason}`, { cause }));
     };
     const collect = (name: 'out' | 'err') => (chunk: string) => {
       output[name] += chunk;
@@ -56,7 +56,7 @@ export const runCommand: RunCommand = (file, args, { input = '', timeoutMs = 20_
  * Returns a memfd that holds the text. `wg` and `nft` open /dev/stdin, which fails with ENXIO on the sockets that
  * Node.js uses as pipes. A regular file is no option, because the input may contain keys.
  */
-function inMemory(text: string): number {
+function memfdWith(text: string): number {
   const fd = libc.memfd_create('input', MFD_CLOEXEC);
   if (fd < 0) throw new PlumpError('PLUMP_SYSTEM', 'memfd_create failed');
   // An explicit position leaves the file offset at 0, where the child starts to read.

@@ -8,7 +8,7 @@ import { SHIM } from './native-program.ts';
 export type ShimRecord = readonly [key: string, value: string];
 
 const MAX_OUTPUT = 4 * 2 ** 20;
-const LAST_WORDS_MS = 1000;
+const OUTPUT_GRACE_MS = 1000;
 
 /**
  * How long CRIU gets to abort a dump by itself after its channel is closed. CRIU temporarily changes the registers and
@@ -56,32 +56,32 @@ export function runShim({
 }: ShimCall): Promise<ShimEnd> {
   return new Promise((resolve, reject) => {
     const env = { PATH: process.env['PATH'] ?? '' };
-    const more = channel ? (['pipe'] as const) : [];
-    const child = spawn(program, [...args], { stdio: ['pipe', 'pipe', 'pipe', ...more], cwd: '/', env });
+    const extraStdio = channel ? (['pipe'] as const) : [];
+    const child = spawn(program, [...args], { stdio: ['pipe', 'pipe', 'pipe', ...extraStdio], cwd: '/', env });
     const kill = () => void child.kill('SIGKILL');
     // If the shim fails or is killed, its children may hang and keep its output open.
     const hangUp = () => [child.stdout, child.stderr].forEach((stream) => void stream.destroy());
-    child.once('exit', (status) => status !== 0 && setTimeout(hangUp, LAST_WORDS_MS).unref());
+    child.once('exit', (status) => status !== 0 && setTimeout(hangUp, OUTPUT_GRACE_MS).unref());
     let timer = setTimeout(kill, timeoutMs);
     channel?.(child.stdio[3] as Duplex, () => timer.refresh());
-    const giveUp = () => {
+    const abort = () => {
       if (!channel) return kill();
       child.stdio[3]?.destroy();
       clearTimeout(timer);
       timer = setTimeout(kill, GIVE_UP_MS);
     };
-    signal?.addEventListener('abort', giveUp, { once: true });
-    if (signal?.aborted) giveUp();
-    const said = { out: '', err: '' };
-    const take = (name: 'out' | 'err') => (chunk: string) => {
-      if (said[name].length < MAX_OUTPUT) said[name] += chunk;
+    signal?.addEventListener('abort', abort, { once: true });
+    if (signal?.aborted) abort();
+    const output = { out: '', err: '' };
+    const collect = (name: 'out' | 'err') => (chunk: string) => {
+      if (output[name].length < MAX_OUTPUT) output[name] += chunk;
     };
-    child.stdout.setEncoding('latin1').on('data', take('out'));
+    child.stdout.setEncoding('latin1').on('data', collect('out'));
     if (heard) child.stdout.on('data', heard);
-    child.stderr.setEncoding('latin1').on('data', take('err'));
+    child.stderr.setEncoding('latin1').on('data', collect('err'));
     const done = () => {
       clearTimeout(timer);
-      signal?.removeEventListener('abort', giveUp);
+      signal?.removeEventListener('abort', abort);
     };
     child.on('error', (cause) => {
       done();
@@ -89,7 +89,7 @@ export function runShim({
     });
     child.on('close', (status) => {
       done();
-      resolve({ status: status ?? undefined, ...said });
+      resolve({ status: status ?? undefined, ...output });
     });
     child.stdin.on('error', () => {});
     child.stdin.end(Buffer.from(input + records.map(([key, value]) => `${key}=${value}\0`).join(''), 'latin1'));

@@ -14,7 +14,7 @@ const { functions: libc } = dlopen(null, {
 export type Instruction = readonly [code: number, jt: number, jf: number, k: number];
 
 /** `ret #0`, which drops every packet. */
-const KEEP_NOTHING: readonly Instruction[] = [[0x06, 0, 0, 0]];
+const DROP_ALL: readonly Instruction[] = [[0x06, 0, 0, 0]];
 
 /**
  * Makes the kernel drop the packets that the filter rejects. They then cost this process nothing, whereas reading and
@@ -37,6 +37,6 @@ export function filterSocket(fd: number, filter: readonly Instruction[]): void {
 
 /** Drops every packet that arrives at the socket, or removes the filter. */
 export function muteSocket(fd: number, muted: boolean): void {
-  if (muted) filterSocket(fd, KEEP_NOTHING);
+  if (muted) filterSocket(fd, DROP_ALL);
   else libc.setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, Buffer.alloc(16), 16);
 }

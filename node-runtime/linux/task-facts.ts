@@ -55,12 +55,12 @@ export function readDescriptor(pid: number, fd: number): string {
 }
 
 /** Returns a task's working directory. The path of a deleted directory ends in ` (deleted)`. */
-export function readWorkingFolder(pid: number): string {
+export function readWorkingDirectory(pid: number): string {
   return link(`/proc/${pid}/cwd`);
 }
 
 /** Returns a task's root directory, as a path inside the job. */
-export function readRootFolder(pid: number): string {
+export function readRootDirectory(pid: number): string {
   return link(`/proc/${pid}/root`);
 }
 
@@ -78,9 +78,9 @@ export function readOwnPaths(pid: number): string[] {
   return ['exe', 'cwd', 'root'].map((name) => link(`/proc/${pid}/${name}`));
 }
 
-function names(folder: string): string[] {
+function names(directory: string): string[] {
   try {
-    return readdirSync(folder);
+    return readdirSync(directory);
   } catch {
     return [];
   }

@@ -91,15 +91,15 @@ export class Nfsd {
 
   /** Drops the opens, locks and delegations of every client whose name contains `identifier`. */
   async expireClients(identifier: string): Promise<void> {
-    const folder = `${this.#paths.control}/clients`;
-    const matching = readdirSync(folder).filter((id) => {
-      const name = /^name: "(.*)"$/m.exec(readText(`${folder}/${id}/info`))?.[1] ?? '';
+    const directory = `${this.#paths.control}/clients`;
+    const matching = readdirSync(directory).filter((id) => {
+      const name = /^name: "(.*)"$/m.exec(readText(`${directory}/${id}/info`))?.[1] ?? '';
       return name.includes(identifier);
     });
     for (const id of matching)
-      await writeFile(`${folder}/${id}/ctl`, 'expire\n').catch((error: unknown) => {
+      await writeFile(`${directory}/${id}/ctl`, 'expire\n').catch((error: unknown) => {
         // The client may have disconnected in the meantime.
-        if (existsSync(`${folder}/${id}`)) throw error;
+        if (existsSync(`${directory}/${id}`)) throw error;
       });
   }
 

@@ -13,10 +13,10 @@ const EXPORT = {
   fsid: 0x2000,
   v4root: 0x1_0000,
 } as const;
-const FOR_EVER = 2_147_483_647;
+const NEVER_EXPIRES = 2_147_483_647;
 const NOBODY = 65_534;
 
-export interface ExportedFolder {
+export interface ExportedDirectory {
   readonly path: string;
   /** 0 is the pseudo root. */
   readonly fsid: number;
@@ -31,7 +31,7 @@ export interface ExportedFolder {
 }
 
 /** An export to refuse. It has no path if it is no longer in the tree. */
-export interface RefusedFolder {
+export interface RefusedDirectory {
   readonly path: string | undefined;
   readonly fsid: number;
 }
@@ -51,36 +51,41 @@ export function domainOf(address: string): string {
 
 /** Maps an address to its domain. */
 export function addressLine(address: string): CacheLine {
-  return { cache: 'auth.unix.ip', line: `nfsd ${address} ${FOR_EVER} ${domainOf(address)}` };
+  return { cache: 'auth.unix.ip', line: `nfsd ${address} ${NEVER_EXPIRES} ${domainOf(address)}` };
 }
 
 /** Exports the NFSv4 pseudo root, in which a client sees only the exports below it. */
 export function pseudoRootLines(address: string, path: string): CacheLine[] {
   const flags =
     EXPORT.readOnly | EXPORT.insecurePort | EXPORT.allSquash | EXPORT.noSubtreeCheck | EXPORT.fsid | EXPORT.v4root;
-  return lines(address, path, 0, `${FOR_EVER} ${flags} ${NOBODY} ${NOBODY} 0`);
+  return lines(address, path, 0, `${NEVER_EXPIRES} ${flags} ${NOBODY} ${NOBODY} 0`);
 }
 
 /** Exports a directory to a member, with the rights that the listener's user namespace allows. */
-export function allowLines(address: string, folder: ExportedFolder): CacheLine[] {
+export function allowLines(address: string, directory: ExportedDirectory): CacheLine[] {
   const flags =
     EXPORT.insecurePort |
     EXPORT.rootSquash |
     EXPORT.noHide |
     EXPORT.fsid |
-    (folder.readOnly ? EXPORT.readOnly : 0) |
-    (folder.subtreeCheck ? 0 : EXPORT.noSubtreeCheck);
-  return lines(address, folder.path, folder.fsid, `${FOR_EVER} ${flags} ${folder.uid} ${folder.gid} ${folder.fsid}`);
+    (directory.readOnly ? EXPORT.readOnly : 0) |
+    (directory.subtreeCheck ? 0 : EXPORT.noSubtreeCheck);
+  return lines(
+    address,
+    directory.path,
+    directory.fsid,
+    `${NEVER_EXPIRES} ${flags} ${directory.uid} ${directory.gid} ${directory.fsid}`,
+  );
 }
 
 /** Withdraws an export from a member, whose open files become stale. */
-export function refuseLines(address: string, { path, fsid }: RefusedFolder): CacheLine[] {
+export function refuseLines(address: string, { path, fsid }: RefusedDirectory): CacheLine[] {
   const domain = domainOf(address);
   const exported = (at: string) =>
-    ({ cache: 'nfsd.export', line: `${domain} ${quote(at)} ${FOR_EVER}`, mayMiss: true }) as const;
+    ({ cache: 'nfsd.export', line: `${domain} ${quote(at)} ${NEVER_EXPIRES}`, mayMiss: true }) as const;
   return [
     // This entry alone makes the handles stale.
-    { cache: 'nfsd.fh', line: `${domain} 1 ${fsidText(fsid)} ${FOR_EVER}` },
+    { cache: 'nfsd.fh', line: `${domain} 1 ${fsidText(fsid)} ${NEVER_EXPIRES}` },
     ...(path === undefined ? [] : [exported(path)]),
   ];
 }
@@ -101,7 +106,7 @@ export function writeCaches(entries: readonly CacheLine[]): void {
 }
 
 /** Flushes all exports in the calling thread's network namespace, so that their file systems are no longer busy. */
-export function forgetExports(): void {
+export function flushExports(): void {
   // Linux requires a timestamp, but ignores it and uses the current time.
   for (const cache of ['nfsd.fh', 'nfsd.export']) writeFileSync(`/proc/net/rpc/${cache}/flush`, '1\n');
 }
@@ -110,7 +115,7 @@ function lines(address: string, path: string, fsid: number, terms: string): Cach
   const domain = domainOf(address);
   return [
     { cache: 'nfsd.export', line: `${domain} ${quote(path)} ${terms}` },
-    { cache: 'nfsd.fh', line: `${domain} 1 ${fsidText(fsid)} ${FOR_EVER} ${quote(path)}` },
+    { cache: 'nfsd.fh', line: `${domain} 1 ${fsidText(fsid)} ${NEVER_EXPIRES} ${quote(path)}` },
   ];
 }
 
@@ -122,6 +127,6 @@ function fsidText(fsid: number): string {
 }
 
 /** Escapes whitespace and backslashes in a field as octal. */
-function quote(word: string): string {
-  return word.replace(/[\\\s]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
+function quote(field: string): string {
+  return field.replace(/[\\\s]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
 }

@@ -30,22 +30,22 @@ export class SupervisedProcess implements AsyncDisposable {
   readonly #log: Log;
   #timer: Disposable | undefined;
   /** True while the process is our child, whose exit is an event. An adopted process has to be polled. */
-  #isOurs = false;
+  #isChild = false;
   #closed = false;
 
   constructor(spec: SupervisedProcessSpec, clock: Clock, log: Log) {
     this.#spec = spec;
     this.#clock = clock;
     this.#log = log;
-    if (leftRunning(spec.pidFile) === undefined) this.#start();
+    if (runningPid(spec.pidFile) === undefined) this.#start();
     this.#watch();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     this.#timer?.[Symbol.dispose]();
-    const pid = leftRunning(this.#spec.pidFile);
-    if (pid !== undefined) await end(pid, this.#spec.pidFile, this.#clock);
+    const pid = runningPid(this.#spec.pidFile);
+    if (pid !== undefined) await terminate(pid, this.#spec.pidFile, this.#clock);
     rmSync(this.#spec.pidFile, { force: true });
     rmSync(`${this.#spec.pidFile}.log`, { force: true });
   }
@@ -67,16 +67,16 @@ export class SupervisedProcess implements AsyncDisposable {
       child.kill('SIGKILL');
       throw error;
     }
-    this.#isOurs = true;
+    this.#isChild = true;
     const ended = () => {
-      this.#isOurs = false;
+      this.#isChild = false;
       this.#watch();
     };
     child.once('exit', ended);
     child.once('error', ended);
   }
 
-  #startAgain(): void {
+  #restart(): void {
     try {
       this.#start();
     } catch (error) {
@@ -86,12 +86,12 @@ export class SupervisedProcess implements AsyncDisposable {
   }
 
   #watch(): void {
-    if (this.#isOurs || this.#closed) return;
+    if (this.#isChild || this.#closed) return;
     this.#timer?.[Symbol.dispose]();
     this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
-      if (leftRunning(this.#spec.pidFile) === undefined) {
-        this.#log.warn(`${this.#spec.file} exited; restarting it`, { said: lastWords(this.#spec.pidFile) });
-        this.#startAgain();
+      if (runningPid(this.#spec.pidFile) === undefined) {
+        this.#log.warn(`${this.#spec.file} exited; restarting it`, { said: logTail(this.#spec.pidFile) });
+        this.#restart();
       }
       this.#watch();
     });
@@ -99,21 +99,21 @@ export class SupervisedProcess implements AsyncDisposable {
 }
 
 /** Returns the pid in the file if that process still runs. */
-function leftRunning(pidFile: string): number | undefined {
+function runningPid(pidFile: string): number | undefined {
   const [pid, start] = readText(pidFile).split(' ');
   const now = processState(Number(pid))?.start;
   return now !== undefined && now === start ? Number(pid) : undefined;
 }
 
-async function end(pid: number, pidFile: string, clock: Clock): Promise<void> {
+async function terminate(pid: number, pidFile: string, clock: Clock): Promise<void> {
   process.kill(pid, 'SIGTERM');
   const limit = clock.now() + SIGTERM_WAIT_MS;
-  while (leftRunning(pidFile) !== undefined) {
+  while (runningPid(pidFile) !== undefined) {
     if (clock.now() > limit) process.kill(pid, 'SIGKILL');
     await new Promise<void>((resolve) => void clock.after(20, resolve));
   }
 }
 
-function lastWords(pidFile: string): string {
+function logTail(pidFile: string): string {
   return readText(`${pidFile}.log`).trim().split('\n').slice(-3).join(' | ');
 }

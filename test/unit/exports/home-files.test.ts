@@ -4,45 +4,45 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { HomeFiles, type HomeFilesDeps } from '#runtime/exports/home-files.ts';
-import { forgetExports } from '#runtime/exports/linux/rpc-caches.ts';
+import { flushExports } from '#runtime/exports/linux/rpc-caches.ts';
 
 const alice = { uid: 1000, gid: 1000, groups: [] };
 const bob = { uid: 1001, gid: 1001, groups: [] };
 
 /** A HomeFiles with a fake kernel that records the binds, unbinds and cache flushes. */
-function homeFiles(folder: string) {
-  const done: string[] = [];
+function homeFiles(directory: string) {
+  const calls: string[] = [];
   const nothing = async () => {};
   const deps = {
-    namespace: { run: (action: unknown) => action === forgetExports && done.push('forget') },
+    namespace: { run: (action: unknown) => action === flushExports && calls.push('forget') },
     nfsd: { running: true, listen: nothing, expireClients: nothing },
     tree: {
-      folder: '/x',
+      directory: '/x',
       homeMounts: () => ({ followed: [], unfollowed: [] }),
-      follow: () => (done.push('bind'), []),
+      follow: () => (calls.push('bind'), []),
       all: () => [],
-      unbind: (user?: { uid: number }) => done.push(`unbind ${user?.uid ?? 'all'}`),
+      unbind: (user?: { uid: number }) => calls.push(`unbind ${user?.uid ?? 'all'}`),
     },
     passable: async () => [],
     gate: { openNfs: nothing, closeNfs: nothing },
     self: 'fd00::1',
-    stateFile: path.join(folder, 'exports.json'),
+    stateFile: path.join(directory, 'exports.json'),
     helpers: () => {},
   };
-  return { files: new HomeFiles(deps as unknown as HomeFilesDeps), done };
+  return { files: new HomeFiles(deps as unknown as HomeFilesDeps), done: calls };
 }
 
 test('the home releases its disks when the last grant is revoked or fenced, and not before', async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-files-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  const { files, done } = homeFiles(folder);
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-files-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const { files, done: calls } = homeFiles(directory);
   await files.grant('fd00::2', alice);
   await files.grant('fd00::3', bob);
   await files.revoke('fd00::2', alice);
-  t.deepEqual(done, ['bind', 'bind']);
+  t.deepEqual(calls, ['bind', 'bind']);
   await files.revoke('fd00::3', bob);
-  t.deepEqual(done.splice(0), ['bind', 'bind', 'forget', 'unbind all'], 'the caches are flushed before the unbind');
+  t.deepEqual(calls.splice(0), ['bind', 'bind', 'forget', 'unbind all'], 'the caches are flushed before the unbind');
   await files.grant('fd00::2', alice);
   await files.fence('fd00::2', alice);
-  t.deepEqual(done, ['bind', 'forget', 'unbind all'], 'a fenced host does not keep the disks busy');
+  t.deepEqual(calls, ['bind', 'forget', 'unbind all'], 'a fenced host does not keep the disks busy');
 });

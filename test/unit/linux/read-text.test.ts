@@ -6,9 +6,9 @@ import test from 'ava';
 import { readText } from '#runtime/linux/read-text.ts';
 
 test('readText returns the exact bytes in any encoding, and an empty string for a missing file', (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  const file = path.join(folder, 'file');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'file');
   t.is(readText(file), '');
   for (const bytes of ['plain\0\n', 'm\xc3\xa9moire', 'm\xe9moire', '\xef\xbb\xbfmarked']) {
     writeFileSync(file, bytes, 'latin1');

@@ -16,12 +16,12 @@ test('a call whose shim is killed returns the output so far and does not wait fo
 });
 
 test('an abort closes the channel of a dump and lets it exit, but kills a call without a channel', async (t) => {
-  const givenUp = (script: string, more: Partial<ShimCall> = {}) => {
+  const aborted = (script: string, more: Partial<ShimCall> = {}) => {
     const stop = new AbortController();
     const call = { program: '/bin/sh', args: ['-c', script], timeoutMs: 60_000, ...more };
     return runShim({ ...call, signal: stop.signal, heard: () => stop.abort() });
   };
-  const dump = await givenUp('echo begun; cat <&3; echo put back; exit 1', { channel: () => {} });
+  const dump = await aborted('echo begun; cat <&3; echo put back; exit 1', { channel: () => {} });
   t.deepEqual(dump, { status: 1, out: 'begun\nput back\n', err: '' });
-  t.is((await givenUp('echo begun; exec sleep 20')).status, undefined);
+  t.is((await aborted('echo begun; exec sleep 20')).status, undefined);
 });

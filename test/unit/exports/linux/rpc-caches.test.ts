@@ -2,10 +2,10 @@
 import test from 'ava';
 import { addressLine, allowLines, domainOf, pseudoRootLines, refuseLines } from '#runtime/exports/linux/rpc-caches.ts';
 
-const folder = { path: '/run/x/3/my disk', fsid: 770, uid: 1000, gid: 100, readOnly: false, subtreeCheck: true };
+const directory = { path: '/run/x/3/my disk', fsid: 770, uid: 1000, gid: 100, readOnly: false, subtreeCheck: true };
 
 test("an export squashes root to the job's user and enables the subtree check", (t) => {
-  const lines = allowLines('fd00::2', folder).map((one) => `${one.cache}: ${one.line}`);
+  const lines = allowLines('fd00::2', directory).map((entry) => `${entry.cache}: ${entry.line}`);
   t.deepEqual(lines, [
     String.raw`nfsd.export: mfd00..2 /run/x/3/my\040disk 2147483647 8710 1000 100 770`,
     String.raw`nfsd.fh: mfd00..2 1 \x02030000 2147483647 /run/x/3/my\040disk`,
@@ -13,18 +13,18 @@ test("an export squashes root to the job's user and enables the subtree check", 
 });
 
 test('read-only exports and exports without a subtree check get their flags', (t) => {
-  const flags = (change: object) => Number(allowLines('fd00::2', { ...folder, ...change })[0]?.line.split(' ')[3]);
+  const flags = (change: object) => Number(allowLines('fd00::2', { ...directory, ...change })[0]?.line.split(' ')[3]);
   t.is(flags({ readOnly: true }), 8711);
   t.is(flags({ subtreeCheck: false }), 9734);
 });
 
 test('refusing an export writes negative entries for the same keys', (t) => {
-  const [handle, exported] = refuseLines('fd00::2', folder).map((one) => one.line);
+  const [handle, exported] = refuseLines('fd00::2', directory).map((entry) => entry.line);
   t.is(exported, String.raw`mfd00..2 /run/x/3/my\040disk 2147483647`);
   t.is(handle, String.raw`mfd00..2 1 \x02030000 2147483647`);
-  const gone = refuseLines('fd00::2', { ...folder, path: undefined });
+  const gone = refuseLines('fd00::2', { ...directory, path: undefined });
   t.deepEqual(
-    gone.map((one) => one.line),
+    gone.map((entry) => entry.line),
     [handle],
     'a mount that is gone has no path to refuse',
   );
