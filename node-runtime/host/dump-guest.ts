@@ -7,6 +7,7 @@ import type { SendImages } from '../model/guest-ops.ts';
 import { encodeFiles, type StreamedFile } from '../criu/wire/image-stream.ts';
 import { dumpArgs } from '../criu/criu-args.ts';
 import { readFrozenMs } from '../criu/dump-statistics.ts';
+import { keepWipeOnFork } from '../criu/keep-wipe-on-fork.ts';
 import { mountImageTmpfs, removeMounts } from './linux/guest-dev.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
 import { runShim, type ShimEnd } from '../linux/shim.ts';
@@ -68,6 +69,7 @@ export async function dumpGuest(guest: Guest, ways: DumpOptions): Promise<DumpRe
   const memoryBytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
   if (end.status !== 0)
     throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump it: ${whyFailed(end, `${paths.images}/dump.log`)}`);
+  await keepWipeOnFork(paths.images, tasksOf(guest));
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);
   guest.note({ state: 'dumped', images: true, dump, target: ways.to.overlay });

@@ -1,35 +1,37 @@
+// Decodes the parts of CRIU's images that a host checks before a restore: credentials, mounts and namespaces.
 import { IMAGE_MAGIC } from './encode.ts';
 import { imageEntries } from './entries.ts';
 import { damagedImage, type Field, readFields } from './protobuf.ts';
 
-/** Rights of a thread, as an image says them (creds.proto). */
+/** The credentials of a thread in an image (creds.proto). */
 export interface ImageRights {
-  /** Real, effective, saved, of the file system. */
+  /** The real, effective, saved and file system IDs. */
   readonly uids: readonly number[];
   readonly gids: readonly number[];
   readonly groups: readonly number[];
-  /** Has any capability of any kind. */
+  /** Whether any capability set is not empty. */
   readonly capable: boolean;
 }
 
-/** A mount, as an image says it (mnt.proto). */
+/** A mount in an image (mnt.proto). */
 export interface ImageMount {
-  /** CRIU's number of the kind of file system. */
+  /** CRIU's number for the file system type. */
   readonly kind: number;
   readonly path: string;
-  /** The name by which whoever restores hands it in; missing: CRIU makes it. */
+  /** The key of an external mount, which the restoring host supplies. CRIU creates mounts without a key itself. */
   readonly key: string | undefined;
 }
 
 const CORE = { thread: 5, rights: 10 } as const;
 const UIDS = [1, 3, 5, 7];
 const GIDS = [2, 4, 6, 8];
-const CAPABILITIES = [9, 10, 11, 12];
+/** The inheritable, permitted, effective, bounding and (from CRIU 4.1 on) ambient sets. */
+const CAPABILITIES = [9, 10, 11, 12, 19];
 const GROUPS = 14;
-/** Of what CRIU would ask a plugin for, or take from where it runs, none is honest. */
+/** `plugin` and `old` make CRIU ask a plugin for a mount or take it from the host. No job's dump has them. */
 const MOUNT = { kind: 1, path: 7, plugin: 12, old: 13, key: 18 } as const;
 
-/** Rights in a core-*.img; none where the thread has none of its own (a zombie). */
+/** Returns the credentials in a core-*.img. A zombie has none. */
 export function rightsIn(image: Buffer): ImageRights[] {
   return imageEntries(image).flatMap((entry) =>
     nested(readFields(entry), CORE.thread)
@@ -43,66 +45,70 @@ export function rightsIn(image: Buffer): ImageRights[] {
   );
 }
 
-/** Mounts in a mountpoints-*.img. */
+/** Returns the mounts in a mountpoints-*.img. */
 export function mountsIn(image: Buffer): ImageMount[] {
   return imageEntries(image).map((entry) => {
     const fields = readFields(entry);
-    const key = only(fields, MOUNT.key)?.bytes?.toString('latin1');
-    if (only(fields, MOUNT.plugin) !== undefined || only(fields, MOUNT.old) !== undefined) throw damagedImage();
+    const key = singleField(fields, MOUNT.key)?.bytes?.toString('latin1');
+    if (singleField(fields, MOUNT.plugin) !== undefined || singleField(fields, MOUNT.old) !== undefined)
+      throw damagedImage();
     return {
-      kind: Number(only(fields, MOUNT.kind)?.value ?? 0),
-      path: only(fields, MOUNT.path)?.bytes?.toString('latin1') ?? '',
+      kind: Number(singleField(fields, MOUNT.kind)?.value ?? 0),
+      path: singleField(fields, MOUNT.path)?.bytes?.toString('latin1') ?? '',
       key: key === '' ? undefined : key,
     };
   });
 }
 
-/** Numbers of a task's namespaces (pid, net, ipc, uts, mnt), as task_kobj_ids_entry says them; 0: none. */
+/** The IDs of a task's pid, net, ipc, uts and mnt namespaces (task_kobj_ids_entry). A missing ID is 0. */
 export type ImageNamespaces = readonly number[];
 
 const NAMESPACES = [5, 6, 7, 8, 9];
 const ROOT_IDS = 3;
-/** inventory.img has not the first of the two numbers that others begin with. */
+/** inventory.img lacks the first of the two magic numbers that other images begin with. */
 const FIRST_MAGIC = Buffer.alloc(4);
 FIRST_MAGIC.writeUInt32LE(IMAGE_MAGIC);
 
-/** Namespaces in an ids-*.img. */
+/** Returns the namespaces in an ids-*.img. */
 export function namespacesIn(image: Buffer): ImageNamespaces[] {
   return imageEntries(image).map((entry) => namespacesOf(readFields(entry)));
 }
 
-/** Namespaces in inventory.img: those that CRIU itself was in. */
+/** Returns the namespaces in inventory.img, which are those that the dumping CRIU ran in. */
 export function rootNamespacesIn(image: Buffer): ImageNamespaces[] {
   return imageEntries(Buffer.concat([FIRST_MAGIC, image])).flatMap((entry) => {
-    const ids = only(readFields(entry), ROOT_IDS)?.bytes;
+    const ids = singleField(readFields(entry), ROOT_IDS)?.bytes;
     return ids ? [namespacesOf(readFields(ids))] : [];
   });
 }
 
 function namespacesOf(fields: readonly Field[]): ImageNamespaces {
-  return NAMESPACES.map((number) => Number(only(fields, number)?.value ?? 0));
+  return NAMESPACES.map((number) => Number(singleField(fields, number)?.value ?? 0));
 }
 
-/** Of two with one number CRIU takes the last, and of a long one 32 bits: neither is in an honest image. */
-function only(fields: readonly Field[], number: number): Field | undefined {
-  const [one, more] = fields.filter((field) => field.number === number);
-  if (more !== undefined || (one?.value ?? 0n) > 0xffff_ffffn) throw damagedImage();
-  return one;
+/**
+ * Returns a field that may occur once. Duplicates and values above 32 bits are rejected: CRIU would use the last
+ * duplicate and truncate the value, and so see something other than what was checked.
+ */
+function singleField(fields: readonly Field[], number: number): Field | undefined {
+  const [first, duplicate] = fields.filter((field) => field.number === number);
+  if (duplicate !== undefined || (first?.value ?? 0n) > 0xffff_ffffn) throw damagedImage();
+  return first;
 }
 
 function nested(fields: readonly Field[], number: number): Field[][] {
   return fields.flatMap((field) => (field.number === number && field.bytes ? [readFields(field.bytes)] : []));
 }
 
-/** Repeated numbers stand one by one, or packed behind a length. */
-function numbers(fields: readonly Field[], wanted: readonly number[]): number[] {
+/** Returns the values of repeated integer fields, whether or not they are packed. */
+function numbers(fields: readonly Field[], fieldNumbers: readonly number[]): number[] {
   return fields.flatMap((field) => {
-    if (!wanted.includes(field.number)) return [];
-    return field.bytes ? unpacked(field.bytes) : [Number(field.value)];
+    if (!fieldNumbers.includes(field.number)) return [];
+    return field.bytes ? readPacked(field.bytes) : [Number(field.value)];
   });
 }
 
-function unpacked(bytes: Buffer): number[] {
+function readPacked(bytes: Buffer): number[] {
   const out: number[] = [];
   let value = 0;
   let scale = 1;

@@ -1,17 +1,18 @@
+// Splits a CRIU image file into its length-prefixed protobuf messages.
 import { IMAGE_MAGIC } from './encode.ts';
 import { damagedImage } from './protobuf.ts';
 
-/** Two magic numbers before the entries. */
+/** Two magic numbers precede the entries. */
 const MAGIC_BYTES = 8;
 
-/** What stands before the messages of a CRIU image. */
+/** Returns the magic numbers of an image. */
 export function imageHead(image: Buffer): Buffer {
   return image.subarray(0, MAGIC_BYTES);
 }
 
 /**
- * The messages of a CRIU image, each behind its length: views, not copies. Images of CRIU's first version begin with one number, and
- * would mean something else to it than is read here.
+ * Returns the messages of an image as views into its buffer. The version 1 format, which has a single magic number, is
+ * rejected, because CRIU would parse such a file differently than this function does.
  * @throws PlumpError PLUMP_PROTOCOL
  */
 export function imageEntries(image: Buffer): Buffer[] {

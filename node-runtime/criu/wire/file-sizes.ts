@@ -1,27 +1,29 @@
+// CRIU refuses to restore an open file whose size has changed since the dump. This module lifts that check for data
+// files, such as a log that other processes append to.
 import { imageEntries } from './entries.ts';
 import { readFields } from './protobuf.ts';
 
-/** file_entry.reg, and of reg_file_entry (regfile.proto) the size and what tells a program from others. */
+/** Field numbers of file_entry.reg, and of reg_file_entry.size and build_id (regfile.proto). */
 const REGULAR = 3;
 const SIZE = 8;
 const BUILD_ID = 11;
-/** A number that CRIU has no field for: it passes over it. */
+/** CRIU has no field with this number and skips it. */
 const UNKNOWN = 15;
 
 /**
- * Repairs files.img in place: CRIU refuses a file that has another size than it had at the dump. A log that others write to has; only of
- * programs and libraries it would be another one. Returns of how many files the size does not count any more.
+ * Removes file sizes from files.img in place and returns how many it removed. Programs and libraries, which have a
+ * build ID, keep their size, because for them a different size means a different file.
  */
 export function forgetSizes(image: Buffer): number {
-  let forgotten = 0;
+  let removed = 0;
   for (const entry of imageEntries(image)) {
     const file = readFields(entry).find((field) => field.number === REGULAR)?.bytes;
     const fields = file ? readFields(file) : [];
     const size = fields.find((field) => field.number === SIZE);
     if (!file || !size || fields.some((field) => field.number === BUILD_ID)) continue;
-    // Both tags are one byte before the number.
+    // The old and the new tag are both one byte long, and the tag precedes the value.
     file[size.offset - 1] = UNKNOWN << 3;
-    forgotten++;
+    removed++;
   }
-  return forgotten;
+  return removed;
 }

@@ -1,50 +1,54 @@
+// Reads the protobuf wire format without a schema. It reports duplicate fields and byte offsets, which the image
+// checks and the in-place patches need.
 import { PlumpError } from '../../base/errors.ts';
 
-/** A field of a message in protobuf's wire format. */
+/** One field of a protobuf message. */
 export interface Field {
   readonly number: number;
-  /** Of a varint, or a fixed 32- or 64-bit number. */
+  /** The value of a varint, fixed32 or fixed64 field. */
   readonly value?: bigint;
-  /** Of a field with a length: text, bytes, or a message again. */
+  /** The content of a length-delimited field: a string, bytes or a nested message. */
   readonly bytes?: Buffer;
-  /** Where the field's value begins in the buffer. */
+  /** The offset of the field's value in the message. */
   readonly offset: number;
+  /** The offset of the first byte after the field. */
+  readonly end: number;
 }
 
-const MAX_VARINT = 10;
+const MAX_VARINT_BYTES = 10;
 
-/** The fields of a message, in order. @throws PlumpError PLUMP_PROTOCOL for bytes that are none. */
+/** Returns the fields of a message in order. @throws PlumpError PLUMP_PROTOCOL if the message is malformed */
 export function readFields(message: Buffer): Field[] {
   const fields: Field[] = [];
   for (let at = 0; at < message.length; ) {
     const tag = readVarint(message, at);
-    const { field, end } = readValue(message, Number(tag.value >> 3n), Number(tag.value & 7n), tag.end);
+    const field = readValue(message, Number(tag.value >> 3n), Number(tag.value & 7n), tag.end);
     fields.push(field);
-    at = end;
+    at = field.end;
   }
   return fields;
 }
 
-function readValue(message: Buffer, number: number, wire: number, at: number): { field: Field; end: number } {
-  if (wire === 0) {
+function readValue(message: Buffer, number: number, wireType: number, at: number): Field {
+  if (wireType === 0) {
     const { value, end } = readVarint(message, at);
-    return { field: { number, value, offset: at }, end };
+    return { number, value, offset: at, end };
   }
-  if (wire === 2) {
+  if (wireType === 2) {
     const length = readVarint(message, at);
     const end = length.end + Number(length.value);
     if (end > message.length) throw damagedImage();
-    return { field: { number, bytes: message.subarray(length.end, end), offset: length.end }, end };
+    return { number, bytes: message.subarray(length.end, end), offset: length.end, end };
   }
-  const size = wire === 1 ? 8 : wire === 5 ? 4 : 0;
+  const size = wireType === 1 ? 8 : wireType === 5 ? 4 : 0;
   if (size === 0 || at + size > message.length) throw damagedImage();
   const value = size === 8 ? message.readBigUInt64LE(at) : BigInt(message.readUInt32LE(at));
-  return { field: { number, value, offset: at }, end: at + size };
+  return { number, value, offset: at, end: at + size };
 }
 
 function readVarint(message: Buffer, at: number): { value: bigint; end: number } {
   let value = 0n;
-  for (let i = 0; i < MAX_VARINT; i++) {
+  for (let i = 0; i < MAX_VARINT_BYTES; i++) {
     const byte = message[at + i];
     if (byte === undefined) break;
     value |= BigInt(byte & 0x7f) << BigInt(7 * i);
@@ -53,7 +57,7 @@ function readVarint(message: Buffer, at: number): { value: bigint; end: number }
   throw damagedImage();
 }
 
-/** What is thrown for bytes that CRIU did not write. */
+/** The error for bytes that CRIU cannot have written. */
 export function damagedImage(): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', 'a CRIU image is damaged');
 }

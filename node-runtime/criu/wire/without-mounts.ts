@@ -1,11 +1,12 @@
+// Removes mounts from an image, so that the restored job does not have them.
 import { imageMessage } from './encode.ts';
 import { imageEntries, imageHead } from './entries.ts';
 import { readFields } from './protobuf.ts';
 
-/** mnt_entry.mountpoint (mnt.proto). */
+/** Field number of mnt_entry.mountpoint (mnt.proto). */
 const MOUNTPOINT = 7;
 
-/** A mountpoints-*.img without the mounts at these paths (bytes, a character each): whoever is restored does not have them. */
+/** Returns a copy of a mountpoints-*.img without the mounts at these paths (latin1, one character per byte). */
 export function withoutMounts(image: Buffer, paths: ReadonlySet<string>): Buffer {
   const isKept = (entry: Buffer) => {
     const path = readFields(entry).find((field) => field.number === MOUNTPOINT)?.bytes;

@@ -47,13 +47,21 @@ enum { ADD_KEY_386 = 286, KEYCTL_386 = 288 };
 /* Each call once more, by another number, where the kernel has the x32 ABI. */
 enum { X32 = 0x40000000 };
 
+/* From <linux/mman.h> of Linux 6.11 and 6.13. */
+enum { MAPPING_TYPE_MASK = 0x0f, MAPPING_DROPPABLE = 0x08, ADVICE_GUARD_INSTALL = 102 };
+
 /*
- * No program in a job gets an io_uring: nothing that has one can be moved, and all that use it go on without (Node.js has
- * one from its start, whatever it is told). Nor has it keyrings: the kernel gives those of a user to whoever has her number here.
+ * Installs the job's seccomp filter. Each refused call fails as it does on a kernel without the feature, so programs
+ * fall back to something that can migrate.
+ * - io_uring cannot be dumped, and Node.js creates one at startup regardless of its options.
+ * - Keyrings belong to a uid, so a job would get those of whoever has its uid on this host.
+ * - MAP_DROPPABLE holds the state of the vDSO's getrandom. CRIU 4.2 discards that state, and a thread that is restored
+ *   in the middle of the call on another kernel would not notice and return zeros. glibc falls back to the system call.
+ * - MADV_GUARD_INSTALL regions cannot be restored before Linux 6.13. glibc falls back to PROT_NONE guard pages.
  */
 static int refuse_calls(void)
 {
-	enum { NEXT = 0, NUMBER_386 = 6, IO_URING = 9, REFUSE = 11, ALLOW = 12 };
+	enum { NEXT = 0, NUMBER_386 = 8, IO_URING = 11, MMAP = 13, MADVISE = 16, INVALID = 18, REFUSE = 19, ALLOW = 20 };
 #define GO(from, to) ((to) == NEXT ? 0 : (to) - (from) - 1)
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define TEST(at, how, value, yes, no) BPF_JUMP(BPF_JMP | how | BPF_K, value, GO(at, yes), GO(at, no))
@@ -62,13 +70,21 @@ static int refuse_calls(void)
 		TEST(1, BPF_JEQ, AUDIT_ARCH_X86_64, NEXT, NUMBER_386),
 		LOAD(nr),
 		TEST(3, BPF_JGE, X32, REFUSE, NEXT),
-		TEST(4, BPF_JGE, SYS_add_key, NEXT, ALLOW),
-		TEST(5, BPF_JGT, SYS_keyctl, IO_URING, REFUSE),
+		TEST(4, BPF_JEQ, SYS_mmap, MMAP, NEXT),
+		TEST(5, BPF_JEQ, SYS_madvise, MADVISE, NEXT),
+		TEST(6, BPF_JGE, SYS_add_key, NEXT, ALLOW),
+		TEST(7, BPF_JGT, SYS_keyctl, IO_URING, REFUSE),
 		LOAD(nr),
-		TEST(7, BPF_JGE, ADD_KEY_386, NEXT, ALLOW),
-		TEST(8, BPF_JGT, KEYCTL_386, IO_URING, REFUSE),
-		TEST(9, BPF_JGE, SYS_io_uring_setup, NEXT, ALLOW),
-		TEST(10, BPF_JGT, SYS_io_uring_register, ALLOW, REFUSE),
+		TEST(9, BPF_JGE, ADD_KEY_386, NEXT, ALLOW),
+		TEST(10, BPF_JGT, KEYCTL_386, IO_URING, REFUSE),
+		TEST(11, BPF_JGE, SYS_io_uring_setup, NEXT, ALLOW),
+		TEST(12, BPF_JGT, SYS_io_uring_register, ALLOW, REFUSE),
+		LOAD(args[3]),
+		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, MAPPING_TYPE_MASK),
+		TEST(15, BPF_JEQ, MAPPING_DROPPABLE, INVALID, ALLOW),
+		LOAD(args[2]),
+		TEST(17, BPF_JEQ, ADVICE_GUARD_INSTALL, INVALID, ALLOW),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EINVAL),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
 	};

@@ -4,21 +4,21 @@ import test from 'ava';
 import { systemClock } from '#runtime/base/clock.ts';
 import { killStrayCriu } from '#runtime/criu/stray-criu.ts';
 
-test('a CRIU whose agent was killed is ended before its job goes on, and no other', async (t) => {
+test('only the CRIU that uses the given image directory is killed', async (t) => {
   const program = (name: string, images: string) =>
     spawn('sh', ['-c', 'echo up; read x', 'dump', '-D', images], { argv0: name, stdio: 'pipe' });
-  const [mine, other, reader] = [program('criu', '/i/a'), program('criu', '/i/b'), program('tar', '/i/a')];
-  await Promise.all([mine, other, reader].map(({ stdout }) => once(stdout, 'data')));
-  const ended = once(mine, 'exit');
+  const [stray, other, reader] = [program('/opt/criu', '/i/a'), program('criu', '/i/b'), program('tar', '/i/a')];
+  await Promise.all([stray, other, reader].map(({ stdout }) => once(stdout, 'data')));
+  const ended = once(stray, 'exit');
   await killStrayCriu('/i/a', systemClock(), 100);
   t.deepEqual(await ended, [null, 'SIGKILL']);
-  for (const left of [other, reader]) {
-    left.stdin.end('\n');
-    t.is((await once(left, 'exit'))[1], null);
+  for (const survivor of [other, reader]) {
+    survivor.stdin.end('\n');
+    t.is((await once(survivor, 'exit'))[1], null);
   }
 });
 
-test('one that gives up by itself is not killed', async (t) => {
+test('a CRIU that exits within the grace period is not killed', async (t) => {
   const criu = spawn('sh', ['-c', 'echo up; sleep 0.3; exit 1', 'dump', '-D', '/i/c'], { argv0: 'criu' });
   await once(criu.stdout, 'data');
   const ended = once(criu, 'exit');

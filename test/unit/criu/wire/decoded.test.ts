@@ -24,8 +24,8 @@ const image = (...entries: Buffer[]) =>
       return [length, entry];
     }),
   ]);
-/** A core image of a thread with these user ids, groups and effective capabilities. */
-const core = (uid: number, groups: readonly number[], effective = 0) =>
+/** Builds the core image of a thread with this uid, these groups and one capability set (by default the effective). */
+const core = (uid: number, groups: readonly number[], capabilities = 0, set = 11) =>
   image(
     part(
       5,
@@ -33,7 +33,7 @@ const core = (uid: number, groups: readonly number[], effective = 0) =>
         10,
         ...[1, 3, 5, 7].map((field) => number(field, uid)),
         ...[2, 4, 6, 8].map((field) => number(field, 1000)),
-        number(11, effective),
+        number(set, capabilities),
         ...groups.map((group) => number(14, group)),
       ),
     ),
@@ -46,24 +46,25 @@ const paths = ['/', '/tmp', '/proc'];
 const handed = new Map([['/tmp', 'm1']]);
 const mounts = mountsIn(image(mount(0, '/', false), mount(16, '/tmp', true), mount(1, '/proc', false)));
 
-test('rights and mounts are read out of images, and an honest image passes', (t) => {
+test('credentials and mounts are decoded, and a valid image passes the check', (t) => {
   const rights = rightsIn(core(1000, [1000, 2000]));
   t.deepEqual(rights, [{ uids: Array(4).fill(1000), gids: Array(4).fill(1000), groups: [1000, 2000], capable: false }]);
   t.deepEqual(mounts[1], { kind: 16, path: '/tmp', key: 'm1' });
   t.deepEqual(checkImages(rights, mounts, user, paths, handed), []);
 });
 
-test("root, another's groups, capabilities and foreign mounts are refused before CRIU sees them", (t) => {
+test('images with root, foreign groups, capabilities or foreign mounts are refused', (t) => {
   const check = (bytes: Buffer, seen = mounts) => checkImages(rightsIn(bytes), seen, user, paths, handed).join();
   t.regex(check(core(0, [])), /another user/);
   t.regex(check(core(1000, [42])), /another user/);
   t.regex(check(core(1000, [], 2 ** 31)), /capabilities/);
+  t.regex(check(core(1000, [], 1, 19)), /capabilities/, 'ambient capabilities');
   t.regex(check(image()), /no task/);
   t.regex(check(core(1000, []), [...mounts, { kind: 3, path: '/mnt', key: undefined }]), /\/mnt was not mounted/);
   t.regex(check(core(1000, []), [{ kind: 3, path: '/tmp', key: undefined }]), /\/tmp is of kind 3/);
 });
 
-test('a mount that is handed in bears its own name only, and no number stands twice in an image', (t) => {
+test('an external mount with the wrong key and a duplicate field are refused', (t) => {
   const check = (seen: typeof mounts) => checkImages(rightsIn(core(1000, [])), seen, user, paths, handed).join();
   const disk = { kind: 16, path: '/tmp', key: 'CRIU:EXTERNAL_DEV' };
   t.regex(check([disk]), /\/tmp is of kind 16/, 'CRIU would mount a disk of this machine');
@@ -74,7 +75,7 @@ test('a mount that is handed in bears its own name only, and no number stands tw
   t.throws(() => namespacesIn(image(Buffer.concat([number(8, 5), number(8, 1)]))), { code: 'PLUMP_PROTOCOL' });
 });
 
-test('an image that CRIU would read as one of its first version, and it differently, is refused', (t) => {
+test('an image that CRIU would parse differently than the check does is refused', (t) => {
   const first = core(0, []).subarray(4);
   t.throws(() => rightsIn(Buffer.concat([first.subarray(0, 4), core(1000, []).subarray(8)])), {
     code: 'PLUMP_PROTOCOL',
@@ -85,11 +86,11 @@ test('an image that CRIU would read as one of its first version, and it differen
   t.throws(() => rootNamespacesIn(inventory(ids(2), ids(9))), { code: 'PLUMP_PROTOCOL' }, 'CRIU would take the last');
 });
 
-test('mounts that home has no more are taken out of an image, and nothing else', (t) => {
+test('withoutMounts removes the given mounts and keeps the others', (t) => {
   const all = image(mount(0, '/', false), mount(16, '/media/stick', true), mount(1, '/proc', false));
-  const left = withoutMounts(all, new Set(['/media/stick', '/else']));
+  const remaining = withoutMounts(all, new Set(['/media/stick', '/else']));
   t.deepEqual(
-    mountsIn(left).map(({ path }) => path),
+    mountsIn(remaining).map(({ path }) => path),
     ['/', '/proc'],
   );
   t.deepEqual(withoutMounts(all, new Set()), all);

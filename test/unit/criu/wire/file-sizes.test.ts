@@ -5,7 +5,7 @@ import { readFields } from '#runtime/criu/wire/protobuf.ts';
 
 const field = (number: number, value: number) => Buffer.from([number << 3, value]);
 
-/** files.img with a regular file: its name, and these fields. */
+/** Builds a files.img with one regular file that has a name and these fields. */
 function image(...fields: Buffer[]): Buffer {
   const file = Buffer.concat([field(1, 7), Buffer.from([(6 << 3) | 2, 2, 0x2f, 0x61]), ...fields]);
   const entry = Buffer.concat([field(1, 1), field(2, 7), Buffer.from([(3 << 3) | 2, file.length]), file]);
@@ -14,7 +14,7 @@ function image(...fields: Buffer[]): Buffer {
   return Buffer.concat([CRIU_HEAD, length, entry]);
 }
 
-test('a file may grow while its program moves; a program and its libraries may not', (t) => {
+test('the size check is lifted for data files but not for programs and libraries', (t) => {
   const log = image(field(8, 99), field(10, 4));
   t.is(forgetSizes(log), 1);
   t.deepEqual(log, image(field(15, 99), field(10, 4)));

@@ -36,18 +36,18 @@ async function decoded(stream: AsyncIterable<Uint8Array>): Promise<Record<string
 const FILES = { 'core-1.img': 'x'.repeat(1000), 'empty.img': '', 'pages-1.img': 'y'.repeat(333) };
 const ENCODED = collect(encodeFiles(Object.entries(FILES).map(([name, text]) => file(name, Buffer.from(text)))));
 
-test('files arrive as they left, however the network cuts the stream', async (t) => {
+test('files are decoded intact for any chunk size', async (t) => {
   for (const size of [1, 7, 100, 100_000]) t.deepEqual(await decoded(inPieces(await ENCODED, size)), FILES);
 });
 
-test('a stream that ends early, goes on, or is nonsense is refused', async (t) => {
+test('a truncated, overlong or malformed stream is refused', async (t) => {
   const bytes = await ENCODED;
   for (const bad of [bytes.subarray(0, 500), bytes.subarray(0, -1), Buffer.concat([bytes, Buffer.from('x')])])
     await t.throwsAsync(decoded(inPieces(bad, 64)), { code: 'PLUMP_PROTOCOL' });
   await t.throwsAsync(decoded(inPieces(Buffer.alloc(64, 0xff), 64)), { code: 'PLUMP_PROTOCOL' });
 });
 
-test('a file that changes while it is sent is an error, not a wrong image', async (t) => {
-  const liar = { ...file('a.img', Buffer.from('four')), size: 5 };
-  await t.throwsAsync(collect(encodeFiles([liar])), { code: 'PLUMP_SYSTEM' });
+test('encoding fails if a file changes size while it is sent', async (t) => {
+  const shrunk = { ...file('a.img', Buffer.from('four')), size: 5 };
+  await t.throwsAsync(collect(encodeFiles([shrunk])), { code: 'PLUMP_SYSTEM' });
 });

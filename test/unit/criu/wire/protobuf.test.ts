@@ -1,7 +1,7 @@
 import test from 'ava';
 import { readFields } from '#runtime/criu/wire/protobuf.ts';
 
-test('fields of every wire type are read with their places', (t) => {
+test('fields of every wire type are read with their offsets', (t) => {
   // 1: varint 300, 2: "hi", 3: fixed32 7, 4: fixed64 8
   const bytes = Buffer.from('08ac02' + '12026869' + '1d07000000' + '210800000000000000', 'hex');
   const [varint, text, four, eight] = readFields(bytes);
@@ -12,7 +12,7 @@ test('fields of every wire type are read with their places', (t) => {
   t.is(eight?.value, 8n);
 });
 
-test('cut or senseless bytes are refused', (t) => {
+test('truncated or malformed messages are refused', (t) => {
   for (const bad of ['08', '12056869', '0b', '1d0700', 'ffffffffffffffffffffffff'])
     t.throws(() => readFields(Buffer.from(bad, 'hex')), { code: 'PLUMP_PROTOCOL' }, bad);
 });

@@ -8,7 +8,7 @@ const message = (number: number, ...parts: Buffer[]) => {
   return Buffer.concat([Buffer.from([(number << 3) | 2, body.length]), body]);
 };
 
-/** An entry of files.img: a timer with seconds and nanoseconds left, and its interval. */
+/** Builds a files.img entry for a timer with this remaining time and interval. */
 function timer(seconds: number, nanoseconds: number, interval: number): Buffer {
   const fields = [field(7, seconds), field(8, nanoseconds), field(9, interval), field(10, 0)];
   const entry = Buffer.concat([field(1, 12), field(2, 5), message(12, field(1, 5), ...fields)]);
@@ -19,7 +19,7 @@ function timer(seconds: number, nanoseconds: number, interval: number): Buffer {
 
 const image = (...entries: Buffer[]) => Buffer.concat([CRIU_HEAD, ...entries]);
 
-test('a periodic timer that had run out is left one nanosecond; others stay as they are', (t) => {
+test('an expired periodic timer gets one nanosecond, and other timers are unchanged', (t) => {
   const bytes = image(timer(0, 0, 3), timer(0, 0, 0), timer(0, 9, 3), timer(2, 0, 3));
   t.is(rearmTimers(bytes), 1);
   t.deepEqual(bytes, image(timer(0, 1, 3), timer(0, 0, 0), timer(0, 9, 3), timer(2, 0, 3)));
