@@ -10,10 +10,13 @@ import { startHttp } from './agent/http/server.ts';
 import { LEAVE_TIMES } from './model/leave-times.ts';
 import { type NodeView, withoutPredecessors } from './model/member.ts';
 import { moveLines } from './model/moves.ts';
+import type { NodeConfig } from './model/node-config.ts';
 import { PATHS } from './model/paths.ts';
 import { lanPorts } from './model/ports.ts';
 import { Cluster } from './agent/cluster.ts';
 import { serviceCounters } from './agent/counters.ts';
+import { testMigrationOnJoin } from './agent/migration-test.ts';
+import { openMigrationSupport } from './agent/open-migration-support.ts';
 import { EventRing } from './events/events.ts';
 import { startHpc } from './hpc/start-hpc.ts';
 import { SettingsFile } from './settings/job-settings.ts';
@@ -51,12 +54,13 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const clock = systemClock();
   const config = readNodeConfig(values.head ? path.join(stateFolder, 'config.json') : PATHS.nodeConfig);
   const log = agentLog(clock, config.debug);
-  const { addresses, noDhcp, role, hostname, join } = config;
-  log.debug('configuration', { addresses, noDhcp, role, hostname, secret: join !== undefined });
+  logConfig(log, config);
   const events = new EventRing(clock, log);
-  const identity = { kind, config, facts: await machineFacts() } as const;
+  const facts = await machineFacts();
 
   await using services = new AsyncDisposableStack();
+  const migration = services.use(await openMigrationSupport({ ...facts, kind, stateFolder, clock, log }));
+  const identity = { kind, config, facts, migration } as const;
   const publish = (event: string, text: string, fields?: Fields) => events.publish(event, text, fields);
   const nics = services.use(values.head ? new ObservedNics(clock) : ownNics({ config, clock, log, publish }));
   let watch: PhaseWatch | undefined;
@@ -67,7 +71,7 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   void speed.begin();
   let nodeClock: NodeClock | undefined;
   const unfit = () => nodeClock?.unfit;
-  const startJobs = jobStarter({ settings, stateFolder, clock, log, events, speed, unfit });
+  const startJobs = jobStarter({ settings, stateFolder, clock, log, events, speed, unfit, migration });
   const cluster = services.use(
     await Cluster.start({ identity, nics, clock, log, events, onChange, stateFolder, startJobs }, stop),
   );
@@ -95,12 +99,17 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const text = () => screenText(api.status(), api.nodes(), moveLines(events.since()));
   const screen = values.head ? undefined : services.use(new Screen(PATHS.screen, clock, text));
   services.use(await startHttp({ api, socketPath: PATHS.agentSocket, peerUid, log }, stop));
-  const refresh = () => screen?.refresh();
+  const testMigration = testMigrationOnJoin(migration, { phase: () => api.phase(), cluster, events });
+  const refresh = () => (screen?.refresh(), testMigration());
   watch = services.use(new PhaseWatch(clock, events, () => api.phase(), refresh));
   services.use(startHpc({ ...api, running: () => cluster.session?.jobs, settings, clock }));
   nics.onChange(onChange);
   await aborted(stop);
   watch.check();
+}
+
+function logConfig(log: Log, { addresses, noDhcp, role, hostname, join }: NodeConfig): void {
+  log.debug('configuration', { addresses, noDhcp, role, hostname, secret: join !== undefined });
 }
 
 function ownNics({ log, ...deps }: Pick<NicsDeps, 'config' | 'clock' | 'log' | 'publish'>): Nics {

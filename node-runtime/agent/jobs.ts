@@ -6,6 +6,7 @@ import { textOf } from '../base/byte-text.ts';
 import { type Clock, sleep } from '../base/clock.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
+import type { MigrationSupport } from '../criu/migration-support.ts';
 import { HostLiveness } from '../home/core/host-liveness.ts';
 import { HostRequestGuard } from '../host/core/host-request-guard.ts';
 import type { HomeDeps } from '../home/core/home-context.ts';
@@ -63,6 +64,7 @@ export interface JobsDeps {
   readonly speed: StartBalanceDeps['speed'];
   /** Why this member takes no guests now, whatever its owner allows; undefined when it does. */
   unfit(): string | undefined;
+  readonly migration: Pick<MigrationSupport, 'status' | 'program'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly events: EventRing;
@@ -166,11 +168,12 @@ function partnersOf(home: Home, guests: Pick<Guests, 'all'>): string[] {
 }
 
 /** What this member's hosting takes from the agent. */
-function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' | 'cpuFlags' | 'log'> {
+function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' | 'cpuFlags' | 'criu' | 'log'> {
   return {
     cgroups: PATHS.jobCgroups,
     silentMs: silenceOf(deps),
     cpuFlags: deps.members().find((member) => member.self)?.cpuFlags ?? [],
+    criu: () => deps.migration.program,
     log: deps.log.child({ service: 'guests' }),
   };
 }
@@ -253,7 +256,13 @@ function ownLoad(deps: JobsDeps, balance: MemberBalance, self: string): MemberLo
   const closed = closedTo(deps, 'takes no guests');
   const own = balance.loadOf(self);
   const figures = own && { figures: { ...own.figures, unusedMB: unusedMB() } };
-  return { ...machineLoad(), ...(closed === undefined ? {} : { closed }), ...figures };
+  const immobile = deps.migration.status.reason;
+  return {
+    ...machineLoad(),
+    ...(closed === undefined ? {} : { closed }),
+    ...(immobile === undefined ? {} : { immobile }),
+    ...figures,
+  };
 }
 
 /** What anybody sees of the load of members. */

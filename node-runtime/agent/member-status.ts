@@ -73,6 +73,7 @@ export function statusOf(deps: StatusDeps): Status {
     overlay: cluster.session?.overlayAddress ?? '',
     uptimeSeconds: Math.round(os.uptime()),
     speed: deps.speed(),
+    migration: identity.migration.status,
     nics: [...nics.list()],
     ...(driverless.length > 0 ? { driverlessNics: driverless } : {}),
     checks: orderedChecks([

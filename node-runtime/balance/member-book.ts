@@ -1,4 +1,4 @@
-import { criuTrouble } from '../job/core/criu-trouble.ts';
+import { criuTrouble } from '../model/criu-trouble.ts';
 import { isSameLayout, missingFeatures, registerTrouble, UNKNOWN_LAYOUT } from '../model/cpu-compatibility.ts';
 import type { Handle } from '../model/load-message.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
@@ -80,7 +80,7 @@ export class MemberBook implements HandleBook {
   /** Whether a job that runs here, and may be using these CPU features, can migrate to the member. */
   takes(member: Handle, cpuFlags: readonly string[]): boolean {
     const view = this.viewOf(member);
-    if (view === undefined || criuTrouble(view.criu, view.kernel) !== undefined) return false;
+    if (view === undefined || criuTrouble(view) !== undefined) return false;
     const layout = this.viewOf(this.self)?.xsave ?? UNKNOWN_LAYOUT;
     if (!isSameLayout(layout, view.xsave) || registerTrouble(view) !== undefined) return false;
     return missingFeatures(cpuFlags, view.cpuFlags).length === 0;

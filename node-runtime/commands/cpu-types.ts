@@ -1,5 +1,5 @@
 // Groups the members by CPU, so that `plumpos nodes` can show which of them can exchange running jobs.
-import { criuTrouble } from '../job/core/criu-trouble.ts';
+import { criuTrouble } from '../model/criu-trouble.ts';
 import { isSameLayout, missingFeatures, registerTrouble } from '../model/cpu-compatibility.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
 
@@ -29,7 +29,7 @@ export function withCpuTypes(nodes: readonly NodeView[]): TypedNode[] {
 function canMigrate(node: NodeView): boolean {
   // An agent of an earlier version does not report the layout.
   if (!isLiving(node) || !('xsave' in node) || node.xsave.bytes === 0) return false;
-  return (criuTrouble(node.criu, node.kernel) ?? registerTrouble(node)) === undefined;
+  return (criuTrouble(node) ?? registerTrouble(node)) === undefined;
 }
 
 function accepts(target: NodeView, source: NodeView): boolean {

@@ -6,10 +6,11 @@ import { pathsFrom, findUntrustedPath } from '../base/trusted-path.ts';
 import { defineVerb, type Io } from '../base/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode, encodeJoinCode } from '../model/join-code.ts';
+import { migrationText } from '../model/migration-text.ts';
 import { lanPorts } from '../model/ports.ts';
 import { PATHS } from '../model/paths.ts';
 import { readKeyFile } from '../linux/key-file.ts';
-import { waitJoined } from './wait-joined.ts';
+import { waitJoined, waitMigrationTested } from './wait-joined.ts';
 
 const OPTIONS = {
   key: { type: 'string', value: 'FILE', help: 'key file (default: ./cluster.key)' },
@@ -104,7 +105,7 @@ async function adviseFirewall(io: Io): Promise<void> {
 }
 
 async function reportJoined(seconds: number, json: boolean, io: Io): Promise<number> {
-  const status = await waitJoined(seconds, io.signal);
+  const status = await waitMigrationTested(await waitJoined(seconds, io.signal), io.signal);
   if (status.kind === 'head') await adviseFirewall(io);
   const others = status.members - 1;
   io.out(
@@ -113,6 +114,7 @@ async function reportJoined(seconds: number, json: boolean, io: Io): Promise<num
       : `joined as ${status.name}: ${others === 0 ? 'no other member yet' : `${others} other member${others > 1 ? 's' : ''}`}\n`,
   );
   if (!json) {
+    if (status.migration) io.err(`migration ${migrationText(status.migration)}`);
     io.err('next: plumpos nodes; plumpos run PROGRAM');
     if (status.kind === 'head') io.err('it takes no work of others unless you say so: sudo plumpos ctl noblock');
   }

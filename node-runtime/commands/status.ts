@@ -2,6 +2,7 @@ import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { numberText } from '../model/find-node.ts';
+import { migrationText } from '../model/migration-text.ts';
 import { nicStateText } from '../model/nic-text.ts';
 import type { NicStatus, Status } from '../model/status.ts';
 import { durationText } from '../base/duration.ts';
@@ -33,6 +34,7 @@ function statusText(status: Status): string {
     ['overlay', status.overlay || '-'],
     ['up', durationText(status.uptimeSeconds)],
     ['speed', `${status.speed} (10000 = the reference CPU)`],
+    ...(status.migration ? [['migration', migrationText(status.migration)]] : []),
   ];
   const nics = [['NIC', 'STATE', 'ADDRESS', 'SERVER', 'LEFT'], ...status.nics.map(nicRow)];
   const checks = status.checks.map(({ name, ok, text }) => [ok ? 'ok' : 'NO', name, text]);

@@ -4,6 +4,19 @@ import { agentClient } from '../client/agent-client.ts';
 import type { Status } from '../model/status.ts';
 
 const POLL_INTERVAL_MS = 300;
+const MIGRATION_TEST_WAIT_MS = 10_000;
+
+/** Waits briefly for the agent's test of CRIU, which starts after joining. Returns the newest status in any case. */
+export async function waitMigrationTested(joined: Status, signal: AbortSignal): Promise<Status> {
+  const deadline = performance.now() + MIGRATION_TEST_WAIT_MS;
+  const agent = agentClient();
+  let status = joined;
+  while (status.migration?.state === 'untested' && performance.now() < deadline) {
+    await wait(POLL_INTERVAL_MS, undefined, { signal });
+    status = await agent.status().catch(() => joined);
+  }
+  return status;
+}
 
 /**
  * Waits until the agent of this machine is in the cluster.

@@ -1,28 +1,32 @@
-/** A dump as CRIU is asked for it. */
+// Builds the command lines with which CRIU dumps and restores a job.
+/** The parameters of a dump. */
 export interface DumpRequest {
   readonly pid: number;
   readonly images: string;
   readonly externals: readonly string[];
-  /** Inode of the job's network namespace; missing: it has its host's. */
+  /** The inode of the job's network namespace, or undefined if the job uses the host's network. */
   readonly netInode: number | undefined;
-  /** Its files are this machine's own: root may write them. */
+  /** Whether the job's files are local, so that root could write anywhere among them. */
   readonly atHome: boolean;
 }
 
-/** A restore as CRIU is asked for it. */
+/** The parameters of a restore. */
 export interface RestoreRequest {
   readonly root: string;
   readonly images: string;
   readonly externals: readonly string[];
 }
 
-/** Name of the job's network namespace in its images. */
+/** The name of the job's network namespace in its images. */
 const NET = 'jobnet';
-/** Where the shim has it open for the restore. */
+/** The descriptor on which the shim passes that namespace to a restore. */
 const NET_FD = 9;
-/** Ghosts: open files without a name, which are copied into the image, each up to this size. */
+/** CRIU copies deleted open files ("ghost files") into the image, each up to this size. */
 export const GHOST_LIMIT_MB = 128;
-/** Open files that lost their name and have another get one for the restore. CRIU makes it as root, wherever the folder's name leads just then: only where home's server lets it do what the user may. */
+/**
+ * Lets CRIU create a temporary link to an open file that was unlinked but has another name. CRIU creates it as root and
+ * follows symbolic links on the way, so a dump may do this only over NFS, where home limits it to the user's rights.
+ */
 const REMAP = '--link-remap';
 /**
  * The dump records the CPU in cpuinfo.img, and the restore refuses another XSAVE size. `none` comes first because the
@@ -31,38 +35,38 @@ const REMAP = '--link-remap';
 export const CPU_CHECK = '--cpu-cap=none,fpu';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 
-/** Where the shim leaves what a dump writes the memory to. */
+/** The descriptor on which the shim passes the page server's socket to a dump. */
 const PAGES_FD = 3;
 
-/** The words after `criu`: everything stays stopped afterwards, and the memory has gone to a page server. */
+/** Returns CRIU's arguments for a dump that sends the memory to the page server and leaves the tasks stopped. */
 export function dumpArgs({ pid, images, externals, netInode, atHome }: DumpRequest): string[] {
   const net = netInode === undefined ? [] : [`net[${netInode}]:${NET}`];
   return [
-    ...words(`dump -t ${pid} -o dump.log ${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables`),
-    ...words(`--page-server --ps-socket ${PAGES_FD}`),
+    ...splitArgs(`dump -t ${pid} -o dump.log ${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables`),
+    ...splitArgs(`--page-server --ps-socket ${PAGES_FD}`),
     ...(atHome ? [] : [REMAP]),
     '-D',
     images,
-    ...named([...net, ...externals]),
+    ...externalArgs([...net, ...externals]),
   ];
 }
 
-/** The words after `criu`: everything stays stopped afterwards. */
+/** Returns CRIU's arguments for a restore that leaves the tasks stopped. */
 export function restoreArgs({ root, images, externals }: RestoreRequest): string[] {
   return [
-    ...words(`restore -d -o restore.log ${COMMON} ${CPU_CHECK} ${REMAP} --inherit-fd fd[${NET_FD}]:${NET}`),
+    ...splitArgs(`restore -d -o restore.log ${COMMON} ${CPU_CHECK} ${REMAP} --inherit-fd fd[${NET_FD}]:${NET}`),
     '-D',
     images,
     '--root',
     root,
-    ...named(externals),
+    ...externalArgs(externals),
   ];
 }
 
-function words(text: string): string[] {
+function splitArgs(text: string): string[] {
   return text.split(' ');
 }
 
-function named(externals: readonly string[]): string[] {
-  return externals.flatMap((one) => ['--external', one]);
+function externalArgs(externals: readonly string[]): string[] {
+  return externals.flatMap((external) => ['--external', external]);
 }

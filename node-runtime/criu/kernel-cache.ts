@@ -1,14 +1,11 @@
-import { existsSync } from 'node:fs';
-import { runCommand } from '../linux/run-command.ts';
+// Fills the file in which CRIU caches the kernel's features. A restore runs in a read-only sandbox and cannot write the
+// file, so without it each restore would detect the features again while its job is stopped.
+import type { RunCommand } from '../linux/run-command.ts';
 
-/** Where CRIU keeps what it has found out about the kernel. A restore cannot write it: there nothing of this machine can be written. */
-const CACHE = '/run/criu.kdat';
-let begun = false;
+const TIMEOUT_MS = 60_000;
 
-/** Has CRIU look at the kernel once, while images are on their way: a restore that has to do so lets its job stand still for it. */
-export function fillKernelCache(): void {
-  if (begun || existsSync(CACHE)) return;
-  begun = true;
-  // Whatever it says of this feature, it has looked at all.
-  runCommand('criu', ['check', '--feature', 'external_net_ns'], { timeoutMs: 60_000 }).catch(() => {});
+/** Makes this CRIU write /run/criu.kdat, unless the file is already there and was written by the same binary. */
+export async function fillKernelCache(run: RunCommand, criu: string): Promise<void> {
+  // CRIU detects all features before it checks one, so the result of this check does not matter.
+  await run(criu, ['check', '--feature', 'external_net_ns'], { timeoutMs: TIMEOUT_MS }).catch(() => '');
 }

@@ -1,5 +1,5 @@
 // Installs a head's files and services, and removes them again.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { NodeConfig } from '../model/node-config.ts';
@@ -149,6 +149,7 @@ export async function removeHead(): Promise<void> {
   removeEmptyDirectories(folders);
   await step(() => closeHpcMount(PATHS.hpc));
   await step(removeStagedTrees);
+  await step(() => rmSync(PATHS.criuCache, { force: true }));
   for (const directory of [HEAD_TREE, PATHS.run]) await step(() => removeDirectory(directory));
   if (problems.length === 0) await step(() => removeDirectory(PATHS.headState));
   if (problems.length > 0) throw removalError(`not everything could be undone: ${problems.join('; ')}`);

@@ -1,5 +1,5 @@
 import type { Candidate } from './core/placement.ts';
-import { criuTrouble } from '../job/core/criu-trouble.ts';
+import { criuTrouble } from '../model/criu-trouble.ts';
 import type { Job } from '../job/core/job.ts';
 import { registerTrouble } from '../model/cpu-compatibility.ts';
 import type { MemberLoad } from '../model/guest.ts';
@@ -51,9 +51,9 @@ export class Candidates {
       living.map(async (member): Promise<Candidate | undefined> => {
         const load = await this.#deps.load(member).catch(() => undefined);
         const { overlay, name, self, cpuFlags, xsave } = member;
-        const immobile = criuTrouble(member.criu, member.kernel) ?? registerTrouble(member);
+        const immobile = load?.immobile ?? criuTrouble(member) ?? registerTrouble(member);
         const pressed = load?.figures?.pressed === true;
-        return load && { overlay, name, self, cpuFlags, xsave, immobile, ...load, pressed, closed: load.closed };
+        return load && { overlay, name, self, cpuFlags, xsave, ...load, immobile, pressed, closed: load.closed };
       }),
     );
     return { at: this.#asked, places: answers.filter((place) => place !== undefined) };

@@ -8,6 +8,7 @@ import { encodeFiles, type StreamedFile } from '../criu/wire/image-stream.ts';
 import { dumpArgs } from '../criu/criu-args.ts';
 import { readFrozenMs } from '../criu/dump-statistics.ts';
 import { keepWipeOnFork } from '../criu/keep-wipe-on-fork.ts';
+import { summarizeErrors } from '../criu/log-errors.ts';
 import { mountImageTmpfs, removeMounts } from './linux/guest-dev.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
 import { runShim, type ShimEnd } from '../linux/shim.ts';
@@ -22,9 +23,6 @@ import { insideStopped, isStopped, tasksOf } from './quiesce-guest.ts';
 const DUMP_MS = 120_000;
 /** At most, beside what its memory takes, which bounds what it shares: copies of open files without a name, and CRIU's own tables. */
 const MORE_BYTES = 256 * 2 ** 20;
-const LINES_SHOWN = 2;
-/** What CRIU's log has as errors, too, where nothing went wrong: there is no iptables, and its page server is no TCP here. */
-const NO_ERROR = /\): exited, status=|Unable to restore TCP_|(Dump|Restor)ing FAILED/;
 const FREEZE_MS = 1000;
 const POLL_INTERVAL_MS = 5;
 const PIECE_BYTES = 256 * 1024;
@@ -60,7 +58,7 @@ export async function dumpGuest(guest: Guest, ways: DumpOptions): Promise<DumpRe
   await nameSharedFiles(guest.cgroup.pids());
   const memory = new PageSender(guest, ways);
   const end = await runShim({
-    args: ['restore', '--', 'criu', ...dumpArgs(request)],
+    args: ['restore', '--', guest.world.criu(), ...dumpArgs(request)],
     records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
     timeoutMs: DUMP_MS,
     signal,
@@ -101,11 +99,7 @@ export function whyFailed({ status, err }: ShimEnd, log: string): string {
 
 function errorsOf(log: string): string {
   try {
-    const lines = readFileSync(log, 'latin1').split('\n');
-    const errors = lines.filter((line) => line.includes('Error') && !NO_ERROR.test(line));
-    // The first ones are the cause, the last ones what it gave up for.
-    const texts = [...new Set(errors.map((line) => line.replace(/^.*?Error \S+ /, '')))];
-    return [...texts.slice(0, LINES_SHOWN), ...texts.slice(LINES_SHOWN).slice(-LINES_SHOWN)].join('; ').slice(0, 500);
+    return summarizeErrors(readFileSync(log, 'latin1'));
   } catch {
     return '';
   }

@@ -27,6 +27,8 @@ export interface HostContext {
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
   readonly identifiers: NfsClientIdLock;
+  /** Returns the CRIU binary to run. */
+  criu(): string;
   readonly clock: Clock;
   readonly log: Log;
   /** A guest came from another member, or left for one. */

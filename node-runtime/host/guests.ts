@@ -6,7 +6,6 @@ import type { HostOps, ImageReceiver, SendImages } from '../model/guest-ops.ts';
 import type { GuestExit, GuestRef, GuestView, Reservation } from '../model/guest.ts';
 import type { JobTraits } from '../model/job-spec.ts';
 import { GUESTS_FOLDER } from '../model/guest-paths.ts';
-import { fillKernelCache } from '../criu/kernel-cache.ts';
 import { imageBytes } from './linux/image-bytes.ts';
 import { readState } from '../linux/state-file.ts';
 import { flushKilled } from './flush-guest.ts';
@@ -60,7 +59,6 @@ export class Guests implements HostOps, ImageReceiver {
     if (there) throw new PlumpError('PLUMP_REFUSED', 'another job of that name is here');
     const refusal = this.#tooMuch(ref) ?? this.#sharedAddress(ref, want) ?? this.#rules.refusal(want, this.#promised());
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
-    if (want.source !== undefined) fillKernelCache();
     const blank = { images: false, unlocked: false, stopped: [], state: 'reserved' } as const;
     const guest = new Guest(this.#world, { ref, token: want.token, want, ...blank });
     guest.begin();

@@ -71,7 +71,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   cgroup.make(guest.limits);
   const end = await whileMounting(world, spec, (mounted) =>
     runShim({
-      args: ['restore', '--', 'criu', ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
+      args: ['restore', '--', world.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
       records: records(guest, spec),
       timeoutMs: RESTORE_MS,
       signal: guest.stop.signal,

@@ -30,6 +30,8 @@ export interface GuestsOptions {
   readonly moved?: NonNullable<HostContext['moved']>;
   /** Features of this machine's CPU, as members tell each other. */
   readonly cpuFlags: readonly string[];
+  /** Returns the CRIU binary to run. The default is `criu` in PATH. */
+  readonly criu?: () => string;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -47,6 +49,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
       links,
       gate,
       identifiers: new NfsClientIdLock(namespace, path.join(run, 'sysnet')),
+      criu: options.criu ?? (() => 'criu'),
       clock,
       log,
       ...(options.moved && { moved: options.moved }),

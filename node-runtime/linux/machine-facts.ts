@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import type { CpuFacts } from '../model/cpu-compatibility.ts';
 import { readCpu } from './cpuid.ts';
@@ -7,8 +7,6 @@ import { runCommand, type RunCommand } from './run-command.ts';
 /** What a machine is, as members tell each other. */
 export interface MachineFacts extends CpuFacts {
   readonly kernel: string;
-  /** Empty where there is no CRIU, or the kernel has nothing for it. */
-  readonly criu: string;
   readonly cpus: number;
   readonly memoryMB: number;
   readonly secureBoot: boolean;
@@ -18,7 +16,6 @@ export interface MachineFacts extends CpuFacts {
 export async function machineFacts(run: RunCommand = runCommand): Promise<MachineFacts> {
   return {
     kernel: os.release(),
-    criu: await criuVersion(run),
     ...(await readCpu(run)),
     cpus: os.availableParallelism(),
     memoryMB: Math.round(os.totalmem() / 2 ** 20),
@@ -29,19 +26,6 @@ export async function machineFacts(run: RunCommand = runCommand): Promise<Machin
 /** When it was booted, in seconds since 1970, by its wall clock as that goes now (ms). */
 export function bootTime(wallMs: number): number {
   return Math.max(0, Math.round(wallMs / 1000 - os.uptime()));
-}
-
-/** There with CONFIG_CHECKPOINT_RESTORE, without which CRIU does nothing. */
-const FOR_CRIU = '/proc/sys/kernel/ns_last_pid';
-
-async function criuVersion(run: RunCommand): Promise<string> {
-  if (!existsSync(FOR_CRIU)) return '';
-  try {
-    const output = await run('criu', ['--version']);
-    return /^Version:\s*([\w.-]+)/m.exec(output)?.[1] ?? '';
-  } catch {
-    return '';
-  }
 }
 
 /** The EFI variable SecureBoot: four bytes of attributes, then 1 where it is on. Absent on BIOS. */

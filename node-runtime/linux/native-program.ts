@@ -8,4 +8,5 @@ function nativeProgram(name: string): string {
 
 export const SHIM = nativeProgram('shim');
 export const EXPORTER = nativeProgram('exporter');
+export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');

@@ -3,7 +3,7 @@ import type { SelfPatch } from './core/own-entry.ts';
 import type { NumberClaim } from './core/numbers.ts';
 import { type Endpoint, type MemberEntry, PROTOCOL } from '../model/member.ts';
 import type { NodeConfig } from '../model/node-config.ts';
-import type { NicStatus } from '../model/status.ts';
+import type { MigrationStatus, NicStatus } from '../model/status.ts';
 import { bootTime, type MachineFacts } from '../linux/machine-facts.ts';
 
 /** What an agent is told about the machine it runs on. */
@@ -11,6 +11,8 @@ export interface AgentIdentity {
   readonly kind: 'node' | 'head';
   readonly config: NodeConfig;
   readonly facts: MachineFacts;
+  /** Both values change when the member has tested its CRIU. */
+  readonly migration: { readonly status: MigrationStatus; readonly usableVersion: string };
 }
 
 /** NICs that can be reached through now. */
@@ -27,7 +29,7 @@ export function ownName(config: NodeConfig): string {
   return config.hostname ?? os.hostname().split('.')[0] ?? 'plumpos';
 }
 
-/** What changes with leases and cables. */
+/** Returns the facts that change with leases, cables and the result of the CRIU test. */
 export function changingFacts(
   identity: AgentIdentity,
   nics: readonly NicStatus[],
@@ -41,6 +43,7 @@ export function changingFacts(
     macs: nics.map(({ mac }) => mac),
     number,
     mapped: by === 'map',
+    criu: identity.migration.usableVersion,
   };
 }
 
@@ -52,9 +55,9 @@ export function firstEntry(
   wallMs: number,
 ): MemberEntry {
   const { kind, config } = identity;
-  const { kernel, criu, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB } = identity.facts;
-  const nothing = { name: '', number: 0, mapped: false, endpoints: [], macs: [] };
+  const { kernel, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB } = identity.facts;
+  const nothing = { name: '', criu: '', number: 0, mapped: false, endpoints: [], macs: [] };
   const version = { incarnation: 1, version: 1, protocol: PROTOCOL };
-  const machine = { kernel, criu, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB, booted: bootTime(wallMs) };
+  const machine = { kernel, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB, booted: bootTime(wallMs) };
   return { id, overlay, kind, role: config.role, image: config.image, ...version, ...machine, ...nothing, ...facts };
 }

@@ -181,6 +181,8 @@ export const decodeMemberLoad = object({
   freeBytes: integer(),
   /** Why the member accepts no guests at the moment. */
   closed: optional(text({ most: 256, pattern: NO_CONTROLS })),
+  /** Why no job can migrate to or from it. */
+  immobile: optional(text({ most: 256, pattern: NO_CONTROLS })),
   /** The figures of its balancer. */
   figures: optional(decodeLoadFigures),
 });

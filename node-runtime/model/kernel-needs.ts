@@ -1,3 +1,6 @@
+// Checks a kernel's configuration, modules and version against what PlumpOS needs.
+import { unmetCriuNeed } from './criu-versions.ts';
+
 /** What is known of a kernel when it is checked. */
 export interface KernelFacts {
   /** As `uname -r` says it. */
@@ -165,16 +168,13 @@ const NEEDS: readonly Need[] = [
   },
 ];
 
-/** Last kernel series the shipped CRIU was tried with; its first known failure is 6.18 (the vDSO's place). */
-const CRIU = { version: '3.17.1', tried: [6, 12] } as const;
-
 /**
  * Checks a kernel against the table. A kernel of which neither configuration nor modules are known gets one warning that
  * says so.
  */
 export function checkKernel(facts: KernelFacts): KernelFinding[] {
   const findings = facts.config || facts.modules ? NEEDS.flatMap((need) => checkNeed(need, facts)) : [unknownKernel()];
-  return [...findings, ...checkCriu(facts.release), ...checkSignature(facts.signed)];
+  return [...findings, ...checkSignature(facts.signed)];
 }
 
 function checkNeed(need: Need, facts: KernelFacts): KernelFinding[] {
@@ -214,11 +214,10 @@ function checkSignature(signed: boolean): KernelFinding[] {
   return [{ level: 'warning', feature: SECURE_BOOT, missing: [], text }];
 }
 
-function checkCriu(release: string): KernelFinding[] {
-  const [, major, minor] = /^(\d+)\.(\d+)/.exec(release) ?? [];
-  const [triedMajor, triedMinor] = CRIU.tried;
-  const newer = Number(major) > triedMajor || (Number(major) === triedMajor && Number(minor) > triedMinor);
-  if (!newer) return [];
-  const text = `CRIU ${CRIU.version} in the image was tried up to Linux ${triedMajor}.${triedMinor} and fails on 6.18: jobs may not move`;
+/** Warns if the CRIU that the nodes carry is too old for their kernel. */
+export function checkCriu(release: string, criu: string): KernelFinding[] {
+  const need = unmetCriuNeed(criu, release);
+  if (need === undefined) return [];
+  const text = `jobs cannot migrate to or from these nodes: ${need}, and the image has CRIU ${criu}`;
   return [{ level: 'warning', feature: 'moving jobs', missing: [], text }];
 }

@@ -14,4 +14,6 @@ export const PATHS = {
   /** The parent of the cgroups of all jobs that run on this member. */
   jobCgroups: '/sys/fs/cgroup/plumpos-jobs',
   headState: '/var/lib/plumpos',
+  /** CRIU caches the kernel's features here. */
+  criuCache: '/run/criu.kdat',
 } as const;

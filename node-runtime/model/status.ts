@@ -29,6 +29,16 @@ export interface Check {
   readonly text: string;
 }
 
+/** Whether running jobs can migrate to and from a member. */
+export interface MigrationStatus {
+  /** The result of dumping and restoring a test process; `untested` until that test has finished once. */
+  readonly state: 'works' | 'fails' | 'untested';
+  /** The version of the CRIU in use; empty if there is none. */
+  readonly criu: string;
+  /** Why jobs cannot migrate, phrased to follow the member's name. It is absent if they can, or are expected to. */
+  readonly reason?: string;
+}
+
 /** Answer of GET /v1/status. */
 export interface Status {
   readonly phase: Phase;
@@ -47,6 +57,8 @@ export interface Status {
   readonly uptimeSeconds: number;
   /** Of one CPU; 10 000 = the reference. */
   readonly speed: number;
+  /** An agent of an older release does not report it. */
+  readonly migration?: MigrationStatus;
   readonly nics: readonly NicStatus[];
   /** The PCI IDs (`vendor:device`) of a node's NICs that have no driver. Absent when there are none. */
   readonly driverlessNics?: readonly string[];

@@ -240,9 +240,9 @@ const MEMBERS: readonly MigrationRow[] = [
   {
     what: 'to or from a member whose CRIU is missing or does not work on its kernel',
     moves: 'no',
-    how: '`n2 has CRIU 3.17.1, which does not work on its kernel 6.18.44`',
+    how: '`n2 has CRIU 4.1.1, which does not work there: …`; each member [tests its CRIU](kernels.md#criu-and-the-kernel)',
     openMosix: 'the same kernel version on every machine',
-    test: 'an old CRIU on a new kernel moves nothing, and is told beforehand',
+    test: 'a failure is reported once with its cause, is not stored, and ends when a later test passes',
   },
 ];
 

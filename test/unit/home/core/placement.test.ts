@@ -1,5 +1,5 @@
 import test from 'ava';
-import { criuTrouble } from '#runtime/job/core/criu-trouble.ts';
+import { criuTrouble } from '#runtime/model/criu-trouble.ts';
 import {
   placementBlockers,
   type Candidate,
@@ -32,10 +32,8 @@ test('what keeps a job from a member names the member and what it lacks', (t) =>
   t.deepEqual(placementBlockers(place, { ...need, memoryBytes: 101 * MB }), [
     'not enough memory on n2: 101 MB are wanted, 100 MB are free',
   ]);
-  const immobile = criuTrouble('', '6.1.0-56-amd64');
-  t.deepEqual(placementBlockers({ ...place, immobile }, need), [
-    'n2 has no CRIU, or a kernel without CONFIG_CHECKPOINT_RESTORE',
-  ]);
+  const immobile = criuTrouble({ criu: '' });
+  t.deepEqual(placementBlockers({ ...place, immobile }, need), ['n2 has no CRIU that works there']);
   t.deepEqual(placementBlockers({ ...place, immobile }, { ...need, moves: false }), [], 'started there it can be');
   t.deepEqual(placementBlockers({ ...place, closed: 'takes no guests' }, need), ['n2 takes no guests']);
   t.deepEqual(
@@ -43,17 +41,6 @@ test('what keeps a job from a member names the member and what it lacks', (t) =>
     [],
     'its own jobs it takes',
   );
-});
-
-test('an old CRIU on a new kernel moves nothing, and is told beforehand', (t) => {
-  t.is(criuTrouble('3.17.1', '6.18.44'), 'has CRIU 3.17.1, which does not work on its kernel 6.18.44');
-  t.is(criuTrouble('3.17.1', '7.0-rc1')?.slice(0, 15), 'has CRIU 3.17.1');
-  for (const [criu, kernel] of [
-    ['3.17.1', '6.1.0-56-amd64'],
-    ['3.17.1', '6.12.107'],
-    ['4.1.1', '6.18.44'],
-  ] as const)
-    t.is(criuTrouble(criu, kernel), undefined, `${criu} on ${kernel}`);
 });
 
 test('what pins a job to its home is known from its start on', (t) => {

@@ -1,0 +1,53 @@
+// Connects MigrationSupport to this machine: its CRIU binaries, the probe program and the state directory.
+import os from 'node:os';
+import path from 'node:path';
+import type { Clock } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
+import type { Log } from '../base/log.ts';
+import { loadJobModules } from '../job/linux/job-modules.ts';
+import { CRIU_PROBE } from '../linux/native-program.ts';
+import { readText } from '../linux/read-text.ts';
+import { replaceFile } from '../linux/replace-file.ts';
+import { runCommand } from '../linux/run-command.ts';
+import { PATHS } from '../model/paths.ts';
+import { findInstalledCriu, type InstalledCriu } from '../criu/installed.ts';
+import { fillKernelCache } from '../criu/kernel-cache.ts';
+import { MigrationSupport } from '../criu/migration-support.ts';
+import { probeCriu } from '../criu/probe.ts';
+
+/** What the agent supplies. */
+export interface MigrationSupportOptions {
+  readonly kind: 'node' | 'head';
+  readonly cpuFlags: readonly string[];
+  readonly stateFolder: string;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Finds the CRIU binaries and reads the stored result. No test runs before {@link MigrationSupport.start}. */
+export async function openMigrationSupport(options: MigrationSupportOptions): Promise<MigrationSupport> {
+  const { kind, cpuFlags, stateFolder, clock, log } = options;
+  const file = path.join(stateFolder, 'criu-tested.json');
+  const write = (fingerprint: string) => {
+    try {
+      replaceFile(file, fingerprint, 0o600);
+    } catch (error) {
+      log.warn('the result of the CRIU test could not be stored', { error: messageOf(error) });
+    }
+  };
+  const probe = async ({ program }: InstalledCriu) => {
+    await loadJobModules(runCommand);
+    const started = clock.now();
+    const result = await probeCriu(program, { program: CRIU_PROBE, directory: path.join(PATHS.run, 'criu-probe') });
+    log.info('tested CRIU', { program, ...result, ms: Math.round(clock.now() - started) });
+    return result;
+  };
+  return new MigrationSupport({
+    installed: await findInstalledCriu(runCommand, kind),
+    machine: { kernel: os.release(), build: os.version(), cpuFlags },
+    store: { read: () => readText(file), write },
+    warmUp: ({ program }) => fillKernelCache(runCommand, program),
+    probe,
+    clock,
+  });
+}
