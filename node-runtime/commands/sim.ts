@@ -24,9 +24,9 @@ export const simVerb = defineVerb({
   group: 'Cluster',
   summary: 'play the balancer on a virtual clock, beside the rule of MOSIX',
   details: [
-    'Runs the very balancing and gossip code of the agent with simulated members, moves and datagrams: no agent and no rights needed.',
-    'Scenarios that ship: 2/2, 14/56, 100/400, 1000/4000, 10000/40000, mixed, flash, reboot, liar, evening, mix. docs/balance.md describes',
-    'them, the files, and what the figures mean.',
+    "Runs the agent's balancing and gossip code with simulated members, jobs and datagrams. It needs no agent and no",
+    'privileges. Built-in scenarios: 2/2, 14/56, 100/400, 1000/4000, 10000/40000, mixed, flash, reboot, liar, evening,',
+    'mix. docs/simulator.md describes them, the format of scenario files, and the output.',
   ].join(' '),
   examples: ['plumpos sim --nodes 14 --jobs 56', 'plumpos sim --scenario evening --seed 7 --json'],
   options: OPTIONS,

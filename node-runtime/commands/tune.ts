@@ -8,8 +8,9 @@ export const tuneVerb = defineVerb({
   name: 'tune',
   group: 'Jobs',
   summary: 'measure the speed of this member again',
-  details: `It is measured at each boot, and takes two seconds. What 'plumpos ctl setspeed' said holds no longer.
-10000 is the reference CPU of docs/balance.md.`,
+  details: `The agent measures the speed at each boot, and raises it if a later measurement on the idle member is higher.
+This command measures at once, which takes two seconds, and uses the result even if it is lower.
+It also clears a speed set with 'plumpos ctl setspeed'. 10000 is the reference CPU of docs/balance.md.`,
   examples: ['sudo plumpos tune'],
   options: { json: { type: 'flag', help: 'the answer as one JSON object' } },
   run: async ({ values, io }) => {
