@@ -3,7 +3,7 @@ import { PlumpError } from '../base/errors.ts';
 
 /** A grant keeps counting as load until its guest runs and is measured. */
 export class Arrivals {
-  readonly #arriving = new Map<string, { readonly landed: () => void; reserved: boolean }>();
+  readonly #arriving = new Map<string, { readonly finish: () => void; reserved: boolean }>();
 
   has(key: string): boolean {
     return this.#arriving.has(key);
@@ -18,7 +18,7 @@ export class Arrivals {
     if (this.#arriving.has(key)) return reserve();
     const finish = claim();
     if (finish === undefined) throw new PlumpError('PLUMP_BUSY', 'the reservation for the job has expired');
-    const coming = { landed: finish, reserved: false };
+    const coming = { finish, reserved: false };
     this.#arriving.set(key, coming);
     try {
       await reserve();
@@ -31,7 +31,7 @@ export class Arrivals {
 
   /** Stops counting a guest, because it is now measured or will not arrive. */
   end(key: string): void {
-    this.#arriving.get(key)?.landed();
+    this.#arriving.get(key)?.finish();
     this.#arriving.delete(key);
   }
 

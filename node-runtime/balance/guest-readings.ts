@@ -1,3 +1,4 @@
+// Reads the CPU time, memory and terminal use of this member's guests for the balancer.
 import type { JobReading } from './core/job-meters.ts';
 import type { GuestRef } from '../model/guest.ts';
 import type { JobTraits } from '../model/job-spec.ts';
@@ -6,43 +7,43 @@ import { terminalReadAt } from './linux/terminal-use.ts';
 import type { Clock } from '../base/clock.ts';
 import { COMING, type Guest } from '../host/guest.ts';
 
-/** What the balancer reads of a guest of this member, and what its home says of it. Times are of the member's clock, in ms. */
+/** A guest's measurements and the traits that its home reported. Times are in ms on this member's clock. */
 export interface GuestReading extends JobReading {
   readonly ref: GuestRef;
   readonly traits: JobTraits;
   readonly memoryMB: number;
-  /** The most it may have, where its caller said so: room for that is wanted wherever it goes. */
-  readonly mostMB: number;
-  /** Memory set aside for what has not come yet. */
+  /** The memory limit that the user gave, or 0. Every target must have this much free. */
+  readonly maxMB: number;
+  /** Memory that is reserved for the guest but not in use yet. */
   readonly promisedMB: number;
-  /** CPU features it may have seen on earlier hosts. */
+  /** The CPU features that it may have detected on earlier hosts. */
   readonly cpuFlags: readonly string[];
   /** The job uses only `cpuFlags`, whatever else this member has. */
   readonly cpuBaseline: boolean;
-  /** Since when it runs here. */
+  /** When it began to run here. */
   readonly sinceMs: number;
-  /** It came by a move. */
+  /** It arrived by migration. */
   readonly moved: boolean;
-  /** When its terminal was last read from; -Infinity: never, or it has none. */
+  /** When its terminal was last read from, or -Infinity. */
   readonly ttyMs: number;
 }
 
 const MB = 2 ** 20;
-/** Threads looked at of one guest: what all of them wait for is told by so many well enough. */
+/** The maximum number of threads read per guest. This many are enough to estimate its wait time. */
 const MAX_THREADS = 1024;
-/** A terminal is as new as its job: only what is read from it later was typed. */
+/** A new terminal has a fresh access time, so only reads later than this after the job's arrival count as input. */
 const NEW_TERMINAL_MS = 10_000;
 const GOING: readonly string[] = ['quiet', 'dumping', 'dumped'];
 
 /**
- * Reads all guests, those of this home too.
- * @param waits the kernel tells of each task how long it waited for a CPU; else it is asked when any of a guest's did
+ * Reads all guests, including the jobs of this home that run here.
+ * @param waits whether the kernel reports wait time per task; otherwise the cgroup's CPU pressure is used
  */
 export function readGuests(guests: readonly Guest[], clock: Clock, waits: boolean): GuestReading[] {
   return guests.map((guest) => readGuest(guest, clock, waits));
 }
 
-/** What names one life of a job. */
+/** Identifies one generation of a job. */
 export function guestKey({ home, id, generation }: GuestRef): string {
   return `${home} ${id} ${generation}`;
 }
@@ -64,9 +65,9 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     hints: traits.hints,
     usedMs: cgroup.cpuMs,
     ...(waits ? timesOf(cgroup.threads()) : { waitedMs: new Map([[0, cgroup.waitedMs]]) }),
-    most: spec?.limits.cpuPercent,
+    maxCpu: spec?.limits.cpuPercent,
     memoryMB: runs ? cgroup.memoryBytes / MB : 0,
-    mostMB: (spec?.limits.memoryBytes ?? 0) / MB,
+    maxMB: (spec?.limits.memoryBytes ?? 0) / MB,
     promisedMB: (coming ? want.memoryBytes + want.imageBytes : guest.promisedBytes) / MB,
     cpuFlags: want.cpuFlags,
     cpuBaseline: want.cpuBaseline === true,
@@ -87,7 +88,7 @@ function timesOf(threads: readonly number[]): Pick<JobReading, 'waitedMs' | 'ran
 function terminalUsed(pids: readonly number[], since: number, clock: Clock): number | undefined {
   const now = clock.now();
   const ages = pids.flatMap((pid) => terminalReadAt(pid) ?? []).map((at) => clock.wall() - at);
-  // A time to come is from before the clock was set back, and says nothing.
+  // An access time in the future dates from before the clock was set back, and is ignored.
   const last = now - Math.min(Number.POSITIVE_INFINITY, ...ages.filter((age) => age > -NEW_TERMINAL_MS));
   return last > since + NEW_TERMINAL_MS ? last : undefined;
 }

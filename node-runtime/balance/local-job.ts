@@ -1,3 +1,4 @@
+// Converts the reading of a guest into the facts on which the balancer decides.
 import type { JobFacts } from './core/job-choice.ts';
 import type { Cooldown } from './core/job-cooldowns.ts';
 import { maskAllows } from '../home/core/job-mask.ts';
@@ -6,18 +7,18 @@ import type { Handle } from '../model/load-message.ts';
 import type { GuestReading } from './guest-readings.ts';
 import type { MemberBook } from './member-book.ts';
 
-/** A job that runs here, as the balancer decides on it. */
+/** A job that runs on this member. */
 export interface LocalJob extends JobFacts {
   readonly reading: GuestReading;
 }
 
 const MB = 2 ** 20;
-/** The home of a guest that is no member now: anybody but this one. */
-const STRANGER: Handle = -1;
+/** Stands for a home that is no longer a member. It only has to differ from this member's handle. */
+const UNKNOWN_HOME: Handle = -1;
 
-/** @param rest what its last moves say of the next */
-export function localJob(reading: GuestReading, weight: number, rest: Cooldown, book: MemberBook): LocalJob {
-  const { ref, traits, memoryMB, mostMB, sinceMs, moved } = reading;
+/** @param cooldown the restrictions that result from the job's earlier migration attempts */
+export function localJob(reading: GuestReading, weight: number, cooldown: Cooldown, book: MemberBook): LocalJob {
+  const { ref, traits, memoryMB, maxMB, sinceMs, moved } = reading;
   const hostFlags = reading.cpuBaseline ? [] : (book.viewOf(book.self)?.cpuFlags ?? []);
   const flags = [...hostFlags, ...reading.cpuFlags];
   const mayBeOn = (member: Handle) => {
@@ -28,17 +29,17 @@ export function localJob(reading: GuestReading, weight: number, rest: Cooldown, 
   return {
     reading,
     id: Number.parseInt(ref.id, 16),
-    home: book.at(ref.home) ?? STRANGER,
+    home: book.at(ref.home) ?? UNKNOWN_HOME,
     weight,
     memoryMB,
-    needMB: Math.max(memoryMB, mostMB) + imageCapacity(memoryMB * MB) / MB,
+    needMB: Math.max(memoryMB, maxMB) + imageCapacity(memoryMB * MB) / MB,
     startedMs: sinceMs - traits.ageMs,
     movedMs: moved ? sinceMs : Number.NEGATIVE_INFINITY,
     movedBeforeMs: moved && traits.movedMs !== undefined ? sinceMs - traits.movedMs : Number.NEGATIVE_INFINITY,
     hints: traits.hints,
-    pinned: rest.always || traits.locked || !book.takes(book.self, []) || !book.anyOther(mayBeOn),
-    resting: rest.load,
+    pinned: cooldown.always || traits.locked || !book.takes(book.self, []) || !book.anyOther(mayBeOn),
+    resting: cooldown.load,
     ttyMs: reading.ttyMs,
-    mayBeOn: (member) => member !== rest.not && mayBeOn(member),
+    mayBeOn: (member) => member !== cooldown.not && mayBeOn(member),
   };
 }

@@ -1,3 +1,4 @@
+// Real MemberBalance instances on top of an in-memory home and hosts, driven by a virtual clock.
 import { type Knobs, OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
 import { DECAY, type Decay } from '#runtime/model/decay.ts';
 import type { Job } from '#runtime/job/core/job.ts';
@@ -12,24 +13,24 @@ import { viewsOf } from './move-room/room-member.ts';
 const STEP_MS = 100;
 const COMING: readonly string[] = ['reserved', 'receiving', 'starting', 'restoring', 'queued', 'prepared'];
 const FREE_MB = 1024;
-/** CPUs that everything else on a member uses, the agent first of all. */
+/** The CPUs used by everything on a member that is not a job, mainly the agent. */
 const OTHER = 0.3;
 
-/** CPU time of a guest so far (ms). */
+/** The CPU time of a guest so far (ms). */
 interface Spent {
   used: number;
   waited: number;
 }
 
-/** The real balancers of a home and its hosts, which are in memory: every program computes, and each member has one CPU. What is measured is not exact, as it never is. */
+/** Each member has one CPU and jobs are CPU-bound by default. Measurements are noisy, as on a real machine. */
 export class BalancedRoom {
   readonly room: MoveRoom;
-  /** Knobs of members, where they are not open. */
+  /** The switches that are set, by member name. */
   readonly knobs = new Map<string, Partial<Knobs>>();
-  /** Members that take no part. */
+  /** The members that are set to `quiet`. */
   readonly quiet = new Set<string>();
   readonly totalMs = new Map<string, number>();
-  /** MB free, where it is not plenty. */
+  /** The free memory by member name. The default is plenty. */
   readonly freeMB = new Map<string, number>();
   /** IDs of the jobs that sleep instead of computing. */
   readonly sleeping = new Set<string>();
@@ -63,14 +64,14 @@ export class BalancedRoom {
     return found;
   }
 
-  /** Starts so many programs, one after the other. */
+  /** Starts `count` jobs, one after the other. */
   async start(where: string, count: number): Promise<Job[]> {
     const jobs: Job[] = [];
     for (let i = 0; i < count; i++) jobs.push(await this.room.run(where, { pid: 1000 + this.room.home.jobs().length }));
     return jobs;
   }
 
-  /** How many programs run on each member, by its name. */
+  /** Returns the number of running jobs by member name. */
   counts(): Record<string, number> {
     const running = this.room.copies().filter(({ runs }) => runs);
     return Object.fromEntries(
@@ -121,9 +122,9 @@ export class BalancedRoom {
       hints: traits.hints,
       usedMs: used,
       waitedMs: new Map([[1, waited]]),
-      most: undefined,
+      maxCpu: undefined,
       memoryMB: 16,
-      mostMB: 0,
+      maxMB: 0,
       promisedMB: 0,
       cpuFlags: [],
       cpuBaseline: false,
@@ -133,7 +134,7 @@ export class BalancedRoom {
     };
   }
 
-  /** All that run on a member share its CPU, and wait for it in between; where they starve nothing is seen of them. */
+  /** Shares each member's CPU among its running jobs. On a starving host the jobs' counters do not advance. */
   #compute(): void {
     for (const { host } of this.room.members.values()) {
       const running = host.starves

@@ -20,7 +20,7 @@ export interface JobReading {
   /** The CPU time that each live task has used. Missing if the kernel has no schedstat. */
   readonly ranMs?: ReadonlyMap<number, number>;
   /** Its CPU limit, where 100 is one CPU, or undefined if it has none. */
-  readonly most: number | undefined;
+  readonly maxCpu: number | undefined;
   readonly hints: readonly JobHint[];
 }
 
@@ -218,7 +218,7 @@ function metered<T extends JobReading>(
   // The demand of a job cannot be measured while it is frozen or in transit.
   if (before?.reading.runs !== true || !reading.runs)
     return { reading, demand: undefined, weight: UNMEASURED, usedMs, waitedMs, transitMs };
-  const demand = Math.min(reading.most ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
+  const demand = Math.min(reading.maxCpu ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
   const old = before.demand === undefined ? demand : before.weight;
   return { reading, demand, weight: decayedUse(old, demand, reading.hints, decay), usedMs, waitedMs, transitMs };
 }

@@ -51,8 +51,8 @@ export class Recalibration implements Disposable {
     this.#timer = clock.after(IDLE_WINDOW_MS, () => {
       if (cpuMs() - startCpuMs >= IDLE_CPUS * (clock.now() - startMs)) return this.#runWhenIdle();
       // A failed measurement leaves the speed as it is, and the next one is the retry.
-      const next = () => this.#scheduleNext();
-      recalibrate().then(next, next);
+      const reschedule = () => this.#scheduleNext();
+      recalibrate().then(reschedule, reschedule);
     });
   }
 }

@@ -8,7 +8,7 @@ function view(index: number, patch: Partial<NodeView> = {}): NodeView {
   return { ...memberEntry(index), state: 'alive', addresses: [], self: index === 0, silentMs: 0, ...patch };
 }
 
-test('the bits of an address after the prefix name a member, however the address is written', (t) => {
+test('the bits after the address prefix identify a member in every IPv6 notation', (t) => {
   t.is(overlayBits('fd12:3456:789a:0:1:2:3:4'), 0x0001_0002_0003_0004n);
   t.is(overlayBits('fd12:3456:789a:0:abcd::12'), 0xabcd_0000_0000_0012n);
   t.is(overlayBits('fd12:3456:789a::12:3:4'), 0x0000_0012_0003_0004n);
@@ -16,7 +16,7 @@ test('the bits of an address after the prefix name a member, however the address
   t.is(overlayBits(address).toString(16).length, 16, address);
 });
 
-test('members have numbers as long as they live, and those that are gone are told once', (t) => {
+test('live members have handles, and a member that is gone is reported once', (t) => {
   const book = new MemberBook('fd00::1');
   t.deepEqual(book.update([view(0), view(1), view(2, { state: 'suspect' }), view(3, { state: 'dead' })]), []);
   const n1 = book.at('fd00::2') as number;
@@ -24,7 +24,7 @@ test('members have numbers as long as they live, and those that are gone are tol
   t.is(
     book.random(() => 0.99),
     n1,
-    'who is doubted is not asked',
+    'a suspect member is not chosen',
   );
   t.is(book.at('fd00::4'), undefined);
   t.deepEqual(book.update([view(0), view(1, { state: 'left' })]), [n1, book.self + 2]);
@@ -37,7 +37,7 @@ test('members have numbers as long as they live, and those that are gone are tol
   );
 });
 
-test('a job goes only to members whose CPU has what it may have seen, and whose CRIU works', (t) => {
+test('a job migrates only to members that have its CPU features and a working CRIU', (t) => {
   const book = new MemberBook('fd00::1');
   book.update([view(0), view(1, { cpuFlags: ['avx2', 'sse2'] }), view(2, { criu: '' })]);
   const [plain, fast, none] = ['fd00::1', 'fd00::2', 'fd00::3'].map((overlay) => book.at(overlay) as number);

@@ -4,7 +4,7 @@ import { JobCooldowns } from '#runtime/balance/core/job-cooldowns.ts';
 
 function reading(key: string, usedMs: number, waited: Readonly<Record<number, number>> = {}): JobReading {
   const waitedMs = new Map(Object.entries(waited).map(([task, ms]) => [Number(task), ms]));
-  return { key, runs: true, coming: false, inTransit: false, usedMs, waitedMs, most: undefined, hints: [] };
+  return { key, runs: true, coming: false, inTransit: false, usedMs, waitedMs, maxCpu: undefined, hints: [] };
 }
 
 const all = () => true;
@@ -45,7 +45,7 @@ test('the weight of a job follows its recent use and its hints, up to its CPU li
   const at = (usedMs: number) => [
     reading('plain', usedMs),
     { ...reading('cpujob', 0), hints: ['cpujob' as const] },
-    { ...reading('half', usedMs), most: 50 },
+    { ...reading('half', usedMs), maxCpu: 50 },
   ];
   for (const second of [0, 1, 2]) meters.update(1000 * second, at(Math.min(1000, 1000 * second)), whole(0));
   t.deepEqual(
