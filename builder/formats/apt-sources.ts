@@ -1,13 +1,15 @@
-/** One place packages come from, as deb822 fields without Types, Suites, Components and Architectures. */
+// Reads and writes apt's source lists in both formats of sources.list(5).
+
+/** One package archive. The architectures are left out because the builder sets its own. */
 export interface AptSource {
   readonly uri: string;
   readonly suites: readonly string[];
   readonly components: readonly string[];
-  /** The other fields as given (Signed-By, Trusted …), by their deb822 names. */
+  /** The remaining fields (Signed-By, Trusted and others), by their deb822 names. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
-/** Reads a one-line-style sources.list (sources.list(5)); lines it does not know are left out. */
+/** Parses the one-line format. Everything except `deb` lines is skipped. */
 export function parseOneLine(text: string): AptSource[] {
   return text.split('\n').flatMap((line) => {
     const found = /^\s*deb\s+(?:\[([^\]]*)\]\s+)?(\S+)\s+(\S+)\s*([^#]*)/.exec(line);
@@ -19,22 +21,26 @@ export function parseOneLine(text: string): AptSource[] {
         .filter((option) => option.includes('='))
         .map((option) => [fieldName(option.slice(0, option.indexOf('='))), option.slice(option.indexOf('=') + 1)]),
     );
-    return [{ uri, suites: [suite], components: words(components), fields: withoutArchitectures(fields) }];
+    return [{ uri, suites: [suite], components: splitFields(components), fields: withoutArchitectures(fields) }];
   });
 }
 
-/** Reads deb822-style sources (sources.list(5)); disabled and source-only stanzas are left out. */
+/** Parses the deb822 format. Disabled and source-only stanzas are skipped. */
 export function parseDeb822(text: string): AptSource[] {
   return text.split(/\n(?:[ \t]*\n)+/).flatMap((stanza) => {
     const fields = parseStanza(stanza);
     const { Types, URIs, Suites, Components, Enabled, ...others } = fields;
-    if (!words(Types).includes('deb') || /^no$/i.test(Enabled ?? '')) return [];
-    const rest = { suites: words(Suites), components: words(Components), fields: withoutArchitectures(others) };
-    return words(URIs).map((uri) => ({ uri, ...rest }));
+    if (!splitFields(Types).includes('deb') || /^no$/i.test(Enabled ?? '')) return [];
+    const rest = {
+      suites: splitFields(Suites),
+      components: splitFields(Components),
+      fields: withoutArchitectures(others),
+    };
+    return splitFields(URIs).map((uri) => ({ uri, ...rest }));
   });
 }
 
-/** One stanza: `Name: value`, continued by lines that start with a space; `#` comments. */
+/** Parses `Name: value` lines. An indented line continues the previous value, and `#` starts a comment. */
 function parseStanza(stanza: string): Record<string, string> {
   const fields: Record<string, string> = {};
   let last: string | undefined;
@@ -49,10 +55,10 @@ function parseStanza(stanza: string): Record<string, string> {
   return fields;
 }
 
-/** What an archive is asked for: packages, or their sources. */
+/** Whether an archive is asked for binary packages or for source packages. */
 export type ArchiveKind = 'deb' | 'deb-src';
 
-/** A source as a deb822 stanza. */
+/** Formats a source as a deb822 stanza. */
 export function formatDeb822(source: AptSource, kind: ArchiveKind = 'deb'): string {
   const fields = {
     Types: kind,
@@ -76,15 +82,15 @@ const SPELLING: Record<string, string> = {
 };
 
 function fieldName(name: string): string {
-  const low = name.toLowerCase();
-  return SPELLING[low] ?? low.replace(/(^|-)[a-z]/g, (letter) => letter.toUpperCase());
+  const lower = name.toLowerCase();
+  return SPELLING[lower] ?? lower.replace(/(^|-)[a-z]/g, (letter) => letter.toUpperCase());
 }
 
 function withoutArchitectures(fields: Record<string, string>): Record<string, string> {
-  const gone = ['Architectures', 'Arch', 'Languages', 'Lang', 'Targets', 'Target', 'Pdiffs', 'By-Hash'];
-  return Object.fromEntries(Object.entries(fields).filter(([name]) => !gone.includes(name)));
+  const ignored = ['Architectures', 'Arch', 'Languages', 'Lang', 'Targets', 'Target', 'Pdiffs', 'By-Hash'];
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => !ignored.includes(name)));
 }
 
-function words(text: string | undefined): string[] {
-  return (text ?? '').split(/\s+/).filter((word) => word !== '');
+function splitFields(text: string | undefined): string[] {
+  return (text ?? '').split(/\s+/).filter((field) => field !== '');
 }

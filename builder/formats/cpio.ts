@@ -1,6 +1,7 @@
+// Writes the cpio archives (newc format) that the kernel unpacks as its initrd.
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** One entry of an archive; paths without leading slash. Owner is root, the time is the archive's. */
+/** An archive entry. Paths have no leading slash. Every entry belongs to root and has the archive's time. */
 export type CpioEntry =
   | { readonly path: string; readonly kind: 'folder'; readonly mode?: number }
   | { readonly path: string; readonly kind: 'file'; readonly mode?: number; readonly data: Uint8Array }
@@ -17,8 +18,9 @@ const TYPE = { folder: 0o040000, file: 0o100000, link: 0o120000, device: 0o02000
 const MODE = { folder: 0o755, file: 0o644, link: 0o777, device: 0o600 } as const;
 
 /**
- * Writes a newc archive as the kernel unpacks it: sorted by path, parents first (Linux silently drops a file whose folder
- * has no record), so that the same entries always give the same bytes. `time` in seconds since 1970.
+ * Writes an archive sorted by path, so that the same entries always give the same bytes. Missing parent directories are
+ * added, because Linux silently drops a file whose directory has no record.
+ * @param time seconds since 1970.
  */
 export function writeCpio(entries: readonly CpioEntry[], time: number): Buffer {
   const parts: Uint8Array[] = [];
@@ -31,7 +33,7 @@ function withParents(entries: readonly CpioEntry[]): CpioEntry[] {
   const byPath = new Map<string, CpioEntry>();
   for (const entry of entries) {
     if (byPath.has(entry.path) && entry.kind !== 'folder')
-      throw new PlumpError('PLUMP_INPUT', `two entries of one archive are called ${entry.path}`);
+      throw new PlumpError('PLUMP_INPUT', `the cpio archive has two entries named ${entry.path}`);
     byPath.set(entry.path, entry);
   }
   for (const { path } of entries) {
@@ -40,7 +42,7 @@ function withParents(entries: readonly CpioEntry[]): CpioEntry[] {
       if (!byPath.has(parent)) byPath.set(parent, { path: parent, kind: 'folder' });
     }
   }
-  // By code unit, not by locale: a folder's name is a prefix of what is in it, and so always precedes it.
+  // Sorting by code unit instead of by locale puts each directory before its content, whose paths it is a prefix of.
   return [...byPath.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
@@ -65,7 +67,7 @@ interface Header {
   readonly path: string;
 }
 
-/** Thirteen numbers of eight hex digits after the magic. Source: Documentation/driver-api/early-userspace/buffer-format.rst */
+/** The magic is followed by 13 numbers of 8 hex digits (Documentation/driver-api/early-userspace/buffer-format.rst). */
 function header(h: Header): Uint8Array[] {
   const name = Buffer.from(`${h.path}\0`);
   const numbers = [h.ino, h.mode, 0, 0, h.links, h.time, h.size, 0, 0, h.major, h.minor, name.length, 0];

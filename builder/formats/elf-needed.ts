@@ -1,8 +1,10 @@
-/** What a program or library asks its loader for. */
+// Reads which loader and shared libraries an ELF file needs (System V ABI, chapters 4 and 5).
+
+/** What a program or library needs from the dynamic loader. */
 export interface ElfNeeds {
-  /** Sonames, as in DT_NEEDED. */
+  /** The sonames in DT_NEEDED. */
   readonly needed: readonly string[];
-  /** Path of the loader, for programs. */
+  /** The path of the loader. Only programs have one. */
   readonly interpreter: string | undefined;
   /** Directories that are searched first, from DT_RUNPATH or DT_RPATH. They may contain `$ORIGIN`. */
   readonly runPath: readonly string[];
@@ -23,10 +25,7 @@ interface Segment {
   readonly size: number;
 }
 
-/**
- * Reads the dynamic section of a 64-bit little-endian ELF file. Source: System V ABI, chapters 4 and 5.
- * @returns undefined for anything that is no such file; no needs for a static program.
- */
+/** Returns undefined unless the file is a 64-bit little-endian ELF file. A static program has empty lists. */
 export function readElfNeeds(file: Buffer): ElfNeeds | undefined {
   if (file.length < 64 || file.toString('latin1', 0, 6) !== '\x7fELF\x02\x01') return undefined;
   const segments = readSegments(file);
@@ -67,10 +66,10 @@ function readDynamic(file: Buffer, dynamic: Segment): [tag: bigint, value: bigin
 }
 
 function fileOffset(segments: readonly Segment[], address: number): number | undefined {
-  const home = segments.find(
-    (one) => one.type === PT_LOAD && address >= one.address && address < one.address + one.size,
+  const containing = segments.find(
+    (segment) => segment.type === PT_LOAD && address >= segment.address && address < segment.address + segment.size,
   );
-  return home && home.offset + address - home.address;
+  return containing && containing.offset + address - containing.address;
 }
 
 function stringAt(file: Buffer, offset: number): string {

@@ -1,33 +1,35 @@
-/** Size of an ELF section header: 64-bit and 32-bit. */
-const HEADER = { wide: 64, narrow: 40 } as const;
+// Finds a section of an ELF file by name (System V ABI, chapter 4).
 
-/** Where a section header keeps what we read. Source: the System V ABI, chapter 4. */
+/** The size of a section header in 64-bit and 32-bit files. */
+const HEADER = { elf64: 64, elf32: 40 } as const;
+
+/** The offsets of the fields `sh_offset` and `sh_size` in a section header. */
 const FIELDS = {
-  wide: { offset: 24, size: 32 },
-  narrow: { offset: 16, size: 20 },
+  elf64: { offset: 24, size: 32 },
+  elf32: { offset: 16, size: 20 },
 } as const;
 
-/** An ELF file: whether it is 64-bit, and the bytes of one of its sections (undefined where it has none of that name). */
+/** The word size of an ELF file and the bytes of one section, which are undefined if no section has that name. */
 export interface ElfSection {
   readonly is64: boolean;
   readonly bytes: Buffer | undefined;
 }
 
-/** Finds the section `name` of an ELF object; undefined when `file` is no little-endian ELF, or damaged. */
+/** Returns undefined if the file is not a little-endian ELF file or is damaged. */
 export function elfSection(file: Buffer, name: string): ElfSection | undefined {
   if (file.length < 64 || file.toString('latin1', 0, 4) !== '\x7fELF' || file[5] !== 1) return undefined;
   const is64 = file[4] === 2;
   try {
     return { is64, bytes: findSection(file, is64, name) };
   } catch {
-    return undefined; // an offset points out of the file (RangeError)
+    return undefined; // A RangeError: an offset points outside the file.
   }
 }
 
 function findSection(file: Buffer, is64: boolean, name: string): Buffer | undefined {
   const start = is64 ? Number(file.readBigUInt64LE(0x28)) : file.readUInt32LE(0x20);
   const count = file.readUInt16LE(is64 ? 0x3c : 0x30);
-  const step = is64 ? HEADER.wide : HEADER.narrow;
+  const step = is64 ? HEADER.elf64 : HEADER.elf32;
   const names = sectionBytes(file, start + step * file.readUInt16LE(is64 ? 0x3e : 0x32), is64);
   for (let i = 0; i < count; i++) {
     const header = start + step * i;
@@ -39,7 +41,7 @@ function findSection(file: Buffer, is64: boolean, name: string): Buffer | undefi
 }
 
 function sectionBytes(file: Buffer, header: number, is64: boolean): Buffer {
-  const at = is64 ? FIELDS.wide : FIELDS.narrow;
+  const at = is64 ? FIELDS.elf64 : FIELDS.elf32;
   const read = (field: number) =>
     is64 ? Number(file.readBigUInt64LE(header + field)) : file.readUInt32LE(header + field);
   const from = read(at.offset);

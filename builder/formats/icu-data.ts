@@ -1,6 +1,8 @@
-/** Where ICU's common data lies inside a program, and its table of contents. */
+// Removes all languages except English from the ICU data that is embedded in Node.js, to make the image smaller.
+
+/** The table of contents of ICU's common data inside a program. */
 interface IcuTable {
-  /** Offset of the table in the file; all offsets of the format count from here. */
+  /** The table's offset in the file. All other offsets count from here. */
   readonly base: number;
   readonly items: readonly IcuItem[];
 }
@@ -9,26 +11,26 @@ interface IcuItem {
   readonly name: string;
   readonly nameOffset: number;
   readonly dataOffset: number;
-  /** Offset of the next item's data: where this one's ends at the latest. */
+  /** The offset of the next item's data, which is the upper bound of this item's. */
   readonly dataEnd: number;
 }
 
-/** What trimming did. */
+/** The result of trimming. */
 export interface IcuTrim {
   readonly kept: number;
   readonly dropped: number;
-  /** Bytes zeroed; they all but vanish in a compressed image. */
+  /** The number of bytes that were zeroed. They take almost no space in a compressed image. */
   readonly zeroed: number;
 }
 
-const FEWEST_ITEMS = 500;
+const MIN_ITEMS = 500;
 const MAX_ITEMS = 20_000;
 
 /**
- * Trims the ICU common data embedded in a program to its root and English resources, in place: the table of contents is packed,
- * the data of dropped items zeroed. `Intl` then knows English only; `normalize`, `\p{…}` and time zones keep working.
- * Source: ICU source tree, common/udata and ucmndata.h (header `CmnD`, then a table of name and data offsets).
- * @returns undefined, and changes nothing, when the program holds no table that looks exactly as expected.
+ * Trims the data to its root and English resources, in place: the table of contents is compacted and the dropped items
+ * are zeroed. `Intl` then supports only English; `normalize`, `\p{…}` and time zones keep working.
+ * The format is defined in ICU's common/udata and ucmndata.h: a `CmnD` header, then a table of name and data offsets.
+ * @returns undefined, with the program unchanged, unless it has a table of exactly the expected form.
  */
 export function trimIcuData(program: Buffer): IcuTrim | undefined {
   const table = findTable(program);
@@ -49,12 +51,12 @@ export function trimIcuData(program: Buffer): IcuTrim | undefined {
   return { kept: kept.length, dropped: table.items.length - kept.length, zeroed };
 }
 
-/** Is an item, by its name in the table (`icudt78l/curr/de.res`), needed by an English-only program? */
+/** Whether an English-only program needs the item with this name, such as `icudt78l/curr/de.res`. */
 export function isKept(name: string): boolean {
   const file = name.slice(name.lastIndexOf('/') + 1);
-  const [stem = '', ending = ''] = [file.slice(0, file.lastIndexOf('.')), file.slice(file.lastIndexOf('.') + 1)];
-  if (['cnv', 'dict', 'spp'].includes(ending) || name.includes('/translit/')) return false;
-  if (ending !== 'res') return true;
+  const [stem = '', extension = ''] = [file.slice(0, file.lastIndexOf('.')), file.slice(file.lastIndexOf('.') + 1)];
+  if (['cnv', 'dict', 'spp'].includes(extension) || name.includes('/translit/')) return false;
+  if (extension !== 'res') return true;
   const isLocale = /^[a-z]{2,3}(_|$)/.test(stem);
   return !isLocale || stem === 'en' || stem === 'en_US' || stem === 'en_001';
 }
@@ -67,7 +69,7 @@ function findTable(program: Buffer): IcuTable | undefined {
   return undefined;
 }
 
-/** Reads header and table at `start`, or undefined when anything there is not as the format says. */
+/** Reads the header and the table at `start`. Returns undefined if anything deviates from the format. */
 function readTable(program: Buffer, start: number): IcuTable | undefined {
   if (start < 0 || start + 24 > program.length) return undefined;
   const headerSize = program.readUInt16LE(start);
@@ -76,7 +78,7 @@ function readTable(program: Buffer, start: number): IcuTable | undefined {
   const base = start + headerSize;
   if (!isHeader || base + 4 > program.length) return undefined;
   const count = program.readUInt32LE(base);
-  if (count < FEWEST_ITEMS || count > MAX_ITEMS || base + 4 + 8 * count > program.length) return undefined;
+  if (count < MIN_ITEMS || count > MAX_ITEMS || base + 4 + 8 * count > program.length) return undefined;
   const offsets = Array.from({ length: count }, (_, i) => ({
     nameOffset: program.readUInt32LE(base + 4 + 8 * i),
     dataOffset: program.readUInt32LE(base + 8 + 8 * i),
@@ -86,13 +88,16 @@ function readTable(program: Buffer, start: number): IcuTable | undefined {
     name: nameAt(program, base + item.nameOffset),
     dataEnd: offsets[i + 1]?.dataOffset ?? item.dataOffset,
   }));
-  return items.every((item, i) => looksRight(item, items[i - 1], program.length - base)) ? { base, items } : undefined;
+  return items.every((item, i) => isValidItem(item, items[i - 1], program.length - base)) ? { base, items } : undefined;
 }
 
-function looksRight(item: IcuItem, before: IcuItem | undefined, room: number): boolean {
-  const inOrder = before === undefined || (before.name < item.name && before.dataOffset <= item.dataOffset);
+function isValidItem(item: IcuItem, previous: IcuItem | undefined, available: number): boolean {
+  const inOrder = previous === undefined || (previous.name < item.name && previous.dataOffset <= item.dataOffset);
   return (
-    /^icudt\d+[lb]?\/[\w./-]+$/.test(item.name) && inOrder && item.dataEnd >= item.dataOffset && item.dataEnd <= room
+    /^icudt\d+[lb]?\/[\w./-]+$/.test(item.name) &&
+    inOrder &&
+    item.dataEnd >= item.dataOffset &&
+    item.dataEnd <= available
   );
 }
 

@@ -1,9 +1,10 @@
+// Reads a kernel's configuration from a .config file or from the copy that is embedded in the kernel.
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 
-/** Options of a kernel: name without CONFIG_ -> `y`, `m`, or the text of its value. Unset options are absent. */
+/** Maps option names without `CONFIG_` to `y`, `m` or another value. Options that are not set are absent. */
 export type KernelConfig = ReadonlyMap<string, string>;
 
-/** Reads a `.config`. Lines it does not know are comments to the kernel too, and are skipped. */
+/** Parses a `.config`. Other lines are skipped, as the kernel's build system does. */
 export function parseKernelConfig(text: string): KernelConfig {
   const config = new Map<string, string>();
   for (const line of text.split(/\r?\n/)) {
@@ -13,7 +14,7 @@ export function parseKernelConfig(text: string): KernelConfig {
   return config;
 }
 
-/** How a kernel's payload is packed, told by its first bytes; undefined where we cannot say. */
+/** Detects the compression of a kernel's payload from its first bytes. Returns undefined for other formats. */
 export function payloadFormat(payload: Uint8Array): 'gzip' | 'zstd' | 'xz' | undefined {
   const magic = Buffer.from(payload.subarray(0, 6)).toString('hex');
   if (magic.startsWith('1f8b')) return 'gzip';
@@ -21,17 +22,17 @@ export function payloadFormat(payload: Uint8Array): 'gzip' | 'zstd' | 'xz' | und
   return magic === 'fd377a585a00' ? 'xz' : undefined;
 }
 
-/** No kernel is bigger; a payload that claims to be is a bomb. */
-const LARGEST_KERNEL = 512 * 1024 * 1024;
+/** No real kernel is larger, so this limit only stops decompression bombs. */
+const MAX_KERNEL_BYTES = 512 * 1024 * 1024;
 
 /**
- * Unpacks a payload of the two formats Node.js itself knows; undefined for others and for damaged ones.
- * (The payload has its unpacked length appended, which both decoders take for trailing garbage.)
+ * Decompresses a gzip or zstd payload. Returns undefined for other formats and for damaged data. The last four bytes
+ * hold the uncompressed length and are cut off, because both decoders would treat them as trailing garbage.
  */
 export function unpackPayload(payload: Uint8Array): Buffer | undefined {
   const unpack = { gzip: gunzipSync, zstd: zstdDecompressSync, xz: undefined }[payloadFormat(payload) ?? 'xz'];
   try {
-    return unpack?.(payload.subarray(0, -4), { maxOutputLength: LARGEST_KERNEL });
+    return unpack?.(payload.subarray(0, -4), { maxOutputLength: MAX_KERNEL_BYTES });
   } catch {
     return undefined;
   }
@@ -40,7 +41,7 @@ export function unpackPayload(payload: Uint8Array): Buffer | undefined {
 const START = Buffer.from('IKCFG_ST\x1f\x8b', 'latin1');
 const END = Buffer.from('IKCFG_ED', 'latin1');
 
-/** The configuration inside an unpacked kernel built with CONFIG_IKCONFIG=y; undefined where there is none. */
+/** Returns the configuration in a decompressed kernel, or undefined unless it was built with CONFIG_IKCONFIG=y. */
 export function embeddedConfig(kernel: Buffer): KernelConfig | undefined {
   const start = kernel.indexOf(START);
   const end = start < 0 ? -1 : kernel.indexOf(END, start);

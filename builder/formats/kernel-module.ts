@@ -1,15 +1,15 @@
+// Reads the name of a kernel module and the kernel release that it was built for.
 import { elfSection } from './elf-section.ts';
 
-/** What a kernel module says of itself in its `.modinfo` section. */
+/** The information in a module's `.modinfo` section. */
 export interface ModuleInfo {
   readonly is64: boolean;
-  /** Release of the kernel it was built for: the first word of its vermagic. */
+  /** The release of the kernel that it was built for, which is the first word of `vermagic`. */
   readonly release: string;
-  /** The whole vermagic. */
   readonly vermagic: string;
 }
 
-/** Reads an unpacked `.ko`; undefined when it is no kernel module. */
+/** Reads an uncompressed `.ko` file. Returns undefined if it is not a kernel module. */
 export function readModuleInfo(ko: Buffer): ModuleInfo | undefined {
   const section = elfSection(ko, '.modinfo');
   const entry = section?.bytes
@@ -21,10 +21,10 @@ export function readModuleInfo(ko: Buffer): ModuleInfo | undefined {
   return { is64: section.is64, vermagic, release: vermagic.split(' ')[0] ?? '' };
 }
 
-/** Endings of module files: plain, or packed by gzip, xz or zstd. */
+/** The extensions of module files: uncompressed, or compressed with gzip, xz or zstd. */
 export const MODULE_FILE = /\.ko(\.(gz|xz|zst))?$/;
 
-/** The name the kernel knows a module by: file name without ending, `-` and `_` being the same letter. */
+/** Returns the kernel's name for a module: the file name without its extension, with `_` in place of `-`. */
 export function moduleName(file: string): string {
   const base = file.slice(file.lastIndexOf('/') + 1);
   return base.replace(MODULE_FILE, '').replaceAll('-', '_');

@@ -1,16 +1,17 @@
+// Blanks the parts of the Node.js binary that the agent never uses, so that the image compresses better.
 import { elfSection } from './elf-section.ts';
 
-/** How C++ exceptions find their handlers. Node.js and V8 are compiled without exceptions: whatever threw one would end it anyway. */
+/** These tables lead C++ exceptions to their handlers. Node.js and V8 have no handlers, so a throw is fatal anyway. */
 const UNWIND_TABLES = ['.eh_frame_hdr', '.eh_frame'];
-/** A WebAssembly module (its magic word and version) as a string in base64. */
+/** The start of a string that holds a base64-encoded WebAssembly module: its magic number and version. */
 const MODULE = Buffer.from('"AGFzbQEAAAAB');
-/** Of those inside Node.js only the compiler that takes types out of TypeScript is as big. */
+/** The TypeScript compiler is the only module of this size in Node.js. */
 const COMPILER_BYTES = 1_000_000;
 
 /**
- * Blanks, in place, what the agent has no use for: unwind tables, and the compiler for TypeScript (our programs are bundles). Blank
- * bytes all but vanish in a compressed image. JavaScript, workers, node:ffi and node:sqlite work as before.
- * @returns the number of bytes blanked; 0 where the program does not look as expected.
+ * Blanks the unwind tables and the TypeScript compiler in place; our programs are bundled JavaScript. Workers, node:ffi
+ * and node:sqlite keep working.
+ * @returns the number of bytes blanked, or 0 if the program does not look as expected.
  */
 export function blankUnusedParts(program: Buffer): number {
   const tables = UNWIND_TABLES.map((name) => elfSection(program, name)?.bytes ?? Buffer.of());
@@ -19,7 +20,7 @@ export function blankUnusedParts(program: Buffer): number {
   for (let at = program.indexOf(MODULE); at >= 0; at = program.indexOf(MODULE, at + 1)) {
     const end = program.indexOf('"', at + 1);
     if (end - at < COMPILER_BYTES) continue;
-    // Still base64, so that the source around it stays JavaScript.
+    // The filler is valid base64, so the surrounding source remains valid JavaScript.
     program.fill('A', at + 1, end);
     blanked += end - at - 1;
   }

@@ -1,28 +1,29 @@
+// Parses what apt prints about the files that it would download or failed to download.
 import path from 'node:path';
 
-/** One package file as apt would fetch it. */
+/** A package file that apt would download. */
 export interface DebReference {
   readonly name: string;
   readonly version: string;
   readonly architecture: string;
-  /** Name of the file in apt's archive folder. */
+  /** The file's name in apt's archive directory. */
   readonly file: string;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number;
-  /** Hex digits of the hash apt checks, with its kind before it: `SHA256:…`. */
+  /** The hash that apt checks, as `SHA256:` and hexadecimal digits. */
   readonly hash: string;
 }
 
 /** One file of a source package. */
 export interface SourceFile {
   readonly file: string;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number;
-  /** `SHA256:…` */
+  /** `SHA256:` and hexadecimal digits. */
   readonly hash: string;
 }
 
-/** Reads what `apt-get source --print-uris` prints; other lines are left out. */
+/** Parses the output of `apt-get source --print-uris`. Other lines are skipped. */
 export function parseSourceUris(text: string): SourceFile[] {
   return text.split('\n').flatMap((line) => {
     const [, file = '', size = '', hash = ''] = /^'[^']*' ([^\s/]+) (\d+) (\S+)$/.exec(line.trim()) ?? [];
@@ -30,16 +31,16 @@ export function parseSourceUris(text: string): SourceFile[] {
   });
 }
 
-/** A file apt could not fetch. */
+/** A file that apt could not download. */
 export interface FailedFetch {
   readonly file: string;
-  /** The server's words. */
+  /** The server's response, or another reason that apt gave. */
   readonly answer: string;
-  /** The server is there, and has no such file for us. */
+  /** Whether the server responded that the file is not available. */
   readonly gone: boolean;
 }
 
-/** Reads the lines `Failed to fetch URI  REASON [IP: …]` of apt's errors; others are left out. */
+/** Parses apt's `Failed to fetch URI  REASON [IP: …]` errors. Other lines are skipped. */
 export function parseFailedFetches(lines: readonly string[]): FailedFetch[] {
   return lines.flatMap((line) => {
     const [, uri, reason = ''] = /Failed to fetch (\S+:\S+)\s+(.*?) *(\[IP: [^\]]*\])?$/.exec(line) ?? [];
@@ -49,7 +50,7 @@ export function parseFailedFetches(lines: readonly string[]): FailedFetch[] {
   });
 }
 
-/** Reads what `apt-get --print-uris` prints: `'URI' FILE SIZE KIND:HASH`, other lines left out; sorted by name. */
+/** Parses the `'URI' FILE SIZE KIND:HASH` lines of `apt-get --print-uris` and sorts the packages by name. */
 export function parsePrintUris(text: string): DebReference[] {
   const found = text.split('\n').flatMap((line) => {
     const match = /^'[^']*' (\S+)_(\S+)_([a-z0-9]+)\.deb (\d+) (\S*)$/.exec(line.trim());

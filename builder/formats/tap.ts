@@ -1,24 +1,23 @@
-/** One finished test of a TAP stream. */
+// Parses the subset of the Test Anything Protocol, version 13, that ava writes.
+
+/** The result of one test. */
 export interface TapResult {
   readonly name: string;
   readonly passed: boolean;
   readonly skipped: boolean;
-  /** What follows a result until the next one: the failure's YAML block, log lines. */
+  /** The lines up to the next result: the YAML block of a failure, and log lines. */
   readonly notes: readonly string[];
 }
 
 const RESULT = /^(not )?ok \d+ - (.*)$/;
 const PLAN = /^1\.\.(\d+)$/;
 
-/**
- * Reads a TAP 13 stream line by line (the part of it that ava writes) and hands over each test once its notes are complete.
- * Source: the Test Anything Protocol, version 13.
- */
+/** Reads a TAP stream line by line and reports each test once its notes are complete. */
 export class TapReader {
   readonly #onResult: (result: TapResult) => void;
-  /** The name of the last test so far. */
+  /** The name of the most recent test. */
   last = 'the start';
-  /** How many there are; ava writes that at the end. */
+  /** The number of tests, which ava writes at the end. */
   planned: number | undefined;
   #open: { name: string; passed: boolean; skipped: boolean; notes: string[] } | undefined;
 
@@ -26,7 +25,7 @@ export class TapReader {
     this.#onResult = onResult;
   }
 
-  /** Takes one line without its line end. */
+  /** Processes one line, given without its line end. */
   line(text: string): void {
     const found = RESULT.exec(text);
     if (found) {
@@ -41,12 +40,12 @@ export class TapReader {
     else if (!/^(TAP version|# (tests|pass|fail|skip|todo) )/.test(text)) this.#open?.notes.push(text);
   }
 
-  /** Nothing came for a moment: a test that passed is told now, not when the next one has ended. */
+  /** Call this when the stream is idle. It reports a passed test without waiting for the next result. */
   pause(): void {
     if (this.#open?.passed === true) this.end();
   }
 
-  /** The stream is over: hands over the last test. */
+  /** Reports the last test. Call this at the end of the stream. */
   end(): void {
     if (this.#open) this.#onResult(this.#open);
     this.#open = undefined;

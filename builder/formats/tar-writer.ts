@@ -1,8 +1,9 @@
+// Writes tar streams, which the builder feeds to mksquashfs and zstd.
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 
-/** Owner, mode and time of an entry; owner root unless told otherwise. Time in seconds since 1970. */
+/** The owner, mode and time of an entry. The owner defaults to root, and the time is in seconds since 1970. */
 export interface TarAttributes {
   readonly mode: number;
   readonly mtime: number;
@@ -10,26 +11,25 @@ export interface TarAttributes {
   readonly gid?: number;
 }
 
-/** Writes a tar stream entry by entry, each awaited before the next. `stream` must be read meanwhile, or writing waits. */
+/** Writes entries one at a time; await each before the next. Writing blocks unless `stream` is being read. */
 export class TarWriter {
   readonly #pack = pack();
-  readonly #folders = new Set<string>();
+  readonly #directories = new Set<string>();
   #ended = false;
-  /** The archive. */
   readonly stream: Readable = Readable.from(this.#pack, { objectMode: false });
 
-  /** Writes a folder, once. */
+  /** Writes a directory unless it has been written already. */
   folder(path: string, attributes: TarAttributes): void {
-    if (this.#folders.has(path)) return;
-    this.#folders.add(path);
+    if (this.#directories.has(path)) return;
+    this.#directories.add(path);
     this.#pack.entry({ name: `${path}/`, type: 'directory', ...header(attributes) });
   }
 
-  /** Writes the folders on the way to `path` that were not written yet. */
-  parents(path: string, attributes: (folder: string) => TarAttributes): void {
-    for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) {
-      const folder = path.slice(0, cut);
-      this.folder(folder, attributes(folder));
+  /** Writes the parent directories of `path` that have not been written yet. */
+  parents(path: string, attributes: (directory: string) => TarAttributes): void {
+    for (let slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
+      const directory = path.slice(0, slash);
+      this.folder(directory, attributes(directory));
     }
   }
 
@@ -39,19 +39,19 @@ export class TarWriter {
     await pipeline(content, entry as unknown as NodeJS.WritableStream);
   }
 
-  /** Writes a symbolic link, or a hard link to a path written before. */
+  /** Writes a symbolic link, or a hard link to a path that was written earlier. */
   link(path: string, kind: 'link' | 'hardlink', target: string, attributes: TarAttributes): void {
     const type = kind === 'link' ? 'symlink' : 'link';
     this.#pack.entry({ name: path, type, linkname: target, ...header(attributes) });
   }
 
-  /** Nothing follows. Saying so twice does no harm. */
+  /** Finishes the archive. It is safe to call this twice. */
   end(): void {
     if (!this.#ended) this.#pack.finalize();
     this.#ended = true;
   }
 
-  /** The archive cannot be finished: its reader gets the error. */
+  /** Aborts the archive and passes the error to its reader. */
   fail(error: Error): void {
     this.#pack.destroy(error);
   }

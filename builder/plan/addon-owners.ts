@@ -1,20 +1,21 @@
+// Decides which add-on owns each path of the image, and rejects conflicts between add-ons and the base system.
 import { PlumpError } from '#runtime/base/errors.ts';
 import { printable } from '../formats/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 
-/** What stands at a path of the base root, the image without add-ons. */
+/** The type of a path in the base system, which is the image without add-ons. */
 export type BaseKind = 'file' | 'folder' | 'link';
 
-/** One source of paths: a tarball of a list, or the user's overlay. */
+/** A source of paths: a tarball or the user's overlay. */
 export interface Layer {
-  /** How messages call it: file and line of the list, or the folder. */
+  /** Its name in messages: the list, line and tarball, or the overlay directory. */
   readonly where: string;
   readonly entries: readonly TarEntry[];
-  /** May it take paths others own? */
+  /** Whether it may replace paths that others own. */
   readonly replace: boolean;
 }
 
-/** Which entry of which layer stands at each path in the end: index of the layer, index of the entry. */
+/** Maps each path to the indexes of the layer and the entry that own it. */
 export type Owners = ReadonlyMap<string, readonly [layer: number, entry: number]>;
 
 interface Claim {
@@ -24,70 +25,70 @@ interface Claim {
 }
 
 /**
- * Decides who owns each path when the layers are laid over the base in order. Folders may be shared; anything else has one
- * owner, unless a later layer says `replace`.
- * @throws PlumpError PLUMP_PACKAGE naming both owners, or the link a path passes through.
+ * Applies the layers to the base system in order. Directories can be shared. Every other path has one owner, unless a
+ * later layer is marked `replace`.
+ * @throws PlumpError PLUMP_PACKAGE naming both owners, or the link that a path passes through.
  */
 export function resolveOwners(base: ReadonlyMap<string, BaseKind>, layers: readonly Layer[]): Owners {
   const claims = new Map<string, Claim>();
   layers.forEach((layer, i) => {
     layer.entries.forEach((entry, j) => {
-      refuseDetour(entry.path, layer, claims, layers, base);
-      const standing = claims.get(entry.path);
-      refuseConflict(entry, layer, i, standing, layers, base);
-      if (entry.kind === 'hardlink') refuseLooseEnd(entry, layer, i, claims);
+      rejectNonDirectoryParent(entry.path, layer, claims, layers, base);
+      const existing = claims.get(entry.path);
+      rejectConflict(entry, layer, i, existing, layers, base);
+      if (entry.kind === 'hardlink') rejectDanglingHardLink(entry, layer, i, claims);
       claims.set(entry.path, { layer: i, entry: j, kind: entry.kind });
     });
   });
-  refuseBuried(claims, layers);
-  refuseLostLinks(claims, layers);
+  rejectReplacedDirectories(claims, layers);
+  rejectReplacedLinkTargets(claims, layers);
   return new Map([...claims].map(([path, claim]) => [path, [claim.layer, claim.entry] as const]));
 }
 
-function refuseConflict(
+function rejectConflict(
   entry: TarEntry,
   layer: Layer,
   i: number,
-  standing: Claim | undefined,
+  existing: Claim | undefined,
   layers: readonly Layer[],
   base: ReadonlyMap<string, BaseKind>,
 ): void {
-  if (standing?.layer === i) return; // within one tarball the later entry counts, as with tar itself
-  const kind = standing?.kind ?? base.get(entry.path);
+  if (existing?.layer === i) return; // Within one tarball the later entry wins, as it does for tar.
+  const kind = existing?.kind ?? base.get(entry.path);
   if (kind === undefined || (kind === 'folder' && entry.kind === 'folder')) return;
-  const owner = standing ? layers[standing.layer]?.where : 'the base system';
-  const what = `${printable(entry.path)} is owned by ${owner} already`;
+  const owner = existing ? layers[existing.layer]?.where : 'the base system';
+  const what = `${printable(entry.path)} is already owned by ${owner}`;
   if (kind === 'folder' || entry.kind === 'folder')
     throw conflict(
       layer,
-      `${what}, as a ${kind === 'folder' ? 'folder' : 'file'}`,
-      'a folder and a file cannot share a path',
+      `${what}, as a ${kind === 'folder' ? 'directory' : kind === 'link' ? 'symbolic link' : 'file'}`,
+      'a directory cannot share its path with a file or a link',
     );
-  if (!layer.replace) throw conflict(layer, what, "if that is meant, write 'replace' after the name in the list");
+  if (!layer.replace) throw conflict(layer, what, "if that is intended, write 'replace' after the name in the list");
 }
 
-/** No part of the way to a path may be a link, or (an earlier layer's) file: it would land elsewhere on the node. */
-function refuseDetour(
+/** No parent of a path may be a file or a symbolic link, because the entry would end up elsewhere on the node. */
+function rejectNonDirectoryParent(
   path: string,
   layer: Layer,
   claims: ReadonlyMap<string, Claim>,
   layers: readonly Layer[],
   base: ReadonlyMap<string, BaseKind>,
 ): void {
-  for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) {
-    const part = path.slice(0, cut);
+  for (let slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
+    const part = path.slice(0, slash);
     const claim = claims.get(part);
     const kind = claim?.kind ?? base.get(part);
     if (kind === undefined || kind === 'folder') continue;
     const owner = claim ? layers[claim.layer]?.where : 'the base system';
-    const what = kind === 'link' ? 'passes through the link' : 'lies below the file';
-    throw conflict(layer, `${printable(path)} ${what} ${printable(part)} of ${owner}`, DETOUR_HINT);
+    const what = kind === 'link' ? 'passes through the link' : 'is below the file';
+    throw conflict(layer, `${printable(path)} ${what} ${printable(part)} of ${owner}`, REAL_PATH_HINT);
   }
 }
 
-const DETOUR_HINT = 'pack it under its real path; bin, sbin, lib and lib64 are links into usr/';
+const REAL_PATH_HINT = 'pack it under its real path; bin, sbin, lib and lib64 are links into usr/';
 
-function refuseLooseEnd(entry: TarEntry, layer: Layer, i: number, claims: ReadonlyMap<string, Claim>): void {
+function rejectDanglingHardLink(entry: TarEntry, layer: Layer, i: number, claims: ReadonlyMap<string, Claim>): void {
   const target = claims.get(entry.target ?? '');
   if (target?.layer === i && target.kind === 'file') return;
   throw conflict(
@@ -96,8 +97,8 @@ function refuseLooseEnd(entry: TarEntry, layer: Layer, i: number, claims: Readon
   );
 }
 
-/** A hard link is written after its file, with the same tarball: one that another layer replaces would be gone with it. */
-function refuseLostLinks(claims: ReadonlyMap<string, Claim>, layers: readonly Layer[]): void {
+/** A hard link is written after its file from the same tarball, so nothing may replace that file. */
+function rejectReplacedLinkTargets(claims: ReadonlyMap<string, Claim>, layers: readonly Layer[]): void {
   for (const [path, { kind, layer: i, entry: j }] of claims) {
     if (kind !== 'hardlink') continue;
     const layer = layers[i] as Layer;
@@ -113,14 +114,17 @@ function refuseLostLinks(claims: ReadonlyMap<string, Claim>, layers: readonly La
   }
 }
 
-/** A link or file laid where an earlier entry of the same tarball has things below it. */
-function refuseBuried(claims: ReadonlyMap<string, Claim>, layers: readonly Layer[]): void {
+/** Rejects a file or link at a path that an earlier entry uses as a directory. */
+function rejectReplacedDirectories(claims: ReadonlyMap<string, Claim>, layers: readonly Layer[]): void {
   for (const [path, claim] of claims) {
-    for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) {
-      const parent = claims.get(path.slice(0, cut));
+    for (let slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
+      const parent = claims.get(path.slice(0, slash));
       if (parent === undefined || parent.kind === 'folder') continue;
       const layer = layers[claim.layer] as Layer;
-      throw conflict(layer, `${printable(path)} passes through ${printable(path.slice(0, cut))}, which is no folder`);
+      throw conflict(
+        layer,
+        `${printable(path)} passes through ${printable(path.slice(0, slash))}, which is not a directory`,
+      );
     }
   }
 }

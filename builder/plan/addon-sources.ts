@@ -1,3 +1,4 @@
+// Finds the add-on lists, their tarballs and the overlay directory of a build.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { decodeText } from '#runtime/base/decode-text.ts';
@@ -5,71 +6,73 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
 import { MAX_ADDON_BYTES, TOO_LARGE_HINT } from './addon-limits.ts';
 
-/** One tarball to lay over the base, and the line that wants it. */
+/** A tarball to install, with the line that lists it. */
 export interface AddonSource extends ListEntry {
-  /** The tarball. */
+  /** The absolute path of the tarball. */
   readonly path: string;
-  /** `packages/list:3`, for messages. */
+  /** The position for messages, such as `packages/list:3`. */
   readonly where: string;
 }
 
 /** All add-ons of a build. */
 export interface Addons {
   readonly tarballs: readonly AddonSource[];
-  /** The user's overlay folder, laid last. */
+  /** The user's overlay directory, which is applied last. */
   readonly overlay: string | undefined;
-  /** Texts of the lists, for the record on the medium. */
+  /** The text of the lists, which is recorded on the medium. */
   readonly list: string;
 }
 
-/** Folders that may hold a `list`, in order; tarballs lie beside their list. */
-const FOLDERS = ['packages', 'rootdisk/packages'];
+/** The directories that may contain a `list`, in installation order. Tarballs are next to their list. */
+const LIST_DIRECTORIES = ['packages', 'rootdisk/packages'];
 const MAX_LIST_BYTES = 1024 * 1024;
 
 /**
  * Finds the add-ons of a build below `cwd`.
- * @param packages folder of `--packages`, taken instead of the usual two.
- * @param overlay folder of `--overlay`; without it `overlay/` is taken where it is there.
- * @throws PlumpError PLUMP_PACKAGE naming list and line for a line that is wrong and for a missing tarball, and for tarballs without a
- *   list; PLUMP_INPUT for a folder that was named and is missing, and for an overlay that is none.
+ * @param packages the value of `--packages`, which replaces the two default directories.
+ * @param overlay the value of `--overlay`. The default is `overlay/`, if that exists.
+ * @throws PlumpError PLUMP_PACKAGE for an invalid line, a missing tarball, or tarballs without a list. PLUMP_INPUT if a
+ *   named directory is missing or the overlay is not a directory.
  */
 export function findAddons(cwd: string, packages: string | undefined, overlay: string | undefined): Addons {
-  if (packages !== undefined) mustBeFolder(path.resolve(cwd, packages), '--packages');
-  if (overlay !== undefined) mustBeFolder(path.resolve(cwd, overlay), '--overlay');
-  const folders = (packages === undefined ? FOLDERS : [packages]).map((folder) => path.resolve(cwd, folder));
-  const lists = folders.flatMap((folder) => listIn(folder, packages !== undefined));
-  const laid = path.resolve(cwd, overlay ?? 'overlay');
-  if (existsSync(laid) && !isFolder(laid))
-    throw new PlumpError('PLUMP_INPUT', `${laid} is no folder`, {
-      hint: 'it holds the files to be laid over everything else',
+  if (packages !== undefined) requireDirectory(path.resolve(cwd, packages), '--packages');
+  if (overlay !== undefined) requireDirectory(path.resolve(cwd, overlay), '--overlay');
+  const directories = (packages === undefined ? LIST_DIRECTORIES : [packages]).map((directory) =>
+    path.resolve(cwd, directory),
+  );
+  const lists = directories.flatMap((directory) => listIn(directory, packages !== undefined));
+  const overlayPath = path.resolve(cwd, overlay ?? 'overlay');
+  if (existsSync(overlayPath) && !isDirectory(overlayPath))
+    throw new PlumpError('PLUMP_INPUT', `${overlayPath} is not a directory`, {
+      hint: 'the overlay is a directory of files that are installed last',
     });
   return {
     tarballs: lists.flatMap((list) => readList(list, path.relative(cwd, list))),
-    overlay: isFolder(laid) ? laid : undefined,
+    overlay: isDirectory(overlayPath) ? overlayPath : undefined,
     list: lists.map(text).join(''),
   };
 }
 
-/** The list of a folder, which alone says what is laid. */
-function listIn(folder: string, wanted: boolean): string[] {
-  const list = path.join(folder, 'list');
+/** Returns the list of a directory. Only listed tarballs are installed, so tarballs without a list are an error. */
+function listIn(directory: string, required: boolean): string[] {
+  const list = path.join(directory, 'list');
   if (existsSync(list)) {
     if (statSync(list).isFile()) return [list];
-    throw new PlumpError('PLUMP_PACKAGE', `${list} is no file`, { hint: 'it names the tarballs, one a line' });
+    throw new PlumpError('PLUMP_PACKAGE', `${list} is not a file`, { hint: 'it names the tarballs, one per line' });
   }
-  const lonely = isFolder(folder) ? readdirSync(folder).find((name) => TARBALL.test(name)) : undefined;
-  if (!wanted && lonely === undefined) return [];
-  throw new PlumpError('PLUMP_PACKAGE', `${folder} has no list: nothing in it would be laid`, {
-    hint: `write the names of the tarballs into ${list}, one a line, e.g. cdrom:${lonely ?? 'NAME.tar.gz'}`,
+  const unlisted = isDirectory(directory) ? readdirSync(directory).find((name) => TARBALL.test(name)) : undefined;
+  if (!required && unlisted === undefined) return [];
+  throw new PlumpError('PLUMP_PACKAGE', `${directory} has no list, so nothing in it would be installed`, {
+    hint: `write the names of the tarballs into ${list}, one per line, e.g. cdrom:${unlisted ?? 'NAME.tar.gz'}`,
   });
 }
 
-function isFolder(file: string): boolean {
+function isDirectory(file: string): boolean {
   return existsSync(file) && statSync(file).isDirectory();
 }
 
-function mustBeFolder(file: string, option: string): void {
-  if (!isFolder(file)) throw new PlumpError('PLUMP_INPUT', `${option}: there is no folder ${file}`);
+function requireDirectory(file: string, option: string): void {
+  if (!isDirectory(file)) throw new PlumpError('PLUMP_INPUT', `${option}: there is no directory ${file}`);
 }
 
 function readList(list: string, shown: string): AddonSource[] {
@@ -78,7 +81,7 @@ function readList(list: string, shown: string): AddonSource[] {
     const where = `${shown}:${entry.line}`;
     if (!existsSync(file) || !statSync(file).isFile())
       throw new PlumpError('PLUMP_PACKAGE', `${where}: there is no ${file}`, {
-        hint: `put the tarball there, or take the line out of ${shown}`,
+        hint: `put the tarball there, or remove the line from ${shown}`,
       });
     if (statSync(file).size > MAX_ADDON_BYTES)
       throw new PlumpError(
@@ -93,6 +96,6 @@ function readList(list: string, shown: string): AddonSource[] {
 function text(list: string): string {
   if (statSync(list).size > MAX_LIST_BYTES)
     throw new PlumpError('PLUMP_PACKAGE', `${list} is larger than the limit of 1 MiB`);
-  const whole = decodeText(readFileSync(list));
-  return whole === '' || whole.endsWith('\n') ? whole : `${whole}\n`;
+  const content = decodeText(readFileSync(list));
+  return content === '' || content.endsWith('\n') ? content : `${content}\n`;
 }

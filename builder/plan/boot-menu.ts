@@ -1,41 +1,40 @@
 // The boot menu from which the configuration of every boot loader is rendered.
 import { type CpuLevel, cpuLevelArgument } from './cpu-level.ts';
 
-/** One line of the boot menu. */
+/** One entry of the boot menu. */
 export interface MenuEntry {
-  /** Name of the kernel: folder on the medium, and what people type. */
+  /** The kernel's name, which is its directory on the medium and what users type at the prompt. */
   readonly name: string;
-  /** What the menu shows. */
   readonly title: string;
-  /** Release, for the titles of menus that show one line only. */
+  /** The kernel's release, for menus that show only one line. */
   readonly release: string;
 }
 
-/** The one menu from which every loader's configuration is rendered. */
+/** The menu from which the configuration of every boot loader is rendered. */
 export interface BootMenu {
   readonly version: string;
   readonly image: string;
   readonly entries: readonly MenuEntry[];
-  /** Name of the entry that boots by itself. */
+  /** The name of the default entry. */
   readonly first: string;
-  /** Kernel arguments of all entries. */
+  /** The kernel arguments of all entries. */
   readonly args: string;
   readonly timeoutSeconds: number;
-  /** More than one kernel: only then is a menu worth the user's time. */
+  /** Whether there are several kernels. The menu is shown only then. */
   readonly choice: boolean;
-  /** Are there add-ons beside the root? */
+  /** Whether the image has add-ons. */
   readonly addons: boolean;
 }
 
 /**
- * Our own kernel arguments (DESIGN §3; evidence f1: Node.js waits for entropy, USB sticks for nothing). The kernel's table of its
- * trace points is left out: thousands of files nobody reads on a node, some 10 MB of RAM that cannot be had back. The last console
- * named is /dev/console: the screen; the serial line hears the kernel too.
+ * The default kernel arguments. Without the first two, Node.js waits for entropy and USB sticks appear after a needless
+ * delay. tracefs is disabled because its thousands of files pin about 10 MB of RAM. The last console, the screen,
+ * becomes /dev/console; the serial port gets the kernel's messages too.
  */
 export const KERNEL_ARGS =
   'random.trust_cpu=on usb-storage.delay_use=0 hid.ignore_special_drivers=1 initcall_blacklist=tracer_init_tracefs panic=10 quiet console=ttyS0,115200 console=tty0';
 
-/** The menu of an image: kernels in their order, the first one being the default. */
+/** Returns the menu of an image. The first kernel is the default. */
 export function makeBootMenu(image: {
   readonly version: string;
   readonly id: string;

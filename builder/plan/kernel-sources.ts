@@ -1,33 +1,34 @@
+// Finds the kernels of an image, recognises the form of each, and gives them their boot menu names.
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { findImage } from './kernel-files.ts';
 
-/** Forms in which a kernel may be given (DESIGN §2). */
+/** The forms in which a kernel can be given. docs/kernels.md describes them. */
 export type KernelForm = 'stock' | 'folder' | 'deb' | 'tree' | 'bare';
 
 /** Where one kernel of the image comes from. */
 export interface KernelSource {
   readonly form: KernelForm;
-  /** Absolute; empty for the stock kernel, which apt brings. */
+  /** An absolute path. It is empty for the stock kernel, which apt downloads. */
   readonly path: string;
-  /** Name in the menu and on the medium, where it is known already: otherwise it comes from the release. */
+  /** The name in the menu and on the medium. If it is absent, it is derived from the release. */
   readonly name?: string;
 }
 
-/** Folders whose sub-folders are kernels, in the order they are taken. */
+/** The directories whose subdirectories are kernels, in menu order. */
 const DROP_INS = ['kernels', 'rootdisk/kernels'];
 const NAME = /^[A-Za-z0-9]{1,8}(\.[A-Za-z0-9]{1,3})?$/;
 
 /**
- * The kernels of an image in menu order, the first being the default entry: those of `--kernel`, then the drop-ins below
- * `cwd`, or the distribution's own where there is neither.
- * @throws PlumpError PLUMP_KERNEL for a missing path, a folder that is none, a bad or a doubled name.
+ * Returns the kernels in menu order: those of `--kernel`, then the drop-ins below `cwd`. If there are none, it returns
+ * the distribution's stock kernel. The first kernel is the default entry.
+ * @throws PlumpError PLUMP_KERNEL for a missing path, a directory without a kernel, or an invalid or duplicate name.
  */
 export function findKernels(specs: readonly string[], cwd: string): KernelSource[] {
   const given = [...specs.map((spec) => fromOption(spec, cwd)), ...dropIns(cwd)];
-  const kernels = given.filter((one, i) => given.findIndex((other) => other.path === one.path) === i);
-  refuseDoubles(kernels);
+  const kernels = given.filter((kernel, i) => given.findIndex((other) => other.path === kernel.path) === i);
+  rejectDuplicateNames(kernels);
   return kernels.length === 0 ? [{ form: 'stock', path: '' }] : kernels;
 }
 
@@ -36,11 +37,13 @@ function fromOption(spec: string, cwd: string): KernelSource {
   const file = path.resolve(cwd, rest ?? spec);
   if (!existsSync(file))
     throw new PlumpError('PLUMP_KERNEL', `--kernel ${spec}: ${file} does not exist`, {
-      hint: 'it takes a folder with bzImage and modules.tgz, a kernel .deb, a kernel build tree or a bzImage',
+      hint: 'it takes a directory with a kernel and its modules, a kernel .deb, a build tree or a kernel image',
     });
   const form = formOf(file);
-  const called = name ?? (form === 'folder' ? path.basename(file) : undefined);
-  return called === undefined ? { form, path: file } : { form, path: file, name: checkKernelName(called, file) };
+  const chosenName = name ?? (form === 'folder' ? path.basename(file) : undefined);
+  return chosenName === undefined
+    ? { form, path: file }
+    : { form, path: file, name: checkKernelName(chosenName, file) };
 }
 
 function formOf(file: string): KernelForm {
@@ -49,36 +52,37 @@ function formOf(file: string): KernelForm {
   if (findImage(file) !== undefined) return 'folder';
   const unbuilt = existsSync(path.join(file, 'Kbuild'));
   throw new PlumpError('PLUMP_KERNEL', `${file} has no bzImage or vmlinuz`, {
-    hint: unbuilt ? "it looks like a kernel source tree: run 'make bzImage modules' there first" : FOLDER_HINT,
+    hint: unbuilt ? "it looks like a kernel source tree: run 'make bzImage modules' there first" : DIRECTORY_HINT,
   });
 }
 
-const FOLDER_HINT = 'a kernel folder holds bzImage and modules.tgz (paths in it relative to /: lib/modules/...)';
+const DIRECTORY_HINT =
+  'a kernel directory contains bzImage or vmlinuz, and its modules as an archive or in lib/modules/';
 
 function dropIns(cwd: string): KernelSource[] {
-  return DROP_INS.flatMap((folder) => {
-    const root = path.join(cwd, folder);
+  return DROP_INS.flatMap((directory) => {
+    const root = path.join(cwd, directory);
     if (!existsSync(root)) return [];
     return readdirSync(root, { withFileTypes: true })
-      .filter((entry) => !entry.name.startsWith('.') && isFolder(path.join(root, entry.name)))
+      .filter((entry) => !entry.name.startsWith('.') && isDirectory(path.join(root, entry.name)))
       .map((entry) => path.join(root, entry.name))
       .toSorted()
       .map((file) => ({ form: formOf(file), path: file, name: checkKernelName(path.basename(file), file) }));
   });
 }
 
-/** @throws PlumpError PLUMP_KERNEL for a link to nothing */
-function isFolder(file: string): boolean {
-  const state = statSync(file, { throwIfNoEntry: false });
-  if (state !== undefined) return state.isDirectory();
-  throw new PlumpError('PLUMP_KERNEL', `${file} is a link to nothing`, { hint: 'mend it, or take it away' });
+/** @throws PlumpError PLUMP_KERNEL for a dangling symbolic link. */
+function isDirectory(file: string): boolean {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats !== undefined) return stats.isDirectory();
+  throw new PlumpError('PLUMP_KERNEL', `${file} is a dangling symbolic link`, { hint: 'fix or remove it' });
 }
 
 function isFile(file: string): boolean {
   return statSync(file, { throwIfNoEntry: false })?.isFile() === true;
 }
 
-/** DOS 8.3 with letters, digits and at most one dot: what ISOLINUX lets people type, and every file system keeps. */
+/** Accepts DOS 8.3 names of letters and digits, which users can type in ISOLINUX and every file system can store. */
 export function checkKernelName(name: string, where: string): string {
   if (NAME.test(name)) return name;
   throw new PlumpError('PLUMP_KERNEL', `'${name}' cannot be the name of a kernel (${where})`, {
@@ -86,26 +90,26 @@ export function checkKernelName(name: string, where: string): string {
   });
 }
 
-/** Names differ in more than case: ISO 9660 and FAT do not see it. */
-function refuseDoubles(kernels: readonly KernelSource[]): void {
+/** Names must differ in more than case, because ISO 9660 and FAT ignore case. */
+function rejectDuplicateNames(kernels: readonly KernelSource[]): void {
   const seen = new Map<string, KernelSource>();
   for (const kernel of kernels) {
     if (kernel.name === undefined) continue;
     const other = seen.get(kernel.name.toLowerCase());
     if (other)
-      throw new PlumpError('PLUMP_KERNEL', `two kernels are called ${kernel.name}: ${other.path} and ${kernel.path}`, {
-        hint: 'give one another name: --kernel NAME=PATH',
+      throw new PlumpError('PLUMP_KERNEL', `two kernels are named ${kernel.name}: ${other.path} and ${kernel.path}`, {
+        hint: 'rename one of them: --kernel NAME=PATH',
       });
     seen.set(kernel.name.toLowerCase(), kernel);
   }
 }
 
-/** Names a kernel without one of its own must not get: those of the kernels before it, and those somebody chose for any. */
+/** Returns the names that an unnamed kernel must avoid: those of earlier kernels, and all that the user chose. */
 export function namesTaken(kernels: readonly KernelSource[], before: readonly { readonly name: string }[]): string[] {
   return [...before, ...kernels].flatMap(({ name }) => name ?? []);
 }
 
-/** A name made of the release: 6.1.0-56-amd64 -> linux61; the next kernel of that series is linux61.2. */
+/** Derives a name from a release: 6.1.0-56-amd64 becomes linux61, and the next kernel of that series linux61.2. */
 export function nameFromRelease(release: string, taken: readonly string[]): string {
   const [, major = '', minor = ''] = /^(\d+)\.(\d+)/.exec(release) ?? [];
   const base = `linux${major}${minor}`.slice(0, 8);

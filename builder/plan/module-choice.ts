@@ -1,15 +1,16 @@
+// Chooses which of a kernel's modules go into the initrd and which into the node's root file system.
 import { PlumpError } from '#runtime/base/errors.ts';
 import { MODULE_FILE } from '../formats/kernel-module.ts';
 import { moduleClosure, type ModuleIndex } from '../formats/modules-files.ts';
 
-/** rootfs/modules.json: patterns of what finds the medium, what a node needs from then on, and what stays out. */
+/** The patterns of rootfs/modules.json: modules that find the medium, modules for the running node, and exclusions. */
 export interface ModuleLists {
   readonly medium: readonly string[];
   readonly node: readonly string[];
   readonly never: readonly string[];
 }
 
-/** Names of the chosen modules: those of the initrd, and those of the node's own root. Some are in both. */
+/** The names of the modules for the initrd and for the node's root file system. Some are in both. */
 export interface ModuleChoice {
   readonly initrd: ReadonlySet<string>;
   readonly node: ReadonlySet<string>;
@@ -21,13 +22,15 @@ export function decodeModuleLists(text: string, where: string): ModuleLists {
     const raw = JSON.parse(text) as Record<string, unknown>;
     return { medium: strings(raw['medium']), node: strings(raw['node']), never: strings(raw['never']) };
   } catch (cause) {
-    throw new PlumpError('PLUMP_CONFIG', `${where} must hold three lists of patterns: medium, node, never`, { cause });
+    throw new PlumpError('PLUMP_CONFIG', `${where} must contain three lists of patterns: medium, node, never`, {
+      cause,
+    });
   }
 }
 
 function strings(value: unknown): string[] {
-  if (!Array.isArray(value) || !value.every((one) => typeof one === 'string'))
-    throw new TypeError('not a list of texts');
+  if (!Array.isArray(value) || !value.every((item) => typeof item === 'string'))
+    throw new TypeError('not a list of strings');
   return value;
 }
 

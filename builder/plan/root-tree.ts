@@ -1,21 +1,22 @@
+// Holds the planned content of the root file system before it is packed.
 import type { BaseKind } from './addon-owners.ts';
 
-/** One path of the root file system to be. */
+/** One path of the root file system. A file's `owner` names the package or component that provides it. */
 export type RootEntry =
   | { readonly kind: 'folder'; readonly mode: number }
   | { readonly kind: 'link'; readonly target: string }
   | { readonly kind: 'file'; readonly mode: number; readonly source: string; readonly owner: string };
 
-/** A root file system put together: what stands at each path (without a leading slash). `owner` names the package or part. */
+/** The entries of a root file system by path. Paths have no leading slash. */
 export class RootTree {
   readonly #entries = new Map<string, RootEntry>();
 
-  /** Puts an entry at a path, with the folders above it; what stood there before is replaced. */
+  /** Adds or replaces an entry and creates its parent directories. */
   add(path: string, entry: RootEntry): void {
     const parts = path.split('/');
     for (let depth = 1; depth < parts.length; depth++) {
-      const above = parts.slice(0, depth).join('/');
-      if (!this.#entries.has(above)) this.#entries.set(above, { kind: 'folder', mode: 0o755 });
+      const parent = parts.slice(0, depth).join('/');
+      if (!this.#entries.has(parent)) this.#entries.set(parent, { kind: 'folder', mode: 0o755 });
     }
     this.#entries.set(path, entry);
   }
@@ -24,12 +25,12 @@ export class RootTree {
     return this.#entries.has(path);
   }
 
-  /** All entries sorted by path, so that folders come before what is in them. */
+  /** Returns all entries sorted by path, which puts each directory before its content. */
   sorted(): [path: string, entry: RootEntry][] {
     return [...this.#entries].toSorted(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  /** What add-ons must not take from the base. */
+  /** Returns the type of each path, for checking add-ons against the base system. */
   kinds(): ReadonlyMap<string, BaseKind> {
     return new Map([...this.#entries].map(([path, entry]) => [path, entry.kind]));
   }

@@ -168,6 +168,8 @@ function fromConfiguration(name: string, spec: OptionSpec, config: ValueSources[
 /** Expands `~` in options that take a path. No shell does that for the configuration file or for `--out=~/images`. */
 function expandPaths(name: string, spec: OptionSpec, given: Raw, env: ValueSources['env']): Raw {
   if (!/(DIR|FILE|PATH)$/.test(spec.value ?? '')) return given;
+  // An empty path would resolve to the working directory.
+  if ([given].flat().includes('')) throw usage(`--${name} needs a path, not an empty value`);
   const tilde = spec.value?.includes('=') ? /(?<=^(?:[^/=]+=)?)~(?:$|([^/]*)(?=\/))/ : /^~(?:$|([^/]*)(?=\/))/;
   const expand = (value: string | boolean) =>
     String(value).replace(tilde, (prefix, user: string | undefined) => {

@@ -1,3 +1,4 @@
+// Runs `plumpos build` and `plumpos check` with real kernels in every form, intact and damaged.
 import { globSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -19,17 +20,20 @@ const bad = (message: RegExp): Refusal => ({ status: 78, code: 'PLUMP_KERNEL', m
 const installedImage = () => path.join(kernel.unpacked, 'boot', `vmlinuz-${kernel.release}`);
 const build = (folder: string) => (at: Workplace) => at.run('build', '--kernel', folder);
 
-test.serial('a folder without bzImage, a file that is no kernel, a 32-bit kernel', async (t) => {
-  place.write('none/modules.tgz', 'whatever');
-  await refuses(t, place, build('none'), bad(/none has no bzImage/));
-  place.write('text/bzImage', 'I am a text.\n');
-  await refuses(t, place, build('text'), bad(/text\/bzImage is not a Linux kernel/));
-  place.write('narrow/bzImage', bzImage({ is64: false }));
-  await refuses(t, place, build('narrow'), bad(/narrow\/bzImage is a 32-bit kernel/));
-  await refuses(t, place, build('nowhere'), bad(/nowhere does not exist/));
-});
+test.serial(
+  'a directory without an image, a file that is not a kernel, and a 32-bit kernel are rejected',
+  async (t) => {
+    place.write('none/modules.tgz', 'whatever');
+    await refuses(t, place, build('none'), bad(/none has no bzImage/));
+    place.write('text/bzImage', 'I am a text.\n');
+    await refuses(t, place, build('text'), bad(/text\/bzImage is not a Linux kernel/));
+    place.write('narrow/bzImage', bzImage({ is64: false }));
+    await refuses(t, place, build('narrow'), bad(/narrow\/bzImage is a 32-bit kernel/));
+    await refuses(t, place, build('nowhere'), bad(/nowhere does not exist/));
+  },
+);
 
-test.serial('a name that is not 8.3, given or of a drop-in', async (t) => {
+test.serial('a name that is not 8.3 is rejected, whether it is given or comes from a directory', async (t) => {
   place.write('my-kernel/bzImage', bzImage());
   await refuses(t, place, build('my-kernel'), bad(/'my-kernel' cannot be the name of a kernel/));
   await refuses(t, place, build('muchtoolong=my-kernel'), bad(/'muchtoolong' cannot be the name/));
@@ -38,15 +42,15 @@ test.serial('a name that is not 8.3, given or of a drop-in', async (t) => {
   rmSync(place.path('kernels'), { recursive: true });
 });
 
-/** A kernel folder whose modules are spoilt, and what the build says of it. */
-const SPOILT: readonly (readonly [string, Spoil, RegExp])[] = [
+/** Ways to damage the modules of a kernel directory, each with the expected message. */
+const DAMAGED_MODULES: readonly (readonly [string, Spoil, RegExp])[] = [
   [
-    'modules of another release',
+    'modules of another release are rejected',
     (modules) => renameSync(path.join(modules, kernel.release), path.join(modules, '6.1.0-1-cloud-amd64')),
     /the kernel is 6\.1\.\S+, its modules are for 6\.1\.0-1-cloud-amd64/,
   ],
   [
-    'one module of another version (vermagic)',
+    'a single module with another vermagic is rejected',
     (modules) => {
       const file = path.join(modules, kernel.release, 'kernel/fs/isofs/isofs.ko');
       const bytes = readFileSync(file);
@@ -56,20 +60,20 @@ const SPOILT: readonly (readonly [string, Spoil, RegExp])[] = [
     /module isofs was built for 5\.9\S* \(vermagic/,
   ],
   [
-    'the module of an essential file system is missing',
+    'a kernel without the module of an essential file system is rejected',
     (modules) => rmSync(path.join(modules, kernel.release, 'kernel/fs/squashfs'), { recursive: true }),
     /would not boot: the root file system cannot be mounted \(missing: CONFIG_SQUASHFS\)/,
   ],
 ];
 
-for (const [title, spoil, message] of SPOILT) {
+for (const [title, spoil, message] of DAMAGED_MODULES) {
   test.serial(title, async (t) => {
     await writeKernelFolder(kernel, place.path('spoilt'), spoil);
     await refuses(t, place, build('spoilt'), bad(message));
   });
 }
 
-test.serial('modules.tgz that is cut short, damaged, or no archive at all', async (t) => {
+test.serial('a modules.tgz that is truncated, damaged or not an archive is rejected', async (t) => {
   await writeKernelFolder(kernel, place.path('whole'));
   const whole = readFileSync(place.path('whole/modules.tgz'));
   const damaged = Buffer.from(whole);
@@ -82,10 +86,10 @@ test.serial('modules.tgz that is cut short, damaged, or no archive at all', asyn
   }
 });
 
-test.serial("'check' tells everything that is wrong with a kernel, and builds nothing", async (t) => {
+test.serial("'check' reports every problem of a kernel and builds nothing", async (t) => {
   await writeKernelFolder(kernel, place.path('poor'), (modules) => {
-    for (const gone of ['fs/overlayfs', 'drivers/net/wireguard', 'fs/nfsd'])
-      rmSync(path.join(modules, kernel.release, 'kernel', gone), { recursive: true, force: true });
+    for (const removed of ['fs/overlayfs', 'drivers/net/wireguard', 'fs/nfsd'])
+      rmSync(path.join(modules, kernel.release, 'kernel', removed), { recursive: true, force: true });
   });
   const before = place.final();
   const text = await place.run('check', '--kernel', 'poor');
@@ -104,7 +108,7 @@ test.serial("'check' tells everything that is wrong with a kernel, and builds no
   t.deepEqual(place.final(), before);
 });
 
-test.serial('all four forms of a kernel are looked at: folder, package, build tree, bare', async (t) => {
+test.serial('all four forms of a kernel are checked: directory, package, build tree and image file', async (t) => {
   await writeKernelFolder(kernel, place.path('mine'));
   writeBuildTree(kernel, place.path('src'));
   place.write('vmlinuz', readFileSync(place.path('mine/bzImage')));
@@ -128,7 +132,7 @@ test.serial('all four forms of a kernel are looked at: folder, package, build tr
   t.true((folder?.taken ?? 0) > 50);
 });
 
-test.serial('a build tree and a bare bzImage become entries of the menus', async (t) => {
+test.serial('a build tree and an image file become boot menu entries', async (t) => {
   const options = [
     '--kernel',
     'TREE=src',
@@ -143,7 +147,7 @@ test.serial('a build tree and a bare bzImage become entries of the menus', async
   t.regex(place.read('forms/pxe/plumpos.ipxe'), /item TREE [^]*item BARE [^]*--default TREE/);
 });
 
-test.serial('modules of a build tree come without their debug information', async (t) => {
+test.serial('the modules of a build tree are stripped of debug information', async (t) => {
   writeBuildTree(kernel, place.path('big'));
   place.write('debug', Buffer.alloc(1 << 20, 7));
   const tools = await openTools('image', { env: process.env, notice: () => {} });
@@ -153,7 +157,7 @@ test.serial('modules of a build tree come without their debug information', asyn
   t.true(statSync(module).size > 1 << 20);
   const found = await inspectKernel(tools, { form: 'tree', path: place.path('big') }, place.path('inspected'));
   const files = await chosenModules(tools, found, new Set([path.basename(file, '.ko')]), place.path('chosen'));
-  const taken = files.find((one) => one.path.endsWith(file));
+  const taken = files.find((chosen) => chosen.path.endsWith(file));
   t.true(statSync(taken?.source ?? '').size < 1 << 17);
 });
 

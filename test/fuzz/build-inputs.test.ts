@@ -1,3 +1,4 @@
+// Feeds mutated and random input to the parsers of the files that users give to the builder.
 import { Readable } from 'node:stream';
 import test from 'ava';
 import { readBzImage } from '#builder/formats/bz-image.ts';
@@ -15,22 +16,26 @@ import { makeTar } from '../helpers/tarballs.ts';
 
 const INPUTS = 100_000;
 
-/** Runs `one` on mutated seeds and on noise; anything thrown but a PlumpError fails, with what repeats it. */
-async function feed(fuzz: Fuzz, seeds: readonly Buffer[], one: (input: Buffer) => unknown): Promise<[number, number]> {
-  let [taken, refused] = [0, 0];
+/** Runs `parse` on mutated seeds and random bytes. Any error except a PlumpError fails with the seed and the input. */
+async function feed(
+  fuzz: Fuzz,
+  seeds: readonly Buffer[],
+  parse: (input: Buffer) => unknown,
+): Promise<[number, number]> {
+  let [accepted, rejected] = [0, 0];
   for (let i = 0; i < INPUTS; i++) {
     const input = i % 8 === 0 ? fuzz.bytes(fuzz.below(700)) : fuzz.mutate(seeds[i % seeds.length] as Buffer);
     try {
-      const end = one(input);
-      if (end instanceof Promise) await end;
-      taken++;
+      const result = parse(input);
+      if (result instanceof Promise) await result;
+      accepted++;
     } catch (error) {
       if (!(error instanceof PlumpError))
         throw new Error(`seed ${fuzz.seed}, input ${i}: ${input.toString('hex')}`, { cause: error });
-      refused++;
+      rejected++;
     }
   }
-  return [taken, refused];
+  return [accepted, rejected];
 }
 
 test('no list of add-ons crashes the build', async (t) => {
@@ -39,17 +44,17 @@ test('no list of add-ons crashes the build', async (t) => {
     `# mine\n\n/cdrom/packages/openssl.tar.gz\ncdrom:b.tar.xz sha256:${'0a'.repeat(32)} replace # why\r\n`,
     'cdrom:sub/c.tar.zst replace\n/cdrom/packages/d.tgz',
   ].map((text) => Buffer.from(text));
-  const [taken, refused] = await feed(fuzz, seeds, (input) => {
+  const [accepted, rejected] = await feed(fuzz, seeds, (input) => {
     for (const list of ['packages/list', 'rootdisk/packages/list'])
       for (const { file } of parsePackageList(input.toString('utf8'), list))
-        if (file.startsWith('/') || file.split('/').includes('..')) throw new Error(`leaves the folder: ${file}`);
+        if (file.startsWith('/') || file.split('/').includes('..')) throw new Error(`leaves the directory: ${file}`);
   });
-  t.log(`PLUMPOS_SEED=${fuzz.seed}: ${taken} taken, ${refused} refused`);
-  t.true(taken > 100 && refused > 100);
+  t.log(`PLUMPOS_SEED=${fuzz.seed}: ${accepted} accepted, ${rejected} rejected`);
+  t.true(accepted > 100 && rejected > 100);
 });
 
-/** Gives every header its right sum again: otherwise hardly a mutation gets past it. */
-function mendChecksums(tar: Buffer): Buffer {
+/** Recomputes the header checksums. Otherwise almost every mutation would be rejected by the checksum alone. */
+function fixChecksums(tar: Buffer): Buffer {
   const out = Buffer.from(tar);
   for (let at = 0; at + 512 <= out.length; at += 512) {
     if (!out.toString('latin1', at + 257, at + 262).startsWith('ust')) continue;
@@ -60,7 +65,7 @@ function mendChecksums(tar: Buffer): Buffer {
   return out;
 }
 
-test('no tarball crashes the build, and none that is taken climbs out', async (t) => {
+test('no tarball crashes the build, and no accepted path leaves the root', async (t) => {
   const fuzz = startFuzz();
   const seeds = await Promise.all([
     makeTar([
@@ -76,8 +81,8 @@ test('no tarball crashes the build, and none that is taken climbs out', async (t
     makeTar([{ name: 'dev/sda', type: 'block-device' }]),
     makeTar([{ name: '../etc/passwd', text: 'x' }]),
   ]);
-  const [taken, refused] = await feed(fuzz, seeds, async (mutated) => {
-    const input = fuzz.below(4) === 0 ? mutated : mendChecksums(mutated);
+  const [accepted, rejected] = await feed(fuzz, seeds, async (mutated) => {
+    const input = fuzz.below(4) === 0 ? mutated : fixChecksums(mutated);
     const entries = [];
     for await (const { entry } of readTar(Readable.from([input], { objectMode: false }), 'packages/list:1: a.tar.gz')) {
       if (entry.path.startsWith('/') || entry.path.split('/').includes('..'))
@@ -86,36 +91,36 @@ test('no tarball crashes the build, and none that is taken climbs out', async (t
     }
     resolveOwners(new Map([['usr', 'folder']]), [{ where: 'a', entries, replace: false }]);
   });
-  t.log(`PLUMPOS_SEED=${fuzz.seed}: ${taken} taken, ${refused} refused`);
-  t.true(taken > 100 && refused > 100);
+  t.log(`PLUMPOS_SEED=${fuzz.seed}: ${accepted} accepted, ${rejected} rejected`);
+  t.true(accepted > 100 && rejected > 100);
 });
 
 test('no kernel image, module or configuration crashes the check', async (t) => {
   const fuzz = startFuzz();
   const images = [bzImage({ kernel: withConfig('CONFIG_64BIT=y\nCONFIG_SQUASHFS=m\n') }), bzImage({ is64: false })];
-  const [taken, refused] = await feed(fuzz, images, (input) => {
+  const [accepted, rejected] = await feed(fuzz, images, (input) => {
     const plain = unpackPayload(readBzImage(input, 'bzImage').payload ?? Buffer.alloc(0));
     if (plain) embeddedConfig(plain);
   });
-  t.log(`PLUMPOS_SEED=${fuzz.seed}: images: ${taken} taken, ${refused} refused`);
-  t.true(taken > 100 && refused > 100);
+  t.log(`PLUMPOS_SEED=${fuzz.seed}: images: ${accepted} accepted, ${rejected} rejected`);
+  t.true(accepted > 100 && rejected > 100);
   const modules = [kernelModule('6.1.0-56-amd64 SMP mod_unload'), kernelModule('6.1.0 686', false)];
   t.deepEqual(await feed(fuzz, modules, (input) => readModuleInfo(input)), [INPUTS, 0]);
   t.deepEqual(await feed(fuzz, [withConfig('CONFIG_A=y\n')], (input) => embeddedConfig(input)), [INPUTS, 0]);
 });
 
-test("no index of modules and no foreign medium crashes the build or 'boot'", async (t) => {
+test("no module index and no foreign medium crashes the build or 'boot'", async (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}`);
   const dep = 'kernel/a.ko: kernel/b.ko.xz kernel/c.ko\nkernel/b.ko.xz: kernel/c.ko\nkernel/c.ko:\n';
   const texts = [dep, 'softdep a pre: c b post: d\n', 'kernel/d.ko\n'].map((text) => Buffer.from(text));
-  const ends = await feed(fuzz, texts, (input) => {
+  const counts = await feed(fuzz, texts, (input) => {
     const text = input.toString('utf8');
     const index = readModuleIndex({ dep: `${dep}${text}`, softdep: text, builtin: text });
     moduleClosure(index, ['a', 'b']);
     hardenSoftDeps(`${dep}${text}`, text);
   });
-  t.deepEqual(ends, [INPUTS, 0]);
+  t.deepEqual(counts, [INPUTS, 0]);
   const iso = Buffer.alloc(20 * 2048);
   iso[16 * 2048] = 1;
   iso.write('CD001', 16 * 2048 + 1);

@@ -18,8 +18,18 @@ test.serial('an unknown option, a value that does not fit, a word too many, an o
 test.serial('a folder that is not there, a configuration that is none, a key that is none', async (t) => {
   using place = new Workplace(['media']);
   const bad = (code: string, message: RegExp) => ({ status: 78, code, message });
-  await refuses(t, place, (at) => at.run('build', '--overlay', 'nowhere'), bad('PLUMP_INPUT', /no folder \S+nowhere/));
-  await refuses(t, place, (at) => at.run('build', '--packages', 'nowhere'), bad('PLUMP_INPUT', /no folder \S+nowhere/));
+  await refuses(
+    t,
+    place,
+    (at) => at.run('build', '--overlay', 'nowhere'),
+    bad('PLUMP_INPUT', /no directory \S+nowhere/),
+  );
+  await refuses(
+    t,
+    place,
+    (at) => at.run('build', '--packages', 'nowhere'),
+    bad('PLUMP_INPUT', /no directory \S+nowhere/),
+  );
   place.write('cluster.key', 'S3F0-A0BF-MY-SECRET\n');
   await refuses(t, place, (at) => at.run('build'), bad('PLUMP_KEY', /cluster\.key holds no join code/));
   t.notRegex((await place.run('build')).stderr, /S3F0/, 'a key must not be shown, not even a wrong one');

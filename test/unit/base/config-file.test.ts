@@ -89,6 +89,7 @@ test('an invalid value is blamed on the configuration file only if it comes from
     code: 'PLUMP_USAGE',
     message: /plumpos\.config\.json:4: --compress takes one of zstd, xz, not 'XZ'$/,
   });
+  t.throws(() => parseWithConfig(t, { out: '' }), { message: /json:3: --out needs a path, not an empty value/ });
   t.throws(() => parseWithConfig(t, { compress: 'xz' }, '--compress=gz'), { message: /^--compress takes/ });
 });
 

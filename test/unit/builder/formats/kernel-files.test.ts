@@ -1,10 +1,11 @@
+// Tests the readers of kernel images, modules and configurations.
 import test from 'ava';
 import { readBzImage } from '#builder/formats/bz-image.ts';
 import { embeddedConfig, parseKernelConfig, unpackPayload } from '#builder/formats/kernel-config.ts';
 import { moduleName, readModuleInfo } from '#builder/formats/kernel-module.ts';
 import { bzImage, kernelModule, withConfig } from '../../../helpers/kernel-bytes.ts';
 
-test('a bzImage tells its release, its width and where its payload is', (t) => {
+test('the release, the word size and the embedded configuration are read from a bzImage', (t) => {
   const kernel = readBzImage(
     bzImage({ kernel: withConfig('CONFIG_SQUASHFS=m\n# CONFIG_ISO9660_FS is not set\n') }),
     'k',
@@ -18,7 +19,7 @@ test('a bzImage tells its release, its width and where its payload is', (t) => {
   t.false(config?.has('ISO9660_FS'));
 });
 
-test('what is no kernel, or half of one, is refused by name', (t) => {
+test('a file that is not a kernel, or is truncated, is rejected with its name', (t) => {
   const kernel = { code: 'PLUMP_KERNEL' };
   t.throws(() => readBzImage(Buffer.alloc(0), 'mine/bzImage'), {
     ...kernel,
@@ -26,10 +27,10 @@ test('what is no kernel, or half of one, is refused by name', (t) => {
   });
   t.throws(() => readBzImage(Buffer.from('\x7fELF'.padEnd(4096)), 'x'), kernel);
   t.throws(() => readBzImage(bzImage({ version: '\x01\x02' }), 'x'), { ...kernel, message: /version line/ });
-  t.throws(() => readBzImage(bzImage().subarray(0, 1030), 'x'), { ...kernel, message: /cut short/ });
+  t.throws(() => readBzImage(bzImage().subarray(0, 1030), 'x'), { ...kernel, message: /is truncated/ });
 });
 
-test('a module tells the kernel it was built for; names are the same with dash and underscore', (t) => {
+test("a module's release is read from its vermagic, and its name treats - and _ alike", (t) => {
   t.deepEqual(readModuleInfo(kernelModule('6.1.0-56-amd64 SMP preempt')), {
     is64: true,
     release: '6.1.0-56-amd64',
@@ -40,7 +41,7 @@ test('a module tells the kernel it was built for; names are the same with dash a
   t.is(moduleName('kernel/drivers/usb/storage/usb-storage.ko.xz'), 'usb_storage');
 });
 
-test('a configuration without IKCONFIG is unknown, not empty', (t) => {
+test('the configuration of a kernel without IKCONFIG is unknown rather than empty', (t) => {
   t.is(embeddedConfig(Buffer.from('no configuration in here')), undefined);
   t.is(parseKernelConfig('CONFIG_LOCALVERSION="-a=b"\n').get('LOCALVERSION'), '"-a=b"');
 });

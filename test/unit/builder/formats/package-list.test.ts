@@ -1,9 +1,10 @@
+// Tests the parser of packages/list.
 import test from 'ava';
 import { parsePackageList } from '#builder/formats/package-list.ts';
 
 const sum = 'ab'.repeat(32);
 
-test('both line forms, pins, replace, comments and blank lines; order is line order', (t) => {
+test('both prefixes, hashes, replace, comments and blank lines are parsed in line order', (t) => {
   const list = `# add-ons\n\n/cdrom/packages/openssl.tar.gz\r\ncdrom:sub/vim.tar.xz sha256:${sum.toUpperCase()} replace # why\n  cdrom:z.tzst replace\n`;
   t.deepEqual(parsePackageList(list, 'packages/list'), [
     { file: 'openssl.tar.gz', replace: false, line: 3 },
@@ -13,24 +14,24 @@ test('both line forms, pins, replace, comments and blank lines; order is line or
   t.deepEqual(parsePackageList('', 'packages/list'), []);
 });
 
-test('a wrong line is told by list and number', (t) => {
-  const wrong = (line: string, message: RegExp) =>
+test('an invalid line is reported with the list, the line number and the cause', (t) => {
+  const rejects = (line: string, message: RegExp) =>
     t.throws(() => parsePackageList(`# one\n${line}\n`, 'packages/list'), { code: 'PLUMP_PACKAGE', message }, line);
   t.like(
     t.throws(() => parsePackageList('openssl.tar.gz', 'l')),
     { hint: 'write cdrom:openssl.tar.gz' },
   );
-  wrong('openssl.tar.gz', /^packages\/list:2: 'openssl.tar.gz' does not start with cdrom:/);
-  wrong('/usr/packages/a.tar.gz', /does not start with cdrom:/);
-  wrong('cdrom:../a.tar.gz', /is outside the packages directory/);
-  wrong('cdrom:/etc/a.tar.gz', /is outside the packages directory/);
-  wrong('cdrom:~/a.tar.gz', /is outside the packages directory/);
-  wrong('cdrom:', /the name of the tarball is missing/);
-  wrong('cdrom:sub\\a.tar.gz', /contains a backslash/);
-  wrong('cdrom:a.tgz cdrom:b.tgz', /'cdrom:b.tgz' is an invalid or repeated option/);
-  wrong('cdrom:a.tar.gz sha256:12', /'sha256:12' is an invalid or repeated option/);
-  wrong('cdrom:a.tar.gz overwrite', /'overwrite' is an invalid or repeated option/);
-  wrong('cdrom:a.tar.gz replace replace', /'replace' is an invalid or repeated option/);
+  rejects('openssl.tar.gz', /^packages\/list:2: 'openssl.tar.gz' does not start with cdrom:/);
+  rejects('/usr/packages/a.tar.gz', /does not start with cdrom:/);
+  rejects('cdrom:../a.tar.gz', /is outside the packages directory/);
+  rejects('cdrom:/etc/a.tar.gz', /is outside the packages directory/);
+  rejects('cdrom:~/a.tar.gz', /is outside the packages directory/);
+  rejects('cdrom:', /the name of the tarball is missing/);
+  rejects('cdrom:sub\\a.tar.gz', /contains a backslash/);
+  rejects('cdrom:a.tgz cdrom:b.tgz', /'cdrom:b.tgz' is an invalid or repeated option/);
+  rejects('cdrom:a.tar.gz sha256:12', /'sha256:12' is an invalid or repeated option/);
+  rejects('cdrom:a.tar.gz overwrite', /'overwrite' is an invalid or repeated option/);
+  rejects('cdrom:a.tar.gz replace replace', /'replace' is an invalid or repeated option/);
   t.throws(() => parsePackageList('cdrom:a.tgz\ncdrom:b.tgz\ncdrom:./a.tgz', 'l'), {
     message: 'l:3: a.tgz is already listed on line 1',
   });

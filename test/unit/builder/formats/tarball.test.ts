@@ -1,3 +1,4 @@
+// Tests the tar reader, the tar writer and the cpio writer.
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import test from 'ava';
@@ -14,7 +15,7 @@ async function read(tar: Buffer): Promise<TarEntry[]> {
   return entries;
 }
 
-test('files, folders and links of a tarball are read; its root folder is not an entry', async (t) => {
+test('files and links are read from a tarball, and its root directory is skipped', async (t) => {
   const entries = await read(
     await makeTar([
       { name: './', type: 'directory', mode: 0o700 },
@@ -33,22 +34,22 @@ test('files, folders and links of a tarball are read; its root folder is not an 
   );
 });
 
-test('a tarball that climbs out, is absolute, holds a device, or is damaged is refused by file and line', async (t) => {
-  const refused = async (entry: Entry, message: RegExp) =>
+test('a tarball with .., an absolute path, a device or damage is rejected with its list and line', async (t) => {
+  const rejects = async (entry: Entry, message: RegExp) =>
     await t.throwsAsync(read(await makeTar([entry])), { code: 'PLUMP_PACKAGE', message });
-  await refused({ name: '../etc/passwd', text: 'x' }, /^packages\/list:1: a.tar.gz: \.\.\/etc\/passwd climbs out/);
-  await refused({ name: 'usr/../../x', text: 'x' }, /climbs out/);
-  await refused({ name: '/etc/passwd', text: 'x' }, /absolute path/);
-  await refused({ name: 'x', type: 'link', linkname: '/etc/passwd' }, /absolute path/);
-  await refused({ name: 'dev/sda', type: 'block-device' }, /block-device/);
-  await refused({ name: 'dev/tty', type: 'character-device' }, /character-device/);
-  await refused({ name: 'run/pipe', type: 'fifo' }, /fifo/);
+  await rejects({ name: '../etc/passwd', text: 'x' }, /^packages\/list:1: a.tar.gz: \.\.\/etc\/passwd climbs out/);
+  await rejects({ name: 'usr/../../x', text: 'x' }, /climbs out/);
+  await rejects({ name: '/etc/passwd', text: 'x' }, /absolute path/);
+  await rejects({ name: 'x', type: 'link', linkname: '/etc/passwd' }, /absolute path/);
+  await rejects({ name: 'dev/sda', type: 'block-device' }, /block-device/);
+  await rejects({ name: 'dev/tty', type: 'character-device' }, /character-device/);
+  await rejects({ name: 'run/pipe', type: 'fifo' }, /fifo/);
   const whole = await makeTar([{ name: 'big', text: 'x'.repeat(5000) }]);
   await t.throwsAsync(read(whole.subarray(0, 3000)), { code: 'PLUMP_PACKAGE', message: /damaged/ });
   await t.throwsAsync(read(Buffer.from('no tarball'.repeat(100))), { code: 'PLUMP_PACKAGE', message: /damaged/ });
 });
 
-test('what is written is read back', async (t) => {
+test('the tar reader returns what the tar writer wrote', async (t) => {
   const tar = new TarWriter();
   const bytes = buffer(tar.stream);
   tar.parents('usr/bin/x', () => ({ mode: 0o755, mtime: 7 }));
@@ -61,13 +62,13 @@ test('what is written is read back', async (t) => {
   t.deepEqual(found, ['folder usr ', 'folder usr/bin ', 'file usr/bin/x abc', 'link usr/bin/y x']);
 });
 
-test('an archive for the kernel is sorted, has parents before children, and is the same each time', (t) => {
+test('a cpio archive is sorted, has parents before children, and is reproducible', (t) => {
   const file = (path: string) => ({ path, kind: 'file' as const, data: Buffer.from(path) });
-  const one = writeCpio([file('b/c/d'), file('a'), { path: 'dev/console', kind: 'device', major: 5, minor: 1 }], 1);
-  const two = writeCpio([{ path: 'dev/console', kind: 'device', major: 5, minor: 1 }, file('a'), file('b/c/d')], 1);
-  t.deepEqual(one, two);
-  const names = [...one.toString('latin1').matchAll(/070701[0-9a-f]{104}([^\0]+)\0/g)].map((found) => found[1]);
+  const first = writeCpio([file('b/c/d'), file('a'), { path: 'dev/console', kind: 'device', major: 5, minor: 1 }], 1);
+  const second = writeCpio([{ path: 'dev/console', kind: 'device', major: 5, minor: 1 }, file('a'), file('b/c/d')], 1);
+  t.deepEqual(first, second);
+  const names = [...first.toString('latin1').matchAll(/070701[0-9a-f]{104}([^\0]+)\0/g)].map((found) => found[1]);
   t.deepEqual(names, ['a', 'b', 'b/c', 'b/c/d', 'dev', 'dev/console', 'TRAILER!!!']);
-  t.is(one.length % 4, 0);
+  t.is(first.length % 4, 0);
   t.throws(() => writeCpio([file('a'), file('a')], 1), { code: 'PLUMP_INPUT' });
 });

@@ -1,3 +1,4 @@
+// Tests how conflicts between add-ons and the base system are resolved.
 import test from 'ava';
 import type { TarEntry } from '#builder/formats/tar-entry.ts';
 import { type BaseKind, type Layer, resolveOwners } from '#builder/plan/addon-owners.ts';
@@ -17,13 +18,13 @@ function layer(where: string, entries: readonly TarEntry[], replace = false): La
   return { where, entries, replace };
 }
 
-test('folders are shared, every other path has one owner', (t) => {
+test('directories are shared, and every other path has one owner', (t) => {
   const a = layer('a', [entry('usr', 'folder'), entry('usr/bin/a'), entry('opt', 'folder')]);
   const b = layer('b', [entry('opt', 'folder'), entry('opt/b')]);
   const owners = resolveOwners(base, [a, b]);
   t.deepEqual(owners.get('usr/bin/a'), [0, 1]);
   t.deepEqual(owners.get('opt/b'), [1, 1]);
-  t.deepEqual(owners.get('opt'), [1, 0], 'the last one’s mode counts');
+  t.deepEqual(owners.get('opt'), [1, 0], 'the last layer decides the mode');
 });
 
 test('two owners of a path are an error that names both, unless the line says replace', (t) => {
@@ -31,7 +32,7 @@ test('two owners of a path are an error that names both, unless the line says re
   const b = (replace: boolean) => layer('packages/list:2: b.tar.gz', [entry('opt/x')], replace);
   const both = {
     code: 'PLUMP_PACKAGE',
-    message: 'packages/list:2: b.tar.gz: opt/x is owned by packages/list:1: a.tar.gz already',
+    message: 'packages/list:2: b.tar.gz: opt/x is already owned by packages/list:1: a.tar.gz',
   };
   t.throws(() => resolveOwners(base, [a, b(false)]), both);
   t.deepEqual(resolveOwners(base, [a, b(true)]).get('opt/x'), [1, 0]);
@@ -39,7 +40,7 @@ test('two owners of a path are an error that names both, unless the line says re
   t.deepEqual(resolveOwners(base, [layer('p', [entry('usr/bin/ls')], true)]).get('usr/bin/ls'), [0, 0]);
 });
 
-test('a path through a link, of the base, of another tarball or of its own, is refused', (t) => {
+test('a path through a link of the base system, another tarball or the same tarball is rejected', (t) => {
   const link = layer('a', [entry('opt/to', 'link', '/etc')]);
   t.throws(() => resolveOwners(base, [layer('p', [entry('bin/tool')])]), {
     message: /passes through the link bin of the base/,
@@ -52,14 +53,16 @@ test('a path through a link, of the base, of another tarball or of its own, is r
   });
   const late = layer('a', [entry('opt/to/passwd'), entry('opt/to', 'link', '/etc')]);
   t.throws(() => resolveOwners(base, [late]), { code: 'PLUMP_PACKAGE' });
+  const deep = layer('a', [entry('opt/to/deep/passwd'), entry('opt/to', 'link', '/etc')]);
+  t.throws(() => resolveOwners(base, [deep]), { message: /passes through opt\/to, which is not a directory/ });
 });
 
-test('a file in the place of a folder is refused even with replace', (t) => {
-  t.throws(() => resolveOwners(base, [layer('p', [entry('usr')], true)]), { message: /as a folder/ });
+test('a file cannot replace a directory, or a directory a file, even with replace', (t) => {
+  t.throws(() => resolveOwners(base, [layer('p', [entry('usr')], true)]), { message: /as a directory/ });
   t.throws(() => resolveOwners(base, [layer('p', [entry('usr/bin/ls', 'folder')], true)]), { message: /as a file/ });
 });
 
-test('within one tarball the later entry counts, and a hard link needs its file before it', (t) => {
+test('within one tarball the later entry wins, and a hard link must follow its file', (t) => {
   t.deepEqual(resolveOwners(base, [layer('p', [entry('x'), entry('x')])]).get('x'), [0, 1]);
   t.notThrows(() => resolveOwners(base, [layer('p', [entry('x'), entry('y', 'hardlink', 'x')])]));
   t.throws(() => resolveOwners(base, [layer('p', [entry('y', 'hardlink', 'usr/bin/ls')])]), { message: /hard link/ });

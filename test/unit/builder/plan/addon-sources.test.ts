@@ -1,21 +1,32 @@
+// Tests how the add-on lists and the overlay are found.
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
 import test from 'ava';
 import { findAddons } from '#builder/plan/addon-sources.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
-test('without any add-on there is none', (t) => {
+test('a missing or empty list gives no add-ons', (t) => {
   const none = { tarballs: [], overlay: undefined, list: '' };
   t.deepEqual(findAddons(folderWith(t, ['packages/README.md']), undefined, undefined), none);
   t.deepEqual(findAddons(folderWith(t, []), undefined, undefined), none);
   t.deepEqual(findAddons(folderWith(t, ['packages/list']), undefined, undefined), none);
 });
 
-test('add-ons that would be passed over without a word are told', (t) => {
-  const refused = (code: string, message: RegExp, files: readonly string[], packages?: string, overlay?: string) =>
+test('add-ons that would otherwise be ignored silently are an error', (t) => {
+  const rejects = (code: string, message: RegExp, files: readonly string[], packages?: string, overlay?: string) =>
     t.throws(() => findAddons(folderWith(t, files), packages, overlay), { code, message });
-  refused('PLUMP_PACKAGE', /mine has no list/, ['mine/a.tar.gz'], 'mine');
-  refused('PLUMP_PACKAGE', /mine has no list/, ['mine/README'], 'mine');
-  refused('PLUMP_PACKAGE', /packages has no list/, ['packages/a.txz']);
-  refused('PLUMP_PACKAGE', /packages\/list is no file/, ['packages/list/a.txz']);
-  refused('PLUMP_INPUT', /overlay is no folder/, ['overlay']);
-  refused('PLUMP_INPUT', /no folder \S+nowhere/, [], undefined, 'nowhere');
+  rejects('PLUMP_PACKAGE', /mine has no list/, ['mine/a.tar.gz'], 'mine');
+  rejects('PLUMP_PACKAGE', /mine has no list/, ['mine/README'], 'mine');
+  rejects('PLUMP_PACKAGE', /packages has no list/, ['packages/a.txz']);
+  rejects('PLUMP_PACKAGE', /packages\/list is not a file/, ['packages/list/a.txz']);
+  rejects('PLUMP_INPUT', /overlay is not a directory/, ['overlay']);
+  rejects('PLUMP_INPUT', /no directory \S+nowhere/, [], undefined, 'nowhere');
+});
+
+test('a list in UTF-16 is read, and a list above 1 MiB is rejected', (t) => {
+  const cwd = folderWith(t, ['packages/a.tgz']);
+  writeFileSync(path.join(cwd, 'packages/list'), '\ufeffcdrom:a.tgz\r\n', 'utf16le');
+  t.like(findAddons(cwd, undefined, undefined), { list: 'cdrom:a.tgz\n', tarballs: [{ file: 'a.tgz' }] });
+  writeFileSync(path.join(cwd, 'packages/list'), '#'.repeat(2 ** 20 + 1));
+  t.throws(() => findAddons(cwd, undefined, undefined), { message: /list is larger than the limit of 1 MiB/ });
 });

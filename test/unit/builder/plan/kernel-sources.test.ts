@@ -1,15 +1,16 @@
+// Tests how kernels are found, ordered and named.
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { findKernels, nameFromRelease, namesTaken } from '#builder/plan/kernel-sources.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
-test('without any kernel of the user the stock kernel is taken', (t) => {
+test('the stock kernel is used if the user gives none', (t) => {
   const cwd = folderWith(t, ['kernels/README.md']);
   t.deepEqual(findKernels([], cwd), [{ form: 'stock', path: '' }]);
 });
 
-test('all four forms are told apart; the first --kernel is first, drop-ins follow', (t) => {
+test('all four forms are recognised, and --kernel values come before drop-ins', (t) => {
   const files = [
     'mine/bzImage',
     'x.deb',
@@ -21,7 +22,7 @@ test('all four forms are told apart; the first --kernel is first, drop-ins follo
   const cwd = folderWith(t, files);
   const found = findKernels(['mine', 'x.deb', 'BIG=src', 'vmlinuz-6.1'], cwd);
   t.deepEqual(
-    found.map((one) => [one.form, path.relative(cwd, one.path), one.name]),
+    found.map((kernel) => [kernel.form, path.relative(cwd, kernel.path), kernel.name]),
     [
       ['folder', 'mine', 'mine'],
       ['deb', 'x.deb', undefined],
@@ -33,47 +34,47 @@ test('all four forms are told apart; the first --kernel is first, drop-ins follo
   );
 });
 
-test('a drop-in named by --kernel too is there once, and is the default', (t) => {
+test('a drop-in that --kernel also names appears once and is the default', (t) => {
   const cwd = folderWith(t, ['kernels/a/bzImage', 'kernels/b/bzImage']);
   t.deepEqual(
-    findKernels(['kernels/b'], cwd).map((one) => one.name),
+    findKernels(['kernels/b'], cwd).map((kernel) => kernel.name),
     ['b', 'a'],
   );
 });
 
-const refused = (t: Parameters<typeof folderWith>[0], files: readonly string[], ...specs: string[]) => {
+const findIn = (t: Parameters<typeof folderWith>[0], files: readonly string[], ...specs: string[]) => {
   const cwd = folderWith(t, files);
   return () => findKernels(specs, cwd);
 };
 
-test('a wrong kernel path, folder or name is refused with what to do', (t) => {
+test('an invalid kernel path, directory or name is rejected', (t) => {
   const kernel = { code: 'PLUMP_KERNEL' };
-  t.throws(refused(t, [], 'nowhere'), { ...kernel, message: /nowhere does not exist/ });
-  t.throws(refused(t, ['mine/modules.tgz'], 'mine'), { ...kernel, message: /has no bzImage/ });
-  t.throws(refused(t, ['kernels/empty/config']), { ...kernel, message: /kernels\/empty has no bzImage/ });
-  t.throws(refused(t, ['my-kernel/bzImage'], 'my-kernel'), { ...kernel, message: /'my-kernel' cannot be the name/ });
-  t.throws(refused(t, ['kernels/muchtoolong/bzImage']), { ...kernel, message: /'muchtoolong' cannot be the name/ });
-  t.throws(refused(t, ['a.b.c/bzImage'], 'a.b.c'), { ...kernel, message: /'a.b.c'/ });
-  t.throws(refused(t, ['one/bzImage', 'kernels/ONE/bzImage'], 'one'), { ...kernel, message: /two kernels are called/ });
-  t.notThrows(refused(t, ['my-kernel/bzImage'], 'mine=my-kernel'));
+  t.throws(findIn(t, [], 'nowhere'), { ...kernel, message: /nowhere does not exist/ });
+  t.throws(findIn(t, ['mine/modules.tgz'], 'mine'), { ...kernel, message: /has no bzImage/ });
+  t.throws(findIn(t, ['kernels/empty/config']), { ...kernel, message: /kernels\/empty has no bzImage/ });
+  t.throws(findIn(t, ['my-kernel/bzImage'], 'my-kernel'), { ...kernel, message: /'my-kernel' cannot be the name/ });
+  t.throws(findIn(t, ['kernels/muchtoolong/bzImage']), { ...kernel, message: /'muchtoolong' cannot be the name/ });
+  t.throws(findIn(t, ['a.b.c/bzImage'], 'a.b.c'), { ...kernel, message: /'a.b.c'/ });
+  t.throws(findIn(t, ['one/bzImage', 'kernels/ONE/bzImage'], 'one'), { ...kernel, message: /two kernels are named/ });
+  t.notThrows(findIn(t, ['my-kernel/bzImage'], 'mine=my-kernel'));
 });
 
-test('a kernel without a name of its own gets a short one from its release', (t) => {
+test('an unnamed kernel gets a short name from its release', (t) => {
   t.is(nameFromRelease('6.1.0-56-amd64', []), 'linux61');
   t.is(nameFromRelease('6.12.9', ['LINUX612']), 'linux612.2');
   t.is(nameFromRelease('6.12.9', ['linux612', 'linux612.2']), 'linux612.3');
 });
 
-test('a kernel without a name of its own never gets that of a drop-in that follows', (t) => {
+test('an unnamed kernel never gets the name of a later drop-in', (t) => {
   const cwd = folderWith(t, ['x.deb', 'kernels/linux61/bzImage']);
   const kernels = findKernels(['x.deb'], cwd);
   t.is(nameFromRelease('6.1.0-56-amd64', namesTaken(kernels, [])), 'linux61.2');
   t.is(nameFromRelease('6.1.0-56-amd64', namesTaken(kernels, [{ name: 'linux61.2' }])), 'linux61.3');
 });
 
-test('a link to nothing among the kernels, and a bzImage that is a folder, are told', (t) => {
+test('a dangling link among the kernels and a bzImage that is a directory are reported', (t) => {
   const cwd = folderWith(t, ['kernels/a/bzImage', 'odd/bzImage/x']);
   t.throws(() => findKernels(['odd'], cwd), { code: 'PLUMP_KERNEL', message: /odd has no bzImage/ });
   symlinkSync('nowhere', path.join(cwd, 'kernels/b'));
-  t.throws(() => findKernels([], cwd), { code: 'PLUMP_KERNEL', message: /kernels\/b is a link to nothing/ });
+  t.throws(() => findKernels([], cwd), { code: 'PLUMP_KERNEL', message: /kernels\/b is a dangling symbolic link/ });
 });

@@ -1,3 +1,4 @@
+// Tests the choice of kernel modules and their dependencies.
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { hardenSoftDeps, readModuleIndex } from '#builder/formats/modules-files.ts';
@@ -20,7 +21,7 @@ const lists = {
   never: ['kernel/drivers/net/ethernet/mellanox/'],
 };
 
-test('patterns choose modules, and what they need comes with them: a PHY by softdep, a library by modules.dep', (t) => {
+test('patterns choose modules together with their hard and soft dependencies', (t) => {
   const choice = chooseModules(index, lists, false);
   t.deepEqual([...choice.initrd].toSorted(), ['ahci', 'libata']);
   t.deepEqual([...choice.node].toSorted(), ['libphy', 'r8169', 'realtek']);
@@ -28,21 +29,21 @@ test('patterns choose modules, and what they need comes with them: a PHY by soft
   t.is(chooseModules(index, lists, true).initrd.size, 2);
 });
 
-test('modprobe of busybox loads the PHY driver before r8169', (t) => {
+test('soft dependencies become hard ones for busybox, unless that would create a cycle', (t) => {
   const line = hardenSoftDeps(dep, softdep).split('\n')[0];
   t.is(
     line,
     'kernel/drivers/net/ethernet/realtek/r8169.ko: kernel/drivers/net/phy/libphy.ko kernel/drivers/net/phy/realtek.ko',
   );
-  const circle = 'kernel/a.ko: kernel/b.ko\nkernel/b.ko:';
-  t.is(hardenSoftDeps(circle, 'softdep b post: a\n'), circle);
+  const cycle = 'kernel/a.ko: kernel/b.ko\nkernel/b.ko:';
+  t.is(hardenSoftDeps(cycle, 'softdep b post: a\n'), cycle);
 });
 
-test('the list of the image names every group of drivers the issue asks for', (t) => {
+test('rootfs/modules.json names every group of drivers that a node needs', (t) => {
   const text = readFileSync('rootfs/modules.json', 'utf8');
   const { medium, node } = decodeModuleLists(text, 'rootfs/modules.json');
   const all = [...medium, ...node].join('\n');
-  for (const one of [
+  for (const driver of [
     'ethernet/',
     'net/phy/',
     'net/usb/',
@@ -56,8 +57,8 @@ test('the list of the image names every group of drivers the issue asks for', (t
     'overlay',
     'loop',
   ])
-    t.true(all.includes(one), one);
-  for (const one of [
+    t.true(all.includes(driver), driver);
+  for (const driver of [
     'nfs.ko',
     'nfsd',
     'wireguard',
@@ -75,6 +76,6 @@ test('the list of the image names every group of drivers the issue asks for', (t
     'button',
     'evdev',
   ])
-    t.true(all.includes(one), one);
+    t.true(all.includes(driver), driver);
   t.throws(() => decodeModuleLists('{"medium": 3}', 'x'), { code: 'PLUMP_CONFIG' });
 });
