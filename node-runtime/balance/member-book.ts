@@ -1,3 +1,4 @@
+// Assigns each member the small integer handle by which the balancer refers to it.
 import { criuTrouble } from '../model/criu-trouble.ts';
 import { isSameLayout, missingFeatures, registerTrouble, UNKNOWN_LAYOUT } from '../model/cpu-compatibility.ts';
 import type { Handle } from '../model/load-message.ts';
@@ -5,16 +6,15 @@ import { type NodeView, isLiving } from '../model/member.ts';
 import { overlayBits } from '../model/overlay-address.ts';
 import type { HandleBook } from './wire/datagram.ts';
 
-/** A member as the balancer of another one thinks of it. */
 interface Known {
   readonly handle: Handle;
   readonly overlay: string;
   readonly bits: bigint;
-  /** undefined: it is not among the living. */
+  /** Undefined if the member is not alive. */
   view: NodeView | undefined;
 }
 
-/** The members by the small numbers that stand for them in the balancer of this one. */
+/** The live members, indexed by handle, by overlay address and by the bits that identify them in datagrams. */
 export class MemberBook implements HandleBook {
   readonly #byOverlay = new Map<string, Known>();
   readonly #byHandle = new Map<Handle, Known>();
@@ -23,17 +23,19 @@ export class MemberBook implements HandleBook {
   #next = 0;
   readonly self: Handle;
 
-  /** @param self overlay address of this member */
+  /** @param self the overlay address of this member */
   constructor(self: string) {
-    this.self = this.#know(self).handle;
+    this.self = this.#register(self).handle;
   }
 
-  /** Takes the list of members; returns those that are among the living no more. */
+  /** Applies the current member list, and returns the members that have died or left since the last one. */
   update(views: readonly NodeView[]): readonly Handle[] {
     const living = views.filter(isLiving);
-    const there = new Map(living.map((view) => [view.overlay, view]));
-    const gone = [...this.#byHandle.values()].filter(({ overlay, view }) => view !== undefined && !there.has(overlay));
-    for (const [overlay, view] of there) this.#know(overlay).view = view;
+    const byOverlay = new Map(living.map((view) => [view.overlay, view]));
+    const gone = [...this.#byHandle.values()].filter(
+      ({ overlay, view }) => view !== undefined && !byOverlay.has(overlay),
+    );
+    for (const [overlay, view] of byOverlay) this.#register(overlay).view = view;
     for (const known of gone) this.#forget(known);
     this.#others = [...this.#byHandle.values()].filter(
       ({ view, handle }) => view?.state === 'alive' && handle !== this.self,
@@ -41,19 +43,19 @@ export class MemberBook implements HandleBook {
     return gone.map(({ handle }) => handle);
   }
 
-  /** Members that live, this one included. */
+  /** The number of live members, including this one. */
   get count(): number {
     return this.#others.length + 1;
   }
 
-  /** Any other that answers. */
+  /** Returns a random other member that is alive and not suspect. */
   random(random: () => number): Handle | undefined {
     return this.#others[Math.floor(random() * this.#others.length)]?.handle;
   }
 
-  /** Is there another that answers for which this is so? */
-  anyOther(isSo: (member: Handle) => boolean): boolean {
-    return this.#others.some(({ handle }) => isSo(handle));
+  /** Returns whether the predicate holds for any other member that is alive and not suspect. */
+  anyOther(predicate: (member: Handle) => boolean): boolean {
+    return this.#others.some(({ handle }) => predicate(handle));
   }
 
   idOf(member: Handle): bigint {
@@ -72,7 +74,7 @@ export class MemberBook implements HandleBook {
     return this.#byHandle.get(member)?.view;
   }
 
-  /** @returns undefined for nobody that lives */
+  /** Returns the handle for an overlay address, or undefined if no live member has it. */
   at(overlay: string): Handle | undefined {
     return this.#byOverlay.get(overlay)?.handle;
   }
@@ -86,9 +88,9 @@ export class MemberBook implements HandleBook {
     return missingFeatures(cpuFlags, view.cpuFlags).length === 0;
   }
 
-  #know(overlay: string): Known {
-    const there = this.#byOverlay.get(overlay);
-    if (there !== undefined) return there;
+  #register(overlay: string): Known {
+    const existing = this.#byOverlay.get(overlay);
+    if (existing !== undefined) return existing;
     const known: Known = { handle: this.#next++, overlay, bits: overlayBits(overlay), view: undefined };
     this.#byOverlay.set(overlay, known);
     this.#byHandle.set(known.handle, known);

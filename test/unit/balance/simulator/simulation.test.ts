@@ -80,7 +80,7 @@ test('a burst of starts needs less than half the migrations of MOSIX', (t) => {
   t.true(flash.idle_s <= 2 + flash.slowest_move_s);
 });
 
-test('in the evening scenario no job bounces, slowdown is low, and at most two jobs are lost in the crash', (t) => {
+test('in the evening scenario no job bounces, slowdown is low, and at most two jobs are lost', (t) => {
   const evening = playOurs(shipped('evening'), 1);
   t.log(text('evening', evening));
   t.true(evening.most_moves_in_a_minute <= 2);
