@@ -1,38 +1,41 @@
+// Turns membership changes into the `member.*` events of `plumpos events`.
 import type { MembershipEvent } from './core/membership-event.ts';
 import type { EventRing } from '../events/events.ts';
 
-/** Publishes what membership saw, in sentences. */
+/** Publishes a membership event with a readable text and its fields. */
 export function publishMemberEvent(events: EventRing, event: MembershipEvent): void {
-  // Every lease that is renewed elsewhere would be a line here.
+  // Changes of an entry are not published, because every lease renewal in the cluster would add a line.
   if (event.type === 'changed') return;
   const { id, name, number } = event.entry;
-  events.publish(`member.${event.type}`, sentence(event), { id, name, number, ...extra(event) });
+  events.publish(`member.${event.type}`, describe(event), { id, name, number, ...extra(event) });
 }
 
-function sentence(event: Exclude<MembershipEvent, { type: 'changed' }>): string {
+function describe(event: Exclude<MembershipEvent, { type: 'changed' }>): string {
   const { name, image, protocol } = event.entry;
-  const who = name || 'a member';
+  const subject = name || 'a member';
   switch (event.type) {
     case 'joined':
-      return `${who} is in the cluster`;
+      return `${subject} joined the cluster`;
     case 'back':
-      return `${who} is back`;
+      return `${subject} is back`;
     case 'suspect':
-      return `${who} does not answer`;
+      return `${subject} does not answer`;
     case 'dead':
-      return `${who} is dead: nobody reaches it`;
+      return `${subject} is dead: no member can reach it`;
     case 'left':
-      return `${who} left the cluster`;
+      return `${subject} left the cluster`;
     case 'incompatible':
-      return `${who} speaks protocol ${protocol} (image ${image || 'unknown'}): it cannot be used`;
+      return `${subject} speaks protocol ${protocol} (image ${image || 'unknown'}): it cannot be used`;
     case 'replaced':
-      return `${who} was started again: its earlier entry is gone`;
+      return `${subject} restarted with a new key: its old entry was removed`;
     case 'refuted':
-      return 'others doubted this member; it told them that it lives';
+      return 'other members suspected this member, and it refuted the suspicion';
     case 'number':
-      return `the number ${event.before} belongs to an older boot; this member is number ${event.entry.number} now`;
-    case 'twice':
-      return `${who} and ${event.other.name} both have the ${event.what === 'mac' ? 'MAC' : 'address'} ${event.value}`;
+      return `another member has the number ${event.before}; this member is now number ${event.entry.number}`;
+    case 'twice': {
+      const what = event.what === 'mac' ? 'MAC' : 'address';
+      return `${subject} and ${event.other.name} both have the ${what} ${event.value}`;
+    }
   }
 }
 

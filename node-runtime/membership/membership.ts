@@ -1,3 +1,4 @@
+// The membership service: runs the SWIM protocol of core/ over a UDP socket in the overlay.
 import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
@@ -10,41 +11,40 @@ import type { EventRing } from '../events/events.ts';
 import { publishMemberEvent } from './member-events.ts';
 import type { Overlay } from '../overlay/overlay.ts';
 
-/** What membership needs. */
 export interface MembershipServiceDeps {
   readonly overlay: Pick<Overlay, 'udpSocket' | 'peerHealth' | 'onFailover'>;
-  /** This member's first words about itself. */
+  /** This member's initial entry. */
   readonly self: MemberEntry;
-  /** The overlay address that belongs to a key. */
+  /** Derives the overlay address from a public key. */
   overlayOf(id: string): string;
   readonly clock: Clock;
   readonly log: Log;
   readonly events: EventRing;
-  /** The list of members changed. */
+  /** Called when the member list changes. */
   onChange(): void;
-  /** In [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random?: () => number;
 }
 
-/** Figures for the metrics. */
+/** Datagram counters for the metrics. */
 export interface GossipCounts {
   sent: number;
   received: number;
-  /** Not one of ours, or damaged. */
+  /** Datagrams that could not be decoded or processed. */
   refused: number;
 }
 
-/** The running membership of one cluster. Disposing it says goodbye to all members first. */
+/** The running service. Disposing of it first announces the departure to all members. */
 export interface MembershipService extends AsyncDisposable {
   readonly core: Membership;
   readonly counts: GossipCounts;
 }
 
-/** A goodbye goes out twice (core/membership); then the way may be taken down. */
-const GOODBYE_MS = LAN.gossipMs + 100;
+/** The leave message is sent twice, one gossip interval apart. The socket stays open until both have gone out. */
+const LEAVE_GRACE_MS = LAN.gossipMs + 100;
 const RECEIVE_BUFFER = 2 ** 20;
 
-/** Runs core/membership over UDP in the overlay. */
+/** Starts probing and gossiping. */
 export async function startMembership(deps: MembershipServiceDeps, signal: AbortSignal): Promise<MembershipService> {
   signal.throwIfAborted();
   const { overlay, self, clock, log, events } = deps;
@@ -54,7 +54,7 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
   try {
     socket.setRecvBufferSize(RECEIVE_BUFFER);
   } catch {
-    // A smaller buffer loses datagrams in a rush; gossip repeats itself.
+    // A smaller buffer only loses datagrams in a burst, and gossip is retransmitted.
   }
   const core = new Membership({
     clock,
@@ -70,7 +70,7 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
       send: (to, message, offered) => {
         const { bytes, sent } = encodeDatagram(message, self.image, offered);
         counts.sent++;
-        // Whoever cannot be reached is found out by its silence; errors of single datagrams say nothing more.
+        // Send errors are ignored, because the failure detector finds unreachable members by their silence.
         socket.send(bytes, PORTS.gossip, to, () => {});
         return sent;
       },
@@ -87,14 +87,14 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
       log.debug('refused a gossip datagram', { from: from.address, error: String(error) });
     }
   });
-  overlay.onFailover((id) => core.speakTo(id));
+  overlay.onFailover((id) => core.ping(id));
   core.start();
   return {
     core,
     counts,
     async [Symbol.asyncDispose]() {
       core.leave();
-      await sleep(clock, GOODBYE_MS);
+      await sleep(clock, LEAVE_GRACE_MS);
       core[Symbol.dispose]();
       socket.close();
     },

@@ -1,25 +1,26 @@
+// Tracks this member's openMosix node number, and the map file that can assign it.
 import { readFileSync, rmSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { claimNumber, NO_NUMBER, type NumberClaim } from './core/numbers.ts';
 import { mapNumbers, parseMap } from '../model/cluster-map.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 
-/** Where it is kept: the map until it is taken back, the number until reboot. */
+/** The state files. The map stays until it is cleared, and the number stays until reboot. */
 interface NumberFiles {
   readonly map: string;
   readonly number: string;
 }
 
-/** The number this member goes by, and the map file that may fix it: both outlive the agent. */
+/** This member's number and map. Both survive a restart of the agent. */
 export class OwnNumber {
   readonly #files: NumberFiles;
   readonly #addresses: () => readonly string[];
   #map: ReadonlyMap<string, number> = new Map();
   #claim: NumberClaim;
-  /** Why the kept map cannot be used. */
+  /** Why the stored map cannot be used. */
   readonly problem: string | undefined;
 
-  /** @param addresses those of our NICs now */
+  /** @param addresses returns the current addresses of our NICs */
   constructor(files: NumberFiles, addresses: () => readonly string[]) {
     this.#files = files;
     this.#addresses = addresses;
@@ -31,20 +32,26 @@ export class OwnNumber {
     }
   }
 
-  /** Addresses the map lists, this member's own among them. */
+  /** The addresses in the map, including this member's own. */
   get listed(): readonly string[] {
     return [...this.#map.keys()];
   }
 
-  /** What it claims now. `held`: what it came to go by since, because another member had the number. */
+  /**
+   * Updates and returns the claim.
+   * @param held the number that this member has switched to because another member had the claimed one
+   */
   claim(held?: number): NumberClaim {
     const before = this.#claim;
     const now = held === undefined || before.by === 'nothing' ? before : { ...before, number: held };
-    this.#keep(claimNumber(now, this.#addresses(), this.#map));
+    this.#store(claimNumber(now, this.#addresses(), this.#map));
     return this.#claim;
   }
 
-  /** Takes a map. @throws PlumpError PLUMP_CONFIG when it is none, or has none of this member's addresses */
+  /**
+   * Installs a map.
+   * @throws PlumpError PLUMP_CONFIG if it is invalid or lists none of this member's addresses
+   */
   set(text: string): void {
     const map = mapNumbers(parseMap(text));
     const own = this.#addresses();
@@ -60,14 +67,14 @@ export class OwnNumber {
     this.#map = map;
   }
 
-  /** Goes back to a number of its own making. */
+  /** Removes the map, so that the number is derived from an address again. */
   clear(): void {
     rmSync(this.#files.map, { force: true });
     this.#map = new Map();
-    this.#keep(NO_NUMBER);
+    this.#store(NO_NUMBER);
   }
 
-  #keep(claim: NumberClaim): void {
+  #store(claim: NumberClaim): void {
     const { number, by } = this.#claim;
     this.#claim = claim;
     if (number !== claim.number || by !== claim.by) replaceFile(this.#files.number, JSON.stringify(claim));
@@ -80,7 +87,7 @@ function readClaim(file: string): NumberClaim {
     const known = by === 'link-local' || by === 'address' || by === 'map';
     return known && Number.isInteger(number) ? { number: Number(number), by } : NO_NUMBER;
   } catch {
-    // None was claimed since boot.
+    // No number has been claimed since boot.
     return NO_NUMBER;
   }
 }

@@ -1,3 +1,4 @@
+// Fuzzes the gossip decoder and the membership protocol behind it.
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Message, Update } from '#runtime/model/gossip-message.ts';
@@ -29,7 +30,7 @@ const seeds: readonly Buffer[] = (
   return encodeDatagram(message, '0123456789abcdef', updates).bytes;
 });
 
-test('garbage in gossip datagrams is refused or harmless, never a crash', (t) => {
+test('fuzzed gossip datagrams are rejected or harmless, and never cause a crash', (t) => {
   const fuzz = startFuzz();
   t.log(`PLUMPOS_SEED=${fuzz.seed}, ${INPUTS} inputs`);
   const room = new MemberRoom(1);
@@ -49,7 +50,7 @@ test('garbage in gossip datagrams is refused or harmless, never a crash', (t) =>
     }
   }
   room.clock.pass(30_000);
-  t.log(`${taken} were taken`);
+  t.log(`${taken} were decoded`);
   t.true(taken > 1000 && taken < INPUTS);
   t.is(member.views()[0]?.state, 'alive');
 });

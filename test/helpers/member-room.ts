@@ -1,3 +1,4 @@
+// Simulates a cluster of membership instances on an in-memory network with a virtual clock.
 import type { Clock } from '#runtime/base/clock.ts';
 import { Membership } from '#runtime/membership/core/membership.ts';
 import type { MembershipEvent } from '#runtime/membership/core/membership-event.ts';
@@ -7,7 +8,7 @@ import { type MemberEntry, type MemberState, PROTOCOL } from '#runtime/model/mem
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** An entry of a made-up member. */
+/** Returns the entry of a made-up member. */
 export function memberEntry(index: number, patch: Partial<MemberEntry> = {}): MemberEntry {
   return {
     id: Buffer.from(`member ${index}`.padEnd(32)).toString('base64'),
@@ -40,26 +41,26 @@ export interface Simulated {
   readonly entry: MemberEntry;
   readonly membership: Membership;
   readonly events: MembershipEvent[];
-  /** Delays in milliseconds its timers and datagrams wait for while it is starved; 0 when well. */
+  /** Returns how many ms the member's timers and datagrams are delayed by a stall, or 0 if it is healthy. */
   stall: () => number;
-  /** Power: off means that neither timers nor datagrams reach it. */
+  /** False when the member is powered off. Then it gets neither timers nor datagrams. */
   on: boolean;
 }
 
-/** What fits beside a message in a real datagram: some 6 entries or 16 updates without one. */
+/** The space for updates in a real datagram: about 6 with an entry, or 16 without. */
 const DATAGRAM_BYTES = 1150;
 const updateBytes = (update: Update) => (update.entry === undefined ? 70 : 185);
 
-/** Members on a network in memory with loss, delay, partitions and slow members; everything from one seed. */
+/** A network with loss, delay, partitions and stalled members. One seed determines the whole run. */
 export class MemberRoom {
   readonly clock = new VirtualClock();
   readonly random: () => number;
   readonly members: Simulated[] = [];
   readonly settings: Settings;
-  /** Share of datagrams lost. */
+  /** The fraction of datagrams that are lost. */
   loss = 0;
   datagrams = 0;
-  /** Can a datagram pass? */
+  /** Decides whether a datagram gets from one member to another. */
   passes: (from: Simulated, to: Simulated) => boolean = () => true;
   readonly #byOverlay = new Map<string, Simulated>();
 
@@ -75,7 +76,7 @@ export class MemberRoom {
     };
     const clock = this.#clockOf(() => member);
     const { random, settings } = this;
-    const event = (one: MembershipEvent) => void events.push(one);
+    const event = (reported: MembershipEvent) => void events.push(reported);
     const membership = new Membership({ clock, random, transport, settings, self: entry, event, reached: () => {} });
     const member: Simulated = { entry, membership, events, stall: () => 0, on: true };
     this.members.push(member);
@@ -84,7 +85,7 @@ export class MemberRoom {
     return member;
   }
 
-  /** `count` members, each of which discovers its neighbours. */
+  /** Adds `count` members, each of which discovers the next `hints` ones. */
   fill(count: number, hints = 3): void {
     for (let i = 0; i < count; i++) this.add(memberEntry(i));
     for (let i = 0; i < count; i++)
@@ -95,20 +96,24 @@ export class MemberRoom {
     return this.members[index] as Simulated;
   }
 
-  /** Discovery shows `other` to `member`. */
+  /** Simulates that `member` discovers `other`. */
   introduce(member: Simulated, other: Simulated): void {
     member.membership.meet({ id: other.entry.id, overlay: other.entry.overlay });
   }
 
-  /** How `member` sees `other`. */
+  /** Returns the state of `other` as `member` sees it. */
   sees(member: Simulated, other: Simulated): MemberState | undefined {
     return member.membership.views().find((view) => view.id === other.entry.id)?.state;
   }
 
-  /** Do all of these see all of those as `state`? */
-  allSee(state: MemberState | undefined, these = this.running(), those: readonly Simulated[] = these): boolean {
-    const ids = those.map((member) => member.entry.id);
-    return these.every((member) => {
+  /** Returns true if every one of `observers` sees every one of `subjects` as `state`. */
+  allSee(
+    state: MemberState | undefined,
+    observers = this.running(),
+    subjects: readonly Simulated[] = observers,
+  ): boolean {
+    const ids = subjects.map((member) => member.entry.id);
+    return observers.every((member) => {
       const states = new Map(member.membership.views().map((view) => [view.id, view.state]));
       return ids.every((id) => id === member.entry.id || states.get(id) === state);
     });
@@ -118,21 +123,23 @@ export class MemberRoom {
     return this.members.filter((member) => member.on);
   }
 
-  /** Passes periods until `goal`; returns how many it took, or throws after `most`. */
-  until(goal: () => boolean, most: number): number {
-    for (let periods = 0; periods <= most; periods++) {
+  /** Advances the clock until `goal` holds and returns the number of periods. Throws after `maxPeriods`. */
+  until(goal: () => boolean, maxPeriods: number): number {
+    for (let periods = 0; periods <= maxPeriods; periods++) {
       if (goal()) return periods;
       this.clock.pass(this.settings.periodMs);
     }
-    throw new Error(`not reached in ${most} periods`);
+    throw new Error(`the goal was not reached in ${maxPeriods} periods`);
   }
 
-  /** Who ever called a member dead that was on. */
-  wronglyDead(innocent = this.running()): string[] {
-    const ids = new Set(innocent.map((member) => member.entry.id));
+  /** Lists each time that a running member was declared dead. */
+  wronglyDead(running = this.running()): string[] {
+    const ids = new Set(running.map((member) => member.entry.id));
     return this.running().flatMap((member) =>
       member.events.flatMap((event) =>
-        event.type === 'dead' && ids.has(event.entry.id) ? [`${member.entry.name} buried ${event.entry.name}`] : [],
+        event.type === 'dead' && ids.has(event.entry.id)
+          ? [`${member.entry.name} declared ${event.entry.name} dead`]
+          : [],
       ),
     );
   }
@@ -159,7 +166,7 @@ export class MemberRoom {
       wall: () => this.clock.wall(),
       after: (ms, action) => {
         let inner = this.clock.after(ms, () => {
-          // Node.js runs timers before it reads sockets: after a stall the timer comes first.
+          // Node.js runs timers before it reads sockets, so after a stall the timer comes first.
           inner = this.clock.after(Math.max(0, member().stall() - 0.001), () => {
             if (member().on) action();
           });

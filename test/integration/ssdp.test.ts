@@ -103,7 +103,7 @@ test('a member with two NICs is seen on both networks as one, with all its addre
   await right.plug('eth0', 1, '10.1.0.3/24');
   await using _right = await right.start();
   await until(() => both.seen.size === 2 && left.seen.size === 1 && right.seen.size === 1);
-  const addresses = (n1: SsdpMember) => n1.seen.get('n1')?.endpoints.map(({ address }) => address);
+  const addresses = (observer: SsdpMember) => observer.seen.get('n1')?.endpoints.map(({ address }) => address);
   t.deepEqual(addresses(left), ['10.0.0.1', '10.1.0.1'], 'the source address comes first');
   t.deepEqual(addresses(right), ['10.1.0.1', '10.0.0.1']);
 });
@@ -235,7 +235,7 @@ test('recorded messages are rejected when they are replayed from another address
   t.is(n1.seen.size, 0);
 });
 
-test('a member survives 10,000 foreign announcements, garbage and source port 0, and still finds its peers', async (t) => {
+test('discovery still works after 10,000 foreign announcements, garbage and source port 0', async (t) => {
   await using lan = await Lan.make();
   await using n1 = await (await member(lan, 'n1', '10.0.0.1/24')).start(OURS, systemClock());
   const foe = await member(lan, 'foe', '10.0.0.66/24');

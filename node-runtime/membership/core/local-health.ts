@@ -1,7 +1,9 @@
+// Lifeguard's local health multiplier (§IV.A).
+
 /**
- * How well this member itself keeps up (Lifeguard §IV.A, "local health multiplier"): 0 is well. Everything that hints
- * that the fault is here (no answer and no nack either, having to refute, late timers) raises it, every answered probe
- * lowers it. Probes wait (score + 1) times longer, so a starved member accuses less.
+ * Scores how well this member itself keeps up; 0 is healthy. Signs of a local fault raise the score: a probe with
+ * neither ack nor nack, a refutation, or a late timer. Each answered probe lowers it. Probe timeouts are multiplied by
+ * (score + 1), so a starved member suspects others less often.
  */
 export class LocalHealth {
   #score = 0;
@@ -19,7 +21,7 @@ export class LocalHealth {
     this.#score = Math.max(0, Math.min(this.#max, this.#score + by));
   }
 
-  /** A time span stretched by the score. */
+  /** Multiplies a duration by (score + 1). */
   scale(ms: number): number {
     return ms * (this.#score + 1);
   }

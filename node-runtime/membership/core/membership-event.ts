@@ -1,13 +1,14 @@
+// The events that the membership protocol reports.
 import type { MemberEntry } from '../../model/member.ts';
 
-/** What happened to a member, seen from this one. */
+/** A change as this member sees it. */
 export type MembershipEvent =
   | { readonly type: 'joined' | 'back' | 'suspect' | 'dead' | 'left' | 'incompatible'; readonly entry: MemberEntry }
-  /** A member says something else of itself: an address, its name … */
+  /** A member's entry changed, for example its address or name. */
   | { readonly type: 'changed'; readonly entry: MemberEntry }
-  /** A machine came back under a new key: the entry of its earlier life is gone. */
+  /** A machine came back with a new key, and its old entry was removed. */
   | { readonly type: 'replaced'; readonly entry: MemberEntry }
-  /** Two living members claim one MAC or LAN address. */
+  /** Two live members claim the same MAC or LAN address. */
   | {
       readonly type: 'twice';
       readonly entry: MemberEntry;
@@ -15,7 +16,7 @@ export type MembershipEvent =
       readonly what: 'mac' | 'address';
       readonly value: string;
     }
-  /** This member gave up its number to an older boot. */
+  /** This member gave up its number to a member that booted earlier or has the number from a map. */
   | { readonly type: 'number'; readonly entry: MemberEntry; readonly before: number }
-  /** Others doubted this member; it told them that it lives. */
+  /** This member refuted a suspicion or a report of its death. */
   | { readonly type: 'refuted'; readonly entry: MemberEntry };

@@ -1,3 +1,4 @@
+// The membership protocol: SWIM with Lifeguard's extensions, push-pull sync, and recontact of dead members.
 import { UNKNOWN_CPU } from '../../model/cpu-compatibility.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Message, Update } from '../../model/gossip-message.ts';
@@ -15,7 +16,7 @@ import { Roster } from './roster.ts';
 import type { Settings } from './settings.ts';
 import type { Transport } from './transport.ts';
 
-/** The world around membership; tests bring a virtual clock, seeded randomness and a network in memory. */
+/** Tests pass a virtual clock, seeded randomness and an in-memory network. */
 export interface MembershipDeps {
   readonly clock: Clock;
   readonly random: Random;
@@ -23,17 +24,16 @@ export interface MembershipDeps {
   readonly settings: Settings;
   readonly self: MemberEntry;
   event(event: MembershipEvent): void;
-  /** The direct way to a member worked, or did not: another of its endpoints may. */
+  /** Reports whether a direct probe was answered, so that the overlay can try another endpoint. */
   reached(id: string, directly: boolean): void;
 }
 
-/** Most updates offered to one datagram; more would not fit anyway. */
+/** The maximum number of updates offered to one datagram. More would not fit. */
 const MAX_OFFERED = 24;
 
 /**
- * Who is in the cluster: SWIM with Lifeguard's local health, push-pull comparison and re-contact of the dead. Pure: it
- * decides, the transport sends, the clock calls back. Only its own datagrams' senders are trusted to be who they are
- * (the overlay proves that); what they say about others is believed as in SWIM.
+ * Tracks who is in the cluster. It does no I/O: the transport sends and the clock calls back. The overlay authenticates
+ * only the sender of a datagram. What a sender reports about other members is trusted, as in SWIM.
  */
 export class Membership implements Disposable {
   readonly #deps: MembershipDeps;
@@ -42,7 +42,7 @@ export class Membership implements Disposable {
   readonly #queue = new GossipQueue();
   readonly #health: LocalHealth;
   readonly #roster: Roster;
-  readonly #contacts: PeerSync;
+  readonly #sync: PeerSync;
   #prober: Prober | undefined;
   #tick: Disposable | undefined;
   #gossip: Disposable | undefined;
@@ -62,19 +62,19 @@ export class Membership implements Disposable {
       self: () => this.#own.entry,
       news: () => this.#armGossip(),
       accuse: (peer) => this.#send(peer.entry.overlay, { kind: 'ping', seq: 0 }),
-      doubted: (peer) => this.#lookToo(peer),
+      doubted: (peer) => this.#verifySuspicion(peer),
       event: (event) => deps.event(event),
     });
     const send = (to: string, message: Message, updates: readonly Update[]) =>
       deps.transport.send(to, message, updates);
-    this.#contacts = new PeerSync({ ...common, random, own: this.#own, send });
+    this.#sync = new PeerSync({ ...common, random, own: this.#own, send });
   }
 
   get self(): MemberEntry {
     return this.#own.entry;
   }
 
-  /** Local health score, 0 is well. */
+  /** The local health score. 0 is healthy. */
   get health(): number {
     return this.#health.score;
   }
@@ -88,25 +88,25 @@ export class Membership implements Disposable {
     this.#announce();
   }
 
-  /** Changes what this member says of itself. Returns whether anything did change. */
+  /** Changes this member's entry. Returns true if anything changed. */
   change(patch: SelfPatch): boolean {
     const changed = this.#own.change(patch);
     if (changed) this.#announce();
     return changed;
   }
 
-  /** Discovery saw a member. */
+  /** Contacts a member that discovery has seen. */
   meet(hint: Hint): void {
-    if (this.#running()) this.#contacts.meet(hint);
+    if (this.#running()) this.#sync.meet(hint);
   }
 
-  /** Makes a member answer, whatever the answer is good for. */
-  speakTo(id: string): void {
+  /** Pings a member only to provoke a reply. The reply does not count as the result of a probe. */
+  ping(id: string): void {
     const peer = this.#table.get(id);
     if (this.#running() && peer !== undefined) this.#send(peer.entry.overlay, { kind: 'ping', seq: 0 });
   }
 
-  /** Says goodbye to everybody, twice for a lossy network, and stops. The list stays for {@link rejoin}. */
+  /** Announces the departure to all members, twice in case of loss, and stops. The list is kept for {@link rejoin}. */
   leave(): void {
     if (this.#own.left) return;
     const { clock, settings, transport } = this.#deps;
@@ -120,7 +120,7 @@ export class Membership implements Disposable {
     clock.after(settings.gossipMs, () => this.#own.left && goodbye());
   }
 
-  /** Comes back after {@link leave}. */
+  /** Resumes after {@link leave}. */
   rejoin(): void {
     if (!this.#own.left) return;
     this.#own.rejoin();
@@ -129,7 +129,7 @@ export class Membership implements Disposable {
     for (const peer of known) this.#send(peer.entry.overlay, { kind: 'gossip' });
   }
 
-  /** A message arrived. `from` is proved by the overlay. */
+  /** Handles a message. The overlay has authenticated `from`. */
   receive(from: string, message: Message, updates: readonly Update[]): void {
     if (!this.#running()) return;
     for (const update of updates) {
@@ -144,13 +144,13 @@ export class Membership implements Disposable {
     this.#answer(from, message);
   }
 
-  /** A message of another protocol arrived: its sender is listed, never used. */
+  /** Handles a message of another protocol version. Its sender is listed as incompatible and is never used. */
   foreign(from: string, protocol: number, image: string): void {
-    const known = this.#table.at(from)?.entry ?? this.#stranger(from);
+    const known = this.#table.at(from)?.entry ?? this.#placeholder(from);
     if (this.#running() && known !== undefined) this.#roster.incompatible({ ...known, protocol, image });
   }
 
-  /** Everybody, this member first, as `plumpos nodes` shows them. */
+  /** Lists all members for `plumpos nodes`, this one first. */
   views(): NodeView[] {
     const now = this.#deps.clock.now();
     const view = (entry: MemberEntry, state: NodeView['state'], self: boolean, silentMs: number): NodeView => ({
@@ -193,7 +193,7 @@ export class Membership implements Disposable {
   #period(): void {
     const { clock, settings } = this.#deps;
     this.#tick = clock.after(settings.periodMs, () => this.#period());
-    this.#contacts.tick(this.#roster.takeMet());
+    this.#sync.tick(this.#roster.takeMet());
     if (this.#ticks++ % 60 === 0) this.#roster.reap();
     const before = this.#own.entry.number;
     const number = numberFor(this.#own.entry, this.#claims());
@@ -202,10 +202,13 @@ export class Membership implements Disposable {
     this.#deps.event({ type: 'number', entry: this.#own.entry, before });
   }
 
-  /** Others doubt it. So many look for themselves at once that it is soon known whether they are right; in a large cluster not all. */
-  #lookToo(peer: Peer): void {
+  /**
+   * Probes a member that another one suspects, so that the suspicion is confirmed or refuted quickly. In a large
+   * cluster only a random few do so.
+   */
+  #verifySuspicion(peer: Peer): void {
     const { random, settings } = this.#deps;
-    if (random() * this.#table.livingCount < 2 * (settings.confirmations + 1)) this.#prober?.soon(peer);
+    if (random() * this.#table.livingCount < 2 * (settings.confirmations + 1)) this.#prober?.probeSoon(peer);
   }
 
   *#claims(): Generator<MemberEntry> {
@@ -216,8 +219,8 @@ export class Membership implements Disposable {
     if (message.kind === 'ping') this.#send(from, { kind: 'ack', seq: message.seq });
     else if (message.kind === 'ack' || message.kind === 'nack') this.#prober?.answered(message.kind, message.seq, from);
     else if (message.kind === 'ping-req') this.#probeFor(from, message.seq, message.target);
-    else if (message.kind === 'sync') this.#contacts.compared(from, message);
-    else if (message.kind === 'want') this.#contacts.tell(from, message.ids);
+    else if (message.kind === 'sync') this.#sync.answerSync(from, message);
+    else if (message.kind === 'want') this.#sync.tell(from, message.ids);
   }
 
   #probeFor(asker: string, seq: number, target: string): void {
@@ -225,27 +228,27 @@ export class Membership implements Disposable {
     if (peer !== undefined) this.#prober?.probeFor(asker, seq, peer.entry.overlay);
   }
 
-  /** A sign of life. Whoever is held for dead or doubted and yet speaks is told so, and refutes at once. */
+  /** Records a sign of life. A sender that we do not consider alive is told so, and refutes at once. */
   #heard(peer: Peer): void {
     peer.heard = this.#deps.clock.now();
-    if (peer.state !== 'alive' && peer.state !== 'incompatible') this.#tell(peer.entry.overlay, peer);
+    if (peer.state !== 'alive' && peer.state !== 'incompatible') this.#sendCorrection(peer.entry.overlay, peer);
   }
 
-  /** Tells somebody what is held against `peer`; not with every datagram. */
-  #tell(to: string, peer: Peer): void {
+  /** Sends our view of `peer`, at most once per gossip interval. */
+  #sendCorrection(to: string, peer: Peer): void {
     const now = this.#deps.clock.now();
-    const held = updateOf(peer);
-    if (held === undefined || now - peer.told < this.#deps.settings.gossipMs) return;
-    peer.told = now;
-    this.#deps.transport.send(to, { kind: 'gossip' }, [this.#own.update(), held]);
+    const ourView = updateOf(peer);
+    if (ourView === undefined || now - peer.correctedAt < this.#deps.settings.gossipMs) return;
+    peer.correctedAt = now;
+    this.#deps.transport.send(to, { kind: 'gossip' }, [this.#own.update(), ourView]);
   }
 
-  /** Whoever still believes in one that is gone missed the news: gossip reaches everybody likely, not surely. */
+  /** Corrects a sender that has missed a death or departure. Gossip reaches all members only with high probability. */
   #correct(from: string, update: Update): void {
     const known = this.#table.get(update.id);
     if (known === undefined || (known.state !== 'dead' && known.state !== 'left')) return;
     const stale = overrides({ state: known.state, incarnation: known.incarnation }, update);
-    if (stale && from !== known.entry.overlay) this.#tell(from, known);
+    if (stale && from !== known.entry.overlay) this.#sendCorrection(from, known);
   }
 
   #aboutSelf(from: string, update: Update): void {
@@ -268,11 +271,11 @@ export class Membership implements Disposable {
 
   #send(to: string, message: Message): void {
     const peer = this.#table.at(to);
-    const held = peer?.state === 'suspect' ? updateOf(peer) : undefined;
+    const ourView = peer?.state === 'suspect' ? updateOf(peer) : undefined;
     const news = this.#queue.pick(MAX_OFFERED);
-    const offered = held === undefined ? news : [held, ...news.filter((update) => update.id !== held.id)];
+    const offered = ourView === undefined ? news : [ourView, ...news.filter((update) => update.id !== ourView.id)];
     const sent = this.#deps.transport.send(to, message, offered);
-    // What goes to one that probably is dead may reach nobody: it does not count as passed on.
+    // A message to a member that is probably dead may reach no one, so it does not count as a retransmission.
     if (peer === undefined || peer.state === 'alive') this.#queue.sent(offered.slice(0, sent), this.#retransmits());
   }
 
@@ -292,9 +295,9 @@ export class Membership implements Disposable {
     return retransmitLimit(this.#deps.settings.retransmitMult, this.#table.livingCount + 1);
   }
 
-  /** An entry for a member we only know from its announcement. */
-  #stranger(overlay: string): MemberEntry | undefined {
-    const hint = this.#contacts.hintAt(overlay);
+  /** Builds a placeholder entry for a member that is known only from its announcement. */
+  #placeholder(overlay: string): MemberEntry | undefined {
+    const hint = this.#sync.hintAt(overlay);
     if (hint === undefined) return undefined;
     const nothing = {
       endpoints: [],
@@ -306,7 +309,7 @@ export class Membership implements Disposable {
       incarnation: 0,
       version: 0,
     };
-    const words = { name: '', kernel: '', criu: '', role: '', image: '' };
-    return { ...hint, ...nothing, ...words, number: 0, mapped: false, protocol: 0, kind: 'node' };
+    const texts = { name: '', kernel: '', criu: '', role: '', image: '' };
+    return { ...hint, ...nothing, ...texts, number: 0, mapped: false, protocol: 0, kind: 'node' };
   }
 }

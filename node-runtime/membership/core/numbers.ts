@@ -1,25 +1,27 @@
+// Assigns openMosix node numbers and resolves collisions between them.
 import { isLinkLocal } from '../../model/ipv4.ts';
 import type { MemberEntry } from '../../model/member.ts';
 
-/** The number that goes with an address: its low 16 bits, as openMosix's autodiscovery had it. 0 where there is none. */
+/** Returns the low 16 bits of an address, as openMosix's autodiscovery did, or 0 if there is no address. */
 function numberOf(address: string): number {
   const [, , high = 0, low = 0] = address.split('.').map(Number);
   return (high << 8) | low;
 }
 
-/** The number a member goes by, and where it has it from. */
+/** A member's number and its source. */
 export interface NumberClaim {
   readonly number: number;
   readonly by: 'nothing' | 'link-local' | 'address' | 'map';
 }
 
-/** Before there is any address. */
+/** The claim of a member that has no address yet. */
 export const NO_NUMBER: NumberClaim = { number: 0, by: 'nothing' };
 
 /**
- * The number a member claims. A map file fixes it; else it comes from the first address and is kept, whatever happens to
- * the address, until reboot. Only one that a link-local address gave is replaced by the first lease's.
- * @param before what it goes by now
+ * Returns the number that a member claims. A map takes precedence. Otherwise the number comes from the first address
+ * and is kept until reboot, even if the address changes. Only a number from a link-local address is replaced when a
+ * real address arrives.
+ * @param before the current claim
  */
 export function claimNumber(
   before: NumberClaim,
@@ -37,15 +39,16 @@ export function claimNumber(
 
 type Claim = Pick<MemberEntry, 'id' | 'number' | 'booted' | 'mapped'>;
 
-/** Of two members the one that came first: the older boot, then the smaller id. */
-export function elder<T extends Pick<MemberEntry, 'id' | 'booted'>>(a: T, b: T): T {
+/** Returns the member that booted first. The smaller id breaks a tie. */
+export function firstBooted<T extends Pick<MemberEntry, 'id' | 'booted'>>(a: T, b: T): T {
   if (a.booted !== b.booted) return a.booted < b.booted ? a : b;
   return a.id < b.id ? a : b;
 }
 
 /**
- * The number this member should go by: its own, unless a map file gave it to another one, or an older boot claims it too;
- * then the next free one. A number from a map is never given up. 0 stands for "none yet" and is never taken.
+ * Returns the number that this member should use. It keeps its own unless a map gave it to another member or an older
+ * member claims it too; then it takes the next free one. A number from a map is never given up. 0 means "none yet" and
+ * is never assigned.
  */
 export function numberFor(self: Claim, others: Iterable<Claim>): number {
   if (self.number === 0 || self.mapped) return self.number;
@@ -53,7 +56,7 @@ export function numberFor(self: Claim, others: Iterable<Claim>): number {
   let mine = true;
   for (const other of others) {
     taken.add(other.number);
-    if (other.number === self.number && (other.mapped || elder(self, other) !== self)) mine = false;
+    if (other.number === self.number && (other.mapped || firstBooted(self, other) !== self)) mine = false;
   }
   if (mine) return self.number;
   for (let step = 1; step < 0xffff; step++) {

@@ -1,11 +1,12 @@
+// This member's own entry and incarnation number.
 import type { Update } from '../../model/gossip-message.ts';
 import type { MemberEntry } from '../../model/member.ts';
 import { newerEntry } from './update.ts';
 
-/** Parts of its entry a member changes during its life. */
+/** The fields of its entry that a member can change while it runs. */
 export type SelfPatch = Partial<Omit<MemberEntry, 'id' | 'overlay' | 'incarnation' | 'version' | 'protocol'>>;
 
-/** What this member says of itself, and its incarnation: only it may raise that, to refute what others say (SWIM §4.2). */
+/** Only the member itself raises its incarnation, in order to refute what others report about it (SWIM §4.2). */
 export class OwnEntry {
   #entry: MemberEntry;
   #left = false;
@@ -22,13 +23,13 @@ export class OwnEntry {
     return this.#left;
   }
 
-  /** As others are to hear it. */
+  /** Returns the update that announces this member. */
   update(): Update {
     const { id, incarnation } = this.#entry;
     return { id, state: this.#left ? 'left' : 'alive', incarnation, by: '', entry: this.#entry };
   }
 
-  /** Returns whether anything changed. */
+  /** Applies the patch, and returns true if anything changed. */
   change(patch: SelfPatch): boolean {
     const next = { ...this.#entry, ...patch };
     if (JSON.stringify(next) === JSON.stringify(this.#entry)) return false;
@@ -46,9 +47,9 @@ export class OwnEntry {
   }
 
   /**
-   * Someone speaks about this member. Raises the incarnation above anything that is not true: a suspicion, a death, or
-   * an entry of an earlier life with the same key (the agent was restarted and began to count anew).
-   * @returns `raised` when it did, `stale` when the speaker is merely behind, undefined when there is nothing to say.
+   * Handles an update about this member. The incarnation is raised above any false claim: a suspicion, a death, or a
+   * newer entry from before a restart of the agent, which kept the key but reset the counters.
+   * @returns `raised` if the incarnation was raised, `stale` if the sender is only out of date, and otherwise undefined
    */
   refute(update: Update): 'raised' | 'stale' | undefined {
     if (this.#left) return undefined;

@@ -1,33 +1,34 @@
+// The table of the other members, with the probe order and lookup indexes.
 import type { Digest, GossipState, Update } from '../../model/gossip-message.ts';
 import type { MemberEntry, MemberState } from '../../model/member.ts';
 
-/** What this member knows of another one. */
+/** This member's view of another member. */
 export interface Peer {
-  /** Its own words of the highest (incarnation, version) seen. */
+  /** The member's own entry, with the highest (incarnation, version) seen. */
   readonly entry: MemberEntry;
   readonly state: MemberState;
-  /** Incarnation the state is about. */
+  /** The incarnation to which the state applies. */
   readonly incarnation: number;
-  /** Who first said so, for `suspect` and `dead`. */
+  /** The member that first reported the state `suspect` or `dead`. */
   readonly by: string;
   /** When the state began, on this member's clock. */
   readonly since: number;
-  /** When something last came from it directly. Written in place, for it changes with every datagram. */
+  /** When a datagram last came directly from the member. It is mutable, because every datagram changes it. */
   heard: number;
-  /** When it was last told what is held against it. Written in place. */
-  told: number;
+  /** When a correction about this member's state was last sent. It is mutable too. */
+  correctedAt: number;
 }
 
-/** Random numbers in [0, 1). */
+/** Returns a uniform random number in [0, 1). */
 export type Random = () => number;
 
-/** The known members without this one, findable by id, overlay address, MAC and LAN address. */
+/** All known members except this one, indexed by id, overlay address, MAC and LAN address. */
 export class PeerTable {
   readonly #peers = new Map<string, Peer>();
   readonly #byOverlay = new Map<string, string>();
   readonly #byTrait = new Map<string, Set<string>>();
   readonly #random: Random;
-  /** Probing order: shuffled, so that each member is probed once in n periods (SWIM §4.3). */
+  /** The probe order. It is a shuffled round robin, so each member is probed once in n periods (SWIM §4.3). */
   #order: string[] = [];
   #next = 0;
   #living = 0;
@@ -36,7 +37,7 @@ export class PeerTable {
     this.#random = random;
   }
 
-  /** Members that take part, this one not counted. */
+  /** The number of alive and suspect members, not counting this one. */
   get livingCount(): number {
     return this.#living;
   }
@@ -53,7 +54,7 @@ export class PeerTable {
     return this.#peers.values();
   }
 
-  /** Members that take part: alive and suspect. */
+  /** Returns the alive and suspect members. */
   living(): Peer[] {
     return [...this.#peers.values()].filter(isLiving);
   }
@@ -80,7 +81,7 @@ export class PeerTable {
     this.#peers.delete(id);
   }
 
-  /** Members that claim a MAC or LAN address of `entry` too. */
+  /** Returns the other members that claim a MAC or LAN address of `entry`. */
   sharing(entry: MemberEntry): { peer: Peer; what: 'mac' | 'address'; value: string }[] {
     return traits(entry).flatMap((trait) =>
       [...(this.#byTrait.get(trait) ?? [])].flatMap((id) => {
@@ -91,7 +92,7 @@ export class PeerTable {
     );
   }
 
-  /** The next living member to probe. */
+  /** Returns the next live member to probe. */
   nextTarget(): Peer | undefined {
     for (let tries = this.#order.length; tries >= 0; tries--) {
       if (this.#next >= this.#order.length) this.#reshuffle();
@@ -101,7 +102,7 @@ export class PeerTable {
     return undefined;
   }
 
-  /** Up to `count` random members of those `wanted`. */
+  /** Returns up to `count` random members that satisfy `wanted`. */
   sample(count: number, wanted: (peer: Peer) => boolean): Peer[] {
     const pool = [...this.#peers.values()].filter(wanted);
     const chosen = Math.min(count, pool.length);
@@ -125,18 +126,18 @@ export class PeerTable {
   }
 }
 
-/** Does it take part in the cluster? */
+/** Returns true if the member is alive or suspect. */
 export function isLiving(peer: Peer): boolean {
   return peer.state === 'alive' || peer.state === 'suspect';
 }
 
-/** A member's state as it is passed on. Incompatible ones are not: undefined. */
+/** Returns the update that gossips a member's state. Incompatible members are not gossiped. */
 export function updateOf(peer: Peer): Update | undefined {
   if (peer.state === 'incompatible') return undefined;
   return { id: peer.entry.id, state: peer.state, incarnation: peer.incarnation, by: peer.by, entry: peer.entry };
 }
 
-/** A member's state as it is compared. */
+/** Returns the digest that represents a member in a sync. */
 export function digestOf(entry: MemberEntry, state: GossipState, incarnation: number): Digest {
   return { id: entry.id, state, incarnation, entryIncarnation: entry.incarnation, version: entry.version };
 }

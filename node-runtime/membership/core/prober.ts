@@ -1,3 +1,4 @@
+// SWIM's failure detector, with direct and indirect probes.
 import type { Clock } from '../../base/clock.ts';
 import type { Message } from '../../model/gossip-message.ts';
 import type { LocalHealth } from './local-health.ts';
@@ -5,18 +6,18 @@ import { isLiving } from '../../model/member.ts';
 import type { Peer } from './peer-table.ts';
 import type { Settings } from './settings.ts';
 
-/** What probing needs of the rest of membership. */
+/** The prober's interface to the rest of the protocol. */
 export interface ProberHost {
-  /** Sends a message; a suspect is told what it is suspected of (Lifeguard's "buddy system"). */
+  /** Sends a message. A message to a suspect includes the suspicion (Lifeguard's "buddy system"). */
   send(to: string, message: Message): void;
   nextTarget(): Peer | undefined;
-  /** As it stands now; undefined: forgotten. */
+  /** Returns the current state of a member, or undefined if it has been removed. */
   known(id: string): Peer | undefined;
-  /** Members to ask for an indirect probe of `id`. */
+  /** Picks members to ask for an indirect probe of `id`. */
   helpers(id: string, count: number): readonly Peer[];
-  /** Nobody reached it: a reason to suspect it. */
+  /** Called when neither the direct nor the indirect probes were answered. */
   unanswered(peer: Peer): void;
-  /** Whether the direct way to it works; through others it may be reached all the same. */
+  /** Reports whether the direct path works. If it does not, the member may still be reachable through others. */
   reached(peer: Peer, directly: boolean): void;
 }
 
@@ -25,19 +26,18 @@ interface Probe {
   readonly nack: () => void;
 }
 
-/** How often a decision is put off because its timer came late. */
+/** How often a timeout is extended because its timer fired late. */
 const MAX_EXTENSIONS = 3;
-/** Of the dead, who may be reached another way by now, one is probed in so many periods. */
-const SEEK_PERIODS = 5;
-/** Probes under way, ours and those for others; more are not begun. */
+/** One dead member is probed once in this many periods, because another of its endpoints may work by now. */
+const DEAD_PROBE_PERIODS = 5;
+/** The maximum number of probes in flight, including those on behalf of other members. */
 const MAX_PROBES = 1024;
 
 /**
- * SWIM's failure detector: each period one member is probed directly, then through others (SWIM §3.1).
- *
- * A late timer is evidence about this member, not about the other one: after a stall Node.js runs the timers before it
- * reads the sockets, where the answer may long have been waiting. So a decision whose timer came late is put off, and
- * the local health score rises.
+ * Probes one member per period, first directly and then through other members (SWIM §3.1).
+ * A late timer is evidence about this member, not about the target. After a stall, Node.js runs timers before it reads
+ * the sockets, where the answer may already be waiting. A timeout whose timer fires late is therefore extended, and the
+ * local health score rises.
  */
 export class Prober implements Disposable {
   readonly #clock: Clock;
@@ -46,8 +46,8 @@ export class Prober implements Disposable {
   readonly #host: ProberHost;
   readonly #probes = new Map<number, Probe>();
   readonly #timers = new Set<Disposable>();
-  /** Members whose direct way failed last, and those others doubt: probed next period, beside the regular one, until it is clear. */
-  readonly #again = new Set<string>();
+  /** Members that missed a direct probe or that others suspect. One per period is probed besides the regular target. */
+  readonly #extraTargets = new Set<string>();
   #periods = 0;
   #seq: number;
 
@@ -59,28 +59,28 @@ export class Prober implements Disposable {
     this.#seq = firstSeq;
   }
 
-  /** Probes one member each period from now on. `phase` (0…1 periods) keeps members that boot together apart. */
+  /** Starts probing. `phase` (0 to 1 periods) desynchronises members that boot together. */
   start(phase: number): void {
-    this.#later(phase * this.#settings.periodMs, () => this.#period());
+    this.#after(phase * this.#settings.periodMs, () => this.#period());
   }
 
-  /** Probes this one next, beside whose turn it is. */
-  soon(peer: Peer): void {
-    this.#again.add(peer.entry.id);
+  /** Queues an extra probe of this member. */
+  probeSoon(peer: Peer): void {
+    this.#extraTargets.add(peer.entry.id);
   }
 
-  /** An `ack` or `nack` arrived. */
+  /** Handles an `ack` or `nack`. */
   answered(kind: 'ack' | 'nack', seq: number, from: string): void {
     const probe = this.#probes.get(seq);
     if (kind === 'ack') probe?.answered(from);
     else probe?.nack();
   }
 
-  /** Probes `target` on behalf of `asker`, and says so when there is no answer in time (Lifeguard §IV.A, nack). */
+  /** Probes `target` on behalf of `asker`, and sends a nack if it does not answer in time (Lifeguard §IV.A). */
   probeFor(asker: string, askedSeq: number, target: string): void {
     if (this.#probes.size >= MAX_PROBES) return;
     const seq = this.#nextSeq();
-    const done = this.#later(this.#settings.probeTimeoutMs * 0.8, () => {
+    const done = this.#after(this.#settings.probeTimeoutMs * 0.8, () => {
       this.#probes.delete(seq);
       this.#host.send(asker, { kind: 'nack', seq: askedSeq });
     });
@@ -97,29 +97,29 @@ export class Prober implements Disposable {
     for (const timer of this.#timers) timer[Symbol.dispose]();
     this.#timers.clear();
     this.#probes.clear();
-    this.#again.clear();
+    this.#extraTargets.clear();
   }
 
   #period(): void {
-    this.#later(this.#health.scale(this.#settings.periodMs), () => this.#period());
-    const again = this.#nextAgain(this.#periods++ % SEEK_PERIODS === 0);
+    this.#after(this.#health.scale(this.#settings.periodMs), () => this.#period());
+    const extra = this.#nextExtraTarget(this.#periods++ % DEAD_PROBE_PERIODS === 0);
     const next = this.#host.nextTarget();
-    for (const peer of new Set([next, again]))
+    for (const peer of new Set([next, extra]))
       if (peer !== undefined && this.#probes.size < MAX_PROBES) this.#probe(peer);
   }
 
-  /** Those that live come first: the dead would keep them waiting, and may never answer. */
-  #nextAgain(seeks: boolean): Peer | undefined {
+  /** Picks the next extra target. Live members come first, because dead ones may never answer and would delay them. */
+  #nextExtraTarget(includeDead: boolean): Peer | undefined {
     let found: Peer | undefined;
-    for (const id of this.#again) {
+    for (const id of this.#extraTargets) {
       const peer = this.#host.known(id);
-      if (peer === undefined) this.#again.delete(id);
+      if (peer === undefined) this.#extraTargets.delete(id);
       else if (isLiving(peer)) {
         found = peer;
         break;
-      } else if (seeks) found ??= peer;
+      } else if (includeDead) found ??= peer;
     }
-    if (found !== undefined) this.#again.delete(found.entry.id);
+    if (found !== undefined) this.#extraTargets.delete(found.entry.id);
     return found;
   }
 
@@ -131,41 +131,43 @@ export class Prober implements Disposable {
     const end = (found: boolean, from?: string) => {
       if (!this.#probes.delete(seq)) return;
       if (from === to) this.#host.reached(peer, true);
-      way[Symbol.dispose]();
+      directTimeout[Symbol.dispose]();
       indirect[Symbol.dispose]();
-      verdict[Symbol.dispose]();
+      deadline[Symbol.dispose]();
       if (found) return this.#health.change(-1);
       const now = this.#host.known(peer.entry.id);
-      // That the dead do not answer says nothing about this member, and helpers may have forgotten them.
+      // A dead member's silence says nothing about our own health, and the helpers may have removed it.
       if (now === undefined || !isLiving(now)) return;
-      // Helpers that do not even say "no" are as silent as the target: the fault is probably here.
+      // Helpers that send not even a nack suggest that the fault is on this member.
       this.#health.change(asked > 0 ? asked - nacks : 1);
       this.#host.unanswered(peer);
     };
     this.#probes.set(seq, { answered: (from) => end(true, from), nack: () => void nacks++ });
-    // Not scaled: how well this member is says nothing about a cable, and another way must be found before anybody is called dead.
-    const way = this.#repeatedly(this.#settings.probeTimeoutMs, () => {
+    // This timeout is not scaled by local health, which says nothing about a cable. The overlay must find another
+    // endpoint before the target is declared dead.
+    const directTimeout = this.#repeatedly(this.#settings.probeTimeoutMs, () => {
       this.#host.reached(peer, false);
-      this.soon(peer);
-      // Again: one lost datagram is no reason to doubt (memberlist falls back to TCP here), and there may be another way by now.
+      this.probeSoon(peer);
+      // Ping again: one lost datagram is no reason for suspicion (memberlist falls back to TCP here), and the overlay
+      // may have switched endpoints by now.
       this.#host.send(to, { kind: 'ping', seq });
     });
-    const indirect = this.#patiently(this.#health.scale(this.#settings.probeTimeoutMs), () => {
+    const indirect = this.#afterUnlessLate(this.#health.scale(this.#settings.probeTimeoutMs), () => {
       const helpers = this.#host.helpers(peer.entry.id, this.#settings.indirectProbes);
       asked = helpers.length;
       for (const helper of helpers)
         this.#host.send(helper.entry.overlay, { kind: 'ping-req', seq, target: peer.entry.id });
     });
-    const verdict = this.#patiently(this.#health.scale(this.#settings.periodMs), () => end(false));
+    const deadline = this.#afterUnlessLate(this.#health.scale(this.#settings.periodMs), () => end(false));
     this.#host.send(to, { kind: 'ping', seq });
   }
 
-  /** An action each so many milliseconds, left out where the timer itself came late. */
+  /** Runs the action every `ms` milliseconds, but skips it when the timer fires late. */
   #repeatedly(ms: number, action: () => void): Disposable {
     let timer: Disposable;
     const arm = () => {
       const due = this.#clock.now() + ms;
-      timer = this.#later(ms, () => {
+      timer = this.#after(ms, () => {
         arm();
         if (this.#clock.now() - due <= this.#settings.lateMs) action();
       });
@@ -174,13 +176,13 @@ export class Prober implements Disposable {
     return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
   }
 
-  /** A timer whose action waits for as long again, a few times, while the timer itself comes late. */
-  #patiently(ms: number, action: () => void): Disposable {
+  /** Runs the action after `ms` milliseconds. If the timer fires late it is restarted, up to MAX_EXTENSIONS times. */
+  #afterUnlessLate(ms: number, action: () => void): Disposable {
     let extensions = 0;
     let timer: Disposable;
     const arm = () => {
       const due = this.#clock.now() + ms;
-      timer = this.#later(ms, () => {
+      timer = this.#after(ms, () => {
         const late = this.#clock.now() - due;
         if (late <= this.#settings.lateMs || extensions++ >= MAX_EXTENSIONS) return action();
         this.#health.change(1);
@@ -191,7 +193,7 @@ export class Prober implements Disposable {
     return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
   }
 
-  #later(ms: number, action: () => void): Disposable {
+  #after(ms: number, action: () => void): Disposable {
     const inner = this.#clock.after(ms, () => {
       this.#timers.delete(timer);
       action();

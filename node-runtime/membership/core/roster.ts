@@ -1,3 +1,4 @@
+// The member state machine: applies updates, runs suspicions, and resolves duplicate MACs and addresses.
 import type { Clock } from '../../base/clock.ts';
 import type { Update } from '../../model/gossip-message.ts';
 import type { MemberEntry } from '../../model/member.ts';
@@ -5,12 +6,11 @@ import type { GossipQueue } from './queue.ts';
 import { newerEntry, overrides } from './update.ts';
 import type { LocalHealth } from './local-health.ts';
 import type { MembershipEvent } from './membership-event.ts';
-import { elder } from './numbers.ts';
+import { firstBooted } from './numbers.ts';
 import { isLiving, type Peer, type PeerTable, updateOf } from './peer-table.ts';
 import type { Settings } from './settings.ts';
-import { otherWaysMs, shortestSuspicionMs, Suspicion } from './suspicion.ts';
+import { failoverAllowanceMs, minSuspicionMs, Suspicion } from './suspicion.ts';
 
-/** What the roster needs around it. */
 export interface RosterDeps {
   readonly clock: Clock;
   readonly settings: Settings;
@@ -18,37 +18,37 @@ export interface RosterDeps {
   readonly table: PeerTable;
   readonly queue: GossipQueue;
   readonly self: () => MemberEntry;
-  /** News was queued: someone should pass it on. */
+  /** Called when an update has been queued for gossip. */
   readonly news: () => void;
-  /** Tells a suspect what it is suspected of, so that it answers for itself. */
+  /** Tells a suspect about the suspicion, so that it can refute. */
   readonly accuse: (peer: Peer) => void;
-  /** Another member doubts this one. */
+  /** Called when another member has raised a suspicion against `peer`. */
   readonly doubted: (peer: Peer) => void;
   readonly event: (event: MembershipEvent) => void;
 }
 
-/** A reason to check whether a member that seemed to live is there at all. */
-interface Doubt {
+/** A MAC or address that two entries share, which is a reason to check whether the older one is still alive. */
+interface Duplicate {
   readonly other: MemberEntry;
   readonly what: 'mac' | 'address';
   readonly value: string;
 }
 
-/** How often a verdict of death is put off because our own clock came late or the suspect was heard. */
+/** How often a suspicion is extended because our timer fired late or the suspect was heard. */
 const MAX_EXTENSIONS = 3;
-/** And for how long in the first case, in periods. */
-const GRACE = 1;
-/** An incompatible member not heard for so many contacts is no longer listed. */
+/** The extension after a late timer, in periods. */
+const GRACE_PERIODS = 1;
+/** An incompatible member is removed after this many recontact intervals of silence. */
 const FOREIGN_SILENCE = 12;
-/** A doubted twin has so many of the usual suspicion times to speak up. */
-const DOUBT_SHARE = 0.5;
+/** The older of two duplicate entries gets this fraction of the minimum suspicion timeout. */
+const DUPLICATE_TIMEOUT_FACTOR = 0.5;
 
-/** Turns what is said about members into what this member believes, and passes on what is news. */
+/** Merges updates into the peer table, and queues those that are new for gossip. */
 export class Roster implements Disposable {
   readonly #deps: RosterDeps;
   readonly #suspicions = new Map<string, { timer: Suspicion; extensions: number }>();
-  readonly #doubts = new Map<string, Doubt>();
-  /** Members met since it was last asked; tells that a comparison with others is worth it. */
+  readonly #duplicates = new Map<string, Duplicate>();
+  /** The number of members that appeared since the last `takeMet`. New members make an early sync worthwhile. */
   #met = 0;
 
   constructor(deps: RosterDeps) {
@@ -62,41 +62,42 @@ export class Roster implements Disposable {
   }
 
   /**
-   * Takes in what another member says of a third one. Whom this one has just heard itself is doubted, not dead: a member that was cut off
-   * holds everybody for dead until it has heard better.
+   * Merges an update from another member. A death report about a member that we have just heard counts only as a
+   * suspicion, because a member that was cut off believes everyone else to be dead.
    */
   merge(update: Update): void {
     const known = this.#deps.table.get(update.id);
     if (known === undefined) return this.#meet(update);
-    const early = update.state === 'dead' && isLiving(known) && this.#speaks(known);
-    this.#take(known, early ? { ...update, state: 'suspect' } : update);
+    const early = update.state === 'dead' && isLiving(known) && this.#heardRecently(known);
+    this.#apply(known, early ? { ...update, state: 'suspect' } : update);
   }
 
-  #take(known: Peer, update: Update): void {
+  #apply(known: Peer, update: Update): void {
     const fresh = update.entry !== undefined && newerEntry(update.entry, known.entry);
     const entry = fresh ? update.entry : known.entry;
     const judged = { incarnation: known.incarnation, state: known.state === 'incompatible' ? 'alive' : known.state };
     if (overrides(update, judged)) {
-      this.#become(known, { ...known, entry, state: update.state, incarnation: update.incarnation, by: update.by });
+      this.#transition(known, { ...known, entry, state: update.state, incarnation: update.incarnation, by: update.by });
     } else if (fresh) {
       this.#deps.table.set({ ...known, entry });
-      this.#pass({ ...known, entry });
+      this.#gossip({ ...known, entry });
       this.#deps.event({ type: 'changed', entry });
     } else if (update.state === 'suspect' && known.state === 'suspect' && update.incarnation === known.incarnation) {
-      // An independent suspicion counts, and is passed on for the others to count (Lifeguard §IV.B).
+      // An independent suspicion counts as a confirmation, and is gossiped so that others count it too (Lifeguard
+      // §IV.B).
       if (this.#suspicions.get(update.id)?.timer.confirm(update.by) === true) this.#queue(update);
     }
   }
 
-  /** This member itself got no answer from `peer`. */
+  /** Suspects `peer` because it did not answer our probe. */
   suspect(peer: Peer): void {
     const now = this.#deps.table.get(peer.entry.id);
     if (now === undefined || !isLiving(now)) return;
     const { id } = peer.entry;
-    this.#take(now, { id, state: 'suspect', incarnation: now.incarnation, by: this.#deps.self().id });
+    this.#apply(now, { id, state: 'suspect', incarnation: now.incarnation, by: this.#deps.self().id });
   }
 
-  /** A member of another protocol was heard. */
+  /** Records a member that uses another protocol version. */
   incompatible(entry: MemberEntry): void {
     const { clock, table } = this.#deps;
     const now = clock.now();
@@ -107,7 +108,7 @@ export class Roster implements Disposable {
       incarnation: known?.incarnation ?? 0,
       by: '',
       since: known?.state === 'incompatible' ? known.since : now,
-      told: 0,
+      correctedAt: 0,
       entry,
       state: 'incompatible',
       heard: now,
@@ -116,7 +117,7 @@ export class Roster implements Disposable {
     if (known?.state !== 'incompatible') this.#deps.event({ type: 'incompatible', entry });
   }
 
-  /** Forgets members that have been gone for long. */
+  /** Removes members that have been gone for a long time. */
   reap(): void {
     const { clock, settings, table } = this.#deps;
     const now = clock.now();
@@ -129,9 +130,9 @@ export class Roster implements Disposable {
     }
   }
 
-  /** Takes up again what {@link [Symbol.dispose]} dropped: suspicions under way. */
+  /** Restarts the suspicion timers that {@link [Symbol.dispose]} stopped. */
   resume(): void {
-    for (const peer of this.#deps.table.all()) if (peer.state === 'suspect') this.#watch(peer);
+    for (const peer of this.#deps.table.all()) if (peer.state === 'suspect') this.#startSuspicion(peer);
   }
 
   [Symbol.dispose](): void {
@@ -140,22 +141,22 @@ export class Roster implements Disposable {
   }
 
   #meet(update: Update): void {
-    // The dead and the departed whom we never knew need no place in our list.
+    // A dead or departed member that we never knew is not added.
     if (update.entry === undefined || update.state === 'dead' || update.state === 'left') return;
     const { entry } = update;
     if (entry.protocol !== this.#deps.self().protocol) return this.incompatible(entry);
     const now = this.#deps.clock.now();
     const { state, incarnation, by } = update;
-    const peer: Peer = { entry, state, incarnation, by, since: now, heard: now, told: 0 };
+    const peer: Peer = { entry, state, incarnation, by, since: now, heard: now, correctedAt: 0 };
     this.#deps.table.set(peer);
     this.#met++;
     this.#deps.event({ type: 'joined', entry });
-    if (state === 'suspect') this.#watch(peer);
-    this.#pass(peer);
-    this.#lookForTwins(peer);
+    if (state === 'suspect') this.#startSuspicion(peer);
+    this.#gossip(peer);
+    this.#findDuplicates(peer);
   }
 
-  #become(before: Peer, after: Peer): void {
+  #transition(before: Peer, after: Peer): void {
     const { clock, table, event } = this.#deps;
     const { entry } = after;
     if (entry.protocol !== this.#deps.self().protocol) return this.incompatible(entry);
@@ -163,9 +164,9 @@ export class Roster implements Disposable {
     table.set(peer);
     this.#suspicions.get(entry.id)?.timer[Symbol.dispose]();
     this.#suspicions.delete(entry.id);
-    this.#pass(peer);
+    this.#gossip(peer);
     if (peer.state === 'suspect') {
-      this.#watch(peer);
+      this.#startSuspicion(peer);
       if (before.state === 'alive') event({ type: 'suspect', entry });
       if (peer.by !== this.#deps.self().id) this.#deps.doubted(peer);
     } else if (peer.state === 'alive') {
@@ -173,30 +174,30 @@ export class Roster implements Disposable {
         this.#met++;
         event({ type: 'back', entry });
       }
-      this.#settleDoubt(peer, true);
+      this.#resolveDuplicate(peer, true);
     } else {
       if (before.state !== peer.state) event({ type: peer.state as 'dead' | 'left', entry });
-      this.#settleDoubt(peer, false);
+      this.#resolveDuplicate(peer, false);
     }
   }
 
-  #watch(peer: Peer): void {
+  #startSuspicion(peer: Peer): void {
     const { clock, settings, table } = this.#deps;
     const { id } = peer.entry;
-    const doubted = this.#doubts.has(id);
-    const how = doubted
-      ? { ...settings, suspicionMult: settings.suspicionMult * DOUBT_SHARE, suspicionMaxMult: 1 }
+    const doubted = this.#duplicates.has(id);
+    const effective = doubted
+      ? { ...settings, suspicionMult: settings.suspicionMult * DUPLICATE_TIMEOUT_FACTOR, suspicionMaxMult: 1 }
       : settings;
-    const extraMs = doubted ? 0 : otherWaysMs(settings, peer.entry.endpoints.length);
+    const extraMs = doubted ? 0 : failoverAllowanceMs(settings, peer.entry.endpoints.length);
     const of = { members: table.livingCount + 1, by: peer.by, extraMs };
-    const timer = new Suspicion(clock, how, of, {
-      lastWord: () => this.#lastWord(id),
+    const timer = new Suspicion(clock, effective, of, {
+      finalWarning: () => this.#finalWarning(id),
       expired: (late) => this.#expired(id, late),
     });
     this.#suspicions.set(id, { timer, extensions: 0 });
   }
 
-  #lastWord(id: string): void {
+  #finalWarning(id: string): void {
     const peer = this.#deps.table.get(id);
     if (peer?.state === 'suspect') this.#deps.accuse(peer);
   }
@@ -206,57 +207,58 @@ export class Roster implements Disposable {
     const peer = table.get(id);
     const suspicion = this.#suspicions.get(id);
     if (peer?.state !== 'suspect' || suspicion === undefined) return;
-    // We were asleep (its refutation may be waiting unread), or it does speak to us: not yet.
+    // Extend the suspicion if we were stalled, as the refutation may be unread, or if the suspect still talks to us.
     const asleep = late > settings.lateMs;
-    const speaks = peer.heard > peer.since && this.#speaks(peer);
-    if ((asleep || speaks) && suspicion.extensions++ < MAX_EXTENSIONS) {
+    const heardRecently = peer.heard > peer.since && this.#heardRecently(peer);
+    if ((asleep || heardRecently) && suspicion.extensions++ < MAX_EXTENSIONS) {
       if (asleep) health.change(1);
-      // What came while we slept is read at once.
-      return suspicion.timer.again(speaks ? shortestSuspicionMs(settings, 1) : GRACE * settings.periodMs);
+      // Datagrams that arrived during a stall are read at once, so a short extension is enough.
+      return suspicion.timer.extend(heardRecently ? minSuspicionMs(settings, 1) : GRACE_PERIODS * settings.periodMs);
     }
-    this.#take(peer, { id, state: 'dead', incarnation: peer.incarnation, by: this.#deps.self().id });
+    this.#apply(peer, { id, state: 'dead', incarnation: peer.incarnation, by: this.#deps.self().id });
   }
 
-  /** Was it heard so lately that it cannot have been silent for a whole suspicion? */
-  #speaks(peer: Peer): boolean {
+  /** Returns true if the member was heard within the minimum suspicion timeout. */
+  #heardRecently(peer: Peer): boolean {
     const { clock, settings } = this.#deps;
-    return clock.now() - peer.heard < shortestSuspicionMs(settings, 1);
+    return clock.now() - peer.heard < minSuspicionMs(settings, 1);
   }
 
   /**
-   * A member that claims the MAC of another one is usually the same machine after a reboot: the older entry is doubted
-   * and goes when nobody stands behind it. If somebody does, two machines have the same MAC or address, which is told.
+   * A member with the MAC of another one is usually the same machine after a reboot. The older entry is suspected, and
+   * removed if it does not refute. If it does, two machines share a MAC or address, and an event reports that.
    */
-  #lookForTwins(peer: Peer): void {
+  #findDuplicates(peer: Peer): void {
     const { table } = this.#deps;
     const self = this.#deps.self();
     for (const { peer: twin, ...shared } of table.sharing(peer.entry)) {
-      // One that has gone (this machine left and joined again: same boot, new key) gives way to the one that is here.
-      const older = isLiving(twin) && elder(peer.entry, twin.entry) === peer.entry ? peer : twin;
-      this.#doubt(older, { other: older === peer ? twin.entry : peer.entry, ...shared });
+      // An entry that is no longer live always yields. After a leave and a join, the boot time is the same but the key
+      // is new.
+      const older = isLiving(twin) && firstBooted(peer.entry, twin.entry) === peer.entry ? peer : twin;
+      this.#checkDuplicate(older, { other: older === peer ? twin.entry : peer.entry, ...shared });
     }
     for (const { peer: twin, ...shared } of table.sharing(self)) {
-      if (twin.entry.id === peer.entry.id && elder(peer.entry, self) === peer.entry)
-        this.#doubt(peer, { other: self, ...shared });
+      if (twin.entry.id === peer.entry.id && firstBooted(peer.entry, self) === peer.entry)
+        this.#checkDuplicate(peer, { other: self, ...shared });
     }
   }
 
-  #doubt(older: Peer, doubt: Doubt): void {
+  #checkDuplicate(older: Peer, duplicate: Duplicate): void {
     const { id } = older.entry;
     if (isLiving(older)) {
-      if (this.#doubts.has(id)) return;
-      this.#doubts.set(id, doubt);
+      if (this.#duplicates.has(id)) return;
+      this.#duplicates.set(id, duplicate);
       this.suspect(older);
-    } else if (doubt.what === 'mac' && older.state !== 'incompatible') this.#replaced(older.entry);
+    } else if (duplicate.what === 'mac' && older.state !== 'incompatible') this.#replaced(older.entry);
   }
 
-  #settleDoubt(peer: Peer, lives: boolean): void {
+  #resolveDuplicate(peer: Peer, lives: boolean): void {
     const { id } = peer.entry;
-    const doubt = this.#doubts.get(id);
-    if (doubt === undefined) return;
-    this.#doubts.delete(id);
-    if (lives) this.#deps.event({ type: 'twice', entry: peer.entry, ...doubt });
-    else if (doubt.what === 'mac') this.#replaced(peer.entry);
+    const duplicate = this.#duplicates.get(id);
+    if (duplicate === undefined) return;
+    this.#duplicates.delete(id);
+    if (lives) this.#deps.event({ type: 'twice', entry: peer.entry, ...duplicate });
+    else if (duplicate.what === 'mac') this.#replaced(peer.entry);
   }
 
   #replaced(entry: MemberEntry): void {
@@ -267,14 +269,14 @@ export class Roster implements Disposable {
   #forget(id: string): void {
     this.#suspicions.get(id)?.timer[Symbol.dispose]();
     this.#suspicions.delete(id);
-    this.#doubts.delete(id);
+    this.#duplicates.delete(id);
     this.#deps.table.remove(id);
   }
 
-  #pass(peer: Peer): void {
+  #gossip(peer: Peer): void {
     const update = updateOf(peer);
     if (update === undefined) return;
-    // Who does not know the member need not hear that it is doubted or gone: only `alive` carries the entry.
+    // Only `alive` carries the entry. Members that do not know the peer have no use for its suspicion or death.
     const { entry, ...bare } = update;
     this.#queue(update.state === 'alive' ? { ...bare, ...(entry === undefined ? {} : { entry }) } : bare);
   }

@@ -1,43 +1,52 @@
+// The tuning parameters of the membership protocol.
+
 /**
- * How membership behaves; times in milliseconds. Formulas from SWIM (Das, Gupta, Motivala 2002), Lifeguard (Dadgar,
- * Phillips, Currey 2017) and the defaults of HashiCorp's memberlist for LANs, changed where said.
+ * Times are in milliseconds. The formulas come from SWIM (Das, Gupta, Motivala 2002) and Lifeguard (Dadgar, Phillips,
+ * Currey 2017). The values are the LAN defaults of HashiCorp's memberlist, except where noted.
  */
 export interface Settings {
-  /** One member is probed each period. The first detector of a crash probes it after e/(e−1) ≈ 1.6 periods on average. */
+  /** One member is probed per period. A crashed member is first probed after e/(e−1) ≈ 1.6 periods on average. */
   readonly periodMs: number;
-  /** How long a direct probe may take before others are asked to probe (memberlist: 500 ms). */
+  /** The timeout of a direct probe, after which indirect probes start (memberlist: 500 ms). */
   readonly probeTimeoutMs: number;
-  /** Members asked to probe in our place (SWIM's k). */
+  /** The number of members that are asked to probe indirectly (SWIM's k). */
   readonly indirectProbes: number;
   /**
-   * Shortest suspicion: mult · max(1, log10 n) periods. 3 instead of memberlist's 4: others look for themselves at once, so that two
-   * of them agree by then. In rooms in memory whose members all stand still for up to 2.5 s at a time nobody is called dead wrongly.
+   * The minimum suspicion timeout is mult · max(1, log10 n) periods. We use 3 instead of memberlist's 4, because other
+   * members probe a suspect at once and so confirm in time. In simulations where every member stalls for up to 2.5 s at
+   * a time, no member is falsely declared dead.
    */
   readonly suspicionMult: number;
-  /** Longest suspicion in multiples of the shortest, while nobody else suspects it too (Lifeguard's β = 6; LAN: 4). */
+  /** The timeout of an unconfirmed suspicion, as a multiple of the minimum (Lifeguard's β is 6). */
   readonly suspicionMaxMult: number;
-  /** Independent suspicions after which the shortest time holds (Lifeguard's K; memberlist: mult − 2). */
+  /**
+   * The number of independent confirmations that reduce the timeout to the minimum (Lifeguard's K; memberlist: mult −
+   * 2).
+   */
   readonly confirmations: number;
-  /** Gossip beside the probes: every so often, to so many random members, while there is news. */
+  /** While updates are queued, they are sent at this interval to `gossipFanout` random members. */
   readonly gossipMs: number;
   readonly gossipFanout: number;
-  /** Times an update is passed on: mult · ⌈log10(n + 1)⌉ (memberlist: 4, which misses one of eight members at times). */
+  /** An update is sent mult · ⌈log10(n + 1)⌉ times. memberlist's 4 sometimes misses one of eight members. */
   readonly retransmitMult: number;
-  /** Full comparison with a random member; stretched by ⌈log2 n − log2 32⌉ + 1 above 32 members (memberlist). */
+  /**
+   * The interval of the push-pull sync with a random member. Above 32 members it is multiplied by ⌈log2 n − log2 32⌉ +
+   * 1, as in memberlist.
+   */
   readonly syncMs: number;
-  /** Dead members, and announced ones that never answered, are contacted so often: two halves of a cut network meet again. */
+  /** The interval for contacting dead members and announced ones that never answered, which heals partitions. */
   readonly recontactMs: number;
-  /** At most so many contacts of that kind a period. */
+  /** The maximum number of such contacts per period. */
   readonly recontactsPerPeriod: number;
-  /** Dead and left members stay listed so long. */
+  /** How long dead and departed members stay in the list. */
   readonly keepGoneMs: number;
-  /** A timer later than this says that this member itself was asleep or starved. */
+  /** A timer that fires later than this shows that this member itself was suspended or starved of CPU. */
   readonly lateMs: number;
-  /** Highest local health score; probes wait up to (score + 1) times longer (Lifeguard's S = 8). */
+  /** The maximum local health score. Probe timeouts are multiplied by (score + 1) (Lifeguard's S = 8). */
   readonly healthMax: number;
 }
 
-/** Settings of a LAN of PCs. */
+/** The settings for a LAN of PCs. */
 export const LAN: Settings = {
   periodMs: 1000,
   probeTimeoutMs: 500,

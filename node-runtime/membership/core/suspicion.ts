@@ -1,8 +1,9 @@
+// The suspicion timer: how long a suspect has to refute before it is declared dead.
 import type { Clock } from '../../base/clock.ts';
 import type { Settings } from './settings.ts';
 
 /**
- * Length of a suspicion that `confirmed` others share (Lifeguard §IV.B):
+ * Returns the timeout of a suspicion that has C = `confirmed` of K = `wanted` confirmations (Lifeguard §IV.B):
  * max(min, max − (max − min) · log(C + 1) / log(K + 1)).
  */
 export function suspicionMs(confirmed: number, wanted: number, min: number, max: number): number {
@@ -11,61 +12,66 @@ export function suspicionMs(confirmed: number, wanted: number, min: number, max:
   return Math.max(min, max - (max - min) * share);
 }
 
-/** Shortest suspicion in a cluster of `members`: mult · max(1, log10 n) · period (memberlist's `suspicionTimeout`). */
-export function shortestSuspicionMs(settings: Settings, members: number): number {
+/** Returns the minimum timeout for n members: mult · max(1, log10 n) · period (memberlist's `suspicionTimeout`). */
+export function minSuspicionMs(settings: Settings, members: number): number {
   return settings.suspicionMult * Math.max(1, Math.log10(Math.max(1, members))) * settings.periodMs;
 }
 
-/** More of a suspect's endpoints are not waited for. */
-const MAX_WAYS = 4;
+/** At most this many endpoints of a suspect extend its timeout. */
+const MAX_ENDPOINTS = 4;
 
 /**
- * What a suspect with several NICs has beyond the shortest time: a period for each endpoint but the first. When its cable
- * is out everybody loses it at once, and tries the others one by one.
+ * Returns the extra time for a suspect with several NICs: one period for each endpoint but the first. When one of its
+ * cables fails, all members lose it at once and need time to try its other endpoints in turn.
  */
-export function otherWaysMs(settings: Settings, endpoints: number): number {
-  return settings.periodMs * Math.max(0, Math.min(endpoints, MAX_WAYS) - 1);
+export function failoverAllowanceMs(settings: Settings, endpoints: number): number {
+  return settings.periodMs * Math.max(0, Math.min(endpoints, MAX_ENDPOINTS) - 1);
 }
 
-/** Whom it is about: how many members there are, who began it, and what it has beyond the usual time. */
-export interface SuspicionOf {
+/** The size of the cluster, the member that raised the suspicion, and the suspect's extra time. */
+export interface SuspicionContext {
   readonly members: number;
   readonly by: string;
   readonly extraMs: number;
 }
 
-/** What a suspicion leads to. */
-export interface Verdict {
-  /** Half of the shortest time is left: the suspect should be asked directly, whatever gossip brought it or did not. */
-  lastWord(): void;
+/** The callbacks of a suspicion. */
+export interface SuspicionCallbacks {
+  /** Called when half of the minimum timeout remains, to tell the suspect directly in case gossip has missed it. */
+  finalWarning(): void;
   expired(lateMs: number): void;
 }
 
-/** One suspicion under way: ends in `expired` unless it is dropped; the more members share it the sooner. */
+/** A running suspicion. It calls `expired` unless it is disposed of first, and confirmations make it expire sooner. */
 export class Suspicion implements Disposable {
   readonly #clock: Clock;
   readonly #by: Set<string>;
   readonly #wanted: number;
   readonly #min: number;
   readonly #max: number;
-  readonly #verdict: Verdict;
+  readonly #callbacks: SuspicionCallbacks;
   #start: number;
   #timer: Disposable;
 
-  constructor(clock: Clock, settings: Settings, { members, by, extraMs }: SuspicionOf, verdict: Verdict) {
+  constructor(
+    clock: Clock,
+    settings: Settings,
+    { members, by, extraMs }: SuspicionContext,
+    callbacks: SuspicionCallbacks,
+  ) {
     this.#clock = clock;
     this.#by = new Set([by]);
-    const shortest = shortestSuspicionMs(settings, members);
-    this.#min = shortest + extraMs;
-    this.#max = shortest * settings.suspicionMaxMult + extraMs;
-    // With too few members for that many confirmations, none is waited for.
+    const minMs = minSuspicionMs(settings, members);
+    this.#min = minMs + extraMs;
+    this.#max = minMs * settings.suspicionMaxMult + extraMs;
+    // A cluster that is too small to supply the confirmations uses the minimum timeout.
     this.#wanted = members - 2 < settings.confirmations ? 0 : settings.confirmations;
-    this.#verdict = verdict;
+    this.#callbacks = callbacks;
     this.#start = clock.now();
     this.#timer = this.#arm();
   }
 
-  /** Someone suspects it too. Returns whether that is news worth passing on. */
+  /** Records a confirmation by another member. Returns true if it counted and should be gossiped. */
   confirm(by: string): boolean {
     if (this.#by.has(by) || this.#by.size - 1 >= this.#wanted) return false;
     this.#by.add(by);
@@ -74,10 +80,10 @@ export class Suspicion implements Disposable {
     return true;
   }
 
-  /** Grants so much more time (ms), because what we know may be stale. */
-  again(ms: number): void {
+  /** Restarts the timer with `ms` remaining, because our information may be stale. */
+  extend(ms: number): void {
     this.#timer[Symbol.dispose]();
-    this.#start = this.#clock.now() - (this.#length() - ms);
+    this.#start = this.#clock.now() - (this.#timeoutMs() - ms);
     this.#timer = this.#arm();
   }
 
@@ -85,18 +91,18 @@ export class Suspicion implements Disposable {
     this.#timer[Symbol.dispose]();
   }
 
-  #length(): number {
+  #timeoutMs(): number {
     return suspicionMs(this.#by.size - 1, this.#wanted, this.#min, this.#max);
   }
 
   #arm(): Disposable {
-    const due = this.#start + this.#length();
+    const due = this.#start + this.#timeoutMs();
     const left = due - this.#clock.now();
     const expiry = () =>
-      this.#clock.after(due - this.#clock.now(), () => this.#verdict.expired(this.#clock.now() - due));
+      this.#clock.after(due - this.#clock.now(), () => this.#callbacks.expired(this.#clock.now() - due));
     let timer = this.#clock.after(left - this.#min / 2, () => {
       timer = expiry();
-      this.#verdict.lastWord();
+      this.#callbacks.finalWarning();
     });
     return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
   }

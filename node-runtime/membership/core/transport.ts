@@ -1,7 +1,8 @@
+// The interface through which the membership protocol sends its messages.
 import type { Message, Update } from '../../model/gossip-message.ts';
 
-/** The way to other members, addressed by overlay address. Messages may be lost, doubled, late, out of order. */
+/** Sends to overlay addresses. Messages may be lost, duplicated, delayed or reordered. */
 export interface Transport {
-  /** Sends a message, with as many of `offered`, in order, as fit beside it. Returns how many went. Never throws. */
+  /** Sends a message with as many of `offered`, in order, as fit. Returns their number, and never throws. */
   send(to: string, message: Message, offered: readonly Update[]): number;
 }

@@ -1,3 +1,4 @@
+// Encodes and decodes gossip datagrams: one message plus piggybacked updates.
 import {
   type Digest,
   type GossipState,
@@ -7,19 +8,19 @@ import {
 } from '../../model/gossip-message.ts';
 import { PROTOCOL } from '../../model/member.ts';
 import { readEntry, readId, writeEntry, writeId } from './entry.ts';
-import { Reader, refused } from './reader.ts';
+import { Reader, invalidField } from './reader.ts';
 import { Writer } from './writer.ts';
 
-/** Most bytes of one datagram: fits the overlay's MTU of 1420 with IPv6 and UDP headers, and leaves room. */
+/** The maximum size of a datagram. With its IPv6 and UDP headers it fits well within the overlay's MTU of 1420. */
 export const DATAGRAM_BYTES = 1200;
 
 /**
- * Layout. The first three fields stay as they are in all protocols to come, so that strangers can be named:
+ * The layout follows. The first three fields must never change, so that incompatible members can be identified.
  *
  *     'P'  protocol u8  image text  |  kind u8  body  |  updates u8  update*
  *     update: state u8 (+ 16 with an entry)  id 32  incarnation u32  [by 32: suspect, dead]  [entry]
  *
- * Numbers are big-endian, a text has its length in one byte before it, ids are the 32 bytes of a WireGuard key.
+ * Numbers are big-endian. A text is preceded by its length in one byte. An id is the 32 bytes of a WireGuard key.
  */
 const MAGIC = 0x50;
 const KINDS = ['ping', 'ack', 'nack', 'ping-req', 'gossip', 'sync', 'want'] as const;
@@ -27,7 +28,7 @@ const STATES = ['alive', 'suspect', 'dead', 'left'] as const satisfies readonly 
 const WITH_ENTRY = 16;
 const MAX_UPDATES = 64;
 
-/** An encoded datagram, and how many of the offered updates it holds. */
+/** An encoded datagram, and the number of offered updates that it contains. */
 export interface Encoded {
   readonly bytes: Buffer;
   readonly sent: number;
@@ -48,19 +49,19 @@ export function encodeDatagram(message: Message, image: string, offered: readonl
   return { bytes: out.done(), sent };
 }
 
-/** What a datagram says; `foreign` when it is of another protocol. */
+/** A decoded datagram. It is `foreign` if its sender uses another protocol version. */
 export type Decoded =
   | { readonly kind: 'ours'; readonly message: Message; readonly updates: readonly Update[] }
   | { readonly kind: 'foreign'; readonly protocol: number; readonly image: string };
 
 /**
- * Decodes a datagram strictly: every field in its bounds, nothing left over.
- * @param overlayOf the overlay address that belongs to a key; an entry cannot claim another one.
- * @throws PlumpError PLUMP_PROTOCOL naming the field that is wrong.
+ * Decodes a datagram strictly: every field must be within its bounds, and no bytes may remain.
+ * @param overlayOf derives the overlay address from a key, so that an entry cannot claim another address
+ * @throws PlumpError PLUMP_PROTOCOL that names the invalid field
  */
 export function decodeDatagram(bytes: Buffer, overlayOf: (id: string) => string): Decoded {
   const from = new Reader(bytes);
-  if (bytes.length > DATAGRAM_BYTES || from.u8('magic') !== MAGIC) throw refused('magic');
+  if (bytes.length > DATAGRAM_BYTES || from.u8('magic') !== MAGIC) throw invalidField('size or magic byte');
   const protocol = from.u8('protocol');
   const image = from.text(32, 'image', /^[\w.-]*$/);
   if (protocol !== PROTOCOL) return { kind: 'foreign', protocol, image };
@@ -138,11 +139,11 @@ function writeUpdate(out: Writer, update: Update): void {
 function readUpdate(from: Reader, overlayOf: (id: string) => string): Update {
   const flags = from.u8('state', WITH_ENTRY + STATES.length - 1);
   const state = STATES[flags & ~WITH_ENTRY];
-  if (state === undefined) throw refused('state');
+  if (state === undefined) throw invalidField('state');
   const id = readId(from);
   const update = { id, state, incarnation: from.u32('incarnation'), by: isAccusation(state) ? readId(from) : '' };
   if ((flags & WITH_ENTRY) === 0) {
-    if (state === 'alive') throw refused('an alive member without its entry');
+    if (state === 'alive') throw invalidField('update (state alive without an entry)');
     return update;
   }
   return { ...update, entry: readEntry(from, id, overlayOf(id)) };
@@ -158,7 +159,7 @@ function writeList<T>(out: Writer, list: readonly T[], write: (item: T) => void)
 }
 
 function readList<T>(from: Reader, read: () => T): T[] {
-  return Array.from({ length: from.u8('length of a list', IDS_PER_MESSAGE) }, read);
+  return Array.from({ length: from.u8('list length', IDS_PER_MESSAGE) }, read);
 }
 
 function writeBound(out: Writer, id: string): void {

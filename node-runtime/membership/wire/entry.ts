@@ -1,15 +1,19 @@
+// Encodes and decodes a member's entry inside a gossip update.
 import { CPU_FLAGS } from '../../model/cpu-flags.ts';
 import { ENTRY_LIMITS as LIMIT } from '../../model/gossip-message.ts';
 import type { Endpoint, MemberEntry } from '../../model/member.ts';
-import { type Reader, refused } from './reader.ts';
+import { type Reader, invalidField } from './reader.ts';
 import type { Writer } from './writer.ts';
 
 const KINDS = ['node', 'head'] as const;
 const FLAG_BYTES = Math.ceil(CPU_FLAGS.length / 8);
 const ID_BYTES = 32;
 const TEXTS = ['role', 'name', 'image', 'kernel', 'criu'] as const;
-/** Characters that do not travel: what a member says of itself (a host name …) may hold anything, what others read not. */
-const OTHERS = {
+/**
+ * The characters that each text field may not contain. The writer replaces them, because a host name can contain
+ * anything, and the reader rejects them.
+ */
+const FORBIDDEN = {
   role: /[^a-z-]/g,
   name: /[^\w.-]/g,
   image: /[^\w.-]/g,
@@ -17,7 +21,7 @@ const OTHERS = {
   criu: /[^\x21-\x7e]/g,
 } as const;
 
-/** Writes an entry without its id and overlay address, which follow from the update around it. */
+/** Writes an entry without its id and overlay address, which follow from the enclosing update. */
 export function writeEntry(out: Writer, entry: MemberEntry): void {
   out.u32(entry.incarnation);
   out.u32(entry.version);
@@ -26,7 +30,7 @@ export function writeEntry(out: Writer, entry: MemberEntry): void {
   out.u8(entry.mapped ? 1 : 0);
   out.u32(entry.booted);
   out.u8(KINDS.indexOf(entry.kind));
-  for (const field of TEXTS) out.text(entry[field].replace(OTHERS[field], '-').slice(0, LIMIT[field]));
+  for (const field of TEXTS) out.text(entry[field].replace(FORBIDDEN[field], '-').slice(0, LIMIT[field]));
   out.u16(Math.min(entry.cpus, 0xffff));
   out.u32(entry.memoryMB);
   out.raw(packFlags(entry.cpuFlags));
@@ -71,10 +75,11 @@ export function readEntry(from: Reader, id: string, overlay: string): MemberEntr
   };
 }
 
-/** A key as 32 bytes. */
+/** Writes a public key as 32 bytes. */
 export function writeId(out: Writer, id: string): void {
   const bytes = Buffer.from(id, 'base64');
-  if (bytes.length !== ID_BYTES) throw new RangeError(`'${id}' is no key`);
+  if (bytes.length !== ID_BYTES)
+    throw new RangeError(`cannot encode '${id}': it is not a key of ${ID_BYTES} bytes in base64`);
   out.raw(bytes);
 }
 
@@ -84,7 +89,7 @@ export function readId(from: Reader): string {
 
 function readText(from: Reader, field: (typeof TEXTS)[number]): string {
   const text = from.raw(from.u8(field, LIMIT[field]), field).toString('latin1');
-  if (text.search(OTHERS[field]) >= 0) throw refused(field);
+  if (text.search(FORBIDDEN[field]) >= 0) throw invalidField(field);
   return text;
 }
 
@@ -105,7 +110,7 @@ function readEndpoints(from: Reader): Endpoint[] {
       prefix: from.u8('prefix', 32),
     };
     const first = Number(endpoint.address.split('.')[0]);
-    if (first === 0 || first === 127 || first >= 224 || endpoint.port === 0) throw refused('endpoint');
+    if (first === 0 || first === 127 || first >= 224 || endpoint.port === 0) throw invalidField('endpoint');
     return endpoint;
   });
 }

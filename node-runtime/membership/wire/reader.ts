@@ -1,6 +1,7 @@
+// A bounds-checked reader for gossip datagrams.
 import { PlumpError } from '../../base/errors.ts';
 
-/** Reads what {@link Writer} wrote; anything that does not fit is refused by name. */
+/** Reads what {@link Writer} wrote. Each method takes the name of the field for its error message. */
 export class Reader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -9,8 +10,8 @@ export class Reader {
     this.#bytes = bytes;
   }
 
-  u8(what: string, most = 0xff): number {
-    return this.#number(this.raw(1, what).readUInt8(0), most, what);
+  u8(what: string, max = 0xff): number {
+    return this.#number(this.raw(1, what).readUInt8(0), max, what);
   }
 
   u16(what: string): number {
@@ -22,29 +23,29 @@ export class Reader {
   }
 
   raw(length: number, what: string): Buffer {
-    if (this.#at + length > this.#bytes.length) throw refused(what);
+    if (this.#at + length > this.#bytes.length) throw invalidField(what);
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
-  text(most: number, what: string, pattern: RegExp): string {
-    const text = this.raw(this.u8(what, most), what).toString('latin1');
-    if (!pattern.test(text)) throw refused(what);
+  text(max: number, what: string, pattern: RegExp): string {
+    const text = this.raw(this.u8(what, max), what).toString('latin1');
+    if (!pattern.test(text)) throw invalidField(what);
     return text;
   }
 
-  /** Nothing may be left over. */
+  /** Throws if any bytes remain. */
   end(): void {
-    if (this.#at !== this.#bytes.length) throw refused('its end');
+    if (this.#at !== this.#bytes.length) throw invalidField(`length (${this.#bytes.length - this.#at} trailing bytes)`);
   }
 
-  #number(value: number, most: number, what: string): number {
-    if (value > most) throw refused(what);
+  #number(value: number, max: number, what: string): number {
+    if (value > max) throw invalidField(what);
     return value;
   }
 }
 
-/** A datagram that is not one of ours. */
-export function refused(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `a gossip datagram was refused for ${what}`);
+/** Creates the error for an invalid field. */
+export function invalidField(what: string): PlumpError {
+  return new PlumpError('PLUMP_PROTOCOL', `cannot decode a gossip datagram: invalid ${what}`);
 }

@@ -1,13 +1,15 @@
-/** Writes numbers and texts one after the other into a datagram of bounded size. */
+// A writer for gossip datagrams.
+
+/** Appends numbers and texts to a buffer of fixed size. It throws a RangeError when the buffer is full. */
 export class Writer {
   readonly #bytes: Buffer;
   #at = 0;
 
-  constructor(most: number) {
-    this.#bytes = Buffer.allocUnsafe(most);
+  constructor(capacity: number) {
+    this.#bytes = Buffer.allocUnsafe(capacity);
   }
 
-  /** Where the next byte goes; {@link rewind} comes back to it. */
+  /** The number of bytes written. {@link rewind} can return to this position. */
   get length(): number {
     return this.#at;
   }
@@ -24,12 +26,12 @@ export class Writer {
     this.#at = this.#bytes.writeUInt16BE(value, this.#at);
   }
 
-  /** Anything larger is written as the largest. */
+  /** Clamps larger values to the maximum. */
   u32(value: number): void {
     this.#at = this.#bytes.writeUInt32BE(Math.min(value, 0xffffffff), this.#at);
   }
 
-  /** Overwrites one byte written before. */
+  /** Overwrites a byte that was written earlier. */
   setU8(at: number, value: number): void {
     this.#bytes.writeUInt8(value, at);
   }
@@ -40,7 +42,7 @@ export class Writer {
     this.#at += bytes.length;
   }
 
-  /** Length in one byte, then the text in ASCII. */
+  /** Writes the length in one byte, then the text in ASCII. */
   text(value: string): void {
     const bytes = Buffer.from(value, 'latin1');
     this.u8(bytes.length);

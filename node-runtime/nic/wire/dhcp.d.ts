@@ -1,4 +1,5 @@
-/** Types for the parts of the npm package `dhcp` that we use. The package ships none. */
+// Types for the parts of the npm package `dhcp` that we use. The package ships none.
+
 declare module 'dhcp/lib/protocol.js' {
   interface Header {
     op: number;

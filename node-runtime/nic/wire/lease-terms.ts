@@ -96,7 +96,7 @@ function classlessRoutes(bytes: Buffer): DhcpRoute[] {
   return routes;
 }
 
-/** Returns `NETWORK/PREFIX` with the host bits cleared, as RFC 3442 requires. The kernel rejects a route that has them. */
+/** Returns `NETWORK/PREFIX` with the host bits cleared, as RFC 3442 requires. The kernel rejects other routes. */
 export function networkCidr(destination: string, prefix: number): string {
   const bytes = addressBytes(destination).map((byte, i) => byte & (0xff00 >> Math.min(8, Math.max(0, prefix - 8 * i))));
   return `${bytes.join('.')}/${prefix}`;

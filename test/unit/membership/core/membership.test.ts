@@ -1,10 +1,11 @@
+// Tests the membership protocol in simulated clusters.
 import test from 'ava';
-import { shortestSuspicionMs, suspicionMs } from '#runtime/membership/core/suspicion.ts';
+import { minSuspicionMs, suspicionMs } from '#runtime/membership/core/suspicion.ts';
 import { LAN } from '#runtime/membership/core/settings.ts';
 import { PROTOCOL } from '#runtime/model/member.ts';
 import { MemberRoom, memberEntry, type Simulated } from '../../../helpers/member-room.ts';
 
-/** A settled cluster. */
+/** Returns a cluster that has converged. */
 function cluster(seed: number, size: number): MemberRoom {
   const room = new MemberRoom(seed);
   room.fill(size);
@@ -16,7 +17,7 @@ function cluster(seed: number, size: number): MemberRoom {
 const types = (member: Simulated, of: Simulated) =>
   member.events.filter((event) => event.entry.id === of.entry.id).map((event) => event.type);
 
-test('three members that were announced to each other are one cluster', (t) => {
+test('three members that discover each other form one cluster', (t) => {
   const room = new MemberRoom(1);
   room.fill(3, 1);
   t.true(room.until(() => room.allSee('alive'), 10) <= 3);
@@ -29,7 +30,7 @@ test('three members that were announced to each other are one cluster', (t) => {
   );
 });
 
-test('a pulled power cord is noticed within 10 seconds, and nobody else is called dead', (t) => {
+test('a power failure is detected within 10 seconds, without false deaths', (t) => {
   const all: number[] = [];
   for (const size of [2, 3, 4, 5, 8, 14]) {
     for (let seed = 1; seed <= 20; seed++) {
@@ -41,11 +42,11 @@ test('a pulled power cord is noticed within 10 seconds, and nobody else is calle
     }
   }
   all.sort((a, b) => a - b);
-  t.log(`periods until everybody knows: median ${all[all.length >> 1]}, most ${all.at(-1)}`);
+  t.log(`periods until all members know: median ${all[all.length >> 1]}, maximum ${all.at(-1)}`);
   t.true((all[0] ?? 0) >= 3 && (all[all.length >> 1] ?? 99) <= 6 && (all.at(-1) ?? 99) <= 10, String(all));
 });
 
-test('who leaves has left at once for everybody, is not called dead, and comes back when it wants to', (t) => {
+test('a member that leaves is seen as left at once, is never declared dead, and can rejoin', (t) => {
   const room = cluster(3, 5);
   const leaver = room.at(2);
   leaver.membership.leave();
@@ -59,7 +60,7 @@ test('who leaves has left at once for everybody, is not called dead, and comes b
   t.true(room.until(() => room.allSee('alive'), 10) <= 3);
 });
 
-test('200 members find each other, lose nobody with 5 % loss, and see ten deaths', (t) => {
+test('200 members converge with 5 % loss, have no false deaths, and detect ten real ones', (t) => {
   const room = new MemberRoom(7);
   room.loss = 0.05;
   room.fill(200);
@@ -73,13 +74,13 @@ test('200 members find each other, lose nobody with 5 % loss, and see ten deaths
   t.true(together <= 30);
   const dead = room.members.slice(0, 10);
   for (const member of dead) member.on = false;
-  const buried = room.until(() => room.allSee('dead', room.running(), dead), 60);
-  t.log(`ten deaths known to all in ${buried} periods`);
-  t.true(buried <= 40);
+  const detected = room.until(() => room.allSee('dead', room.running(), dead), 60);
+  t.log(`ten deaths known to all in ${detected} periods`);
+  t.true(detected <= 40);
   t.deepEqual(room.wronglyDead(), []);
 });
 
-test('members starved of CPU, with timers and datagrams seconds late, are not called dead', (t) => {
+test('members starved of CPU, whose timers and datagrams are seconds late, are not declared dead', (t) => {
   const room = new MemberRoom(11);
   room.fill(200);
   room.until(() => room.allSee('alive'), 60);
@@ -88,7 +89,7 @@ test('members starved of CPU, with timers and datagrams seconds late, are not ca
   t.deepEqual(room.wronglyDead(), []);
 });
 
-test('in a small cluster where every member is starved nobody is called dead, and a real death is still seen', (t) => {
+test('a small cluster in which every member is starved has no false deaths and detects a real one', (t) => {
   for (let seed = 1; seed <= 10; seed++) {
     const room = cluster(seed, 4);
     for (const member of room.members) starve(room, member, 2500);
@@ -100,18 +101,18 @@ test('in a small cluster where every member is starved nobody is called dead, an
   }
 });
 
-/** Comes to a standstill for up to `most` milliseconds, runs a little, stands still again. */
-function starve(room: MemberRoom, member: Simulated, most: number): void {
+/** Makes the member alternate between stalls of up to `maxMs` and short runs. */
+function starve(room: MemberRoom, member: Simulated, maxMs: number): void {
   let until = 0;
   const next = () => {
-    until = room.clock.now() + room.random() * most;
+    until = room.clock.now() + room.random() * maxMs;
     room.clock.after(until - room.clock.now() + 50 + room.random() * 500, next);
   };
   next();
   member.stall = () => Math.max(0, until - room.clock.now());
 }
 
-test('a machine that slept through everything calls nobody dead when it wakes', (t) => {
+test('a member that wakes from a long suspension declares no other member dead', (t) => {
   const room = cluster(5, 5);
   const sleeper = room.at(4);
   const wake = room.clock.now() + 25_000;
@@ -125,7 +126,7 @@ test('a machine that slept through everything calls nobody dead when it wakes', 
   );
 });
 
-test('a cut network calls the other side dead and heals both ways by itself', (t) => {
+test('the sides of a partition declare each other dead, and merge again when it heals', (t) => {
   for (const [size, half] of [
     [4, 1],
     [4, 2],
@@ -140,12 +141,12 @@ test('a cut network calls the other side dead and heals both ways by itself', (t
     room.clock.pass(60_000);
     room.passes = () => true;
     const healed = room.until(() => room.allSee('alive'), 60);
-    t.log(`${size} members: whole again ${healed} periods after the cut was mended`);
+    t.log(`${size} members: merged ${healed} periods after the partition ended`);
     t.true(healed <= 30);
   }
 });
 
-test('a member that was cut off, and held all others for dead, has nobody else believe it', (t) => {
+test('the death reports of a member that was cut off are not believed by the others', (t) => {
   for (let seed = 0; seed < 20; seed++) {
     const room = cluster(seed, 4);
     const lonely = room.at(0);
@@ -159,7 +160,7 @@ test('a member that was cut off, and held all others for dead, has nobody else b
   }
 });
 
-test('a cut between two members only is no death: the others vouch for them', (t) => {
+test('a broken link between two members causes no death, because indirect probes succeed', (t) => {
   const room = cluster(17, 4);
   const pair = new Set([room.at(0), room.at(1)]);
   room.passes = (from, to) => !(pair.has(from) && pair.has(to));
@@ -191,7 +192,7 @@ test('an agent restarted with the same key is the same member, without a death',
   t.deepEqual(room.wronglyDead(), []);
 });
 
-test('a machine that rebooted has one entry: the one under its old key goes', (t) => {
+test('the old entry of a rebooted machine is replaced by the one with its new key', (t) => {
   const room = cluster(23, 4);
   const old = room.at(2);
   old.on = false;
@@ -221,7 +222,7 @@ test('a machine that left and came back under a new key has one entry, whichever
   }
 });
 
-test('a machine that lost its power and is back makes nobody slow to notice the next one', (t) => {
+test('a machine that returns after a power failure does not slow down the detection of the next failure', (t) => {
   const room = cluster(12, 5);
   const { macs, booted } = room.at(1).entry;
   room.at(1).on = false;
@@ -234,7 +235,7 @@ test('a machine that lost its power and is back makes nobody slow to notice the 
   t.true(periods <= 10, `${periods}`);
 });
 
-test('two machines with the same MAC or the same address both stay, and it is told', (t) => {
+test('two machines with the same MAC or address both stay, and an event reports the conflict', (t) => {
   const room = cluster(29, 3);
   const clone = room.add(memberEntry(60, { macs: room.at(0).entry.macs }));
   const thief = room.add(memberEntry(61, { endpoints: room.at(1).entry.endpoints }));
@@ -243,11 +244,13 @@ test('two machines with the same MAC or the same address both stay, and it is to
   room.clock.pass(20_000);
   t.true(room.allSee('alive'));
   t.deepEqual(room.wronglyDead(), []);
-  const told = room.at(2).events.flatMap((event) => (event.type === 'twice' ? [`${event.what} ${event.value}`] : []));
-  t.deepEqual(told.sort(), ['address 10.0.0.1', 'mac 52:54:00:00:00:00']);
+  const conflicts = room
+    .at(2)
+    .events.flatMap((event) => (event.type === 'twice' ? [`${event.what} ${event.value}`] : []));
+  t.deepEqual(conflicts.sort(), ['address 10.0.0.1', 'mac 52:54:00:00:00:00']);
 });
 
-test('two members with one number: the older boot keeps it, the other takes the next free one', (t) => {
+test('when members have the same number, the oldest keeps it and the others take free ones', (t) => {
   const room = new MemberRoom(31);
   for (let i = 0; i < 4; i++) room.add(memberEntry(i, { number: 0x0adc }));
   for (const member of room.members) room.introduce(member, room.at(0));
@@ -265,7 +268,7 @@ test('a member of another protocol is listed as incompatible with its image, and
   const here = room.at(0);
   const alien = memberEntry(70);
   here.membership.foreign(alien.overlay, 9, 'other');
-  t.is(here.membership.views().length, 3, 'nobody we ever heard of');
+  t.is(here.membership.views().length, 3, 'a sender that was never announced is ignored');
   here.membership.meet({ id: alien.id, overlay: alien.overlay });
   here.membership.foreign(alien.overlay, 9, 'other');
   const view = here.membership.views().find((one) => one.id === alien.id);
@@ -281,17 +284,17 @@ test('a member of another protocol is listed as incompatible with its image, and
   ]);
   t.is(room.sees(here, { ...here, entry: memberEntry(71) }), 'incompatible');
   room.clock.pass(120_000);
-  t.is(here.membership.views().length, 3, 'silent for long: no longer listed');
+  t.is(here.membership.views().length, 3, 'silent incompatible members are removed');
 });
 
-test('what a member says anew of itself reaches everybody', (t) => {
+test("a change of a member's entry reaches all members", (t) => {
   const room = cluster(41, 50);
   room.at(9).membership.change({ endpoints: [{ address: '10.9.9.9', port: 7904, prefix: 24 }], role: 'server' });
   const knows = (member: Simulated) => member.membership.views().some((view) => view.addresses[0] === '10.9.9.9');
   t.true(room.until(() => room.members.every(knows), 20) <= 6);
 });
 
-test('garbage about members nobody knows leaves no trace, and hints are bounded', (t) => {
+test('updates about unknown dead members leave no trace, and announced members cause bounded traffic', (t) => {
   const room = cluster(43, 3);
   const here = room.at(0);
   for (let i = 0; i < 5000; i++) {
@@ -303,14 +306,14 @@ test('garbage about members nobody knows leaves no trace, and hints are bounded'
   const sent = room.datagrams;
   room.clock.pass(10_000);
   t.is(here.membership.views().length, 3);
-  t.true(room.datagrams - sent < 10 * 40, 'knocking at unknown doors is limited');
+  t.true(room.datagrams - sent < 10 * 40, 'contacts with announced members are rate limited');
 });
 
-test('the lengths of suspicion follow the formulas', (t) => {
+test('suspicion timeouts follow the formulas', (t) => {
   t.is(suspicionMs(0, 2, 5000, 20_000), 20_000);
   t.is(suspicionMs(2, 2, 5000, 20_000), 5000);
   t.is(suspicionMs(0, 0, 5000, 20_000), 5000);
   t.true(suspicionMs(1, 2, 5000, 20_000) < 12_000);
-  t.is(shortestSuspicionMs(LAN, 4), 3000);
-  t.is(shortestSuspicionMs(LAN, 1000), 9000);
+  t.is(minSuspicionMs(LAN, 4), 3000);
+  t.is(minSuspicionMs(LAN, 1000), 9000);
 });

@@ -1,3 +1,4 @@
+// Tests the wire format of gossip datagrams.
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { CPU_FLAGS } from '#runtime/model/cpu-flags.ts';
@@ -26,7 +27,7 @@ const updates: Update[] = [
   { id: id(4), state: 'left', incarnation: 2, by: '' },
 ];
 
-test('every message arrives as it was sent', (t) => {
+test('every kind of message survives encoding and decoding', (t) => {
   for (const message of messages) {
     const { bytes, sent } = encodeDatagram(message, '0123456789abcdef', updates);
     t.is(sent, updates.length, message.kind);
@@ -34,7 +35,7 @@ test('every message arrives as it was sent', (t) => {
   }
 });
 
-test('a datagram is never longer than 1200 bytes, and holds this member beside the longest message', (t) => {
+test('a datagram never exceeds 1200 bytes, and the largest entry fits beside the largest message', (t) => {
   const widest = entryOf(1);
   const entry = {
     ...widest,
@@ -60,20 +61,20 @@ test('a datagram is never longer than 1200 bytes, and holds this member beside t
   t.true(many.sent >= 6 && many.sent < 100 && many.bytes.length <= DATAGRAM_BYTES, `${many.sent} entries`);
 });
 
-test('a name nobody should have arrives as one everybody can print', (t) => {
+test('unsafe characters in a name are replaced', (t) => {
   const entry = { ...entryOf(1), name: 'büro pc\x1b[2J', kernel: '6.1 x' };
   const { bytes } = encodeDatagram({ kind: 'gossip' }, '', [{ ...(updates[0] as Update), entry }]);
   const decoded = decodeDatagram(bytes, overlayOf);
   t.is(decoded.kind === 'ours' && decoded.updates[0]?.entry?.name, 'b-ro-pc--2J');
 });
 
-test('an entry cannot claim an overlay address that is not its key’s', (t) => {
+test('the overlay address of an entry is derived from its key, whatever the entry claims', (t) => {
   const { bytes } = encodeDatagram({ kind: 'gossip' }, '', [{ ...(updates[0] as Update), entry: entryOf(9) }]);
   const decoded = decodeDatagram(bytes, overlayOf);
   t.is(decoded.kind === 'ours' && decoded.updates[0]?.entry?.overlay, overlayOf(id(1)));
 });
 
-test('a member of another protocol is named by it and its image', (t) => {
+test('a datagram of another protocol yields its protocol number and image', (t) => {
   const { bytes } = encodeDatagram({ kind: 'gossip' }, 'feedface', []);
   bytes[1] = 42;
   t.deepEqual(decodeDatagram(Buffer.concat([bytes, Buffer.from('whatever comes then')]), overlayOf), {
@@ -83,10 +84,10 @@ test('a member of another protocol is named by it and its image', (t) => {
   });
 });
 
-test('what is cut, longer, or out of bounds is refused', (t) => {
+test('truncated datagrams, trailing bytes and a wrong magic byte are rejected', (t) => {
   const { bytes } = encodeDatagram({ kind: 'ping', seq: 1 }, 'ab', updates);
   for (let length = 0; length < bytes.length; length++)
     t.throws(() => decodeDatagram(bytes.subarray(0, length), overlayOf), { instanceOf: PlumpError }, `${length}`);
-  t.throws(() => decodeDatagram(Buffer.concat([bytes, Buffer.from([0])]), overlayOf), { message: /its end/ });
+  t.throws(() => decodeDatagram(Buffer.concat([bytes, Buffer.from([0])]), overlayOf), { message: /1 trailing bytes/ });
   t.throws(() => decodeDatagram(Buffer.from('M-SEARCH * HTTP/1.1\r\n'), overlayOf), { message: /magic/ });
 });
