@@ -97,7 +97,7 @@ async function fromDeb(deb: string, scratch: string): Promise<CollectedKernel> {
   const inside = boot.find((file) => file.startsWith('boot/vmlinuz-'));
   if (inside === undefined)
     throw new PlumpError('PLUMP_KERNEL', `${deb} contains no kernel (boot/vmlinuz-...)`, {
-      hint: 'use the package named linux-image-RELEASE; linux-image-amd64 is an empty metapackage',
+      hint: "if it is a metapackage, use the packages that it depends on; unpack several into one directory with 'dpkg-deb -x'",
     });
   const image = path.join(scratch, inside);
   const header = readImage(image);

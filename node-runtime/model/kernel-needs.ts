@@ -183,16 +183,23 @@ function checkNeed(need: Need, facts: KernelFacts): KernelFinding[] {
   const closest = ways?.toSorted((a, b) => a.length - b.length)[0] ?? [];
   const names = [...missing, ...closest].map((one) => `CONFIG_${one.option}`);
   if (names.length === 0) return [];
-  const text = `${need.without} (missing: ${names.join(', ')})`;
+  const configured = [...missing, ...closest].flatMap(({ option, module }) =>
+    module !== undefined && facts.config?.get(option) === 'm' ? [module] : [],
+  );
+  const cause = configured.length === 0 ? '' : `; configured as modules, but not found: ${configured.join(', ')}`;
+  const text = `${need.without} (missing: ${names.join(', ')})${cause}`;
   return [{ level: need.essential ? 'error' : 'warning', feature: need.feature, missing: names, text }];
 }
 
-/** undefined: nobody knows. A module that the configuration promises must be there too, or be built in. */
+/**
+ * Returns undefined if it is unknown. An option that is set to `m` needs its module. One that has no module in the table
+ * is needed before any module can be loaded, so it must be built in.
+ */
 function has(one: Option, facts: KernelFacts): boolean | undefined {
   const value = facts.config?.get(one.option);
   const present = one.module === undefined ? undefined : facts.modules?.has(one.module);
   if (facts.config === undefined) return present;
-  if (value === 'm') return present ?? true;
+  if (value === 'm') return present ?? one.module !== undefined;
   return value !== undefined && value !== 'n';
 }
 

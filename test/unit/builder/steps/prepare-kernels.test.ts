@@ -78,6 +78,8 @@ test.serial('a kernel that cannot mount the root file system has an error', asyn
   t.deepEqual(await missing('rm k/config', bzImage({ kernel: Buffer.from('overlay\0') })), ['CONFIG_SQUASHFS']);
   t.deepEqual(await missing('rm k/config', bzImage({ kernel: Buffer.from('overlay\0squashfs\0') })), []);
   t.deepEqual(await missing('mv t/lib k; sed -i /RD_GZIP/d k/config'), ['CONFIG_RD_GZIP']);
+  t.deepEqual(await missing('mv t/lib k; sed -i s/SCRIPT=y/SCRIPT=m/ k/config'), ['CONFIG_BINFMT_SCRIPT']);
+  t.regex((await inspect(prepare(t, ''))).findings[0]?.text ?? '', /configured as modules, but not found: squashfs$/);
   const onlyXz = prepare(t, 'mv t/lib k; sed -i s/SQUASHFS_ZSTD/SQUASHFS_XZ/ k/config');
   t.regex((await inspect(onlyXz)).findings[0]?.text ?? '', /--compress xz would work .*CONFIG_SQUASHFS_ZSTD/);
   t.deepEqual(errors(await inspectKernel(tools, source(onlyXz), path.join(onlyXz, 'xz'), 'xz')), []);
