@@ -1,3 +1,4 @@
+// Builds this member's own entry from its configuration, its hardware and its NICs.
 import os from 'node:os';
 import type { SelfPatch } from './core/own-entry.ts';
 import type { NumberClaim } from './core/numbers.ts';
@@ -6,7 +7,7 @@ import type { NodeConfig } from '../model/node-config.ts';
 import type { MigrationStatus, NicStatus } from '../model/status.ts';
 import { bootTime, type MachineFacts } from '../linux/machine-facts.ts';
 
-/** What an agent is told about the machine it runs on. */
+/** The description of the machine on which the agent runs. */
 export interface AgentIdentity {
   readonly kind: 'node' | 'head';
   readonly config: NodeConfig;
@@ -15,7 +16,7 @@ export interface AgentIdentity {
   readonly migration: { readonly status: MigrationStatus; readonly usableVersion: string };
 }
 
-/** NICs that can be reached through now. */
+/** Returns the NICs that have a carrier and an address. */
 export function usableNics(nics: readonly NicStatus[]): (NicStatus & { address: string; prefix: number })[] {
   return nics.flatMap((nic) =>
     nic.carrier && nic.address !== undefined && nic.prefix !== undefined
@@ -24,7 +25,7 @@ export function usableNics(nics: readonly NicStatus[]): (NicStatus & { address: 
   );
 }
 
-/** The name of this member: `plumpos.hostname=`, or what DHCP or the machine itself calls it. */
+/** Returns the name from `plumpos.hostname=`, or else the first label of the machine's host name. */
 export function ownName(config: NodeConfig): string {
   return config.hostname ?? os.hostname().split('.')[0] ?? 'plumpos';
 }
@@ -47,7 +48,10 @@ export function changingFacts(
   };
 }
 
-/** This member's first words about itself. @param wallMs what its clock says now */
+/**
+ * Returns this member's initial entry.
+ * @param wallMs the current wall-clock time
+ */
 export function firstEntry(
   identity: AgentIdentity,
   { id, overlay }: Pick<MemberEntry, 'id' | 'overlay'>,
