@@ -56,7 +56,7 @@ export class DiskWatch implements Disposable {
     const { sync, log } = this.#deps;
     this.#due = false;
     this.#syncing = true;
-    await sync().catch((error: unknown) => log.warn('disks were not written out', { error: messageOf(error) }));
+    await sync().catch((error: unknown) => log.warn('cannot sync the file systems', { error: messageOf(error) }));
     this.#syncing = false;
   }
 }

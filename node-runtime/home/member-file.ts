@@ -19,7 +19,7 @@ export function memberFile(file: string, log: Log): MemberMemory {
           [...members].map(([overlay, seen]) => ({ overlay, ...seen })),
         );
       } catch (error) {
-        log.warn(`what is known of members cannot be kept: ${messageOf(error)}`);
+        log.warn(`cannot save the list of known members: ${messageOf(error)}`);
       }
     },
   };

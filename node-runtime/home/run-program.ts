@@ -78,14 +78,14 @@ export async function runProgram(
     wish: { where, nomig, cpuBaseline, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
     withdrawn,
     tell: (before) =>
-      say('queued', before === 0 ? 'waits for its turn, as the next' : `waits for its turn, ${before} before it`),
+      say('queued', before === 0 ? 'the job is queued (next in line)' : `the job is queued (${before} ahead of it)`),
   });
 }
 
 /** Without some of them it would see, and write to, the folders below. */
 function tooMany(mounts: readonly HomeMount[]): UnfollowedMount[] {
   if (mounts.length <= MAX_MOUNTS) return [];
-  return [{ path: '/', reason: `${mounts.length} file systems are mounted there, and a job can have ${MAX_MOUNTS}` }];
+  return [{ path: '/', reason: `${mounts.length} file systems are mounted; the maximum for a job is ${MAX_MOUNTS}` }];
 }
 
 /** What the deputy tells of itself, as far as the kernel bears it out. */
@@ -122,7 +122,7 @@ function checkRoot({ user }: Caller, where: RunRequest['where'], { members }: Ru
 function checkPorts({ user }: Caller, { publish }: RunRequest): void {
   const least = user.uid === 0 ? 1 : firstUserPort();
   const low = publish.find(({ port }) => port < least);
-  if (low) throw new PlumpError('PLUMP_DENIED', `port ${low.port} is root's: publish one from ${least} on`);
+  if (low) throw new PlumpError('PLUMP_DENIED', `only root can publish port ${low.port}: use ${least} or higher`);
 }
 
 /** Where the job stands, what it is, and what it is told of: its directory, program, interpreters, files, and words that name some. */

@@ -83,7 +83,7 @@ function holdFor(uid: number, socket: Socket, all: Map<number, Held>): (bytes: n
   const add = (bytes: number) => {
     mine += bytes;
     own.bytes += bytes;
-    if (isTooMuch()) throw new PlumpError('PLUMP_BUSY', 'too many programs of yours wait here already');
+    if (isTooMuch()) throw new PlumpError('PLUMP_BUSY', `user ${uid} has too many pending jobs on this member`);
   };
   add(0);
   return add;
@@ -92,7 +92,7 @@ function holdFor(uid: number, socket: Socket, all: Map<number, Held>): (bytes: n
 async function serve(deps: RunServerDeps, socket: Socket, held: Map<number, Held>): Promise<void> {
   const gone = new AbortController();
   socket.on('error', () => {});
-  socket.on('close', () => gone.abort(new PlumpError('PLUMP_STOPPED', 'the caller went away')));
+  socket.on('close', () => gone.abort(new PlumpError('PLUMP_STOPPED', 'the caller disconnected')));
   const say = (word: string, text: string) => void socket.write(`${word} ${text.replaceAll('\n', ' ')}\n`);
   try {
     const caller = callerOf(socket);
@@ -160,7 +160,7 @@ async function readRequest(socket: Socket, hold: (bytes: number) => void): Promi
       whole.reject(new PlumpError('PLUMP_REFUSED', 'arguments and environment are too long'));
     else if (wanted > 4 && length >= wanted) whole.resolve(Buffer.concat(chunks).subarray(4, wanted));
   };
-  const short = () => whole.reject(new PlumpError('PLUMP_PROTOCOL', 'the request was cut short'));
+  const short = () => whole.reject(new PlumpError('PLUMP_PROTOCOL', "the deputy's request is incomplete"));
   socket.on('data', take).once('end', short).once('close', short);
   const timer = setTimeout(short, REQUEST_MS);
   try {

@@ -21,7 +21,7 @@ export function sweepTunnels(
     timer = clock.after(SWEEP_MS, () => {
       links
         .keepTunnels(needed())
-        .catch((error: unknown) => log.warn('old tunnels are left', { error: messageOf(error) }))
+        .catch((error: unknown) => log.warn('cannot remove unused tunnels', { error: messageOf(error) }))
         .finally(later);
     });
   };

@@ -93,7 +93,7 @@ test.serial(
     t.deepEqual(await waiting, [137, '']);
     const { pid } = await running('sleep 4324');
     process.kill(pid, 'SIGKILL');
-    const unknown = [125, 'plumpos: its deputy is gone: how it ended is not known\n'];
+    const unknown = [125, 'plumpos: the deputy is gone, so the exit status of the job is unknown\n'];
     t.deepEqual(await tried(`plumpos wait ${pid}`), unknown);
     await room.killAgent();
     await room.startAgent();
@@ -128,7 +128,7 @@ test.serial('what is no job of mine is said, by every verb', async (t) => {
   t.is((await tried(`plumpos kill -s NONE ${job.pid}`))[0], 2);
   t.deepEqual(await tried(`plumpos forget ${job.pid}`), [
     1,
-    `plumpos: here answers: nothing is lost (PLUMP_REFUSED)\n  plumpos kill ${job.pid}\n`,
+    `plumpos: job ${job.pid} is not lost: its host here answers (PLUMP_REFUSED)\n  plumpos kill ${job.pid}\n`,
   ]);
   t.deepEqual(await tried(`plumpos kill 4000000 ${job.pid} 1`), [
     3,
@@ -186,7 +186,7 @@ test.serial(
     const ended = once(all, 'close');
     let jobs: readonly JobView[] = [];
     const count = (state: string) => jobs.filter((job) => job.state === state).length;
-    const told = () => err.match(/plumpos run: waits for its turn/g)?.length ?? 0;
+    const told = () => err.match(/plumpos run: the job is queued/g)?.length ?? 0;
     while (told() < 156) await wait(100);
     while (count('queued') < 156 || count('running') < 44) jobs = await listed();
     t.is(jobs.length, 200);
@@ -274,7 +274,7 @@ test.serial('what is too much for the queue is refused in words', async (t) => {
   const { stderr } = await room.sh(
     `${all} while [ $(plumpos ps | grep -c queued) -lt 2 ]; do :; done; sleep 1; touch free; wait`,
   );
-  t.is(stderr.match(/^plumpos run: 2 wait for their turn already \(try again later\)$/gm)?.length, 2);
+  t.is(stderr.match(/^plumpos run: the queue is full: 2 jobs are waiting \(try again later\)$/gm)?.length, 2);
 });
 
 test.serial('without an agent plumpos sh is a plain shell, at once, and run says what is missing', async (t) => {

@@ -103,7 +103,7 @@ test.serial('a setuid program runs without that right, which is said once', asyn
   program('who', readFileSync('/usr/bin/id'));
   execFileSync('chown', ['root', path.join(room.path('work-here'), 'who')]);
   execFileSync('chmod', ['4755', path.join(room.path('work-here'), 'who')]);
-  const said = 'plumpos run: ./who is setuid: in a job it runs without that right\n';
+  const said = 'plumpos run: ./who is setuid: in a job it runs without that privilege\n';
   t.deepEqual(await tried('plumpos run ./who -u'), [0, `1234\n${said}`]);
   const disk = path.join(room.path('work-here'), 'disk');
   inRoom(`mkdir ${disk}; mount -t tmpfs disk ${disk}; cp -p ${disk}/../who ${disk}`);
@@ -115,7 +115,7 @@ test.serial('a program with file capabilities runs without them, which is said o
   program('caps', readFileSync('/usr/bin/id'));
   // Version 2, effective; CAP_NET_RAW permitted: as ping has it on Debian.
   giveCapabilities(path.join(room.path('work-here'), 'caps'), [0x0200_0001, 1 << 13, 0, 0, 0]);
-  const said = 'plumpos run: ./caps has file capabilities: in a job it runs without that right\n';
+  const said = 'plumpos run: ./caps has file capabilities: in a job it runs without that privilege\n';
   t.deepEqual(await tried('plumpos run ./caps -u'), [0, `1234\n${said}`]);
 });
 
@@ -163,7 +163,7 @@ test.serial("in a folder below /run a program stays home, where it is home's own
   t.deepEqual(await tried('cd /run/plumpos && plumpos run sh -c "pwd; test -e run.sock"'), [0, '/run/plumpos\n']);
   const there = 'cd /run/plumpos; pid=$(plumpos run --detach sleep 60); plumpos ps --why; plumpos kill $pid';
   const [, why] = await tried(there);
-  t.regex(why, /it uses \/run\S*: it is this machine's own/);
+  t.regex(why, /it uses \/run\S*: it is local to this machine/);
 });
 
 test.serial('--detach inside a job prints a pid, too, and does not wait', async (t) => {

@@ -40,7 +40,7 @@ export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
   if (silent) await Promise.all(job.owed.map(cutOff));
   else await reapStaleCopies(home, job);
   // Read only by a deputy that has not heard the end from the job itself.
-  const lost = `it ended on ${home.contacts.name(job.host)}, but its status was lost`;
+  const lost = `the job ended on ${home.contacts.name(job.host)}, but its exit status was lost`;
   const text = end.text || (end.status === undefined ? lost : '');
   const tell = () => home.relay.over(job, end.status ?? 125, text);
   await tryThenRetryInBackground(home, () => (home.alone.has(job) ? Promise.resolve() : tell()));

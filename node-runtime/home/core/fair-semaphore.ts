@@ -42,7 +42,7 @@ export class FairSemaphore {
     signal.throwIfAborted();
     if (!this.isFull(who)) return this.occupy(who);
     if (this.#isCrowded(who))
-      throw new PlumpError('PLUMP_BUSY', `${this.#waiting.length} wait for their turn already`, {
+      throw new PlumpError('PLUMP_BUSY', `the queue is full: ${this.#waiting.length} jobs are waiting`, {
         hint: 'try again later',
       });
     await new Promise<void>((resolve, reject) => {

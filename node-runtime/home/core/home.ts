@@ -67,7 +67,7 @@ export class Home implements Disposable {
   /** @param kept what the journal holds of this home's jobs since it was booted */
   constructor(deps: HomeDeps, kept: readonly Job[]) {
     const contacts = new HostLiveness(deps.clock, deps.memory);
-    const failed = (error: unknown) => deps.event('job.journal', `the journal of jobs: ${messageOf(error)}`);
+    const failed = (error: unknown) => deps.event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
     const table = new JobTable(deps.journal, kept, failed);
     const access = new Access({
       self: deps.self,
@@ -119,7 +119,7 @@ export class Home implements Disposable {
 
   [Symbol.dispose](): void {
     this.#round?.[Symbol.dispose]();
-    this.#stop.abort(new PlumpError('PLUMP_STOPPED', 'the agent stops'));
+    this.#stop.abort(new PlumpError('PLUMP_STOPPED', 'the agent is stopping'));
   }
 
   get reports(): readonly MoveReport[] {
@@ -176,7 +176,7 @@ export class Home implements Disposable {
   async #hearLast(job: Job): Promise<void> {
     const { table, clock, stop } = this.#context;
     await sleep(clock, LAST_WORD_MS, stop);
-    await table.told(job, 125, 'its deputy is gone: how it ended is not known');
+    await table.told(job, 125, 'the deputy is gone, so the exit status of the job is unknown');
   }
 
   /** Records the status that the deputy reports. Returns a message for the user if there is advice about it. */
@@ -239,10 +239,10 @@ export class Home implements Disposable {
   async forget(job: Job): Promise<void> {
     const name = this.#context.contacts.name(job.host);
     if (this.view(job).state !== 'lost')
-      throw new PlumpError('PLUMP_REFUSED', `${name} answers: nothing is lost`, {
+      throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} is not lost: its host ${name} answers`, {
         hint: `plumpos kill ${job.deputy.pid}`,
       });
-    await endJob(this.#context, job, { status: 125, text: `forgotten while its host ${name} was silent` });
+    await endJob(this.#context, job, { status: 125, text: `the job was forgotten while its host ${name} was silent` });
   }
 
   /** This home is going away: its jobs end, and their deputies say why. */
@@ -307,7 +307,7 @@ export class Home implements Disposable {
       member === sender && one?.generation === generation;
     if (home === this.#context.self && job !== undefined && job.end === undefined)
       if (isThat(job, job.host) || (coming && isThat(job.move, job.move?.to))) return job;
-    throw new PlumpError('PLUMP_DENIED', 'no job of this home is there');
+    throw new PlumpError('PLUMP_DENIED', `this home has no job ${id} of generation ${generation} on ${sender}`);
   }
 
   /** Ended jobs keep their addresses until every copy is cleared away: a new one waits for that. */
@@ -354,5 +354,5 @@ export class Home implements Disposable {
 }
 
 function checkInOrder(job: Job): void {
-  if (!isSettled(job)) throw new PlumpError('PLUMP_BUSY', `${job.deputy.pid} is being started or moved: try again`);
+  if (!isSettled(job)) throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is starting or migrating: try again`);
 }

@@ -76,6 +76,9 @@ function pinnedWith({ pinned, spec }: Job, locked: boolean): readonly string[] {
   const others = pinned.filter((reason) => reason !== LOCKED);
   if (locked) return [...others, LOCKED];
   if (spec.stays && pinned.includes(LOCKED))
-    throw new PlumpError('PLUMP_REFUSED', 'it was started to stay at home (nomig, runhome, --home --nomig)');
+    throw new PlumpError(
+      'PLUMP_REFUSED',
+      'cannot unlock a job that was started to stay at home (nomig, runhome, --home --nomig)',
+    );
   return others;
 }

@@ -26,7 +26,7 @@ export async function launch(
   try {
     if (withdrawn?.aborted === true) {
       withdraw();
-      throw new PlumpError('PLUMP_STOPPED', 'its caller went away before it began');
+      throw new PlumpError('PLUMP_STOPPED', 'the caller disconnected before the job started');
     }
     await listen(home, job);
     const started = await startJob(home, job);

@@ -45,7 +45,7 @@ async function isGone(home: HomeContext, job: Job, owed: StaleCopy): Promise<boo
     return true;
   } catch (error) {
     if (!(error instanceof PlumpError) || error.code !== 'PLUMP_UNREACHABLE') {
-      const text = `${home.contacts.name(member)} could not clear a guest away yet: ${messageOf(error)}`;
+      const text = `${home.contacts.name(member)} could not remove a stale copy yet: ${messageOf(error)}`;
       if (known === undefined) home.event('job.left-over', text);
       const waitMs = nextBackoffMs(CLEANUP_BACKOFF, known?.waitMs);
       home.stuck.set(owed, { againMs: home.clock.now() + waitMs, waitMs });

@@ -115,7 +115,7 @@ function placesFor(home: HomeContext, job: Job, places: readonly Candidate[], re
     }
     const best = bestCandidates(named, need, home.random, distrusted);
     refusals.push(...named.flatMap((place) => placementBlockers(place, need)));
-    if (named.length === 0) refusals.push('none of the members named is there');
+    if (named.length === 0) refusals.push('none of the requested members is available');
     return best;
   }
   if (where === 'home' || job.pinned.length > 0 || home.settings().stayHome) return self;
@@ -219,7 +219,7 @@ export async function untilCleared(home: HomeContext, job: Job, member: string):
     for (let waited = 0, left = remaining(); left.length > 0; waited += CLEAR_POLL_MS, left = remaining()) {
       const isLong = waited >= CLEAR_MS || left.some((one) => home.stuck.has(one));
       if (isLong || job.end !== undefined || home.contacts.silentMs(member) > SILENT_MS)
-        throw new PlumpError('PLUMP_REFUSED', 'a copy of another job must go there first');
+        throw new PlumpError('PLUMP_REFUSED', "the member must first remove a stale copy of this user's job");
       await sleep(home.clock, CLEAR_POLL_MS, home.stop);
     }
   } finally {

@@ -138,7 +138,7 @@ export class HostWatch {
 
   #conclude(job: Job, view: GuestView | undefined, before: GuestView | undefined): void {
     const { contacts } = this.#home;
-    if (view === undefined) this.#end(job, `${contacts.name(job.host)} no longer has it`);
+    if (view === undefined) this.#end(job, `${contacts.name(job.host)} no longer has the job`);
     // Its host says itself how it ended: that may only just be coming.
     else if (view.state === 'over' && before?.state === 'over') this.#end(job, '');
   }
@@ -170,7 +170,7 @@ export class HostWatch {
 
   async #clear(member: string, { ref, uid }: GuestView): Promise<void> {
     const { host, access, event, contacts } = this.#home;
-    event('job.stray', `${contacts.name(member)} holds a guest that nobody knows here`, { ...ref });
+    event('job.stray', `${contacts.name(member)} has a guest that is not in this home's journal`, { ...ref });
     const gone = await host(member)
       .discard(ref)
       .then(

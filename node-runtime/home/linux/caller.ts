@@ -28,7 +28,7 @@ export interface Caller {
 export function callerOf(socket: Socket): Caller {
   const peer = peerCredentials(socket);
   const start = peer && processState(peer.pid)?.start;
-  if (peer === undefined || start === undefined) throw new PlumpError('PLUMP_DENIED', 'the caller is gone');
+  if (peer === undefined || start === undefined) throw new PlumpError('PLUMP_DENIED', 'the calling process has exited');
   const { pid, uid, gid } = peer;
   return { pid, start, user: { uid, gid, groups: groupsOf(socket) }, cwd: cwdOf(pid) };
 }
@@ -39,7 +39,7 @@ function groupsOf(socket: Socket): number[] {
   const length = Buffer.alloc(4);
   length.writeUInt32LE(groups.length);
   if (libc.getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, length) !== 0)
-    throw new PlumpError('PLUMP_SYSTEM', 'the kernel does not tell the groups of the caller');
+    throw new PlumpError('PLUMP_SYSTEM', "cannot read the caller's groups (SO_PEERGROUPS)");
   return Array.from({ length: length.readUInt32LE() / 4 }, (_, index) => groups.readUInt32LE(4 * index));
 }
 

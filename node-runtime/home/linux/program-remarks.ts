@@ -23,7 +23,7 @@ export function programRemarks(name: string, file: string, mount: string): strin
   if (file === SNAP && path.basename(name) !== 'snap')
     return [`${name} is a snap, and snaps need privileges and cannot start in a job: install it in another form`];
   const right = withFileOn(textOf(mount), textOf(file), rightOf);
-  return right === undefined ? [] : [`${name} ${right}: in a job it runs without that right`];
+  return right === undefined ? [] : [`${name} ${right}: in a job it runs without that privilege`];
 }
 
 function rightOf(file: string): string | undefined {

@@ -42,7 +42,7 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   const records = recordsOf(bytes);
   const verb = one(records, 'verb');
   if (verb === 'run') return { run: runOf(records) };
-  if (verb !== 'ended') throw refuse(`verb '${verb}' is not known`);
+  if (verb !== 'ended') throw refuse(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
   return { ended: { id: need(records, 'id'), token: need(records, 'token'), waitStatus } };
 }
@@ -53,7 +53,7 @@ const RUN_KEYS = new Set(
 );
 
 function runOf(records: Records): RunRequest {
-  for (const key of records.keys()) if (!RUN_KEYS.has(key)) throw refuse(`'${key}' is not known`);
+  for (const key of records.keys()) if (!RUN_KEYS.has(key)) throw refuse(`unknown key '${key}'`);
   const argv = records.get('arg') ?? [];
   if (argv.length === 0) throw refuse('no program');
   const on = one(records, 'on');
@@ -102,7 +102,7 @@ function hintsOf(records: Records): JobHint[] {
 
 function recordsOf(bytes: Buffer): Records {
   const records = new Map<string, string[]>();
-  if (bytes.length > 0 && bytes.at(-1) !== 0) throw refuse('the last record has no end');
+  if (bytes.length > 0 && bytes.at(-1) !== 0) throw refuse('the last record is not terminated');
   for (let at = 0; at < bytes.length; ) {
     const end = bytes.indexOf(0, at);
     const equals = bytes.indexOf(0x3d, at);
@@ -143,7 +143,7 @@ function rlimitOf(text: string): JobSpec['rlimits'][number] {
 
 function terminalOf(text: string): NonNullable<JobSpec['terminal']> {
   const parts = /^(\d{1,5}):(\d{1,5}):([0-9a-f]*)$/.exec(text);
-  if (!parts) throw refuse('tty');
+  if (!parts) throw refuse('malformed tty record');
   return { rows: Number(parts[1]), columns: Number(parts[2]), termios: parts[3] as string };
 }
 
@@ -156,13 +156,13 @@ function portOf(text: string): PublishedPort {
 
 function one(records: Records, key: string): string | undefined {
   const values = records.get(key);
-  if (values !== undefined && values.length > 1) throw refuse(`'${key}' twice`);
+  if (values !== undefined && values.length > 1) throw refuse(`duplicate key '${key}'`);
   return values?.[0];
 }
 
 function need(records: Records, key: string): string {
   const value = one(records, key);
-  if (value === undefined) throw refuse(`no '${key}'`);
+  if (value === undefined) throw refuse(`missing key '${key}'`);
   return value;
 }
 
@@ -175,5 +175,5 @@ function number(records: Records, key: string, least: number, most: number): num
 }
 
 function refuse(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `the request was not understood: ${what}`);
+  return new PlumpError('PLUMP_PROTOCOL', `invalid request from the deputy: ${what}`);
 }

@@ -28,7 +28,7 @@ export class Addresses {
       this.#last = host;
       return address;
     }
-    throw new PlumpError('PLUMP_BUSY', `all ${MOST} addresses of this home's jobs are taken`);
+    throw new PlumpError('PLUMP_BUSY', `all ${MOST} job addresses of this home are in use`);
   }
 }
 

@@ -137,9 +137,9 @@ function isWithin(path: string, folder: string): boolean {
 }
 
 function unservable(mount: SeenMount): string | undefined {
-  if (!isUtf8(Buffer.from(mount.path, 'latin1'))) return 'its name is no UTF-8';
-  if (mount.options.includes('idmapped')) return 'its owners are mapped, which NFS cannot serve';
-  if (isWithin(mount.path, MACHINES_OWN)) return "it is this machine's own";
+  if (!isUtf8(Buffer.from(mount.path, 'latin1'))) return 'its path is not valid UTF-8';
+  if (mount.options.includes('idmapped')) return 'it is an ID-mapped mount, which NFS cannot serve';
+  if (isWithin(mount.path, MACHINES_OWN)) return 'it is local to this machine';
   if (mount.type === 'overlay')
     return mount.superOptions.includes('nfs_export=on') ? undefined : 'an overlay mounted without nfs_export=on';
   return SERVABLE.has(mount.type) ? undefined : `${mount.type} cannot be served by NFS`;

@@ -100,5 +100,5 @@ export class JobFrameReader {
 }
 
 function nonsense(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `not a frame of a job stream: ${what}`);
+  return new PlumpError('PLUMP_PROTOCOL', `invalid frame in a job stream: ${what}`);
 }

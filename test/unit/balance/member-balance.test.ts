@@ -262,7 +262,7 @@ test('jobs that starve on a host that claims to be idle return home, and the hos
   await cluster.start('home', 4);
   const starved = () => cluster.room.events.filter((event) => event.startsWith('job.starved'));
   await cluster.room.clock.passGently(60_000);
-  t.regex(`${starved()[0]}`, /^job\.starved: n1 says it has CPU time, and job \d+ waits for it there$/);
+  t.regex(`${starved()[0]}`, /^job\.starved: n1 reports free CPU time, but job \d+ is starving there$/);
   t.deepEqual(cluster.counts(), { home: 2, n1: 0, n2: 2 });
   const before = starved().length;
   await cluster.room.clock.passGently(600_000);

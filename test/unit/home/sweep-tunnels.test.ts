@@ -23,7 +23,7 @@ test('tunnels that lead nowhere any more go once an hour, also after an hour in 
   members.pop();
   await clock.passGently(HOUR_MS);
   t.deepEqual(swept, [['fd00::1', 'fd00::2'], ['fd00::1']]);
-  t.deepEqual(warned, ['old tunnels are left']);
+  t.deepEqual(warned, ['cannot remove unused tunnels']);
   sweep[Symbol.dispose]();
   await clock.passGently(2 * HOUR_MS);
   t.is(swept.length, 2);

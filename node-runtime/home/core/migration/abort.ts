@@ -31,7 +31,7 @@ export async function resumeSource(home: HomeContext, job: Job): Promise<void> {
     await retryUntilAcknowledged(home, job, resume, () => reapStaleCopies(home, job));
   } catch (error) {
     home.stop.throwIfAborted();
-    const text = `${home.contacts.name(job.host)} could not let it go on: ${messageOf(error)}`;
+    const text = `${home.contacts.name(job.host)} could not resume the job after an abort: ${messageOf(error)}`;
     await endJob(home, job, { status: 125, text });
   }
   if (job.end !== undefined) return;

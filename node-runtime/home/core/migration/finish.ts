@@ -36,8 +36,9 @@ async function tellToGo(home: HomeContext, job: Job): Promise<void> {
     home.stop.throwIfAborted();
     await endJob(home, job, {
       status: 125,
-      text: `${home.contacts.name(job.host)} lost it after a move: ${messageOf(error)}`,
+      text: `${home.contacts.name(job.host)} could not activate the job after its migration: ${messageOf(error)}`,
     });
   }
-  if (job.end !== undefined) throw new PlumpError('PLUMP_REFUSED', job.end.text || 'it ended');
+  if (job.end !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', job.end.text || 'the job ended during its migration');
 }

@@ -169,7 +169,7 @@ async function wantOf(home: HomeContext, job: Job, { token }: Move): Promise<Res
 function checkWanted(job: Job, move: Move): void {
   if (job.end !== undefined)
     throw new PlumpError('PLUMP_STOPPED', `the job ended: ${job.end.text || 'its deputy is gone'}`);
-  if (job.move !== move) throw new PlumpError('PLUMP_STOPPED', 'the move was given up');
+  if (job.move !== move) throw new PlumpError('PLUMP_STOPPED', 'the migration was aborted');
 }
 
 /**

@@ -75,7 +75,7 @@ export class Mover {
       if (to === 'best' || to.given === undefined) return await this.#firstThatTakesIt(job, targets);
       // Room that is held is held for seconds only: nobody waits with it for other moves.
       if (this.#gatesOf(job.host, to.member).some((gate) => gate.isFull()))
-        throw new PlumpError('PLUMP_BUSY', 'enough jobs are being moved');
+        throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
       return await this.#firstThatTakesIt(job, targets, to.given);
     } finally {
       this.#asked.delete(job.id);
@@ -234,10 +234,10 @@ function inOldWords(reason: string): string {
 }
 
 function alreadyMoving(job: Job): PlumpError {
-  return new PlumpError('PLUMP_BUSY', `${job.deputy.pid} is being moved already`);
+  return new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is already migrating`);
 }
 
 function checkStill(job: Job): void {
-  if (job.end !== undefined) throw new PlumpError('PLUMP_REFUSED', `${job.deputy.pid} has ended`);
-  if (job.state !== 'running') throw new PlumpError('PLUMP_BUSY', `${job.deputy.pid} is being started`);
+  if (job.end !== undefined) throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} has ended`);
+  if (job.state !== 'running') throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is still starting`);
 }

@@ -17,7 +17,7 @@ function objection(home: HomeContext, job: Job, { to, why }: OffloadRequest): st
   if (masked !== undefined) return masked;
   // Who goes takes its guests with it, and home's knobs are about moves that need not be.
   if (why === 'leave') return undefined;
-  if (stay) return 'its home lets none of its jobs move by themselves (stay)';
+  if (stay) return 'its home has disabled automatic migration (stay)';
   return stayHome && to !== home.self ? 'its home keeps its jobs (lstay)' : undefined;
 }
 
@@ -32,7 +32,7 @@ export async function offload(
   if (against !== undefined) return { outcome: 'stays', text: against };
   // Another place may do: the job is not to rest for that.
   if (place.why !== 'leave' && home.balance?.allows(place.to) === false)
-    return { outcome: 'busy', text: `its home does not trust ${home.contacts.name(place.to)} now` };
+    return { outcome: 'busy', text: `its home avoids ${home.contacts.name(place.to)} after a recent failure` };
   const before = job.lastGeneration;
   try {
     await mover.move(job, { member: place.to, given: place });

@@ -66,7 +66,7 @@ export class Starvation {
     const { balance, clock, event, contacts, self, settings } = this.#home;
     const { host, pinned, deputy } = job;
     const name = contacts.name(host);
-    const text = `${name} says it has CPU time, and job ${deputy.pid} waits for it there`;
+    const text = `${name} reports free CPU time, but job ${deputy.pid} is starving there`;
     event('job.starved', text, { pid: deputy.pid, host: name });
     // Several jobs there, or one that cannot leave at once, are one and the same lie.
     if (balance?.allows(host) === true) balance.starved(host);

@@ -47,7 +47,7 @@ test('a named member that is doubted for a moment is waited for; one that is dea
   room.member('n1').doubted = false;
   t.is(room.hostName(await starting), 'n1');
   room.powerOff('n2');
-  await t.throwsAsync(room.run('n2', { pid: 1002 }), { message: 'none of the members named is there' });
+  await t.throwsAsync(room.run('n2', { pid: 1002 }), { message: 'none of the requested members is available' });
 });
 
 test('a program that is not there leaves nothing behind', async (t) => {
@@ -237,7 +237,7 @@ test('a job whose deputy was killed has ended, as far as anybody can tell', asyn
   room.deputies.kill(job);
   await room.clock.passGently(10_000);
   const { state, status, text } = room.home.view(job);
-  t.deepEqual([state, status, text], ['ended', 125, 'its deputy is gone: how it ended is not known']);
+  t.deepEqual([state, status, text], ['ended', 125, 'the deputy is gone, so the exit status of the job is unknown']);
 });
 
 test('a program whose caller went away while it waited for its place is not begun', async (t) => {

@@ -12,7 +12,7 @@ test('a copy that its member cannot clear away is told once; nothing of its user
   await room.clock.passGently(60_000);
   t.is(leftOver(room).length, 1, leftOver(room).join('\n'));
   const begun = room.clock.now();
-  await t.throwsAsync(room.run('n1', { pid: 1002 }), { message: /a copy of another job must go there first/ });
+  await t.throwsAsync(room.run('n1', { pid: 1002 }), { message: /must first remove a stale copy of this user's job/ });
   t.true(room.clock.now() - begun < 5000);
   t.is(room.kernel.access.get(`1000 ${host.overlay}`), 'fenced');
   host.faults.length = 0;
@@ -36,7 +36,7 @@ test('home lets a member write for a job that is to come only when the copy of a
   room.deputies.kill(job);
   while (job.end === undefined) await room.clock.passGently(50);
   const move = () => room.home.move(other, { member: host.overlay });
-  const refused = t.throwsAsync(move(), { message: /a copy of another job must go there first/ });
+  const refused = t.throwsAsync(move(), { message: /must first remove a stale copy of this user's job/ });
   await room.clock.passGently(10_000);
   await refused;
   t.deepEqual(granted, []);

@@ -38,8 +38,8 @@ test("what NFS cannot serve is named with its reason, and what is the machine's 
   t.deepEqual(unfollowed, [
     { path: '/home/alice/secret', reason: 'fuse.encfs cannot be served by NFS' },
     { path: '/misc', reason: 'autofs cannot be served by NFS' },
-    { path: '/run', reason: "it is this machine's own" },
-    { path: '/run/user/1000', reason: "it is this machine's own" },
+    { path: '/run', reason: 'it is local to this machine' },
+    { path: '/run/user/1000', reason: 'it is local to this machine' },
     { path: '/srv', reason: 'nfs4 cannot be served by NFS' },
   ]);
 });

@@ -84,7 +84,7 @@ test('a job does not rest because its home distrusts one member: another may do'
   const home = { ...NO_BALANCE, allows: (member: string) => member !== 'fd00::2' };
   const room = new MoveRoom({ balance: { home, door: (host) => host } });
   const job = await room.run('home');
-  t.deepEqual(await given(room, job, 'n1'), { outcome: 'busy', text: 'its home does not trust n1 now' });
+  t.deepEqual(await given(room, job, 'n1'), { outcome: 'busy', text: 'its home avoids n1 after a recent failure' });
   t.deepEqual(await given(room, job, 'n2'), { outcome: 'moved' });
 });
 
@@ -103,5 +103,5 @@ test('home has so many moves at once, and room that is held for seconds does not
   room.settings = { ...room.settings, movesPerMember: 1 };
   const [first, second] = [await room.run('home', { pid: 1001 }), await room.run('home', { pid: 1002 })];
   const both = await Promise.all([given(room, first, 'n1'), given(room, second, 'n2')]);
-  t.deepEqual(both, [{ outcome: 'moved' }, { outcome: 'busy', text: 'enough jobs are being moved' }]);
+  t.deepEqual(both, [{ outcome: 'moved' }, { outcome: 'busy', text: 'too many migrations are in progress' }]);
 });
