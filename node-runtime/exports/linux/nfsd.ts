@@ -57,7 +57,9 @@ export class Nfsd {
       unmount(target);
       this.#namespace.run(() => mount({ source: type, target, type }));
     }
-    this.#write('threads', '0');
+    // Stop what an earlier agent left behind, but only if there is something: on Linux 6.12 this write first starts a
+    // stopped server with the default NFS versions, which fails without a portmapper.
+    if (this.running || this.#read('portlist') !== '') this.#write('threads', '0');
     this.#write('nfsv4leasetime', String(LEASE_SECONDS));
     this.#write('nfsv4gracetime', String(LEASE_SECONDS));
     this.#write('versions', VERSIONS);
