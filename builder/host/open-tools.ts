@@ -4,7 +4,7 @@ import { readImagePackages } from '../plan/image-packages.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { AptRoot } from './apt-root.ts';
 import { environmentSources } from './debian-sources.ts';
-import type { ToolSet } from './tool-sets.ts';
+import { pinnedSuite, type ToolSet } from './tool-sets.ts';
 import { type Tools, toolTree } from './tool-tree.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
@@ -16,15 +16,18 @@ export interface OpenToolsOptions {
   notice(text: string): void;
 }
 
-/** The apt of verbs that only run things: in the default cache, with the suite of the image unless the environment says otherwise. */
-export async function openApt({ env, signal, notice }: OpenToolsOptions): Promise<AptRoot> {
+/** Opens apt in the default cache. Without `suite`, it uses PLUMPOS_SUITE or else the default suite of the image. */
+export async function openApt({ env, signal, notice }: OpenToolsOptions, suite?: string): Promise<AptRoot> {
   const cache = cacheFolder(env);
   await mkdir(cache, { recursive: true });
-  const sources = environmentSources(env, readImagePackages(path.join(root, 'rootfs')).suite);
+  const sources = environmentSources(
+    suite === undefined ? env : { ...env, PLUMPOS_SUITE: suite },
+    readImagePackages(path.join(root, 'rootfs')).suite,
+  );
   return await AptRoot.open({ cache, sources, signal, notice });
 }
 
-/** The tools of a set, from that apt. */
+/** Returns the tools of a set, and unpacks them into the default cache on first use. */
 export async function openTools(set: ToolSet, options: OpenToolsOptions): Promise<Tools> {
-  return toolTree(cacheFolder(options.env), await openApt(options), set, options.signal);
+  return toolTree(cacheFolder(options.env), await openApt(options, pinnedSuite(set)), set, options.signal);
 }

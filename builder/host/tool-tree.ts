@@ -39,13 +39,19 @@ export class Tools {
     return file;
   }
 
+  /** Returns the path of a shared library: below /lib in Debian 12, and below /usr/lib in later releases. */
+  library(name: string): string {
+    const unmerged = `lib/x86_64-linux-gnu/${name}`;
+    return this.path(existsSync(path.join(this.root, unmerged)) ? unmerged : `usr/${unmerged}`);
+  }
+
   /** How to start a program, for those who start it themselves; `name` may be a path inside the tree. */
   command(name: string): ToolCommand {
     const file = name.includes('/') ? this.path(name) : this.#find(name);
     const libraries = LIBRARY_FOLDERS.map((folder) => path.join(this.root, folder)).filter((folder) =>
       existsSync(folder),
     );
-    const loader = this.path('lib/x86_64-linux-gnu/ld-linux-x86-64.so.2');
+    const loader = this.library('ld-linux-x86-64.so.2');
     return { file: loader, args: ['--inhibit-cache', '--library-path', libraries.join(':'), '--argv0', file, file] };
   }
 

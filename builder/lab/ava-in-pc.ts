@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { avaFolder, type StartAva } from '../host/ava.ts';
-import { toolTree } from '../host/tool-tree.ts';
+import { openTools } from '../host/open-tools.ts';
 import { chooseAccelerator } from './kvm-probe.ts';
 import { labKernel } from './lab-kernel.ts';
 import { startRootPc } from './root-pc.ts';
@@ -35,7 +35,7 @@ export async function startAvaPc(
   const kernel = async () => readFile((await labKernel(supplies)).vmlinuz);
   const accel = await chooseAccelerator(supplies.qemu, supplies.cacheFolder, options.env, kernel);
   // What tests compile with; in the PC nothing can be fetched.
-  await toolTree(supplies.cacheFolder, supplies.apt, 'libc', options.signal);
+  await openTools('libc', options);
   const folders = [root, supplies.cacheFolder, ...APT].filter((folder) => existsSync(folder));
   const vm = await startRootPc({ ...supplies, accel }, folders, LIMIT_SECONDS);
   const environment = {

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { type CpioEntry, writeCpio } from '../formats/cpio.ts';
 import { run } from '../host/exec.ts';
 import { compileNative } from '../steps/compile-native.ts';
+import { findBusybox } from '../steps/find-busybox.ts';
 import { moduleEntries } from '../steps/pack-modules.ts';
 import { unpackPackages } from '../steps/unpack-packages.ts';
 import { type LabKernel, modulesFor } from './lab-kernel.ts';
@@ -42,10 +43,10 @@ export async function labInitrd(supplies: LabSupplies, parts: LabInitrdParts): P
 /** busybox and lab-agent, both static. */
 async function labPrograms(supplies: LabSupplies): Promise<Record<string, string>> {
   const wanted = await supplies.apt.exact(['busybox-static']);
-  const [busybox] = await unpackPackages(supplies.cacheFolder, supplies.apt, wanted);
+  const packages = await unpackPackages(supplies.cacheFolder, supplies.apt, wanted);
   const { folder } = await compileNative(supplies.cache, supplies.image, native);
   return {
-    'bin/busybox': path.join(busybox?.folder ?? '', 'bin/busybox'),
+    'bin/busybox': findBusybox(packages),
     'bin/lab-agent': path.join(folder, 'lab-agent'),
   };
 }

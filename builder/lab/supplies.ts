@@ -4,8 +4,8 @@ import { cacheFolder } from '../cache/cache-folder.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import type { AptRoot } from '../host/apt-root.ts';
-import { openApt, type OpenToolsOptions } from '../host/open-tools.ts';
-import { type Tools, toolTree } from '../host/tool-tree.ts';
+import { openApt, openTools, type OpenToolsOptions } from '../host/open-tools.ts';
+import type { Tools } from '../host/tool-tree.ts';
 import type { VmTools } from './types.ts';
 import { vmToolsOf } from './vm-tools.ts';
 
@@ -13,6 +13,7 @@ import { vmToolsOf } from './vm-tools.ts';
 export interface LabSupplies {
   readonly cacheFolder: string;
   readonly cache: StepCache;
+  /** Provides the packages and the kernel of the head and of the DHCP server. */
   readonly apt: AptRoot;
   /** Makes images. */
   readonly image: Tools;
@@ -24,14 +25,20 @@ export interface LabSupplies {
   notice(text: string): void;
 }
 
-/** @throws PlumpError PLUMP_FETCH, PLUMP_CONFIG as the apt root and the tool trees do. */
-export async function openSupplies(options: OpenToolsOptions & { signal: AbortSignal }): Promise<LabSupplies> {
+/**
+ * @param headSuite the Debian suite of the head, if it is not the default one.
+ * @throws PlumpError PLUMP_FETCH, PLUMP_CONFIG as the apt root and the tool trees do.
+ */
+export async function openSupplies(
+  options: OpenToolsOptions & { signal: AbortSignal },
+  headSuite?: string,
+): Promise<LabSupplies> {
   const { signal, env } = options;
   const folder = cacheFolder(env);
   const notice = (text: string) => options.notice(text);
-  const apt = await openApt(options);
-  const image = await toolTree(folder, apt, 'image', signal);
-  const vm = await toolTree(folder, apt, 'vm', signal);
+  const apt = await openApt(options, headSuite);
+  const image = await openTools('image', options);
+  const vm = await openTools('vm', options);
   const qemu = vmToolsOf(vm);
   // A room is started unattended: the accelerator that works everywhere, unless the user says otherwise.
   const accel = env['PLUMPOS_ACCEL'] === 'kvm' ? 'kvm' : 'tcg';

@@ -23,13 +23,13 @@ export interface BuildPlan {
 /** @throws PlumpError PLUMP_KERNEL, PLUMP_CONFIG for what can be told wrong by looking at names alone. */
 export function makeBuildPlan(options: BuildOptions, root: string, cwd: string): BuildPlan {
   checkRootShell(options);
-  const list = readImagePackages(path.join(root, 'rootfs'));
+  const list = readImagePackages(path.join(root, 'rootfs'), options.suite);
   return {
     root,
     cwd,
     out: path.resolve(cwd, options.out),
     list,
-    suite: options.suite ?? list.suite,
+    suite: list.suite,
     kernels: findKernels(options.kernel, cwd),
     addons: findAddons(cwd, options.packages, options.overlay),
     keyFile: path.join(cwd, 'cluster.key'),

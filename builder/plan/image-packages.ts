@@ -1,3 +1,4 @@
+// Reads rootfs/packages.json, the list of Debian packages in the image, and adapts it to a Debian suite.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -15,16 +16,47 @@ export interface ImagePackages {
   readonly licences: readonly string[];
 }
 
-/** Reads and checks `rootfs`/packages.json. @throws PlumpError PLUMP_CONFIG */
-export function readImagePackages(rootfs: string): ImagePackages {
+/** How another suite differs from the default one. */
+interface SuiteDifferences {
+  /** Replaces the file lists of these packages. */
+  readonly programs?: ImagePackages['programs'];
+  /** Maps a library or licence package to its name in this suite, or to null if the suite does not need it. */
+  readonly names?: Readonly<Record<string, string | null>>;
+}
+
+interface PackagesFile extends ImagePackages {
+  readonly otherSuites: Readonly<Record<string, SuiteDifferences>>;
+}
+
+/**
+ * Returns the packages for `suite`, or for the file's default suite. A suite that has no entry in `otherSuites` gets
+ * the default suite's package names.
+ * @throws PlumpError PLUMP_CONFIG
+ */
+export function readImagePackages(rootfs: string, suite?: string): ImagePackages {
+  const defaults = readPackagesFile(rootfs);
+  const selected = suite ?? defaults.suite;
+  const { programs = {}, names = {} } = defaults.otherSuites[selected] ?? {};
+  const rename = (packages: readonly string[]): string[] =>
+    packages.filter((name) => names[name] !== null).map((name) => names[name] ?? name);
+  return {
+    suite: selected,
+    epoch: defaults.epoch,
+    programs: { ...defaults.programs, ...programs },
+    libraries: rename(defaults.libraries),
+    licences: rename(defaults.licences),
+  };
+}
+
+function readPackagesFile(rootfs: string): PackagesFile {
   const file = path.join(rootfs, 'packages.json');
-  let data: Partial<ImagePackages>;
+  let data: Partial<PackagesFile>;
   try {
-    data = JSON.parse(readFileSync(file, 'utf8')) as Partial<ImagePackages>;
+    data = JSON.parse(readFileSync(file, 'utf8')) as Partial<PackagesFile>;
   } catch (cause) {
     throw new PlumpError('PLUMP_CONFIG', `${file}: ${(cause as Error).message}`, { cause });
   }
-  const { suite, epoch, programs, libraries, licences } = data;
+  const { suite, epoch, programs, libraries, licences, otherSuites = {} } = data;
   if (
     typeof suite !== 'string' ||
     typeof epoch !== 'number' ||
@@ -33,5 +65,5 @@ export function readImagePackages(rootfs: string): ImagePackages {
     !Array.isArray(licences)
   )
     throw new PlumpError('PLUMP_CONFIG', `${file} must hold suite, epoch, programs, libraries and licences`);
-  return { suite, epoch, programs, libraries, licences };
+  return { suite, epoch, programs, libraries, licences, otherSuites };
 }

@@ -5,6 +5,7 @@ import { run } from '../host/exec.ts';
 import type { ImagePackages } from '../plan/image-packages.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { nativePrograms } from './compile-native.ts';
+import { findBusybox } from './find-busybox.ts';
 import { addLicences, type Licensed } from './licences.ts';
 import { selectLibraries } from './select-libraries.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
@@ -115,8 +116,7 @@ function addOwnFiles(tree: RootTree, files: string): void {
 
 /** A link for each of busybox's programs that nothing else brings. */
 async function addApplets(tree: RootTree, parts: RootParts): Promise<void> {
-  const folder = parts.packages.find((one) => one.name === 'busybox-static')?.folder ?? '';
-  const { stdout } = await run(path.join(folder, 'bin/busybox'), ['--list-full']);
+  const { stdout } = await run(findBusybox(parts.packages), ['--list-full']);
   for (const applet of stdout
     .split('\n')
     .filter((line) => line !== '')

@@ -3,9 +3,9 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
+import { findGcc } from '../host/gcc.ts';
 import type { Tools } from '../host/tool-tree.ts';
 
-const GCC = 'usr/lib/gcc/x86_64-linux-gnu/12';
 const MUSL_LIB = 'usr/lib/x86_64-linux-musl';
 
 const CC1_FLAGS = [
@@ -42,7 +42,7 @@ export function nativePrograms(native: string): string[] {
  * @returns the folder with one program per name.
  */
 export async function compileNative(cache: StepCache, tools: Tools, native: string): Promise<StepResult> {
-  const versions = ['gcc-12', 'binutils', 'musl-dev', 'linux-libc-dev'].map(
+  const versions = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'].map(
     (name) => tools.packages.find((one) => one.name === name)?.version ?? '',
   );
   const inputs = {
@@ -63,7 +63,7 @@ async function compileProgram(tools: Tools, native: string, name: string, out: s
   for (const source of globSync(`${folders}/*.c`, { cwd: native }).toSorted()) {
     const stem = path.join(out, `.${name}-${source.replaceAll('/', '-')}`);
     // Relative names and the sources as working folder: no path of this machine reaches the program.
-    await tools.run(`${GCC}/cc1`, [...flags, '-o', `${stem}.s`, source], { cwd: native });
+    await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: native });
     await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`], { cwd: out });
     objects.push(`${stem}.o`);
   }
@@ -73,13 +73,23 @@ async function compileProgram(tools: Tools, native: string, name: string, out: s
 }
 
 function includes(tools: Tools): string[] {
-  const folders = ['usr/include/x86_64-linux-musl', `${GCC}/include`, 'usr/include', 'usr/include/x86_64-linux-gnu'];
+  const folders = [
+    'usr/include/x86_64-linux-musl',
+    `${findGcc(tools).directory}/include`,
+    'usr/include',
+    'usr/include/x86_64-linux-gnu',
+  ];
   return folders.flatMap((folder) => ['-isystem', tools.path(folder)]);
 }
 
 async function link(tools: Tools, objects: readonly string[], out: string): Promise<void> {
   const musl = (file: string) => tools.path(`${MUSL_LIB}/${file}`);
-  const libraries = ['--start-group', musl('libc.a'), tools.path(`${GCC}/libgcc.a`), '--end-group'];
+  const libraries = [
+    '--start-group',
+    musl('libc.a'),
+    tools.path(`${findGcc(tools).directory}/libgcc.a`),
+    '--end-group',
+  ];
   const flags = ['-static', '--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z', 'relro'];
   await tools.run('ld', [
     ...flags,

@@ -1,20 +1,17 @@
 import { existsSync, globSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
+import { findGcc } from '../host/gcc.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 import type { BundledPackage } from './bundle-runtime.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 
-/** Packages of the tool tree whose files stand on the medium, or (musl, libgcc.a) inside our C programs. */
-export const LOADERS = [
-  'isolinux',
-  'syslinux-common',
-  'pxelinux',
-  'ipxe',
-  'musl-dev',
-  'libgcc-12-dev',
-  'grub-efi-amd64-bin',
-] as const;
+/** Returns the tool packages whose files are on the medium, or are linked into our C programs (musl, libgcc.a). */
+export function shippedTools(tools: Tools): string[] {
+  const { libraryPackage } = findGcc(tools);
+  return ['isolinux', 'syslinux-common', 'pxelinux', 'ipxe', 'musl-dev', libraryPackage, 'grub-efi-amd64-bin'];
+}
+
 export const SIGNED_LOADERS = ['shim-signed', 'grub-efi-amd64-signed'] as const;
 
 /** Everything whose licence belongs on the image; that of a kernel comes with its modules. */
@@ -36,7 +33,8 @@ export function addLicences(tree: RootTree, { packages, tools, signed, npm, root
       tree.add(`usr/share/licenses/${name}`, { kind: 'file', mode: 0o644, source: file, owner });
   };
   for (const { name } of packages) add(name, copyrightOf(name, packages), `${name}/copyright`);
-  for (const name of LOADERS) add(name, path.join(tools.root, 'usr/share/doc', name, 'copyright'), `${name}/copyright`);
+  for (const name of shippedTools(tools))
+    add(name, path.join(tools.root, 'usr/share/doc', name, 'copyright'), `${name}/copyright`);
   for (const name of SIGNED_LOADERS)
     add(name, path.join(signed.root, 'usr/share/doc', name, 'copyright'), `${name}/copyright`);
   for (const { name, folder } of npm) add(name, textOf(path.join(root, folder)), `npm/${name}/LICENSE`);
@@ -45,7 +43,7 @@ export function addLicences(tree: RootTree, { packages, tools, signed, npm, root
   addCommon(tree, packages);
 }
 
-/** A package may have its whole documentation folder in common with another: libgcc-s1 -> gcc-12-base. */
+/** A package may have its whole documentation folder in common with another: libgcc-s1 -> gcc-14-base. */
 function copyrightOf(name: string, packages: readonly UnpackedPackage[]): string | undefined {
   const folder = packages.find((one) => one.name === name)?.folder;
   if (folder === undefined) return undefined;

@@ -39,7 +39,7 @@ export async function makeHead(context: BuildContext): Promise<string | undefine
     list: JSON.stringify(plan.list.programs),
     epoch: plan.list.epoch,
     launcher: LAUNCHER,
-    recipe: 1,
+    recipe: 2,
   };
   const result = await cache.result('head', inputs, async (folder) => {
     const work = path.join(context.work, 'head');
@@ -93,14 +93,9 @@ async function headTree(context: BuildContext, work: string): Promise<RootTree> 
 async function relocated(tools: Tools, file: string, work: string): Promise<string> {
   const copy = path.join(work, path.basename(file));
   await copyFile(file, copy);
-  await tools.run('patchelf', [
-    '--set-interpreter',
-    `${HOME}/lib/ld-linux-x86-64.so.2`,
-    '--force-rpath',
-    '--set-rpath',
-    `${HOME}/lib`,
-    copy,
-  ]);
+  // Keep these as two calls in this order. Otherwise patchelf 0.18 writes program headers with which Node.js crashes.
+  await tools.run('patchelf', ['--force-rpath', '--set-rpath', `${HOME}/lib`, copy]);
+  await tools.run('patchelf', ['--set-interpreter', `${HOME}/lib/ld-linux-x86-64.so.2`, copy]);
   return copy;
 }
 

@@ -10,6 +10,7 @@ import { passwordHash } from '../host/password-hash.ts';
 import { makeBootMenu } from '../plan/boot-menu.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
+import { findBusybox } from './find-busybox.ts';
 import { makeInitrd } from './make-initrd.ts';
 import { makeIso, type MediumKernel, type MediumParts } from './make-iso.ts';
 import { makePxe } from './make-pxe.ts';
@@ -86,11 +87,7 @@ function pxeConfig(context: BuildContext, image: string, code: string | undefine
 async function rootShell(context: BuildContext, code = ''): Promise<string | undefined> {
   const { 'debug-image': open, 'console-password': password } = context.plan.options;
   if (password === undefined) return open ? 'open' : undefined;
-  return passwordHash(path.join(busyboxFolder(context), 'bin/busybox'), password, code);
-}
-
-function busyboxFolder(context: BuildContext): string {
-  return made(context, 'packages').find((one) => one.name === 'busybox-static')?.folder ?? '';
+  return passwordHash(findBusybox(made(context, 'packages')), password, code);
 }
 
 async function mediumKernel(
@@ -103,7 +100,7 @@ async function mediumKernel(
   const bytes = await makeInitrd({
     name: kernel.name,
     image: id,
-    busybox: path.join(busyboxFolder(context), 'bin/busybox'),
+    busybox: findBusybox(made(context, 'packages')),
     files: path.join(plan.root, 'rootfs/initrd'),
     modules: kernel.initrdModules,
     release: kernel.release,

@@ -5,7 +5,7 @@ import { hashFile } from '../cache/hash-files.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { bundledPackages } from './bundle-runtime.ts';
 import type { KernelPart } from './build-context.ts';
-import { LOADERS, SIGNED_LOADERS } from './licences.ts';
+import { shippedTools, SIGNED_LOADERS } from './licences.ts';
 import type { MediumParts } from './make-iso.ts';
 import { debianPackage, loaderPackages, npmPackages } from './source-packages.ts';
 
@@ -34,7 +34,7 @@ export async function allPackages(context: BuildContext, parts: MediumParts): Pr
       hash: '',
     },
     ...(await Promise.all(debian.map((one) => debianPackage(one.name, one.version, one.hash, one.deb)))),
-    ...(await loaderPackages(apt, made(context, 'tools').packages, LOADERS)),
+    ...(await loaderPackages(apt, made(context, 'tools').packages, shippedTools(made(context, 'tools')))),
     ...(await loaderPackages(apt, made(context, 'signed').packages, SIGNED_LOADERS)),
     ...(await Promise.all(made(context, 'kernels').map(kernelPackage))),
     ...(await npmPackages(plan.root, npm)),

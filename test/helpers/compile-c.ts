@@ -1,11 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { findGcc } from '#builder/host/gcc.ts';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { ToolSet } from '#builder/host/tool-sets.ts';
 import type { Tools } from '#builder/host/tool-tree.ts';
-
-const GCC = 'usr/lib/gcc/x86_64-linux-gnu/12';
 
 /** How a C program is made. */
 export interface CompileOptions {
@@ -18,7 +17,7 @@ export interface CompileOptions {
 
 /**
  * Makes a C program that runs on this machine (with the C library of any Debian since 12), by the pinned compiler of the image: nobody
- * who runs tests needs one of her own. The sanitizers, which come with that compiler, are linked in.
+ * who runs tests needs one of her own. The sanitizers are linked in statically.
  */
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
   const { cwd, flags = [], sanitize = false } = options;
@@ -41,7 +40,7 @@ export async function compileC(out: string, sources: readonly string[], options:
     ];
     const objects = sources.map(async (source, index) => {
       const stem = path.join(work, String(index));
-      await tools.run(`${GCC}/cc1`, [...all, '-o', `${stem}.s`, source], { cwd });
+      await tools.run(findGcc(tools).cc1, [...all, '-o', `${stem}.s`, source], { cwd });
       await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`]);
       return `${stem}.o`;
     });
@@ -52,7 +51,7 @@ export async function compileC(out: string, sources: readonly string[], options:
   }
 }
 
-/** The compiler, and what of the C library it needs beside the library itself. */
+/** The compiler, and the Debian 12 libraries that programs are linked against. */
 interface Trees {
   readonly tools: Tools;
   readonly libc: Tools;
@@ -60,7 +59,7 @@ interface Trees {
 
 function includes({ tools, libc }: Trees): string[] {
   const folders = [
-    tools.path(`${GCC}/include`),
+    tools.path(`${findGcc(tools).directory}/include`),
     libc.path('usr/include/x86_64-linux-gnu'),
     libc.path('usr/include'),
     tools.path('usr/include/x86_64-linux-gnu'),
@@ -70,9 +69,9 @@ function includes({ tools, libc }: Trees): string[] {
 }
 
 async function link({ tools, libc }: Trees, objects: readonly string[], out: string, sanitize: boolean): Promise<void> {
-  const gcc = (file: string) => tools.path(`${GCC}/${file}`);
+  const gcc = (file: string) => libc.path(`${findGcc(libc).directory}/${file}`);
   const start = (file: string) => libc.path(`usr/lib/x86_64-linux-gnu/${file}`);
-  const library = (file: string) => tools.path(`lib/x86_64-linux-gnu/${file}`);
+  const library = (file: string) => libc.library(file);
   const head = ['-pie', '--eh-frame-hdr', '-dynamic-linker', '/lib64/ld-linux-x86-64.so.2', '-o', out];
   const begin = [start('Scrt1.o'), start('crti.o'), gcc('crtbeginS.o')];
   const checks = ['--whole-archive', gcc('libasan.a'), '--no-whole-archive', gcc('libubsan.a'), '--export-dynamic'];

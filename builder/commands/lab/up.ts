@@ -17,6 +17,11 @@ import { count } from './words.ts';
 const OPTIONS = {
   iso: { type: 'string', value: 'FILE', help: 'the image (default: final/plumpos.iso, built where there is none)' },
   head: { type: 'integer', value: 'M', implied: '1', default: 0, min: 0, help: 'ordinary Debian PCs that join' },
+  'head-suite': {
+    type: 'choice',
+    choices: ['trixie', 'bookworm'],
+    help: 'the Debian suite of the heads (default: trixie)',
+  },
   'no-join': { type: 'flag', help: 'leave the heads as they are; sudo plumpos join on them is yours' },
   memory: { type: 'list', value: '[NAME=]MB', help: 'RAM of a machine (nodes 256, with UEFI 400; heads 768)' },
   nics: { type: 'integer', value: 'K', default: 1, min: 1, help: 'network cards of each, on K segments' },
@@ -104,6 +109,7 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     keyFile: here('cluster.key'),
     nodes: count(nodes, 'N'),
     heads: head,
+    headSuite: values['head-suite'],
     noJoin: values['no-join'],
     wiring: { nics: values.nics, oneSegment: values['one-segment'] },
     memory,

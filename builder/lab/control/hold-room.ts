@@ -118,6 +118,9 @@ async function occupy(
 
 async function openRoom(settings: LabSettings, env: NodeJS.ProcessEnv, desk: Desk): Promise<Lab> {
   const image = await readRoomImage(settings.iso, settings.keyFile);
-  const supplies = await openSupplies({ env, signal: desk.stop, notice: (text) => desk.notice(text) });
+  const supplies = await openSupplies(
+    { env, signal: desk.stop, notice: (text) => desk.notice(text) },
+    settings.headSuite,
+  );
   return await Lab.open({ ...settings, ...perMachine(settings), image, supplies });
 }

@@ -12,6 +12,8 @@ export interface LabSettings {
   readonly keyFile: string;
   readonly nodes: number;
   readonly heads: number;
+  /** The Debian suite of the heads, if it is not the default one. */
+  readonly headSuite?: string | undefined;
   /** Heads stay ordinary PCs. */
   readonly noJoin: boolean;
   /** Further kernel arguments of the nodes. */

@@ -64,8 +64,10 @@ class Tree {
 
   /** Lays one entry of a package into the root. */
   async lay({ entry, content }: TarItem): Promise<void> {
+    // /bin, /lib and the others already exist as links. Packages ship them as directories or, since Debian 13, as links.
+    if (MERGED.includes(entry.path)) return;
     const path = merged(entry.path);
-    if (leftOut(path) || this.#written.has(path) || MERGED.includes(path)) return;
+    if (leftOut(path) || this.#written.has(path)) return;
     const { mode, mtime, uid, gid } = entry;
     this.#tar.parents(path, () => FOLDER);
     if (entry.kind === 'folder') return this.#tar.folder(path, { mode, mtime, uid, gid });

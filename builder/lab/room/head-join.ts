@@ -1,19 +1,22 @@
 import { createReadStream, createWriteStream } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { makeSound } from '../../host/sound-squashfs.ts';
+import type { LabSupplies } from '../supplies.ts';
 import type { Vm } from '../types.ts';
 import type { RoomImage } from './room-image.ts';
 
 const LIMIT_MS = 600_000;
 
-/** Unpacks the programs as somebody with a checkout would, waits for the address, joins, and tidies up. */
+/** Mounts the head's programs, waits for an address, joins the cluster and unmounts them. */
 const SCRIPT = `set -e
 # Not in /tmp, which systemd empties meanwhile.
 folder=$(mktemp -d -p /var/tmp)
-trap 'rm -rf "$folder"' EXIT
-tar -x -b 1024 -f /dev/vdd -C "$folder"
+mount -t squashfs -o ro /dev/vdd "$folder"
+trap 'umount --lazy "$folder"; rmdir "$folder"' EXIT
 tries=0
 until ip -4 -o address show scope global | grep -q .; do
   tries=$((tries + 1)); [ $tries -lt 300 ] || { echo 'the head gets no address' >&2; exit 1; }
@@ -23,15 +26,23 @@ done
 `;
 
 /**
- * The programs of a head as a plain tar file in the room's folder: an emulated PC is slow at decompressing them.
+ * Converts head.tar.zst to a squashfs in `folder`. The lab's head keeps its root in RAM, so it mounts the programs
+ * instead of unpacking a second copy of them.
  * @throws PlumpError PLUMP_IMAGE
  */
-export async function headPrograms({ head }: RoomImage, folder: string): Promise<string> {
-  const file = path.join(folder, 'head.tar');
-  await pipeline(createReadStream(head), createZstdDecompress(), createWriteStream(file)).catch((cause: unknown) => {
+export async function headPrograms(supplies: LabSupplies, { head }: RoomImage, folder: string): Promise<string> {
+  const archive = path.join(folder, 'head.tar');
+  await pipeline(createReadStream(head), createZstdDecompress(), createWriteStream(archive)).catch((cause: unknown) => {
     const hint = './plumpos build makes it';
     throw new PlumpError('PLUMP_IMAGE', `${head} cannot be unpacked: ${messageOf(cause)}`, { cause, hint });
   });
+  const file = path.join(folder, 'head.squashfs');
+  const { image, signal } = supplies;
+  const args = ['-', file, '-tar', '-noappend', '-quiet', '-no-progress', '-root-mode', '755', '-comp', 'lz4'];
+  const pack = (extraArgs: readonly string[]) =>
+    image.run('mksquashfs', [...args, ...extraArgs], { stdin: { file: archive }, cancelSignal: signal });
+  await makeSound(image, file, pack, signal);
+  await rm(archive);
   return file;
 }
 

@@ -104,11 +104,12 @@ function bootNic(nic: SwitchNic, firmware: Firmware): SwitchNic {
   return { ...nic, bootIndex: 0, rom: firmware === 'bios' };
 }
 
-const HEAD_ARGS = 'console=ttyS0 quiet net.ifnames=0 random.trust_cpu=on panic=10 systemd.show_status=false';
+const HEAD_ARGS =
+  'console=ttyS0 quiet net.ifnames=0 random.trust_cpu=on panic=10 systemd.show_status=false systemd.ssh_auto=no';
 
 /** What the heads of a room start from. */
 export interface HeadDisks extends HeadImage {
-  /** A tar file. */
+  /** A squashfs of head.tar.zst's contents. */
   readonly programs: string;
 }
 

@@ -144,7 +144,7 @@ export class Lab implements AsyncDisposable {
   async #headDisks(): Promise<HeadDisks> {
     const { supplies, image, folder } = this.options;
     const debian = await headImage(supplies, this.#kernel);
-    return { ...debian, programs: await headPrograms(image, folder) };
+    return { ...debian, programs: await headPrograms(supplies, image, folder) };
   }
 
   #free(kind: Seat['kind'], count: number): Seat[] {

@@ -45,7 +45,8 @@ static const char *describe_one(const char *name, char line[LINE], struct text *
 	text_record(request, "file=%s", real);
 	char *words = script_line(real, line);
 	const char *next = words == NULL ? NULL : strtok_r(words, " \t", &rest);
-	if (next == NULL || strcmp(basename(next), "env") != 0)
+	const char *slash = next == NULL ? NULL : strrchr(next, '/');
+	if (next == NULL || strcmp(slash == NULL ? next : slash + 1, "env") != 0)
 		return next;
 	if (realpath(next, real) != NULL)
 		text_record(request, "file=%s", real);
