@@ -1,10 +1,10 @@
+// Collects the facts about this machine that a member announces.
 import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import type { CpuFacts } from '../model/cpu-compatibility.ts';
 import { readCpu } from './cpuid.ts';
 import { runCommand, type RunCommand } from './run-command.ts';
 
-/** What a machine is, as members tell each other. */
 export interface MachineFacts extends CpuFacts {
   readonly kernel: string;
   readonly cpus: number;
@@ -12,7 +12,7 @@ export interface MachineFacts extends CpuFacts {
   readonly secureBoot: boolean;
 }
 
-/** Looks once; nothing of it changes while the machine runs. */
+/** The agent reads these once, because they do not change while the machine runs. */
 export async function machineFacts(run: RunCommand = runCommand): Promise<MachineFacts> {
   return {
     kernel: os.release(),
@@ -23,17 +23,17 @@ export async function machineFacts(run: RunCommand = runCommand): Promise<Machin
   };
 }
 
-/** When it was booted, in seconds since 1970, by its wall clock as that goes now (ms). */
+/** The boot time in seconds since 1970, derived from the current wall clock. */
 export function bootTime(wallMs: number): number {
   return Math.max(0, Math.round(wallMs / 1000 - os.uptime()));
 }
 
-/** The EFI variable SecureBoot: four bytes of attributes, then 1 where it is on. Absent on BIOS. */
+/** The EFI variable SecureBoot has four bytes of attributes, followed by 1 if it is on. A BIOS machine lacks it. */
 function secureBoot(): boolean {
-  const folder = '/sys/firmware/efi/efivars';
+  const directory = '/sys/firmware/efi/efivars';
   try {
-    const name = readdirSync(folder).find((one) => one.startsWith('SecureBoot-'));
-    return name !== undefined && readFileSync(`${folder}/${name}`)[4] === 1;
+    const name = readdirSync(directory).find((entry) => entry.startsWith('SecureBoot-'));
+    return name !== undefined && readFileSync(`${directory}/${name}`)[4] === 1;
   } catch {
     return false;
   }

@@ -1,6 +1,7 @@
+// The paths of PlumpOS's own C programs.
 import { existsSync } from 'node:fs';
 
-/** Where a C program of ours lies: beside the agent on a node, in `bin` of the self-contained tree on a head. */
+/** On a head the programs are in `bin` of its tree. On a node they are next to the agent. */
 function nativeProgram(name: string): string {
   const onHead = `/usr/lib/plumpos/bin/${name}`;
   return existsSync(onHead) ? onHead : `/usr/lib/plumpos/${name}`;
