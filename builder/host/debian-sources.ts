@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { type AptSource, parseDeb822, parseOneLine } from '../formats/apt-sources.ts';
+import { likeliestDebian } from './debian-likelihood.ts';
 
 /** Where the image's packages come from; what is not given is taken from the host's own apt configuration. */
 export interface SourceOptions {
@@ -36,13 +37,13 @@ export function debianSources(options: SourceOptions, root = '/'): readonly AptS
     components: ['main'],
     fields: { ...keyringOf(source.fields), ...source.fields, ...signed },
   });
-  const archive = likeliest(
+  const archive = likeliestDebian(
     host.filter((source) => source.suites.some((suite) => !isSecurity(suite))),
-    /\/debian(\.list)?\/?$/,
+    root,
   );
-  const security = likeliest(
+  const security = likeliestDebian(
     host.filter((source) => source.suites.some(isSecurity)),
-    /\/debian-security(\.list)?\/?$/,
+    root,
   );
   if (!archive)
     throw new PlumpError('PLUMP_CONFIG', 'the apt configuration of this machine names no Debian archive', {
@@ -63,11 +64,6 @@ export function environmentSources(
     mirror: PLUMPOS_MIRROR || undefined,
     keyring: PLUMPOS_KEYRING || undefined,
   });
-}
-
-/** Other makers' archives (VS Code, Brave) call their suites like Debian's: the address tells them apart, in all mirrors but a few (cloud images name a list of mirrors: mirror+file:/etc/apt/mirrors/debian.list). */
-function likeliest(sources: readonly AptSource[], address: RegExp): AptSource | undefined {
-  return sources.find(({ uri }) => address.test(uri)) ?? sources[0];
 }
 
 function isSecurity(suite: string): boolean {

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
+import type { PlumpError } from '#runtime/base/errors.ts';
 import { debianSources, environmentSources } from '#builder/host/debian-sources.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
@@ -27,4 +28,36 @@ test("another maker's archive whose suite is called like Debian's is not taken f
     debianSources({ suite: 'bookworm' }, root).map(({ uri, suites }) => `${uri} ${suites.join(' ')}`),
     ['http://mirror.lan/debian bookworm bookworm-updates', 'http://mirror.lan/debian-security bookworm-security'],
   );
+});
+
+const VENDOR_FILE = 'etc/apt/sources.list.d/a-vendor.sources';
+const MAIN_FILE = 'etc/apt/sources.list';
+const VENDOR = 'Types: deb\nURIs: https://vendor.example/builds/debian\nSuites: trixie\nComponents: main\n';
+const SIGNED_VENDOR = `${VENDOR}Signed-By: /etc/apt/keyrings/vendor.key\n`;
+const DEBIAN = 'deb http://mirror.lan/debian trixie main\n';
+
+/** The archive that is chosen on a machine with these files. */
+function chosen(t: ExecutionContext, files: Readonly<Record<string, string>>): string | undefined {
+  const root = folderWith(t, Object.keys(files));
+  for (const [name, text] of Object.entries(files)) writeFileSync(`${root}/${name}`, text);
+  return debianSources({ suite: 'trixie' }, root)[0]?.uri;
+}
+
+test("a vendor's archive that ends in /debian is recognised by its key or by its Release file", (t) => {
+  t.is(chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: DEBIAN }), 'http://mirror.lan/debian');
+  const release = { 'var/lib/apt/lists/vendor.example_builds_debian_dists_trixie_InRelease': 'Origin: Vendor\n' };
+  t.is(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: DEBIAN, ...release }), 'http://mirror.lan/debian');
+});
+
+test('a machine that has only vendor archives gets the error that names --mirror', (t) => {
+  const ubuntu = 'deb http://mirror.lan/ubuntu noble main\ndeb https://code.example/code stable main\n';
+  const error = t.throws<PlumpError>(() => chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu }));
+  t.regex(error.hint ?? '', /--mirror URL/);
+});
+
+test('a private copy of Debian with its own key is recognised by its Release file or its updates suite', (t) => {
+  const copy = (suite: string) => `deb [signed-by=/etc/our.gpg] http://user:pw@apt.lan/our_copy/ ${suite} main\n`;
+  const release = { 'var/lib/apt/lists/apt.lan_our%5fcopy_dists_trixie_Release': 'Origin: Debian\n' };
+  t.regex(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: copy('trixie'), ...release }) ?? '', /our_copy/);
+  t.regex(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: copy('trixie') + copy('trixie-updates') }) ?? '', /our_copy/);
 });
