@@ -1,4 +1,5 @@
 import type { OptionTable, Values } from '#runtime/base/options.ts';
+import { CPU_LEVELS } from './cpu-level.ts';
 
 /** Options of `plumpos build`. */
 export const BUILD_OPTIONS = {
@@ -26,6 +27,11 @@ export const BUILD_OPTIONS = {
     choices: ['zstd', 'xz'],
     default: 'zstd',
     help: 'zstd boots faster, xz is smaller',
+  },
+  'cpu-level': {
+    type: 'choice',
+    choices: CPU_LEVELS,
+    help: 'let jobs move between unlike CPUs: nodes disable the registers beyond SSE (v2) or beyond AVX2 (v3)',
   },
   'all-modules': { type: 'flag', help: 'every module of the kernel' },
   'no-icu-trim': { type: 'flag', help: 'keep the language data and the TypeScript compiler of Node.js (10 MB)' },

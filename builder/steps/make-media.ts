@@ -37,6 +37,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     inIso: !plan.options['no-key'],
     inPxe: plan.options['pxe-key'],
     secureBoot: !plan.options['no-secure-boot'],
+    cpuLevel: plan.options['cpu-level'] ?? '',
     recipe: 6,
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
@@ -52,7 +53,13 @@ async function fill(context: BuildContext, code: string | undefined, folder: str
   const kernels = await Promise.all(made(context, 'kernels').map((one) => mediumKernel(context, one, id)));
   const parts: MediumParts = {
     id,
-    menu: makeBootMenu({ version: VERSION, id, kernels, addons: context.addons !== undefined }),
+    menu: makeBootMenu({
+      version: VERSION,
+      id,
+      kernels,
+      addons: context.addons !== undefined,
+      cpuLevel: plan.options['cpu-level'],
+    }),
     kernels,
     root: made(context, 'root'),
     addons: context.addons,

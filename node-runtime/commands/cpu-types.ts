@@ -1,5 +1,4 @@
 // Groups the members by CPU, so that `plumpos nodes` can show which of them can exchange running jobs.
-import { criuTrouble } from '../model/criu-trouble.ts';
 import { isSameLayout, missingFeatures, registerTrouble } from '../model/cpu-compatibility.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
 
@@ -29,7 +28,7 @@ export function withCpuTypes(nodes: readonly NodeView[]): TypedNode[] {
 function canMigrate(node: NodeView): boolean {
   // An agent of an earlier version does not report the layout.
   if (!isLiving(node) || !('xsave' in node) || node.xsave.bytes === 0) return false;
-  return (criuTrouble(node) ?? registerTrouble(node)) === undefined;
+  return node.criu !== '' && registerTrouble(node) === undefined;
 }
 
 function accepts(target: NodeView, source: NodeView): boolean {
