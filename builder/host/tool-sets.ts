@@ -10,6 +10,7 @@ export const TOOL_SETS = {
     'mtools',
     'zstd',
     'xz-utils',
+    'bzip2',
     'kmod',
     'patchelf',
     'isolinux',

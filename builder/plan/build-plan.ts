@@ -1,3 +1,4 @@
+// Resolves the options and the user's files into the plan of a build.
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { type Addons, findAddons } from './addon-sources.ts';
@@ -5,9 +6,9 @@ import type { BuildOptions } from './build-options.ts';
 import { type ImagePackages, readImagePackages } from './image-packages.ts';
 import { findKernels, type KernelSource } from './kernel-sources.ts';
 
-/** Everything a build is going to do, resolved before anything is fetched or written. */
+/** Everything that a build will do, resolved before anything is downloaded or written. */
 export interface BuildPlan {
-  /** The checkout: our own files. */
+  /** The directory that contains PlumpOS's own files. */
   readonly root: string;
   /** The user's working directory. */
   readonly cwd: string;
@@ -20,7 +21,7 @@ export interface BuildPlan {
   readonly options: BuildOptions;
 }
 
-/** @throws PlumpError PLUMP_KERNEL, PLUMP_CONFIG for what can be told wrong by looking at names alone. */
+/** @throws PlumpError for every problem that can be found without opening a kernel or a tarball. */
 export function makeBuildPlan(options: BuildOptions, root: string, cwd: string): BuildPlan {
   checkRootShell(options);
   const list = readImagePackages(path.join(root, 'rootfs'), options.suite);
@@ -43,23 +44,23 @@ function checkRootShell({ 'console-password': password, 'debug-image': open }: B
     throw new PlumpError('PLUMP_USAGE', '--console-password and --debug-image exclude each other', {
       hint: 'the first asks for a password, the second opens the root shell to everybody',
     });
-  // What a keyboard of any country types at a login.
+  // Printable ASCII can be typed at a login prompt on any keyboard.
   if (!/^[\x21-\x7e]{1,64}$/.test(password))
     throw new PlumpError('PLUMP_USAGE', '--console-password takes 1 to 64 plain ASCII characters without spaces');
 }
 
-/** The plan as `--dry-run` prints it: plain data. */
+/** Returns the plan as the plain data that `--dry-run` prints. */
 export function planSummary(plan: BuildPlan): Record<string, unknown> {
   const { kernels, addons, out, suite, options, list } = plan;
   return {
-    kernels: kernels.map((one) => ({
-      form: one.form,
-      path: one.path || `linux-image-amd64 of ${suite}`,
-      name: one.name ?? 'from its release',
+    kernels: kernels.map((kernel) => ({
+      form: kernel.form,
+      path: kernel.path || `linux-image-amd64 of ${suite}`,
+      name: kernel.name ?? 'from its release',
     })),
     debianPackages: [...Object.keys(list.programs), ...list.libraries].toSorted(),
     suite,
-    addons: addons.tarballs.map((one) => one.path),
+    addons: addons.tarballs.map((tarball) => tarball.path),
     overlay: addons.overlay ?? null,
     secret: secretPlaces(options).length === 0 ? 'left out' : plan.keyFile,
     secretIn: secretPlaces(options),
@@ -70,7 +71,7 @@ export function planSummary(plan: BuildPlan): Record<string, unknown> {
   };
 }
 
-/** Which of the results hold the cluster's secret. */
+/** Returns the outputs that contain the cluster secret. */
 export function secretPlaces(options: Pick<BuildOptions, 'no-key' | 'pxe-key'>): ('plumpos.iso' | 'pxe/')[] {
   return [...(options['no-key'] ? [] : ['plumpos.iso' as const]), ...(options['pxe-key'] ? ['pxe/' as const] : [])];
 }

@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** rootfs/packages.json: the Debian packages of the image itself. */
+/** The Debian packages of the image, as rootfs/packages.json lists them. */
 export interface ImagePackages {
   readonly suite: string;
-  /** SOURCE_DATE_EPOCH of everything made, seconds since 1970; raised with each release. */
+  /** The SOURCE_DATE_EPOCH of all outputs, in seconds since 1970. It is raised for each release. */
   readonly epoch: number;
-  /** Package -> file inside it -> path on the root. */
+  /** For each package, maps its files to their paths in the root file system. */
   readonly programs: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** Packages whose libraries are taken as far as the programs need them. */
+  /** Packages that supply libraries. Only those that the programs need are included. */
   readonly libraries: readonly string[];
-  /** Packages of which nothing but licence texts are taken. */
+  /** Packages that supply only licence texts. */
   readonly licences: readonly string[];
 }
 
@@ -64,6 +64,6 @@ function readPackagesFile(rootfs: string): PackagesFile {
     !Array.isArray(libraries) ||
     !Array.isArray(licences)
   )
-    throw new PlumpError('PLUMP_CONFIG', `${file} must hold suite, epoch, programs, libraries and licences`);
+    throw new PlumpError('PLUMP_CONFIG', `${file} must contain suite, epoch, programs, libraries and licences`);
   return { suite, epoch, programs, libraries, licences, otherSuites };
 }

@@ -1,19 +1,20 @@
+// Determines the Debian source packages that correspond to the binaries in an image.
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
 
-/** One source package, and what of the image was built from it. */
+/** A source package. `of` lists the image's packages that were built from it. */
 export interface WantedSource {
   readonly name: string;
   readonly version: string;
   readonly of: readonly string[];
 }
 
-/** The Debian source packages of an image, sorted; with those its packages were built using. */
+/** Returns the sorted source packages of an image, including those named in Built-Using fields. */
 export function wantedSources(packages: readonly ManifestPackage[]): WantedSource[] {
   const found = new Map<string, string[]>();
-  for (const one of packages) {
-    if (one.kind !== 'debian') continue;
-    for (const source of [`${one.source} ${one.sourceVersion}`, ...(one.builtUsing ?? [])])
-      found.set(source, [...(found.get(source) ?? []), one.name]);
+  for (const binary of packages) {
+    if (binary.kind !== 'debian') continue;
+    for (const source of [`${binary.source} ${binary.sourceVersion}`, ...(binary.builtUsing ?? [])])
+      found.set(source, [...(found.get(source) ?? []), binary.name]);
   }
   return [...found]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -17,7 +17,7 @@ const BASE = new Map<string, BaseKind>([
   ['usr/lib/x86_64-linux-gnu/libc.so.6', 'file'],
 ]);
 /** Shell functions that run the pinned tools, which the machine itself may lack. */
-const TOOL_FUNCTIONS = ['xz', 'zstd', 'pzstd', 'patchelf'].map((name) => {
+const TOOL_FUNCTIONS = ['xz', 'zstd', 'pzstd', 'bzip2', 'patchelf'].map((name) => {
   const { file, args } = tools.command(name);
   return `${name}() { ${[file, ...args].map((arg) => `'${arg}'`).join(' ')} "$@"; }`;
 });
@@ -50,7 +50,17 @@ async function rejects(t: ExecutionContext, script: string, message: RegExp): Pr
   await t.throwsAsync(pack(prepare(t, script)), { code: 'PLUMP_PACKAGE', message }, script);
 }
 
-const COMPRESSORS = ['cat', 'gzip', 'xz', 'xz -F lzma', 'zstd', 'zstd --long=28', 'pzstd -q', 'zstd --format=lz4'];
+const COMPRESSORS = [
+  'cat',
+  'gzip',
+  'bzip2',
+  'xz',
+  'xz -F lzma',
+  'zstd',
+  'zstd --long=28',
+  'pzstd -q',
+  'zstd --format=lz4',
+];
 
 for (const compressor of COMPRESSORS)
   test.serial(`a tarball written by '${compressor}' is read under any name, and rejected if truncated`, async (t) => {
