@@ -39,8 +39,8 @@ import { runCommand } from './linux/run-command.ts';
 
 /** How the agent is started: a node's without options, a head's with --head. */
 const OPTIONS = {
-  head: { type: 'flag', help: 'this machine belongs to somebody: leave its network alone' },
-  state: { type: 'string', help: 'folder for what is kept', value: 'DIR' },
+  head: { type: 'flag', help: 'run as a head: do not configure the network interfaces' },
+  state: { type: 'string', help: 'directory for persistent state', value: 'DIR' },
 } as const;
 
 /** The daemon of a member, as a table of contents. Runs until `stop` aborts, then leaves the cluster in order. */

@@ -175,7 +175,7 @@ export class ClusterSession implements AsyncDisposable {
     try {
       this.#jobs = await startJobs?.(this.#overlay, () => this.views());
     } catch (error) {
-      events.publish('job.none', `this member runs no jobs: ${messageOf(error)}`);
+      events.publish('job.none', `this member cannot run jobs: ${messageOf(error)}`);
     }
     this.#isStarting = false;
   }

@@ -71,7 +71,7 @@ export class Cluster implements AsyncDisposable {
   checks(): Check[] {
     const { problem } = this.#deps.number;
     const map: Check[] =
-      problem === undefined ? [] : [{ name: 'network', ok: false, text: `the map kept: ${problem}` }];
+      problem === undefined ? [] : [{ name: 'network', ok: false, text: `cannot use the stored map: ${problem}` }];
     return [...map, ...this.#ownChecks()];
   }
 
@@ -131,8 +131,7 @@ export class Cluster implements AsyncDisposable {
     if (text === undefined) number.clear();
     else number.set(text);
     this.#session?.factsChanged(false);
-    const what =
-      text === undefined ? 'numbers come from addresses again' : `a map lists ${number.listed.length} addresses`;
+    const what = text === undefined ? 'the map was removed' : `the map lists ${number.listed.length} addresses`;
     events.publish('cluster.map', `${what}; this member is number ${number.claim().number}`);
     onChange();
   }

@@ -12,7 +12,7 @@ export function followHeads(deps: Pick<NodeClockDeps, 'clock' | 'log' | 'publish
     members: () => cluster.views(),
     async ask(member) {
       const now = jobs();
-      if (now === undefined) throw new PlumpError('PLUMP_BUSY', 'not yet');
+      if (now === undefined) throw new PlumpError('PLUMP_BUSY', 'the job services have not started yet');
       return now.timeAt(member);
     },
     busy() {

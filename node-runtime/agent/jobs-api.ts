@@ -163,8 +163,9 @@ export class JobsApi {
   #jobs(): Jobs {
     const jobs = this.#deps.jobs();
     if (jobs === undefined && this.#deps.starting?.() === true)
-      throw new PlumpError('PLUMP_BUSY', 'the agent has just started: it takes up its jobs');
-    if (jobs === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member is in no cluster: it runs no jobs');
+      throw new PlumpError('PLUMP_BUSY', 'the agent has just started and is still recovering its jobs');
+    if (jobs === undefined)
+      throw new PlumpError('PLUMP_REFUSED', 'this member cannot run jobs because it is not in a cluster');
     return jobs;
   }
 
@@ -182,11 +183,11 @@ export class JobsApi {
     const job = this.#jobs().home.byPid(pid);
     checkOwner(uid, pid, job?.spec);
     if (job === undefined || (job.end !== undefined && !ended)) {
-      if (job !== undefined) throw new PlumpError('PLUMP_REFUSED', `the job ${pid} has ended`);
+      if (job !== undefined) throw new PlumpError('PLUMP_REFUSED', `job ${pid} has ended`);
       const there = processState(pid) !== undefined;
       throw new PlumpError(
         'PLUMP_REFUSED',
-        there ? `process ${pid} is no job of PlumpOS` : `there is no process ${pid}`,
+        there ? `process ${pid} is not a PlumpOS job` : `there is no process ${pid}`,
       );
     }
     return job;

@@ -4,11 +4,11 @@ import os from 'node:os';
 import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
 import { type Clock, sleep } from '../base/clock.ts';
-import { messageOf, PlumpError } from '../base/errors.ts';
+import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { MigrationSupport } from '../criu/migration-support.ts';
 import { HostLiveness } from '../home/core/host-liveness.ts';
-import { HostRequestGuard } from '../host/core/host-request-guard.ts';
+import { discardedError, HostRequestGuard } from '../host/core/host-request-guard.ts';
 import type { HomeDeps } from '../home/core/home-context.ts';
 import { Home } from '../home/core/home.ts';
 import type { Job } from '../job/core/job.ts';
@@ -128,7 +128,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
     member === self ? ownLoad({ ...deps, unfit }, balance, self) : await client.load(member);
   const home: Home = services.use(makeHome(deps, client, gate, { kernel, balance, loadAt }));
   home.begin();
-  const failed = (error: unknown) => log.error('a job could not be ended', { error: messageOf(error) });
+  const failed = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
   services.use(new Deputies(clock, home, failed));
   services.use(listenForRelay(self));
   services.use(watchDisks(deps, home));
@@ -222,7 +222,7 @@ function makeHome(
 function lostText(jobs: readonly Job[]): string {
   const names = jobs.slice(0, LOST_SHOWN).map(({ spec }) => textOf(spec.argv.join(' ').slice(0, 60)));
   const more = jobs.length > names.length ? ` and ${jobs.length - names.length} more` : '';
-  return `ended when this machine was shut down: ${names.join(', ')}${more}`;
+  return `these jobs ended when this machine shut down: ${names.join(', ')}${more}`;
 }
 
 function hostsOf(home: Home): Set<string> {
@@ -302,7 +302,7 @@ function serveMembers(
   { guests, load, keep }: Pick<MemberServerDeps, 'load' | 'keep'> & { readonly guests: ImageReceiver },
 ): AsyncDisposable {
   const wanted = async (ref: GuestRef, receive: () => Promise<void>) => {
-    if (gate.gone(ref)) throw new PlumpError('PLUMP_REFUSED', 'that copy is gone');
+    if (gate.gone(ref)) throw discardedError(ref);
     await receive();
   };
   return startMemberServer({

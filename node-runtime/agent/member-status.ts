@@ -139,7 +139,7 @@ function addressText({ name, address, state }: NicStatus): string {
 
 function noAddress(nics: readonly NicStatus[]): string {
   const plugged = nics.filter(({ carrier }) => carrier);
-  if (nics.length === 0) return 'no network card was found: has the kernel a driver for it?';
+  if (nics.length === 0) return 'no network card was found: the kernel may lack its driver';
   const failed = nics.filter(({ state }) => state === 'failed');
   if (plugged.length === 0 && failed.length > 0)
     return failed.map((nic) => `${nic.name} (${nic.driver}) ${nicStateText(nic)}`).join(', ');

@@ -74,7 +74,7 @@ export class NodeClock implements Disposable {
       this.#look().then(
         (looked) => this.#again(looked),
         (error: unknown) => {
-          this.#deps.log.warn("this node's clock was not set", { error: messageOf(error) });
+          this.#deps.log.warn("cannot set this node's clock", { error: messageOf(error) });
           this.#again(true);
         },
       );
@@ -131,7 +131,7 @@ export class NodeClock implements Disposable {
     const jobs = busy();
     if (change === 'slew' || (change === 'step' && jobs)) return slew(offsetMs);
     if (jobs) {
-      this.#problem = `${off}; it is set as soon as no job is here`;
+      this.#problem = `${off}; it will be set when no job runs here`;
       if (clock.now() < this.#clearMs) return;
       this.#clearMs = clock.now() + RETRY_DELAY_MS;
       return clear();
@@ -139,6 +139,6 @@ export class NodeClock implements Disposable {
     const step = () => set(clock.wall() + offsetMs);
     if (change === 'step') return step();
     await renew(step);
-    publish('clock.set', `the clock was ${off}, and is set`);
+    publish('clock.set', `the clock was ${off}, and has been set`);
   }
 }

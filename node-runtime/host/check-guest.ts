@@ -47,7 +47,10 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
   const threads = others.flatMap((thread) => readTask(thread) ?? []);
   const wrong = [...checkRestored(tasks, mounts, expected), ...checkThreads(threads, spec), ...opened];
   if (wrong.length > 0)
-    throw new PlumpError('PLUMP_REFUSED', `what came is not what left: ${wrong.slice(0, SHOWN).join('; ')}`);
+    throw new PlumpError(
+      'PLUMP_REFUSED',
+      `the restored job differs from the dumped one: ${wrong.slice(0, SHOWN).join('; ')}`,
+    );
 }
 
 /** The mounts a job of this specification has, wherever it is. What a machine's /proc has not need not be covered. */

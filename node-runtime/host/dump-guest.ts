@@ -66,7 +66,7 @@ export async function dumpGuest(guest: Guest, ways: DumpOptions): Promise<DumpRe
   });
   const memoryBytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
   if (end.status !== 0)
-    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump it: ${whyFailed(end, `${paths.images}/dump.log`)}`);
+    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump the job: ${whyFailed(end, `${paths.images}/dump.log`)}`);
   await keepWipeOnFork(paths.images, tasksOf(guest));
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);
@@ -93,7 +93,7 @@ async function stopAnew(guest: Guest): Promise<void> {
 
 /** Why a CRIU that wrote this log did not come to its end, in one line. */
 export function whyFailed({ status, err }: ShimEnd, log: string): string {
-  if (status === undefined) return 'it was killed, or took too long';
+  if (status === undefined) return 'it was killed or timed out';
   return errorsOf(log) || err || `it ended with status ${status}`;
 }
 
@@ -123,7 +123,8 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
 
 /** f7 step 6: the other images, and the very program of pid 1. */
 export async function sendGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<void> {
-  if (!guest.record.images) throw new PlumpError('PLUMP_REFUSED', 'there are no images of this job');
+  if (!guest.record.images)
+    throw new PlumpError('PLUMP_REFUSED', `cannot send job ${guest.ref.id}: it has not been dumped`);
   guest.note({ sent: true });
   await send(guest.ref, to, 'rest', encodeFiles(imageFiles(guest)));
 }

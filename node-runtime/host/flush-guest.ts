@@ -31,7 +31,7 @@ export async function flushGuest(guest: Guest): Promise<void> {
   const wrong = first.length === 0 ? [] : await once();
   const refusal = unsaved ?? wrong.find(({ errno }) => !CLOSED.has(errno));
   if (refusal !== undefined)
-    throw new PlumpError('PLUMP_REFUSED', `what it wrote cannot be saved at home: ${refusal.text}`);
+    throw new PlumpError('PLUMP_REFUSED', `cannot flush the job's writes to its home: ${refusal.text}`);
   if (wrong.length > 0) await runCommand('sync', [], { timeoutMs: FLUSH_MS });
 }
 
@@ -49,7 +49,8 @@ function tellUnsaved({ paths }: Guest, errno: number): Promise<void> {
 /** What went wrong, as the kernel says it. Busybox' sync(1) would not tell. */
 async function flush(folders: readonly string[]): Promise<{ readonly errno: number; readonly text: string }[]> {
   const { status, out } = await runShim({ args: ['flush', ...folders], timeoutMs: FLUSH_MS });
-  if (status === undefined) throw new PlumpError('PLUMP_TIMEOUT', 'home does not take what it wrote');
+  if (status === undefined)
+    throw new PlumpError('PLUMP_TIMEOUT', `flushing the job's writes to its home timed out after ${FLUSH_MS / 1000} s`);
   return out
     .matchAll(/^(\d+) (.*)$/gm)
     .map(([, errno, text = '']) => ({ errno: Number(errno), text }))

@@ -25,7 +25,8 @@ export async function unlockGuest(guest: Guest): Promise<void> {
   if (guest.record.unlocked) return;
   guest.note({ unlocked: true });
   const end = await shim(guest, 'unlock');
-  if (end.status !== 0) throw new PlumpError('PLUMP_REFUSED', `its locks cannot be given back: ${end.err || end.out}`);
+  if (end.status !== 0)
+    throw new PlumpError('PLUMP_REFUSED', `cannot release the job's file locks: ${end.err || end.out}`);
 }
 
 /**
@@ -40,7 +41,7 @@ export async function relockGuest(guest: Guest): Promise<void> {
   if (guest.record.sent && guest.spec.nfs !== undefined && locks.length > 0) await unlockGuest(guest);
   if (!guest.record.unlocked) return;
   const end = await shim(guest, 'relock', locks.map((one) => `${JSON.stringify(one)}\n`).join(''));
-  if (end.status !== 0) throw new PlumpError('PLUMP_BUSY', 'somebody else holds a lock of this job now');
+  if (end.status !== 0) throw new PlumpError('PLUMP_BUSY', "another process now holds one of the job's file locks");
   guest.note({ unlocked: false });
 }
 

@@ -85,7 +85,8 @@ export class Guest {
   }
 
   get spec(): JobSpec {
-    if (!this.#record.spec) throw new PlumpError('PLUMP_REFUSED', 'nothing of this job has come here yet');
+    if (!this.#record.spec)
+      throw new PlumpError('PLUMP_REFUSED', `job ${this.ref.id} has not arrived on this host yet`);
     return this.#record.spec;
   }
 

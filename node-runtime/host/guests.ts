@@ -56,7 +56,11 @@ export class Guests implements HostOps, ImageReceiver {
   async reserve(ref: GuestRef, want: Reservation): Promise<void> {
     const there = this.#guests.get(nameOf(ref));
     if (there?.record.token === want.token && there.ref.home === ref.home) return this.#widen(there, want.imageBytes);
-    if (there) throw new PlumpError('PLUMP_REFUSED', 'another job of that name is here');
+    if (there)
+      throw new PlumpError(
+        'PLUMP_REFUSED',
+        `job ${ref.id} generation ${ref.generation} is already reserved with another token or home`,
+      );
     const refusal = this.#tooMuch(ref) ?? this.#sharedAddress(ref, want) ?? this.#rules.refusal(want, this.#promised());
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
     const blank = { images: false, unlocked: false, stopped: [], state: 'reserved' } as const;
@@ -69,8 +73,11 @@ export class Guests implements HostOps, ImageReceiver {
   /** A home asks for what it wants, and knows the names of jobs it once hosted. */
   #tooMuch({ home, id }: GuestRef): string | undefined {
     const others = this.all();
-    if (others.some(({ ref }) => ref.id === id && ref.home !== home)) return 'a job of another home has that name here';
-    return others.filter(({ ref }) => ref.home === home).length < MAX_OF_ONE ? undefined : 'it has too many jobs here';
+    if (others.some(({ ref }) => ref.id === id && ref.home !== home))
+      return `a job of another home has the id ${id} here`;
+    return others.filter(({ ref }) => ref.home === home).length < MAX_OF_ONE
+      ? undefined
+      : `this home has reached the maximum of ${MAX_OF_ONE} guests here`;
   }
 
   #widen(guest: Guest, imageBytes: number): void {
@@ -116,7 +123,7 @@ export class Guests implements HostOps, ImageReceiver {
   go: HostOps['go'] = (ref) => this.#do(ref, activateGuest);
 
   async resume(ref: GuestRef): Promise<void> {
-    this.#guests.get(nameOf(ref))?.interrupt('the move was given up');
+    this.#guests.get(nameOf(ref))?.interrupt('the migration was aborted');
     await this.#do(ref, resumeGuest);
   }
 
@@ -141,7 +148,7 @@ export class Guests implements HostOps, ImageReceiver {
     if (!guest || guest.ref.home !== ref.home) return {};
     const exit = exitOf(guest);
     const { state, target } = guest.record;
-    guest.interrupt('the job was taken away');
+    guest.interrupt('the job was discarded');
     await flushKilled(guest);
     // A restore that waits for a lock ends with its processes only.
     guest.cgroup.killNow();
@@ -214,7 +221,8 @@ export class Guests implements HostOps, ImageReceiver {
 
   #guest(ref: GuestRef): Guest {
     const guest = this.#guests.get(nameOf(ref));
-    if (!guest || guest.ref.home !== ref.home) throw new PlumpError('PLUMP_REFUSED', 'this job is not here');
+    if (!guest || guest.ref.home !== ref.home)
+      throw new PlumpError('PLUMP_REFUSED', `job ${ref.id} generation ${ref.generation} is not on this host`);
     return guest;
   }
 }
@@ -222,11 +230,15 @@ export class Guests implements HostOps, ImageReceiver {
 function announced(guest: Guest, sender: string, token: string): Guest {
   const { want } = guest.record;
   if (want.token === token && want.source === sender) return guest;
-  throw new PlumpError('PLUMP_REFUSED', 'nobody announced these images');
+  throw new PlumpError(
+    'PLUMP_REFUSED',
+    `the images from ${sender} do not match the reservation of job ${guest.ref.id}`,
+  );
 }
 
-function checkRuns({ record }: Guest): void {
-  if (record.state !== 'running') throw new PlumpError('PLUMP_BUSY', 'it is being moved');
+function checkRuns({ ref, record }: Guest): void {
+  if (record.state !== 'running')
+    throw new PlumpError('PLUMP_BUSY', `job ${ref.id} is in the state ${record.state}, not running`);
 }
 
 function nameOf({ id, generation }: GuestRef): string {

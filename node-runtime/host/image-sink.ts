@@ -36,10 +36,11 @@ export async function storeImages(room: ImageCapacity, stream: AsyncIterable<Uin
       async begin(name, size) {
         left -= size;
         if (left < 0 || ++files > FEW_FILES + room.bytes / BYTES_A_FILE)
-          throw new PlumpError('PLUMP_REFUSED', 'more images come than were announced');
+          throw new PlumpError('PLUMP_REFUSED', `the images exceed the reservation of ${room.bytes} bytes`);
         // More of the file that is being written.
         if (name === last) return;
-        if (name !== 'init' && !isImageName(name)) throw new PlumpError('PLUMP_PROTOCOL', `'${name}' is no image`);
+        if (name !== 'init' && !isImageName(name))
+          throw new PlumpError('PLUMP_PROTOCOL', `'${name}' is not a valid image name`);
         close();
         last = name;
         // A name comes once: an image already checked is not replaced, and nothing is followed.
@@ -59,6 +60,6 @@ function create(name: string, path: string, mode: number): number {
   try {
     return openSync(path, 'wx', mode);
   } catch (cause) {
-    throw new PlumpError('PLUMP_PROTOCOL', `'${name}' came before`, { cause });
+    throw new PlumpError('PLUMP_PROTOCOL', `image '${name}' was already received`, { cause });
   }
 }

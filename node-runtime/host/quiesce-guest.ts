@@ -43,7 +43,7 @@ function closeStream(socket: string, stop: AbortSignal): Promise<void> {
     const signal = AbortSignal.any([stop, AbortSignal.timeout(CLOSE_MS)]);
     const givenUp = () => {
       stream.destroy();
-      reject(new PlumpError('PLUMP_TIMEOUT', 'the pid 1 of the job does not answer'));
+      reject(new PlumpError('PLUMP_TIMEOUT', "the job's PID 1 did not answer the request to close its stream"));
     };
     signal.addEventListener('abort', givenUp, { once: true });
     stream.on('connect', () => stream.write(encodeJobFrame('quiet')));

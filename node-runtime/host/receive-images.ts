@@ -25,7 +25,8 @@ export async function receiveMemory(guest: Guest, stream: AsyncIterable<Uint8Arr
 
 /** Takes in the other images, after those of the memory. */
 export async function receiveRest(guest: Guest, stream: AsyncIterable<Uint8Array>): Promise<void> {
-  if (guest.record.state !== 'receiving') throw new PlumpError('PLUMP_REFUSED', 'its memory has not come');
+  if (guest.record.state !== 'receiving')
+    throw new PlumpError('PLUMP_REFUSED', `the memory images of job ${guest.ref.id} have not arrived`);
   // More may have been set aside meanwhile.
   resizeImageTmpfs(guest.paths.images, roomFor(guest));
   await store(guest, stream, STALLED_MS);

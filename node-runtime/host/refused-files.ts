@@ -27,7 +27,7 @@ export async function openedByRoot(pids: readonly number[], user: JobUser, shim?
   const files = held.flatMap(({ target, modes }) => (isKernels(target) ? [{ path: target, modes }] : []));
   const place = { user, root: `/proc/${pids[0]}/root`, ...(shim === undefined ? {} : { shim }) };
   const { answers, whole } = await checkFileAccess(place, files);
-  if (!whole) return ['nobody knows whether its user could open the files of the kernel that it has open'];
+  if (!whole) return ['cannot check whether its user may open the files that it holds in /proc and /sys'];
   // What is not there is of a process that has ended: nobody was denied it.
   const denied = files.filter((_, index) => ![undefined, 'ENOENT'].includes(answers[index]?.error));
   return [...new Set(denied.map(({ path }) => `${path} is open, which its user may not open`))];
@@ -97,6 +97,6 @@ function sentence(target: string, { error, bytes, names = 0 }: FileAnswer): stri
   if (bytes !== undefined && bytes > GHOST_LIMIT_MB * 2 ** 20)
     return `${target.replace(DELETED, '')} was deleted and holds more than ${GHOST_LIMIT_MB} MB`;
   if (error === undefined) return undefined;
-  if (error === 'ENOENT') return `${target} is not there any more`;
+  if (error === 'ENOENT') return `${target} no longer exists`;
   return `${target} could not be opened again by its user${error === 'EACCES' ? '' : ` (${error})`}`;
 }

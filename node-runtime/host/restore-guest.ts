@@ -34,11 +34,17 @@ export async function restoreGuest(
   dump: DumpRecord,
 ): Promise<'queued' | 'prepared'> {
   const { record } = guest;
-  if (token !== record.token) throw new PlumpError('PLUMP_REFUSED', 'another token was agreed on for this job');
+  if (token !== record.token)
+    throw new PlumpError(
+      'PLUMP_REFUSED',
+      `cannot restore job ${guest.ref.id}: the token differs from the reservation's`,
+    );
   if (record.state === 'prepared') return 'prepared';
   if (!guest.restoring) {
-    if (!record.images) throw new PlumpError('PLUMP_REFUSED', 'its images have not come');
-    if (!isFit(spec)) throw new PlumpError('PLUMP_REFUSED', 'it cannot leave its home');
+    if (!record.images)
+      throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: its images have not arrived`);
+    if (!isFit(spec))
+      throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: it may run only at its home`);
     guest.note({ spec, dump, state: 'restoring' });
     guest.restoring = restoreAll(guest, spec, dump);
     guest.restoring.catch(() => {});
@@ -55,7 +61,8 @@ export async function restoreGuest(
 /** f7 step 10: waits until it is whole, checked and stopped. */
 export async function preparedGuest(guest: Guest): Promise<void> {
   await guest.restoring;
-  if (guest.record.state !== 'prepared') throw new PlumpError('PLUMP_REFUSED', 'its restore did not come to an end');
+  if (guest.record.state !== 'prepared')
+    throw new PlumpError('PLUMP_REFUSED', `the restore of job ${guest.ref.id} did not finish`);
 }
 
 async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
@@ -79,7 +86,10 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
     }),
   );
   if (end.status !== 0)
-    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot restore it: ${whyFailed(end, `${paths.images}/restore.log`)}`);
+    throw new PlumpError(
+      'PLUMP_REFUSED',
+      `CRIU cannot restore the job: ${whyFailed(end, `${paths.images}/restore.log`)}`,
+    );
   await untilStopped(guest);
   // CRIU would tell the number that it has where CRIU is.
   const first = tasksOf(guest).find(({ pid }) => pid === 1);
@@ -132,7 +142,8 @@ function repairFiles(file: string): void {
 /** f7 step 13: its cable is plugged in, and it runs. */
 export async function activateGuest(guest: Guest): Promise<void> {
   if (guest.record.state === 'running') return;
-  if (guest.record.state !== 'prepared') throw new PlumpError('PLUMP_REFUSED', 'it is not prepared to run');
+  if (guest.record.state !== 'prepared')
+    throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} is in the state ${guest.record.state}, not prepared`);
   await guest.connect();
   setWindowScaling(guest.names.namespace, true);
   guest.openRelay();

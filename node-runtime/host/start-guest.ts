@@ -13,8 +13,10 @@ const LAUNCH_MS = 60_000;
 
 /** Starts the guest's program in its namespaces. Done already: says again what became of it. */
 export async function startGuest(guest: Guest, spec: JobSpec, token: string): Promise<Started> {
-  if (token !== guest.record.token) throw new PlumpError('PLUMP_REFUSED', 'another token was agreed on for this job');
-  if (!guest.atHome && !isFit(spec)) throw new PlumpError('PLUMP_REFUSED', 'it cannot leave its home');
+  if (token !== guest.record.token)
+    throw new PlumpError('PLUMP_REFUSED', `cannot start job ${guest.ref.id}: the token differs from the reservation's`);
+  if (!guest.atHome && !isFit(spec))
+    throw new PlumpError('PLUMP_REFUSED', `cannot start job ${guest.ref.id}: it may run only at its home`);
   if (guest.record.started) return guest.record.started;
   const begun = guest.record.state === 'starting' ? await findLaunchedInit(guest) : undefined;
   if (begun !== undefined) return runs(guest, begun);
@@ -39,7 +41,7 @@ function runs(guest: Guest, pid: number): Started {
   try {
     guest.note({ started: {}, pid, state: 'running' });
   } catch (error) {
-    guest.world.log.warn('that a job runs cannot be written down yet', {
+    guest.world.log.warn('cannot save the record of a running guest yet', {
       job: guest.ref.id,
       error: messageOf(error),
     });

@@ -67,7 +67,7 @@ export class GuestWatch implements Disposable {
     guest.catchUp();
     if (state === 'running' && !guest.cgroup.populated) this.#during(guest, () => this.#ended(guest));
     else if (isAbandoned(this.#held(guest))) {
-      this.#deps.log.warn('nobody wants a guest any more: it is ended', { job: guest.ref.id, home: guest.ref.home });
+      this.#deps.log.warn('killing an abandoned guest', { job: guest.ref.id, home: guest.ref.home });
       this.#during(guest, () => this.#drop(guest));
     }
   }
@@ -95,7 +95,7 @@ export class GuestWatch implements Disposable {
       } catch (error) {
         // It knows already, from the job's deputy.
         if (error instanceof PlumpError && error.code === 'PLUMP_DENIED') return;
-        this.#deps.log.debug('home does not hear that its job ended', { error: messageOf(error) });
+        this.#deps.log.debug('cannot report the exit of a guest to its home', { error: messageOf(error) });
         await new Promise<void>((resolve) => void clock.after(TELL_RETRY_MS, resolve));
       }
     }
@@ -122,7 +122,7 @@ export class GuestWatch implements Disposable {
     work().then(free, (error: unknown) => {
       const { log, clock } = this.#deps;
       const before = this.#waits.get(guest);
-      if (before === undefined) log.warn('a guest cannot be cleared away yet', { error: messageOf(error) });
+      if (before === undefined) log.warn('cannot remove a guest yet', { error: messageOf(error) });
       const wait = nextBackoffMs(CLEANUP_BACKOFF, before);
       this.#waits.set(guest, wait);
       clock.after(wait, free);

@@ -80,7 +80,7 @@ test.serial('stop, cont, renice and kill do to a job what they say, and wait tel
   t.deepEqual(await job.ended, [null, 'SIGUSR1']);
   t.deepEqual(await waiting, [138, '']);
   t.deepEqual(await tried(`plumpos wait ${pid}`), [138, '']);
-  t.deepEqual(await tried(`plumpos kill ${pid}`), [1, `plumpos: the job ${pid} has ended (PLUMP_REFUSED)\n`]);
+  t.deepEqual(await tried(`plumpos kill ${pid}`), [1, `plumpos: job ${pid} has ended (PLUMP_REFUSED)\n`]);
 });
 
 test.serial(
@@ -117,7 +117,7 @@ test.serial('what is no job of mine is said, by every verb', async (t) => {
     'migrate PID home',
   ]) {
     const both = [said(verb, 1), said(verb, job.pid, 77)];
-    t.is(await both[0], '1 plumpos: process 1 is no job of PlumpOS (PLUMP_REFUSED)\n', verb);
+    t.is(await both[0], '1 plumpos: process 1 is not a PlumpOS job (PLUMP_REFUSED)\n', verb);
     t.is(await both[1], `1 plumpos: ${job.pid} is not yours (PLUMP_DENIED)\n`, verb);
   }
   t.deepEqual(await listed(77), []);
@@ -132,7 +132,7 @@ test.serial('what is no job of mine is said, by every verb', async (t) => {
   ]);
   t.deepEqual(await tried(`plumpos kill 4000000 ${job.pid} 1`), [
     3,
-    'plumpos: there is no process 4000000\nplumpos: process 1 is no job of PlumpOS\n',
+    'plumpos: there is no process 4000000\nplumpos: process 1 is not a PlumpOS job\n',
   ]);
   t.deepEqual(await job.ended, [null, 'SIGTERM']);
 });

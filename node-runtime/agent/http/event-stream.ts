@@ -14,7 +14,7 @@ export function followEvents(events: EventRing, after: number, response: ServerR
     else response.write(text);
   };
   const following = events.follow((event) => send(eventText(event)));
-  if (following === undefined) throw new PlumpError('PLUMP_BUSY', 'too many follow the events of this member already');
+  if (following === undefined) throw new PlumpError('PLUMP_BUSY', 'too many clients follow the events of this member');
   response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
   send(': hello\n\n');
   for (const event of events.since(after)) send(eventText(event));

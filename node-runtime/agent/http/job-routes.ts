@@ -82,7 +82,7 @@ export const JOB_ROUTES: readonly Route[] = [
 ];
 
 function need(uid: number | undefined): number {
-  if (uid === undefined) throw new PlumpError('PLUMP_DENIED', 'the kernel does not tell who asks');
+  if (uid === undefined) throw new PlumpError('PLUMP_DENIED', 'cannot determine the uid of the caller');
   return uid;
 }
 

@@ -10,33 +10,37 @@ export function metricsText(api: AgentApi): string {
   const usage = process.cpuUsage();
   const build = `version="${label(status.version)}",image="${label(status.image)}",kernel="${label(status.kernel)}"`;
   return [
-    ...metric('build_info', 'gauge', 'What runs here', [[build, 1]]),
+    ...metric('build_info', 'gauge', 'Version, image and kernel of this member', [[build, 1]]),
     ...metric('joined', 'gauge', '1 while this member is in the cluster', [['', Number(status.phase === 'joined')]]),
     ...metric(
       'members',
       'gauge',
-      'Members by state as this one sees them',
+      'Members in each state, as seen by this member',
       STATES.map((state) => [`state="${state}"`, nodes.filter((node) => node.state === state).length]),
     ),
     ...metric(
       'nic_carrier',
       'gauge',
-      '1 where a cable is in',
+      '1 if the NIC has a carrier',
       status.nics.map((nic) => [`nic="${label(nic.name)}"`, Number(nic.carrier)]),
     ),
     ...metric(
       'check_ok',
       'gauge',
-      'The checks of plumpos status',
+      '1 if this check of plumpos status passes',
       status.checks.map((check) => [`check="${check.name}"`, Number(check.ok)]),
     ),
-    ...metric('speed', 'gauge', 'Of one CPU; 10000 = the reference', [['', status.speed]]),
-    ...metric('uptime_seconds', 'gauge', 'Since this machine was booted', [['', status.uptimeSeconds]]),
-    ...metric('process_resident_memory_bytes', 'gauge', 'Memory of the agent', [['', process.memoryUsage.rss()]]),
+    ...metric('speed', 'gauge', 'Speed of one CPU; the reference CPU has 10000', [['', status.speed]]),
+    ...metric('uptime_seconds', 'gauge', 'Time since this machine booted', [['', status.uptimeSeconds]]),
+    ...metric('process_resident_memory_bytes', 'gauge', 'Resident memory of the agent', [
+      ['', process.memoryUsage.rss()],
+    ]),
     ...metric('process_cpu_seconds_total', 'counter', 'CPU time of the agent', [
       ['', (usage.user + usage.system) / 1e6],
     ]),
-    ...Object.entries(api.counters()).flatMap(([name, value]) => metric(name, 'counter', 'Since start', [['', value]])),
+    ...Object.entries(api.counters()).flatMap(([name, value]) =>
+      metric(name, 'counter', 'Count since the service started', [['', value]]),
+    ),
     '',
   ].join('\n');
 }

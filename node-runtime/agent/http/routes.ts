@@ -59,7 +59,7 @@ async function nodes(api: AgentApi, { query }: ApiRequest): Promise<Answer> {
 function events(api: AgentApi, { query, response }: ApiRequest): Answer {
   const after = Number(query.get('after') ?? 0);
   if (!Number.isSafeInteger(after) || after < 0)
-    throw new PlumpError('PLUMP_USAGE', 'after takes the number of an event');
+    throw new PlumpError('PLUMP_USAGE', "the parameter 'after' must be an event number");
   if (query.get('follow') !== '1') return { json: api.events.since(after) };
   followEvents(api.events, after, response);
   return undefined;
@@ -83,7 +83,8 @@ function map(api: AgentApi, { body }: ApiRequest): Answer {
 async function address(api: AgentApi, { body }: ApiRequest): Promise<Answer> {
   const nic = optionalText(body, 'nic');
   const cidr = optionalText(body, 'cidr');
-  if (nic === undefined || cidr === undefined) throw new PlumpError('PLUMP_USAGE', 'nic and cidr are needed');
+  if (nic === undefined || cidr === undefined)
+    throw new PlumpError('PLUMP_USAGE', 'the fields nic and cidr are required');
   await api.setAddress(nic, cidr, optionalText(body, 'gateway'));
   return { json: {} };
 }
@@ -93,6 +94,6 @@ function optionalText(body: unknown, key: string): string | undefined {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     throw new PlumpError('PLUMP_USAGE', 'the body must be a JSON object');
   const value = (body as Record<string, unknown>)[key];
-  if (value !== undefined && typeof value !== 'string') throw new PlumpError('PLUMP_USAGE', `${key} must be a text`);
+  if (value !== undefined && typeof value !== 'string') throw new PlumpError('PLUMP_USAGE', `${key} must be a string`);
   return value;
 }

@@ -95,7 +95,7 @@ function findRoute(method: string, path: string): Route {
   const same = [...ROUTES, ...JOB_ROUTES].filter((route) => route.path === path);
   const route = same.find((one) => one.method === method);
   if (route !== undefined) return route;
-  throw new HttpError(same.length > 0 ? 405 : 404, `${method} ${path} is not offered`);
+  throw new HttpError(same.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);
 }
 
 /** An error of HTTP itself. */
@@ -148,6 +148,6 @@ async function clearStaleSocket(path: string): Promise<void> {
     probe.on('connect', () => resolve(true)).on('error', () => resolve(false));
   });
   probe.destroy();
-  if (alive) throw new PlumpError('PLUMP_BUSY', `another agent answers on ${path}`);
+  if (alive) throw new PlumpError('PLUMP_BUSY', `another agent is listening on ${path}`);
   rmSync(path, { force: true });
 }

@@ -28,18 +28,17 @@ export class HostRequestGuard {
   for(sender: string): HostOps {
     const ops = this.#ops;
     const own = async <T>(ref: GuestRef, action: () => Promise<T>): Promise<T> => {
-      if (ref.home !== sender)
-        throw new PlumpError('PLUMP_DENIED', 'only the home of a job may say what becomes of it');
+      if (ref.home !== sender) throw new PlumpError('PLUMP_DENIED', `only the home of job ${ref.id} may control it`);
       return action();
     };
     const living = <T>(ref: GuestRef, action: () => Promise<T>) =>
       own(ref, async () => {
-        if (this.#discarded.has(nameOf(ref))) throw new PlumpError('PLUMP_REFUSED', 'that copy is gone');
+        if (this.#discarded.has(nameOf(ref))) throw discardedError(ref);
         return action();
       });
     const step = <T>(ref: GuestRef, move: number, action: () => Promise<T>) =>
       living(ref, async () => {
-        if (move <= (this.#aborted.get(nameOf(ref)) ?? 0)) throw new PlumpError('PLUMP_REFUSED', 'that move is over');
+        if (move <= (this.#aborted.get(nameOf(ref)) ?? 0)) throw migrationEndedError(ref, move);
         bound(this.#begun);
         this.#begun.set(nameOf(ref), move);
         return action();
@@ -68,7 +67,7 @@ export class HostRequestGuard {
       resume: (ref, move) =>
         living(ref, async () => {
           // Come late: the guest is in the middle of another move.
-          if (move < (this.#begun.get(nameOf(ref)) ?? 0)) throw new PlumpError('PLUMP_REFUSED', 'that move is over');
+          if (move < (this.#begun.get(nameOf(ref)) ?? 0)) throw migrationEndedError(ref, move);
           bound(this.#aborted);
           this.#aborted.set(nameOf(ref), Math.max(move, this.#aborted.get(nameOf(ref)) ?? 0));
           return ops.resume(ref, move);
@@ -87,6 +86,15 @@ export class HostRequestGuard {
   gone(ref: GuestRef): boolean {
     return this.#discarded.has(nameOf(ref));
   }
+}
+
+/** The error for a request about a copy that has been discarded. */
+export function discardedError({ id, generation }: GuestRef): PlumpError {
+  return new PlumpError('PLUMP_REFUSED', `job ${id} generation ${generation} was already discarded`);
+}
+
+function migrationEndedError({ id }: GuestRef, move: number): PlumpError {
+  return new PlumpError('PLUMP_REFUSED', `migration ${move} of job ${id} has already ended`);
 }
 
 function nameOf({ home, id, generation }: GuestRef): string {

@@ -36,11 +36,11 @@ export function checkImages(
     handed.has(path) ? key !== handed.get(path) : key !== undefined || (path !== '/' && !OWN_KINDS.has(kind));
   const foreign = mounts.filter(isForeign);
   return [
-    ...(rights.length > 0 ? [] : ['there is no task']),
-    ...(rights.every(isHers) ? [] : ['a task of another user']),
-    ...(rights.some(({ capable }) => capable) ? ['a task with capabilities'] : []),
-    ...mounts.filter(({ path }) => !paths.includes(path)).map(({ path }) => `${path} was not mounted`),
-    ...foreign.map(({ path, kind }) => `${path} is of kind ${kind}`),
+    ...(rights.length > 0 ? [] : ['they contain no task']),
+    ...(rights.every(isHers) ? [] : ['a task belongs to another user']),
+    ...(rights.some(({ capable }) => capable) ? ['a task has capabilities'] : []),
+    ...mounts.filter(({ path }) => !paths.includes(path)).map(({ path }) => `${path} is not a mount of the job`),
+    ...foreign.map(({ path, kind }) => `${path} has an unexpected source or type (CRIU fstype ${kind})`),
   ];
 }
 
@@ -57,5 +57,5 @@ export function checkNamespaces(
   const [first] = tasks;
   const isOwn = first?.every((id, index) => id !== 0 && id !== root?.[index]) === true;
   const isOne = tasks.every((ids) => ids.join() === first?.join());
-  return root !== undefined && isOwn && isOne ? [] : ['it is not in namespaces of its own'];
+  return root !== undefined && isOwn && isOne ? [] : ['the job is not in namespaces of its own'];
 }

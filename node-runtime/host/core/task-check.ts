@@ -61,7 +61,7 @@ export function checkRestored(
       const before = known.get(task.pid);
       const wrong = before
         ? [...rightsOf(task, expected), ...placeOf(task, expected), ...changed(task, before, held)]
-        : ['did not leave'];
+        : ['is not in the dump record'];
       return wrong.map((what) => `task ${task.pid} ${what}`);
     }),
     ...mountsOf(mounts, expected),
@@ -76,8 +76,8 @@ export function checkThreads(threads: readonly RestoredThread[], { user }: JobSp
 function rightsOf(task: RestoredTask, { spec: { user } }: Expected): string[] {
   return [
     ...credentialsOf(task, user),
-    ...(task.spared ? ['is spared when memory runs out'] : []),
-    ...(task.realTime ? ['may run in real time'] : []),
+    ...(task.spared ? ['is protected from the OOM killer'] : []),
+    ...(task.realTime ? ['may use real-time scheduling'] : []),
   ];
 }
 
@@ -89,15 +89,15 @@ function credentialsOf(task: RestoredThread, user: JobSpec['user']): string[] {
     ...(sorted(task.groups) === sorted(user.groups) ? [] : [`has groups ${task.groups.join()}`]),
     ...(task.noNewPrivileges ? [] : ['may gain privileges']),
     ...(task.capabilities.every((set) => NO_RIGHTS.test(set)) ? [] : ['has capabilities']),
-    ...(task.filtered ? [] : ['may call what no job may']),
+    ...(task.filtered ? [] : ['has no seccomp filter']),
   ];
 }
 
 function placeOf(task: RestoredTask, { net, host }: Expected): string[] {
   return [
     ...(task.state === 'T' ? [] : [`is not stopped (${task.state})`]),
-    ...(task.root === '/' ? [] : [`has ${task.root} for its root`]),
-    ...(task.namespaces['net'] === net ? [] : ['is in another network']),
+    ...(task.root === '/' ? [] : [`has the root directory ${task.root}`]),
+    ...(task.namespaces['net'] === net ? [] : ['is in another network namespace']),
     ...(task.namespaces['user'] === host['user'] ? [] : ['has a user namespace']),
     ...OWN.flatMap((name) => (task.namespaces[name] === host[name] ? [`is in the host's ${name} namespace`] : [])),
   ];
@@ -107,7 +107,7 @@ function changed(task: RestoredTask, before: DumpRecord['tasks'][number], held: 
   const strange = task.files.filter((path) => !isUnnamed(path) && !held.has(path));
   return [
     ...(task.name === before.name ? [] : [`is called '${task.name}', not '${before.name}'`]),
-    ...strange.slice(0, 3).map((path) => `holds ${path}, which it did not`),
+    ...strange.slice(0, 3).map((path) => `holds ${path}, which was not open at the dump`),
   ];
 }
 
@@ -130,8 +130,8 @@ function mountsOf(mounts: readonly RestoredMount[], { mounts: wanted }: Expected
   return [
     ...there.filter((one) => !expected.includes(one)).map((one) => `${one} was not mounted before`),
     ...missing.map((one) => `${key(one)} is not mounted any more`),
-    ...loose.map((one) => `${one.path} gives rights or devices`),
-    ...writable.map((one) => `${one.path} can be written`),
+    ...loose.map((one) => `${one.path} allows setuid programs or devices`),
+    ...writable.map((one) => `${one.path} is writable`),
   ];
 }
 

@@ -133,7 +133,10 @@ export class GuestCgroup {
     this.killNow();
     while (this.populated) {
       if (clock.now() > limit)
-        throw new PlumpError('PLUMP_TIMEOUT', `${this.pids().length} tasks in ${this.folder} do not die`);
+        throw new PlumpError(
+          'PLUMP_TIMEOUT',
+          `${this.pids().length} tasks in ${this.folder} did not exit after SIGKILL`,
+        );
       await sleep(clock, POLL_INTERVAL_MS);
     }
   }
@@ -160,7 +163,7 @@ export class GuestCgroup {
     try {
       writeFileSync(`${this.folder}/${file}`, value);
     } catch (cause) {
-      throw new PlumpError('PLUMP_SYSTEM', `${this.folder}/${file} does not take '${value}'`, { cause });
+      throw new PlumpError('PLUMP_SYSTEM', `cannot write '${value}' to ${this.folder}/${file}`, { cause });
     }
   }
 }

@@ -27,7 +27,8 @@ export function makeGuestDev(folder: string): void {
     const file = `${folder}/${name}`;
     const made = libc.mknod(file, S_IFCHR | 0o666, BigInt(major * 256 + minor)) === 0;
     // Whatever the umask.
-    if (!made || libc.chmod(file, 0o666) !== 0) throw new PlumpError('PLUMP_SYSTEM', `cannot make the device ${file}`);
+    if (!made || libc.chmod(file, 0o666) !== 0)
+      throw new PlumpError('PLUMP_SYSTEM', `cannot create the device ${file}`);
   }
   for (const [name, target] of Object.entries(LINKS)) symlinkSync(target, `${folder}/${name}`);
   for (const name of ['pts', 'shm', '.plumpos']) mkdirSync(`${folder}/${name}`, { mode: 0o755 });

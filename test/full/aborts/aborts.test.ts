@@ -27,7 +27,7 @@ test.serial('a job keeps its connections after a failed migration', async (t) =>
 /** Edits that a hostile host makes to the images, and the refusal of each. Alice's uid is the varint e8 07. */
 const FORGERIES = [
   [String.raw`s/\xe8\x07/\x80\x00/g`, /the images are refused/],
-  ['s/sleep/slurp/', /what came is not what left/],
+  ['s/sleep/slurp/', /the restored job differs from the dumped one/],
 ] as const;
 
 test.serial('home refuses forged images, and the job keeps running on its host', async (t) => {

@@ -93,7 +93,7 @@ test.serial("a write error from home's full disk is still reported after a migra
   const [first, second] = [await migrate(lab, pid, 'n2'), await migrate(lab, pid, 'n2')];
   await asAlice('touch ends');
   const { status, stderr } = await job;
-  t.regex(first.stderr, /what it wrote cannot be saved at home: No space left on device/);
+  t.regex(first.stderr, /cannot flush the job's writes to its home: No space left on device/);
   t.is(second.status, 0, second.stderr);
   t.regex(stderr, UNSAVED);
   t.is(status, 1);

@@ -8,7 +8,7 @@ function nic(name: string, state: string, address?: string): NicStatus {
 }
 
 for (const [what, nics, ok, text] of [
-  ['no card', [], false, 'no network card was found: has the kernel a driver for it?'],
+  ['no card', [], false, 'no network card was found: the kernel may lack its driver'],
   ['no cable', [nic('eth0', 'no-link'), nic('eth1', 'no-link')], false, 'no network card has a cable (eth0, eth1)'],
   [
     'no answer yet',

@@ -49,7 +49,7 @@ function node(t: ExecutionContext, behindMs: number) {
 test('a PC whose battery is empty has the time of the head soon after it has joined, and is a new member then', async (t) => {
   const { clock, state } = node(t, 20 * 365 * 24 * HOUR);
   await clock.passGently(2000);
-  t.deepEqual(state.done, ['leave', 'set', 'join', 'clock.set: the clock was 7300 d behind ada, and is set']);
+  t.deepEqual(state.done, ['leave', 'set', 'join', 'clock.set: the clock was 7300 d behind ada, and has been set']);
   t.is(state.behindMs, 0);
   await clock.passGently(HOUR);
   t.is(state.done.length, 4, 'that was all');
@@ -62,7 +62,7 @@ test('while a job runs here the clock does not jump: it is told, and set when th
   t.deepEqual(state.done, ['clear'], 'guests are sent away, once');
   t.is(nodeClock.unfit, 'waits for its clock to be set');
   t.deepEqual(nodeClock.checks(), [
-    { name: 'clock', ok: false, text: '2 h ahead of ada; it is set as soon as no job is here' },
+    { name: 'clock', ok: false, text: '2 h ahead of ada; it will be set when no job runs here' },
   ]);
   state.busy = false;
   await clock.passGently(10_000);

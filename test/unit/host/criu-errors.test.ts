@@ -25,6 +25,6 @@ test('a task that ends while it is restored is', (t) => {
 });
 
 test('one that was killed, or says nothing, has a reason all the same', (t) => {
-  t.is(shown(t, [], true), 'it was killed, or took too long');
+  t.is(shown(t, [], true), 'it was killed or timed out');
   t.is(shown(t, []), 'it ended with status 1');
 });

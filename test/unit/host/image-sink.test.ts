@@ -84,14 +84,14 @@ test('an image that came is not replaced, and no link is followed', async (t) =>
     [entry('core-1.img', 'honest'), entry('core-2.img', 'more'), entry('core-1.img', 'forged'), END],
     [entry('files.img', 'forged'), END],
   ])
-    await t.throwsAsync(place.take(again), { code: 'PLUMP_PROTOCOL', message: /came before/ });
+    await t.throwsAsync(place.take(again), { code: 'PLUMP_PROTOCOL', message: /was already received/ });
   t.is(readFileSync(path.join(place.images, 'core-1.img'), 'utf8'), 'honest');
   t.is(readFileSync(path.join(place.folder, 'record.json'), 'utf8'), 'as it was');
 });
 
 test('no more is taken than was announced: bytes, sizes that are only claimed, empty files without end', async (t) => {
   using place = new Place();
-  const refused = { code: 'PLUMP_REFUSED', message: /more images come than were announced/ };
+  const refused = { code: 'PLUMP_REFUSED', message: /the images exceed the reservation of \d+ bytes/ };
   await t.throwsAsync(
     place.take([entry('core-1.img', 'x'.repeat(600)), entry('core-2.img', 'x'.repeat(600)), END]),
     refused,

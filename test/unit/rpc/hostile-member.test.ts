@@ -162,7 +162,7 @@ test('replayed requests cannot revive a discarded copy, even with the right toke
   const ref = { home: room.homeAddress, id: job.id, generation: 7 };
   await room.outcome(door.reserve(ref, { ...want, token: job.token }));
   await room.outcome(door.discard(ref));
-  const gone = { code: 'PLUMP_REFUSED', message: 'that copy is gone' };
+  const gone = { code: 'PLUMP_REFUSED', message: `job ${job.id} generation 7 was already discarded` };
   await t.throwsAsync(door.reserve(ref, { ...want, token: job.token }), gone);
   await t.throwsAsync(door.start(ref, jobSpec(), job.token), gone);
   await t.throwsAsync(door.restore(ref, jobSpec(), job.token, record), gone);

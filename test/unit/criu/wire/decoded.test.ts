@@ -60,14 +60,24 @@ test('images with root, foreign groups, capabilities or foreign mounts are refus
   t.regex(check(core(1000, [], 2 ** 31)), /capabilities/);
   t.regex(check(core(1000, [], 1, 19)), /capabilities/, 'ambient capabilities');
   t.regex(check(image()), /no task/);
-  t.regex(check(core(1000, []), [...mounts, { kind: 3, path: '/mnt', key: undefined }]), /\/mnt was not mounted/);
-  t.regex(check(core(1000, []), [{ kind: 3, path: '/tmp', key: undefined }]), /\/tmp is of kind 3/);
+  t.regex(
+    check(core(1000, []), [...mounts, { kind: 3, path: '/mnt', key: undefined }]),
+    /\/mnt is not a mount of the job/,
+  );
+  t.regex(
+    check(core(1000, []), [{ kind: 3, path: '/tmp', key: undefined }]),
+    /\/tmp has an unexpected source or type \(CRIU fstype 3\)/,
+  );
 });
 
 test('an external mount with the wrong key and a duplicate field are refused', (t) => {
   const check = (seen: typeof mounts) => checkImages(rightsIn(core(1000, [])), seen, user, paths, handed).join();
   const disk = { kind: 16, path: '/tmp', key: 'CRIU:EXTERNAL_DEV' };
-  t.regex(check([disk]), /\/tmp is of kind 16/, 'CRIU would mount a disk of this machine');
+  t.regex(
+    check([disk]),
+    /\/tmp has an unexpected source or type \(CRIU fstype 16\)/,
+    'CRIU would mount a disk of this machine',
+  );
   t.regex(check([{ kind: 1, path: '/proc', key: 'm1' }]), /\/proc/);
   const twice = Buffer.concat([mount(1, '/proc', false), text(7, '/etc')]);
   t.throws(() => mountsIn(image(twice)), { code: 'PLUMP_PROTOCOL' });

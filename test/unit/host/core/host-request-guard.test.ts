@@ -11,9 +11,9 @@ test('a late word of a move that was given up does not let the guest go on in th
   const home = new HostRequestGuard(ops, () => undefined).for(ref.home);
   await home.quiet(ref, 2);
   await home.resume(ref, 2);
-  await t.throwsAsync(home.quiet(ref, 2), { message: 'that move is over' });
+  await t.throwsAsync(home.quiet(ref, 2), { message: `migration 2 of job ${ref.id} has already ended` });
   await home.quiet(ref, 3);
-  await t.throwsAsync(home.resume(ref, 2), { message: 'that move is over' });
+  await t.throwsAsync(home.resume(ref, 2), { message: `migration 2 of job ${ref.id} has already ended` });
   await home.resume(ref, 3);
   t.deepEqual(done, ['quiet 2', 'resume 2', 'quiet 3', 'resume 3']);
 });

@@ -61,7 +61,10 @@ test('a task may come with the name by which another task of its job has the sam
   const both = { ...expected, dump: { ...expected.dump, tasks: [...expected.dump.tasks, other] } };
   const swapped = { ...task, files: other.files };
   t.deepEqual(checkRestored([swapped, { ...swapped, pid: 4712 }], mounts, both), []);
-  t.regex(checkRestored([swapped], mounts, expected).join(), /holds \/home\/alice\/other-name, which it did not/);
+  t.regex(
+    checkRestored([swapped], mounts, expected).join(),
+    /holds \/home\/alice\/other-name, which was not open at the dump/,
+  );
 });
 
 test('a forged image is found out, whatever of it is forged', (t) => {
@@ -74,14 +77,14 @@ test('a forged image is found out, whatever of it is forged', (t) => {
     [{ capabilities: ['0000000000000000', '000001ffffffffff'] }, /has capabilities/],
     [{ files: [...files, '/etc/shadow'] }, /holds \/etc\/shadow/],
     [{ files: [...files, '/proc/sysrq-trigger'] }, /holds \/proc\/sysrq-trigger/],
-    [{ root: '/home/alice/like-a-root' }, /has \/home\/alice\/like-a-root for its root/],
-    [{ realTime: true }, /may run in real time/],
+    [{ root: '/home/alice/like-a-root' }, /has the root directory \/home\/alice\/like-a-root/],
+    [{ realTime: true }, /may use real-time scheduling/],
     [{ state: 'R' }, /not stopped/],
     [{ name: 'sh' }, /is called 'sh'/],
     [{ namespaces: { ...inside, net: 'net:[1]' } }, /another network/],
     [{ namespaces: { ...inside, pid: host.pid } }, /host's pid namespace/],
     [{ namespaces: { ...inside, user: 'user:[9]' } }, /user namespace/],
-    [{ pid: 4712 }, /task 4712 did not leave/],
+    [{ pid: 4712 }, /task 4712 is not in the dump record/],
   ];
   for (const [change, complaint] of forged)
     t.regex(checkRestored([{ ...task, ...change }], mounts, expected).join(), complaint);
@@ -98,8 +101,14 @@ test('mounts that came along, are missing, or give rights are found out', (t) =>
   const check = (changed: readonly RestoredMount[]) => checkRestored([task], changed, expected).join();
   t.regex(check([...mounts, { path: '/mnt', type: 'devtmpfs', options: ['nosuid', 'nodev'] }]), /was not mounted/);
   t.regex(check(mounts.slice(0, 2)), /kcore .* is not mounted any more/);
-  t.regex(check([{ ...mounts[0]!, options: ['rw', 'nodev'] }, ...mounts.slice(1)]), /gives rights or devices/);
-  t.regex(check([{ ...mounts[0]!, options: ['rw', 'nosuid'] }, ...mounts.slice(1)]), /gives rights or devices/);
-  t.regex(check([mounts[0]!, { ...mounts[1]!, options: ['nosuid', 'nodev'] }, mounts[2]!]), /can be written/);
+  t.regex(
+    check([{ ...mounts[0]!, options: ['rw', 'nodev'] }, ...mounts.slice(1)]),
+    /allows setuid programs or devices/,
+  );
+  t.regex(
+    check([{ ...mounts[0]!, options: ['rw', 'nosuid'] }, ...mounts.slice(1)]),
+    /allows setuid programs or devices/,
+  );
+  t.regex(check([mounts[0]!, { ...mounts[1]!, options: ['nosuid', 'nodev'] }, mounts[2]!]), /is writable/);
   t.is(check([...mounts, { path: '/proc/keys', type: 'tmpfs', options: ['nosuid'] }]), '');
 });
