@@ -38,6 +38,8 @@ export const TOOL_SETS = {
     'util-linux',
     'mtools',
   ],
+  /** The linter for shell scripts. */
+  lint: ['shellcheck'],
   /** Signed boot loaders: data, whose dependencies would be wanted on a machine that boots from its disk. */
   signed: { exact: ['shim-signed', 'grub-efi-amd64-signed'] },
   /** glibc and the sanitizer libraries. Tests compile C programs with `image` and link them against these. */

@@ -2,6 +2,8 @@
 import path from 'node:path';
 import { execa } from 'execa';
 import type { Io } from '#runtime/base/verb.ts';
+import { openTools } from '../host/open-tools.ts';
+import { scriptsToCheck } from './shell-scripts.ts';
 
 /** The result of one linter; `notes` is its output. */
 export interface CheckResult {
@@ -33,4 +35,8 @@ export async function* runChecks(root: string, io: Pick<Io, 'env' | 'err' | 'sig
     return { name, passed: exitCode === 0, notes: all };
   };
   for (const [name, program, ...args] of NPM_CHECKS) yield await check(name, path.join(bin, program), args);
+
+  const tools = await openTools('lint', { env: io.env, signal: io.signal, notice: (text) => io.err(text) });
+  const { file, args } = tools.command('shellcheck');
+  yield await check('the shell scripts pass (shellcheck)', file, [...args, '--format=gcc', ...scriptsToCheck(root)]);
 }
