@@ -57,6 +57,7 @@ export const FULL_PARTS: readonly Part[] = [
   ),
   part('build-input', 'build', 'bad kernels, full disks, no network, Ctrl-C', ...BUILD),
   part('build-output', 'build', 'a custom image, its records, reproducible bytes', 'rootfs/', ...BUILD),
+  part('install', 'build', 'a copy that npm installed builds an ISO', ...BUILD),
   part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe', ...BOOT),
   part('console', 'boot', "a node's screen and keys, plumpos boot", ...BOOT, ...runtime('nic/', 'agent/')),
   part(
@@ -79,6 +80,9 @@ export const FULL_PARTS: readonly Part[] = [
   part('hosts', 'cluster', 'limits, lost homes, full disks, hostile hosts', ...JOBS),
   part('faults', 'cluster', 'power cuts during migrations', ...JOBS),
   part('aborts', 'cluster', 'partitions, failed restores, forged images', ...JOBS),
+  part('cpus', 'cluster', 'migration between unlike CPUs', ...JOBS),
+  part('old-head', 'cluster', 'a Debian 12 head with Debian 13 nodes', ...JOBS, 'rootfs/', 'builder/steps/'),
+  part('old-nodes', 'cluster', 'a Debian 13 head with Debian 12 nodes', ...JOBS, 'rootfs/', ...BUILD),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', ...BALANCE),
   part('hpc', 'cluster', 'masks, locks and /run/hpc', ...BALANCE, ...runtime('hpc/')),
   part('spread', 'cluster', 'prove, unequal members, a node that joins', ...BALANCE),
