@@ -5,7 +5,7 @@ import type { JobTraits } from '../model/job-spec.ts';
 import { taskTimes } from './linux/cpu-times.ts';
 import { terminalReadAt } from './linux/terminal-use.ts';
 import type { Clock } from '../base/clock.ts';
-import { COMING, type Guest } from '../host/guest.ts';
+import { ARRIVING_STATES, type Guest } from '../host/guest.ts';
 
 /** A guest's measurements and the traits that its home reported. Times are in ms on this member's clock. */
 export interface GuestReading extends JobReading {
@@ -52,7 +52,7 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
   const { ref, record, cgroup, since } = guest;
   const { state, spec, want } = record;
   const runs = state === 'running';
-  const coming = COMING.includes(state);
+  const coming = ARRIVING_STATES.includes(state);
   const traits = spec?.traits ?? { hints: [], locked: spec?.stays === true, ageMs: 0 };
   const ttyMs = runs && spec?.terminal !== undefined ? terminalUsed(cgroup.pids(), since, clock) : undefined;
   return {

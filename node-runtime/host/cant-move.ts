@@ -1,4 +1,5 @@
-import { type HeldTrait, reasonsToStay, type TaskTraits } from './core/eligibility.ts';
+// Inspects the running tasks of a guest for resources that CRIU cannot dump or restore (`plumpos cantmove`).
+import { type ResourceTraits, reasonsToStay, type TaskTraits } from './core/eligibility.ts';
 import type { JobUser } from '../model/job-spec.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
 import { readDescriptors, readNamespaces, readTask, readWorkingDirectory } from '../linux/task-facts.ts';
@@ -7,82 +8,89 @@ import { outsidePeers } from './linux/unix-peers.ts';
 import type { Guest } from './guest.ts';
 import { type Holder, refusals } from './refused-files.ts';
 
-/** The tasks of a guest, and what is around them. */
-export interface HeldTasks {
-  /** Host pids. */
+/** The tasks of a job and the environment in which they run. */
+export interface JobTasks {
+  /** Host PIDs. */
   readonly pids: readonly number[];
   readonly user: JobUser;
-  /** File of its network namespace; missing: it has the one of its home. */
+  /** The file of the job's network namespace. It is absent if the job uses its home's network. */
   readonly namespaceFile?: string;
-  /** Its files are this machine's own, not served by their home. */
+  /** True if the job uses this machine's files directly instead of through NFS. */
   readonly atHome?: boolean;
-  /** Program of the shim, where it is not the machine's. */
+  /** The shim executable to use instead of the installed one. */
   readonly shim?: string;
 }
 
 const MAX_REASONS = 256;
 const MAX_LENGTH = 500;
 
-/** Why this guest cannot move now, in plain words; empty when it can. */
+/** Returns the reasons why this guest cannot migrate now, or an empty list if it can. */
 export async function cantMove(guest: Guest): Promise<string[]> {
   const { names, address, spec } = guest;
-  const reasons = await whatHolds({
+  const reasons = await findMigrationBlockers({
     pids: guest.cgroup.pids(),
     user: spec.user,
     atHome: spec.nfs === undefined,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
-  return reasons.slice(0, MAX_REASONS).map(readable);
+  return reasons.slice(0, MAX_REASONS).map(displayable);
 }
 
-/** Names of files are bytes, and as long as somebody likes. */
-function readable(reason: string): string {
+/** Makes a reason safe to display. It may contain file names, which are arbitrary bytes of arbitrary length. */
+function displayable(reason: string): string {
   return Buffer.from(reason, 'latin1')
     .toString('utf8')
     .replace(/\p{Cc}/gu, '?')
     .slice(0, MAX_LENGTH);
 }
 
-/** What CRIU could not take along of these tasks or not bring back, looked at while they run. */
-export async function whatHolds(tasks: HeldTasks): Promise<string[]> {
-  const living = tasks.pids.flatMap((pid) => readTask(pid) ?? []);
+/** Lists what CRIU could not dump or restore. The tasks keep running while they are inspected. */
+export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> {
+  const liveTasks = tasks.pids.flatMap((pid) => readTask(pid) ?? []);
   const holders = await Promise.all(
-    living.map(async (task) => ({ task, pid: task.hostPid, things: await readOpenResources(task.hostPid) })),
+    liveTasks.map(async (task) => ({ task, pid: task.hostPid, resources: await readOpenResources(task.hostPid) })),
   );
   const peers = await peersOutside(holders, tasks.namespaceFile);
   const refused = await refusals(holders, tasks);
-  const traits = holders.map(({ task, pid, things }) => traitsOf(task, withPeers(things, peers), refused.get(pid)));
+  const traits = holders.map(({ task, pid, resources }) =>
+    traitsOf(task, withPeers(resources, peers), refused.get(pid)),
+  );
   return reasonsToStay(traits, readNamespaces('self').user);
 }
 
-/** By the names of the programs' own ends, `socket:[INODE]`. The shim's lead to the relay, and are closed for a move. */
+/**
+ * Maps each unix socket (`socket:[INODE]`) that is connected to something outside the job to its peer's path. The
+ * shim's sockets are ignored: they lead to the relay, and the `quiet` step closes them.
+ */
 async function peersOutside(
   holders: readonly (Holder & { readonly task: TaskStatus })[],
   namespaceFile: string | undefined,
 ): Promise<ReadonlyMap<string, string>> {
   const programs = holders.filter(({ task }) => task.pid !== 1);
-  const asked = programs.flatMap(unixSockets);
-  if (namespaceFile === undefined || asked.length === 0) return new Map();
-  const found = [...(await outsidePeers(namespaceFile, asked, new Set(holders.flatMap(unixSockets))))];
+  const inodes = programs.flatMap(unixSockets);
+  if (namespaceFile === undefined || inodes.length === 0) return new Map();
+  const found = [...(await outsidePeers(namespaceFile, inodes, new Set(holders.flatMap(unixSockets))))];
   if (found.length === 0) return new Map();
-  // One that was closed while the others were listed is in no list either.
-  const still = new Set(programs.flatMap(({ pid }) => readDescriptors(pid).map(({ target }) => target)));
-  return new Map(found.map(([inode, name]) => [`socket:[${inode}]`, name] as const).filter(([key]) => still.has(key)));
+  // A socket that was closed during the listing also looks foreign, so report only those that are still open.
+  const stillOpen = new Set(programs.flatMap(({ pid }) => readDescriptors(pid).map(({ target }) => target)));
+  return new Map(
+    found.map(([inode, name]) => [`socket:[${inode}]`, name] as const).filter(([key]) => stillOpen.has(key)),
+  );
 }
 
-function unixSockets({ things }: Holder): number[] {
-  const unix = things.filter(({ protocol }) => protocol?.startsWith('UNIX'));
+function unixSockets({ resources }: Holder): number[] {
+  const unix = resources.filter(({ protocol }) => protocol?.startsWith('UNIX'));
   return unix.map(({ target }) => Number(/^socket:\[(\d+)\]$/.exec(target)?.[1]));
 }
 
-function withPeers(things: readonly OpenResource[], peers: ReadonlyMap<string, string>): HeldTrait[] {
-  return things.map((thing) => {
-    const peer = peers.get(thing.target);
-    return peer === undefined ? thing : { ...thing, peer };
+function withPeers(resources: readonly OpenResource[], peers: ReadonlyMap<string, string>): ResourceTraits[] {
+  return resources.map((resource) => {
+    const peer = peers.get(resource.target);
+    return peer === undefined ? resource : { ...resource, peer };
   });
 }
 
-function traitsOf(task: TaskStatus, held: readonly HeldTrait[], refused: readonly string[] = []): TaskTraits {
+function traitsOf(task: TaskStatus, held: readonly ResourceTraits[], refused: readonly string[] = []): TaskTraits {
   const { hostPid, pid, name } = task;
   const tracer = task.tracer === 0 ? undefined : (readTask(task.tracer)?.name ?? 'a program');
   return {

@@ -1,7 +1,8 @@
+// The target's checks in the `restore` step: first the untrusted images, then the restored but still stopped tasks.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { checkImages, checkNamespaces } from './core/image-check.ts';
-import { handedMounts, type JobMount, launchMounts } from './core/job-mounts.ts';
+import { externalMountKeys, type JobMount, launchMounts } from './core/job-mounts.ts';
 import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
 import type { DumpRecord } from '../model/guest.ts';
@@ -13,22 +14,25 @@ import { readText } from '../linux/read-text.ts';
 import { namespaceInode, readHeldPaths, readNamespaces, readRootDirectory, readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
 import { tasksOf } from './quiesce-guest.ts';
-import { isKernels, openedByRoot } from './refused-files.ts';
+import { isKernelFile, openedByRoot } from './refused-files.ts';
 
-const SHOWN = 5;
+const MAX_PROBLEMS_SHOWN = 5;
 
-/** f7 step 10: every task and every mount is as it was when the job left. @throws PlumpError PLUMP_REFUSED that names what is not. */
+/**
+ * Checks that the restored tasks and mounts match the job's specification and dump record.
+ * @throws PlumpError PLUMP_REFUSED, which names the differences
+ */
 export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
   const tasks = tasksOf(guest).map((task) => ({
     ...task,
     files: readHeldPaths(task.hostPid),
     root: readRootDirectory(task.hostPid),
     namespaces: readNamespaces(task.hostPid),
-    spared: Number(readText(`/proc/${task.hostPid}/oom_score_adj`)) < 0,
+    oomProtected: Number(readText(`/proc/${task.hostPid}/oom_score_adj`)) < 0,
     realTime: isRealTime(task.hostPid) || mayBeRealTime(readLimits(task.hostPid)),
   }));
-  const first = tasks.find((task) => task.pid === 1);
-  const mounts = first ? readMounts(first.hostPid) : [];
+  const init = tasks.find((task) => task.pid === 1);
+  const mounts = init ? readMounts(init.hostPid) : [];
   const expected: Expected = {
     spec,
     dump,
@@ -36,41 +40,41 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
     host: readNamespaces('self'),
     mounts: expectedMounts(guest, spec),
   };
-  // The job stands still meanwhile, and hardly any has such a file.
-  const suspects = tasks.filter(({ files }) => files.some(isKernels));
+  // The job is frozen during this check, so run it only for the rare tasks that hold a file in /proc or /sys.
+  const withKernelFiles = tasks.filter(({ files }) => files.some(isKernelFile));
   const opened = await openedByRoot(
-    suspects.map(({ hostPid }) => hostPid),
+    withKernelFiles.map(({ hostPid }) => hostPid),
     spec.user,
   );
   const processes = new Set(tasks.map(({ hostPid }) => hostPid));
-  const others = guest.cgroup.threads().filter((thread) => !processes.has(thread));
-  const threads = others.flatMap((thread) => readTask(thread) ?? []);
-  const wrong = [...checkRestored(tasks, mounts, expected), ...checkThreads(threads, spec), ...opened];
-  if (wrong.length > 0)
+  const threadIds = guest.cgroup.threads().filter((thread) => !processes.has(thread));
+  const threads = threadIds.flatMap((thread) => readTask(thread) ?? []);
+  const problems = [...checkRestored(tasks, mounts, expected), ...checkThreads(threads, spec), ...opened];
+  if (problems.length > 0)
     throw new PlumpError(
       'PLUMP_REFUSED',
-      `the restored job differs from the dumped one: ${wrong.slice(0, SHOWN).join('; ')}`,
+      `the restored job differs from the dumped one: ${problems.slice(0, MAX_PROBLEMS_SHOWN).join('; ')}`,
     );
 }
 
-/** The mounts a job of this specification has, wherever it is. What a machine's /proc has not need not be covered. */
+/** The mounts that a job has on any host. A mask is optional if this machine's /proc lacks the file. */
 function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
-  const ends = { home: guest.ref.home, self: guest.world.self };
+  const ends = { home: guest.ref.home, self: guest.context.self };
   const types: Partial<Record<JobMount['kind'], string>> = { bind: 'proc', mask: 'tmpfs', empty: 'tmpfs' };
   return launchMounts(spec, guest.paths, ends).map(({ kind, target }) => ({
     path: target,
     type: target === '/dev' ? 'tmpfs' : (types[kind] ?? kind),
-    // An empty folder goes with the one that it covers.
+    // The empty directory is absent if the directory that it would cover is gone.
     optional: kind === 'empty' || (kind === 'mask' && !existsSync(target)),
   }));
 }
 
-/** The images themselves, before CRIU reads them as root. @throws PlumpError PLUMP_REFUSED, PLUMP_PROTOCOL */
+/** Checks the images before CRIU reads them as root. @throws PlumpError PLUMP_REFUSED, PLUMP_PROTOCOL */
 export function checkGuestImages(guest: Guest, spec: JobSpec): void {
   const { images } = guest.paths;
   const read = (pattern: RegExp) =>
     readdirSync(images).flatMap((name) => (pattern.test(name) ? [readFileSync(`${images}/${name}`)] : []));
-  const wrong = [
+  const problems = [
     ...checkNamespaces(
       read(/^inventory\.img$/).flatMap(rootNamespacesIn),
       read(/^ids-\d+\.img$/).flatMap(namespacesIn),
@@ -80,9 +84,12 @@ export function checkGuestImages(guest: Guest, spec: JobSpec): void {
       read(/^mountpoints-\d+\.img$/).flatMap(mountsIn),
       spec.user,
       expectedMounts(guest, spec).map(({ path }) => path),
-      handedMounts(spec),
+      externalMountKeys(spec),
     ),
   ];
-  if (wrong.length > 0)
-    throw new PlumpError('PLUMP_REFUSED', `the images are refused: ${wrong.slice(0, SHOWN).join('; ')}`);
+  if (problems.length > 0)
+    throw new PlumpError(
+      'PLUMP_REFUSED',
+      `the images are refused: ${problems.slice(0, MAX_PROBLEMS_SHOWN).join('; ')}`,
+    );
 }

@@ -1,3 +1,4 @@
+// The source's `dump` and `send` steps: checkpoints a guest with CRIU and sends its images to the target.
 import { closeSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -19,32 +20,31 @@ import { readLocks } from './guest-locks.ts';
 import { PageSender } from './page-sender.ts';
 import { insideStopped, isStopped, tasksOf } from './quiesce-guest.ts';
 
-/** Without any more memory of it. */
-const DUMP_MS = 120_000;
-/** At most, beside what its memory takes, which bounds what it shares: copies of open files without a name, and CRIU's own tables. */
-const MORE_BYTES = 256 * 2 ** 20;
-const FREEZE_MS = 1000;
+/** CRIU is killed if it produces no memory pages for this long. */
+const DUMP_IDLE_TIMEOUT_MS = 120_000;
+/** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
+const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;
+const FREEZE_TIMEOUT_MS = 1000;
 const POLL_INTERVAL_MS = 5;
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
-/** What a dump is made with. */
+/** The target and the host services that a dump needs. */
 export interface DumpOptions {
-  /** Where the memory goes. */
   readonly to: ImageTarget;
   readonly send: SendImages;
-  /** Why this host has no room for the other images. Made all the same they would have the kernel kill the largest: the job. */
-  imagesLackRoom(): string | undefined;
+  /** Returns a reason if this host lacks memory for the images. Writing them would make the OOM killer kill the job. */
+  imageMemoryShortage(): string | undefined;
 }
 
-/** f7 step 4: images of the whole job, its memory's straight to the target; its tasks stand still from then on. */
-export async function dumpGuest(guest: Guest, ways: DumpOptions): Promise<DumpRecord> {
+/** The `dump` step: checkpoints the job, streams its memory to the target and leaves its tasks stopped. */
+export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<DumpRecord> {
   if (guest.record.state === 'dumped' && guest.record.dump) return guest.record.dump;
-  const lack = ways.imagesLackRoom();
-  if (lack !== undefined) throw new PlumpError('PLUMP_REFUSED', lack);
+  const shortage = options.imageMemoryShortage();
+  if (shortage !== undefined) throw new PlumpError('PLUMP_REFUSED', shortage);
   const { paths, names, spec } = guest;
-  guest.note({ state: 'dumping' });
+  guest.update({ state: 'dumping' });
   removeMounts([paths.images]);
-  mountImageTmpfs(paths.images, guest.cgroup.memoryBytes + MORE_BYTES);
+  mountImageTmpfs(paths.images, guest.cgroup.memoryBytes + EXTRA_IMAGE_BYTES);
   const request = {
     pid: guest.record.pid ?? 0,
     images: paths.images,
@@ -54,13 +54,13 @@ export async function dumpGuest(guest: Guest, ways: DumpOptions): Promise<DumpRe
   };
   const { signal } = guest.stop;
   const groups = spec.user.groups.map((group) => ['group', String(group)] as const);
-  await stopAnew(guest);
+  await restopWithSigstop(guest);
   await nameSharedFiles(guest.cgroup.pids());
-  const memory = new PageSender(guest, ways);
+  const memory = new PageSender(guest, options);
   const end = await runShim({
-    args: ['restore', '--', guest.world.criu(), ...dumpArgs(request)],
+    args: ['restore', '--', guest.context.criu(), ...dumpArgs(request)],
     records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
-    timeoutMs: DUMP_MS,
+    timeoutMs: DUMP_IDLE_TIMEOUT_MS,
     signal,
     channel: (stream, alive) => memory.begin(stream, alive),
   });
@@ -70,19 +70,22 @@ export async function dumpGuest(guest: Guest, ways: DumpOptions): Promise<DumpRe
   await keepWipeOnFork(paths.images, tasksOf(guest));
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);
-  guest.note({ state: 'dumped', images: true, dump, target: ways.to.overlay });
+  guest.update({ state: 'dumped', images: true, dump, target: options.to.overlay });
   return dump;
 }
 
-/** CRIU knows tasks that SIGSTOP has stopped, and no others: what ^Z has stopped is stopped anew, while nobody in the job can see it. */
-async function stopAnew(guest: Guest): Promise<void> {
-  const { cgroup, world } = guest;
+/**
+ * CRIU supports only tasks that were stopped by SIGSTOP. Tasks that were stopped by ^Z are therefore continued and
+ * stopped again, while the cgroup is frozen so that the job does not notice.
+ */
+async function restopWithSigstop(guest: Guest): Promise<void> {
+  const { cgroup, context } = guest;
   const stopped = tasksOf(guest).filter(isStopped);
   if (stopped.length === 0) return;
   cgroup.freeze();
   try {
-    for (let waited = 0; !cgroup.isFrozen && waited < FREEZE_MS; waited += POLL_INTERVAL_MS)
-      await sleep(world.clock, POLL_INTERVAL_MS);
+    for (let waited = 0; !cgroup.isFrozen && waited < FREEZE_TIMEOUT_MS; waited += POLL_INTERVAL_MS)
+      await sleep(context.clock, POLL_INTERVAL_MS);
     if (!cgroup.isFrozen) return;
     for (const { hostPid } of stopped)
       for (const signal of ['SIGCONT', 'SIGSTOP'] as const) process.kill(hostPid, signal);
@@ -91,7 +94,7 @@ async function stopAnew(guest: Guest): Promise<void> {
   }
 }
 
-/** Why a CRIU that wrote this log did not come to its end, in one line. */
+/** Returns one line that says why CRIU failed, preferably from its log file. */
 export function whyFailed({ status, err }: ShimEnd, log: string): string {
   if (status === undefined) return 'it was killed or timed out';
   return errorsOf(log) || err || `it ended with status ${status}`;
@@ -121,23 +124,23 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
   };
 }
 
-/** f7 step 6: the other images, and the very program of pid 1. */
+/** The `send` step: sends the remaining images and the exact shim executable that PID 1 runs. */
 export async function sendGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<void> {
   if (!guest.record.images)
     throw new PlumpError('PLUMP_REFUSED', `cannot send job ${guest.ref.id}: it has not been dumped`);
-  guest.note({ sent: true });
+  guest.update({ sent: true });
   await send(guest.ref, to, 'rest', encodeFiles(imageFiles(guest)));
 }
 
-/** Images lie in memory: nothing is waited for. */
-async function* piecesOf(at: string): AsyncGenerator<Uint8Array> {
-  const file = openSync(at, 'r');
+/** Reads synchronously, because the images are on a tmpfs. */
+async function* readChunks(path: string): AsyncGenerator<Uint8Array> {
+  const file = openSync(path, 'r');
   try {
     for (;;) {
-      const piece = Buffer.allocUnsafe(PIECE_BYTES);
-      const length = readSync(file, piece);
+      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+      const length = readSync(file, chunk);
       if (length === 0) return;
-      yield piece.subarray(0, length);
+      yield chunk.subarray(0, length);
     }
   } finally {
     closeSync(file);
@@ -145,10 +148,10 @@ async function* piecesOf(at: string): AsyncGenerator<Uint8Array> {
 }
 
 function imageFiles({ paths }: Guest): StreamedFile[] {
-  const file = (name: string, at: string): StreamedFile => ({
+  const file = (name: string, path: string): StreamedFile => ({
     name,
-    size: statSync(at).size,
-    content: () => piecesOf(at),
+    size: statSync(path).size,
+    content: () => readChunks(path),
   });
   const images = readdirSync(paths.images).filter((name) => name.endsWith('.img'));
   return [file('init', paths.init), ...images.map((name) => file(name, `${paths.images}/${name}`))];

@@ -1,3 +1,4 @@
+// Flushes a guest's cached NFS writes to its home, before a migration or before the guest is killed.
 import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { textOf } from '../base/byte-text.ts';
@@ -9,48 +10,51 @@ import { runCommand } from '../linux/run-command.ts';
 import { runShim } from '../linux/shim.ts';
 import type { Guest } from './guest.ts';
 
-const FLUSH_MS = 60_000;
-/** A folder its user may pass, but not read; or one that is gone at home, and with it the name of what is mounted there. */
-const CLOSED: ReadonlySet<number> = new Set([constants.errno.EACCES, constants.errno.ENOENT]);
-const NO_ROOM: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
-/** Of a job that is killed: home may have fallen silent, or refuse it by now. */
-const LAST_FLUSH_MS = 5000;
+const FLUSH_TIMEOUT_MS = 60_000;
+/** The mount point cannot be opened: the user may search it but not read it, or it was removed at home. */
+const INACCESSIBLE: ReadonlySet<number> = new Set([constants.errno.EACCES, constants.errno.ENOENT]);
+const NO_SPACE: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
+/** The timeout for a job that is being killed. It is short because home may be silent or may have fenced this host. */
+const FINAL_FLUSH_TIMEOUT_MS = 5000;
 
-/** f7 step 5: what its tasks wrote is at home before anybody else goes on with the files. */
+/** Ends the `dump` step: the job's writes must reach home before the target, another NFS client, opens the files. */
 export async function flushGuest(guest: Guest): Promise<void> {
   if (!guest.spec.nfs) return;
   const served = guest.spec.mounts.filter(isServed);
-  // Paths are bytes, one character each.
-  const folders = served.map(({ path }) => `/proc/${guest.record.pid}/root${textOf(path)}`);
-  // An error may be another job's: it is told once per file system (evidence f6 §2).
-  const once = () => flush(folders);
-  // One that took too long has not been in vain: the kernel writes on.
-  const first = await once().catch(once);
-  const unsaved = first.find(({ errno }) => NO_ROOM.has(errno));
-  if (unsaved !== undefined) await tellUnsaved(guest, unsaved.errno);
-  const wrong = first.length === 0 ? [] : await once();
-  const refusal = unsaved ?? wrong.find(({ errno }) => !CLOSED.has(errno));
+  // Paths are stored as one character per byte.
+  const directories = served.map(({ path }) => `/proc/${guest.record.pid}/root${textOf(path)}`);
+  // The kernel reports a write error once per file system, so the first error may be another job's. Flush again.
+  const flushAll = () => flush(directories);
+  // A flush that timed out is retried once: the kernel has continued to write in the meantime.
+  const first = await flushAll().catch(flushAll);
+  const unsaved = first.find(({ errno }) => NO_SPACE.has(errno));
+  if (unsaved !== undefined) await reportUnsaved(guest, unsaved.errno);
+  const errors = first.length === 0 ? [] : await flushAll();
+  const refusal = unsaved ?? errors.find(({ errno }) => !INACCESSIBLE.has(errno));
   if (refusal !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `cannot flush the job's writes to its home: ${refusal.text}`);
-  if (wrong.length > 0) await runCommand('sync', [], { timeoutMs: FLUSH_MS });
+  if (errors.length > 0) await runCommand('sync', [], { timeoutMs: FLUSH_TIMEOUT_MS });
 }
 
 /**
- * The kernel has dropped what home had no room for, and says so once. The job's pid 1 reads this when it goes on here, takes it along
- * wherever it moves later, and tells it at the end.
+ * Tells the shim that writes were lost. The kernel drops the data that did not fit at home and reports that only once.
+ * The shim reads the message when the job resumes, keeps it across later migrations and reports it when the job ends.
  */
-function tellUnsaved({ paths }: Guest, errno: number): Promise<void> {
+function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const stream = connect(paths.socket).on('error', reject);
     stream.resume().end(encodeJobFrame('unsaved', { arg: errno }), resolve);
   });
 }
 
-/** What went wrong, as the kernel says it. Busybox' sync(1) would not tell. */
-async function flush(folders: readonly string[]): Promise<{ readonly errno: number; readonly text: string }[]> {
-  const { status, out } = await runShim({ args: ['flush', ...folders], timeoutMs: FLUSH_MS });
+/** Flushes the file systems and returns the errors. BusyBox's sync(1) would not report them. */
+async function flush(directories: readonly string[]): Promise<{ readonly errno: number; readonly text: string }[]> {
+  const { status, out } = await runShim({ args: ['flush', ...directories], timeoutMs: FLUSH_TIMEOUT_MS });
   if (status === undefined)
-    throw new PlumpError('PLUMP_TIMEOUT', `flushing the job's writes to its home timed out after ${FLUSH_MS / 1000} s`);
+    throw new PlumpError(
+      'PLUMP_TIMEOUT',
+      `flushing the job's writes to its home timed out after ${FLUSH_TIMEOUT_MS / 1000} s`,
+    );
   return out
     .matchAll(/^(\d+) (.*)$/gm)
     .map(([, errno, text = '']) => ({ errno: Number(errno), text }))
@@ -58,13 +62,13 @@ async function flush(folders: readonly string[]): Promise<{ readonly errno: numb
 }
 
 /**
- * What a job had written that is killed in the middle is home's all the same, as if it had run there. One that ended by itself has
- * seen to it (native/shim/flush.h).
+ * Flushes a running job that is about to be killed, so that its writes survive as they would at home. A job that exits
+ * normally is flushed by its shim (native/shim/flush.h).
  */
 export async function flushKilled(guest: Guest): Promise<void> {
-  const { cgroup, record, world } = guest;
+  const { cgroup, record, context } = guest;
   const isAlive = record.state === 'running' && cgroup.pids().length > 1;
   if (!isAlive) return;
   cgroup.freeze();
-  await Promise.race([flushGuest(guest).catch(() => {}), sleep(world.clock, LAST_FLUSH_MS)]);
+  await Promise.race([flushGuest(guest).catch(() => {}), sleep(context.clock, FINAL_FLUSH_TIMEOUT_MS)]);
 }

@@ -1,7 +1,8 @@
+// Explains the end of a guest to its home.
 import type { GuestExit } from '../model/guest.ts';
 import type { Guest } from './guest.ts';
 
-/** What its host knows of the end of a guest. */
+/** Returns what only the host knows about a guest's exit: whether the OOM killer caused it. */
 export function exitOf({ cgroup }: Pick<Guest, 'cgroup'>): GuestExit {
   return cgroup.outOfMemory > 0 ? { text: 'its memory was used up, and the kernel killed it' } : {};
 }

@@ -1,3 +1,4 @@
+// Lists, releases and retakes the file locks of a stopped guest, so that they can pass from the source to the target.
 import { readFileSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { decodeQuiesceRecord, type QuiesceRecord } from '../model/guest.ts';
@@ -6,59 +7,65 @@ import type { Guest } from './guest.ts';
 
 type Locks = QuiesceRecord['locks'];
 
-const LIST_MS = 30_000;
+const LIST_TIMEOUT_MS = 30_000;
 /**
- * A lock is changed by a system call that is put into the task, and waits for home's server. A shim that is killed meanwhile leaves
- * the task with foreign code and registers: so it waits until home answers, or the guest is ended. This is the longest a timer can be.
+ * The longest possible timer. The shim changes a lock by injecting a system call into the task, and that call waits for
+ * home's NFS server. Killing the shim would leave the task with injected code and registers, so it waits until home
+ * answers or the guest is killed.
  */
-const CHANGE_MS = 2 ** 31 - 1;
-/** System calls that wait for a lock: fcntl and flock (x86-64). */
-const WAITS = /^(72|73) /;
+const CHANGE_TIMEOUT_MS = 2 ** 31 - 1;
+/** Matches /proc/PID/syscall of a task that is in fcntl or flock (x86-64). */
+const LOCK_SYSCALL = /^(72|73) /;
 
-/** What its stopped tasks hold. */
+/** Returns the locks that the guest's stopped tasks hold. */
 export async function readLocks(guest: Guest): Promise<Locks> {
   return parse((await shim(guest, 'locks')).out);
 }
 
-/** f7 step 9: gives its locks away, in the stopped tasks themselves. */
+/** The `unlock` step: releases the guest's locks from inside its stopped tasks. */
 export async function unlockGuest(guest: Guest): Promise<void> {
   if (guest.record.unlocked) return;
-  guest.note({ unlocked: true });
+  guest.update({ unlocked: true });
   const end = await shim(guest, 'unlock');
   if (end.status !== 0)
     throw new PlumpError('PLUMP_REFUSED', `cannot release the job's file locks: ${end.err || end.out}`);
 }
 
 /**
- * f7 A3. @throws PlumpError PLUMP_BUSY while somebody else holds one of them.
+ * The Relock step of an abort: takes the guest's locks again.
  *
- * When the target asks for a lock of a host that has been silent for a lease, home's server takes away all that host has. Its
- * kernel keeps such a lock for lost until nobody has it open any more, and drops without a word what is written under it; only one
- * that is given back and taken anew is good again.
+ * If the target may have asked for the locks, they are released first. When the source has been silent for an NFS
+ * lease, that request makes home's server revoke all of the source's state. The source's kernel then treats the lock as
+ * lost until the file is closed, and silently drops writes under it. Only releasing and retaking the lock repairs that.
+ * @throws PlumpError PLUMP_BUSY while another process holds one of the locks
  */
 export async function relockGuest(guest: Guest): Promise<void> {
   const locks = guest.record.dump?.quiet.locks ?? [];
   if (guest.record.sent && guest.spec.nfs !== undefined && locks.length > 0) await unlockGuest(guest);
   if (!guest.record.unlocked) return;
-  const end = await shim(guest, 'relock', locks.map((one) => `${JSON.stringify(one)}\n`).join(''));
+  const end = await shim(guest, 'relock', locks.map((lock) => `${JSON.stringify(lock)}\n`).join(''));
   if (end.status !== 0) throw new PlumpError('PLUMP_BUSY', "another process now holds one of the job's file locks");
-  guest.note({ unlocked: false });
+  guest.update({ unlocked: false });
 }
 
-/** Does the restore wait for a lock, with everything else done? */
+/** Returns true if the restore has got as far as waiting for a file lock. */
 export function waitsForLock(guest: Guest): boolean {
   return guest.cgroup.pids().some((pid) => {
     try {
-      return WAITS.test(readFileSync(`/proc/${pid}/syscall`, 'latin1'));
+      return LOCK_SYSCALL.test(readFileSync(`/proc/${pid}/syscall`, 'latin1'));
     } catch {
       return false;
     }
   });
 }
 
-async function shim(guest: Guest, verb: 'locks' | 'unlock' | 'relock', input = '') {
+async function shim(guest: Guest, command: 'locks' | 'unlock' | 'relock', input = '') {
   const pids = guest.cgroup.pids().map(String);
-  return await runShim({ args: [verb, ...pids], input, timeoutMs: verb === 'locks' ? LIST_MS : CHANGE_MS });
+  return await runShim({
+    args: [command, ...pids],
+    input,
+    timeoutMs: command === 'locks' ? LIST_TIMEOUT_MS : CHANGE_TIMEOUT_MS,
+  });
 }
 
 function parse(text: string): Locks {

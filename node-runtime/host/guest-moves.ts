@@ -1,7 +1,8 @@
+// Publishes the events `guest.came` and `guest.left`.
 import type { EventRing } from '../events/events.ts';
 import type { GuestMove } from './guest.ts';
 
-/** Tells of the guests that come here from other members, and leave for them. `nameOf`: a member's, by its overlay address. */
+/** Returns the callback for migrations of other homes' guests. `nameOf` maps an overlay address to a member's name. */
 export function guestMoves(events: Pick<EventRing, 'publish'>, self: string, nameOf: (member: string) => string) {
   return ({ home, pid, from, to }: GuestMove): void => {
     const [type, where] =

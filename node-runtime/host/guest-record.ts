@@ -1,8 +1,9 @@
+// The persistent record of a guest. It is stored as JSON, so its property names must not change.
 import { boolean, choice, type Decoded, integer, list, object, optional } from '../base/decoder.ts';
 import { decodeDumpRecord, decodeGuestRef, decodeReservation, decodeStarted } from '../model/guest.ts';
 import { decodeJobSpec, overlayAddressText, tokenText } from '../model/job-spec.ts';
 
-/** What a host must know of a guest when its agent is started again: written before each step is begun. */
+/** What a restarted agent needs to know about a guest. The host saves it before it begins each step. */
 export const decodeGuestRecord = object({
   ref: decodeGuestRef,
   token: tokenText,
@@ -21,20 +22,20 @@ export const decodeGuestRecord = object({
   ),
   spec: optional(decodeJobSpec),
   started: optional(decodeStarted),
-  /** Host pid of its pid 1. */
+  /** The host PID of the job's PID 1. */
   pid: optional(integer(1)),
   dump: optional(decodeDumpRecord),
-  /** Images to send, or received. */
+  /** True if complete images are here, either dumped or received. */
   images: boolean,
-  /** Locks given back in the stopped source. */
+  /** True if the source has released the job's locks. */
   unlocked: boolean,
-  /** The target may have asked home for its locks. */
+  /** True once `send` has begun. From then on the target may have asked home for the job's locks. */
   sent: optional(boolean),
-  /** Host pids that were stopped before the move. */
+  /** The host PIDs of the tasks that were already stopped before the migration. */
   stopped: list(integer(1)),
-  /** Tokens of the last signals it was given. */
+  /** The tokens of the most recent signals, so that a retried request is not delivered twice. */
   signalled: optional(list(tokenText)),
-  /** Where it is going to. */
+  /** The overlay address of the migration's target. */
   target: optional(overlayAddressText),
 });
 export type GuestRecord = Decoded<typeof decodeGuestRecord>;

@@ -1,3 +1,4 @@
+// One copy of a job on its host: its persistent record, cgroup, network and relay entry.
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
@@ -31,53 +32,53 @@ export interface HostContext {
   criu(): string;
   readonly clock: Clock;
   readonly log: Log;
-  /** A guest came from another member, or left for one. */
+  /** Called when a guest has migrated to or from this member. */
   moved?(move: GuestMove): void;
 }
 
-/** A move as its host sees it: members by their overlay addresses. */
+/** A migration as a host sees it. Members are given by their overlay addresses. */
 export interface GuestMove {
   readonly home: string;
-  /** As its home and the program itself know it. */
+  /** The job's PID, which is the same at home and inside the job. */
   readonly pid: number;
   readonly from: string;
   readonly to: string;
 }
 
-/** A task that waits for files which home must answer or refuse is not given up sooner. */
-const KILL_MS = 10_000;
-/** Nothing of it runs here yet. */
-export const COMING: readonly string[] = ['reserved', 'receiving', 'starting', 'restoring', 'prepared'];
+/** How long killed tasks get to exit. A task that is blocked on NFS exits only when home answers or refuses. */
+const KILL_TIMEOUT_MS = 10_000;
+/** The states in which the guest has not run on this host yet. */
+export const ARRIVING_STATES: readonly string[] = ['reserved', 'receiving', 'starting', 'restoring', 'prepared'];
 
-/** One guest: its record, its names, and the making and unmaking of what is around it. */
+/** Holds a guest's state, and creates and removes the kernel resources around it. */
 export class Guest {
   readonly ref: GuestRef;
-  readonly world: HostContext;
+  readonly context: HostContext;
   readonly paths: GuestPaths;
   readonly names: JobLinkNames;
   readonly cgroup: GuestCgroup;
-  /** Operations on it, one after the other. */
+  /** Serialises the operations on this guest. */
   readonly queue = new SerialQueue();
-  /** A restore that was begun, until its end. */
+  /** The restore, once it has begun. */
   restoring: Promise<void> | undefined;
-  /** Ends the operation that runs now. */
+  /** Aborts the current operation. */
   stop = new AbortController();
-  /** When it was first heard of, or asked for again; once it runs, since when it does here. By the clock. */
+  /** The clock time at which the reservation was made or renewed or, once the guest runs, at which it began here. */
   since: number;
   #record: GuestRecord;
   #removed = false;
   #isUnkillable = false;
   #isSaved = true;
 
-  constructor(world: HostContext, record: GuestRecord) {
+  constructor(context: HostContext, record: GuestRecord) {
     const { id, generation } = record.ref;
-    this.world = world;
+    this.context = context;
     this.ref = record.ref;
     this.paths = guestPaths(record.ref);
     this.names = jobLinkNames(id, generation);
-    this.cgroup = new GuestCgroup(world.cgroups, `${id}-${generation}`);
+    this.cgroup = new GuestCgroup(context.cgroups, `${id}-${generation}`);
     this.#record = record;
-    this.since = world.clock.now();
+    this.since = context.clock.now();
   }
 
   get record(): GuestRecord {
@@ -90,55 +91,55 @@ export class Guest {
     return this.#record.spec;
   }
 
-  /** Memory it may still take of what is set aside for it: all of that until it comes, then what it has not used of `run --mem`. */
+  /** Reserved memory that the guest does not use yet: the reservation until it runs, then the rest of `run --mem`. */
   get promisedBytes(): number {
     const { state, want, spec } = this.#record;
     if (state === 'reserved' || state === 'receiving') return want.memoryBytes + want.imageBytes;
-    if (COMING.includes(state)) return Math.max(0, want.memoryBytes - this.cgroup.memoryBytes);
-    const most = state === 'running' ? spec?.limits.memoryBytes : undefined;
-    return most === undefined ? 0 : Math.max(0, most - this.cgroup.memoryBytes);
+    if (ARRIVING_STATES.includes(state)) return Math.max(0, want.memoryBytes - this.cgroup.memoryBytes);
+    const maxBytes = state === 'running' ? spec?.limits.memoryBytes : undefined;
+    return maxBytes === undefined ? 0 : Math.max(0, maxBytes - this.cgroup.memoryBytes);
   }
 
-  /** It was killed, and tasks of it wait all the same for a home that does not answer. */
+  /** True if the guest was killed, but some of its tasks are still blocked on a home that does not answer. */
   get isUnkillable(): boolean {
     return this.#isUnkillable;
   }
 
-  /** Home is this very member. */
+  /** True if this member is the guest's home. */
   get atHome(): boolean {
-    return this.ref.home === this.world.self;
+    return this.ref.home === this.context.self;
   }
 
-  /** A guest comes before nothing of its host's, however it is at home. */
+  /** Away from home the nice value is at least 0, so that a guest never takes priority over its host's programs. */
   niceHere(nice: number): number {
     return this.atHome ? nice : Math.max(0, nice);
   }
 
-  /** Bounds of what it may use here: home's, and this host's own. */
+  /** The limits that home has set, tightened by this host's own. */
   get limits(): CgroupLimits {
     const { limits, nice } = this.spec;
     return { ...limits, tasks: Math.min(limits.tasks ?? MAX_TASKS, MAX_TASKS), nice: this.niceHere(nice) };
   }
 
-  /** Its own address, or undefined when it has home's network. */
+  /** The job's IP address, or undefined if it uses its home's network. */
   get address(): string | undefined {
     const { network } = this.spec;
     return network === 'host' ? undefined : network.address;
   }
 
-  /** Its home tells of the moves of its own jobs. */
-  tellMove(from: string | undefined, to: string | undefined): void {
+  /** Reports a migration, unless this member is the home, which publishes its own events. */
+  reportMove(from: string | undefined, to: string | undefined): void {
     if (this.atHome || from === undefined || to === undefined) return;
-    this.world.moved?.({ home: this.ref.home, pid: this.spec.pid, from, to });
+    this.context.moved?.({ home: this.ref.home, pid: this.spec.pid, from, to });
   }
 
-  /** Ends the operation that runs now; the next one is not concerned. */
-  interrupt(why: string): void {
-    this.stop.abort(new PlumpError('PLUMP_REFUSED', why));
+  /** Aborts the current operation. Later operations are not affected. */
+  interrupt(reason: string): void {
+    this.stop.abort(new PlumpError('PLUMP_REFUSED', reason));
     this.stop = new AbortController();
   }
 
-  /** Writes its first record, or leaves nothing. @throws PlumpError PLUMP_DISK, PLUMP_SYSTEM */
+  /** Saves the first record, and leaves nothing behind if that fails. @throws PlumpError PLUMP_DISK, PLUMP_SYSTEM */
   begin(): void {
     try {
       this.#save();
@@ -148,9 +149,10 @@ export class Guest {
     }
   }
 
-  /** Notes a step; what is noted survives the agent. Whoever still has something to say of one that was removed is too late. */
-  note(change: Partial<GuestRecord>): void {
-    if (change.state === 'running' && COMING.includes(this.#record.state)) this.since = this.world.clock.now();
+  /** Changes the record and saves it for the next agent. A late change to a removed guest is not saved. */
+  update(change: Partial<GuestRecord>): void {
+    if (change.state === 'running' && ARRIVING_STATES.includes(this.#record.state))
+      this.since = this.context.clock.now();
     this.#record = { ...this.#record, ...change };
     if (!this.#removed) this.#save();
   }
@@ -166,26 +168,26 @@ export class Guest {
     }
   }
 
-  /** Writes down what could not be when it was noted: the folder was full. */
-  catchUp(): void {
+  /** Saves the record if the last save failed, for example because the file system was full. */
+  retrySave(): void {
     if (this.#isSaved || this.#removed) return;
     try {
       this.#save();
     } catch {
-      // It still is.
+      // The next poll retries.
     }
   }
 
-  /** Lets home's relay in, or (at home) nobody: home's own relay asks the shim itself. */
+  /** Adds the relay entry that admits home's relay. At home the local relay uses it to reach the shim directly. */
   openRelay(): void {
     const { home, generation } = this.ref;
     const line = `${home} ${generation} ${this.#record.token} ${this.paths.socket}`;
-    const folder = path.dirname(this.paths.relay);
+    const directory = path.dirname(this.paths.relay);
     try {
-      mkdirSync(folder, { recursive: true });
+      mkdirSync(directory, { recursive: true });
       replaceFile(this.paths.relay, `${line}\n`, 0o600);
     } catch (cause) {
-      throw writeError("the relay's table", folder, cause);
+      throw writeError("the relay's table", directory, cause);
     }
   }
 
@@ -193,16 +195,16 @@ export class Guest {
     rmSync(this.paths.relay, { force: true });
   }
 
-  /** A fresh network for it; without an address it has home's. */
-  async makeNetwork(address: string | undefined, asksHome: boolean | undefined): Promise<void> {
+  /** Creates the guest's network namespace. A job without an address uses its home's network instead. */
+  async makeNetwork(address: string | undefined, usesHomeResolver: boolean | undefined): Promise<void> {
     if (address === undefined) return;
-    await this.world.links.make(this.names, address);
-    if (asksHome === true) await redirectNameLookups(this.names.namespace);
+    await this.context.links.make(this.names, address);
+    if (usesHomeResolver === true) await redirectNameLookups(this.names.namespace);
   }
 
-  /** Plugs its cable in. */
+  /** Admits the guest's address in the firewall and brings its veth up. */
   async connect(): Promise<void> {
-    const { links, gate } = this.world;
+    const { links, gate } = this.context;
     if (this.address === undefined) return;
     const tunnel = this.atHome ? undefined : await links.tunnel(this.ref.home);
     const interfaces = [this.names.cable, ...(tunnel === undefined ? [] : [tunnel])];
@@ -211,39 +213,42 @@ export class Guest {
   }
 
   async disconnect(): Promise<void> {
-    if (this.address !== undefined) await this.world.links.unplug(this.names);
+    if (this.address !== undefined) await this.context.links.unplug(this.names);
   }
 
-  /** The cable may not be used any more; where no other life of the job is here, nor its home, nothing else either. */
-  async #unplace(): Promise<void> {
-    const { gate } = this.world;
+  /** Removes the veth from the firewall, and the whole address unless this member is home or has another copy. */
+  async #removeFromFirewall(): Promise<void> {
+    const { gate } = this.context;
     if (!this.#record.spec || this.address === undefined) return;
-    const held = await gate.jobInterfaces(this.address);
-    const left = held.filter((one) => one !== this.names.cable);
-    const used = this.atHome || left.some((one) => one.startsWith('v'));
-    await gate.placeJob(this.address, used ? left : []);
+    const interfaces = await gate.jobInterfaces(this.address);
+    const remaining = interfaces.filter((name) => name !== this.names.cable);
+    const used = this.atHome || remaining.some((name) => name.startsWith('v'));
+    await gate.placeJob(this.address, used ? remaining : []);
   }
 
-  /** Kills everything of it and removes every trace. May be asked for again when tasks do not die yet: of those only what they are in stays. */
+  /**
+   * Kills the guest and removes its resources. If some tasks do not exit, this throws and keeps the cgroup, mounts and
+   * directory that they still use. It can then be called again.
+   */
   async clear(): Promise<void> {
     this.closeRelay();
-    const alive = await this.cgroup.kill(this.world.clock, KILL_MS).then(
+    const failure = await this.cgroup.kill(this.context.clock, KILL_TIMEOUT_MS).then(
       () => undefined,
       (error: unknown) => ({ error }),
     );
-    await this.#unplace();
-    await this.world.links.remove(this.names);
-    if (alive !== undefined) {
-      this.note({ state: 'over' });
+    await this.#removeFromFirewall();
+    await this.context.links.remove(this.names);
+    if (failure !== undefined) {
+      this.update({ state: 'over' });
       this.#isUnkillable = true;
-      throw alive.error;
+      throw failure.error;
     }
     this.cgroup.remove();
     removeMounts([this.paths.dev, this.paths.images]);
     rmSync(this.paths.folder, { recursive: true, force: true });
   }
 
-  /** {@link clear}, for good. */
+  /** Like {@link clear}, but the record is never saved again. */
   async remove(): Promise<void> {
     await this.clear();
     this.#removed = true;

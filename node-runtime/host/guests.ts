@@ -1,3 +1,4 @@
+// The table of guests on this member, and the entry point for each operation that a home requests from a host.
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import os from 'node:os';
 import { PlumpError } from '../base/errors.ts';
@@ -21,151 +22,154 @@ import { activateGuest, preparedGuest, restoreGuest } from './restore-guest.ts';
 import { resumeGuest, signalGuest } from './resume-guest.ts';
 import { startGuest } from './start-guest.ts';
 
-/** What this member takes. */
+/** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules {
-  /** Why it does not take this guest, or undefined. `promised`: bytes of memory that others were promised. */
+  /** Returns the reason to refuse a reservation, or undefined. */
   refusal(want: Reservation, promised: number): string | undefined;
-  /** Why there is no room for the images of a guest that shares so much memory, or undefined. */
-  imagesLackRoom(sharedBytes: number, promised: number): string | undefined;
+  /** Returns the reason why a guest with this much shared memory cannot be dumped, or undefined. */
+  imageMemoryShortage(sharedBytes: number, promised: number): string | undefined;
 }
 
-/** Guests of one home at once. */
-const MAX_OF_ONE = 500;
+const MAX_GUESTS_PER_HOME = 500;
 
-/** What this member hosts: every guest, and the operations homes ask for. */
+/** Holds all guests of this member. The constructor recovers them from the records of the previous agent. */
 export class Guests implements HostOps, ImageReceiver {
-  readonly #world: HostContext;
+  readonly #context: HostContext;
   readonly #send: SendImages;
   readonly #rules: HostRules;
   readonly #guests = new Map<string, Guest>();
-  /** Called when there is another one. */
-  onCome: (() => void) | undefined;
+  /** Called when a guest is added. */
+  onAdded: (() => void) | undefined;
 
-  constructor(world: HostContext, send: SendImages, rules: HostRules) {
-    this.#world = world;
+  constructor(context: HostContext, send: SendImages, rules: HostRules) {
+    this.#context = context;
     this.#send = send;
     this.#rules = rules;
     mkdirSync(GUESTS_FOLDER, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(GUESTS_FOLDER)) {
       const record = readState(`${GUESTS_FOLDER}/${name}/record.json`, decodeGuestRecord);
-      if (record) this.#guests.set(name, new Guest(world, record));
+      if (record) this.#guests.set(name, new Guest(context, record));
     }
   }
 
-  /** Asked again, it is kept longer, and more is set aside for more images than before. @throws PlumpError PLUMP_REFUSED with the reason. */
+  /**
+   * The `reserve` and `widen` steps. A repeated request renews the reservation, and enlarges it if the images grew.
+   * @throws PlumpError PLUMP_REFUSED with the reason
+   */
   async reserve(ref: GuestRef, want: Reservation): Promise<void> {
-    const there = this.#guests.get(nameOf(ref));
-    if (there?.record.token === want.token && there.ref.home === ref.home) return this.#widen(there, want.imageBytes);
-    if (there)
+    const existing = this.#guests.get(keyOf(ref));
+    if (existing?.record.token === want.token && existing.ref.home === ref.home)
+      return this.#widen(existing, want.imageBytes);
+    if (existing)
       throw new PlumpError(
         'PLUMP_REFUSED',
         `job ${ref.id} generation ${ref.generation} is already reserved with another token or home`,
       );
-    const refusal = this.#tooMuch(ref) ?? this.#sharedAddress(ref, want) ?? this.#rules.refusal(want, this.#promised());
+    const refusal =
+      this.#homeRefusal(ref) ?? this.#sharedAddress(ref, want) ?? this.#rules.refusal(want, this.#promised());
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
     const blank = { images: false, unlocked: false, stopped: [], state: 'reserved' } as const;
-    const guest = new Guest(this.#world, { ref, token: want.token, want, ...blank });
+    const guest = new Guest(this.#context, { ref, token: want.token, want, ...blank });
     guest.begin();
-    this.#guests.set(nameOf(ref), guest);
-    this.onCome?.();
+    this.#guests.set(keyOf(ref), guest);
+    this.onAdded?.();
   }
 
-  /** A home asks for what it wants, and knows the names of jobs it once hosted. */
-  #tooMuch({ home, id }: GuestRef): string | undefined {
+  /** Homes are not trusted: one could reserve without limit, or reuse the id of a job that it once hosted. */
+  #homeRefusal({ home, id }: GuestRef): string | undefined {
     const others = this.all();
     if (others.some(({ ref }) => ref.id === id && ref.home !== home))
       return `a job of another home has the id ${id} here`;
-    return others.filter(({ ref }) => ref.home === home).length < MAX_OF_ONE
+    return others.filter(({ ref }) => ref.home === home).length < MAX_GUESTS_PER_HOME
       ? undefined
-      : `this home has reached the maximum of ${MAX_OF_ONE} guests here`;
+      : `this home has reached the maximum of ${MAX_GUESTS_PER_HOME} guests here`;
   }
 
   #widen(guest: Guest, imageBytes: number): void {
     const { want, state } = guest.record;
-    guest.since = this.#world.clock.now();
-    const more = imageBytes - want.imageBytes;
-    if (more <= 0 || (state !== 'reserved' && state !== 'receiving')) return;
-    const refusal = this.#rules.refusal({ ...want, memoryBytes: 0, imageBytes: more }, this.#promised());
+    guest.since = this.#context.clock.now();
+    const extraBytes = imageBytes - want.imageBytes;
+    if (extraBytes <= 0 || (state !== 'reserved' && state !== 'receiving')) return;
+    const refusal = this.#rules.refusal({ ...want, memoryBytes: 0, imageBytes: extraBytes }, this.#promised());
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
-    guest.note({ want: { ...want, imageBytes } });
+    guest.update({ want: { ...want, imageBytes } });
   }
 
-  start: HostOps['start'] = (ref, spec, token) => this.#do(ref, (guest) => startGuest(guest, spec, token));
+  start: HostOps['start'] = (ref, spec, token) => this.#enqueue(ref, (guest) => startGuest(guest, spec, token));
 
   cantmove: HostOps['cantmove'] = (ref) =>
-    this.#do(ref, async (guest) => {
-      const lack = this.#imagesLackRoom(guest);
-      return [...(lack === undefined ? [] : [lack]), ...(await cantMove(guest))];
+    this.#enqueue(ref, async (guest) => {
+      const shortage = this.#imageMemoryShortage(guest);
+      return [...(shortage === undefined ? [] : [shortage]), ...(await cantMove(guest))];
     });
 
-  quiet: HostOps['quiet'] = (ref) => this.#do(ref, quiesceGuest);
+  quiet: HostOps['quiet'] = (ref) => this.#enqueue(ref, quiesceGuest);
 
   dump: HostOps['dump'] = (ref, to) =>
-    this.#do(ref, (guest) =>
-      dumpGuest(guest, { to, send: this.#send, imagesLackRoom: () => this.#imagesLackRoom(guest) }),
+    this.#enqueue(ref, (guest) =>
+      dumpGuest(guest, { to, send: this.#send, imageMemoryShortage: () => this.#imageMemoryShortage(guest) }),
     );
 
-  send: HostOps['send'] = (ref, to) => this.#do(ref, (guest) => sendGuest(guest, to, this.#send));
+  send: HostOps['send'] = (ref, to) => this.#enqueue(ref, (guest) => sendGuest(guest, to, this.#send));
 
   receiveMemory: ImageReceiver['receiveMemory'] = (ref, sender, token, images) =>
-    this.#do(ref, (guest) => receiveMemory(announced(guest, sender, token), images));
+    this.#enqueue(ref, (guest) => receiveMemory(checkSender(guest, sender, token), images));
 
   receive: ImageReceiver['receive'] = (ref, sender, token, images) =>
-    this.#do(ref, (guest) => receiveRest(announced(guest, sender, token), images));
+    this.#enqueue(ref, (guest) => receiveRest(checkSender(guest, sender, token), images));
 
   restore: HostOps['restore'] = (ref, spec, token, record) =>
-    this.#do(ref, (guest) => restoreGuest(guest, spec, token, record));
+    this.#enqueue(ref, (guest) => restoreGuest(guest, spec, token, record));
 
-  unlock: HostOps['unlock'] = (ref) => this.#do(ref, unlockGuest);
+  unlock: HostOps['unlock'] = (ref) => this.#enqueue(ref, unlockGuest);
 
-  prepared: HostOps['prepared'] = (ref) => this.#do(ref, preparedGuest);
+  prepared: HostOps['prepared'] = (ref) => this.#enqueue(ref, preparedGuest);
 
-  go: HostOps['go'] = (ref) => this.#do(ref, activateGuest);
+  go: HostOps['go'] = (ref) => this.#enqueue(ref, activateGuest);
 
   async resume(ref: GuestRef): Promise<void> {
-    this.#guests.get(nameOf(ref))?.interrupt('the migration was aborted');
-    await this.#do(ref, resumeGuest);
+    this.#guests.get(keyOf(ref))?.interrupt('the migration was aborted');
+    await this.#enqueue(ref, resumeGuest);
   }
 
-  signal: HostOps['signal'] = (ref, ...rest) => this.#doNow(ref, (guest) => signalGuest(guest, ...rest));
+  signal: HostOps['signal'] = (ref, ...rest) => this.#enqueueIfRunning(ref, (guest) => signalGuest(guest, ...rest));
 
   nice: HostOps['nice'] = (ref, nice) =>
-    this.#doNow(ref, (guest) => {
+    this.#enqueueIfRunning(ref, (guest) => {
       guest.cgroup.renice(guest.niceHere(nice));
-      // Of a process with threads each has its own; who ended meanwhile needs none.
+      // Each thread has its own nice value. Threads that have exited in the meantime are skipped.
       for (const thread of guest.cgroup.threads()) if (existsSync(`/proc/${thread}`)) os.setPriority(thread, nice);
-      guest.note({ spec: { ...guest.spec, nice } });
+      guest.update({ spec: { ...guest.spec, nice } });
     });
 
-  /** At once, whatever is being done with it. */
+  /** Takes effect at once, without waiting for the guest's current operation. */
   async steer(ref: GuestRef, traits: JobTraits): Promise<void> {
     const guest = this.#guest(ref);
-    guest.note({ spec: { ...guest.spec, traits } });
+    guest.update({ spec: { ...guest.spec, traits } });
   }
 
   async discard(ref: GuestRef): Promise<GuestExit> {
-    const guest = this.#guests.get(nameOf(ref));
+    const guest = this.#guests.get(keyOf(ref));
     if (!guest || guest.ref.home !== ref.home) return {};
     const exit = exitOf(guest);
     const { state, target } = guest.record;
     guest.interrupt('the job was discarded');
     await flushKilled(guest);
-    // A restore that waits for a lock ends with its processes only.
+    // A restore that waits for a lock blocks the queue until its processes are killed.
     guest.cgroup.killNow();
     await guest.queue.run(async () => {
       await guest.remove();
-      this.#guests.delete(nameOf(ref));
+      this.#guests.delete(keyOf(ref));
     });
-    if (state === 'dumped') guest.tellMove(guest.world.self, target);
+    if (state === 'dumped') guest.reportMove(guest.context.self, target);
     return exit;
   }
 
-  /** Every guest there is now. */
   all(): Guest[] {
     return [...this.#guests.values()];
   }
 
-  /** Ends every guest, all at once and as far as it goes: this member leaves. */
+  /** Discards all guests concurrently and ignores failures. It is used when this member leaves. */
   async discardAll(): Promise<void> {
     await Promise.allSettled([...this.#guests.values()].map(({ ref }) => this.discard(ref)));
   }
@@ -191,43 +195,46 @@ export class Guests implements HostOps, ImageReceiver {
 
   #sharedAddress({ home }: GuestRef, { address }: Reservation): string | undefined {
     const claims = this.all()
-      .filter(({ isUnkillable: isUndying }) => !isUndying)
+      .filter(({ isUnkillable }) => !isUnkillable)
       .map(({ ref, record }) => ({ home: ref.home, address: record.want.address }));
     return sharesAddress({ home, address }, claims) ? 'a job of another home has its address here' : undefined;
   }
 
-  #imagesLackRoom(guest: Guest): string | undefined {
-    return this.#rules.imagesLackRoom(guest.cgroup.sharedBytes, this.#promised());
+  #imageMemoryShortage(guest: Guest): string | undefined {
+    return this.#rules.imageMemoryShortage(guest.cgroup.sharedBytes, this.#promised());
   }
 
-  /** Bytes set aside and not taken yet. */
+  /** Returns the bytes that are reserved and not used yet. */
   #promised(): number {
     return [...this.#guests.values()].reduce((sum, { promisedBytes }) => sum + promisedBytes, 0);
   }
 
-  /** What only a guest that runs can be asked for. Nobody waits here for the steps of its move: he could not tell what became of it. */
-  async #doNow(ref: GuestRef, work: (guest: Guest) => void): Promise<void> {
-    checkRuns(this.#guest(ref));
-    await this.#do(ref, async (guest) => {
-      checkRuns(guest);
+  /**
+   * Runs an operation that needs a running guest. It fails at once during a migration instead of queueing behind the
+   * steps, because a caller that timed out could not know whether the operation took effect.
+   */
+  async #enqueueIfRunning(ref: GuestRef, work: (guest: Guest) => void): Promise<void> {
+    checkRunning(this.#guest(ref));
+    await this.#enqueue(ref, async (guest) => {
+      checkRunning(guest);
       work(guest);
     });
   }
 
-  #do<T>(ref: GuestRef, work: (guest: Guest) => Promise<T>): Promise<T> {
+  #enqueue<T>(ref: GuestRef, work: (guest: Guest) => Promise<T>): Promise<T> {
     const guest = this.#guest(ref);
     return guest.queue.run(() => work(guest));
   }
 
   #guest(ref: GuestRef): Guest {
-    const guest = this.#guests.get(nameOf(ref));
+    const guest = this.#guests.get(keyOf(ref));
     if (!guest || guest.ref.home !== ref.home)
       throw new PlumpError('PLUMP_REFUSED', `job ${ref.id} generation ${ref.generation} is not on this host`);
     return guest;
   }
 }
 
-function announced(guest: Guest, sender: string, token: string): Guest {
+function checkSender(guest: Guest, sender: string, token: string): Guest {
   const { want } = guest.record;
   if (want.token === token && want.source === sender) return guest;
   throw new PlumpError(
@@ -236,11 +243,11 @@ function announced(guest: Guest, sender: string, token: string): Guest {
   );
 }
 
-function checkRuns({ ref, record }: Guest): void {
+function checkRunning({ ref, record }: Guest): void {
   if (record.state !== 'running')
     throw new PlumpError('PLUMP_BUSY', `job ${ref.id} is in the state ${record.state}, not running`);
 }
 
-function nameOf({ id, generation }: GuestRef): string {
+function keyOf({ id, generation }: GuestRef): string {
   return `${id}-${generation}`;
 }

@@ -1,50 +1,51 @@
+// Writes an untrusted stream of checkpoint images to the target's image directory.
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { isImageName } from './core/image-names.ts';
 import { decodeFiles } from '../criu/wire/image-stream.ts';
 
-/** Where images go, and how much may come. */
+/** Where the images are stored, and how large they may be. */
 export interface ImageCapacity {
-  /** Folder of CRIU's images. */
+  /** The directory for CRIU's images. */
   readonly images: string;
-  /** The program of pid 1, which comes along. */
+  /** The path for the shim executable, which is sent with the images. */
   readonly init: string;
-  /** Announced. */
+  /** The reserved size. */
   readonly bytes: number;
 }
 
-/** Empty files cost memory too, which nobody announced: so many, and one for each so many bytes. */
-const FEW_FILES = 1000;
-const BYTES_A_FILE = 256;
+/** Empty files also use memory, so the number of files is limited: a base count plus a share of the reserved size. */
+const BASE_FILE_LIMIT = 1000;
+const BYTES_PER_EXTRA_FILE = 256;
 
 /**
- * Writes a stream of images: only files of CRIU's names, each once, in one folder, and no more than was announced.
+ * Stores the files of a stream. It accepts only known image names, each once, and no more bytes than were reserved.
  * @throws PlumpError PLUMP_REFUSED, PLUMP_PROTOCOL
  */
-export async function storeImages(room: ImageCapacity, stream: AsyncIterable<Uint8Array>): Promise<void> {
-  let left = room.bytes;
+export async function storeImages(capacity: ImageCapacity, stream: AsyncIterable<Uint8Array>): Promise<void> {
+  let remainingBytes = capacity.bytes;
   let files = 0;
   let file: number | undefined;
-  let last: string | undefined;
+  let currentName: string | undefined;
   const close = () => {
     if (file !== undefined) closeSync(file);
     file = undefined;
   };
-  // They go into memory: nothing is waited for.
+  // The writes are synchronous because the files are on a tmpfs.
   try {
     await decodeFiles(stream, {
       async begin(name, size) {
-        left -= size;
-        if (left < 0 || ++files > FEW_FILES + room.bytes / BYTES_A_FILE)
-          throw new PlumpError('PLUMP_REFUSED', `the images exceed the reservation of ${room.bytes} bytes`);
-        // More of the file that is being written.
-        if (name === last) return;
+        remainingBytes -= size;
+        if (remainingBytes < 0 || ++files > BASE_FILE_LIMIT + capacity.bytes / BYTES_PER_EXTRA_FILE)
+          throw new PlumpError('PLUMP_REFUSED', `the images exceed the reservation of ${capacity.bytes} bytes`);
+        // A repeated name continues the current file.
+        if (name === currentName) return;
         if (name !== 'init' && !isImageName(name))
           throw new PlumpError('PLUMP_PROTOCOL', `'${name}' is not a valid image name`);
         close();
-        last = name;
-        // A name comes once: an image already checked is not replaced, and nothing is followed.
-        const [path, mode] = name === 'init' ? [room.init, 0o755] : [`${room.images}/${name}`, 0o600];
+        currentName = name;
+        // Exclusive creation ensures that a checked image is never replaced and that no symlink is followed.
+        const [path, mode] = name === 'init' ? [capacity.init, 0o755] : [`${capacity.images}/${name}`, 0o600];
         file = create(name, path, mode);
       },
       async write(bytes) {

@@ -1,25 +1,26 @@
+// Recovers a launch that continued after the agent that began it was killed.
 import { sleep } from '../base/clock.ts';
 import type { Guest } from './guest.ts';
 import { tasksOf } from './quiesce-guest.ts';
 
-const WAIT_MS = 60_000;
+const LAUNCH_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 50;
-const KILL_MS = 10_000;
-/** Pid 1 is called so from the moment its program runs (native/shim/launch.c). */
-const FIRST = 'init';
+const KILL_TIMEOUT_MS = 10_000;
+/** The name that PID 1 takes once the job's program runs (native/shim/launch.c). */
+const INIT_NAME = 'init';
 
 /**
- * A start that an agent began which was killed in it: the launch went on without it. Host pid of the job's pid 1, or
- * undefined when no program was begun; then nothing of that start is left.
+ * Waits for the launch and returns the host PID of the job's PID 1. If the program was not started, this kills what is
+ * left of the launch and returns undefined.
  */
 export async function findLaunchedInit(guest: Guest): Promise<number | undefined> {
-  const { cgroup, world } = guest;
-  const limit = world.clock.now() + WAIT_MS;
-  while (cgroup.populated && world.clock.now() < limit) {
-    const first = tasksOf(guest).find(({ pid, name }) => pid === 1 && name === FIRST);
-    if (first) return first.hostPid;
-    await sleep(world.clock, POLL_INTERVAL_MS);
+  const { cgroup, context } = guest;
+  const deadline = context.clock.now() + LAUNCH_TIMEOUT_MS;
+  while (cgroup.populated && context.clock.now() < deadline) {
+    const init = tasksOf(guest).find(({ pid, name }) => pid === 1 && name === INIT_NAME);
+    if (init) return init.hostPid;
+    await sleep(context.clock, POLL_INTERVAL_MS);
   }
-  await cgroup.kill(world.clock, KILL_MS);
+  await cgroup.kill(context.clock, KILL_TIMEOUT_MS);
   return undefined;
 }

@@ -1,3 +1,4 @@
+// The source's page server: forwards a guest's memory to the target during the `dump` step.
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '../base/errors.ts';
 import { freeNow } from '../base/free-now.ts';
@@ -7,7 +8,7 @@ import { encodeFiles, type StreamedFile } from '../criu/wire/image-stream.ts';
 import { pageImages } from '../criu/wire/page-server.ts';
 import type { Guest } from './guest.ts';
 
-/** The memory of a guest on its way to the target, while CRIU reads it: it is nowhere twice. */
+/** Streams the memory pages to the target as CRIU reads them, so that the source never holds a second copy. */
 export class PageSender {
   readonly #guest: Guest;
   readonly #to: ImageTarget;
@@ -21,39 +22,40 @@ export class PageSender {
     this.#send = send;
   }
 
-  /** @param stream CRIU's end of it, both ways; whatever comes by it is a sign that CRIU is `alive` */
+  /** Starts to serve CRIU's page server channel. `alive` is called for each chunk, as a heartbeat. */
   begin(stream: Duplex, alive: () => void): void {
-    // CRIU says itself why it ends.
+    // CRIU reports its own errors.
     stream.on('error', () => {});
     const first = new Promise<void>((resolve) => {
       stream.once('readable', resolve);
       stream.once('close', resolve);
     });
-    // What becomes of it is asked for at the end.
+    // An error is kept as a value until ended() is called.
     this.#sent = first
-      .then(() => this.#carry(stream, alive))
+      .then(() => this.#forward(stream, alive))
       .then(
         () => undefined,
         (error: unknown) => error,
       );
-    // A dump whose memory nobody takes fails at once.
+    // Closing the channel makes the dump fail at once if the target does not accept the memory.
     void this.#sent.then((error) => error !== undefined && stream.destroy());
   }
 
   /**
-   * Waits until the target has all of it; returns how many bytes.
-   * @param whole whether CRIU has come to its end. @throws what the target said
+   * Waits until the target has all pages, and returns their size in bytes.
+   * @param dumpSucceeded whether CRIU exited successfully
+   * @throws the error of the transfer
    */
-  async ended(whole: boolean): Promise<number> {
+  async ended(dumpSucceeded: boolean): Promise<number> {
     const error = await this.#sent;
-    // Where CRIU broke off, what it sent is not understood; all else is why it did.
-    const isEffect = error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL';
-    if (error !== undefined && (whole || !isEffect)) throw error;
+    // After a failed dump a protocol error is only a consequence. Any other error is the cause of the failure.
+    const isConsequence = error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL';
+    if (error !== undefined && (dumpSucceeded || !isConsequence)) throw error;
     return this.#bytes;
   }
 
-  #carry(stream: Duplex, alive: () => void): Promise<void> {
-    const images = pageImages(beating(stream, alive), (bytes) => void stream.write(bytes));
+  #forward(stream: Duplex, alive: () => void): Promise<void> {
+    const images = pageImages(withHeartbeat(stream, alive), (bytes) => void stream.write(bytes));
     return this.#send(this.#guest.ref, this.#to, 'memory', encodeFiles(this.#counted(images)));
   }
 
@@ -65,12 +67,12 @@ export class PageSender {
   }
 }
 
-/** A chunk is good until the next one is asked for. */
-async function* beating(stream: AsyncIterable<Uint8Array>, alive: () => void): AsyncGenerator<Uint8Array> {
+/** Calls `alive` for each chunk, and frees the chunk when the next one is requested. */
+async function* withHeartbeat(stream: AsyncIterable<Uint8Array>, alive: () => void): AsyncGenerator<Uint8Array> {
   for await (const chunk of stream) {
     alive();
     yield chunk;
-    // Where it is a part of something larger, the rest may be what comes next.
+    // A chunk that is a view of a larger buffer may share it with the next chunk.
     if (chunk.length === chunk.buffer.byteLength) freeNow(chunk);
   }
 }

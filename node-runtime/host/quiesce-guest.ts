@@ -1,3 +1,4 @@
+// The source's `quiet` step, and helpers that list a guest's tasks.
 import { connect } from 'node:net';
 import type { QuiesceRecord } from '../model/guest.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -7,13 +8,13 @@ import type { TaskStatus } from '../model/task.ts';
 import { readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
 
-/** A shim that is traced, or has no memory, does not answer; whoever waits for it could not even let the job go on. */
-const CLOSE_MS = 10_000;
+/** A shim that is traced or out of memory never answers, and waiting for it would also block the abort. */
+const CLOSE_TIMEOUT_MS = 10_000;
 
-/** f7 step 3: nobody from outside is connected to the job any more; it still runs. */
+/** The `quiet` step: closes the job's byte stream and disconnects its network. The job keeps running. */
 export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
   if (guest.record.state !== 'running') return { stopped: insideStopped(guest), locks: [] };
-  guest.note({ state: 'quiet', stopped: tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : [])) });
+  guest.update({ state: 'quiet', stopped: tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : [])) });
   guest.closeRelay();
   await relayClose(guest.ref.id);
   await closeStream(guest.paths.socket, guest.stop.signal);
@@ -21,7 +22,7 @@ export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
   return { stopped: insideStopped(guest), locks: [] };
 }
 
-/** Its processes, now. */
+/** Returns the guest's current processes. */
 export function tasksOf(guest: Guest): TaskStatus[] {
   return guest.cgroup.pids().flatMap((pid) => readTask(pid) ?? []);
 }
@@ -30,7 +31,7 @@ export function isStopped({ state }: TaskStatus): boolean {
   return state === 'T';
 }
 
-/** Pids inside of those that were stopped before the move. */
+/** Returns the PIDs, as seen inside the job, of the tasks that were already stopped before the migration. */
 export function insideStopped(guest: Guest): number[] {
   const { stopped } = guest.record;
   return tasksOf(guest).flatMap((task) => (stopped.includes(task.hostPid) ? [task.pid] : []));
@@ -40,12 +41,12 @@ export function insideStopped(guest: Guest): number[] {
 function closeStream(socket: string, stop: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stream = connect(socket);
-    const signal = AbortSignal.any([stop, AbortSignal.timeout(CLOSE_MS)]);
-    const givenUp = () => {
+    const signal = AbortSignal.any([stop, AbortSignal.timeout(CLOSE_TIMEOUT_MS)]);
+    const onAbort = () => {
       stream.destroy();
       reject(new PlumpError('PLUMP_TIMEOUT', "the job's PID 1 did not answer the request to close its stream"));
     };
-    signal.addEventListener('abort', givenUp, { once: true });
+    signal.addEventListener('abort', onAbort, { once: true });
     stream.on('connect', () => stream.write(encodeJobFrame('quiet')));
     stream.on('error', () => resolve());
     stream.on('close', () => resolve());

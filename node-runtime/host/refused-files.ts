@@ -1,74 +1,76 @@
+// Checks, with the rights of the job's user, that the files which a job holds can be opened again.
 import type { JobUser } from '../model/job-spec.ts';
 import { checkFileAccess, type FileAnswer, SIZE, type WantedFile } from '../linux/access-check.ts';
 import { GHOST_LIMIT_MB } from '../criu/criu-args.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
 
-/** A task and what it holds. */
+/** A task and its open resources. */
 export interface Holder {
   readonly pid: number;
-  readonly things: readonly OpenResource[];
+  readonly resources: readonly OpenResource[];
 }
 
-/** Not on home's file system: the job's own, or none. */
-const OWN = /^\/(proc|sys|dev)(\/|$)|^\/(memfd:|SYSV|secretmem|anon_hugepage|\[aio\])/;
+/** Paths that are not on home's file systems: the job's private mounts and the kernel's unnamed files. */
+const NOT_HOME_FILE = /^\/(proc|sys|dev)(\/|$)|^\/(memfd:|SYSV|secretmem|anon_hugepage|\[aio\])/;
 const DELETED = / \(deleted\)$/;
-/** What a file without a name is called on an NFS client. */
-const SILLY = /\/\.nfs[0-9a-f]{16,}$/;
+/** The name that an NFS client gives a deleted file while it is still open. */
+const SILLY_RENAMED = /\/\.nfs[0-9a-f]{16,}$/;
 
-/** Is that path a file of this machine's kernel? */
-export const isKernels = (file: string) => /^\/(proc|sys)\//.test(file);
+/** Returns true for a path in /proc or /sys. */
+export const isKernelFile = (file: string) => /^\/(proc|sys)\//.test(file);
 
 /**
- * What restored tasks have open of this machine's kernel although their user could not: CRIU opens whatever an image says, and
- * is root there. (What is home's own is asked of its server, with the rights of the user.)
+ * Lists the files in /proc and /sys that restored tasks hold although their user may not open them. CRIU opens whatever
+ * an image names, as root. Home's files need no such check, because its NFS server applies the user's rights.
  */
 export async function openedByRoot(pids: readonly number[], user: JobUser, shim?: string): Promise<readonly string[]> {
   const held = (await Promise.all(pids.map(readOpenResources))).flat();
-  const files = held.flatMap(({ target, modes }) => (isKernels(target) ? [{ path: target, modes }] : []));
+  const files = held.flatMap(({ target, modes }) => (isKernelFile(target) ? [{ path: target, modes }] : []));
   const place = { user, root: `/proc/${pids[0]}/root`, ...(shim === undefined ? {} : { shim }) };
   const { answers, whole } = await checkFileAccess(place, files);
   if (!whole) return ['cannot check whether its user may open the files that it holds in /proc and /sys'];
-  // What is not there is of a process that has ended: nobody was denied it.
+  // A missing file belonged to a process that has exited. That is not a denial.
   const denied = files.filter((_, index) => ![undefined, 'ENOENT'].includes(answers[index]?.error));
   return [...new Set(denied.map(({ path }) => `${path} is open, which its user may not open`))];
 }
 
 /**
- * Which files CRIU could not copy or, on the target, not open again with the user's rights.
- * @returns the reasons of each task that has any
+ * Finds the files that CRIU could not copy, or could not reopen on the target with the user's rights.
+ * @returns the reasons by host PID
  */
 export async function refusals(
   holders: readonly Holder[],
   { user, atHome, shim }: { readonly user: JobUser; readonly atHome?: boolean; readonly shim?: string },
 ): Promise<ReadonlyMap<number, readonly string[]>> {
   const root = holders[0]?.pid;
-  // Root's programs stay at home anyway, and nothing is refused to them there.
+  // Root's jobs always stay at home, where root can open everything.
   if (root === undefined || user.uid === 0) return new Map();
   const place = { user, root: `/proc/${root}/root`, ...(shim === undefined ? {} : { shim }) };
-  const asked = holders.map(({ pid, things }) => ({ pid, things: things.filter(isFile) }));
+  const candidates = holders.map(({ pid, resources }) => ({ pid, resources: resources.filter(isFile) }));
   const files = Map.groupBy(
-    asked.flatMap(({ pid, things }) => things.map((thing) => wanted(pid, thing))),
+    candidates.flatMap(({ pid, resources }) => resources.map((resource) => accessCheckFor(pid, resource))),
     keyOf,
   );
   const { answers } = await checkFileAccess(
     place,
-    [...files.values()].map(([one]) => one as WantedFile),
+    [...files.values()].map(([file]) => file as WantedFile),
   );
-  // What CRIU would have to do for them there: see criu-args.ts.
-  const known = ({ names, ...answer }: FileAnswer) => (atHome && names !== undefined ? { ...answer, names } : answer);
-  const byFile = new Map([...files.keys()].map((key, index) => [key, known(answers[index] ?? {})]));
+  // A deleted file with another link is an obstacle only at home, where CRIU may not link it (criu/criu-args.ts).
+  const relevant = ({ names, ...answer }: FileAnswer) =>
+    atHome && names !== undefined ? { ...answer, names } : answer;
+  const byFile = new Map([...files.keys()].map((key, index) => [key, relevant(answers[index] ?? {})]));
   const reasons = await Promise.all(
-    asked.map(async ({ pid, things }) => [pid, await reasonsOf(pid, things, byFile)] as const),
+    candidates.map(async ({ pid, resources }) => [pid, await reasonsOf(pid, resources, byFile)] as const),
   );
   return new Map(reasons);
 }
 
 function isFile({ target, fd }: OpenResource): boolean {
-  return target.startsWith('/') && !OWN.test(target) && (!DELETED.test(target) || fd !== undefined);
+  return target.startsWith('/') && !NOT_HOME_FILE.test(target) && (!DELETED.test(target) || fd !== undefined);
 }
 
-function wanted(pid: number, { target, modes, fd }: OpenResource): WantedFile {
-  if (!DELETED.test(target) && !(SILLY.test(target) && fd !== undefined)) return { path: target, modes };
+function accessCheckFor(pid: number, { target, modes, fd }: OpenResource): WantedFile {
+  if (!DELETED.test(target) && !(SILLY_RENAMED.test(target) && fd !== undefined)) return { path: target, modes };
   return { path: `/proc/${pid}/fd/${fd}`, modes: SIZE };
 }
 
@@ -78,21 +80,21 @@ function keyOf({ path, modes }: WantedFile): string {
 
 async function reasonsOf(
   pid: number,
-  things: readonly OpenResource[],
+  resources: readonly OpenResource[],
   answers: ReadonlyMap<string, FileAnswer>,
 ): Promise<string[]> {
-  const found = things.flatMap((thing) => {
-    const answer = answers.get(keyOf(wanted(pid, thing))) ?? {};
-    const text = sentence(thing.target, answer);
-    return text === undefined ? [] : [{ target: thing.target, text }];
+  const found = resources.flatMap((resource) => {
+    const answer = answers.get(keyOf(accessCheckFor(pid, resource))) ?? {};
+    const text = reasonText(resource.target, answer);
+    return text === undefined ? [] : [{ target: resource.target, text }];
   });
   if (found.length === 0) return [];
-  // A file that was closed or deleted meanwhile holds nothing.
-  const still = new Set((await readOpenResources(pid)).map(({ target }) => target));
-  return [...new Set(found.flatMap(({ target, text }) => (still.has(target) ? [text] : [])))];
+  // A file that was closed or deleted in the meantime is no longer an obstacle.
+  const stillOpen = new Set((await readOpenResources(pid)).map(({ target }) => target));
+  return [...new Set(found.flatMap(({ target, text }) => (stillOpen.has(target) ? [text] : [])))];
 }
 
-function sentence(target: string, { error, bytes, names = 0 }: FileAnswer): string | undefined {
+function reasonText(target: string, { error, bytes, names = 0 }: FileAnswer): string | undefined {
   if (names > 0) return `${target.replace(DELETED, '')} was deleted, but the file has another name`;
   if (bytes !== undefined && bytes > GHOST_LIMIT_MB * 2 ** 20)
     return `${target.replace(DELETED, '')} was deleted and holds more than ${GHOST_LIMIT_MB} MB`;

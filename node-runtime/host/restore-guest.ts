@@ -1,7 +1,8 @@
+// The target's `restore`, `lock` and `go` steps: restores a guest with CRIU, checks it and lets it run.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
-import { isFit } from './core/host-rules.ts';
+import { mayRunAway } from './core/host-rules.ts';
 import { mountRecord, restoreExternals, restoreMounts } from './core/job-mounts.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
@@ -19,14 +20,14 @@ import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
 import { isStopped, tasksOf } from './quiesce-guest.ts';
 
-const RESTORE_MS = 120_000;
+const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
-const STOP_MS = 5000;
+const STOP_TIMEOUT_MS = 5000;
 const STOP_POLL_MS = 10;
-/** A job's own, the first in a devpts of its own. */
+/** The job's terminal, which is the first in its private devpts. */
 const TERMINAL = '/dev/pts/0';
 
-/** f7 steps 7 and 8. The restore goes on by itself; {@link preparedGuest} waits for its end. */
+/** The `restore` step. After `queued` the restore continues in the background; {@link preparedGuest} waits for it. */
 export async function restoreGuest(
   guest: Guest,
   spec: JobSpec,
@@ -43,22 +44,22 @@ export async function restoreGuest(
   if (!guest.restoring) {
     if (!record.images)
       throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: its images have not arrived`);
-    if (!isFit(spec))
+    if (!mayRunAway(spec))
       throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: it may run only at its home`);
-    guest.note({ spec, dump, state: 'restoring' });
+    guest.update({ spec, dump, state: 'restoring' });
     guest.restoring = restoreAll(guest, spec, dump);
     guest.restoring.catch(() => {});
   }
   const done = guest.restoring.then(() => true);
   if (dump.quiet.locks.length > 0) {
-    const wait = () => sleep(guest.world.clock, POLL_INTERVAL_MS).then(() => false);
+    const wait = () => sleep(guest.context.clock, POLL_INTERVAL_MS).then(() => false);
     while (!(await Promise.race([done, wait()]))) if (waitsForLock(guest)) return 'queued';
   }
   await done;
   return 'prepared';
 }
 
-/** f7 step 10: waits until it is whole, checked and stopped. */
+/** The `lock` step: waits until the guest is restored, checked and stopped. */
 export async function preparedGuest(guest: Guest): Promise<void> {
   await guest.restoring;
   if (guest.record.state !== 'prepared')
@@ -66,21 +67,21 @@ export async function preparedGuest(guest: Guest): Promise<void> {
 }
 
 async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
-  const { paths, names, world, cgroup } = guest;
+  const { paths, names, context, cgroup } = guest;
   for (const [i] of spec.mounts.entries()) if (i > 0) mkdirSync(`${paths.mounts}/${i}`, { recursive: true });
-  // Made while the images came, where they were announced with it.
+  // The network was already created during the transfer if the reservation named the same address.
   if (guest.address !== guest.record.want.address) await guest.makeNetwork(guest.address, spec.ownResolver);
   setWindowScaling(names.namespace, false);
-  forgetMounts(paths.images, spec);
+  dropUnmounted(paths.images, spec);
   checkGuestImages(guest, spec);
   repairFiles(`${paths.images}/files.img`);
   narrowCpuCheck(`${paths.images}/cpuinfo.img`);
   cgroup.make(guest.limits);
-  const end = await whileMounting(world, spec, (mounted) =>
+  const end = await whileMounting(context, spec, (mounted) =>
     runShim({
-      args: ['restore', '--', world.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
+      args: ['restore', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
       records: records(guest, spec),
-      timeoutMs: RESTORE_MS,
+      timeoutMs: RESTORE_TIMEOUT_MS,
       signal: guest.stop.signal,
       heard: (text) => text.includes('mounted') && mounted(),
     }),
@@ -91,16 +92,19 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
       `CRIU cannot restore the job: ${whyFailed(end, `${paths.images}/restore.log`)}`,
     );
   await untilStopped(guest);
-  // CRIU would tell the number that it has where CRIU is.
-  const first = tasksOf(guest).find(({ pid }) => pid === 1);
-  guest.note({ ...(first ? { pid: first.hostPid } : {}), stopped: stoppedBefore(guest, dump) });
+  // CRIU would report the PID as seen in its own PID namespace, so find PID 1 through the cgroup.
+  const init = tasksOf(guest).find(({ pid }) => pid === 1);
+  guest.update({ ...(init ? { pid: init.hostPid } : {}), stopped: stoppedBefore(guest, dump) });
   await checkGuest(guest, spec, dump);
-  guest.note({ state: 'prepared' });
+  guest.update({ state: 'prepared' });
 }
 
-/** The name of the NFS client is needed while home's files are mounted: what comes after may wait for a lock, and others must not. */
+/**
+ * Holds the NFS client identifier only until home's files are mounted. The rest of the restore may wait for a file
+ * lock, and must not block the mounts of other guests.
+ */
 async function whileMounting(
-  { identifiers }: Guest['world'],
+  { identifiers }: Guest['context'],
   { nfs }: JobSpec,
   run: (mounted: () => void) => Promise<ShimEnd>,
 ): Promise<ShimEnd> {
@@ -113,18 +117,21 @@ async function whileMounting(
   return await (running as Promise<ShimEnd>);
 }
 
-/** CRIU lets go of tasks with a SIGSTOP to come: where the CPU is busy they have not all been there yet. The check that follows finds those that never stop. */
+/**
+ * CRIU releases the tasks with a SIGSTOP pending, and on a busy CPU not all of them have stopped yet. A task that never
+ * stops is reported by the check that follows.
+ */
 async function untilStopped(guest: Guest): Promise<void> {
-  const { clock } = guest.world;
-  const limit = clock.now() + STOP_MS;
-  while (!tasksOf(guest).every(isStopped) && clock.now() < limit) await sleep(clock, STOP_POLL_MS);
+  const { clock } = guest.context;
+  const deadline = clock.now() + STOP_TIMEOUT_MS;
+  while (!tasksOf(guest).every(isStopped) && clock.now() < deadline) await sleep(clock, STOP_POLL_MS);
 }
 
-/** What home has unmounted since is not looked for. */
-function forgetMounts(images: string, { mounts }: JobSpec): void {
-  const gone = new Set(mounts.flatMap((one) => (one.gone ? one.path : [])));
+/** Removes from the images the mounts that home has unmounted since the job started. */
+function dropUnmounted(images: string, { mounts }: JobSpec): void {
+  const gone = new Set(mounts.flatMap((mount) => (mount.gone ? mount.path : [])));
   if (gone.size === 0) return;
-  for (const name of readdirSync(images).filter((one) => /^mountpoints-\d+\.img$/.test(one)))
+  for (const name of readdirSync(images).filter((file) => /^mountpoints-\d+\.img$/.test(file)))
     writeFileSync(`${images}/${name}`, withoutMounts(readFileSync(`${images}/${name}`), gone));
 }
 
@@ -139,7 +146,7 @@ function repairFiles(file: string): void {
   if (rearmTimers(image) + forgetSizes(image) > 0) writeFileSync(file, image);
 }
 
-/** f7 step 13: its cable is plugged in, and it runs. */
+/** The `go` step: connects the guest's network and byte stream, and continues its tasks. */
 export async function activateGuest(guest: Guest): Promise<void> {
   if (guest.record.state === 'running') return;
   if (guest.record.state !== 'prepared')
@@ -149,11 +156,11 @@ export async function activateGuest(guest: Guest): Promise<void> {
   guest.openRelay();
   continueTasks(guest);
   removeMounts([guest.paths.images]);
-  guest.note({ state: 'running', images: false });
-  guest.tellMove(guest.record.want.source, guest.world.self);
+  guest.update({ state: 'running', images: false });
+  guest.reportMove(guest.record.want.source, guest.context.self);
 }
 
-/** Everything runs again, but for what was stopped before the move. */
+/** Sends SIGCONT to all tasks except those that were already stopped before the migration. */
 export function continueTasks(guest: Guest): void {
   const { stopped } = guest.record;
   for (const task of tasksOf(guest))
@@ -161,15 +168,15 @@ export function continueTasks(guest: Guest): void {
 }
 
 function records(guest: Guest, spec: JobSpec): ShimRecord[] {
-  const { paths, names, ref, world } = guest;
-  const ends = { home: ref.home, self: world.self };
+  const { paths, names, ref, context } = guest;
+  const ends = { home: ref.home, self: context.self };
   const mounts = spec.nfs ? restoreMounts(spec, spec.nfs, ends) : [];
   return [
-    ['overlayns', world.namespaceFile],
-    ['cgroup', guest.cgroup.folder],
+    ['overlayns', context.namespaceFile],
+    ['cgroup', guest.cgroup.directory],
     ['netns', names.namespace],
     ['root', paths.folder],
-    ...mounts.map((one) => ['mount', mountRecord(one)] as const),
+    ...mounts.map((mount) => ['mount', mountRecord(mount)] as const),
     ...(spec.terminal ? [['tty', TERMINAL] as const] : []),
     ...spec.user.groups.map((group) => ['group', String(group)] as const),
   ];
@@ -180,8 +187,8 @@ function stoppedBefore(guest: Guest, dump: DumpRecord): number[] {
 }
 
 /**
- * Off while connections are restored, or those whose other end does not scale windows are told of one of four bytes
- * (evidence f7 §6).
+ * Window scaling is off while connections are restored. A connection to a peer without window scaling would otherwise
+ * advertise a window of 4 bytes.
  */
 function setWindowScaling(namespace: string, on: boolean): void {
   using inside = openNamespace(namespace);

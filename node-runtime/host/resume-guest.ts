@@ -1,3 +1,4 @@
+// The source's side of an aborted migration, and the delivery of signals to a guest.
 import { killStrayCriu } from '../criu/stray-criu.ts';
 import { removeMounts } from './linux/guest-dev.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
@@ -11,21 +12,21 @@ import { relockGuest } from './guest-locks.ts';
 import { tasksOf } from './quiesce-guest.ts';
 import { continueTasks } from './restore-guest.ts';
 
-const REPAIR_MS = 20_000;
-/** A question that is asked again comes soon after. */
-const SIGNALS_KNOWN = 16;
+const REPAIR_TIMEOUT_MS = 20_000;
+/** A short history is enough, because a retry follows soon after the original request. */
+const MAX_SIGNAL_TOKENS = 16;
 
-/** f7 A3 to A5: the job goes on where it was, as if nothing had been. */
+/** The Relock, Repair and Resume steps of an abort: the job continues on the source. */
 export async function resumeGuest(guest: Guest): Promise<void> {
   const { state } = guest.record;
   if (state === 'running') return;
-  // An agent that was killed in the dump left it to itself.
-  await killStrayCriu(guest.paths.images, guest.world.clock);
+  // CRIU may still be running if the previous agent was killed during the dump.
+  await killStrayCriu(guest.paths.images, guest.context.clock);
   guest.cgroup.thaw();
   await relockGuest(guest);
   if (state === 'dumped' || state === 'dumping') {
-    // CRIU leaves every connection in repair mode, and the network locked (evidence f6 §4).
-    await runShim({ args: ['unrepair', ...guest.cgroup.pids().map(String)], timeoutMs: REPAIR_MS });
+    // CRIU leaves the job's TCP sockets in repair mode and its network locked.
+    await runShim({ args: ['unrepair', ...guest.cgroup.pids().map(String)], timeoutMs: REPAIR_TIMEOUT_MS });
     await unlockNetwork(guest);
     await removeLinkRemaps(guest.cgroup.pids());
   }
@@ -33,7 +34,7 @@ export async function resumeGuest(guest: Guest): Promise<void> {
   guest.openRelay();
   continueTasks(guest);
   removeMounts([guest.paths.images]);
-  guest.note({ state: 'running', images: false, sent: false });
+  guest.update({ state: 'running', images: false, sent: false });
 }
 
 async function unlockNetwork(guest: Guest): Promise<void> {
@@ -44,11 +45,11 @@ async function unlockNetwork(guest: Guest): Promise<void> {
   await nftProgram((file, args, options) => inside.run(() => runCommand(file, args, options)))('flush ruleset\n');
 }
 
-/** To the program, as kill(1) would at home; one that was asked for before is not sent again. */
+/** Signals the job's program, as kill(1) would at home. A retry with the same token is ignored. */
 export function signalGuest(guest: Guest, signal: number, token: string): void {
   const { signalled = [] } = guest.record;
   if (signalled.includes(token)) return;
   const program = tasksOf(guest).find(({ pid }) => pid === guest.spec.pid);
   if (program) process.kill(program.hostPid, signal);
-  guest.note({ signalled: [...signalled, token].slice(-SIGNALS_KNOWN) });
+  guest.update({ signalled: [...signalled, token].slice(-MAX_SIGNAL_TOKENS) });
 }

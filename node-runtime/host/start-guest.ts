@@ -1,6 +1,7 @@
+// Launches a new job on this host through the shim.
 import { mkdirSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import { isFit } from './core/host-rules.ts';
+import { mayRunAway } from './core/host-rules.ts';
 import { launchMounts, mountRecord } from './core/job-mounts.ts';
 import type { Started } from '../model/guest.ts';
 import type { JobSpec, Stdio } from '../model/job-spec.ts';
@@ -9,39 +10,39 @@ import { runShim, type ShimRecord } from '../linux/shim.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from './guest.ts';
 
-const LAUNCH_MS = 60_000;
+const LAUNCH_TIMEOUT_MS = 60_000;
 
-/** Starts the guest's program in its namespaces. Done already: says again what became of it. */
+/** Starts the guest's program in its namespaces. A repeated request returns the result of the first. */
 export async function startGuest(guest: Guest, spec: JobSpec, token: string): Promise<Started> {
   if (token !== guest.record.token)
     throw new PlumpError('PLUMP_REFUSED', `cannot start job ${guest.ref.id}: the token differs from the reservation's`);
-  if (!guest.atHome && !isFit(spec))
+  if (!guest.atHome && !mayRunAway(spec))
     throw new PlumpError('PLUMP_REFUSED', `cannot start job ${guest.ref.id}: it may run only at its home`);
   if (guest.record.started) return guest.record.started;
-  const begun = guest.record.state === 'starting' ? await findLaunchedInit(guest) : undefined;
-  if (begun !== undefined) return runs(guest, begun);
-  guest.note({ spec, state: 'starting' });
-  await prepareAround(guest, spec);
-  // Before the program is there: one that cannot be connected never ran.
+  const launchedPid = guest.record.state === 'starting' ? await findLaunchedInit(guest) : undefined;
+  if (launchedPid !== undefined) return markRunning(guest, launchedPid);
+  guest.update({ spec, state: 'starting' });
+  await prepareEnvironment(guest, spec);
+  // Connect first, so that a failure to connect means that the program never ran.
   await guest.connect();
   guest.openRelay();
-  const launch = () => runShim({ args: ['launch'], records: records(guest, spec), timeoutMs: LAUNCH_MS });
-  const end = spec.nfs ? await guest.world.identifiers.use(spec.nfs.identifier, launch) : await launch();
-  const started = answerOf(end.out || end.err);
+  const launch = () => runShim({ args: ['launch'], records: records(guest, spec), timeoutMs: LAUNCH_TIMEOUT_MS });
+  const end = spec.nfs ? await guest.context.identifiers.use(spec.nfs.identifier, launch) : await launch();
+  const started = parseAnswer(end.out || end.err);
   if (started.pid === undefined) {
     await guest.clear();
-    guest.note({ started: started.started, state: 'over' });
+    guest.update({ started: started.started, state: 'over' });
     return started.started;
   }
-  return runs(guest, started.pid);
+  return markRunning(guest, started.pid);
 }
 
-/** The program has begun: a folder that is full all of a sudden is no refusal any more, or it would begin elsewhere, too. */
-function runs(guest: Guest, pid: number): Started {
+/** The program runs now, so a failed save must not fail the request: home would start the job again elsewhere. */
+function markRunning(guest: Guest, pid: number): Started {
   try {
-    guest.note({ started: {}, pid, state: 'running' });
+    guest.update({ started: {}, pid, state: 'running' });
   } catch (error) {
-    guest.world.log.warn('cannot save the record of a running guest yet', {
+    guest.context.log.warn('cannot save the record of a running guest yet', {
       job: guest.ref.id,
       error: messageOf(error),
     });
@@ -49,7 +50,7 @@ function runs(guest: Guest, pid: number): Started {
   return {};
 }
 
-async function prepareAround(guest: Guest, spec: JobSpec): Promise<void> {
+async function prepareEnvironment(guest: Guest, spec: JobSpec): Promise<void> {
   mkdirSync(guest.paths.root, { recursive: true });
   removeMounts([guest.paths.dev]);
   makeGuestDev(guest.paths.dev);
@@ -57,21 +58,21 @@ async function prepareAround(guest: Guest, spec: JobSpec): Promise<void> {
   await guest.makeNetwork(guest.address, spec.ownResolver);
 }
 
-/** `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`. */
-function answerOf(line: string): { started: Started; pid?: number } {
-  const [word, number, ...text] = line.trim().split(' ');
-  if (word === 'started') return { started: {}, pid: Number(number) };
-  if (word === 'exec') return { started: { exec: Number(number), text: text.join(' ') } };
+/** Parses the shim's answer: `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`. */
+function parseAnswer(line: string): { started: Started; pid?: number } {
+  const [outcome, number, ...text] = line.trim().split(' ');
+  if (outcome === 'started') return { started: {}, pid: Number(number) };
+  if (outcome === 'exec') return { started: { exec: Number(number), text: text.join(' ') } };
   throw new PlumpError('PLUMP_REFUSED', `the job cannot be started: ${line.trim().slice(0, 500) || 'no answer'}`);
 }
 
 function records(guest: Guest, spec: JobSpec): ShimRecord[] {
-  const { paths, names, ref, world } = guest;
-  const ends = { home: ref.home, self: world.self };
+  const { paths, names, ref, context } = guest;
+  const ends = { home: ref.home, self: context.self };
   const fixed: Record<string, string> = {
     id: ref.id,
-    overlayns: world.namespaceFile,
-    cgroup: guest.cgroup.folder,
+    overlayns: context.namespaceFile,
+    cgroup: guest.cgroup.directory,
     root: paths.root,
     host: spec.hostName,
     uid: String(spec.user.uid),
@@ -86,14 +87,14 @@ function records(guest: Guest, spec: JobSpec): ShimRecord[] {
   return [
     ...Object.entries(fixed),
     ...(guest.address === undefined ? [] : [['netns', names.namespace] as const]),
-    ...launchMounts(spec, paths, ends).map((one) => ['mount', mountRecord(one)] as const),
+    ...launchMounts(spec, paths, ends).map((mount) => ['mount', mountRecord(mount)] as const),
     ...spec.user.groups.map((group) => ['group', String(group)] as const),
     ...spec.rlimits.map(({ resource, soft, hard }) => ['rlimit', `${resource}:${soft}:${hard}`] as const),
-    ...spec.stdio.map((one, fd) => ['fd', `${fd}:${stdioText(one)}`] as const),
+    ...spec.stdio.map((stdio, fd) => ['fd', `${fd}:${stdioText(stdio)}`] as const),
     ...(terminal ? [['tty', `${terminal.rows}:${terminal.columns}:${terminal.termios}`] as const] : []),
     ...(spec.ignore === undefined ? [] : [['ignore', spec.ignore] as const]),
-    ...spec.argv.map((one) => ['arg', one] as const),
-    ...spec.env.map((one) => ['env', one] as const),
+    ...spec.argv.map((argument) => ['arg', argument] as const),
+    ...spec.env.map((variable) => ['env', variable] as const),
   ];
 }
 

@@ -1,3 +1,4 @@
+// Starts the host service: the guest table, its admission rules and the watcher.
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
@@ -13,22 +14,22 @@ import { Guests } from './guests.ts';
 import type { HostContext } from './guest.ts';
 import { GuestWatch } from './watch-guests.ts';
 
-/** What a host is started with. */
+/** What the host service needs. */
 export interface GuestsOptions {
   readonly network: JobNetwork;
-  /** Folder for what lasts until the next boot. */
+  /** The directory for state that lasts until the next boot. */
   readonly run: string;
-  /** Folder for the guests' cgroups. */
+  /** The parent directory of the guests' cgroups. */
   readonly cgroups: string;
   readonly send: SendImages;
-  /** A member as the home of its jobs. */
+  /** Returns the operations of a member in its role as a home. */
   homeOf(member: string): HomeOps;
-  /** Milliseconds since a member was last heard; Infinity when it left or was booted again. */
+  /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
-  /** A guest ended by itself. */
+  /** Called when a guest has exited on its own. */
   ended?(ref: GuestRef): void;
   readonly moved?: NonNullable<HostContext['moved']>;
-  /** Features of this machine's CPU, as members tell each other. */
+  /** The CPU features that this member advertises. */
   readonly cpuFlags: readonly string[];
   /** Returns the CRIU binary to run. The default is `criu` in PATH. */
   readonly criu?: () => string;
@@ -36,7 +37,7 @@ export interface GuestsOptions {
   readonly log: Log;
 }
 
-/** Takes over the guests an agent left that died, and takes new ones. */
+/** Recovers the guests of the previous agent and accepts new ones. Disposing it discards all guests. */
 export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & Pick<Guests, 'all'> & AsyncDisposable {
   const { network, run, cgroups, clock, log } = options;
   const { self, namespace, links, gate } = network;
@@ -57,7 +58,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
     options.send,
     {
       refusal: (want, promised) => refusal(want, promised, hostState(options)),
-      imagesLackRoom: (bytes, promised) => imagesDoNotFit(bytes, promised, availableBytes()),
+      imageMemoryShortage: (bytes, promised) => imagesDoNotFit(bytes, promised, availableBytes()),
     },
   );
   const watch = new GuestWatch({ ...options, guests, giveUpFiles: (home) => giveUpServer(namespace, home, clock) });

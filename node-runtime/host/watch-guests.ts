@@ -1,6 +1,7 @@
+// Polls the guests of this host: reports exits to their homes and removes abandoned guests.
 import type { Clock } from '../base/clock.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import { type Held, isAbandoned, isOrphan } from './core/abandoned.ts';
+import { type GuestAges, isAbandoned, isOrphan } from './core/abandoned.ts';
 import type { Log } from '../base/log.ts';
 import type { GuestExit, GuestRef } from '../model/guest.ts';
 import { nextBackoffMs } from '../base/backoff.ts';
@@ -10,39 +11,39 @@ import type { Guest } from './guest.ts';
 import { exitOf } from './guest-exit.ts';
 import type { Guests } from './guests.ts';
 
-/** What the watch needs. */
+/** What the watcher needs. */
 export interface GuestWatchDeps {
-  readonly guests: Pick<Guests, 'all' | 'discard' | 'onCome'>;
-  /** A member as the home of its jobs. */
+  readonly guests: Pick<Guests, 'all' | 'discard' | 'onAdded'>;
+  /** Returns the operations of a member in its role as a home. */
   homeOf(member: string): HomeOps;
-  /** Milliseconds since a member was last heard; Infinity when it left or was booted again. */
+  /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
-  /** Whatever waits for the files of this home fails. */
+  /** Makes all pending NFS operations on this home's files fail. */
   giveUpFiles(home: string): Promise<void>;
-  /** A guest ended by itself. */
+  /** Called when a guest has exited on its own. */
   ended?(ref: GuestRef): void;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 const POLL_INTERVAL_MS = 300;
-const TELL_RETRY_MS = 2000;
+const REPORT_RETRY_MS = 2000;
 
-/** Sees guests end and tells their homes; ends those whose home fell silent for good, or never sent what it announced. */
+/** Reports each exit to the guest's home, and kills guests whose home is gone or whose reservation has expired. */
 export class GuestWatch implements Disposable {
   readonly #deps: GuestWatchDeps;
   readonly #busy = new Set<Guest>();
-  /** How long each was waited for that did not go. */
-  readonly #waits = new WeakMap<Guest, number>();
-  /** Homes whose files are being given up: once is enough for all their guests. */
+  /** The current backoff of each guest that could not be removed. */
+  readonly #backoffMs = new WeakMap<Guest, number>();
+  /** The homes whose NFS connection is being aborted. One abort covers all of a home's guests. */
   readonly #givingUp = new Set<string>();
   #timer: Disposable | undefined;
   #closed = false;
 
   constructor(deps: GuestWatchDeps) {
     this.#deps = deps;
-    deps.guests.onCome = () => this.#wake();
-    this.#look();
+    deps.guests.onAdded = () => this.#schedulePoll();
+    this.#poll();
   }
 
   [Symbol.dispose](): void {
@@ -50,29 +51,29 @@ export class GuestWatch implements Disposable {
     this.#timer?.[Symbol.dispose]();
   }
 
-  /** Looks at all of them, and again as long as there are any. */
-  #look(): void {
+  /** Checks every guest, and keeps polling for as long as there are any. */
+  #poll(): void {
     this.#timer = undefined;
     const all = this.#deps.guests.all();
-    for (const guest of all) if (!this.#busy.has(guest)) this.#lookAt(guest);
-    if (all.length > 0) this.#wake();
+    for (const guest of all) if (!this.#busy.has(guest)) this.#check(guest);
+    if (all.length > 0) this.#schedulePoll();
   }
 
-  #wake(): void {
-    if (!this.#closed) this.#timer ??= this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#look());
+  #schedulePoll(): void {
+    if (!this.#closed) this.#timer ??= this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 
-  #lookAt(guest: Guest): void {
+  #check(guest: Guest): void {
     const { state } = guest.record;
-    guest.catchUp();
-    if (state === 'running' && !guest.cgroup.populated) this.#during(guest, () => this.#ended(guest));
-    else if (isAbandoned(this.#held(guest))) {
+    guest.retrySave();
+    if (state === 'running' && !guest.cgroup.populated) this.#runExclusive(guest, () => this.#ended(guest));
+    else if (isAbandoned(this.#agesOf(guest))) {
       this.#deps.log.warn('killing an abandoned guest', { job: guest.ref.id, home: guest.ref.home });
-      this.#during(guest, () => this.#drop(guest));
+      this.#runExclusive(guest, () => this.#remove(guest));
     }
   }
 
-  #held({ record: { state, spec }, ref, since, atHome }: Guest): Held {
+  #agesOf({ record: { state, spec }, ref, since, atHome }: Guest): GuestAges {
     const { clock, silentMs } = this.#deps;
     const homeSilentMs = atHome ? 0 : silentMs(ref.home);
     return { state, orphanMs: spec?.orphanMs, heldMs: clock.now() - since, homeSilentMs };
@@ -80,33 +81,36 @@ export class GuestWatch implements Disposable {
 
   async #ended(guest: Guest): Promise<void> {
     const exit = exitOf(guest);
-    await guest.queue.run(async () => guest.note({ state: 'over' }));
+    await guest.queue.run(async () => guest.update({ state: 'over' }));
     this.#deps.ended?.(guest.ref);
-    await this.#tell(guest, exit);
-    if (!this.#closed) await this.#drop(guest);
+    await this.#reportExit(guest, exit);
+    if (!this.#closed) await this.#remove(guest);
   }
 
-  /** Until home has heard it, or does not want it any more: it is in our list so long. Home takes for lost what is not. */
-  async #tell(guest: Guest, exit: GuestExit): Promise<void> {
+  /**
+   * Retries until home has the report or the guest is abandoned. The guest stays listed until then, because home treats
+   * a job that is missing from the list as lost.
+   */
+  async #reportExit(guest: Guest, exit: GuestExit): Promise<void> {
     const { clock, homeOf } = this.#deps;
-    while (!this.#closed && !isAbandoned(this.#held(guest))) {
+    while (!this.#closed && !isAbandoned(this.#agesOf(guest))) {
       try {
         return await homeOf(guest.ref.home).exited(guest.ref, exit);
       } catch (error) {
-        // It knows already, from the job's deputy.
+        // Home already knows of the exit from the job's deputy.
         if (error instanceof PlumpError && error.code === 'PLUMP_DENIED') return;
         this.#deps.log.debug('cannot report the exit of a guest to its home', { error: messageOf(error) });
-        await new Promise<void>((resolve) => void clock.after(TELL_RETRY_MS, resolve));
+        await new Promise<void>((resolve) => void clock.after(REPORT_RETRY_MS, resolve));
       }
     }
   }
 
-  /** The guests of a home share their way to its files: that is given up when none of them waits for that home any more. */
-  async #drop(guest: Guest): Promise<void> {
+  /** The guests of one home share an NFS connection, so it is aborted only when all of them are orphans. */
+  async #remove(guest: Guest): Promise<void> {
     const { guests } = this.#deps;
     const { home } = guest.ref;
     const ofHome = [guest, ...guests.all().filter(({ ref }) => ref.home === home)];
-    const isGone = guest.record.spec !== undefined && ofHome.every((one) => isOrphan(this.#held(one)));
+    const isGone = guest.record.spec !== undefined && ofHome.every((other) => isOrphan(this.#agesOf(other)));
     await Promise.all([guests.discard(guest.ref), isGone && this.#giveUp(home)]);
   }
 
@@ -116,15 +120,15 @@ export class GuestWatch implements Disposable {
     await this.#deps.giveUpFiles(home).finally(() => this.#givingUp.delete(home));
   }
 
-  #during(guest: Guest, work: () => Promise<void>): void {
+  #runExclusive(guest: Guest, work: () => Promise<void>): void {
     this.#busy.add(guest);
     const free = () => void this.#busy.delete(guest);
     work().then(free, (error: unknown) => {
       const { log, clock } = this.#deps;
-      const before = this.#waits.get(guest);
+      const before = this.#backoffMs.get(guest);
       if (before === undefined) log.warn('cannot remove a guest yet', { error: messageOf(error) });
       const wait = nextBackoffMs(CLEANUP_BACKOFF, before);
-      this.#waits.set(guest, wait);
+      this.#backoffMs.set(guest, wait);
       clock.after(wait, free);
     });
   }

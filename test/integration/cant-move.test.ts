@@ -5,7 +5,7 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { type HeldTasks, whatHolds } from '#runtime/host/cant-move.ts';
+import { type JobTasks, findMigrationBlockers } from '#runtime/host/cant-move.ts';
 import { openedByRoot } from '#runtime/host/refused-files.ts';
 import { compileC } from '../helpers/compile-c.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
@@ -35,7 +35,8 @@ async function holding(words: readonly string[], by: { uid?: number; gid?: numbe
   return { pid, [Symbol.dispose]: () => void child.kill('SIGKILL') };
 }
 
-const why = (pid: number, more: Partial<HeldTasks> = {}) => whatHolds({ pids: [pid], user: alice, shim, ...more });
+const why = (pid: number, more: Partial<JobTasks> = {}) =>
+  findMigrationBlockers({ pids: [pid], user: alice, shim, ...more });
 
 test('a program that holds everything that moves has no reason to stay', async (t) => {
   using held = await holding(['ordinary', own('ordinary')], alice);

@@ -1,23 +1,25 @@
-/** A guest, when its host looks whether anybody still wants it. */
-export interface Held {
+// Decides when a host kills a guest on its own: its reservation was never used, or its home has been silent too long.
+
+/** The state and ages of a guest. */
+export interface GuestAges {
   readonly state: string;
-  /** How long its home may be silent; missing while nothing but room for it, or images, has come. */
+  /** How long its home may be silent. It is undefined until the job's specification has arrived. */
   readonly orphanMs: number | undefined;
-  /** Since it was first heard of, or asked for again. */
+  /** Time since the reservation was made or last renewed. */
   readonly heldMs: number;
-  /** Of its home; Infinity when that left or was booted again; 0 when home is this very member. */
+  /** Infinity if home has left or rebooted, and 0 if home is this member. */
   readonly homeSilentMs: number;
 }
 
-/** Nothing followed a reservation, or images nobody restored. */
-const FORGET_MS = 120_000;
+/** How long an unused reservation lasts. It also replaces `orphanMs` while that is unknown. */
+const RESERVATION_TTL_MS = 120_000;
 
-/** Has nobody any use for this guest, so that its host ends it? Pure. */
-export function isAbandoned(held: Held): boolean {
-  return (held.state === 'reserved' && held.heldMs > FORGET_MS) || isOrphan(held);
+/** Returns true if the host should kill this guest. */
+export function isAbandoned(ages: GuestAges): boolean {
+  return (ages.state === 'reserved' && ages.heldMs > RESERVATION_TTL_MS) || isOrphan(ages);
 }
 
-/** Is its home gone for good, as far as this guest is concerned? Pure. */
-export function isOrphan({ orphanMs, homeSilentMs }: Held): boolean {
-  return homeSilentMs > (orphanMs ?? FORGET_MS);
+/** Returns true if home has been silent for longer than this guest may wait. */
+export function isOrphan({ orphanMs, homeSilentMs }: GuestAges): boolean {
+  return homeSilentMs > (orphanMs ?? RESERVATION_TTL_MS);
 }

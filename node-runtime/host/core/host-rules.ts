@@ -1,42 +1,54 @@
+// A host's admission rules: memory, CPU features, and which jobs may run away from their home at all.
 import { missingFeatures } from '../../model/cpu-compatibility.ts';
 import type { Reservation } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import { mayBeRealTime } from '../../job/core/job-limits.ts';
 
-/** What a host knows of itself when it is asked for room. */
+/** The facts about the host that decide a reservation. */
 export interface HostState {
-  /** As the kernel estimates it. */
+  /** The kernel's estimate of available memory. */
   readonly availableBytes: number;
   readonly cpuFlags: readonly string[];
 }
 
-/** Left for the host itself. */
+/** Memory that is kept free for the host itself. */
 const RESERVE_BYTES = 48 * 2 ** 20;
-/** What CRIU itself needs for a dump, its tables among the images included. */
+/** Memory that CRIU needs for a dump, including its metadata images. */
 const CRIU_BYTES = 12 * 2 ** 20;
 
-/** Why there is no room for a guest, or undefined when there is: always for one that wants none set aside. `promised`: bytes others were promised. Pure. */
-export function refusal(want: Reservation, promised: number, host: HostState): string | undefined {
-  const missing = missingFeatures(want.cpuFlags, host.cpuFlags);
+/**
+ * Returns the reason to refuse a reservation, or undefined to accept it. A reservation of 0 bytes always fits.
+ * @param promised bytes that are reserved for other guests and not used yet
+ */
+export function refusal(reservation: Reservation, promised: number, host: HostState): string | undefined {
+  const missing = missingFeatures(reservation.cpuFlags, host.cpuFlags);
   if (missing.length > 0) return `its CPU lacks ${missing.slice(0, 5).join(', ')}`;
-  return lacks('not enough memory', want.memoryBytes + want.imageBytes, host.availableBytes - promised - RESERVE_BYTES);
+  return memoryShortage(
+    'not enough memory',
+    reservation.memoryBytes + reservation.imageBytes,
+    host.availableBytes - promised - RESERVE_BYTES,
+  );
 }
 
 /**
- * Why a guest cannot leave its host, or undefined when it can. Its own memory goes straight to the target; an image of what it
- * shares by System V or keeps in its /dev/shm is made beside the guest itself. A host that is nearly full may be rid of any other. Pure.
+ * Returns the reason why the source lacks the memory for a dump, or undefined. Private memory is streamed to the
+ * target, but the images of System V shared memory and /dev/shm are first written on the source. A nearly full host can
+ * therefore still migrate a guest that has little of those.
  */
 export function imagesDoNotFit(sharedBytes: number, promised: number, availableBytes: number): string | undefined {
   const what = 'not enough memory on its own host for its images';
-  return lacks(what, sharedBytes + CRIU_BYTES, availableBytes - promised);
+  return memoryShortage(what, sharedBytes + CRIU_BYTES, availableBytes - promised);
 }
 
-function lacks(what: string, wanted: number, free: number): string | undefined {
+function memoryShortage(what: string, wanted: number, free: number): string | undefined {
   const mb = (bytes: number) => Math.max(0, Math.round(bytes / 2 ** 20));
   return wanted > Math.max(0, free) ? `${what}: ${mb(wanted)} MB are wanted, ${mb(free)} MB are free` : undefined;
 }
 
-/** Whether a job of another home may be here at all: with that home's files and network, nothing of this machine's, and not before its own programs. */
-export function isFit({ nfs, network, user, stays, rlimits }: JobSpec): boolean {
+/**
+ * Returns true if a job may run on a member other than its home. It must use its home's files and network rather than
+ * the host's, and must be neither root's nor able to use real-time scheduling, which would starve the host's programs.
+ */
+export function mayRunAway({ nfs, network, user, stays, rlimits }: JobSpec): boolean {
   return nfs !== undefined && network !== 'host' && user.uid !== 0 && !stays && !mayBeRealTime(rlimits);
 }

@@ -1,53 +1,55 @@
+// Checks the decoded contents of untrusted checkpoint images before CRIU reads them as root.
 import type { JobUser } from '../../model/job-spec.ts';
 
-/** Rights an image would give a thread. */
-interface Rights {
+/** The credentials that an image would give a thread. */
+interface Credentials {
   readonly uids: readonly number[];
   readonly gids: readonly number[];
   readonly groups: readonly number[];
   readonly capable: boolean;
 }
 
-/** A mount an image would make. */
+/** A mount that an image would create. */
 interface Mount {
   readonly kind: number;
   readonly path: string;
   readonly key: string | undefined;
 }
 
-/** CRIU's numbers: proc, sysfs, tmpfs, devpts; others it may only be handed. */
-const OWN_KINDS = new Set([1, 2, 5, 6]);
+/** CRIU's fstype numbers for proc, sysfs, tmpfs and devpts. Any other mount must be external, or the root. */
+const PRIVATE_FSTYPES = new Set([1, 2, 5, 6]);
 
 /**
- * What is wrong with images before CRIU, which is root, sees them; empty: nothing. Pure.
- * @param handed the names of mounts that are handed in, by their paths: any other name may mean a disk of this machine to CRIU
+ * Returns the problems with the images' credentials and mounts, or an empty list.
+ * @param handed the keys of the external mounts by path. CRIU could take any other key for a disk of this machine.
  */
 export function checkImages(
-  rights: readonly Rights[],
+  credentials: readonly Credentials[],
   mounts: readonly Mount[],
   user: JobUser,
   paths: readonly string[],
   handed: ReadonlyMap<string, string>,
 ): string[] {
   const ids = new Set([user.gid, ...user.groups]);
-  const isHers = ({ uids, gids, groups }: Rights) =>
+  const belongsToUser = ({ uids, gids, groups }: Credentials) =>
     uids.every((id) => id === user.uid) && [...gids, ...groups].every((id) => ids.has(id));
   const isForeign = ({ kind, key, path }: Mount) =>
-    handed.has(path) ? key !== handed.get(path) : key !== undefined || (path !== '/' && !OWN_KINDS.has(kind));
+    handed.has(path) ? key !== handed.get(path) : key !== undefined || (path !== '/' && !PRIVATE_FSTYPES.has(kind));
   const foreign = mounts.filter(isForeign);
   return [
-    ...(rights.length > 0 ? [] : ['they contain no task']),
-    ...(rights.every(isHers) ? [] : ['a task belongs to another user']),
-    ...(rights.some(({ capable }) => capable) ? ['a task has capabilities'] : []),
+    ...(credentials.length > 0 ? [] : ['they contain no task']),
+    ...(credentials.every(belongsToUser) ? [] : ['a task belongs to another user']),
+    ...(credentials.some(({ capable }) => capable) ? ['a task has capabilities'] : []),
     ...mounts.filter(({ path }) => !paths.includes(path)).map(({ path }) => `${path} is not a mount of the job`),
     ...foreign.map(({ path, kind }) => `${path} has an unexpected source or type (CRIU fstype ${kind})`),
   ];
 }
 
 /**
- * Every task is in the namespaces of the job, all in the same, and in none of the host's: what CRIU makes for a restore it makes there,
- * as root. Pure.
- * @param roots of who dumped, @param tasks of the job's; numbers of the pid, network, ipc, uts and mount namespaces
+ * Checks that all tasks share one set of namespaces and that none of these is the host's. CRIU would otherwise restore
+ * into the target's own namespaces, as root. An entry has the ids of the PID, network, IPC, UTS and mount namespaces.
+ * @param roots the namespaces of the CRIU process that made the dump
+ * @param tasks the namespaces of the job's tasks
  */
 export function checkNamespaces(
   roots: readonly (readonly number[])[],
@@ -55,7 +57,7 @@ export function checkNamespaces(
 ): string[] {
   const [root] = roots;
   const [first] = tasks;
-  const isOwn = first?.every((id, index) => id !== 0 && id !== root?.[index]) === true;
-  const isOne = tasks.every((ids) => ids.join() === first?.join());
-  return root !== undefined && isOwn && isOne ? [] : ['the job is not in namespaces of its own'];
+  const isPrivate = first?.every((id, index) => id !== 0 && id !== root?.[index]) === true;
+  const isSameForAll = tasks.every((ids) => ids.join() === first?.join());
+  return root !== undefined && isPrivate && isSameForAll ? [] : ['the job is not in namespaces of its own'];
 }

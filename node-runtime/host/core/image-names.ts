@@ -1,28 +1,32 @@
-/** Images of the whole job. */
+// The allowlist of image file names that a target accepts.
+
+/** Images that exist once per job. */
 const SINGLE =
-  'inventory pstree files sk-queues pipes-data fifo-data tty-info tty-data remap-fpath cgroup filelocks seccomp memfd cpuinfo';
-/** Images of one task, one namespace, one piece of memory or one connection each, by a number. */
+  'inventory pstree files sk-queues pipes-data fifo-data tty-info tty-data remap-fpath ' +
+  'cgroup filelocks seccomp memfd cpuinfo';
+/** Images of one task, namespace or memory region, with a decimal suffix. */
 const NUMBERED =
   'core ids mm fs fdinfo pagemap pagemap-shmem pages utsns pidns timens mountpoints ' +
   'ipcns-var ipcns-shm ipcns-msg ipcns-sem netns netns-ct netns-exp';
-/** Those that are numbered in hexadecimal digits. */
+/** Images with a hexadecimal suffix. */
 const HEXADECIMAL = 'tcp-stream ghost-file';
 
 const NAMES = new RegExp(
-  `^(?:${either(SINGLE)}|(?:${either(NUMBERED)})-\\d{1,20}|(?:${either(HEXADECIMAL)})-[0-9a-f]{1,16}` +
-    // What is in the job's own /dev/shm.
+  `^(?:${alternatives(SINGLE)}|(?:${alternatives(NUMBERED)})-\\d{1,20}` +
+    `|(?:${alternatives(HEXADECIMAL)})-[0-9a-f]{1,16}` +
+    // The contents of the job's /dev/shm.
     String.raw`|tmpfs-dev-\d{1,20}\.tar\.gz)\.img$`,
 );
 
 /**
- * Whether CRIU writes an image of this name when it dumps one of our jobs, whose network is made by us. It would read more:
- * rules and addresses of a network, which it hands to root's own tools, and rights of tasks in the form of old versions,
- * which nobody checks. Those come from who wants to be root here (evidence f4 §5). Pure.
+ * Returns true if CRIU writes an image of this name when it dumps a job. CRIU would also read other images: firewall
+ * rules and addresses, which it passes to tools that run as root, and credentials in old formats, which our checks do
+ * not decode. A job never has those, because the agent creates its network, so they can only be an attack.
  */
 export function isImageName(name: string): boolean {
   return NAMES.test(name);
 }
 
-function either(words: string): string {
-  return words.replaceAll(' ', '|');
+function alternatives(names: string): string {
+  return names.replaceAll(' ', '|');
 }

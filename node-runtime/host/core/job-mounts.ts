@@ -1,9 +1,16 @@
+// Computes the mounts of a job for its launch and restore, and the matching external mounts for CRIU.
 import { textOf } from '../../base/byte-text.ts';
 import type { GuestPaths } from '../../model/guest-paths.ts';
 import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
 import { exportedAs, JOBS_OWN } from '../../job/core/home-mounts.ts';
 
-/** A mount for the shim to make; `target` is below the root it is told. `tree`: a bind with all that is mounted below, now or later; `detach`: nothing more is mounted there; `empty`: a folder, where there is one, that takes nothing. */
+/**
+ * A mount for the shim to create. `target` is relative to the root that the shim is given. The special kinds are:
+ * - `tree`: a recursive bind that also receives later mounts
+ * - `detach`: removes what is mounted at the target
+ * - `mask`: covers a file with /dev/null
+ * - `empty`: covers a directory, if it exists, with an empty read-only one
+ */
 export interface JobMount {
   readonly kind: 'bind' | 'tree' | 'detach' | 'nfs4' | 'proc' | 'sysfs' | 'devpts' | 'tmpfs' | 'mask' | 'empty';
   readonly source: string;
@@ -12,25 +19,25 @@ export interface JobMount {
   readonly data?: string;
 }
 
-/** Who serves the files to whom, by overlay addresses. */
-export interface NfsEnds {
+/** The overlay addresses of the NFS server and client. */
+export interface NfsAddresses {
   readonly home: string;
   readonly self: string;
 }
 
-/** What of /proc tells of the machine, or touches it. */
+/** Files in /proc that reveal or control the host. */
 const MASKED = 'cmdline kcore keys key-users sysrq-trigger timer_list partitions diskstats swaps sched_debug'.split(
   ' ',
 );
-/** Home's group for terminals. */
+/** The gid of the group `tty` at home. */
 const TTY_GROUP = 5;
-const CLOSED = ['nosuid', 'nodev', 'noexec'] as const;
+const RESTRICTED = ['nosuid', 'nodev', 'noexec'] as const;
 
-/** All mounts of a job that is started here, in order: home's, then its own. */
-export function launchMounts(spec: JobSpec, paths: GuestPaths, ends: NfsEnds): JobMount[] {
-  const files = homeFiles(spec, ends);
-  const own: JobMount[] = [
-    { kind: 'proc', source: 'proc', target: '/proc', flags: CLOSED },
+/** Returns the mounts for starting a job, in order: its home's file systems, then its private ones. */
+export function launchMounts(spec: JobSpec, paths: GuestPaths, addresses: NfsAddresses): JobMount[] {
+  const files = homeFiles(spec, addresses);
+  const privateMounts: JobMount[] = [
+    { kind: 'proc', source: 'proc', target: '/proc', flags: RESTRICTED },
     { kind: 'bind', source: paths.dev, target: '/dev', flags: ['nosuid'] },
     {
       kind: 'devpts',
@@ -40,59 +47,64 @@ export function launchMounts(spec: JobSpec, paths: GuestPaths, ends: NfsEnds): J
       data: `newinstance,ptmxmode=0666,mode=0620,gid=${TTY_GROUP}`,
     },
     { kind: 'tmpfs', source: 'shm', target: '/dev/shm', flags: ['nosuid', 'nodev'], data: 'mode=1777' },
-    { kind: 'sysfs', source: 'sysfs', target: '/sys', flags: ['ro', ...CLOSED] },
+    { kind: 'sysfs', source: 'sysfs', target: '/sys', flags: ['ro', ...RESTRICTED] },
     ...MASKED.map((name) => plain('mask', `/proc/${name}`)),
-    { kind: 'bind', source: `${paths.root}/proc/sys`, target: '/proc/sys', flags: ['ro', ...CLOSED] },
+    { kind: 'bind', source: `${paths.root}/proc/sys`, target: '/proc/sys', flags: ['ro', ...RESTRICTED] },
   ];
-  return [...files, ...own];
+  return [...files, ...privateMounts];
 }
 
-function homeFiles({ nfs, mounts, stays }: JobSpec, ends: NfsEnds): JobMount[] {
-  if (nfs) return mounts.filter(isThere).map((one) => served(one, nfs, ends, one.path));
+function homeFiles({ nfs, mounts, stays }: JobSpec, addresses: NfsAddresses): JobMount[] {
+  if (nfs) return mounts.filter(isMounted).map((mount) => nfsMount(mount, nfs, addresses, mount.path));
   return stays
     ? [{ ...bind('/', ['nosuid', 'nodev']), kind: 'tree' }, ...JOBS_OWN.map((path) => plain('detach', path))]
-    : mounts.map(local);
+    : mounts.map(localMount);
 }
 
-/** Home's mounts beside each other, below the guest's folder, for CRIU to put in their places. */
-export function restoreMounts(spec: JobSpec, nfs: NfsAccess, ends: NfsEnds): JobMount[] {
-  return spec.mounts.flatMap((one, i) => (isThere(one) ? served(one, nfs, ends, i === 0 ? '/root' : `/m/${i}`) : []));
+/** Returns home's mounts laid out side by side in the guest's directory, from where CRIU binds them into place. */
+export function restoreMounts(spec: JobSpec, nfs: NfsAccess, addresses: NfsAddresses): JobMount[] {
+  return spec.mounts.flatMap((mount, i) =>
+    isMounted(mount) ? nfsMount(mount, nfs, addresses, i === 0 ? '/root' : `/m/${i}`) : [],
+  );
 }
 
-/** Home's other mounts, which CRIU is handed: their paths (bytes), and the numbers it knows them by. */
-function handed({ mounts }: JobSpec): { readonly path: string; readonly number: number }[] {
-  return mounts.flatMap((one, number) => (number > 0 && isThere(one) ? [{ path: one.path, number }] : []));
+/** Home's mounts other than the root, which are external to CRIU: their paths (bytes) and the numbers in their keys. */
+function externalMounts({ mounts }: JobSpec): { readonly path: string; readonly number: number }[] {
+  return mounts.flatMap((mount, number) => (number > 0 && isMounted(mount) ? [{ path: mount.path, number }] : []));
 }
 
-/** CRIU's words for what it does not make itself: at the dump… */
+/** Returns the values of CRIU's `--external` option for the dump. */
 export function dumpExternals(spec: JobSpec): string[] {
-  return ['mnt[/dev]:dev', ...handed(spec).map(({ path, number }) => `mnt[${textOf(path)}]:m${number}`)];
+  return ['mnt[/dev]:dev', ...externalMounts(spec).map(({ path, number }) => `mnt[${textOf(path)}]:m${number}`)];
 }
 
-/** The same by their paths (bytes), as an honest image has them. */
-export function handedMounts(spec: JobSpec): Map<string, string> {
-  return new Map([['/dev', 'dev'], ...handed(spec).map(({ path, number }) => [path, `m${number}`] as const)]);
+/** Returns the keys of the external mounts by path (bytes), as a valid image has them. */
+export function externalMountKeys(spec: JobSpec): Map<string, string> {
+  return new Map([['/dev', 'dev'], ...externalMounts(spec).map(({ path, number }) => [path, `m${number}`] as const)]);
 }
 
-/** … and at the restore. */
+/** Returns the values of CRIU's `--external` option for the restore. */
 export function restoreExternals(spec: JobSpec, paths: GuestPaths): string[] {
-  return [`mnt[dev]:${paths.dev}`, ...handed(spec).map(({ number }) => `mnt[m${number}]:${paths.mounts}/${number}`)];
+  return [
+    `mnt[dev]:${paths.dev}`,
+    ...externalMounts(spec).map(({ number }) => `mnt[m${number}]:${paths.mounts}/${number}`),
+  ];
 }
 
-/** As the shim takes it: fields between tabs. Anybody can give a disk a name with one. */
+/** Encodes a mount for the shim as tab-separated fields. They are escaped, because a disk label can contain a tab. */
 export function mountRecord({ kind, source, target, flags, data = '' }: JobMount): string {
   return [kind, escaped(source), escaped(target), flags.join(','), escaped(data)].join('\t');
 }
 
 function escaped(field: string): string {
-  return field.replace(/[\t\\]/g, (one) => (one === '\t' ? String.raw`\t` : String.raw`\\`));
+  return field.replace(/[\t\\]/g, (character) => (character === '\t' ? String.raw`\t` : String.raw`\\`));
 }
 
-function isThere({ gone }: HomeMount): boolean {
+function isMounted({ gone }: HomeMount): boolean {
   return gone !== true;
 }
 
-function local(mount: HomeMount): JobMount {
+function localMount(mount: HomeMount): JobMount {
   return mount.empty === true ? plain('empty', mount.path) : bind(mount.path, flagsOf(mount));
 }
 
@@ -104,7 +116,7 @@ function bind(path: string, flags: JobMount['flags']): JobMount {
   return { kind: 'bind', source: path, target: path, flags };
 }
 
-function served(mount: HomeMount, nfs: NfsAccess, { home, self }: NfsEnds, target: string): JobMount {
+function nfsMount(mount: HomeMount, nfs: NfsAccess, { home, self }: NfsAddresses, target: string): JobMount {
   if (mount.empty === true) return plain('empty', target);
   return {
     kind: 'nfs4',

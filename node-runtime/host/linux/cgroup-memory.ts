@@ -1,16 +1,17 @@
-/**
- * What of a cgroup's memory is its processes' own, in memory.stat's names: theirs alone, shared by them or in their
- * tmpfs, what waits in their sockets, their stacks in the kernel and their page tables. Everything else are copies of
- * files, which the kernel drops when somebody needs the room, and which do not move.
- */
-const OWN = /(?<=^(?:anon|shmem|sock|kernel_stack|pagetables) )\d+$/gm;
+// Computes how much of a cgroup's memory a migration has to move.
 
 /**
- * Bytes that have to be somewhere while the processes live, and that a move takes along.
- * @param stat text of memory.stat
- * @param swapped text of memory.swap.current: what lies in the swap moves, too
+ * The entries of memory.stat that belong to the processes: private memory, shared memory and tmpfs, socket buffers,
+ * kernel stacks and page tables. The rest is file cache, which the kernel can drop and which does not migrate.
+ */
+const PROCESS_MEMORY = /(?<=^(?:anon|shmem|sock|kernel_stack|pagetables) )\d+$/gm;
+
+/**
+ * Returns the bytes that the processes need and that migrate with them.
+ * @param stat the text of memory.stat
+ * @param swapped the text of memory.swap.current; swapped pages migrate too
  */
 export function ownMemory(stat: string, swapped: string): number {
-  const own: readonly string[] = stat.match(OWN) ?? [];
+  const own: readonly string[] = stat.match(PROCESS_MEMORY) ?? [];
   return own.reduce((sum, bytes) => sum + Number(bytes), Number(swapped) || 0);
 }

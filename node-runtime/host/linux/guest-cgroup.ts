@@ -1,3 +1,4 @@
+// The cgroup v2 directory of a guest: its limits, its statistics, and freezing and killing it.
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Clock, sleep } from '../../base/clock.ts';
@@ -5,13 +6,13 @@ import { PlumpError } from '../../base/errors.ts';
 import { ownMemory } from './cgroup-memory.ts';
 import { readText } from '../../linux/read-text.ts';
 
-/** Bounds of what a guest may use. */
+/** The resource limits of a guest. */
 export interface CgroupLimits {
   readonly memoryBytes?: number;
   /** Hundredths of a CPU. */
   readonly cpuPercent?: number;
   readonly tasks?: number;
-  /** How nice all of it is to everything else here, -20 to 19: the kernel compares the processes' own values only with each other. */
+  /** The nice value of the whole cgroup, -20 to 19. Per-process values count only within one cgroup. */
   readonly nice?: number;
 }
 
@@ -19,24 +20,24 @@ const CPU_PERIOD_US = 100_000;
 const POLL_INTERVAL_MS = 20;
 const NICE = 'cpu.weight.nice';
 
-/** The cgroup of one guest. All of its processes are in it, and nobody else's: killing it kills the guest. */
+/** The cgroup of one guest. It contains all of the guest's processes and no others. */
 export class GuestCgroup {
-  readonly folder: string;
+  readonly directory: string;
 
   constructor(parent: string, name: string) {
-    this.folder = `${parent}/${name}`;
+    this.directory = `${parent}/${name}`;
   }
 
   get exists(): boolean {
-    return existsSync(this.folder);
+    return existsSync(this.directory);
   }
 
   make(limits: CgroupLimits): void {
-    mkdirSync(this.folder, { recursive: true });
+    mkdirSync(this.directory, { recursive: true });
     const { memoryBytes, cpuPercent, tasks, nice } = limits;
     if (memoryBytes !== undefined) {
       this.#limit('memory.max', String(memoryBytes));
-      // Beyond that it would go on in the owner's swap, and make everything slow.
+      // The guest would otherwise exceed its limit by swapping, and slow down the whole machine.
       this.#limit('memory.swap.max', '0');
     }
     if (tasks !== undefined) this.#limit('pids.max', String(tasks));
@@ -44,30 +45,31 @@ export class GuestCgroup {
     if (nice !== undefined) this.renice(nice);
   }
 
-  /** As setpriority(2) of everything in it would, were there no cgroups. */
+  /** Gives the cgroup the CPU share that setpriority(2) would give its processes without cgroups. */
   renice(nice: number): void {
     this.#limit(NICE, String(nice));
-    this.#weighAll(nice);
+    this.#reniceParent(nice);
   }
 
   /**
-   * All guests together come before the owner's programs as far as the least nice of them does: the kernel compares folder by folder.
-   * @param own of this one, now; the others are as they were
+   * Gives the parent cgroup the lowest nice value of all guests. The kernel compares only sibling cgroups, so the
+   * parent's value decides how guests compete with the machine's other programs.
+   * @param own this guest's new value
    */
-  #weighAll(own = Infinity): void {
-    const all = path.dirname(this.folder);
-    const before = readText(`${all}/${NICE}`).trim();
+  #reniceParent(own = Infinity): void {
+    const parent = path.dirname(this.directory);
+    const before = readText(`${parent}/${NICE}`).trim();
     if (before === '') return;
-    const least = own < Number(before) ? own : minNice(all, Number(before));
-    if (least === undefined || least === Number(before)) return;
+    const lowest = own < Number(before) ? own : minNice(parent, Number(before));
+    if (lowest === undefined || lowest === Number(before)) return;
     try {
-      writeFileSync(`${all}/${NICE}`, String(least), { flag: 'r+' });
+      writeFileSync(`${parent}/${NICE}`, String(lowest), { flag: 'r+' });
     } catch {
-      // The agent goes, and this folder with it.
+      // The parent cgroup is removed when the agent stops.
     }
   }
 
-  /** Host pids of all its processes. */
+  /** Returns the host PIDs of all processes. */
   pids(): number[] {
     return this.#read('cgroup.procs').split('\n').filter(Boolean).map(Number);
   }
@@ -76,17 +78,17 @@ export class GuestCgroup {
     return /^populated 1$/m.test(this.#read('cgroup.events'));
   }
 
-  /** Host ids of all its threads. */
+  /** Returns the host ids of all threads. */
   threads(): number[] {
     return this.#read('cgroup.threads').split('\n').filter(Boolean).map(Number);
   }
 
-  /** Without the files it has read or written: see {@link ownMemory}. */
+  /** Memory in use, without the file cache: see {@link ownMemory}. */
   get memoryBytes(): number {
     return ownMemory(this.#read('memory.stat'), this.#read('memory.swap.current'));
   }
 
-  /** Of its memory: in System V shared memory, memory files and /dev/shm. */
+  /** The part of the memory that is in System V shared memory, memfds and /dev/shm. */
   get sharedBytes(): number {
     return this.#number('memory.stat', 'shmem');
   }
@@ -95,17 +97,17 @@ export class GuestCgroup {
     return Math.round(this.#number('cpu.stat', 'usage_usec') / 1000);
   }
 
-  /** Time in which at least one of its tasks waited for a CPU (ms); 0 where the kernel does not tell. */
+  /** The time during which at least one task waited for a CPU, or 0 if the kernel has no pressure information. */
   get waitedMs(): number {
     return Number(/^some .*total=(\d+)$/m.exec(this.#read('cpu.pressure'))?.[1] ?? 0) / 1000;
   }
 
-  /** Processes the kernel killed because memory ran out. */
+  /** The number of processes that the OOM killer has killed. */
   get outOfMemory(): number {
     return this.#number('memory.events', 'oom_kill');
   }
 
-  /** Everything in it stands still from now on; it can still be killed. */
+  /** Freezes all tasks. They can still be killed. */
   freeze(): void {
     this.#write('cgroup.freeze', '1');
   }
@@ -118,24 +120,24 @@ export class GuestCgroup {
     return /^frozen 1$/m.test(this.#read('cgroup.events'));
   }
 
-  /** Kills everything in it, without waiting. */
+  /** Kills all tasks without waiting. */
   killNow(): void {
     if (this.exists) this.#write('cgroup.kill', '1');
   }
 
   /**
-   * Kills everything in it, and waits until nothing is left.
-   * @throws PlumpError PLUMP_TIMEOUT when tasks do not die: they wait for home's files, which home must answer or refuse.
+   * Kills all tasks and waits until the cgroup is empty.
+   * @throws PlumpError PLUMP_TIMEOUT if tasks remain. They are blocked on NFS until home answers or refuses.
    */
   async kill(clock: Clock, timeoutMs: number): Promise<void> {
     if (!this.exists) return;
-    const limit = clock.now() + timeoutMs;
+    const deadline = clock.now() + timeoutMs;
     this.killNow();
     while (this.populated) {
-      if (clock.now() > limit)
+      if (clock.now() > deadline)
         throw new PlumpError(
           'PLUMP_TIMEOUT',
-          `${this.pids().length} tasks in ${this.folder} did not exit after SIGKILL`,
+          `${this.pids().length} tasks in ${this.directory} did not exit after SIGKILL`,
         );
       await sleep(clock, POLL_INTERVAL_MS);
     }
@@ -143,8 +145,8 @@ export class GuestCgroup {
 
   remove(): void {
     if (!this.exists) return;
-    rmdirSync(this.folder);
-    this.#weighAll();
+    rmdirSync(this.directory);
+    this.#reniceParent();
   }
 
   #number(file: string, name: string): number {
@@ -152,52 +154,52 @@ export class GuestCgroup {
   }
 
   #read(file: string): string {
-    return readText(`${this.folder}/${file}`);
+    return readText(`${this.directory}/${file}`);
   }
 
   #limit(file: string, value: string): void {
-    if (existsSync(`${this.folder}/${file}`)) this.#write(file, value);
+    if (existsSync(`${this.directory}/${file}`)) this.#write(file, value);
   }
 
   #write(file: string, value: string): void {
     try {
-      writeFileSync(`${this.folder}/${file}`, value);
+      writeFileSync(`${this.directory}/${file}`, value);
     } catch (cause) {
-      throw new PlumpError('PLUMP_SYSTEM', `cannot write '${value}' to ${this.folder}/${file}`, { cause });
+      throw new PlumpError('PLUMP_SYSTEM', `cannot write '${value}' to ${this.directory}/${file}`, { cause });
     }
   }
 }
 
-/** Of the guests in this folder; the first that is no nicer than `bound` will do. Undefined: there are none. */
-function minNice(folder: string, bound: number): number | undefined {
-  let least: number | undefined;
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const text = entry.isDirectory() ? readText(`${folder}/${entry.name}/${NICE}`) : '';
+/** Returns the lowest nice value of the guests, or undefined if there are none. It stops at a value up to `bound`. */
+function minNice(directory: string, bound: number): number | undefined {
+  let lowest: number | undefined;
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const text = entry.isDirectory() ? readText(`${directory}/${entry.name}/${NICE}`) : '';
     if (text === '') continue;
-    least = Math.min(least ?? Infinity, Number(text));
-    if (least <= bound) break;
+    lowest = Math.min(lowest ?? Infinity, Number(text));
+    if (lowest <= bound) break;
   }
-  return least;
+  return lowest;
 }
 
-/** The folder all guests' cgroups are in, with what can be limited in them. */
-export function prepareGuestsCgroup(folder: string): void {
-  mkdirSync(folder, { recursive: true });
-  for (const one of [path.dirname(folder), folder])
+/** Creates the parent cgroup of all guests and enables the controllers for their limits. */
+export function prepareGuestsCgroup(directory: string): void {
+  mkdirSync(directory, { recursive: true });
+  for (const cgroup of [path.dirname(directory), directory])
     for (const controller of ['cpu', 'memory', 'pids']) {
       try {
-        writeFileSync(`${one}/cgroup.subtree_control`, `+${controller}`);
+        writeFileSync(`${cgroup}/cgroup.subtree_control`, `+${controller}`);
       } catch {
-        // A machine that gave us no such controller: guests are not limited in it.
+        // The controller is not available here, so guests run without that limit.
       }
     }
 }
 
-/** Nothing of it stays behind, unless a guest does. */
-export function removeGuestsCgroup(folder: string): void {
+/** Removes the parent cgroup, unless a guest is still in it. */
+export function removeGuestsCgroup(directory: string): void {
   try {
-    rmdirSync(folder);
+    rmdirSync(directory);
   } catch {
-    // Not empty, or not there.
+    // It is not empty or does not exist.
   }
 }

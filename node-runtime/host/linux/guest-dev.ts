@@ -1,3 +1,4 @@
+// The tmpfs mounts of a guest: its private /dev and the space for its checkpoint images.
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import { PlumpError } from '../../base/errors.ts';
@@ -19,37 +20,43 @@ const LINKS = {
   stderr: '/proc/self/fd/2',
 } as const;
 
-/** Makes a job's /dev: a small tmpfs with the devices every program expects, and none of the machine's. */
-export function makeGuestDev(folder: string): void {
-  mkdirSync(folder, { recursive: true });
-  mount({ source: 'dev', target: folder, type: 'tmpfs', flags: MOUNT.noSuid, data: 'mode=0755,size=1m,nr_inodes=256' });
+/** Creates a job's /dev: a small tmpfs with the standard devices and none of the machine's hardware. */
+export function makeGuestDev(directory: string): void {
+  mkdirSync(directory, { recursive: true });
+  mount({
+    source: 'dev',
+    target: directory,
+    type: 'tmpfs',
+    flags: MOUNT.noSuid,
+    data: 'mode=0755,size=1m,nr_inodes=256',
+  });
   for (const [name, [major, minor]] of Object.entries(DEVICES)) {
-    const file = `${folder}/${name}`;
-    const made = libc.mknod(file, S_IFCHR | 0o666, BigInt(major * 256 + minor)) === 0;
-    // Whatever the umask.
-    if (!made || libc.chmod(file, 0o666) !== 0)
+    const file = `${directory}/${name}`;
+    const created = libc.mknod(file, S_IFCHR | 0o666, BigInt(major * 256 + minor)) === 0;
+    // mknod applies the umask, so set the mode again.
+    if (!created || libc.chmod(file, 0o666) !== 0)
       throw new PlumpError('PLUMP_SYSTEM', `cannot create the device ${file}`);
   }
-  for (const [name, target] of Object.entries(LINKS)) symlinkSync(target, `${folder}/${name}`);
-  for (const name of ['pts', 'shm', '.plumpos']) mkdirSync(`${folder}/${name}`, { mode: 0o755 });
+  for (const [name, target] of Object.entries(LINKS)) symlinkSync(target, `${directory}/${name}`);
+  for (const name of ['pts', 'shm', '.plumpos']) mkdirSync(`${directory}/${name}`, { mode: 0o755 });
 }
 
 const IMAGES = { source: 'images', type: 'tmpfs', flags: MOUNT.noSuid | MOUNT.noDevices | MOUNT.noExec } as const;
 
-/** Makes room in memory for images: /run itself is small on many machines. */
-export function mountImageTmpfs(folder: string, bytes: number): void {
-  mkdirSync(folder, { recursive: true });
-  mount({ ...IMAGES, target: folder, data: `mode=0700,size=${bytes}` });
-  // The copy of home's mounts that a job has would keep the memory.
-  mount({ source: 'none', target: folder, flags: MOUNT.unbindable });
+/** Mounts a separate tmpfs for the images, because /run is small on many machines. */
+export function mountImageTmpfs(directory: string, bytes: number): void {
+  mkdirSync(directory, { recursive: true });
+  mount({ ...IMAGES, target: directory, data: `mode=0700,size=${bytes}` });
+  // A job's recursive bind of home's mounts would otherwise include this tmpfs and keep its memory in use.
+  mount({ source: 'none', target: directory, flags: MOUNT.unbindable });
 }
 
-/** The room that is there gets another size. @throws PlumpError PLUMP_SYSTEM when more than that is in it */
-export function resizeImageTmpfs(folder: string, bytes: number): void {
-  mount({ ...IMAGES, target: folder, flags: IMAGES.flags | MOUNT.remount, data: `size=${bytes}` });
+/** Resizes the image tmpfs. @throws PlumpError PLUMP_SYSTEM if its contents are larger than the new size */
+export function resizeImageTmpfs(directory: string, bytes: number): void {
+  mount({ ...IMAGES, target: directory, flags: IMAGES.flags | MOUNT.remount, data: `size=${bytes}` });
 }
 
-/** Takes both away. */
-export function removeMounts(folders: readonly string[]): void {
-  for (const folder of folders) unmount(folder);
+/** Unmounts each directory that is mounted. */
+export function removeMounts(directories: readonly string[]): void {
+  for (const directory of directories) unmount(directory);
 }

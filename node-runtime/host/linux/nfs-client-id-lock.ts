@@ -1,22 +1,23 @@
+// Serialises NFS mounts that need different client identifiers.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { mount, unmount } from '../../linux/mounts.ts';
 import type { NetworkNamespace } from '../../linux/netns.ts';
 
 /**
- * The name NFS mounts made in the overlay's namespace give themselves: one at a time for the whole namespace, read by the
- * kernel during the mount (evidence f4 §3). Mounts under the same name go together, others wait.
+ * The kernel has one NFS client identifier per network namespace and reads it during each mount. Mounts with the same
+ * identifier therefore run concurrently, and the others wait.
  */
 export class NfsClientIdLock {
   readonly #namespace: NetworkNamespace;
-  readonly #folder: string;
+  readonly #mountPoint: string;
   #ready = false;
   #current: string | undefined;
   #users = 0;
   #waiting: (() => void)[] = [];
 
-  constructor(namespace: NetworkNamespace, folder: string) {
+  constructor(namespace: NetworkNamespace, mountPoint: string) {
     this.#namespace = namespace;
-    this.#folder = folder;
+    this.#mountPoint = mountPoint;
   }
 
   async use<T>(identifier: string, work: () => Promise<T>): Promise<T> {
@@ -32,15 +33,15 @@ export class NfsClientIdLock {
     }
   }
 
-  /** The file is that of the namespace sysfs was mounted in. */
+  /** The sysfs file belongs to the network namespace in which sysfs was mounted, so this mounts it in the overlay's. */
   #write(identifier: string): void {
     if (!this.#ready) {
-      mkdirSync(this.#folder, { recursive: true });
-      unmount(this.#folder);
-      this.#namespace.run(() => mount({ source: 'sysfs', target: this.#folder, type: 'sysfs' }));
+      mkdirSync(this.#mountPoint, { recursive: true });
+      unmount(this.#mountPoint);
+      this.#namespace.run(() => mount({ source: 'sysfs', target: this.#mountPoint, type: 'sysfs' }));
       this.#ready = true;
     }
-    writeFileSync(`${this.#folder}/fs/nfs/net/nfs_client/identifier`, identifier);
+    writeFileSync(`${this.#mountPoint}/fs/nfs/net/nfs_client/identifier`, identifier);
     this.#current = identifier;
   }
 }

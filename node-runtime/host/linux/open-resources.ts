@@ -1,3 +1,4 @@
+// Reads from /proc which files, sockets and mappings a task holds.
 import { statfsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dlopen } from 'node:ffi';
@@ -5,45 +6,46 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { readText } from '../../linux/read-text.ts';
 import { readDescriptor, readDescriptors, readOwnPaths } from '../../linux/task-facts.ts';
 
-/** Something a task has open or mapped. */
+/** A resource that a task has open or mapped. */
 export interface OpenResource {
   /** A path inside the job, `socket:[12]`, `anon_inode:[eventfd]`, `/tmp/x (deleted)` … */
   readonly target: string;
-  /** Rights it was opened with: of `r` and `w`, or empty where none were needed (O_PATH). */
+  /** The access it was opened with: `r`, `w` or `rw`, or empty if it needed none (O_PATH). */
   readonly modes: string;
-  /** Its descriptor; missing for mappings, program and folders. */
+  /** Its file descriptor. Mappings, the executable and the task's directories have none. */
   readonly fd?: number;
-  /** Of a socket: `TCP`, `UNIX`, `AF_VSOCK` … */
+  /** A socket's protocol: `TCP`, `UNIX`, `AF_VSOCK` … */
   readonly protocol?: string;
-  /** It is on none of the mounts the task sees. */
+  /** Set if it is on none of the mounts that the task sees. */
   readonly elsewhere?: 'mqueue' | 'outside';
 }
 
 const O_PATH = 0o10000000;
 const MODES = ['r', 'w', 'rw', 'rw'];
-/** Further ones, before something is said to be open from outside of the job. */
-const LOOKS = 20;
-/** At most so long between two of them. */
-const PAUSE_MS = 3;
+/** How often a descriptor is read again before it is reported as opened outside the job. */
+const CONFIRMATION_READS = 20;
+const MAX_PAUSE_MS = 3;
 const MQUEUE_MAGIC = 0x1980_0202;
-/** Files without a name on mounts of the kernel's own, which are no files to CRIU. */
-const KERNELS_OWN = /^\/(memfd:|dev\/zero|SYSV|secretmem|anon_hugepage|\[aio\])/;
+/** Unnamed files on the kernel's internal mounts. CRIU does not treat them as files. */
+const KERNEL_INTERNAL = /^\/(memfd:|dev\/zero|SYSV|secretmem|anon_hugepage|\[aio\])/;
 
 const { functions: libc } = dlopen(null, {
   getxattr: { arguments: ['string', 'string', 'pointer', 'u64'], return: 'i64' },
 });
 
-/** Everything a task holds; empty when it has ended meanwhile. */
+/** Returns everything that a task holds, or an empty list if it has exited. */
 export async function readOpenResources(pid: number): Promise<OpenResource[]> {
   const mounts = mountIds(pid);
-  const open = await Promise.all(readDescriptors(pid).map(({ fd, target }) => openThing(pid, fd, target, mounts)));
-  // Waits while the task changes its memory, which may be long: never in the agent's own thread.
+  const open = await Promise.all(
+    readDescriptors(pid).map(({ fd, target }) => describeDescriptor(pid, fd, target, mounts)),
+  );
+  // This read blocks while the task changes its mappings, which can take long, so it must not be synchronous.
   const maps = await readFile(`/proc/${pid}/maps`, 'latin1').catch(() => '');
   const own = readOwnPaths(pid).map((target) => ({ target, modes: 'r' }));
   return [...open, ...parseMaps(maps), ...own].filter(({ target }) => target !== '');
 }
 
-/** What is mapped, from the text of /proc/PID/maps: each file once, with the rights it would be opened with. */
+/** Parses /proc/PID/maps. It returns each file once, with the access that is needed to map it again. */
 export function parseMaps(text: string): OpenResource[] {
   const modes = new Map<string, string>();
   for (const line of text.split('\n')) {
@@ -56,20 +58,25 @@ export function parseMaps(text: string): OpenResource[] {
   return [...modes].map(([target, mode]) => ({ target, modes: mode }));
 }
 
-async function openThing(pid: number, fd: number, target: string, mounts: ReadonlySet<number>): Promise<OpenResource> {
+async function describeDescriptor(
+  pid: number,
+  fd: number,
+  target: string,
+  mounts: ReadonlySet<number>,
+): Promise<OpenResource> {
   const link = `/proc/${pid}/fd/${fd}`;
   if (target.startsWith('socket:')) return { target, fd, modes: '', ...socketKind(link) };
   const { flags, mount } = descriptorInfo(pid, fd);
   const modes = (flags & O_PATH) === 0 ? (MODES[flags & 3] ?? '') : '';
-  const isFile = target.startsWith('/') && !KERNELS_OWN.test(target);
+  const isFile = target.startsWith('/') && !KERNEL_INTERNAL.test(target);
   const known = !isFile || !(await isOutside(pid, fd, target, mount, mounts));
   return { target, fd, modes, ...(known ? {} : { elsewhere: elsewhere(link, target) }) };
 }
 
 /**
- * Is this file on none of the mounts? Name and mount are read one after the other, and a shell's `echo >>file` gives its
- * descriptor to the file and back to a pipe meanwhile: only what stays as it is counts, looked at now and then, since two
- * that loop side by side can fall into step.
+ * Returns true if the file is on none of the job's mounts. The name and the mount id are read separately, and a shell's
+ * `echo >>file` can switch the descriptor between a file and a pipe in between. The result therefore counts only if it
+ * stays the same over several reads. The pauses are random so that the reads do not synchronise with the shell's loop.
  */
 async function isOutside(
   pid: number,
@@ -78,11 +85,11 @@ async function isOutside(
   mount: number | undefined,
   mounts: ReadonlySet<number>,
 ): Promise<boolean> {
-  // Without a mount: closed since it was listed.
+  // A descriptor without a mount id was closed after it was listed.
   if (mount === undefined || mounts.has(mount)) return false;
-  for (let look = 0; look < LOOKS; look++) {
+  for (let attempt = 0; attempt < CONFIRMATION_READS; attempt++) {
     if (descriptorInfo(pid, fd).mount !== mount || readDescriptor(pid, fd) !== target) return false;
-    await wait(Math.random() * PAUSE_MS);
+    await wait(Math.random() * MAX_PAUSE_MS);
   }
   return true;
 }
@@ -103,7 +110,7 @@ function descriptorInfo(pid: number, fd: number): { flags: number; mount: number
   };
 }
 
-/** Only names as queues have them are looked at: another file may be on a server that does not answer. */
+/** Calls statfs only for names that a message queue can have. Another file may be on a server that does not answer. */
 function elsewhere(link: string, target: string): 'mqueue' | 'outside' {
   if (target.lastIndexOf('/') !== 0) return 'outside';
   try {

@@ -1,3 +1,4 @@
+// Finds the unix sockets of a job that are connected to a process outside it.
 import { openNamespace } from '../../linux/netns.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
@@ -6,11 +7,11 @@ export interface UnixSocket {
   readonly inode: number;
   /** Path, `@name`, or empty. */
   readonly name: string;
-  /** Inode of the one at the other end; 0: none, or not accepted yet. */
+  /** The peer's inode, or 0 if there is no peer or the connection has not been accepted yet. */
   readonly peer: number;
 }
 
-/** The lines of `ss -xnaH`. */
+/** Parses the output of `ss -xnaH`. */
 export function parseUnixSockets(text: string): UnixSocket[] {
   return text.split('\n').flatMap((line) => {
     const [, name = '', inode = '', peer = ''] = /^(?:\S+\s+){4}(\S.*?) (\d+)\s+\S.* (\d+)\s*$/.exec(line) ?? [];
@@ -19,27 +20,27 @@ export function parseUnixSockets(text: string): UnixSocket[] {
 }
 
 /**
- * Those of a job's unix sockets (inodes) that lead out of it, with the path of the other end where it has one. A socket that was
- * accepted belongs to the network namespace of whoever connected: one from outside is not in the job's.
- * @param namespaceFile of the job's network namespace
- * @param own all the job holds
+ * Maps the inodes of the sockets that lead out of the job to the peer's path, if it has one. An accepted socket belongs
+ * to the network namespace of the process that connected, so one that was accepted from outside is not in the job's.
+ * @param namespaceFile the job's network namespace
+ * @param own the inodes of all unix sockets that the job holds
  */
 export async function outsidePeers(
   namespaceFile: string,
-  asked: readonly number[],
+  inodes: readonly number[],
   own: ReadonlySet<number>,
 ): Promise<ReadonlyMap<number, string>> {
   using namespace = openNamespace(namespaceFile);
   const inside = parseUnixSockets(await namespace.run(list));
   const known = new Map(inside.map((socket) => [socket.inode, socket]));
-  const leading = [...new Set(asked)].flatMap((inode) => {
+  const outgoing = [...new Set(inodes)].flatMap((inode) => {
     const socket = known.get(inode);
-    const leads = socket === undefined || (socket.peer !== 0 && !own.has(socket.peer));
-    return leads ? [{ inode, peer: socket?.peer ?? 0 }] : [];
+    const leadsOutside = socket === undefined || (socket.peer !== 0 && !own.has(socket.peer));
+    return leadsOutside ? [{ inode, peer: socket?.peer ?? 0 }] : [];
   });
-  if (leading.length === 0) return new Map();
+  if (outgoing.length === 0) return new Map();
   const names = new Map([...inside, ...parseUnixSockets(await list())].map(({ inode, name }) => [inode, name]));
-  return new Map(leading.map(({ inode, peer }) => [inode, names.get(peer) ?? names.get(inode) ?? '']));
+  return new Map(outgoing.map(({ inode, peer }) => [inode, names.get(peer) ?? names.get(inode) ?? '']));
 }
 
 function list(): Promise<string> {

@@ -10,8 +10,11 @@ import { VirtualClock } from '../../helpers/virtual-clock.ts';
 const log = makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false });
 const ref = { home: 'fd00::1', id: '0badcafe', generation: 1 };
 
-/** A host with one guest whose program has ended. @param answers what home answers, one after the other: an error, or well */
-async function tellings(...answers: readonly (PlumpError | undefined)[]): Promise<number> {
+/**
+ * Watches one guest that has exited for a minute, and returns how often the exit was reported.
+ * @param answers home's successive answers: an error, or undefined for success
+ */
+async function countExitReports(...answers: readonly (PlumpError | undefined)[]): Promise<number> {
   const clock = new VirtualClock();
   const record = { state: 'running' };
   const guest = {
@@ -21,16 +24,16 @@ async function tellings(...answers: readonly (PlumpError | undefined)[]): Promis
     atHome: false,
     queue: new SerialQueue(),
     cgroup: { populated: false, use: () => ({ outOfMemory: 0 }) },
-    note: (change: object) => Object.assign(record, change),
-    catchUp: () => {},
+    update: (change: object) => Object.assign(record, change),
+    retrySave: () => {},
   } as unknown as Guest;
-  const held = [guest];
-  let told = 0;
+  const guests = [guest];
+  let reports = 0;
   using _ = new GuestWatch({
-    guests: { all: () => held, discard: async () => (held.pop(), {}), onCome: undefined },
+    guests: { all: () => guests, discard: async () => (guests.pop(), {}), onAdded: undefined },
     homeOf: () => ({
       exited: async () => {
-        const answer = answers[told++];
+        const answer = answers[reports++];
         if (answer !== undefined) throw answer;
       },
       takeAway: async () => {},
@@ -45,31 +48,31 @@ async function tellings(...answers: readonly (PlumpError | undefined)[]): Promis
     for (let step = 0; step < 10; step++) await turn();
     clock.pass(1000);
   }
-  return told;
+  return reports;
 }
 
-test('a home that does not answer is told again that its job ended, until it hears it', async (t) => {
+test('the exit report is retried until home receives it', async (t) => {
   const silent = new PlumpError('PLUMP_UNREACHABLE', 'it does not answer');
-  t.is(await tellings(silent, silent, undefined), 3);
+  t.is(await countExitReports(silent, silent, undefined), 3);
 });
 
-test('a home that knows it already is not told for ever', async (t) => {
-  t.is(await tellings(new PlumpError('PLUMP_DENIED', 'no job of this home is there')), 1);
+test('the exit report is not retried if home already knows that the job has ended', async (t) => {
+  t.is(await countExitReports(new PlumpError('PLUMP_DENIED', 'no job of this home is there')), 1);
 });
 
-test('a guest that does not go is tried again ever more rarely', async (t) => {
+test('the removal of an unkillable guest is retried with backoff', async (t) => {
   const clock = new VirtualClock();
   const record = { state: 'over', spec: { orphanMs: 1000 } };
-  const guest = { ref, record, since: 0, atHome: false, catchUp: () => {} } as unknown as Guest;
+  const guest = { ref, record, since: 0, atHome: false, retrySave: () => {} } as unknown as Guest;
   let tries = 0;
   using _ = new GuestWatch({
     guests: {
       all: () => [guest],
       discard: async () => {
         tries++;
-        throw new PlumpError('PLUMP_TIMEOUT', '1 tasks do not die');
+        throw new PlumpError('PLUMP_TIMEOUT', '1 task did not exit after SIGKILL');
       },
-      onCome: undefined,
+      onAdded: undefined,
     },
     homeOf: () => ({ exited: async () => {}, takeAway: async () => {}, giveAway: async () => ({ outcome: 'stays' }) }),
     silentMs: () => Number.POSITIVE_INFINITY,
@@ -84,28 +87,28 @@ test('a guest that does not go is tried again ever more rarely', async (t) => {
   t.true(tries > 10 && tries < 25, `${tries} times in an hour`);
 });
 
-test('the files of a silent home are given up once, when the last of its guests is, and not before', async (t) => {
+test('the NFS connection to a silent home is aborted once, and only when its last guest is an orphan', async (t) => {
   const clock = new VirtualClock();
   const begun = clock.now();
-  let held = [10_000, 60_000, 60_000].map((orphanMs, generation) => {
+  let guests = [10_000, 60_000, 60_000].map((orphanMs, generation) => {
     const record = { state: 'dumped', spec: { orphanMs } };
-    return { ref: { ...ref, generation }, record, since: 0, atHome: false, catchUp: () => {} } as unknown as Guest;
+    return { ref: { ...ref, generation }, record, since: 0, atHome: false, retrySave: () => {} } as unknown as Guest;
   });
   const givenUp: string[] = [];
   using _ = new GuestWatch({
     guests: {
-      all: () => held,
-      discard: async (gone) => ((held = held.filter((one) => one.ref !== gone)), {}),
-      onCome: undefined,
+      all: () => guests,
+      discard: async (gone) => ((guests = guests.filter((guest) => guest.ref !== gone)), {}),
+      onAdded: undefined,
     },
-    homeOf: () => t.fail('nothing is told to it'),
+    homeOf: () => t.fail('no request is sent to a silent home'),
     silentMs: () => clock.now() - begun,
     giveUpFiles: async (home) => void givenUp.push(home),
     clock,
     log,
   });
   clock.pass(50_000);
-  t.deepEqual([held.length, givenUp], [2, []]);
+  t.deepEqual([guests.length, givenUp], [2, []]);
   clock.pass(20_000);
-  t.deepEqual([held.length, givenUp], [0, [ref.home]]);
+  t.deepEqual([guests.length, givenUp], [0, [ref.home]]);
 });

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { type HeldTrait, reasonsToStay, type TaskTraits } from '#runtime/host/core/eligibility.ts';
-import { imagesDoNotFit, isFit, refusal } from '#runtime/host/core/host-rules.ts';
+import { type ResourceTraits, reasonsToStay, type TaskTraits } from '#runtime/host/core/eligibility.ts';
+import { imagesDoNotFit, mayRunAway, refusal } from '#runtime/host/core/host-rules.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 
-const paths = (...targets: string[]): HeldTrait[] => targets.map((target) => ({ target }));
-const sockets = (...protocols: string[]): HeldTrait[] =>
+const paths = (...targets: string[]): ResourceTraits[] => targets.map((target) => ({ target }));
+const sockets = (...protocols: string[]): ResourceTraits[] =>
   protocols.map((protocol) => ({ target: 'socket:[12]', protocol }));
 
 const task: TaskTraits = {
@@ -21,12 +21,12 @@ const task: TaskTraits = {
 };
 const reasons = (change: Partial<TaskTraits>) => reasonsToStay([task, { ...task, ...change }], 'user:[1]');
 
-test('an ordinary program can move', (t) => {
+test('an ordinary program can migrate', (t) => {
   t.deepEqual(reasons({}), []);
-  t.deepEqual(reasons({ userNamespace: '' }), [], 'one that has just ended holds nothing');
+  t.deepEqual(reasons({ userNamespace: '' }), [], 'a task that has just exited is no obstacle');
 });
 
-test('what holds a program is named, with the program', (t) => {
+test('each obstacle to migration is reported with the name and PID of its task', (t) => {
   const cases: [Partial<TaskTraits>, string][] = [
     [{ held: paths('anon_inode:[io_uring]') }, 'io_uring'],
     [{ held: paths('anon_inode:[perf_event]') }, 'perf_event'],
@@ -57,10 +57,10 @@ test('what holds a program is named, with the program', (t) => {
     ],
   ];
   for (const [change, reason] of cases) t.deepEqual(reasons(change), [`${reason} (prog, pid 7)`]);
-  t.is(reasons({ held: paths('/dev/snd/a', '/dev/snd/a') }).length, 1, 'each once');
+  t.is(reasons({ held: paths('/dev/snd/a', '/dev/snd/a') }).length, 1, 'a reason is reported once');
 });
 
-test('a host takes what fits into its memory and runs on its CPU', (t) => {
+test('a host refuses a reservation that exceeds its memory or needs a missing CPU feature', (t) => {
   const host = { availableBytes: 200 * 2 ** 20, cpuFlags: ['sse2', 'avx'] };
   const want = { token: '', uid: 1, memoryBytes: 100 * 2 ** 20, imageBytes: 0, cpuFlags: ['sse2'] };
   t.is(refusal(want, 0, host), undefined);
@@ -68,20 +68,20 @@ test('a host takes what fits into its memory and runs on its CPU', (t) => {
   t.regex(refusal({ ...want, cpuFlags: ['avx', 'avx2'] }, 0, host) ?? '', /CPU lacks avx2/);
 });
 
-test('a guest whose images its own host has no room for stays, and it is told beforehand', (t) => {
+test('a dump is refused in advance if the source lacks memory for the images', (t) => {
   const mb = 2 ** 20;
   t.is(imagesDoNotFit(100 * mb, 0, 120 * mb), undefined);
-  t.is(imagesDoNotFit(10 * mb, 0, 30 * mb), undefined, 'a host that is nearly full is rid of a small one');
+  t.is(imagesDoNotFit(10 * mb, 0, 30 * mb), undefined, 'a nearly full host can still dump a small guest');
   const sentence = 'not enough memory on its own host for its images: 612 MB are wanted, 300 MB are free';
   t.is(imagesDoNotFit(600 * mb, 100 * mb, 400 * mb), sentence);
 });
 
-test("a host gives another home's job nothing of its own: no files, no network, no root", (t) => {
+test("a guest may not use its host's files or network, run as root or use real-time scheduling", (t) => {
   const nfs = { port: 20_001, root: '/3', identifier: 'secret' };
-  t.true(isFit(jobSpec({ nfs })));
-  t.false(isFit(jobSpec()));
-  t.false(isFit(jobSpec({ nfs, rlimits: [{ resource: 14, soft: '0', hard: '99' }] })));
-  t.false(isFit(jobSpec({ nfs, network: 'host' })));
-  t.false(isFit(jobSpec({ nfs, stays: true })));
-  t.false(isFit(jobSpec({ nfs, user: { uid: 0, gid: 0, groups: [] } })));
+  t.true(mayRunAway(jobSpec({ nfs })));
+  t.false(mayRunAway(jobSpec()));
+  t.false(mayRunAway(jobSpec({ nfs, rlimits: [{ resource: 14, soft: '0', hard: '99' }] })));
+  t.false(mayRunAway(jobSpec({ nfs, network: 'host' })));
+  t.false(mayRunAway(jobSpec({ nfs, stays: true })));
+  t.false(mayRunAway(jobSpec({ nfs, user: { uid: 0, gid: 0, groups: [] } })));
 });

@@ -4,7 +4,7 @@ import type { HostOps } from '#runtime/model/guest-ops.ts';
 
 const ref = { home: 'fd00::1', id: 'a', generation: 1 };
 
-test('a late word of a move that was given up does not let the guest go on in the next one', async (t) => {
+test('delayed requests of an aborted migration are refused and do not disturb the next one', async (t) => {
   const done: string[] = [];
   const note = (name: string) => async (_: unknown, move: unknown) => void done.push(`${name} ${JSON.stringify(move)}`);
   const ops = { quiet: note('quiet'), resume: note('resume') } as unknown as HostOps;

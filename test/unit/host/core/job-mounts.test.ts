@@ -10,7 +10,7 @@ import { guestPaths } from '#runtime/model/guest-paths.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 
 const paths = guestPaths({ id: '0a1b2c3d', generation: 2 });
-const ends = { home: 'fd00::1', self: 'fd00::2' };
+const addresses = { home: 'fd00::1', self: 'fd00::2' };
 const nfs = { port: 20_001, root: '/3', identifier: 'secret' };
 const mounts = [
   { path: '/', readOnly: false, noexec: false },
@@ -18,83 +18,83 @@ const mounts = [
   { path: '/media/my disk', readOnly: true, noexec: true },
 ];
 
-test("away, home's mounts come by NFS, at home as binds; nothing on them gives rights or devices", (t) => {
-  const away = launchMounts(jobSpec({ mounts, nfs }), paths, ends);
-  const home = launchMounts(jobSpec({ mounts }), paths, ends);
+test("home's file systems are NFS mounts on other hosts and binds at home, always nosuid and nodev", (t) => {
+  const away = launchMounts(jobSpec({ mounts, nfs }), paths, addresses);
+  const home = launchMounts(jobSpec({ mounts }), paths, addresses);
   t.deepEqual(
-    away.slice(0, 3).map((one) => `${one.kind} ${one.source.replace(/-[0-9a-f]{32}$/, '-NAME')} ${one.target}`),
+    away.slice(0, 3).map((mount) => `${mount.kind} ${mount.source.replace(/-[0-9a-f]{32}$/, '-NAME')} ${mount.target}`),
     ['nfs4 [fd00::1]:/3 /', 'nfs4 [fd00::1]:/3-NAME /home', 'nfs4 [fd00::1]:/3-NAME /media/my disk'],
   );
-  t.is(new Set(away.slice(0, 3).map((one) => one.source)).size, 3);
+  t.is(new Set(away.slice(0, 3).map((mount) => mount.source)).size, 3);
   t.regex(away[0]?.data ?? '', /^port=20001,.*hard.*addr=fd00::1,clientaddr=fd00::2$/);
   t.deepEqual(
-    home.slice(0, 3).map((one) => `${one.kind} ${one.source} ${one.target}`),
+    home.slice(0, 3).map((mount) => `${mount.kind} ${mount.source} ${mount.target}`),
     ['bind / /', 'bind /home /home', 'bind /media/my disk /media/my disk'],
   );
-  for (const one of [...away, ...home])
-    if (!['mask', 'devpts'].includes(one.kind)) {
-      t.true(one.flags.includes('nosuid'), one.target);
-      t.true(one.flags.includes('nodev') || one.target === '/dev', one.target);
+  for (const mount of [...away, ...home])
+    if (!['mask', 'devpts'].includes(mount.kind)) {
+      t.true(mount.flags.includes('nosuid'), mount.target);
+      t.true(mount.flags.includes('nodev') || mount.target === '/dev', mount.target);
     }
 });
 
-test('what never leaves home has everything that is mounted there, as it is', (t) => {
-  const made = launchMounts(jobSpec({ mounts, stays: true }), paths, ends);
-  t.deepEqual(made[0], { kind: 'tree', source: '/', target: '/', flags: ['nosuid', 'nodev'] });
+test("a job that stays at home gets home's whole mount tree", (t) => {
+  const result = launchMounts(jobSpec({ mounts, stays: true }), paths, addresses);
+  t.deepEqual(result[0], { kind: 'tree', source: '/', target: '/', flags: ['nosuid', 'nodev'] });
   t.deepEqual(
-    made.slice(1, 5).map((one) => `${one.kind} ${one.target}`),
+    result.slice(1, 5).map((mount) => `${mount.kind} ${mount.target}`),
     ['detach /proc', 'detach /sys', 'detach /dev', 'proc /proc'],
-    'its own follow, as everywhere',
+    "the job's private mounts follow",
   );
 });
 
-test('the command line with the cluster secret, and what writes to the machine, are masked; /sys and /proc/sys read only', (t) => {
-  const made = launchMounts(jobSpec({ mounts, nfs }), paths, ends);
-  const masked = made.filter((one) => one.kind === 'mask').map((one) => one.target);
-  for (const one of ['/proc/cmdline', '/proc/kcore', '/proc/sysrq-trigger']) t.true(masked.includes(one), one);
+test('/proc/cmdline, which holds the join code, and kernel controls are masked or read-only', (t) => {
+  const result = launchMounts(jobSpec({ mounts, nfs }), paths, addresses);
+  const masked = result.filter((mount) => mount.kind === 'mask').map((mount) => mount.target);
+  for (const mount of ['/proc/cmdline', '/proc/kcore', '/proc/sysrq-trigger']) t.true(masked.includes(mount), mount);
   for (const target of ['/sys', '/proc/sys'])
-    t.true(made.find((one) => one.target === target)?.flags.includes('ro'), target);
+    t.true(result.find((mount) => mount.target === target)?.flags.includes('ro'), target);
 });
 
-test('an empty folder covers what no other member can have, at home and wherever the job goes', (t) => {
+test('a mount that cannot be exported is covered by an empty directory on every host, including home', (t) => {
   const secret = { path: '/home/alice/secret', readOnly: true, noexec: true, empty: true };
   const spec = jobSpec({ mounts: [...mounts, secret], nfs });
   const home = jobSpec({ mounts: [...mounts, secret] });
-  for (const made of [launchMounts(spec, paths, ends), launchMounts(home, paths, ends)])
-    t.is(made.find((one) => one.target === secret.path)?.kind, 'empty');
-  t.like(restoreMounts(spec, nfs, ends).at(-1), { kind: 'empty', target: '/m/3' });
+  for (const result of [launchMounts(spec, paths, addresses), launchMounts(home, paths, addresses)])
+    t.is(result.find((mount) => mount.target === secret.path)?.kind, 'empty');
+  t.like(restoreMounts(spec, nfs, addresses).at(-1), { kind: 'empty', target: '/m/3' });
 });
 
-test('a mount is one line for the shim', (t) => {
-  const [root] = launchMounts(jobSpec({ mounts }), paths, ends);
+test('a mount is encoded for the shim as one tab-separated record', (t) => {
+  const [root] = launchMounts(jobSpec({ mounts }), paths, addresses);
   t.is(root && mountRecord(root), 'bind\t/\t/\tnosuid,nodev\t');
   const odd = { kind: 'bind', source: 'a\tb', target: String.raw`c\t`, flags: ['ro'] } as const;
-  t.is(mountRecord(odd), String.raw`bind	a\tb	c\\t	ro	`, 'a name is one field, whatever is in it');
+  t.is(mountRecord(odd), String.raw`bind	a\tb	c\\t	ro	`, 'tabs and backslashes in a name are escaped');
 });
 
-test('what is external at the dump is external at the restore, in the place the restore mounted it', (t) => {
+test("the dump and the restore use the same external mount keys, which point to the restore's mounts", (t) => {
   const spec = jobSpec({ mounts, nfs });
-  const name = (one: string) => /^mnt\[(.*)\]:(.*)$/.exec(one)?.slice(1) ?? [];
-  const left = dumpExternals(spec).map(name);
-  const came = restoreExternals(spec, paths).map(name);
+  const name = (mount: string) => /^mnt\[(.*)\]:(.*)$/.exec(mount)?.slice(1) ?? [];
+  const dumped = dumpExternals(spec).map(name);
+  const restored = restoreExternals(spec, paths).map(name);
   t.deepEqual(
-    left.map(([, key]) => key),
-    came.map(([key]) => key),
+    dumped.map(([, key]) => key),
+    restored.map(([key]) => key),
   );
   t.deepEqual(
-    left.map(([path]) => path),
+    dumped.map(([path]) => path),
     ['/dev', '/home', '/media/my disk'],
   );
-  const targets = restoreMounts(spec, nfs, ends).map((one) => `${paths.folder}${one.target}`);
-  t.deepEqual(targets, [paths.root, ...came.slice(1).map(([, at]) => at)]);
+  const targets = restoreMounts(spec, nfs, addresses).map((mount) => `${paths.folder}${mount.target}`);
+  t.deepEqual(targets, [paths.root, ...restored.slice(1).map(([, at]) => at)]);
 });
 
-test('what home has unmounted is nowhere in a job that goes on elsewhere; the others keep their names', (t) => {
+test('a mount that home has unmounted is left out, and the other mounts keep their keys', (t) => {
   const [root, home, disk] = mounts;
   const spec = jobSpec({ mounts: [root!, { ...home!, gone: true }, disk!], nfs });
-  t.false(launchMounts(spec, paths, ends).some(({ target }) => target === '/home'));
+  t.false(launchMounts(spec, paths, addresses).some(({ target }) => target === '/home'));
   t.deepEqual(
-    restoreMounts(spec, nfs, ends).map(({ target }) => target),
+    restoreMounts(spec, nfs, addresses).map(({ target }) => target),
     ['/root', '/m/2'],
   );
   t.deepEqual(dumpExternals(spec).slice(1), ['mnt[/media/my disk]:m2']);

@@ -37,7 +37,7 @@ const task: RestoredTask = {
   groups: [44, 1000],
   noNewPrivileges: true,
   filtered: true,
-  spared: false,
+  oomProtected: false,
   capabilities: ['0000000000000000'],
   files,
   root: '/',
@@ -50,13 +50,13 @@ const mounts: RestoredMount[] = [
   { path: '/proc/kcore', type: 'tmpfs', options: ['rw', 'nosuid'] },
 ];
 
-test('a job that came as it left may run, with files that lost their name meanwhile', (t) => {
+test('an unchanged job passes the check, even if its deleted files have new names', (t) => {
   t.deepEqual(checkRestored([task], mounts, expected), []);
   const silly = [...files, '/home/alice/.nfs00001', '/tmp/x.cr.1.ghost (deleted)', '/tmp/gone'];
   t.deepEqual(checkRestored([{ ...task, files: silly }], mounts, expected), []);
 });
 
-test('a task may come with the name by which another task of its job has the same file', (t) => {
+test('a task may hold a file under the name that another task of the job used', (t) => {
   const other = { pid: 4712, name: 'awk', stopped: false, files: [...files, '/home/alice/other-name'] };
   const both = { ...expected, dump: { ...expected.dump, tasks: [...expected.dump.tasks, other] } };
   const swapped = { ...task, files: other.files };
@@ -67,7 +67,7 @@ test('a task may come with the name by which another task of its job has the sam
   );
 });
 
-test('a forged image is found out, whatever of it is forged', (t) => {
+test('forged credentials, files, namespaces and tasks are each detected', (t) => {
   const forged: [Partial<RestoredTask>, RegExp][] = [
     [{ uids: [0, 0, 0, 0] }, /has uid 0/],
     [{ uids: [1000, 0, 1000, 1000] }, /has uid/],
@@ -91,13 +91,13 @@ test('a forged image is found out, whatever of it is forged', (t) => {
   t.regex(checkRestored([], mounts, expected).join(), /task 4711 is missing/);
 });
 
-test('a thread with rights of its own is found out', (t) => {
+test('a thread with different credentials is detected', (t) => {
   t.deepEqual(checkThreads([task, task], expected.spec), []);
   const root = { ...task, pid: 4713, uids: [1000, 0, 0, 0], capabilities: ['000001ffffffffff'] };
   t.regex(checkThreads([task, root], expected.spec).join(), /thread 4713 has uid.*thread 4713 has capabilities/);
 });
 
-test('mounts that came along, are missing, or give rights are found out', (t) => {
+test('extra mounts, missing mounts and unsafe mount options are detected', (t) => {
   const check = (changed: readonly RestoredMount[]) => checkRestored([task], changed, expected).join();
   t.regex(check([...mounts, { path: '/mnt', type: 'devtmpfs', options: ['nosuid', 'nodev'] }]), /was not mounted/);
   t.regex(check(mounts.slice(0, 2)), /kcore .* is not mounted any more/);

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { imageBytes, keptBytes } from '#runtime/host/linux/image-bytes.ts';
+import { imageBytes, anonymousBytes } from '#runtime/host/linux/image-bytes.ts';
 
-test('images hold what is in memory only, be it swapped out: files and what is merely mapped are not in them', (t) => {
+test('the image estimate counts anonymous, shared and swapped memory, but not files or unused mappings', (t) => {
   const status = [
     'Name:\tawk',
     'VmSize:\t  900000 kB',
@@ -11,11 +11,11 @@ test('images hold what is in memory only, be it swapped out: files and what is m
     'RssShmem:\t    4000 kB',
     'VmSwap:\t     500 kB',
   ].join('\n');
-  t.is(keptBytes(status), 32_500 * 1024);
+  t.is(anonymousBytes(status), 32_500 * 1024);
 });
 
-test('what several tasks share counts for each, and one that has ended does not count', (t) => {
-  const one = imageBytes([process.pid]);
-  t.true(one > 2 ** 20);
-  t.true(imageBytes([process.pid, process.pid, 2 ** 22 + 1]) > 1.5 * one);
+test('the image estimate adds up all tasks and ignores one that has exited', (t) => {
+  const single = imageBytes([process.pid]);
+  t.true(single > 2 ** 20);
+  t.true(imageBytes([process.pid, process.pid, 2 ** 22 + 1]) > 1.5 * single);
 });

@@ -16,7 +16,7 @@ const MAPS = String.raw`55d0c0a00000-55d0c0a02000 r--p 00000000 08:01 131 /usr/b
 7ffc00000000-7ffc00021000 rw-p 00000000 00:00 0   [stack]
 `;
 
-test('mapped files are read once each, with the rights they would be opened with', (t) => {
+test('each mapped file is listed once, with the access that is needed to map it again', (t) => {
   t.deepEqual(
     parseMaps(MAPS).map(({ target, modes }) => [target, modes]),
     [
@@ -37,7 +37,7 @@ u_dgr UNCONN 0      0      @hidden 31 * 0
 u_str ESTAB  0      19968  /tmp/.X11-unix/X0 41 /tmp/other 42
 `;
 
-test('unix sockets are read with their names and other ends', (t) => {
+test('unix sockets are parsed with their names and peers', (t) => {
   t.deepEqual(parseUnixSockets(SOCKETS), [
     { inode: 129, name: '', peer: 128 },
     { inode: 2_437_221, name: '/tmp/my jobs/run.sock', peer: 0 },
@@ -46,20 +46,20 @@ test('unix sockets are read with their names and other ends', (t) => {
   ]);
 });
 
-test('a process that has ended holds nothing', async (t) => {
+test('a process that has exited has no open resources', async (t) => {
   t.deepEqual(await readOpenResources(2 ** 22 + 1), []);
 });
 
-test('the file that a shell appends to all the time is never taken for one that was opened outside', async (t) => {
+test('a file that a shell keeps appending to is never reported as opened outside the job', async (t) => {
   const shell = execa('sh', ['-c', 'while :; do echo >>count; done'], { cwd: folderWith(t, []), reject: false });
   t.teardown(() => shell.kill());
   const outside = new Set<string>();
   let appends = 0;
-  for (let look = 0; look < 2000; look++)
+  for (let attempt = 0; attempt < 2000; attempt++)
     for (const { target, elsewhere } of await readOpenResources(shell.pid ?? 0)) {
       if (target.endsWith('/count')) appends++;
       if (elsewhere !== undefined) outside.add(target);
     }
-  t.true(appends > 0, 'it was seen appending');
+  t.true(appends > 0, 'the file was seen open at least once');
   t.deepEqual([...outside], []);
 });
