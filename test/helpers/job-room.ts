@@ -46,6 +46,8 @@ export class JobRoom implements AsyncDisposable {
   readonly ended = new Map<string, number>();
   /** What to answer instead of starting anything. */
   refusal: string | undefined;
+  /** The advice with which the agent answers the report of a job's end. */
+  advice = '';
   #server: Server | undefined;
   #relay: ChildProcess | undefined;
   readonly #jobs = new Map<string, number>();
@@ -181,7 +183,7 @@ export class JobRoom implements AsyncDisposable {
     const one = (key: string) => request.get(key)?.[0] ?? '';
     if (one('verb') === 'ended') {
       this.ended.set(one('id'), Number(one('status')));
-      connection.end('ok\n');
+      connection.end(`ok ${this.advice}\n`);
       return;
     }
     const peer = peerCredentials(connection);

@@ -199,3 +199,12 @@ test.serial('what an agent may have begun that went away is not begun again, by 
     /^plumpos run: the agent went away in the middle of the start: the program may have begun, or not$/m,
   );
 });
+
+test.serial("the agent's advice after SIGILL reaches a piped stderr, after the program's own output", async (t) => {
+  room.advice = 'use --not n1';
+  t.teardown(() => void (room.advice = ''));
+  for (const script of ['kill -ILL $$', 'exit 132']) {
+    const { stdout } = await room.sh(`{ plumpos run sh -c 'echo own >&2; ${script}'; echo "status $?"; } 2>&1 | cat`);
+    t.regex(`${stdout}`, /own\nplumpos run: use --not n1\n(.*\n)?status 132\n$/);
+  }
+});
