@@ -1,43 +1,43 @@
 // Checks a kernel's configuration, modules and version against what PlumpOS needs.
 import { unmetCriuNeed } from './criu-versions.ts';
 
-/** What is known of a kernel when it is checked. */
+/** What is known about a kernel when it is checked. */
 export interface KernelFacts {
-  /** As `uname -r` says it. */
+  /** As `uname -r` prints it. */
   readonly release: string;
-  /** Options of its configuration; absent when nobody knows it. */
+  /** The options of its configuration. Absent if the configuration is unknown. */
   readonly config?: ReadonlyMap<string, string>;
-  /** Names of its modules, built-in ones too; absent when it came alone. */
+  /** The names of its modules, including built-in ones. Absent if the kernel came without modules. */
   readonly modules?: ReadonlySet<string>;
-  /** Does it carry a signature for Secure Boot? */
+  /** Whether it is signed for Secure Boot. */
   readonly signed: boolean;
 }
 
 /**
- * One option, and the module it makes where it is not built in. Without a configuration the module answers for the
- * option; an option that makes no module is then unknown.
+ * A configuration option, and the module that it produces if it is not built in. If the configuration is unknown, the
+ * module's presence stands for the option, and an option without a module is unknown.
  */
 interface Option {
   readonly option: string;
   readonly module?: string;
 }
 
-/** A feature of PlumpOS and what it takes from the kernel: all of `all`, and one way out of `ways` where there are any. */
+/** A feature of PlumpOS. It needs every option in `all`, and all options of at least one alternative in `ways`. */
 interface Need {
   readonly feature: string;
-  /** An essential that is missing makes an image that does not boot: an error. Anything else is a warning. */
+  /** Without an essential feature the image does not boot, which is an error. Any other gap is a warning. */
   readonly essential: boolean;
   readonly all: readonly Option[];
   readonly ways?: readonly (readonly Option[])[];
-  /** What will not work without it, for people. */
+  /** Tells the user what will not work without it. */
   readonly without: string;
 }
 
-/** One line of a check. */
+/** One result of a check. */
 export interface KernelFinding {
   readonly level: 'error' | 'warning';
   readonly feature: string;
-  /** Missing options, CONFIG_ and all; empty where the finding is not about options. */
+  /** The missing options, with their CONFIG_ prefix. Empty if the finding is not about options. */
   readonly missing: readonly string[];
   /** What will not work, and what is missing for it, in one line. */
   readonly text: string;
@@ -48,7 +48,7 @@ const o = (option: string, module?: string): Option => (module === undefined ? {
 const CDROM = [o('ISO9660_FS', 'isofs'), o('BLK_DEV_SR', 'sr_mod')];
 const USB = [o('USB_STORAGE', 'usb_storage'), o('BLK_DEV_SD', 'sd_mod'), o('ISO9660_FS', 'isofs')];
 
-/** The table of DESIGN §2: feature -> options and modules -> what will not work. */
+/** Each feature, the options and modules that it needs, and what fails without them. */
 const NEEDS: readonly Need[] = [
   {
     feature: 'initrd',
@@ -168,10 +168,7 @@ const NEEDS: readonly Need[] = [
   },
 ];
 
-/**
- * Checks a kernel against the table. A kernel of which neither configuration nor modules are known gets one warning that
- * says so.
- */
+/** Checks a kernel against {@link NEEDS}. If neither its configuration nor its modules are known, it gets a warning. */
 export function checkKernel(facts: KernelFacts): KernelFinding[] {
   const findings = facts.config || facts.modules ? NEEDS.flatMap((need) => checkNeed(need, facts)) : [unknownKernel()];
   return [...findings, ...checkSignature(facts.signed)];
@@ -192,8 +189,8 @@ function checkNeed(need: Need, facts: KernelFacts): KernelFinding[] {
 }
 
 /**
- * Returns undefined if it is unknown. An option that is set to `m` needs its module. One that has no module in the table
- * is needed before any module can be loaded, so it must be built in.
+ * Whether the kernel has the option, or undefined if that is unknown. An option that is set to `m` needs its module.
+ * One that has no module in the table is needed before any module can be loaded, so it must be built in.
  */
 function has(one: Option, facts: KernelFacts): boolean | undefined {
   const value = facts.config?.get(one.option);
@@ -212,7 +209,7 @@ function unknownKernel(): KernelFinding {
   };
 }
 
-/** The feature a finding is about that only matters where Secure Boot is on. */
+/** The feature name of the finding that matters only on PCs with Secure Boot enabled. */
 export const SECURE_BOOT = 'Secure Boot';
 
 function checkSignature(signed: boolean): KernelFinding[] {

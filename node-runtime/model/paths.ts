@@ -1,13 +1,15 @@
-/** Where things are on a member. A head's agent is told another `state` folder; nodes keep everything in RAM. */
+// The well-known files and directories of a member.
+
+/** Only a head has a state directory on disk. Nodes keep everything in RAM. */
 export const PATHS = {
   run: '/run/plumpos',
-  /** HTTP API of the agent, for local users (their uid is taken from the kernel). */
+  /** The agent's HTTP API for local users. The kernel supplies the caller's UID. */
   agentSocket: '/run/plumpos/agent.sock',
-  /** The node's configuration, written by the boot scripts: {@link NodeConfig}; mode 0600, holds the secret. */
+  /** The {@link NodeConfig} that the boot scripts write. It holds the cluster secret, so its mode is 0600. */
   nodeConfig: '/run/plumpos/config.json',
-  /** What tty1 shows, kept current by the agent. */
+  /** The text that tty1 shows. The agent keeps it current. */
   screen: '/run/plumpos/screen',
-  /** openMosix' /proc/hpc, as files. */
+  /** The files of openMosix's /proc/hpc. */
   hpc: '/run/hpc',
   /** The overlay addresses that a head had before each upgrade since it booted, one per line. */
   formerAddresses: '/run/plumpos/former-addresses',

@@ -1,28 +1,31 @@
-/** How far a member is. `ready`: the API answers; `joined`: lease, announcements sent, overlay address up, in a cluster. */
+// The status of a member, as the local API reports it.
+
+/** `ready`: the API answers. `joined`: the member has an address, has announced itself and its overlay is up. */
 export type Phase = 'starting' | 'ready' | 'joined' | 'leaving' | 'left';
 
-/** One network card as `plumpos status` shows it. */
+/** One NIC as `plumpos status` shows it. */
 export interface NicStatus {
   readonly name: string;
   readonly mac: string;
   readonly driver: string;
   readonly carrier: boolean;
   /**
-   * RFC 2131 state of its lease, or `no-link`, `failed` (its driver refuses), `static`, `conflict` (a fixed address somebody else has), `link-local` (no
-   * server answers), `off` (no address wanted), `unmanaged` (a head's own).
+   * The RFC 2131 state of its lease, or one of: `no-link`, `failed` (the driver cannot bring it up), `static`,
+   * `conflict` (another machine has its static address), `link-local` (no DHCP server answers), `off` (no address is
+   * wanted), `unmanaged` (a head's NIC, which the head's own system configures).
    */
   readonly state: string;
   readonly address?: string;
   readonly prefix?: number;
   readonly router?: string;
   readonly server?: string;
-  /** What got the lease. */
+  /** The DHCP client that obtained the lease. */
   readonly engine?: 'plumpos' | 'udhcpc';
-  /** Seconds the lease has left. */
+  /** Seconds until the lease expires. */
   readonly leftSeconds?: number;
 }
 
-/** Why a member may be alone: one line each on the screen of `plumpos status`. */
+/** A check for one reason why a member may see no others. `plumpos status` prints a line for each. */
 export interface Check {
   readonly name: 'key' | 'members' | 'wireguard' | 'clock' | 'firewall' | 'multicast' | 'network' | 'config';
   readonly ok: boolean;
@@ -55,7 +58,7 @@ export interface Status {
   readonly hasSecret: boolean;
   readonly overlay: string;
   readonly uptimeSeconds: number;
-  /** Of one CPU; 10 000 = the reference. */
+  /** Speed of one CPU, where 10 000 is the reference. */
   readonly speed: number;
   /** An agent of an older release does not report it. */
   readonly migration?: MigrationStatus;
