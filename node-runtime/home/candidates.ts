@@ -1,3 +1,4 @@
+// Collects the members that could host a job, with their current load, for placement and migration.
 import type { Candidate } from './core/placement.ts';
 import { criuTrouble } from '../model/criu-trouble.ts';
 import type { Job } from '../job/core/job.ts';
@@ -5,7 +6,6 @@ import { registerTrouble } from '../model/cpu-compatibility.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import type { NodeView } from '../model/member.ts';
 
-/** What the list of places is made from. */
 export interface CandidatesDeps {
   members(): readonly NodeView[];
   load(member: NodeView): Promise<MemberLoad>;
@@ -13,10 +13,10 @@ export interface CandidatesDeps {
   now(): number;
 }
 
-/** An answer counts so long: starts in a row do not ask for each. */
+/** Load reports are cached for this long, so that a burst of starts queries each member only once. */
 const FRESH_MS = 1000;
 
-/** Where jobs could be: every living member with its load, those that do not answer left out. */
+/** Lists every alive member with its load. Members that do not answer are left out. */
 export class Candidates {
   readonly #deps: CandidatesDeps;
   #known: Promise<{ readonly at: number; readonly places: readonly Candidate[] }> | undefined;
@@ -32,7 +32,7 @@ export class Candidates {
       this.#known = this.#ask();
     }
     const { places } = await this.#known;
-    // What was placed since then, or is on its way there, is not in the answers yet.
+    // The cached loads do not include jobs that are still starting on a member or migrating to it.
     const goals = this.#deps
       .jobs()
       .flatMap(({ state, host, generation, move }) => [

@@ -1,3 +1,4 @@
+// Watches the deputies of this home for the two signals that they cannot catch and forward: SIGKILL and SIGSTOP.
 import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import type { Home } from './core/home.ts';
@@ -9,8 +10,8 @@ const POLL_INTERVAL_MS = 500;
 const { SIGSTOP, SIGCONT } = os.constants.signals;
 
 /**
- * Looks after the deputies of this home: a job whose deputy is gone is over, and one whose deputy was stopped stands still
- * (kill -STOP cannot be caught; the deputy itself hands on everything else, SIGCONT too).
+ * Ends a job whose deputy is gone, and stops a job whose deputy was stopped. The deputy itself forwards all other
+ * signals, including SIGCONT.
  */
 export class Deputies implements Disposable {
   readonly #clock: Clock;
@@ -50,20 +51,20 @@ export class Deputies implements Disposable {
     for (const set of [this.#gone, this.#stopped]) for (const id of set) if (!known.has(id)) set.delete(id);
   }
 
-  /** Continued while the word was on its way: the deputy has handed that on before it. */
+  /** If the deputy is continued meanwhile, its SIGCONT may overtake this SIGSTOP, so SIGCONT is sent again. */
   async #stop(job: Job): Promise<void> {
     this.#stopped.add(job.id);
     try {
       await this.#home.signalNow(job, SIGSTOP);
       if (deputyState(job)?.stopped === false) await this.#home.signal(job, SIGCONT);
     } catch {
-      // It moves, or its host is silent: tried again at the next look.
+      // The job is migrating or its host is silent. The next poll retries.
       this.#stopped.delete(job.id);
     }
   }
 }
 
-/** Undefined when it is gone. `stopped`: by somebody else than itself. */
+/** Returns undefined if the deputy is gone. `stopped` is false if the deputy stopped itself to mirror its job. */
 function deputyState({ deputy }: Job): { readonly stopped: boolean } | undefined {
   const state = processState(deputy.pid);
   return state?.start === deputy.start ? { stopped: state.stopped && state.blocksChild } : undefined;

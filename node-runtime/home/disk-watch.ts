@@ -1,14 +1,14 @@
+// Syncs the file systems when a disk is unmounted at home while jobs still keep it in use.
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { MountEntry } from '../linux/mount-table.ts';
 
-/** What is watched, and how disks are written out. */
 export interface DiskWatchDeps {
-  /** Whether jobs of this home run: only they keep a disk in use that was unmounted. */
+  /** Whether this home has jobs. Without jobs, umount flushes the disk itself. */
   busy(): boolean;
   mounts(): readonly MountEntry[];
-  /** All file systems, as sync(1). */
+  /** Flushes all file systems, like sync(1). */
   sync(): Promise<unknown>;
   readonly clock: Clock;
   readonly log: Log;
@@ -16,20 +16,20 @@ export interface DiskWatchDeps {
 
 const POLL_INTERVAL_MS = 1000;
 
-/** A disk, stick or partition, and none of the copies that jobs use. */
+/** Whether this is a block device's mount, and not one of the bind mounts below /run that jobs use. */
 function isDisk({ path, source }: MountEntry): boolean {
   return source.startsWith('/dev/') && !path.startsWith('/run/');
 }
 
 /**
- * Jobs have home's mounts, too, so a disk that is unmounted at home lives on until they end. What was written to it is to be on it all the
- * same: people pull sticks out when `umount` has come back.
+ * Jobs have copies of home's mounts, so an unmounted disk stays in use until they end, and `umount` does not flush it.
+ * Users pull out a USB stick as soon as `umount` returns, so its data must be written promptly.
  */
 export class DiskWatch implements Disposable {
   readonly #deps: DiskWatchDeps;
   #seen: ReadonlySet<string> = new Set();
   #due = false;
-  /** One at a time: a file system that does not answer holds it up for good. */
+  /** Only one sync runs at a time, because an unresponsive file system blocks it forever. */
   #syncing = false;
   #timer: Disposable;
 

@@ -1,3 +1,4 @@
+// Stores the journal of a home's jobs as one JSON file per job.
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
@@ -7,31 +8,31 @@ import { PATHS } from '../model/paths.ts';
 import type { Journal } from './core/job-table.ts';
 import type { Job } from '../job/core/job.ts';
 
-/** What a record is kept with: jobs are those of one boot, and an overlay address is one boot of one machine. */
+/** The content of a file. `self` is home's overlay address, which identifies the boot that the job belongs to. */
 interface Kept {
   readonly self: string;
   readonly job: Job;
 }
 
-/** What agents of earlier versions did not write. */
+/** Defaults for the fields that earlier versions did not write. */
 const LATER = { signals: [] } as const;
 
-/** Name of a file about a job that has ended. */
+/** The file name suffix of an ended job. */
 const ENDED = '.ended';
 const MAX_ENDED = 100;
 
 /**
- * The jobs of this home as files, one each, replaced as a whole. Jobs of another boot are forgotten when it is opened: their
- * deputies are gone, and hosts kill their guests.
+ * Each write replaces a file atomically. Loading deletes the jobs of other boots, because their deputies are gone and
+ * the hosts kill their guests.
  */
 export class JobFiles implements Journal {
   readonly #folder: string;
   readonly #self: string;
-  /** Jobs of another boot of which no end is known: it was their end. */
+  /** Jobs that were still running when an earlier boot ended. */
   readonly lost: Job[] = [];
-  /** How the last jobs ended, oldest first. */
+  /** The recently ended jobs, oldest first. */
   #ended: Job[] = [];
-  /** Writes of one file come one after the other. */
+  /** Serialises the writes to each file. */
   readonly #writes = new KeyedSerialQueue();
 
   constructor(folder: string, self: string) {
@@ -65,7 +66,7 @@ export class JobFiles implements Journal {
     return this.#ended;
   }
 
-  /** Without what is long and nobody asks for any more. */
+  /** Stores the job without its environment and mounts, which are large and not needed after its end. */
   async keepEnded(job: Job): Promise<void> {
     const short = { ...job, spec: { ...job.spec, env: [], mounts: [] }, owed: [] };
     await this.#put(`${job.id}${ENDED}`, short, false);
@@ -123,7 +124,7 @@ export function readFormerAddresses(): string[] {
   return existsSync(PATHS.formerAddresses) ? readFileSync(PATHS.formerAddresses, 'utf8').split('\n') : [];
 }
 
-/** Our own file, which nobody else can write; one that was cut short is worth nothing. */
+/** Only the agent can write these files, so they need no decoder. Returns undefined for a truncated file. */
 function readKept(file: string): Kept | undefined {
   try {
     return JSON.parse(readFileSync(file, 'utf8')) as Kept;

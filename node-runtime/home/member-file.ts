@@ -1,3 +1,4 @@
+// Saves the members that this machine has seen since it booted, so that the next agent knows them too.
 import { boolean, integer, list, object, text } from '../base/decoder.ts';
 import type { Log } from '../base/log.ts';
 import { messageOf } from '../base/errors.ts';
@@ -6,7 +7,6 @@ import { saveState, loadState } from '../linux/state-file.ts';
 
 const decode = list(object({ overlay: text(), macs: list(text()), booted: integer(), name: text(), left: boolean }));
 
-/** Members as this machine has seen them since it was started, in a file for the next agent. */
 export function memberFile(file: string, log: Log): MemberMemory {
   return {
     load() {

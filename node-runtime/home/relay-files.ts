@@ -1,3 +1,4 @@
+// Writes the files that tell home's relay where each job is.
 import { mkdirSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,13 +10,13 @@ import { guestPaths } from '../model/guest-paths.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
 
 /**
- * Home's side of the relay: one line per job, which the relay reads at every connection (out-ID). Whoever is connected by
- * an older line is cut off, and comes again.
+ * Each job has a one-line file, out-ID, which the relay reads for every new connection. After each change the relay
+ * closes the job's connections, and the deputy reconnects according to the new line.
  */
 export class RelayFiles implements RelayTable {
   readonly #folder: string;
   readonly #self: string;
-  /** What is written of one job is written one after the other: the last word counts. */
+  /** Serialises the writes for each job, so that the last one wins. */
   readonly #turns = new Map<string, SerialQueue>();
 
   constructor(folder: string, self: string) {

@@ -1,3 +1,4 @@
+// Validates a deputy's run request and turns it into a start request for the home.
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { PlumpError } from '../base/errors.ts';
@@ -20,7 +21,6 @@ import { firstUserPort } from './linux/user-ports.ts';
 import type { PassableMounts } from '../exports/passable-mounts.ts';
 import type { Say } from './run-server.ts';
 
-/** What a program is started with, besides what its caller says. */
 export interface RunDeps {
   readonly home: Home;
   readonly kernel: HomeKernel;
@@ -30,7 +30,7 @@ export interface RunDeps {
   readonly passable: PassableMounts;
 }
 
-/** Makes a job of a caller's request: who she is and where she stands by the kernel's word, what she wants by hers. */
+/** The caller's identity and working directory come from the kernel. Only the options come from the request. */
 export async function runProgram(
   deps: RunDeps,
   caller: Caller,
@@ -48,7 +48,7 @@ export async function runProgram(
   checkRoot(caller, where, deps);
   checkPorts(caller, request);
   const [file] = request.files;
-  // Another file system may be silent, and the agent must not wait for it.
+  // Inspect the program only on an exportable local mount. Any other might hang the agent.
   const own =
     file !== undefined && touchedMounts(unfollowed, [file]).length === 0 ? mountOf(followed, file) : undefined;
   if (file !== undefined && own !== undefined)
@@ -82,18 +82,18 @@ export async function runProgram(
   });
 }
 
-/** Without some of them it would see, and write to, the folders below. */
+/** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
 function tooMany(mounts: readonly HomeMount[]): UnfollowedMount[] {
   if (mounts.length <= MAX_MOUNTS) return [];
   return [{ path: '/', reason: `${mounts.length} file systems are mounted; the maximum for a job is ${MAX_MOUNTS}` }];
 }
 
-/** What the deputy tells of itself, as far as the kernel bears it out. */
+/** The limits and nice value that the deputy requests, capped by its real ones. */
 function allowed({ pid }: Caller, { program }: RunRequest): Pick<JobSpec, 'rlimits' | 'nice'> {
   return { rlimits: jobLimits(program.rlimits, readLimits(pid)), nice: Math.max(program.nice, readNice(pid)) };
 }
 
-/** Names are looked up as by other programs here, wherever the job is. */
+/** Makes the job resolve host names as programs at home do, on whichever member it runs. */
 function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
   const { ownResolver, search } = homeNames();
   if (!ownResolver) return {};
@@ -101,7 +101,7 @@ function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
   return { ownResolver, ...(isTold ? {} : { env: [...env, `LOCALDOMAIN=${search}`] }) };
 }
 
-/** @throws PlumpError PLUMP_USAGE when it leaves nobody */
+/** @throws PlumpError PLUMP_USAGE if the mask allows no member */
 function maskFor({ members }: RunDeps, where: RunRequest['where'], request: RunRequest) {
   const mask = maskOfNames(members, request);
   checkMask(mask, typeof where === 'object' ? members.filter(({ overlay }) => where.includes(overlay)) : members);
@@ -118,14 +118,14 @@ function checkRoot({ user }: Caller, where: RunRequest['where'], { members }: Ru
     throw new PlumpError('PLUMP_DENIED', "root's programs stay at home (runuser -u NAME -- plumpos run …)");
 }
 
-/** What only root may listen on here, nobody else's job may either. */
+/** Only root's jobs may publish a privileged port. */
 function checkPorts({ user }: Caller, { publish }: RunRequest): void {
   const least = user.uid === 0 ? 1 : firstUserPort();
   const low = publish.find(({ port }) => port < least);
   if (low) throw new PlumpError('PLUMP_DENIED', `only root can publish port ${low.port}: use ${least} or higher`);
 }
 
-/** Where the job stands, what it is, and what it is told of: its directory, program, interpreters, files, and words that name some. */
+/** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */
 function pathsOf(cwd: string, { program: { argv, stdio }, files }: RunRequest): string[] {
   const words = argv.filter((word) => !word.startsWith('-')).map((word) => path.resolve(cwd, word));
   return [

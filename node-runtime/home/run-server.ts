@@ -1,3 +1,4 @@
+// The server of run.sock, on which deputies request jobs and report their exit statuses.
 import { once } from 'node:events';
 import { chmodSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -7,26 +8,25 @@ import type { StartAnswer } from './core/launch.ts';
 import { type DeputyRequest, decodeDeputyRequest, type RunRequest } from './wire/decode.ts';
 import { type Caller, callerOf } from './linux/caller.ts';
 
-/** What the server does with deputies' requests. */
 export interface RunServerDeps {
   readonly socketPath: string;
-  /** @param say tells the caller something before the answer: `queued` or `note` */
+  /** @param say sends the deputy a `queued` or `note` line before the answer */
   run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
   /** Returns a message for the user, if there is one. */
   ended(id: string, token: string, status: number): string | undefined;
 }
 
-/** A line for the caller's terminal. */
+/** Sends a line for the user's terminal. */
 export type Say = (word: 'queued' | 'note', text: string) => void;
 
 const MAX_REQUEST = 8 * 2 ** 20;
-/** More than the queue holds: each waiting deputy keeps one. */
+/** Must exceed the length of the job queue, because each waiting deputy keeps a connection open. */
 const MAX_CONNECTIONS = 8192;
-/** Of one user, so that she can neither fill this member's memory nor keep others out. */
+/** The limits that keep one user from exhausting this member's memory or locking others out. */
 const MAX_OF_ONE = { connections: 4500, bytes: 128 * 2 ** 20 } as const;
-/** The word that a job has ended is short, and gets in all the same. */
+/** Extra connections for short requests, so that a user at the limit can still report that a job has ended. */
 const WORD = { connections: 500, bytes: 1024 } as const;
-/** A deputy has its request ready. */
+/** The timeout for receiving a request. A deputy sends it immediately. */
 const REQUEST_MS = 60_000;
 const NOEXEC_STATUS = 126;
 const NOTFOUND_STATUS = 127;
@@ -34,7 +34,7 @@ const FAILED_STATUS = 125;
 const ENOENT = 2;
 const ENOTDIR = 20;
 
-/** Serves run.sock: `plumpos run` of any user on this machine asks here. */
+/** Listens on run.sock, which every local user may connect to. */
 export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposable> {
   rmSync(deps.socketPath, { force: true });
   const held = new Map<number, Held>();
@@ -58,13 +58,16 @@ export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposab
   };
 }
 
-/** What a user's connections hold here. */
+/** The resources that one user's connections occupy. */
 interface Held {
   connections: number;
   bytes: number;
 }
 
-/** Counts a connection, and what comes by it, until it is closed. Root is not bounded. @throws PlumpError PLUMP_BUSY */
+/**
+ * Charges a connection to its user until it closes, and returns a function that charges received bytes. Root has no limit.
+ * @throws PlumpError PLUMP_BUSY if the user is over a limit
+ */
 function holdFor(uid: number, socket: Socket, all: Map<number, Held>): (bytes: number) => void {
   const own = all.get(uid) ?? { connections: 0, bytes: 0 };
   let mine = 0;
@@ -97,7 +100,7 @@ async function serve(deps: RunServerDeps, socket: Socket, held: Map<number, Held
   try {
     const caller = callerOf(socket);
     const request = await readRequest(socket, holdFor(caller.user.uid, socket, held));
-    // Nothing more is said by a deputy; its end shows that it has withdrawn.
+    // A deputy sends nothing after its request, so end of file means that it has withdrawn the request.
     socket.on('end', () => socket.destroy()).resume();
     await perform(deps, caller, request, gone.signal, say);
   } catch (error) {
@@ -125,13 +128,13 @@ async function perform(
   say('fail', `${absent ? NOTFOUND_STATUS : NOEXEC_STATUS} ${printable(program)}: ${text}`);
 }
 
-/** The deputy prints one line: what can be done stands in brackets. */
+/** The deputy prints a single line, so the hint follows in parentheses. */
 function sentence(error: unknown): string {
   const hint = error instanceof PlumpError ? error.hint : undefined;
   return hint === undefined ? messageOf(error) : `${messageOf(error)} (${hint})`;
 }
 
-/** A status as wait(2) gives it, as a shell says it. */
+/** Converts a wait(2) status to a shell's exit status. */
 function shellStatus(waitStatus: number): number {
   const signal = waitStatus & 0x7f;
   return signal === 0 ? (waitStatus >> 8) & 0xff : 128 + signal;
@@ -141,7 +144,7 @@ function printable(bytes: string): string {
   return textOf(bytes).slice(0, 256);
 }
 
-/** One request: its length, then records. */
+/** Reads one request: a 32-bit little-endian length, followed by the records. */
 async function readRequest(socket: Socket, hold: (bytes: number) => void): Promise<DeputyRequest> {
   const whole = Promise.withResolvers<Buffer>();
   const chunks: Buffer[] = [];

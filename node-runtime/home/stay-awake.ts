@@ -1,11 +1,11 @@
+// Prevents this machine from suspending while other members depend on it.
 import { spawn } from 'node:child_process';
 import type { Clock } from '../base/clock.ts';
 
-/** When a machine must not sleep, and how that is said. */
 export interface StayAwakeDeps {
-  /** Jobs of this home are elsewhere, or those of others here. */
+  /** Whether this home has jobs on other members, or this member has guests. */
   busy(): boolean;
-  /** Keeps it awake until the signal aborts; done at once where nobody can be told. */
+  /** Inhibits sleep until the signal aborts. Resolves immediately if the system has no way to do so. */
   hold(signal: AbortSignal): Promise<void>;
   readonly clock: Clock;
 }
@@ -13,8 +13,8 @@ export interface StayAwakeDeps {
 const POLL_INTERVAL_MS = 5000;
 
 /**
- * Desktops go to sleep when nobody types. Their hosts would wait for home, and end its jobs at last: so this machine stays awake as long
- * as it is needed. Whoever sends it to sleep by hand is asked by the desktop.
+ * An idle desktop suspends itself, after which the hosts of its jobs would wait for home and eventually kill them. A user
+ * can still suspend it manually after confirming in the desktop.
  */
 export class StayAwake implements Disposable {
   readonly #deps: StayAwakeDeps;
@@ -44,7 +44,7 @@ export class StayAwake implements Disposable {
   }
 }
 
-/** By systemd-logind, where there is one; it ends with this process, too. */
+/** Takes a systemd-logind inhibitor lock, if logind exists. The lock is also released when this process exits. */
 export function inhibitSleep(signal: AbortSignal): Promise<void> {
   const words = ['--what=sleep', '--who=PlumpOS', '--why=programs run on other PCs', '--mode=block'];
   const forever = ['tail', `--pid=${process.pid}`, '-f', '/dev/null'];

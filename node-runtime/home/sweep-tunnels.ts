@@ -1,3 +1,4 @@
+// Removes the job tunnels to members that are gone.
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
@@ -6,8 +7,8 @@ import type { JobLinks } from '../job/linux/job-links.ts';
 const SWEEP_MS = 3_600_000;
 
 /**
- * Every boot gives a member another overlay address, and jobs' packets another tunnel: those that lead nowhere any more go, once an
- * hour. @param needed overlay addresses of all members, and of all that have to do with a job
+ * Sweeps once an hour. Tunnels would otherwise accumulate, because every boot gives a member a new overlay address.
+ * @param needed returns the overlay addresses of all members, and of every peer that is involved in a job
  */
 export function sweepTunnels(
   { clock, log }: { readonly clock: Clock; readonly log: Log },

@@ -12,7 +12,7 @@ export interface MigrationRow {
   readonly test?: string;
 }
 
-export const PINNED = 'what pins a job to its home is known from its start on';
+export const PINNED = 'the reasons that pin a job are determined at its start';
 export const TOLD = 'what is told of a program with';
 export const KINDS = 'memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job';
 
@@ -29,7 +29,7 @@ export const FILES: readonly MigrationRow[] = [
     moves: 'no',
     how: '`it uses PATH, which home has unmounted`; only a dump detects this, so the first attempt pauses the job',
     openMosix: '',
-    test: 'a disk that home has unmounted is gone from a job with its next move, and keeps one that uses it where it is',
+    test: 'a disk that home has unmounted pins a job that uses it, and is dropped from a job that does not',
   },
   {
     what: 'fcntl locks and flock',

@@ -8,7 +8,7 @@ export interface MigrationChapter {
 }
 
 const NAMED = 'what holds a program is named, with the program';
-const LACKS = 'what keeps a job from a member names the member and what it lacks';
+const LACKS = 'each placement blocker names the member and what it lacks';
 
 const TRIP = 'awk, perl, python3, Node.js, threads and a process tree migrate from home to n1, n2 and back';
 

@@ -1,31 +1,31 @@
+// Derives each member's access to home's files from the job table, and applies it to the kernel.
+// See "Fencing" in docs/migration-protocol.md.
 import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
 import type { JobUser } from '../../model/job-spec.ts';
 import type { Job } from '../../job/core/job.ts';
 
-/** What a member may do at home as one user. */
+/** A member's access to home's files as one user. */
 export type AccessState = 'granted' | 'held' | 'fenced' | 'revoked';
 
-/** What Access needs. */
 export interface AccessDeps {
   readonly self: string;
   readonly kernel: Pick<HomeKernel, 'grant' | 'hold' | 'fence' | 'revoke'>;
   jobs(): readonly Job[];
-  /** The member to which a job goes as soon as a copy that must not be is gone there. */
+  /** The member on which the job waits for a stale copy to be removed (the `clear` step). */
   waitsFor(job: Job): string | undefined;
-  /** Does this member answer? */
   answers(member: string): boolean;
 }
 
-/** Home's kernel knows a user with other groups as another one. */
+/** Exports are per set of credentials, so the same uid with other groups counts as another user. */
 function identityOf({ uid, gid, groups }: JobUser): string {
   return [uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
 }
 
 /**
- * Follows from where jobs are (f7 §4): granted where one of the user's jobs is or is about to be; fenced where only a copy
- * is left that must not live; and where both are there, and that copy may be running on a member that is silent, held: nobody writes
- * until it is dead, and nobody loses anything. One that answers kills it, and what is being killed may need home's files for that.
+ * Access is `granted` where a job of the user is or is about to be, and `fenced` where only stale copies remain. If a
+ * silent member has both, and a stale copy may be running, access is `held`: all writes block, but the live job loses
+ * nothing. A member that answers stays granted, because it kills the copy, which may need home's files in order to exit.
  */
 function accessWanted({ self, jobs, waitsFor, answers }: AccessDeps, member: string, user: JobUser): AccessState {
   const identity = identityOf(user);
@@ -41,7 +41,7 @@ function usesExports(self: string, job: Job, member: string): boolean {
   return hosted || job.move?.to === member;
 }
 
-/** Keeps home's kernel in step with the table of jobs, one change of a pair at a time. */
+/** Keeps home's kernel consistent with the job table. Changes for one member and user are serialised. */
 export class Access {
   readonly #deps: AccessDeps;
   readonly #queues = new KeyedSerialQueue();
@@ -55,7 +55,7 @@ export class Access {
     return accessWanted(this.#deps, member, user);
   }
 
-  /** Brings the pair to what the table wants now. */
+  /** Applies the state that the job table now requires for this member and user. */
   settle(member: string, user: JobUser): Promise<void> {
     return this.#inTurn(member, user, async () => {
       const { kernel } = this.#deps;
@@ -71,7 +71,7 @@ export class Access {
     });
   }
 
-  /** As {@link settle}, for a member that is about to get a job: how it reaches home's files. */
+  /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
   open(member: string, user: JobUser): Promise<GrantedAccess> {
     return this.#inTurn(member, user, async () => {
       this.#applied.delete(keyOf(member, user));
@@ -82,8 +82,8 @@ export class Access {
   }
 
   /**
-   * A copy nobody knew is gone, or cannot be killed: then its tasks hang in writes that are refused, and end when their
-   * handles are stale (f7 §4). Nothing where the user has jobs on that member.
+   * Handles a guest that the journal does not know. Access is revoked if the guest is `gone`. Otherwise it is fenced, so
+   * that tasks blocked in writes get ESTALE and can exit. Does nothing if the user has jobs on that member.
    */
   async stray(member: string, user: JobUser, gone: boolean): Promise<void> {
     await this.#inTurn(member, user, async () => {

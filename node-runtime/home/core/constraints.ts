@@ -1,23 +1,24 @@
+// Applies the user's placement options (`--on`, `--only` and `--not`) to a job.
 import type { HomeContext } from './home-context.ts';
 import { maskAllows, maskText } from './job-mask.ts';
 import type { Job } from '../../job/core/job.ts';
 
 type Home = Pick<HomeContext, 'members' | 'self'>;
 
-/** May the job be on this member by its user's word (`--on`, `--only`, `--not`)? Home is a member as all others are. */
+/** Whether the user's options allow the job on this member. Home is treated like any other member. */
 export function mayBeOn(home: Home, job: Pick<Job, 'wish'>, overlay: string): boolean {
   const { where } = job.wish;
   if (typeof where === 'object' && !where.includes(overlay)) return false;
   return maskObjection(home, job, overlay) === undefined;
 }
 
-/** Was the job started for others, so that home is no place for it? */
+/** Whether the user named the hosts with `--on`, or excluded home with a mask. Such a job has no fallback to home. */
 export function isSentAway(home: Home, job: Pick<Job, 'wish'>): boolean {
   const { where } = job.wish;
   return typeof where === 'object' || (where === 'best' && !mayBeOn(home, job, home.self));
 }
 
-/** Why its mask keeps the job from this member; undefined when it does not. */
+/** The reason why the job's mask excludes this member, or undefined if it does not. */
 export function maskObjection({ members }: Home, { wish: { mask } }: Pick<Job, 'wish'>, overlay: string) {
   if (mask?.filter !== true) return undefined;
   const all = members();

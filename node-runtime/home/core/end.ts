@@ -1,15 +1,15 @@
+// Ends a job: records the end, removes or fences its copies, and then tells the deputy.
 import { markStale, reapStaleCopies } from './stale-copies.ts';
 import type { HomeContext } from './home-context.ts';
 import { tryThenRetryInBackground, retryForever } from './retry.ts';
 import { addressOf, type Job, type JobEnd, type StaleCopy } from '../../job/core/job.ts';
 
-/** A member that did not answer for so long is cut off before it is asked again. */
+/** A member that has been silent for this long is fenced first, without waiting for another request to time out. */
 export const SILENT_MS = 5000;
 
 /**
- * The job is over: written down first, then every copy is cleared away where members answer, cut off where they do not
- * (f7 §4), and only then the deputy is told: whoever learns that the job is gone can rely on it. A second end changes
- * nothing.
+ * Writes the end to the journal, removes the copies on members that answer and fences the others. The deputy is told
+ * last, so that whoever learns of the end can rely on the job making no more writes. A second call does nothing.
  */
 export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<void> {
   if (job.end !== undefined) return;
@@ -26,12 +26,12 @@ export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<
   await finishEnd(home, job);
 }
 
-/** The rest of an end, again after the agent was killed in it. */
+/** The part of {@link endJob} after the journal write. Recovery repeats it if the agent was killed in between. */
 export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
   const end = job.end;
   if (end === undefined) return;
   const address = addressOf(job);
-  // One that is owed for long gives its address to another one.
+  // If a stale copy lingers for long, a new job may have been given the address.
   const isOthers = home.table.live().some((other) => addressOf(other) === address);
   if (address !== undefined && !isOthers)
     await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.wish.publish));
@@ -39,7 +39,7 @@ export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
   const cutOff = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
   if (silent) await Promise.all(job.owed.map(cutOff));
   else await reapStaleCopies(home, job);
-  // Read only by a deputy that has not heard the end from the job itself.
+  // The deputy prints this text only if it has not received the exit status from the shim.
   const lost = `the job ended on ${home.contacts.name(job.host)}, but its exit status was lost`;
   const text = end.text || (end.status === undefined ? lost : '');
   const tell = () => home.relay.over(job, end.status ?? 125, text);

@@ -1,3 +1,4 @@
+// A semaphore with a bounded queue that shares its slots fairly between users.
 import { PlumpError } from '../../base/errors.ts';
 
 interface Waiter {
@@ -6,12 +7,12 @@ interface Waiter {
   readonly tell: (before: number) => void;
 }
 
-/** Of all places, as parts of this: kept free for others by who has a name. */
+/** The fraction of the slots that one user must leave free for other users. */
 const FREE_FOR_OTHERS = 1 / 8;
 
 /**
- * Lets so many through at once; a bounded number waits, in the order of coming. Where there are several who come again and again, the next
- * place is for the one that has the fewest, and nobody has all of them: what is inside may stay for days.
+ * A free slot goes to the waiting user who holds the fewest, and in order of arrival among equals. No user may hold all
+ * slots, because a job can keep its slot for days. The empty user name is exempt from that limit.
  */
 export class FairSemaphore {
   readonly #width: () => number;
@@ -24,19 +25,19 @@ export class FairSemaphore {
     this.#most = most;
   }
 
-  /** Takes a place without asking: for what was inside before the agent was killed. */
+  /** Takes a slot regardless of the limits. Recovery uses this for jobs that were running under the previous agent. */
   occupy(who = ''): void {
     this.#inside.set(who, this.#of(who) + 1);
   }
 
-  /** Would somebody who comes now have to wait? */
+  /** Whether this user would have to wait now. */
   isFull(who = ''): boolean {
     return this.#count >= this.#width() || !this.#mayPass(who) || this.#waiting.some((one) => this.#mayPass(one.who));
   }
 
   /**
-   * Resolves when there is a place; `tell` hears how many are before it when there is none yet.
-   * @throws PlumpError PLUMP_BUSY when too many wait already; the signal's reason when it aborts first.
+   * Resolves when the caller has a slot. If it must wait, the callback receives the number of waiters ahead of it.
+   * @throws PlumpError PLUMP_BUSY if the queue is full; the signal's reason if it aborts first
    */
   async enter(signal: AbortSignal, tell: (before: number) => void, who = ''): Promise<void> {
     signal.throwIfAborted();
@@ -69,7 +70,7 @@ export class FairSemaphore {
     this.admit();
   }
 
-  /** Lets in whom there is a place for: there may be more places by now. */
+  /** Gives free slots to waiters. Call it when the capacity may have grown. */
   admit(): void {
     while (this.#count < this.#width()) {
       const next = this.#next();
@@ -99,7 +100,7 @@ export class FairSemaphore {
     return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
   }
 
-  /** How many of those who wait will pass before the last one who came, as things are. */
+  /** The number of waiters that would currently be admitted before this user's newest waiter. */
   #before(who: string): number {
     const waiting = new Map<string, number>();
     for (const one of this.#waiting) waiting.set(one.who, (waiting.get(one.who) ?? 0) + 1);
@@ -109,7 +110,7 @@ export class FairSemaphore {
     return others.reduce((sum, [one, count]) => sum + Math.min(count, Math.max(0, turn + 1 - this.#of(one))), own);
   }
 
-  /** Nobody fills the queue for all: whoever has less than her share of it still comes in. */
+  /** A full queue still accepts users who have less than an equal share of it, so that one user cannot block others. */
   #isCrowded(who: string): boolean {
     if (this.#waiting.length < this.#most()) return false;
     const users = new Set([who, ...this.#waiting.map((one) => one.who)]).size;

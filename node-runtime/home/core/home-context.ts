@@ -1,3 +1,4 @@
+// The dependencies of a home, and the state that its parts share.
 import type { Clock } from '../../base/clock.ts';
 import type { GuestView } from '../../model/guest.ts';
 import type { HomeKernel, HostOps } from '../../model/guest-ops.ts';
@@ -8,57 +9,57 @@ import type { JobTable, Journal } from './job-table.ts';
 import type { Job, StaleCopy } from '../../job/core/job.ts';
 import type { Candidate } from './placement.ts';
 
-/** The byte streams at home: where the relay finds each job's shim. */
+/** The table that tells home's relay where to find each job's shim. */
 export interface RelayTable {
-  /** Deputies ask again until it is somewhere. */
+  /** Makes the deputy retry until the job has a host again. */
   wait(job: Job): Promise<void>;
-  /** It runs on its host. */
+  /** Points the relay at the job's current host. */
   connect(job: Job): Promise<void>;
-  /** The deputy says the text, if any, and ends with the status. */
+  /** Makes the deputy print the text, if any, and exit with the status. */
   over(job: Job, status: number, text: string): Promise<void>;
-  /** The deputy is gone. */
+  /** Removes the entry of a job whose deputy has exited. */
   remove(job: Job): Promise<void>;
 }
 
-/** What of this home can be set (`plumpos ctl`). */
+/** The settings of `plumpos ctl` that apply to a home. */
 export interface HomeSettings {
-  /** Jobs at once; more wait in the queue. */
+  /** The maximum number of concurrent jobs. Further jobs wait in the queue. */
   readonly jobs: number;
-  /** Starts that wait at most. */
+  /** The maximum number of queued jobs. */
   readonly queue: number;
   readonly lostTtlMs: number;
   readonly orphanTtlMs: number;
-  /** Moves in flight to or from one member. */
+  /** The maximum number of concurrent migrations to or from one member. */
   readonly movesPerMember: number;
-  /** Own jobs stay at home: lstay, or bring until nolstay. */
+  /** This home's jobs stay at home. Set by lstay and bring, and cleared by nolstay. */
   readonly stayHome: boolean;
-  /** Own jobs do not move by themselves, wherever they are: stay. */
+  /** This home's jobs are not migrated automatically, wherever they are. Set by stay. */
   readonly stay: boolean;
 }
 
-/** A place the balancer found for a job that starts: a member, and the number under which it holds room. Home itself holds none. */
+/** The member that the balancer chose for a new job. `room` is the id of its reservation; home itself needs none. */
 export interface ReservedPlacement {
   readonly member: string;
   readonly room: number | undefined;
 }
 
-/** This member's balancer, as its home needs it. Members go by their overlay addresses. */
+/** What a home needs from this member's balancer. Members are identified by their overlay addresses. */
 export interface HomeBalance {
-  /** Where a job should start; undefined: it knows nobody's load, and cannot say. */
+  /** Chooses a member for a new job. Returns undefined if the balancer knows no member's load. */
   place(job: Job, memoryBytes: number): Promise<ReservedPlacement | undefined>;
-  /** May a job go there? Not to a member that broke its word just now. */
+  /** False while the member is being avoided because it recently failed to honour a reservation. */
   allows(member: string): boolean;
-  /** CPUs that a member has for a job, by what it tells of its load; undefined: that is not known. */
+  /** The CPU share that a job should get on the member according to its load report, or undefined if unknown. */
   shareAt(member: string): number | undefined;
-  /** A job got much less of it there: what that member promises is worth nothing for a good while. */
+  /** Reports that a job got much less than that share. The balancer then avoids the member for a while. */
   starved(by: string): void;
-  /** How the start of a job went for which it had set room aside. */
+  /** Reports whether a job could be started on the member. */
   startEnded(at: string, done: boolean): void;
 }
 
-/** What a home needs around it. Everything that touches the world comes through here. */
+/** The dependencies of a home. All of its I/O goes through them. */
 export interface HomeDeps {
-  /** Overlay address of this member. */
+  /** The overlay address of this member. */
   readonly self: string;
   readonly clock: Clock;
   readonly random: () => number;
@@ -67,50 +68,53 @@ export interface HomeDeps {
   readonly memory: MemberMemory;
   readonly relay: RelayTable;
   host(member: string): HostOps;
-  /** Asks a member for any answer, and waits for it much longer than for others. @throws PlumpError PLUMP_UNREACHABLE when none comes */
+  /**
+   * Pings a member, with a much longer timeout than other requests have.
+   * @throws PlumpError PLUMP_UNREACHABLE if it does not answer
+   */
   signOfLife(member: string): Promise<void>;
-  /** Everybody, this member too. */
+  /** All members, including this one. */
   members(): readonly NodeView[];
-  /** Every member jobs could be on, with its load now. */
+  /** Every member that could host a job, with its current load. */
   places(): Promise<readonly Candidate[]>;
   settings(): HomeSettings;
-  /** Missing: places are chosen by what members answer, and no job moves by itself. */
+  /** Without a balancer, jobs are placed by polled loads and are never migrated automatically. */
   readonly balance?: HomeBalance;
-  /** This home's number in the cluster, which tells the addresses of its jobs. */
+  /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;
-  /** 32 hexadecimal digits nobody can guess. */
+  /** Returns 32 unpredictable hexadecimal digits. */
   newToken(): string;
   event(type: string, text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** The parts of a home that work on the same jobs. */
+/** The dependencies together with the state that the parts of a home share. */
 export interface HomeContext extends HomeDeps {
   readonly table: JobTable;
   readonly access: Access;
   readonly contacts: HostLiveness;
-  /** The job is in order on its host from now on: what the host says of it from here on counts. */
+  /** Announces that the job now runs on its host, so that the host's reports count and held signals are delivered. */
   settled(job: Job): void;
-  /** The job as its host last told of it. */
+  /** The host's latest report about the job. */
   seen(job: Job): GuestView | undefined;
-  /** Jobs for which a member was asked for room, and for nothing more yet: whatever becomes of it, nothing is lost. */
+  /** New jobs that are only reserving a host. They are not lost if that host fails. */
   readonly placing: Set<Job>;
-  /** Jobs that wait until a copy that must not be has gone from a member, and that member: nothing is opened there for them yet. */
+  /** Jobs that wait for a stale copy to be removed, and the member that has it. They get no file access there yet. */
   readonly waiting: Map<Job, string>;
-  /** Copies that do not go. */
+  /** The retry state of stale copies that their hosts failed to remove. */
   readonly stuck: WeakMap<StaleCopy, CleanupBackoff>;
-  /** Jobs of which a move has shown that they cannot, and why. */
+  /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
   readonly kept: WeakMap<Job, { readonly text: string; readonly untilMs: number }>;
-  /** When jobs of ours moved last, by the clock. */
+  /** The time of each job's last migration, on the monotonic clock. */
   readonly movedAt: WeakMap<Job, number>;
-  /** Jobs nobody waits for any more: their deputies are gone. */
+  /** Jobs whose deputies have exited, so that nobody waits for their status. */
   readonly alone: WeakSet<Job>;
-  /** The job has ended: another may take its place. */
+  /** Releases the slot of a job that has ended. */
   ended(job: Job): void;
-  /** Ends loops when the agent stops. */
+  /** Aborts when the agent stops. */
   readonly stop: AbortSignal;
 }
 
-/** What is remembered beside the table, at first. */
+/** The initial per-job state that is not stored in the journal. */
 export function emptyJobTables(): Pick<HomeContext, 'placing' | 'waiting' | 'stuck' | 'kept' | 'alone' | 'movedAt'> {
   return {
     placing: new Set(),
@@ -122,7 +126,7 @@ export function emptyJobTables(): Pick<HomeContext, 'placing' | 'waiting' | 'stu
   };
 }
 
-/** A copy that its member, which answers, could not clear away: when it is asked again, and how long that was since. */
+/** When home next asks a reachable host to remove a stale copy, and the backoff delay that led to that time. */
 export interface CleanupBackoff {
   readonly againMs: number;
   readonly waitMs: number;

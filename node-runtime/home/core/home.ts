@@ -1,3 +1,4 @@
+// The entry point to a member's own jobs. It queues and starts them, and delegates migration, signals and monitoring.
 import { sleep } from '../../base/clock.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { GuestRef } from '../../model/guest.ts';
@@ -25,24 +26,24 @@ import { FairSemaphore } from './fair-semaphore.ts';
 import { viewOf } from './views.ts';
 import { HostWatch, POLL_MS } from './watch.ts';
 
-/** A program whose turn has not come. */
+/** A start request that waits for a free slot. */
 export interface Queued {
   readonly request: StartRequest;
-  /** Wall clock. */
+  /** When it was queued, on the wall clock. */
   readonly since: number;
 }
 
-/** Starts at once; more would only wait for the same disks and CPUs. */
+/** More concurrent starts would only compete for the same disks and CPUs. */
 const STARTS_AT_ONCE = 16;
 
 const ADDRESS_MS = 200;
 
-/** As a shell tells of a program that the kernel killed. */
+/** The status that a shell reports for a program that SIGKILL ended. */
 const KILLED = 137;
-/** What a deputy that is gone has told is heard by then. */
+/** How long to wait for a status that a deputy sent just before it exited. */
 const LAST_WORD_MS = 3000;
 
-/** The jobs of this home, from start to end. */
+/** Manages the jobs of this home from start to end. */
 export class Home implements Disposable {
   readonly #context: HomeContext;
   readonly #mover: Mover;
@@ -56,15 +57,15 @@ export class Home implements Disposable {
   );
   readonly #addresses = new Addresses();
   readonly #stop = new AbortController();
-  /** No job begins any more. */
+  /** Aborts when the home shuts down and starts no more jobs. */
   readonly #closing = new AbortController();
   readonly #queue = new Set<Queued>();
   readonly #launches = new Map<string, Promise<StartAnswer>>();
-  /** Not in the table yet; their addresses are taken all the same. */
+  /** New jobs that may not be in the table yet. Their addresses are already in use. */
   readonly #fresh = new Set<Job>();
   #round: Disposable | undefined;
 
-  /** @param kept what the journal holds of this home's jobs since it was booted */
+  /** @param recovered the journal's jobs of the current boot */
   constructor(deps: HomeDeps, kept: readonly Job[]) {
     const contacts = new HostLiveness(deps.clock, deps.memory);
     const failed = (error: unknown) => deps.event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
@@ -106,7 +107,7 @@ export class Home implements Disposable {
     );
   }
 
-  /** Takes up what an agent before left, and watches from now on. */
+  /** Recovers the jobs that the previous agent left, and starts to poll their hosts. */
   begin(): void {
     this.#context.contacts.see(this.#context.members());
     for (const job of this.#context.table.all()) {
@@ -126,12 +127,12 @@ export class Home implements Disposable {
     return this.#mover.reports;
   }
 
-  /** What waits for its turn, in the order of coming. */
+  /** The queued requests in order of arrival. */
   queued(): readonly Queued[] {
     return [...this.#queue];
   }
 
-  /** A deputy that asks again (its agent was killed) is answered for the job it has already. */
+  /** Starts a job. A deputy that repeats its request after an agent restart gets its existing job. */
   async start(request: StartRequest): Promise<StartAnswer> {
     const { deputy } = request;
     const known = this.#context.table.byDeputy(deputy.pid, deputy.start);
@@ -157,14 +158,14 @@ export class Home implements Disposable {
     return this.#launch(job, request.withdrawn);
   }
 
-  /** A stick may have been taken out while the program waited for its turn, and the folder that it was mounted on with it. */
+  /** Drops mounts that disappeared while the job was queued, such as a USB stick whose mount point was removed. */
   async #mountedNow(spec: StartRequest['spec']): Promise<StartRequest['spec']> {
     const { followed } = await this.#context.kernel.homeMounts();
     const there = new Set(followed.map((one) => one.path));
     return { ...spec, mounts: spec.mounts.filter((one, at) => at === 0 || one.empty === true || there.has(one.path)) };
   }
 
-  /** The deputy is gone; its job ends with it. What it told before may only just be coming; one that was killed tells nothing. */
+  /** Ends the job of a deputy that has exited. Its status may still be in transit; a killed deputy sends none. */
   async deputyGone(job: Job): Promise<void> {
     const { alone, relay } = this.#context;
     alone.add(job);
@@ -208,19 +209,19 @@ export class Home implements Disposable {
     return this.#mover.moveOnRequest(job, to === 'home' ? { member: this.#context.self } : to);
   }
 
-  /** Jobs that are elsewhere, or about to be. */
+  /** Jobs that are on another member or are migrating. */
   away(): readonly Job[] {
     const { table, self } = this.#context;
     return table.live().filter(({ host, move }) => host !== self || move !== undefined);
   }
 
-  /** Takes the job back, also when it is just being moved. */
+  /** Migrates the job home, after any migration that is in progress. */
   async bring(job: Job): Promise<void> {
     const { self } = this.#context;
     await this.#mover.moveAfter(job, () => (job.host === self ? undefined : { member: self }));
   }
 
-  /** Members that answer, as places for jobs. */
+  /** The members that answer, and for each the reason why it takes no guests, if any. */
   async places(): Promise<PlaceView[]> {
     const places = await this.#context.places();
     return places.map(({ overlay, closed }) => ({ overlay, ...(closed === undefined ? {} : { closed }) }));
@@ -230,12 +231,12 @@ export class Home implements Disposable {
     return this.#mover.why(job);
   }
 
-  /** What the job holds that cannot be moved. */
+  /** The job's resources that prevent a migration. */
   held(job: Job): Promise<readonly string[]> {
     return this.#mover.held(job);
   }
 
-  /** @throws PlumpError PLUMP_REFUSED when its host answers */
+  /** Ends a lost job without waiting for its `lost-ttl`. @throws PlumpError PLUMP_REFUSED if its host answers */
   async forget(job: Job): Promise<void> {
     const name = this.#context.contacts.name(job.host);
     if (this.view(job).state !== 'lost')
@@ -245,27 +246,27 @@ export class Home implements Disposable {
     await endJob(this.#context, job, { status: 125, text: `the job was forgotten while its host ${name} was silent` });
   }
 
-  /** This home is going away: its jobs end, and their deputies say why. */
+  /** Ends all jobs because this home is shutting down. Their deputies print the text. */
   async endAll(text: string): Promise<void> {
-    // Whoever waits would begin as soon as another one ends.
+    // Close the queue first, or each job that ends would let a queued one start.
     this.#closing.abort(new PlumpError('PLUMP_REFUSED', text));
     const all = new Set([...this.#context.table.live(), ...this.#fresh]);
     await Promise.all([...all].map((job) => endJob(this.#context, job, { status: 125, text })));
   }
 
-  /** Done when the program has it, or will have it when it goes on after a move. */
+  /** Resolves when the signal is delivered, or is queued for delivery after a start or migration. */
   signal(job: Job, signal: number): Promise<void> {
     return this.#signals.send(job, signal);
   }
 
-  /** Only if the program can have it now. @throws PlumpError PLUMP_BUSY while it is being started or moved */
+  /** Delivers a signal without queueing it. @throws PlumpError PLUMP_BUSY while the job starts or migrates */
   async signalNow(job: Job, signal: number): Promise<void> {
     const { host, self, newToken } = this.#context;
     checkInOrder(job);
     await host(job.host).signal(currentRef(self, job), signal, newToken());
   }
 
-  /** @throws PlumpError PLUMP_BUSY while it is being started or moved: what is noted at its source may not come along */
+  /** @throws PlumpError PLUMP_BUSY while the job starts or migrates: a change on the source could miss the dump */
   async nice(job: Job, nice: number): Promise<void> {
     checkInOrder(job);
     await this.#context.host(job.host).nice(currentRef(this.#context.self, job), nice);
@@ -277,7 +278,7 @@ export class Home implements Disposable {
     return this.#steerer.steer(job, change);
   }
 
-  /** What another member may tell this home: about jobs it hosts only. */
+  /** The requests that another member may send to this home. They apply only to jobs that the sender hosts. */
   opsFor(sender: string): HomeOps {
     return {
       exited: async (ref, exit) => {
@@ -300,7 +301,7 @@ export class Home implements Disposable {
     };
   }
 
-  /** @param coming also one that is on its way to that member */
+  /** Finds a job that the sender hosts. With `coming`, a job that is migrating to the sender also counts. */
   #hosted(sender: string, { home, id, generation }: GuestRef, { coming = false } = {}): Job {
     const job = this.#context.table.get(id);
     const isThat = (one: { generation: number } | undefined, member?: string) =>
@@ -310,7 +311,7 @@ export class Home implements Disposable {
     throw new PlumpError('PLUMP_DENIED', `this home has no job ${id} of generation ${generation} on ${sender}`);
   }
 
-  /** Ended jobs keep their addresses until every copy is cleared away: a new one waits for that. */
+  /** Creates the job. Ended jobs keep their addresses until their copies are removed, so this may wait for one. */
   async #jobFor(request: StartRequest): Promise<Job> {
     for (;;) {
       request.withdrawn.throwIfAborted();

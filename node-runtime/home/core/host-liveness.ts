@@ -1,10 +1,11 @@
+// Tracks when each member last answered this home, and detects members that have rebooted or left.
 import type { Clock } from '../../base/clock.ts';
 import type { NodeView } from '../../model/member.ts';
 
-/** What a home knows of a member's life beside its answers. */
+/** `there` means only that the member is not known to have rebooted or left. It may still be silent. */
 export type MemberStatus = 'there' | 'rebooted' | 'left';
 
-/** A member as it was when it was last seen: a machine that was started again has a new key, thus a new address. */
+/** A member as it was last seen. A reboot changes its key and overlay address, so MAC addresses identify the machine. */
 export interface SeenMember {
   readonly macs: readonly string[];
   readonly booted: number;
@@ -12,7 +13,7 @@ export interface SeenMember {
   readonly left: boolean;
 }
 
-/** What outlives the agent, by overlay address: one that is started again has never seen a machine that is gone since. */
+/** Stores members by overlay address, so that a restarted agent can recognise a machine that has rebooted since. */
 export interface MemberMemory {
   load(): ReadonlyMap<string, SeenMember>;
   keep(members: ReadonlyMap<string, SeenMember>): void;
@@ -20,7 +21,6 @@ export interface MemberMemory {
 
 const MAX_REMEMBERED = 4096;
 
-/** When each member was last heard by this home, and whether it is still the machine it was. */
 export class HostLiveness {
   readonly #clock: Clock;
   readonly #heard = new Map<string, number>();
@@ -40,18 +40,18 @@ export class HostLiveness {
     this.#heardLate.delete(member);
   }
 
-  /** It answered, but so late that nothing can be asked of it: it stays silent for all but {@link lifelessMs}. */
+  /** Records an answer that came too late for ordinary requests. It counts only for {@link unresponsiveMs}. */
   heardLate(member: string): void {
     this.#heardLate.set(member, this.#clock.now());
   }
 
-  /** Since it last answered, however late. */
+  /** The time since the member's last answer, including late ones. */
   lifelessMs(member: string): number {
     const late = this.#heardLate.get(member);
     return late === undefined ? this.silentMs(member) : this.#clock.now() - late;
   }
 
-  /** Since it last answered; counted from the first question for one never heard. */
+  /** The time since the member's last timely answer. If it has never answered, this counts from the first call. */
   silentMs(member: string): number {
     const last = this.#heard.get(member);
     if (last !== undefined) return this.#clock.now() - last;
@@ -59,13 +59,13 @@ export class HostLiveness {
     return 0;
   }
 
-  /** The members as they are listed now. */
+  /** Takes the current member list, and saves any changes. */
   see(members: readonly NodeView[]): void {
     this.#members = members;
     const news = members.filter((one) => (one.state === 'alive' || one.state === 'left') && this.#isNew(one));
     if (news.length === 0) return;
     for (const { overlay, macs, booted, name, state } of news) {
-      // Last again: the first ones are forgotten.
+      // Reinsert the entry at the end, because the oldest entries are evicted first.
       this.#seen.delete(overlay);
       this.#seen.set(overlay, { macs, booted, name, left: state === 'left' });
     }

@@ -1,25 +1,28 @@
+// Builds, checks and prints a job's mask: the set of members that `--only` and `--not` allow.
 import { PlumpError } from '../../base/errors.ts';
 import { type JobMask, NO_MASK } from '../../model/job-mask.ts';
 import { type NodeView, isLiving } from '../../model/member.ts';
 import { findNode, numberText } from '../../model/find-node.ts';
 
-/** A member as far as masks know it. */
 type Numbered = Pick<NodeView, 'number' | 'name' | 'state'>;
 
-/** May a job with this mask be on the member of that number? */
+/** Whether the mask allows the member with this node number. */
 export function maskAllows(mask: JobMask | undefined, number: number | undefined): boolean {
   if (mask?.filter !== true) return true;
   return mask.allow === (number !== undefined && mask.nodes.includes(number));
 }
 
-/** `--only` and `--not` as one mask. With neither, none. */
+/** Combines `--only` and `--not` into one mask. */
 export function maskOf(only: readonly number[] | undefined, not: readonly number[] | undefined): JobMask {
   if (only === undefined && not === undefined) return NO_MASK;
   const nodes = only?.filter((number) => not?.includes(number) !== true) ?? not ?? [];
   return { filter: true, allow: only !== undefined, nodes: [...new Set(nodes)] };
 }
 
-/** The same with members as people name them. @throws PlumpError for a name that is none, or of several; when the one takes away all of the other */
+/**
+ * Like {@link maskOf}, but takes members as the user named them.
+ * @throws PlumpError if a name is unknown or ambiguous, or if `--not` excludes everything in `--only`
+ */
 export function maskOfNames(members: readonly NodeView[], { only, not }: Names): JobMask {
   const numbers = (words: Names['only']) => words?.map((word) => findNode(members, word).number);
   const mask = maskOf(numbers(only), numbers(not));
@@ -28,16 +31,13 @@ export function maskOfNames(members: readonly NodeView[], { only, not }: Names):
   return mask;
 }
 
-/** Words of `--only` and `--not`. */
+/** The values of `--only` and `--not`. */
 interface Names {
   readonly only?: readonly string[] | undefined;
   readonly not?: readonly string[] | undefined;
 }
 
-/**
- * Is there anybody that lives and is allowed?
- * @throws PlumpError PLUMP_USAGE when there is not
- */
+/** @throws PlumpError PLUMP_USAGE if the mask allows no living member */
 export function checkMask(mask: JobMask, members: readonly Numbered[]): void {
   const living = members.filter(isLiving);
   if (!mask.filter || living.some(({ number }) => maskAllows(mask, number))) return;
@@ -50,7 +50,7 @@ function leavesNobody(words: string): PlumpError {
   });
 }
 
-/** The mask as it is typed, by names; empty for none. */
+/** Formats the mask as a command-line option with member names. Returns '' if there is no mask. */
 export function maskText({ filter, allow, nodes }: JobMask, members: readonly Numbered[]): string {
   if (!filter) return '';
   const names = nodes.map((one) => members.find(({ number }) => number === one)?.name ?? numberText(one));

@@ -1,3 +1,4 @@
+// Changes the lock, mask and balancer hints of a running job.
 import { sleep } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { JobHint } from '../../model/job.ts';
@@ -9,9 +10,8 @@ import { checkMask } from './job-mask.ts';
 import { traitsOf } from './job-traits.ts';
 import { LOCKED } from './placement.ts';
 
-/** What can be said of a job while it runs, where it was not said at its start. */
 export interface JobPolicyChange {
-  /** It stays where it is. */
+  /** A locked job stays on its current host. */
   readonly locked?: boolean;
   readonly mask?: JobMask;
   readonly hints?: readonly JobHint[];
@@ -19,10 +19,10 @@ export interface JobPolicyChange {
 
 const RETRY_DELAY_MS = 1000;
 
-/** Lets users steer jobs that run: kept at home, which has the last word about each move, and told to the host of the job. */
+/** Stores a change at home, which approves every migration, and forwards it to the balancer of the job's host. */
 export class JobPolicyUpdater {
   readonly #home: HomeContext;
-  /** Of these the host has not heard the last. */
+  /** Jobs whose hosts have not yet received the latest change. */
   readonly #changed = new Set<Job>();
   readonly #telling = new Set<Job>();
 
@@ -31,8 +31,8 @@ export class JobPolicyUpdater {
   }
 
   /**
-   * Done when home goes by it; its host hears of it as soon as it can.
-   * @throws PlumpError PLUMP_REFUSED when the job cannot be unlocked, PLUMP_USAGE when the mask leaves nobody
+   * Resolves when the change is in the journal. The host is informed in the background.
+   * @throws PlumpError PLUMP_REFUSED if the job cannot be unlocked, PLUMP_USAGE if the mask allows no member
    */
   async steer(job: Job, { locked, mask, hints }: JobPolicyChange): Promise<void> {
     if (mask !== undefined) checkMask(mask, this.#named(job));
@@ -49,7 +49,7 @@ export class JobPolicyUpdater {
     return typeof where === 'object' ? all.filter(({ overlay }) => where.includes(overlay)) : all;
   }
 
-  /** A host that cannot hear it now asks home before it moves the job anyway. */
+  /** Retries until the host has the change. A delay is harmless, because the host asks home before any migration. */
   async #tell(job: Job): Promise<void> {
     if (this.#telling.has(job)) return;
     const { host, self, clock, stop } = this.#home;
@@ -61,7 +61,7 @@ export class JobPolicyUpdater {
         await host(job.host)
           .steer(currentRef(self, job), traitsOf(this.#home, job))
           .catch((error: unknown) => {
-            // An older host does not know the question.
+            // PLUMP_PROTOCOL means that the host is too old to know this request, so a retry cannot succeed.
             if (error instanceof PlumpError && error.code !== 'PLUMP_PROTOCOL') this.#changed.add(job);
           });
       }

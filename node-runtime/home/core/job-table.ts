@@ -1,29 +1,30 @@
+// The in-memory table of a home's jobs, backed by the journal.
 import type { Job } from '../../job/core/job.ts';
 
-/** Where jobs are kept so that an agent that was killed finds them again. */
+/** Persistent storage from which a restarted agent recovers its jobs. */
 export interface Journal {
-  /** @param durable reached the disk when this resolves */
+  /** @param durable whether to fsync before resolving */
   put(job: Job, durable: boolean): Promise<void>;
   remove(id: string): Promise<void>;
-  /** Keeps of a job how it ended, for `plumpos wait` after an agent that was killed; of so many, the last. */
+  /** Stores how a job ended, so that `plumpos wait` works across an agent restart. Only the latest are kept. */
   keepEnded(job: Job): Promise<void>;
-  /** What was kept of those, oldest first. */
+  /** The stored ended jobs, oldest first. */
   ended(): readonly Job[];
 }
 
 const WORDS_KEPT = 64;
 
-/** Without what is long and nobody asks for once a job has ended: thousands of them are remembered. */
+/** Drops the large fields that an ended job does not need, because many ended jobs stay in memory. */
 function shortened(spec: Job['spec']): Job['spec'] {
   return { ...spec, argv: spec.argv.slice(0, WORDS_KEPT), env: [], mounts: [] };
 }
 
-/** Ended jobs remembered for `plumpos wait`. */
+/** The number of ended jobs that are remembered for `plumpos wait`. */
 const MAX_ENDED = 1000;
 
 /**
- * The jobs of this home. What must be known before the next step is written to the journal by {@link save}; by
- * {@link note} what an older state of the journal leads to as well, if by a longer way.
+ * Use {@link save} for a change that must be in the journal before the next step. Use {@link update} where recovery
+ * from the older journal entry would reach the same result.
  */
 export class JobTable {
   readonly #journal: Journal;
@@ -38,7 +39,7 @@ export class JobTable {
     for (const job of journal.ended()) this.#ended.set(job.id, job);
   }
 
-  /** Jobs that run, and those of which a copy may still be somewhere. */
+  /** The live jobs, and the ended jobs that still have stale copies. */
   all(): Job[] {
     return [...this.#jobs.values()];
   }
@@ -47,7 +48,7 @@ export class JobTable {
     return this.all().filter((job) => job.end === undefined);
   }
 
-  /** The last jobs that ended, oldest first. */
+  /** The recently ended jobs, oldest first. */
   ended(): Job[] {
     return [...this.#ended.values()];
   }
@@ -56,12 +57,12 @@ export class JobTable {
     return this.#jobs.get(id);
   }
 
-  /** Also one of the last that ended. */
+  /** Like {@link get}, but also finds recently ended jobs. */
   known(id: string): Job | undefined {
     return this.#jobs.get(id) ?? this.#ended.get(id);
   }
 
-  /** By its pid at home: the living one, else the last that had it. */
+  /** Finds the live job with this deputy pid, or else the last ended job that had it. */
   byPid(pid: number): Job | undefined {
     const own = (job: Job) => job.deputy.pid === pid;
     return this.live().find(own) ?? this.ended().findLast(own);
@@ -84,12 +85,12 @@ export class JobTable {
     await this.#journal.put(job, durable);
   }
 
-  /** As {@link save}; a journal that cannot be written (a full disk) stops nothing. */
+  /** Like {@link save}, but only reports a failed write (such as a full disk) instead of throwing. */
   async note(job: Job): Promise<void> {
     await this.save(job).catch(this.#failed);
   }
 
-  /** How an ended job ended has become known. */
+  /** Records the exit status of a job that ended before its status was known. */
   async told(job: Job, status: number, text?: string): Promise<void> {
     if (job.end === undefined || job.end.status !== undefined) return;
     job.end = { status, text: text ?? job.end.text };

@@ -1,8 +1,8 @@
+// Summarises a job for the balancer of its host.
 import type { JobTraits } from '../../model/job-spec.ts';
 import type { HomeContext } from './home-context.ts';
 import type { Job } from '../../job/core/job.ts';
 
-/** What the balancer of the job's next host must know of it. */
 export function traitsOf({ clock, movedAt }: Pick<HomeContext, 'clock' | 'movedAt'>, job: Job): JobTraits {
   const { wish, pinned, startedAt } = job;
   const moved = movedAt.get(job);

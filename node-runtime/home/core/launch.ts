@@ -1,3 +1,4 @@
+// Takes a job that has left the queue to the running state, and cleans up if that fails.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { Started } from '../../model/guest.ts';
 import { endJob } from './end.ts';
@@ -6,10 +7,10 @@ import { addressOf, type Job } from '../../job/core/job.ts';
 import { startJob } from './start.ts';
 import type { FairSemaphore } from './fair-semaphore.ts';
 
-/** What a deputy is answered: its job, or why there is nothing to run. */
+/** The answer to a deputy: its job, or the error of the failed exec. */
 export type StartAnswer = { readonly job: Job } | { readonly exec: Started };
 
-/** Brings a job from its place in the queue to running, or leaves nothing of it. @param withdrawn nobody waits for it any more */
+/** Starts the job, or ends it and leaves nothing behind. @param withdrawn aborts when the deputy disconnects */
 export async function launch(
   home: HomeContext,
   starting: FairSemaphore,
@@ -45,7 +46,7 @@ export async function launch(
   }
 }
 
-/** Before the program is begun: one whose port is taken never ran. */
+/** Runs before the program starts, so that a program whose port is in use never runs. */
 async function listen(home: HomeContext, job: Job): Promise<void> {
   const address = addressOf(job);
   if (address !== undefined && job.end === undefined) await home.kernel.publish(job.id, address, job.wish.publish);

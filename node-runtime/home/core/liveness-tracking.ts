@@ -1,7 +1,8 @@
+// Wraps the requests to a host so that every answer counts as a sign that the host is alive.
 import { PlumpError } from '../../base/errors.ts';
 import type { HostOps } from '../../model/guest-ops.ts';
 
-/** The same member, and `heard` called whenever it answered, be it with a refusal. */
+/** Calls `heard` after each answer from the host, including error answers. */
 export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
   const listen = async <T>(answer: Promise<T>): Promise<T> => {
     try {

@@ -1,25 +1,26 @@
+// Creates the record of a job from a start request.
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import type { HomeContext } from './home-context.ts';
 import type { Deputy, Job, JobOptions } from '../../job/core/job.ts';
 import { pinnedReasons, staysHome, withGroupsForNfs } from './placement.ts';
 
-/** A program somebody wants run. */
+/** A user's request to run a program. */
 export interface StartRequest {
   readonly deputy: Deputy;
-  /** Home gives it an address of its own, unless it is to use the network of home itself. */
+  /** Home adds the network: the job gets its own address unless `hostNetwork` is set. */
   readonly spec: Omit<JobSpec, 'network' | 'stays'>;
-  /** Mounts it uses that no other member can have, and why. */
+  /** The mounts that the job uses and that cannot be exported, each with the reason. */
   readonly used: readonly UnfollowedMount[];
   readonly hostNetwork: boolean;
   readonly wish: JobOptions;
-  /** Aborts when the caller goes away while it waits. */
+  /** Aborts if the deputy disconnects. */
   readonly withdrawn: AbortSignal;
-  /** Told when it has to wait: how many are before it. */
+  /** Called if the request is queued, with the number of requests ahead of it. */
   tell(before: number): void;
 }
 
-/** A job that is nowhere yet. @param address gives it one of its own */
+/** Returns a job that has no host yet. @param address allocates an IP address for it */
 export function newJob(
   { table, newToken, clock, self }: HomeContext,
   { deputy, spec: given, used, hostNetwork, wish }: StartRequest,

@@ -1,39 +1,40 @@
+// The placement rules: which members can take a job, in which order they are tried, and what pins a job to its home.
 import { isSameLayout, layoutText, missingFeatures, type XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import type { JobOptions } from '../../job/core/job.ts';
 
-/** A member as a place for jobs. */
+/** A member that might host a job. */
 export interface Candidate {
   readonly overlay: string;
   readonly name: string;
   readonly self: boolean;
-  /** Why it takes no guests now; undefined when it does. Its own jobs it always takes. */
+  /** The reason why it currently takes no guests, if any. A member always takes its own jobs. */
   readonly closed: string | undefined;
-  /** Processes that run or want to, those on their way there included. */
+  /** The number of runnable processes, plus the jobs that are about to arrive. */
   readonly runnable: number;
   readonly cpus: number;
   readonly freeBytes: number;
-  /** It is short of memory: its processes may not even want to run. */
+  /** It is under memory pressure, so its load may look low because its processes are blocked. */
   readonly pressed?: boolean;
   readonly cpuFlags: readonly string[];
   readonly xsave: XsaveLayout;
-  /** Why nothing can be moved to or from it (no CRIU …); undefined when it can. */
+  /** The reason why no job can migrate to or from it, such as a missing CRIU. */
   readonly immobile: string | undefined;
 }
 
-/** What is looked for. */
+/** What a job requires of a host. */
 export interface Need {
   readonly memoryBytes: number;
-  /** CPU features the program may have seen; none yet when it is to be started. */
+  /** The CPU features that the program may be using. Empty for a new job. */
   readonly cpuFlags: readonly string[];
   /** The XSAVE layout with which the program started. It matters only if the job `moves`. */
   readonly xsave: XsaveLayout;
-  /** It runs already, somewhere else. */
+  /** True for a migration, false for a start. */
   readonly moves: boolean;
 }
 
-/** Why a job cannot be on this member, in the old words; empty when it can. */
+/** The reasons why the member cannot take the job. The list is empty if it can. */
 export function placementBlockers(place: Candidate, need: Need): string[] {
   const missing = missingFeatures(need.cpuFlags, place.cpuFlags);
   return [
@@ -55,8 +56,9 @@ function lacksMemory({ name, freeBytes }: Candidate, { memoryBytes }: Need): str
 }
 
 /**
- * Places that can take the job, best first: the fewest runnable jobs per CPU. Among equals home comes first (nothing has
- * to travel), then chance, so that many homes do not choose the same member. Those short of memory, and those `distrusted`, come last.
+ * The members that can take the job, ordered by runnable processes per CPU. Home wins a tie, because nothing has to be
+ * transferred. Other ties are broken randomly, so that many homes do not choose the same member. Members that are under
+ * memory pressure or `distrusted` come last.
  */
 export function bestCandidates(
   places: readonly Candidate[],
@@ -88,12 +90,12 @@ export function withGroupsForNfs(user: JobSpec['user']): JobSpec['user'] {
   return user.groups.length > MAX_GROUPS && others.length <= MAX_GROUPS ? { ...user, groups: others } : user;
 }
 
-/** What was asked for: where it is, there it stays. */
+/** The pin reason of a job that its user has locked to its current host. Journals store this text, so it must not change. */
 export const LOCKED = 'locked (--nomig, plumpos lock)';
 
 /**
- * Why a job stays where it is started, which is at home unless it is only locked; empty when it may move.
- * @param used mounts no other member has that it stands on
+ * The reasons why a job cannot migrate. Every reason except LOCKED also makes it start at home.
+ * @param used the mounts that the job uses and that cannot be exported
  */
 export function pinnedReasons(
   spec: Pick<JobSpec, 'user' | 'network'>,
@@ -110,7 +112,7 @@ export function pinnedReasons(
   ];
 }
 
-/** Whether a job is at home for good, of all that pins it. */
+/** Whether the job can never leave home, even if it is unlocked later. */
 export function staysHome(pinned: readonly string[], where: JobOptions['where']): boolean {
   return pinned.some((reason) => reason !== LOCKED) || (pinned.length > 0 && where === 'home');
 }

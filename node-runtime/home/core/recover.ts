@@ -1,3 +1,4 @@
+// Continues a job from the journal after an agent restart. See "Recovery" in docs/migration-protocol.md.
 import { abortMove, resumeSource } from './migration/abort.ts';
 import { finishMove } from './migration/finish.ts';
 import { reapStaleCopies } from './stale-copies.ts';
@@ -7,12 +8,12 @@ import { connect, retryForever } from './retry.ts';
 import { addressOf, type Job } from '../../job/core/job.ts';
 
 /**
- * Goes on with a job where an agent that was killed left it, by what the journal says: before a move's decision the move
- * is aborted, after it finished; what was not cleared away is; and what runs is served as before.
+ * Aborts an open migration, finishes a decided one and removes stale copies. A running job gets its file access, route,
+ * published ports and relay entry back.
  */
 export async function recoverJob(home: HomeContext, job: Job): Promise<void> {
   if (job.end !== undefined) return finishEnd(home, job);
-  // Its ports at once, whatever else there is to do: another job could ask for them.
+  // Publish the ports without waiting for the other steps, or another job could take them.
   await Promise.all([publish(home, job), goOnWith(home, job)]);
 }
 

@@ -1,3 +1,4 @@
+// Retries the local operations that a job cannot do without: its route, its relay entry and its file access.
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { HomeContext } from './home-context.ts';
@@ -6,9 +7,9 @@ import type { Job } from '../../job/core/job.ts';
 const RETRY_DELAY_MS = 1000;
 
 /**
- * What a job cannot do without at home: its packets, its byte stream, what its host may do. A tool of this machine may fail
- * for a while (no memory, a full /run); it is asked again until it is done, and the first failure is an event.
- * @throws when the agent stops
+ * Repeats an operation until it succeeds, because a local tool may fail temporarily (no memory, a full /run). Only the
+ * first failure is reported as an event.
+ * @throws if the agent stops
  */
 export async function retryForever(home: HomeContext, what: () => Promise<void>): Promise<void> {
   for (let told = false; ; told = true) {
@@ -23,7 +24,7 @@ export async function retryForever(home: HomeContext, what: () => Promise<void>)
   }
 }
 
-/** As {@link retryForever}, but what fails at first is done in its own time. */
+/** Like {@link retryForever}, but waits only for the first attempt. */
 export async function tryThenRetryInBackground(home: HomeContext, what: () => Promise<void>): Promise<void> {
   try {
     await what();
@@ -33,7 +34,7 @@ export async function tryThenRetryInBackground(home: HomeContext, what: () => Pr
   }
 }
 
-/** Its byte stream goes to its host, unless it has ended: then its deputy hears that, and nothing after it. */
+/** Points the relay at the job's host. An ended job is skipped, so that the entry with its status is not overwritten. */
 export function connect(home: HomeContext, job: Job): Promise<void> {
   return tryThenRetryInBackground(home, () => (job.end === undefined ? home.relay.connect(job) : Promise.resolve()));
 }

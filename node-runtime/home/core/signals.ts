@@ -1,3 +1,4 @@
+// Delivers signals to jobs, and queues them while a job starts or migrates.
 import { sleep } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { endJob } from './end.ts';
@@ -8,12 +9,12 @@ const SIGKILL = 9;
 const RETRY_DELAY_MS = 1000;
 
 /**
- * Signals for jobs, wherever they are. Of a job that is being moved there are two copies that stand still, one of which
- * goes on: what is sent meanwhile is held, in the journal too, and given to that one. SIGKILL needs to wait for neither.
+ * A migrating job has two stopped copies, of which only one will continue. Signals are therefore queued in the journal
+ * and delivered to that copy afterwards. SIGKILL does not wait: it ends the job and all of its copies.
  */
 export class Signals {
   readonly #home: HomeContext;
-  /** Who waits until a signal is given to the program or held, by its token. */
+  /** The callers of {@link send} that are still waiting, by the signal's token. */
   readonly #senders = new Map<string, PromiseWithResolvers<void>>();
   readonly #giving = new WeakSet<Job>();
 
@@ -21,7 +22,10 @@ export class Signals {
     this.#home = home;
   }
 
-  /** Done when the program has it, or will have it as soon as it goes on. @throws PlumpError when its host is silent or refuses */
+  /**
+   * Resolves when the signal is delivered, or is queued for delivery after a start or migration.
+   * @throws PlumpError if the job's host is unreachable or refuses
+   */
   async send(job: Job, signal: number): Promise<void> {
     if (signal === SIGKILL && isMoved(job)) return this.#kill(job);
     const one = { signal, token: this.#home.newToken() };
@@ -33,12 +37,12 @@ export class Signals {
     await sender.promise.finally(() => this.#senders.delete(one.token));
   }
 
-  /** Gives the job what is held for it, in the order of coming, while it is in order on its host. */
+  /** Delivers the queued signals in order, for as long as the job is neither starting nor migrating. */
   give(job: Job): void {
     if (this.#giving.has(job)) return;
     this.#giving.add(job);
     this.#giveAll(job).catch(() => {
-      // The agent stops: what is held is in the journal.
+      // The agent is stopping. The remaining signals are in the journal.
     });
   }
 
@@ -59,7 +63,7 @@ export class Signals {
       await host(job.host).signal(currentRef(self, job), signal, token);
     } catch (error) {
       const code = error instanceof PlumpError ? error.code : undefined;
-      // It was just being moved, or nobody is there any more who could be told that its host is silent.
+      // Keep the signal queued if a migration has just begun, or if no caller is left to report a silent host to.
       if (code === 'PLUMP_BUSY' || (code === 'PLUMP_UNREACHABLE' && sender === undefined)) {
         sender?.resolve();
         if (signal === SIGKILL && isMoved(job)) return this.#kill(job);
@@ -72,7 +76,7 @@ export class Signals {
     await table.note(job);
   }
 
-  /** Every copy of it, and what the move has got to is given up. */
+  /** Kills every copy of the job, and abandons its migration. */
   async #kill(job: Job): Promise<void> {
     await endJob(this.#home, job, { status: 128 + SIGKILL, text: '' });
   }

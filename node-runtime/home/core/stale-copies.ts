@@ -1,15 +1,16 @@
+// Removes copies of a job that may still exist but must not run. See "Stale copies" in docs/migration-protocol.md.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { nextBackoffMs } from '../../base/backoff.ts';
 import { CLEANUP_BACKOFF } from '../../job/core/cleanup-backoff.ts';
 import type { HomeContext } from './home-context.ts';
 import { type Job, type StaleCopy, refOf } from '../../job/core/job.ts';
 
-/** Longer than a host keeps a guest whose home is silent: by then it has killed it. */
+/** Added to a job's `orphan-ttl`. After that time a host that cannot reach home has certainly killed the guest. */
 const ORPHAN_MARGIN_MS = 60_000;
 
 /**
- * Kills copies of the job that must not be any more, where their members answer, and takes back what those members were
- * allowed. Whatever cannot be reached stays owed. Safe to call at any time and again.
+ * Discards the job's stale copies on members that answer, and updates those members' file access. A copy on an
+ * unreachable member stays in `job.owed`. Idempotent, and safe to call at any time.
  */
 export async function reapStaleCopies(home: HomeContext, job: Job): Promise<void> {
   const members = new Set(job.owed.map(({ member }) => member));
@@ -24,10 +25,10 @@ async function payMember(home: HomeContext, job: Job, member: string): Promise<v
     paid.push(owed);
   }
   try {
-    // The kernel before the journal: an agent that is killed in between does both again.
+    // Update the kernel before the journal, so that the next agent repeats both if this one is killed in between.
     await home.access.settle(member, job.spec.user);
   } catch (error) {
-    // As long as that member may do what it should not, it is owed.
+    // Keep the copies in the journal until the member's access has been withdrawn.
     for (const owed of paid) markStale(job, owed);
     home.event('job.trouble', messageOf(error));
   }
@@ -51,22 +52,22 @@ async function isGone(home: HomeContext, job: Job, owed: StaleCopy): Promise<boo
       home.stuck.set(owed, { againMs: home.clock.now() + waitMs, waitMs });
       return false;
     }
-    // What ran there may have left writes that wait for home: it is cut off until that member answers, however long that takes.
+    // A copy that was running may have left pending writes, so its member stays fenced until it answers.
     return !owed.runs && isGivenUp(home, job, owed);
   }
 }
 
-/** Its member has been silent for so long that it has killed this copy. */
+/** Whether the member has been silent for so long that it has killed this copy itself. */
 function isGivenUp({ contacts }: HomeContext, { spec }: Job, { member }: StaleCopy): boolean {
   return contacts.silentMs(member) > spec.orphanMs + ORPHAN_MARGIN_MS;
 }
 
-/** Nobody else may have its address: it runs, or a copy of it may. */
+/** Whether the job's IP address is still in use by the job or by a stale copy. */
 export function holdsAddress(home: HomeContext, job: Job): boolean {
   return job.end === undefined || job.owed.some((owed) => !isGivenUp(home, job, owed));
 }
 
-/** The last word of a job's host, which comes after the end was known: why the kernel killed it. Heard once. */
+/** Adds the host's explanation of why the kernel killed the job, which arrives after the end. Only the first counts. */
 export function fetchExitReason(
   home: HomeContext,
   job: Job,
@@ -79,7 +80,7 @@ export function fetchExitReason(
   home.event('job.killed', `job ${deputy.pid} on ${home.contacts.name(member)}: ${text}`, { pid: deputy.pid, id });
 }
 
-/** Adds a copy that must not be any more; the caller saves the job. */
+/** Adds a stale copy to the job. The caller must save the job. */
 export function markStale(job: Job, owed: StaleCopy): void {
   const same = (one: StaleCopy) => one.member === owed.member && one.generation === owed.generation;
   job.owed = [...job.owed.filter((one) => !same(one)), owed];

@@ -1,3 +1,4 @@
+// Chooses the first host of a job, reserves it and starts the job there.
 import { settleBoth } from '../../base/settle-both.ts';
 import { sleep } from '../../base/clock.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
@@ -15,24 +16,24 @@ import { bestCandidates, placementBlockers, LOCKED, type Candidate } from './pla
 import { mountsNow } from '../../job/core/home-mounts.ts';
 import { isSentAway, mayBeOn } from './constraints.ts';
 
-/** What a program needs that says nothing else. */
+/** The memory that is reserved for a job without `--mem`, and the minimum otherwise. */
 const USUAL_BYTES = 16 * 2 ** 20;
 const REASONS_SHOWN = 3;
 const RETRY_DELAY_MS = 500;
-/** A host clears an ended job away in a second or two; a slow one gets this long. */
+/** A host normally removes an ended job in a second or two. This is the limit for a slow one. */
 const CLEAR_MS = 30_000;
 const CLEAR_POLL_MS = 100;
 
 /**
- * Places the job and starts it: the best member first, the next best when one refuses or has vanished, silently; at home
- * when none fits. From its reservation on a member owns the job: it is then asked until it answers, so that no program
- * is started twice.
- * @throws PlumpError PLUMP_REFUSED when no member it may be on takes it
+ * Tries the members from best to worst, silently skipping those that refuse or are unreachable, and falls back to home.
+ * Once a member has accepted the reservation it owns the job. The start request is then retried until that member
+ * answers, so that no program is started twice.
+ * @throws PlumpError PLUMP_REFUSED if no allowed member takes the job
  */
 export async function startJob(home: HomeContext, job: Job): Promise<Started> {
   const refusals: string[] = [];
   if (job.generation > 0) {
-    // The agent was killed while this one was on its way.
+    // The previous agent was killed during this start, so continue with the member that it chose.
     const started = await tryStart(home, job, refusals);
     if (started !== undefined) return started;
   }
@@ -48,7 +49,7 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
     try {
       await choose(home, job, place);
       if (!(await reserved(home, job, room, refusals))) {
-        // Its promise may have lapsed; refusing once more, asked as all others are, it has broken it.
+        // The balancer's reservation may have expired. Only a second refusal, without it, counts against the member.
         if (place === promiser && room === undefined) refused.add(place.overlay);
         continue;
       }
@@ -58,7 +59,7 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
     }
     const started = await tryStart(home, job, refusals);
     if (started !== undefined) {
-      // What nobody can start is not the fault of those who had room for it; and many that it refuses at once are one refusal.
+      // Blame members only if another one could start the job, and only once for a burst of refusals.
       for (const member of refused) if (home.balance?.allows(member)) home.balance.startEnded(member, false);
       home.balance?.startEnded(place.overlay, true);
       return started;
@@ -69,8 +70,8 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
 }
 
 /**
- * The members there now. Those that were named and do not answer just now are asked again: a busy one is doubted for a
- * moment, and one that is dead is called so within seconds.
+ * The members that answer. If none of the requested members does, this retries while any of them is still living: a busy
+ * member is suspect only briefly, and a dead one is declared dead within seconds.
  */
 async function placesNow(home: HomeContext, job: Job): Promise<readonly Candidate[]> {
   const sought = ({ overlay }: { overlay: string }) => mayBeOn(home, job, overlay);
@@ -83,7 +84,7 @@ async function placesNow(home: HomeContext, job: Job): Promise<readonly Candidat
   }
 }
 
-/** Why nobody takes it, each reason once. */
+/** Summarises the distinct reasons why no member took the job. */
 function whyNowhere(refusals: readonly string[]): string {
   const reasons = [...new Set(refusals)];
   const more = reasons.length > REASONS_SHOWN ? [`${reasons.length - REASONS_SHOWN} more`] : [];
@@ -94,13 +95,13 @@ function bytesOf({ wish }: Job): number {
   return Math.max(USUAL_BYTES, wish.memoryBytes);
 }
 
-/** A place to try, and the number under which its balancer holds room. */
+/** A member to try, with the id of its balancer's reservation, if any. */
 interface HeldRoom {
   readonly place: Candidate;
   readonly room: number | undefined;
 }
 
-/** The members to try, in this order. */
+/** The members to try, in order. */
 function placesFor(home: HomeContext, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
   const self = places.filter((place) => place.self);
   const { where } = job.wish;
@@ -125,13 +126,13 @@ function placesFor(home: HomeContext, job: Job, places: readonly Candidate[], re
   return best.some((place) => place.self) ? best : [...best, ...self];
 }
 
-/** The same places, that before all others which the balancer found: it knows their loads, and one holds room for it. */
+/** Puts the balancer's choice first, because the balancer knows the members' loads and has a reservation there. */
 async function balanced(home: HomeContext, job: Job, order: readonly Candidate[]): Promise<readonly HeldRoom[]> {
   const all = order.map((place) => ({ place, room: undefined }));
   const found = order.length < 2 ? undefined : await home.balance?.place(job, bytesOf(job));
   const place = order.find(({ overlay }) => overlay === found?.member);
   if (found === undefined || place === undefined) return all;
-  // Promised room may have lapsed: then it is asked once more as all others are.
+  // The reservation may expire, so the member also keeps its ordinary position in the list.
   return [{ place, room: found.room }, ...all.filter((one) => found.room !== undefined || one.place !== place)];
 }
 
@@ -145,14 +146,14 @@ async function choose(home: HomeContext, job: Job, place: Candidate): Promise<vo
   await home.table.save(job);
 }
 
-/** Asks the chosen member; a member that refuses or does not answer is given up for the next one. */
+/** Asks the chosen member for a reservation. Returns false if it refuses or does not answer. */
 async function reserved(home: HomeContext, job: Job, room: number | undefined, refusals: string[]): Promise<boolean> {
   const { spec, token } = job;
   try {
     if (job.host !== home.self) await untilCleared(home, job, job.host);
     const address = addressOf(job);
     const promised = room === undefined ? {} : { room };
-    // At home it starts as any program does, however little is free, unless memory was to be set aside for it.
+    // At home a job starts like any local program, however little memory is free, unless it asked for `--mem`.
     const memoryBytes = job.host === home.self ? job.wish.memoryBytes : bytesOf(job);
     const size = { memoryBytes, imageBytes: 0 };
     const cpu = job.wish.cpuBaseline === true ? { cpuFlags: job.cpuFlags, cpuBaseline: true } : { cpuFlags: [] };
@@ -165,7 +166,7 @@ async function reserved(home: HomeContext, job: Job, room: number | undefined, r
   }
 }
 
-/** Undefined when the member refused after all. Waits for a member that does not answer: it may have started it. */
+/** Returns undefined if the member refuses. Retries while it is unreachable, because it may have started the job. */
 async function tryStart(home: HomeContext, job: Job, refusals: string[]): Promise<Started | undefined> {
   while (job.end === undefined) {
     try {
@@ -194,24 +195,24 @@ async function sendPackets(home: HomeContext, job: Job): Promise<void> {
 async function giveBack(home: HomeContext, job: Job, refusals: string[], error: unknown): Promise<void> {
   refusals.push(`${home.contacts.name(job.host)}: ${messageOf(error)}`);
   markStale(job, { member: job.host, generation: job.generation, runs: false });
-  // Nowhere, until the next place is chosen.
+  // Generation 0 means that the job has no host until the next one is chosen.
   job.host = home.self;
   job.generation = 0;
   job.local = true;
   await home.table.note(job);
-  // Not waited for: a member that vanished takes its time to be noticed, the caller's program must not.
+  // Do not wait: a request to an unreachable member must time out first, which would delay the start.
   void reapStaleCopies(home, job).catch((cause: unknown) => home.event('job.left-over', messageOf(cause)));
 }
 
 /**
- * Waits while a copy that must not live may still run there with this user's rights: nothing of hers may be opened there
- * before. A job that has just ended is one for the moment that its host needs to clear it away.
- * @throws PlumpError PLUMP_REFUSED when it does not go
+ * The `clear` step. Waits until the member has removed this user's stale copies that may be running, because granting
+ * access would let them write again. A job that has just ended is such a copy until its host has removed it.
+ * @throws PlumpError PLUMP_REFUSED if a copy is not removed
  */
 export async function untilCleared(home: HomeContext, job: Job, member: string): Promise<void> {
   const hers = home.table.all().filter((other) => other.spec.user.uid === job.spec.user.uid);
   const owed = () => hers.flatMap((other) => other.owed.filter((one) => one.member === member && one.runs));
-  // Not for those that end meanwhile: where many short ones run there would always be one.
+  // Ignore jobs that end from now on. With many short jobs there would always be another one.
   const copies = new Set(owed());
   const remaining = () => owed().filter((one) => copies.has(one));
   home.waiting.set(job, member);
@@ -227,7 +228,7 @@ export async function untilCleared(home: HomeContext, job: Job, member: string):
   }
 }
 
-/** The job as this member needs it: with the way to home's files, unless it is home's own root. */
+/** Builds the job's spec for a member and grants it NFS access. A job that has never left home needs no NFS. */
 export async function specFor(home: HomeContext, job: Job, member: string): Promise<JobSpec> {
   const env = job.wish.cpuBaseline === true ? withBaselineTunables(job.spec.env, job.cpuFlags) : job.spec.env;
   const spec = { ...job.spec, env, traits: traitsOf(home, job) };

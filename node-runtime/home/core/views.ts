@@ -1,3 +1,4 @@
+// Converts jobs and queued requests to the form that the local API and `plumpos ps` show.
 import type { JobState, JobView } from '../../model/job.ts';
 import { numberText } from '../../model/find-node.ts';
 import type { HostLiveness } from './host-liveness.ts';
@@ -5,16 +6,15 @@ import type { Job } from '../../job/core/job.ts';
 import { LOCKED } from './placement.ts';
 import type { HostReports } from './watch.ts';
 
-/** A host that did not answer for so long is called lost. */
+/** A job is shown as `lost` when its host has been silent for this long. */
 const LOST_MS = 10_000;
 
 interface QueuedProgram {
   readonly request: { readonly deputy: Job['deputy']; readonly spec: Pick<Job['spec'], 'user' | 'argv'> };
-  /** Wall clock. */
+  /** When it was queued, on the wall clock. */
   readonly since: number;
 }
 
-/** A job as `plumpos ps` shows it. */
 export function viewOf(job: Job, self: string, contacts: HostLiveness, sightings: HostReports): JobView {
   const seen = job.end === undefined ? sightings.get(job.id) : undefined;
   return {
@@ -38,7 +38,7 @@ export function viewOf(job: Job, self: string, contacts: HostLiveness, sightings
   };
 }
 
-/** A program whose turn has not come, in the same form: it is nowhere. */
+/** A queued request has no id and no host yet. */
 export function queuedView({ request: { deputy, spec }, since }: QueuedProgram): JobView {
   return {
     pid: deputy.pid,

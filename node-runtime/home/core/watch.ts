@@ -1,3 +1,4 @@
+// Polls the hosts of this home's jobs. See "Lost members" in docs/migration-protocol.md.
 import type { GuestView } from '../../model/guest.ts';
 import { messageOf } from '../../base/errors.ts';
 import { reapStaleCopies } from './stale-copies.ts';
@@ -5,17 +6,17 @@ import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
 import type { Job } from '../../job/core/job.ts';
 
-/** How often each host of our jobs is asked what it holds. */
+/** How often each host is asked for its guests. */
 export const POLL_MS = 2000;
 
-/** A guest as its host last told. */
+/** A host's latest report about a guest. */
 export interface HostReport extends GuestView {
   readonly atMs: number;
-  /** Of a CPU, since it was seen before; missing: it was not. */
+  /** The percentage of one CPU used since the previous report. Missing in the first report. */
   readonly cpuPercent?: number;
 }
 
-/** By job. */
+/** The key is the job id. */
 export type HostReports = Map<string, HostReport>;
 
 function seenAt(atMs: number, view: GuestView, before: HostReport | undefined): HostReport {
@@ -24,8 +25,8 @@ function seenAt(atMs: number, view: GuestView, before: HostReport | undefined): 
 }
 
 /**
- * Watches over the members that hold something of ours: compares what they hold with what they should, gives jobs up whose
- * host is silent for too long or was rebooted, and clears away what was left over when a member could not be reached.
+ * Compares each host's guests with the job table. It ends jobs whose host has rebooted, left or been silent for too
+ * long, and removes stale copies that could not be removed earlier.
  */
 export class HostWatch {
   readonly #home: HomeContext;
@@ -33,18 +34,18 @@ export class HostWatch {
   readonly #asking = new Set<string>();
   readonly #awaited = new Set<string>();
   readonly #paying = new Set<string>();
-  /** Members asked once since they came: what an agent before us left there is found. */
+  /** Members that were polled since they became alive. The first poll finds guests that an earlier agent left there. */
   readonly #looked = new Set<string>();
   readonly sightings: HostReports = new Map();
   readonly #saw: (job: Job, view: GuestView) => void;
 
-  /** @param saw hears what a host told of a job that is in order there */
+  /** @param onReport receives each report about a running job */
   constructor(home: HomeContext, saw: (job: Job, view: GuestView) => void) {
     this.#home = home;
     this.#saw = saw;
   }
 
-  /** What its earlier host told of it counts no more. */
+  /** Marks the job as running on its current host, and drops the report of its previous host. */
   settled(job: Job): void {
     this.sightings.delete(job.id);
     this.#settledAt.set(job.id, this.#home.clock.now());
@@ -55,13 +56,13 @@ export class HostWatch {
     this.sightings.delete(job.id);
   }
 
-  /** One round: asks everybody concerned, judges the silent. Never waits for the answers. */
+  /** Starts one round of polls without waiting for the answers, and ends the jobs of failed hosts. */
   round(): void {
     const { contacts, table } = this.#home;
     contacts.see(this.#home.members());
     for (const member of this.#concerned()) void this.#ask(member);
     for (const job of table.live()) if (!this.#home.placing.has(job)) this.#judge(job);
-    // A move pays by itself: what it owes before its decision is written down lives on if that fails.
+    // A migration removes its own stale copies. The source's is marked before the commit, and must survive if that fails.
     for (const job of table.all()) if (job.owed.length > 0 && job.move === undefined) void this.#pay(job);
   }
 
@@ -70,7 +71,7 @@ export class HostWatch {
     const holders = table
       .all()
       .flatMap((job) => [...(job.end === undefined ? [job.host] : []), ...job.owed.map(({ member }) => member)]);
-    // One that slept for long may hold what was given up meanwhile, as if nothing had been.
+    // Poll a member again when it returns from a long absence: it may still have guests that home has given up.
     const alive = new Set(contacts.members().flatMap(({ state, overlay }) => (state === 'alive' ? [overlay] : [])));
     for (const member of this.#looked) if (!alive.has(member)) this.#looked.delete(member);
     const fresh = contacts.members().filter(({ state, overlay }) => state === 'alive' && !this.#looked.has(overlay));
@@ -92,7 +93,7 @@ export class HostWatch {
     }
   }
 
-  /** An overworked host answers each question after it was given up, while its jobs run well: one at a time is left open for it. */
+  /** An overloaded host may miss every poll's timeout while its jobs run well, so keep one slow ping open to it. */
   async #awaitLife(member: string): Promise<void> {
     if (this.#awaited.has(member)) return;
     this.#awaited.add(member);
@@ -100,7 +101,7 @@ export class HostWatch {
       await this.#home.signOfLife(member);
       this.#home.contacts.heardLate(member);
     } catch {
-      // Its silence is judged by the clock.
+      // The next round handles the silence.
     } finally {
       this.#awaited.delete(member);
     }
@@ -139,7 +140,7 @@ export class HostWatch {
   #conclude(job: Job, view: GuestView | undefined, before: GuestView | undefined): void {
     const { contacts } = this.#home;
     if (view === undefined) this.#end(job, `${contacts.name(job.host)} no longer has the job`);
-    // Its host says itself how it ended: that may only just be coming.
+    // Wait for a second `over` report, because the host's own exit notification may still be in transit.
     else if (view.state === 'over' && before?.state === 'over') this.#end(job, '');
   }
 

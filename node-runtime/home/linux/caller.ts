@@ -1,3 +1,4 @@
+// Identifies the process at the other end of a Unix socket, using only what the kernel reports.
 import { dlopen } from 'node:ffi';
 import { readlinkSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -14,17 +15,16 @@ const { functions: libc } = dlopen(null, {
   getsockopt: { arguments: ['i32', 'i32', 'i32', 'pointer', 'pointer'], return: 'i32' },
 });
 
-/** Who is at the other end of a unix socket, by the kernel's word. */
 export interface Caller {
   readonly pid: number;
-  /** Its start time, as /proc/PID/stat has it. */
+  /** The start time from /proc/PID/stat. */
   readonly start: string;
   readonly user: JobUser;
-  /** Bytes (latin1); undefined when its working directory was deleted. */
+  /** The working directory as bytes (latin1), or undefined if it was deleted. */
   readonly cwd: string | undefined;
 }
 
-/** @throws PlumpError PLUMP_DENIED when it is gone already */
+/** @throws PlumpError PLUMP_DENIED if the process has already exited */
 export function callerOf(socket: Socket): Caller {
   const peer = peerCredentials(socket);
   const start = peer && processState(peer.pid)?.start;
@@ -46,7 +46,7 @@ function groupsOf(socket: Socket): number[] {
 function cwdOf(pid: number): string | undefined {
   const link = `/proc/${pid}/cwd`;
   const cwd = readlinkSync(link, { encoding: 'latin1' });
-  // A folder may be called so.
+  // An existing directory can also have a name that ends like this.
   return cwd.endsWith(' (deleted)') && isDeleted(link) ? undefined : cwd;
 }
 

@@ -1,12 +1,13 @@
+// Opens a user-supplied path without leaving one file system, so that the agent cannot hang on an unresponsive mount.
 import { closeSync, openSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import path from 'node:path';
 
-/** openat2(2), which the C library has no function for. */
+/** The system call number of openat2(2), for which the C library has no wrapper. */
 const OPENAT2 = 437n;
 const O_PATH = 0o10000000;
 const O_CLOEXEC = 0o2000000;
-/** No other file system, whatever links lead to, and no links of /proc. */
+/** RESOLVE_NO_XDEV | RESOLVE_NO_MAGICLINKS */
 const RESOLVE = 0x01 | 0x02;
 
 const { functions: libc } = dlopen(null, {
@@ -14,9 +15,9 @@ const { functions: libc } = dlopen(null, {
 });
 
 /**
- * Does something with a file that a user has named, by a path in /proc/self/fd: only if it is in the file system that is mounted at `mount`.
- * Any other may be silent, and whoever looks at it would wait for good. Undefined when it is not there.
- * @param mount a file system of this machine's own, above the file
+ * Calls `use` with a /proc/self/fd path of the file. Returns undefined if the file does not exist, or if resolving its
+ * path would enter another file system.
+ * @param mount the mount point of a local file system above the file
  */
 export function withFileOn<T>(mount: string, file: string, look: (file: string) => T): T | undefined {
   const how = Buffer.alloc(24);

@@ -1,3 +1,4 @@
+// Warns about programs that need privileges which a job does not get.
 import { statSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import path from 'node:path';
@@ -14,10 +15,10 @@ const { functions: libc } = dlopen(null, {
 });
 
 /**
- * What is worth saying of a program before it is started: a right it will not have.
- * @param name as its caller calls it
- * @param file where it is; bytes, one character each
- * @param mount the file system of this machine's that it is on, if links do not lead it elsewhere; bytes, too
+ * Returns the warnings that `plumpos run` prints before it starts the program.
+ * @param name the program's name as the user typed it
+ * @param file its resolved path, as bytes (latin1)
+ * @param mount the mount point of the local file system that should contain it, as bytes (latin1)
  */
 export function programRemarks(name: string, file: string, mount: string): string[] {
   if (file === SNAP && path.basename(name) !== 'snap')
@@ -30,6 +31,6 @@ function rightOf(file: string): string | undefined {
   const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0;
   if (mode & SETUID) return 'is setuid';
   if (mode & SETGID) return 'is setgid';
-  // Room for nothing: the answer is how long the value is, or that there is none.
+  // With a buffer size of 0, getxattr returns the length of the value, or -1 if there is none.
   return libc.getxattr(file, 'security.capability', null, 0n) > 0n ? 'has file capabilities' : undefined;
 }

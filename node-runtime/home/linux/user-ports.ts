@@ -1,6 +1,7 @@
+// Reads which ports are reserved for root on this machine.
 import { readFileSync } from 'node:fs';
 
-/** The first port every user of this machine may listen on, ip(7); those below are root's. */
+/** The lowest port on which an unprivileged user may listen. See ip(7). */
 export function firstUserPort(): number {
   try {
     return Number(readFileSync('/proc/sys/net/ipv4/ip_unprivileged_port_start', 'latin1'));

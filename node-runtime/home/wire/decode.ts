@@ -1,14 +1,15 @@
+// Decodes the requests that deputies send over run.sock.
 import { PlumpError } from '../../base/errors.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
 import type { JobHint } from '../../model/job.ts';
 import type { JobSpec, Stdio } from '../../model/job-spec.ts';
 
-/** What a deputy asks the agent for, as it came over run.sock; who asks is not in it: that the kernel says. */
+/** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
 export interface RunRequest {
   readonly where: 'best' | 'home' | readonly string[];
   readonly nomig: boolean;
   readonly cpuBaseline: boolean;
-  /** NODEs, as the caller calls them. */
+  /** The members of `--only` and `--not`, as the user named them. */
   readonly only: readonly string[] | undefined;
   readonly not: readonly string[] | undefined;
   readonly hints: readonly JobHint[];
@@ -17,25 +18,24 @@ export interface RunRequest {
   readonly cpus: number | undefined;
   readonly lostTtlMs: number | undefined;
   readonly publish: readonly PublishedPort[];
-  /** Where the program really is, and the interpreters of a script: as the deputy finds them, its word alone. */
+  /** The resolved paths of the program and its script interpreters. The agent does not verify them. */
   readonly files: readonly string[];
   readonly program: Pick<JobSpec, 'umask' | 'nice' | 'rlimits' | 'argv' | 'env' | 'stdio' | 'terminal' | 'ignore'>;
 }
 
-/** A deputy's last word: how its job ended, as wait(2) tells. */
+/** A deputy's final message, with the wait(2) status of its job. */
 export interface EndedRequest {
   readonly id: string;
   readonly token: string;
   readonly waitStatus: number;
 }
 
-/** A message of a deputy. */
 export type DeputyRequest = { readonly run: RunRequest } | { readonly ended: EndedRequest };
 
 type Records = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Decodes a deputy's message: `key=value` records, each ended by NUL, values being bytes.
+ * A message is a sequence of NUL-terminated `key=value` records, whose values are arbitrary bytes.
  * @throws PlumpError PLUMP_PROTOCOL
  */
 export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {

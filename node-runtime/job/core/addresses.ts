@@ -1,22 +1,23 @@
+// Allocates the IPv4 addresses of jobs, and detects address collisions between guests of different homes.
 import { PlumpError } from '../../base/errors.ts';
 import { addressOf, type Job } from './job.ts';
 
-/** Last octets that are no network's or broadcast's. */
+/** The number of host addresses in a /24 network. */
 const MOST = 254;
 
-/** Networks of the range: 198.18.0.0/15 (RFC 2544, for benchmarks: on no LAN) in parts of 256 addresses. */
+/** The number of /24 networks in 198.18.0.0/15, which RFC 2544 reserves for benchmarks and so no LAN uses. */
 const SLOTS = 512;
 
 /**
- * Gives each job an IPv4 address of this home, out of the one of 512 networks that its number in the cluster tells; one that was
- * just free comes last.
+ * Each home allocates from the /24 network that its node number selects. Allocation is round-robin, so that an address
+ * that was just released is reused last.
  */
 export class Addresses {
   #last = 0;
 
   /**
-   * @param jobs all that are known: an ended one keeps its address while a copy may be somewhere
-   * @param home number of the home in its cluster
+   * @param jobs the jobs that hold addresses, including ended jobs that may still have a copy somewhere
+   * @param home the home's node number
    */
   next(jobs: readonly Job[], home: number): string {
     const slot = home % SLOTS;
@@ -32,14 +33,14 @@ export class Addresses {
   }
 }
 
-/** Whether two guests would have one address on their host: homes whose numbers are 512 apart give out the same ones. */
+/** Whether a guest of another home has the same address. Homes whose node numbers differ by 512 share a network. */
 export function sharesAddress(one: Claim, others: Iterable<Claim>): boolean {
   if (one.address === undefined) return false;
   for (const other of others) if (other.home !== one.home && other.address === one.address) return true;
   return false;
 }
 
-/** Whose guest has which address; none: its home's network. */
+/** A guest's home and address. The address is undefined with `--net host`. */
 export interface Claim {
   readonly home: string;
   readonly address: string | undefined;

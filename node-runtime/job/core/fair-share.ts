@@ -1,43 +1,42 @@
+// Detects jobs that get far less CPU time than their host's load report promises.
+
 /** A job is starved when it gets less than `minWork` of its promised CPU share over `judgeMs`. */
 export const STARVATION = { minWork: 0.25, judgeMs: 10_000 } as const;
 
-/** What a host told of a job of ours so far (ms). */
+/** A job's cumulative counters, as its host reports them. */
 export interface CpuSample {
-  /** CPU time it got there. */
+  /** The CPU time that it has used on this host. */
   readonly cpuMs: number;
-  /** Time in which it could have used more. */
+  /** The time for which it was runnable but had to wait. */
   readonly waitedMs: number;
 }
 
-/** A job since it was first seen on its host, or since it was judged last. */
+/** The current measurement window of a job. It begins at the first report, or when the previous window ends. */
 interface Window_ {
-  /** Names its life there. */
+  /** Identifies the copy of the job. */
   readonly life: string;
   readonly since: number;
   readonly begun: CpuSample;
-  /** The least that its host said it had for a job like this, in CPUs. */
+  /** The smallest CPU share that the host promised during this window. */
   share: number;
-  /** It starved in so many before this one, without a break. */
+  /** The number of consecutive earlier windows in which the job starved. */
   readonly starved: number;
 }
 
-/** A host may be busy with something else for a while, and say so late: so many times in a row is no chance. */
+/** A host may be busy briefly and report it late, so a job must starve in this many consecutive windows. */
 const IN_A_ROW = 2;
-/** Part of the time in which a job must want a CPU, to be judged: what waits for something else most of the time does not starve. */
+/** A job can starve only if it is runnable for at least this fraction of the window. */
 const MIN_WANTED = 1 / 2;
 
-/**
- * Does a job get on its host what the host's own word of its load promises? One that says it is idle, and lets jobs wait all the same,
- * lies, or does not know of what holds them up.
- */
+/** A host that reports being idle while its jobs wait for a CPU either lies or cannot see what delays them. */
 export class FairShare {
   readonly #windows = new Map<string, Window_>();
 
   /**
-   * @param job its name
-   * @param life of it: another after each move
-   * @param share CPUs that its host has for it now, as the host says; undefined: it does not say, or that time is not to be judged
-   * @returns whether the job was starved in the time that is over with this sight, and in that before it
+   * Adds a sample, and returns whether it completes the second consecutive window in which the job starved.
+   * @param job the job's id
+   * @param copy identifies the job's copy, and changes with each migration
+   * @param share the CPU share that the host now promises; undefined if it is unknown or this period should not count
    */
   saw(job: string, life: string, now: number, sight: CpuSample, share: number | undefined): boolean {
     const window = this.#windows.get(job);
@@ -67,15 +66,16 @@ export class FairShare {
   }
 }
 
-/** CPUs that a member has for a job, as it tells its load: all of one where none is short of work. @param work 100 = one CPU */
+/** The CPU share that a job can expect on a member: 1 unless it is overloaded. @param work 100 means one busy CPU */
 export function shareOf({ work, cpus }: { readonly work: number; readonly cpus: number }): number {
   return Math.min(1, (100 * cpus) / Math.max(1, work));
 }
 
 /**
- * Was a job starved by its host?
- * @param promised CPUs of the reference it was to get, as the host's reservation said.
- * @param gotS CPU seconds it got since it came, normalised to the reference; `wantedS` seconds in which it wanted to run.
+ * Whether a job got less than `minFraction` of its promised CPU time.
+ * @param promised the promised share, in reference CPUs
+ * @param gotS the CPU seconds that it used, normalised to the reference CPU
+ * @param wantedS the seconds for which it was runnable
  */
 export function wasStarved(promised: number, gotS: number, wantedS: number, least: number): boolean {
   return wantedS > 0 && gotS < promised * wantedS * least;

@@ -1,9 +1,10 @@
+// Decides which of home's mounts a job sees on other members. "Followed" mounts are exported over NFS and follow the job.
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { HomeMount } from '../../model/job-spec.ts';
 import type { MountFate, UnfollowedMount } from '../../model/guest-ops.ts';
 
-/** A mount, as much of it as is looked at here. */
+/** The fields of a /proc/PID/mountinfo line that these rules need. */
 export interface SeenMount {
   readonly id: number;
   readonly parent: number;
@@ -13,32 +14,32 @@ export interface SeenMount {
   readonly superOptions: readonly string[];
 }
 
-/** Which of home's mounts a job takes along. */
+/** Home's mounts, divided into those that can be exported and those that cannot. */
 export interface ChosenMounts {
-  /** `/` first, parents before children. */
+  /** Ordered with `/` first and parents before children. */
   readonly followed: readonly HomeMount[];
   readonly unfollowed: readonly UnfollowedMount[];
 }
 
-/** A job has mounts of its own here, everywhere. */
+/** Every job mounts its own file systems at these paths. */
 export const JOBS_OWN = ['/proc', '/sys', '/dev'];
-/** The machine's, as it runs now: only at home it is home's. */
+/** The runtime state of the machine. A job sees home's only while it is at home. */
 const MACHINES_OWN = '/run';
-/** What the kernel's NFS server can serve: file systems with lasting file handles. */
+/** The file systems that have persistent file handles, which the kernel's NFS server requires. */
 const SERVABLE = new Set(
   'ext2 ext3 ext4 xfs btrfs f2fs jfs reiserfs zfs tmpfs vfat exfat ntfs3 squashfs iso9660 udf'.split(' '),
 );
 
 /**
- * Decides which mounts below / jobs see on every host, and says of the others why not. Pure.
- * @param hasHandles whether the file system at a path gives lasting file handles; asked only where its type may.
+ * Selects the mounts that jobs see on every host, and gives a reason for each of the others.
+ * @param hasHandles whether the file system at a path has persistent file handles; called only for suitable types
  */
 export function chooseMounts(mounts: readonly SeenMount[], hasHandles: (path: string) => boolean): ChosenMounts {
   const followed: HomeMount[] = [];
   const unfollowed: UnfollowedMount[] = [];
   for (const mount of visible(mounts)) {
     const above = unfollowed.find(({ path }) => isWithin(mount.path, path));
-    // Where what is above it is not, there is no place for it.
+    // A mount below an unfollowed one would have no mount point on another member.
     const reason = above?.reason ?? unservable(mount) ?? (hasHandles(mount.path) ? undefined : withoutHandles(mount));
     if (reason !== undefined) unfollowed.push({ path: mount.path, reason });
     else followed.push(homeMount(mount));
@@ -47,8 +48,8 @@ export function chooseMounts(mounts: readonly SeenMount[], hasHandles: (path: st
 }
 
 /**
- * Stands for what no other member can have: an empty folder that takes nothing. Without it a job would find the folder below
- * the mount, and what it writes there is hidden at home. Only for the topmost; nobody but root can write below /run. Pure.
+ * Empty read-only placeholders for the topmost unfollowed mounts. Without one, a job would see the directory underneath
+ * the mount, and its writes there would be hidden at home. /run needs none, because only root can write there.
  */
 export function emptyMounts(unfollowed: readonly UnfollowedMount[]): HomeMount[] {
   const hidden = ({ path }: UnfollowedMount) =>
@@ -59,8 +60,8 @@ export function emptyMounts(unfollowed: readonly UnfollowedMount[]): HomeMount[]
 }
 
 /**
- * Home's mounts as a job has them from its next move on. What home has unmounted since is an empty folder that takes nothing, or is nowhere,
- * if its folder went too; so is what was below it. Pure.
+ * The job's mounts after its next migration. A mount that home has unmounted becomes an empty read-only directory, or is
+ * `gone` if its mount point was removed too. Every mount below it is gone.
  */
 export function mountsNow(mounts: readonly HomeMount[], fateOf: (path: string) => MountFate): HomeMount[] {
   const now: HomeMount[] = [];
@@ -74,29 +75,29 @@ export function mountsNow(mounts: readonly HomeMount[], fateOf: (path: string) =
   return now;
 }
 
-/** Those of home's mounts that her job can have: a folder she may not pass is closed to her at home, too. Pure. */
+/** Leaves out the mounts that the user cannot reach at home because a parent directory denies access. */
 export function passableMounts(followed: readonly HomeMount[], isClosed: (index: number) => boolean): HomeMount[] {
   const closed = followed.filter(({ path }, index) => path !== '/' && isClosed(index));
   return followed.filter(({ path }) => !closed.some((one) => isWithin(path, one.path)));
 }
 
-/** Mounts no other member has that one of these paths is on, each once. Pure. */
+/** The distinct unfollowed mounts that contain any of these paths. */
 export function touchedMounts(unfollowed: readonly UnfollowedMount[], paths: readonly string[]): UnfollowedMount[] {
   const found = paths.flatMap((one) => unfollowed.findLast((mount) => isWithin(one, mount.path)) ?? []);
   return [...new Set(found)];
 }
 
-/** The mount that a path is on, by its words alone. Pure. */
+/** The mount that contains the path. The comparison is textual and does not resolve links. */
 export function mountOf(followed: readonly HomeMount[], path: string): HomeMount | undefined {
   return followed.findLast((mount) => isWithin(path, mount.path));
 }
 
-/** Whether handles of this mount can be checked against the folders above a file; overlays cannot give such handles. */
+/** Whether NFS can check a file handle against the file's parent directories. Overlayfs handles do not support that. */
 export function checksFolders(mount: Pick<SeenMount, 'type'>): boolean {
   return mount.type !== 'overlay';
 }
 
-/** Does a job away from home have it, with home's files in it? Pure. */
+/** Whether a job on another member sees home's files in this mount. */
 export function isServed({ empty, gone }: HomeMount): boolean {
   return !empty && !gone;
 }
@@ -109,7 +110,10 @@ function homeMount(mount: SeenMount): HomeMount {
   };
 }
 
-/** A mount hides what was mounted at or below its path before, but for what is on it: /run is there before the root. Sorted: parents first. */
+/**
+ * The mounts that are not hidden, with parents first. A mount hides earlier mounts at or below its path, except for its
+ * own descendants: an initramfs mounts /run before the root and moves it there.
+ */
 function visible(mounts: readonly SeenMount[]): SeenMount[] {
   const byId = new Map(mounts.map((one) => [one.id, one]));
   const isOn = (one: SeenMount | undefined, mount: SeenMount): boolean =>
@@ -125,8 +129,8 @@ function visible(mounts: readonly SeenMount[]): SeenMount[] {
 }
 
 /**
- * Where a mount of home is among its exports, beside the root of its user and not below it: a folder on which something is mounted
- * cannot be removed, and people do that when they have taken a disk out. Pure.
+ * The path at which a mount is exported. It lies beside the user's exported root rather than below it, because a busy
+ * mount point cannot be removed, and users remove that directory after unplugging a disk.
  */
 export function exportedAs(root: string, path: string): string {
   return path === '/' ? root : `${root}-${createHash('sha256').update(path, 'latin1').digest('hex').slice(0, 32)}`;
@@ -145,7 +149,7 @@ function unservable(mount: SeenMount): string | undefined {
   return SERVABLE.has(mount.type) ? undefined : `${mount.type} cannot be served by NFS`;
 }
 
-/** As a squashfs is that was made without -exports. */
+/** An example is a squashfs that was built without export support. */
 function withoutHandles({ type }: SeenMount): string {
   return `this ${type} has no file handles, so NFS cannot serve it`;
 }

@@ -1,3 +1,4 @@
+// Computes the resource limits (rlimits) of a job from those of its caller.
 import type { JobSpec } from '../../model/job-spec.ts';
 
 type Limits = JobSpec['rlimits'];
@@ -8,12 +9,12 @@ const NICE = 13;
 const REAL_TIME = 14;
 /** The default of fs.nr_open, which nodes keep. They can neither start nor restore a job with a higher limit. */
 const MAX_OPEN_FILES = 1_048_576n;
-/** Nobody makes itself less nice than 0 (RLIMIT_NICE counts from 20 down). */
+/** RLIMIT_NICE counts down from 20, so a limit of 20 forbids negative nice values. */
 const MOST: Readonly<Record<number, bigint>> = { [OPEN_FILES]: MAX_OPEN_FILES, [NICE]: 20n, [REAL_TIME]: 0n };
 
 /**
- * The limits of a job: those its caller wants, else her own, and no more than the kernel lets her have. No job comes before the
- * programs of the PC it is on: neither in real time, nor by a negative nice value that it gives itself. Pure.
+ * The requested limits, or else the caller's own, capped by the caller's hard limits. A job must not take priority over
+ * its host's own programs, so it can neither use real-time scheduling nor give itself a negative nice value.
  */
 export function jobLimits(wanted: Limits, caller: Limits): Limits {
   return caller.map((own) => {
@@ -23,7 +24,7 @@ export function jobLimits(wanted: Limits, caller: Limits): Limits {
   });
 }
 
-/** Might a job with these limits run in real time? */
+/** Whether these limits permit real-time scheduling. */
 export function mayBeRealTime(limits: Limits): boolean {
   return limits.some(({ resource, hard }) => resource === REAL_TIME && hard !== '0');
 }

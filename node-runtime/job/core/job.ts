@@ -1,3 +1,4 @@
+// A job as its home records it. The journal stores these objects as JSON, so their property names must not change.
 import type { XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
@@ -5,33 +6,33 @@ import type { JobHint } from '../../model/job.ts';
 import type { JobMask } from '../../model/job-mask.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 
-/** What the caller asked for besides the program. */
+/** The options of `plumpos run` that home needs after the start. */
 export interface JobOptions {
-  /** Members by the words of the caller: names, numbers, addresses. */
+  /** Where the job should start. A list holds the overlay addresses of the members in `--on`. */
   readonly where: 'best' | 'home' | readonly string[];
-  /** Locked where it is. */
+  /** Whether the job was locked at its start. */
   readonly nomig: boolean;
   /** `--cpu-baseline`: the user promises that the program selects its instructions only through glibc. */
   readonly cpuBaseline?: boolean;
-  /** For the balancer; jobs of agents of earlier versions have none. */
+  /** Hints for the balancer. Journals of earlier versions lack them. */
   readonly hints?: readonly JobHint[];
-  /** Members it may be on, home among them. */
+  /** The members that `--only` and `--not` allow. The mask can also exclude home. */
   readonly mask?: JobMask;
-  /** Memory it must find, 0 when nothing was said. */
+  /** The value of `--mem`, or 0 without that option. */
   readonly memoryBytes: number;
   readonly lostTtlMs: number;
   readonly publish: readonly PublishedPort[];
 }
 
-/** The job's process at home. */
+/** The process that represents the job at home. */
 export interface Deputy {
   readonly pid: number;
-  /** Start time as /proc/PID/stat has it: with the pid it is one process of this boot. */
+  /** The start time from /proc/PID/stat. Together with the pid it identifies one process of this boot. */
   readonly start: string;
   readonly token: string;
 }
 
-/** A move on its way. `open`: nothing is decided; `decided`: the target owns the job and only has to be told to go. */
+/** A migration in progress. It is `open` before the commit point. Once `decided`, the target owns the job. */
 export interface Move {
   readonly phase: 'open' | 'decided';
   readonly to: string;
@@ -39,80 +40,82 @@ export interface Move {
   readonly token: string;
 }
 
-/** A copy of the job that may still be somewhere and must not be: killed as soon as that member answers. */
+/** A copy of the job that may still exist but must not run. Home discards it as soon as its member answers. */
 export interface StaleCopy {
   readonly member: string;
   readonly generation: number;
-  /** It may be running there, not only stand still. */
+  /** True if the copy may be running, false if it is known to be stopped or was never started. */
   readonly runs: boolean;
 }
 
-/** A signal for a job that is being started or moved: given to it when it is in order on its host. */
+/** A signal that has not been delivered yet, usually because the job is starting or migrating. */
 export interface HeldSignal {
   readonly signal: number;
-  /** By which a host knows it again, when it is asked twice. */
+  /** Lets the host recognise a retry, so that it delivers the signal only once. */
   readonly token: string;
 }
 
-/** How a job ended. */
 export interface JobEnd {
-  /** As a shell sees it; undefined until its deputy has told. */
+  /** The exit status as a shell reports it. Undefined until the deputy has reported it. */
   readonly status: number | undefined;
-  /** Why PlumpOS ended it; empty when it ended by itself. */
+  /** Why PlumpOS ended the job. Empty if the program exited by itself. */
   readonly text: string;
 }
 
-/** A job as its home knows it; everything here is in the journal. */
 export interface Job {
   readonly id: string;
   readonly deputy: Deputy;
   spec: JobSpec;
+  /** The user's options. The mask and the hints can change while the job runs. */
   wish: JobOptions;
-  /** Why it stays at home for good (root's program, --net host …), or where it is (locked); empty when it may leave. */
+  /** The reasons why the job cannot migrate, such as a lock or `--net host`. Empty if it can. */
   pinned: readonly string[];
   state: 'starting' | 'running' | 'ended';
-  /** Overlay address of the member that owns the job. */
+  /** The overlay address of the member that owns the job. */
   host: string;
+  /** The generation of the current copy, or 0 while no host is chosen. */
   generation: number;
   token: string;
-  /** The highest generation ever given out: none is used twice. */
+  /** The highest generation assigned so far. None is used twice. */
   lastGeneration: number;
-  /** Still on home's own root: it was started here and never moved. */
+  /** The job started at home and has never migrated, so it uses home's files directly and not over NFS. */
   local: boolean;
   /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
   cpuFlags: readonly string[];
   /** The XSAVE layout of its first host. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
   xsave?: XsaveLayout;
-  /** Wall clock. */
+  /** The start time on the wall clock. */
   readonly startedAt: number;
+  /** The number of committed migrations. */
   moves: number;
   move: Move | undefined;
-  /** Number of the aborted move after which its host has not yet been told to let it go on. */
+  /** The generation of an aborted migration, until the source confirms that it has resumed the job. */
   resuming: number | undefined;
+  /** The stale copies that home has yet to remove. */
   owed: readonly StaleCopy[];
-  /** In the order of coming. */
+  /** The undelivered signals in order of arrival. */
   signals: readonly HeldSignal[];
-  /** CPU time used on earlier hosts. */
+  /** The CPU time that the job used on earlier hosts. */
   usedMs: number;
   end: JobEnd | undefined;
 }
 
-/** Does it run on its host, and is nothing being done with it? */
+/** Whether the job is running on its host, with no migration or abort in progress. */
 export function isSettled({ state, move, resuming }: Job): boolean {
   return state === 'running' && move === undefined && resuming === undefined;
 }
 
-/** The life of the job that owns it now. */
+/** Identifies the job's current copy. */
 export function currentRef(home: string, job: Job): GuestRef {
   return { home, id: job.id, generation: job.generation };
 }
 
-/** Any other life of it. */
+/** Identifies the job's copy of any generation. */
 export function refOf(home: string, job: Job, generation: number): GuestRef {
   return { home, id: job.id, generation };
 }
 
-/** The job's own address, or undefined for one in home's network. */
+/** The job's own IP address, or undefined with `--net host`. */
 export function addressOf(job: Job): string | undefined {
   return job.spec.network === 'host' ? undefined : job.spec.network.address;
 }

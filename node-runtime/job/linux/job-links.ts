@@ -1,3 +1,4 @@
+// Sets up the network of each job: its namespace, its veth pair, the tunnel to its home and the routes between them.
 import { dlopen } from 'node:ffi';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../../base/errors.ts';
@@ -6,57 +7,57 @@ import { AsyncMemo } from '../../base/async-memo.ts';
 import { type NetworkNamespace, openNamespace, removeNamespace } from '../../linux/netns.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 
-/** MTU of jobs: that of the overlay less a tunnel's header. */
+/** The overlay's MTU minus the tunnel header. */
 const MTU = 1380;
-/** Equal on every host, so that nothing in a job changes when it moves. */
+/** The MAC addresses are the same on every host, so that a migration changes nothing inside the job. */
 const OUTER_MAC = '02:00:00:00:00:01';
 const INNER_MAC = '02:00:00:00:00:02';
-/** A router every job has, on no real network. */
+/** Every job's default gateway. The address exists on no real network. */
 const GATEWAY = '169.254.1.1';
-/** Tables of a tunnel: its interface's index added, which rises with every job. */
+/** The base numbers of a tunnel's two routing tables. Its interface index is added, and indexes grow with every job. */
 const TO_JOBS = 100_000;
 const TO_PEER = 2 ** 30;
 
 const { functions: libc } = dlopen(null, { if_nametoindex: { arguments: ['string'], return: 'u32' } });
 
-/** One life of a job on this host. */
+/** The network objects of one copy of a job on this host. */
 export interface JobLinkNames {
-  /** File of its network namespace. */
+  /** The path of its network namespace. */
   readonly namespace: string;
-  /** The outer end of its cable, in the overlay's namespace. */
+  /** The outer end of its veth pair, in the overlay's namespace. */
   readonly cable: string;
 }
 
-/** Names carry the generation: source and target of a move may be the same machine. */
+/** The names contain the generation, because two copies of a job can be on one host at the same time. */
 export function jobLinkNames(id: string, generation: number): JobLinkNames {
   return { namespace: `/run/netns/j${id}-${generation}`, cable: `v${id}-${generation}` };
 }
 
 const TUNNEL = /^pj[0-9a-f]{12}$/;
 
-/** Name of the tunnel to a member: its address' last 48 bits. */
+/** A tunnel is named after the last 48 bits of the member's overlay address. */
 function tunnelName(member: string): string {
   const groups = member.split(':').slice(-3);
   return `pj${groups.map((group) => group.padStart(4, '0')).join('')}`;
 }
 
-/** Jobs' cables, tunnels and routes in the overlay's namespace, by `ip`. Everything may be asked for twice. */
+/** Manages the veth pairs, tunnels and routes in the overlay's namespace with `ip`. Every operation is idempotent. */
 export class JobLinks {
   readonly #overlay: NetworkNamespace;
   readonly #self: string;
   readonly #run: RunCommand;
-  /** Tables that packets of a device are led to. */
+  /** The routing tables that policy rules select for each incoming interface. */
   readonly #rules = new AsyncMemo(async () => parseRules(await this.#ip(this.#overlay, ['-4', 'rule', 'show'])));
-  /** Jobs that come at the same time want the same tunnel. */
+  /** Serialises tunnel changes, because jobs that arrive together may need the same tunnel. */
   readonly #tunnelWork = new SerialQueue();
-  /** Known to be whole: an agent may have been killed while it made one. */
+  /** The tunnels that are known to be complete. An earlier agent may have been killed while it created one. */
   readonly #tunnels = new Set<string>();
 
   constructor(overlay: NetworkNamespace, self: string, run: RunCommand) {
     this.#overlay = overlay;
     this.#self = self;
     this.#run = run;
-    // What is made from now on forwards; what a job may send where is the filter's part.
+    // New interfaces forward all IPv4 packets. The overlay's firewall decides where a job may send them.
     overlay.run(() => {
       for (const [name, value] of [
         ['default/forwarding', '1'],
@@ -68,12 +69,12 @@ export class JobLinks {
     });
   }
 
-  /** A fresh network for a job, with its cable pulled. */
+  /** Creates a new network namespace for a job. The outer end of its veth pair stays down. */
   async make({ namespace, cable }: JobLinkNames, address: string): Promise<void> {
     await this.remove({ namespace, cable });
     using inside = openNamespace(namespace);
     inside.run(() => writeFileSync('/proc/sys/net/ipv6/conf/default/disable_ipv6', '1'));
-    // Made from inside, with its outer end in the overlay's namespace: one start of `ip` for everything.
+    // Creating the pair from inside the job's namespace needs only one `ip` process for everything.
     await this.#batch(
       inside,
       `link add eth0 address ${INNER_MAC} mtu ${MTU} type veth peer name ${cable} netns ${this.#overlay.path} address ${OUTER_MAC} mtu ${MTU}`,
@@ -87,8 +88,8 @@ export class JobLinks {
   }
 
   /**
-   * Plugs the cable in. `tunnel`: the job's home is elsewhere, its packets go there and nowhere else; without it they take
-   * this member's own routes.
+   * Connects the job's network. If the job's home is another member, all of its packets go into `tunnel`. Without a
+   * tunnel they follow this member's own routes.
    */
   async plug({ cable }: JobLinkNames, address: string, tunnel: string | undefined): Promise<void> {
     const index = tunnel === undefined ? 0 : this.#indexOf(tunnel);
@@ -101,7 +102,7 @@ export class JobLinks {
     );
   }
 
-  /** Pulls the cable: nothing comes or goes any more. */
+  /** Disconnects the job's network. */
   async unplug({ cable }: JobLinkNames): Promise<void> {
     await this.#batch(this.#overlay, `link set ${cable} down`);
   }
@@ -112,7 +113,7 @@ export class JobLinks {
     removeNamespace(namespace);
   }
 
-  /** The tunnel to a member, made where it is missing. */
+  /** Returns the name of the tunnel to a member, and creates the tunnel if it is missing. */
   async tunnel(member: string): Promise<string> {
     const name = tunnelName(member);
     await this.#tunnelWork.run(async () => {
@@ -123,7 +124,7 @@ export class JobLinks {
   }
 
   async #makeTunnel(name: string, member: string): Promise<void> {
-    // Made inside: a tunnel made elsewhere and moved would look for its peer there (evidence f6 §4).
+    // Create it in the overlay's namespace. A tunnel that is moved there still looks for its peer in the original one.
     const add = `link add ${name} type ip6tnl mode ip4ip6 local ${this.#self} remote ${member} encaplimit none`;
     if (!this.#names().includes(name)) await this.#batch(this.#overlay, add);
     const index = this.#indexOf(name);
@@ -135,7 +136,7 @@ export class JobLinks {
     );
   }
 
-  /** Takes the tunnels to all other members away. */
+  /** Removes all tunnels except those to these members. */
   async keepTunnels(members: readonly string[]): Promise<void> {
     const kept = new Set(members.map(tunnelName));
     const old = this.#names().filter((name) => TUNNEL.test(name) && !kept.has(name));
@@ -147,30 +148,30 @@ export class JobLinks {
     });
   }
 
-  /** At home: where the address' packets go. A cable that is not plugged in yet leads nowhere; {@link plug} sees to it. */
+  /** Routes a job's address at home. While the veth is down the route is a blackhole, which {@link linkUp} replaces. */
   async route(address: string, to: { readonly device: string } | 'nowhere'): Promise<void> {
     const nowhere = `route replace blackhole ${address}/32`;
     if (to === 'nowhere') return this.#batch(this.#overlay, nowhere);
     try {
       await this.#batch(this.#overlay, `route replace ${address}/32 dev ${to.device}`);
     } catch (error) {
-      // A cable that is not plugged in.
+      // The kernel refuses a route through an interface that is down.
       if (!/not up|down/i.test(messageOf(error))) throw error;
       await this.#batch(this.#overlay, nowhere);
     }
   }
 
-  /** At home: the address is nobody's any more. */
+  /** Removes the route of a job's address at home. */
   async unroute(address: string): Promise<void> {
     try {
       await this.#ip(this.#overlay, ['-4', 'route', 'flush', 'exact', `${address}/32`]);
     } catch (error) {
-      // It went with its cable, after `ip` had seen it.
+      // The route disappeared with its veth after `ip` had listed it.
       if (!/No such process/.test(messageOf(error))) throw error;
     }
   }
 
-  /** Cables of a job on this machine, newest generation first. */
+  /** The veth interfaces of a job's copies on this machine, newest generation first. */
   cablesOf(id: string): string[] {
     const generation = (name: string) => Number(name.split('-')[1]);
     return this.#names()
@@ -186,7 +187,7 @@ export class JobLinks {
     return this.#overlay.run(() => libc.if_nametoindex(device));
   }
 
-  /** The command, if any, that leads what comes from a device to a table, where it is not there yet. */
+  /** The `ip` command that routes packets from a device by a table, or none if that rule exists. */
   async #rule(device: string, table: number): Promise<string[]> {
     const rules = await this.#rules.get();
     const tables = rules.get(device) ?? new Set();
@@ -206,7 +207,7 @@ export class JobLinks {
     try {
       await namespace.run(() => this.#run('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` }));
     } catch (error) {
-      // What was done of it is not known: look again.
+      // Part of the batch may have been applied, so the rules must be read again.
       this.#rules.forget();
       throw error;
     }
@@ -217,7 +218,7 @@ export class JobLinks {
   }
 }
 
-/** Lines like `32765:	from all iif v0a0b0c0d-1 lookup 200007`; a device that is gone is marked. */
+/** Parses lines like `32765: from all iif v0a0b0c0d-1 lookup 200007`. A removed device is followed by `[detached]`. */
 function parseRules(text: string): Map<string, Set<number>> {
   const rules = new Map<string, Set<number>>();
   for (const [, device = '', table] of text.matchAll(/ iif (\S+) .*?lookup (\d+)/g))

@@ -1,14 +1,15 @@
+// Lets jobs resolve host names when home uses a local DNS resolver, which a job cannot reach at 127.0.0.0/8.
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { openNamespace } from '../../linux/netns.ts';
 import { nftProgram } from '../../linux/nft.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
 const FILE = '/etc/resolv.conf';
-/** Jobs have an empty folder there. */
+/** Jobs see an empty directory here. */
 const HIDDEN = '/run/';
-/** Where the way out of jobs' network (slirp4netns) takes questions for home's own resolver. */
+/** The address at which slirp4netns forwards DNS queries to home's resolver. */
 const HOMES_RESOLVER = '192.0.2.3';
-/** To itself a job may listen on all other ports; this one is root's. */
+/** Only port 53 is redirected. It is privileged, so the job cannot be listening on it itself. */
 const RULES = `flush ruleset
 table ip plumpos-names {
   chain asked {
@@ -22,34 +23,37 @@ table ip plumpos-names {
 }
 `;
 
-/** How home looks names up, as far as its jobs cannot do the same with its /etc/resolv.conf. */
+/** What a job needs in addition to home's /etc/resolv.conf in order to resolve names as home does. */
 export interface HomeNames {
-  /** They ask a server on home itself (systemd-resolved, dnsmasq), or a file that they do not see names it. */
+  /** Home uses a local resolver (systemd-resolved, dnsmasq), or its resolv.conf is a link to a file that jobs cannot see. */
   readonly ownResolver: boolean;
-  /** Domains of short names, as that file gives them. */
+  /** The search domains, if jobs cannot read them from the file. */
   readonly search?: string;
 }
 
-/** See resolv.conf(5): without a file that a job sees it asks 127.0.0.1, and knows no domains. */
+/** A job that cannot read the file queries 127.0.0.1 and has no search domains. See resolv.conf(5). */
 export function homeNames(file = FILE, hidden = HIDDEN): HomeNames {
   try {
     const lines = readFileSync(file, 'latin1').split('\n');
     const values = (word: RegExp) => lines.flatMap((line) => word.exec(line)?.[1]?.trim() ?? []);
     if (!realpathSync(file).startsWith(hidden))
       return { ownResolver: values(/^[ \t]*nameserver[ \t]+(.+)/).some((server) => server.startsWith('127.')) };
-    // Which servers it names may change with every network that home is in.
+    // Do not copy the name servers, because they change whenever home joins another network.
     const search = values(/^(?:search|domain)[ \t]+(.+)/).at(-1);
     return { ownResolver: true, ...(search !== undefined && { search }) };
   } catch {
-    // Nobody is named; that a server listens here all the same is not looked for.
+    // The file is unreadable. A local resolver might still be listening, but that is not checked.
     return { ownResolver: false };
   }
 }
 
-/** What a job asks of a resolver on its own machine goes to home's. Its network has no other rules then. @param namespace file of it */
+/**
+ * Redirects a job's DNS queries for 127.0.0.0/8 to home's resolver, replacing all nftables rules of its namespace.
+ * @param namespace the path of the job's network namespace
+ */
 export async function redirectNameLookups(namespace: string): Promise<void> {
   using inside = openNamespace(namespace);
-  // Or an answer to 127.0.0.1 would be thrown away as one that cannot be.
+  // Without this, the kernel drops replies to 127.0.0.1 that arrive on eth0 as martian packets.
   inside.run(() => writeFileSync('/proc/sys/net/ipv4/conf/eth0/route_localnet', '1'));
   await nftProgram((file, args, options) => inside.run(() => runCommand(file, args, options)))(RULES);
 }

@@ -1,3 +1,4 @@
+// Opens the parts of the overlay's network namespace that jobs use.
 import { JobLinks } from './job-links.ts';
 import { loadJobModules } from './job-modules.ts';
 import { reachServers } from './lost-servers.ts';
@@ -6,19 +7,16 @@ import { nftLibrary } from '../../linux/nft.ts';
 import { OverlayFirewall } from '../../overlay/linux/overlay-firewall.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
-/**
- * What the jobs of one member do to the overlay's namespace. One for home's part and the host's part together: each of its
- * parts remembers what it has set.
- */
+/** A member's home and host roles must share one instance, because `links` and `gate` cache what they have configured. */
 export interface JobNetwork {
-  /** Overlay address of this member. */
+  /** The overlay address of this member. */
   readonly self: string;
   readonly namespace: NetworkNamespace;
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
 }
 
-/** @param file name of the overlay's namespace */
+/** @param file the path of the overlay's network namespace */
 export async function openJobNetwork(file: string, self: string): Promise<JobNetwork & Disposable> {
   await loadJobModules(runCommand);
   const namespace = openNamespace(file);

@@ -1,14 +1,15 @@
+// Unblocks tasks that wait for the NFS server of a home that is gone.
 import { type Clock, sleep } from '../../base/clock.ts';
 import type { NetworkNamespace } from '../../linux/netns.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
-/** Longer than the kernel's NFS client waits between two tries to connect. */
+/** Must be longer than the interval at which the kernel's NFS client retries to connect. */
 const BLACKHOLE_MS = 20_000;
 
 /**
- * Lets everything fail that waits for the NFS server at an overlay address; nothing goes there until this returns. A killed task with
- * unwritten data would wait for ever for a server that is gone, whatever is unmounted (evidence f7 §4): the kernel tries again after
- * every error but EINVAL (net/sunrpc/xprtsock.c), which is what connect(2) says of a blackhole route.
+ * Fails all pending requests to the NFS server at an overlay address, which is unreachable until this returns. A killed
+ * task with dirty data would otherwise wait forever, even after an unmount. The kernel retries after every connect error
+ * except EINVAL (net/sunrpc/xprtsock.c), and a blackhole route produces that error.
  * @throws PlumpError PLUMP_TOOL
  */
 export async function giveUpServer(overlay: NetworkNamespace, address: string, clock: Clock): Promise<void> {
@@ -22,8 +23,8 @@ export async function giveUpServer(overlay: NetworkNamespace, address: string, c
 }
 
 /**
- * Takes such routes away, for they do not expire.
- * @param within an address; without one all that an agent left which was killed meanwhile
+ * Removes the blackhole routes of {@link giveUpServer}, which never expire.
+ * @param within one address; by default, all routes that a killed agent left behind
  */
 export async function reachServers(overlay: NetworkNamespace, within = '::/0'): Promise<void> {
   await overlay.run(() => runCommand('ip', ['-6', 'route', 'flush', 'type', 'blackhole', 'root', within]));

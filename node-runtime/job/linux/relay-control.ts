@@ -1,9 +1,10 @@
+// The client of the relay's control socket.
 import { connect } from 'node:net';
 import { PATHS } from '../../model/paths.ts';
 
 const WAIT_MS = 5000;
 
-/** Tells this member's relay to close all connections of a job. A relay that is not there has none. */
+/** Tells this member's relay to close all connections of a job. It also succeeds if no relay is running. */
 export function relayClose(id: string): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect(`${PATHS.run}/relay.ctl`);

@@ -1,42 +1,41 @@
+// Encodes and decodes the frames of the stream between deputy and shim. native/common/stream.h is the C side.
 import { PlumpError } from '../../base/errors.ts';
 
 /**
- * Frames of the job stream between deputy and shim; the other half is node-runtime/native/common/stream.h.
- * u8 type, u8 arg, u16le 0, u32le length of the payload, u64le offset, payload.
+ * The frame types. Each frame is: u8 type, u8 arg, u16le 0, u32le payload length, u64le offset, payload.
  */
 const TYPES = {
-  /** Both ways; arg is the channel. */
+  /** Bytes of the channel `arg`, in either direction. */
   data: 0x44,
-  /** No more bytes from offset on. */
+  /** The channel ends at `offset`. */
   end: 0x46,
-  /** Everything before offset has arrived where it belongs. */
+  /** Acknowledges that all bytes before `offset` were delivered. */
   taken: 0x41,
-  /** The reader is gone: SIGPIPE for whoever writes on. */
+  /** The reader has closed the channel, so further writes get SIGPIPE. */
   closed: 0x43,
-  /** Payload: three u64le, the offsets wanted next of the channels towards the sender. */
+  /** The payload is three u64le: the next offset that the sender expects on each of its incoming channels. */
   hello: 0x48,
-  /** To the shim; payload: four u16le, rows, columns, and both in pixels. */
+  /** To the shim. The payload is the window size as four u16le: rows, columns, and the two sizes in pixels. */
   window: 0x57,
-  /** To the shim: everything has arrived, it may end. */
+  /** To the shim: everything has arrived, so it may exit. */
   bye: 0x42,
-  /** To the shim, from root on its host: it closes all its connections. */
+  /** To the shim, from root on its host: close all connections. */
   quiet: 0x51,
-  /** To the shim, from root on its host; arg: the error with which home refused to save something, to be told at the end. */
+  /** To the shim, from root on its host. `arg` is the errno of a write that home refused, to be reported at exit. */
   unsaved: 0x55,
-  /** To the deputy; arg: the signal that stopped the program, 0: it goes on. */
+  /** To the deputy. `arg` is the signal that stopped the program, or 0 if it has continued. */
   stopped: 0x54,
-  /** To the deputy; arg: how the program reads its terminal, 1: it waits for keys, 2: not by lines, 4: hidden, 8: ^C is a key. */
+  /** To the deputy. `arg` has the terminal mode bits: 1 waiting for input, 2 non-canonical, 4 no echo, 8 ^C is data. */
   mode: 0x52,
-  /** To the deputy; offset: the wait status; payload: three i64le, offsets of regular files on 0, 1, 2, -1 none. */
+  /** To the deputy. `offset` is the wait status. The payload is the file offsets of fds 0 to 2 as i64le, -1 for none. */
   exited: 0x58,
 } as const;
 
 export type JobFrameType = keyof typeof TYPES;
 
-/** Channels of a job, by their number on the wire. */
+/** The channel numbers on the wire. */
 export const CHANNELS = { in: 0, out: 1, err: 2, screen: 3, keys: 4, signals: 5 } as const;
 
-/** One frame. */
 export interface JobFrame {
   readonly type: JobFrameType;
   readonly arg: number;
@@ -61,24 +60,24 @@ export function encodeJobFrame(
   return Buffer.concat([head, payload]);
 }
 
-/** The three offsets of a hello, or of an end's files (-1: none). */
+/** Reads the three offsets in the payload of a `hello` or `exited` frame. */
 export function readOffsets(payload: Buffer): [number, number, number] {
   if (payload.length !== 24) throw nonsense(`${payload.length} bytes of offsets`);
   return [0, 8, 16].map((at) => Number(payload.readBigInt64LE(at))) as [number, number, number];
 }
 
-/** A hello that wants these offsets next. */
+/** Encodes a `hello` frame that requests these offsets next. */
 export function encodeHello(wanted: readonly [number, number, number]): Buffer {
   const payload = Buffer.alloc(24);
   for (const [i, offset] of wanted.entries()) payload.writeBigUInt64LE(BigInt(offset), 8 * i);
   return encodeJobFrame('hello', { payload });
 }
 
-/** Finds frames in a stream of bytes however it is cut. */
+/** Reassembles frames from arbitrary chunks of a byte stream. */
 export class JobFrameReader {
   #bytes: Buffer = Buffer.alloc(0);
 
-  /** @throws PlumpError PLUMP_PROTOCOL for what is no frame. */
+  /** @throws PlumpError PLUMP_PROTOCOL if the bytes are not a valid frame */
   *feed(piece: Buffer): Generator<JobFrame> {
     this.#bytes = this.#bytes.length === 0 ? piece : Buffer.concat([this.#bytes, piece]);
     while (this.#bytes.length >= HEAD) {

@@ -1,21 +1,21 @@
+// Checks the invariants that must hold for a job in a MoveRoom after a fault has played out.
 import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
 
-/** What should be true of a job in a room when everything has settled. */
 export interface Wanted {
   readonly room: MoveRoom;
-  /** As it was when it was last seen. */
+  /** The job as it was last seen. */
   readonly job: Job;
   readonly locks: boolean;
-  /** May it be gone, and why? The text its deputy must have been told. */
+  /** The pattern of the deputy's message if the job is allowed to have ended; undefined if it must still run. */
   mayEnd(): RegExp | undefined;
-  /** What it must have ended with; missing: it need not have ended. */
+  /** If set, the job must have ended with this status. */
   readonly status?: number | undefined;
 }
 
 const SETTLE_MS = 5000;
 
-/** What is not as it should be: it runs once, or has ended as it may, and nothing is left over anywhere. */
+/** Lists the violated invariants. The job must run exactly once or have ended as allowed, and leave nothing behind. */
 export async function wrongWith(wanted: Wanted): Promise<string[]> {
   const { room, job } = wanted;
   const written = room.files.written(job.id).length;
@@ -29,10 +29,10 @@ export async function wrongWith(wanted: Wanted): Promise<string[]> {
 function wrongWithLiving({ room, job, locks, status }: Wanted): string[] {
   const host = room.hostName(job);
   return [
-    ...(status === undefined ? [] : ['it lives on']),
+    ...(status === undefined ? [] : ['the job should have ended']),
     ...unlike('signals', room.signals.heard(job), room.signals.wanted(job)),
-    ...(job.move === undefined && job.resuming === undefined ? [] : ['the move is not over']),
-    ...(job.owed.length === 0 ? [] : ['a copy is owed']),
+    ...(job.move === undefined && job.resuming === undefined ? [] : ['the migration has not finished']),
+    ...(job.owed.length === 0 ? [] : ['a stale copy remains']),
     ...unlike('copies', room.copies(), [{ on: host, runs: true, state: 'running' }]),
     ...unlike('images', room.images(), []),
     ...unlike('access', [...room.kernel.access.keys()], job.local ? [] : [`1000 ${job.host}`]),
@@ -46,7 +46,7 @@ function wrongWithLiving({ room, job, locks, status }: Wanted): string[] {
 
 function wrongWithEnded({ room, job, mayEnd, status = 125 }: Wanted): string[] {
   const allowed = mayEnd();
-  // A member that is silent for good is cut off for good: nobody can know what still waits there.
+  // A member that never answers again stays fenced, because it may still have pending writes.
   const isSilent = (key: string) =>
     [...room.members.values()].every(({ host, power }) => !power || !key.endsWith(` ${host.overlay}`));
   const cutOff = [...room.kernel.access].filter(([key, state]) => state === 'fenced' && isSilent(key));

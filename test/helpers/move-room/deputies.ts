@@ -1,28 +1,28 @@
+// In-memory deputies and relay table for a MoveRoom.
 import type { RelayTable } from '#runtime/home/core/home-context.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 
-/** What a deputy says and ends with. */
+/** The status with which a deputy exits, and the message that it prints. */
 interface Told {
   readonly status: number;
   readonly text: string;
 }
 
-/** A job's process at home, and what it was told. */
 export interface MemoryDeputy {
   readonly pid: number;
   alive: boolean;
   told: Told | undefined;
-  /** Where its byte stream goes: a member, or nowhere while it waits. */
+  /** The member to which its byte stream goes, or 'wait' during a migration. */
   stream: string;
 }
 
-/** The deputies of a home, and its relay's table. They outlive the agent, not the machine. */
+/** They survive an agent restart, but not a reboot. */
 export class Deputies {
   readonly all = new Map<string, MemoryDeputy>();
-  /** What each was told of its end, also when it is gone. */
+  /** The end that was reported to each deputy, kept after it has exited. */
   readonly told = new Map<string, Told>();
 
-  /** Kills the job's deputy; the agent notices at its next look. */
+  /** Kills the job's deputy. The agent notices at its next poll. */
   kill(job: Job): void {
     this.#of(job).alive = false;
   }
@@ -36,7 +36,7 @@ export class Deputies {
     };
   }
 
-  /** The job itself tells its deputy how it ended. */
+  /** Delivers the exit status as the shim would. */
   hear(id: string, status: number): void {
     const deputy = this.all.get(id);
     if (deputy?.alive !== true) return;
@@ -45,7 +45,7 @@ export class Deputies {
     this.told.set(id, told);
   }
 
-  /** One that is gone already hears nothing. */
+  /** Nothing is recorded for a deputy that has already exited. */
   #tell(job: Job, told: Told): void {
     const deputy = this.#of(job);
     if (deputy.alive) this.told.set(job.id, told);

@@ -1,22 +1,23 @@
+// The table of faults that the tests inject at every step of a start or migration in a MoveRoom.
 import os from 'node:os';
 import type { Job } from '#runtime/job/core/job.ts';
 import { bringHome } from '#runtime/agent/sweep.ts';
 import { MoveRoom } from './move-room.ts';
 
-/** Members between which a job is on its way. */
+/** The source and target of a migration, and whether the job holds a file lock. */
 export interface Journey {
   readonly from: string;
   readonly to: string;
   readonly locks: boolean;
 }
 
-/** Where faults strike: a room in the middle of a move. */
+/** A running job that is about to migrate. */
 export interface Scene extends Journey {
   readonly room: MoveRoom;
   readonly job: Job;
 }
 
-/** From home, between others, back home; with a lock there are more steps. */
+/** From home, between two hosts, and back home. A file lock adds the `unlock` and `lock` steps. */
 export const JOURNEYS: readonly Journey[] = [
   { from: 'home', to: 'n1', locks: true },
   { from: 'n1', to: 'n2', locks: false },
@@ -24,7 +25,7 @@ export const JOURNEYS: readonly Journey[] = [
   { from: 'n1', to: 'home', locks: true },
 ];
 
-/** A job that has run for some seconds on the source. */
+/** Starts a job on the source and lets it run for 3 s. */
 export async function sceneOf(journey: Journey): Promise<Scene> {
   const room = new MoveRoom(journey);
   const job = await room.run(journey.from);
@@ -32,15 +33,15 @@ export async function sceneOf(journey: Journey): Promise<Scene> {
   return { ...journey, room, job };
 }
 
-/** Something that goes wrong, or that somebody does, in the middle of a move. */
+/** A failure or user action during a migration. */
 export interface Fault {
   readonly name: string;
   strike(scene: Scene): void;
-  /** May the job be gone, and why? The text its deputy must be told; undefined: it must live. */
+  /** The pattern of the deputy's message if the job is allowed to end; undefined if it must survive. */
   mayEnd?(scene: Scene): RegExp | undefined;
-  /** Where it cannot strike. */
+  /** Selects the migrations to which the fault does not apply. */
   readonly not?: (journey: Journey) => boolean;
-  /** It must end, with this status. */
+  /** If set, the job must end with this status. */
   readonly status?: number;
 }
 
@@ -51,25 +52,25 @@ const source: Role = ({ from }) => from;
 const target: Role = ({ to }) => to;
 const SECOND = 1000;
 const ANY_REASON = () => /^/;
-/** It said itself how it ended. */
+/** The messages that are acceptable for a program that exited by itself. */
 const BY_ITSELF = () => /^$|status was lost/;
 
 function cut(a: [string, Role], b: [string, Role], time: string, ms: number, mayEnd?: Fault['mayEnd']): Fault {
   return {
-    name: `way from ${a[0]} to ${b[0]} cut for ${time}`,
+    name: `link from ${a[0]} to ${b[0]} cut for ${time}`,
     strike(scene) {
       const { room } = scene;
       const ends = [a[1](scene), b[1](scene)] as const;
       room.cut(...ends);
       room.clock.after(ms, () => room.cut(...ends, false));
     },
-    // Where home is one of both, that is another fault of this table.
+    // Skip cases in which the source or target is home. Other entries of the table cover them.
     not: (journey) => b[1](journey) === 'home' || (a[1](journey) === 'home' && a[0] !== 'home'),
     ...(mayEnd ? { mayEnd } : {}),
   };
 }
 
-/** The deputy is told that this member lost the job, if it was the one that held it in the end. */
+/** The job may be lost only if this member was its last host, and the message must name that member. */
 const ifHeldBy = (member: Role) => (scene: Scene) =>
   scene.room.hostName(scene.job) === member(scene) ? new RegExp(`host ${member(scene)} `) : undefined;
 const atHome = (member: Role) => (journey: Journey) => member(journey) === 'home';
@@ -77,7 +78,7 @@ const atHome = (member: Role) => (journey: Journey) => member(journey) === 'home
 const MESSAGES: readonly Fault[] = (
   [
     ['lost', 'lost'],
-    ['answer lost', 'answer lost'],
+    ['answer lost', 'delivered but its answer is lost'],
     ['late', 'half a minute late'],
     ['sent twice', 'sent twice'],
   ] as const
@@ -182,9 +183,9 @@ const PEOPLE: readonly Fault[] = [
 const { SIGHUP, SIGUSR1, SIGKILL, SIGSTOP, SIGCONT } = os.constants.signals;
 const SIGNALS: readonly Fault[] = [
   { name: 'a signal is sent', strike: ({ room, job }) => room.signals.send(job, SIGUSR1) },
-  { name: 'it is told to go on', strike: ({ room, job }) => room.signals.send(job, SIGCONT) },
+  { name: 'SIGCONT is sent', strike: ({ room, job }) => room.signals.send(job, SIGCONT) },
   {
-    name: 'it is stopped and told to go on',
+    name: 'SIGSTOP, SIGCONT and SIGHUP are sent',
     strike: ({ room, job }) => room.signals.send(job, SIGSTOP, SIGCONT, SIGHUP),
   },
   {
@@ -203,12 +204,11 @@ const SIGNALS: readonly Fault[] = [
     not: atHome(target),
   },
   {
-    name: 'it is killed',
+    name: 'SIGKILL is sent',
     strike: ({ room, job }) => room.signals.send(job, SIGKILL),
     mayEnd: ANY_REASON,
     status: 128 + SIGKILL,
   },
 ];
 
-/** What strikes at any step of a move. */
 export const FAULTS: readonly Fault[] = [...MESSAGES, ...CUTS, ...POWER, ...AGENTS, ...HOMES, ...PEOPLE, ...SIGNALS];

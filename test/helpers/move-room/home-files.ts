@@ -1,20 +1,20 @@
+// Home's files in a MoveRoom. Each job writes consecutive numbers to its own file, and may hold a lock on it.
 import type { GuestRef } from '#runtime/model/guest.ts';
 import type { MemoryHost } from './memory-host.ts';
 import { RememberedMembers } from './remembered-members.ts';
 
-/** The files of home as jobs use them: each job counts up in one of its own, and may hold a lock. */
 export class HomeFiles {
-  /** What each job wrote, in order. */
+  /** The numbers that each job has written, in order. */
   readonly #written = new Map<string, number[]>();
-  /** What must never happen, and did. */
+  /** The violations of the exactly-once guarantee. */
   readonly wrong: string[] = [];
-  /** What its agents know of members, in a file. */
+  /** Stands in for the file in which home's agent saves the known members. */
   readonly memory = new RememberedMembers();
   readonly #begun = new Set<string>();
   readonly #lockedBy = new Map<string, string>();
   readonly #over: (id: string) => boolean;
 
-  /** @param over was the deputy of this job told that it is over? */
+  /** @param hasEnded whether the job's deputy has been told that the job ended */
   constructor(over: (id: string) => boolean) {
     this.#over = over;
   }
@@ -23,23 +23,23 @@ export class HomeFiles {
     return this.#written.get(id) ?? [];
   }
 
-  /** A program begins, from its first line. */
+  /** Records that a program starts from its beginning. */
   begin(id: string): void {
     if (this.#begun.has(id)) this.wrong.push('started twice');
     this.#begun.add(id);
   }
 
-  /** A program that runs twice, or goes on from an old image, writes a number that does not follow. */
+  /** A program that runs twice, or continues from an old image, writes a number out of sequence. */
   write(id: string, value: number): void {
     const file = this.#written.get(id) ?? [];
-    if (this.#over(id)) this.wrong.push('written after its end was told');
+    if (this.#over(id)) this.wrong.push('written after its end was reported');
     const last = file.at(-1) ?? 0;
     if (value !== last + 1) this.wrong.push(`${value} was written after ${last}`);
     file.push(value);
     this.#written.set(id, file);
   }
 
-  /** False while another copy has it. */
+  /** Returns false while another copy holds the lock. */
   lock(member: string, ref: GuestRef): boolean {
     const owner = this.#lockedBy.get(ref.id);
     const claim = `${member} ${ref.generation}`;
@@ -52,7 +52,7 @@ export class HomeFiles {
     if (this.#lockedBy.get(ref.id) === `${member} ${ref.generation}`) this.#lockedBy.delete(ref.id);
   }
 
-  /** The NFS state of a member goes; on home's own root a lock is none of NFS. */
+  /** Expires a member's NFS client, which frees its locks. A job that never left home has a local lock, which stays. */
   expire(host: MemoryHost | undefined): void {
     const guests = [...(host?.guests.values() ?? [])];
     for (const [id, owner] of this.#lockedBy) {
@@ -65,7 +65,7 @@ export class HomeFiles {
     this.#lockedBy.clear();
   }
 
-  /** Who holds locks, as `member generation`. */
+  /** The lock holders, as `member generation`. */
   lockedBy(): readonly string[] {
     return [...this.#lockedBy.values()];
   }

@@ -1,3 +1,4 @@
+// What the hosts in a MoveRoom do on their own: report ended guests and kill abandoned ones, like host/watch-guests.ts.
 import os from 'node:os';
 import { sleep } from '#runtime/base/clock.ts';
 import type { GuestRef } from '#runtime/model/guest.ts';
@@ -7,14 +8,13 @@ import type { RoomMember } from './room-member.ts';
 
 const { SIGKILL } = os.constants.signals;
 
-/** What hosts see to by themselves: guests that have ended, and those nobody wants any more (host/watch-guests.ts). */
 export class HostLife {
-  /** Jobs whose program has nothing more to do. */
+  /** Jobs whose programs are ready to exit. */
   readonly finished = new Set<string>();
   readonly #room: MoveRoom;
-  /** When each host last heard the present home. */
+  /** When each host last heard from the current home. */
   readonly #heardHome = new Map<MemoryHost, number>();
-  /** Guests whose end is being told. */
+  /** Guests whose exit is being reported. */
   readonly #telling = new Set<string>();
 
   constructor(room: MoveRoom) {
@@ -32,7 +32,7 @@ export class HostLife {
     for (const ref of await host.tidy((home) => this.#silentMs(host, home))) void this.#tellEnd(host, ref);
   }
 
-  /** As long as nobody told otherwise, a home that left or was booted again is one that is silent. */
+  /** A home that has left or rebooted only appears silent until the host learns of it. Then this returns Infinity. */
   #silentMs(host: MemoryHost, home: string): number {
     if (home === host.overlay) return 0;
     const { left } = this.#home;
@@ -54,12 +54,12 @@ export class HostLife {
     deputy.alive = false;
   }
 
-  /** The relays need no agents. */
+  /** The relays work without the agents, so only a cut link matters. */
   #connected(name: string): boolean {
     return name === 'home' || !this.#room.cuts.has(['home', name].toSorted().join(' '));
   }
 
-  /** As the real one: it is there until home has heard it. */
+  /** Like a real host, this keeps the guest while it tries to report the exit to home. */
   async #tellEnd(host: MemoryHost, ref: GuestRef): Promise<void> {
     const name = `${host.name} ${ref.id} ${ref.generation}`;
     if (this.#telling.has(name)) return;

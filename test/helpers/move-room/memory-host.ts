@@ -1,3 +1,4 @@
+// An in-memory host for a MoveRoom. It follows the real host's guest states, and can inject failures.
 import os from 'node:os';
 import type { Clock } from '#runtime/base/clock.ts';
 import { sleep } from '#runtime/base/clock.ts';
@@ -8,77 +9,75 @@ import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
 import type { HomeFiles } from './home-files.ts';
 
-/** A copy of a job on a member. `memory` counts what it has done: what a program would notice of being moved. */
+/** A copy of a job. `memory` is the program's counter, which must survive a migration. */
 export interface MemoryGuest {
   readonly ref: GuestRef;
   readonly uid: number;
   readonly token: string;
-  /** Announced for its images. */
+  /** The space that is reserved for its images. */
   imageBytes: number;
   state: GuestView['state'];
-  /** Its tasks run; false: they stand still. */
+  /** False while its tasks are stopped. */
   runs: boolean;
-  /** By a signal. */
+  /** It was stopped by a signal. */
   stopped: boolean;
   memory: number;
-  /** Signals its program got. */
+  /** The signals that the program has received. */
   heard: readonly number[];
-  /** Tokens of those its host gave it. */
+  /** The tokens of the signals that this host has delivered. */
   readonly given: Set<string>;
-  /** The images, once dumped or received. */
+  /** Set after a dump on the source, or after the transfer on the target. */
   image: MemoryImage | undefined;
   spec: JobSpec | undefined;
   since: number;
 }
 
-/** What of a program goes along. */
+/** The state that a checkpoint contains. */
 type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'>;
 
-/** What goes wrong on a host the next time it is asked for this. */
+/** A failure of the next call of an operation. */
 export interface HostFault {
   readonly on: keyof HostOps | 'receive' | 'receiveMemory';
-  /** `hangs`: until the deadline for it; `is slow`: it is done after minutes. */
+  /** `hangs` fails at the watchdog's timeout, and `is slow` succeeds after minutes. */
   readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow' | 'has no room';
 }
 
-/** What a host has around it in the room. */
 export interface HostWorld {
   readonly clock: Clock;
   readonly files: HomeFiles;
-  /** Carries images to another member; rejects when it cannot be reached. */
+  /** Transfers images to another member. Rejects if that member is unreachable. */
   carry(from: string, to: string, deliver: (host: MemoryHost) => Promise<void>): Promise<void>;
-  /** Is there a lock to be moved with the job? */
+  /** Whether jobs hold a file lock. */
   readonly locks: boolean;
 }
 
-/** What is awaited by somebody who was killed. */
+/** What a killed agent waits for. */
 export const NEVER = new Promise<never>(() => {});
 
-/** What every program here uses. */
+/** The memory use of every program. */
 const USED_BYTES = 1000;
-/** More than it uses: what its tasks share is in the images of each. */
+/** Larger than the memory use, because shared pages appear in the image of each task. */
 const IMAGE_BYTES = 32 * 2 ** 20;
 const { SIGKILL, SIGSTOP, SIGCONT } = os.constants.signals;
 const STEP_MS = 100;
-/** After which whatever hangs is killed (f2 §6). */
+/** The timeout after which a hanging operation is killed. */
 const WATCHDOG_MS = 60_000;
 const SLOW_MS = 200_000;
 
-/** A member as host, in memory: does what services/guests does to Linux, to a table. */
 export class MemoryHost implements HostOps {
   readonly name: string;
   readonly overlay: string;
   readonly guests = new Map<string, MemoryGuest>();
   readonly #world: HostWorld;
-  /** Grows when its agent is killed: what that agent was doing is not done. */
+  /** Incremented when the agent is killed, so that its pending operations never return. */
   epoch = 0;
-  /** What goes wrong here, each once. */
+  /** The pending faults. Each is injected once. */
   readonly faults: HostFault[] = [];
-  /** Files that its guests have open. */
+  /** The files that its guests have open. */
   held: readonly string[] = [];
-  /** Programs wait here for a CPU in vain. */
+  /** If true, guests are runnable but get no CPU time. */
   starves = false;
-  /** Numbers under which it was said to have promised room. */
+  /** The balancer's reservation id in each `reserve` call. */
   readonly promised: (number | undefined)[] = [];
 
   constructor(name: string, overlay: string, world: HostWorld) {
@@ -106,7 +105,7 @@ export class MemoryHost implements HostOps {
     if (!there) this.guests.set(key(ref), { ref, ...want, ...fresh, ...signals, since: clock.now() });
   }
 
-  /** What was begun goes on when the agent is killed; the next one finds it and starts nothing again. */
+  /** A launched program survives an agent restart. The next agent finds it and does not start it again. */
   async start(ref: GuestRef, spec: JobSpec): Promise<{ exec?: number; text?: string }> {
     const guest = this.#guest(ref);
     const { files, locks } = this.#world;
@@ -184,8 +183,8 @@ export class MemoryHost implements HostOps {
   async #receive(ref: GuestRef, token: string, image: MemoryImage): Promise<void> {
     const target = this.#guest(ref);
     if (target.token !== token) throw refused('a wrong token');
-    if (target.state !== 'receiving') throw refused('its memory has not come');
-    if (target.imageBytes < IMAGE_BYTES) throw refused('more images come than were announced');
+    if (target.state !== 'receiving') throw refused('the memory pages have not arrived');
+    if (target.imageBytes < IMAGE_BYTES) throw refused('the images exceed the reservation');
     await this.#work('receive');
     Object.assign(this.#guest(ref), { image });
   }
@@ -248,7 +247,7 @@ export class MemoryHost implements HostOps {
     return {};
   }
 
-  /** As the kernel: whatever stands still goes on by SIGCONT, also what should not. */
+  /** As in the kernel, SIGCONT continues any stopped task, even one that should stay stopped. */
   async signal(ref: GuestRef, signal: number, token: string): Promise<void> {
     const guest = this.#running(ref);
     await this.#work('signal', undefined, 0);
@@ -279,7 +278,7 @@ export class MemoryHost implements HostOps {
     await this.#work('list', undefined, 0);
     const usage = { command: 'awk', tasks: 1, memoryBytes: USED_BYTES, imageBytes: USED_BYTES };
     const now = this.#world.clock.now();
-    // Half a CPU each, or none.
+    // Each guest gets half a CPU, or nothing on a starving host.
     const cpu = (since: number) =>
       this.starves ? { cpuMs: 10, waitedMs: now } : { cpuMs: (now - since) / 2, waitedMs: 0 };
     return [...this.guests.values()].map(({ ref, uid, state, since }) => ({
@@ -291,7 +290,7 @@ export class MemoryHost implements HostOps {
     }));
   }
 
-  /** Ends what nobody wants any more; tells the refs of what has ended by itself. */
+  /** Discards abandoned guests, and returns those that have exited. */
   async tidy(homeSilentMs: (home: string) => number): Promise<readonly GuestRef[]> {
     const ended: GuestRef[] = [];
     for (const { ref, spec, state, since } of this.guests.values()) {
@@ -307,7 +306,7 @@ export class MemoryHost implements HostOps {
     for (const { ref } of this.guests.values()) await this.discard(ref);
   }
 
-  /** Everything on it is gone: its power was cut. */
+  /** Loses all guests, as in a power failure. */
   lose(): void {
     for (const guest of this.guests.values()) guest.runs = false;
     this.guests.clear();
@@ -319,7 +318,7 @@ export class MemoryHost implements HostOps {
     return guest;
   }
 
-  /** @param done what is done at its end, be the agent alive or not */
+  /** Simulates an operation's duration and faults. @param done its effect, which happens even if the agent is killed */
   async #work(operation: HostFault['on'], done: () => unknown = () => {}, ms = STEP_MS): Promise<void> {
     const { clock } = this.#world;
     const { epoch } = this;

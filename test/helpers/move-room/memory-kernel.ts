@@ -1,15 +1,15 @@
+// Home's exports, routes and ports in a MoveRoom. They survive an agent restart, but not a reboot.
 import type { GrantedAccess, HomeKernel, MountFate, PublishedPort, RouteTarget } from '#runtime/model/guest-ops.ts';
 import type { JobUser } from '#runtime/model/job-spec.ts';
 
-/** Home's kernel side in memory: who may write, where packets go. Outlives the agent, not the machine. */
 export class MemoryKernel implements HomeKernel {
-  /** `uid member` -> state; nothing for what was never granted or is revoked. */
+  /** The key is `uid member`. Revoked access has no entry. */
   readonly access = new Map<string, 'granted' | 'held' | 'fenced'>();
   readonly routes = new Map<string, string>();
-  /** What is at a path where home had something mounted, if not that. */
+  /** The state of each mount point that home has unmounted. */
   readonly fates = new Map<string, MountFate>();
   readonly ports = new Map<string, readonly PublishedPort[]>();
-  /** Locks held through this pair are free. */
+  /** Frees the locks that a member holds. */
   readonly #expire: (member: string) => void;
 
   constructor(expire: (member: string) => void) {

@@ -1,3 +1,4 @@
+// A simulated cluster in virtual time: the real Home with in-memory hosts, kernel, journal and network.
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
@@ -23,10 +24,10 @@ import { waysToHosts } from './ways-to-hosts.ts';
 import { failsOnce, homeOverWire, type MessageFault, mortal, unlessItBreaks } from './wire.ts';
 
 const TICK_MS = 500;
-/** As agent/jobs.ts gives guests to leave. */
+/** The time that agent/jobs.ts gives guests to leave. */
 const LEAVE_MS = 5000;
 const MAX_MS = 15 * 60_000;
-/** A home, its machine and other members in memory; everything in virtual time. */
+
 export class MoveRoom {
   readonly clock = new VirtualClock();
   readonly random = seededRandom(1);
@@ -34,12 +35,12 @@ export class MoveRoom {
   readonly cuts = new Set<string>();
   readonly kernel: MemoryKernel;
   readonly journal = new Map<string, string>();
-  /** What is kept of jobs that ended. */
+  /** The journal's entries for ended jobs. */
   readonly ended = new Map<string, string>();
   readonly deputies = new Deputies();
   readonly events: string[] = [];
   readonly files: HomeFiles;
-  /** Every step so far, as faults may be aimed at them. */
+  /** The points at which a fault could have been injected so far. */
   readonly points: string[] = [];
   readonly signals = new SentSignals(this);
   settings = SETTINGS;
@@ -48,11 +49,11 @@ export class MoveRoom {
   diskFull = false;
   strike: { readonly at: number; readonly act: () => void } | undefined;
   nextMessage: MessageFault | undefined;
-  /** What fails of home's kernel and of its relay's table, each once. */
+  /** The kernel and relay operations of home that fail next, each once. */
   readonly failing: (keyof HomeKernel | keyof RelayTable)[] = [];
   readonly #options: Omit<RoomOptions, 'hosts'>;
   readonly #hosts = new HostLife(this);
-  /** Resolved when another agent of home begins. */
+  /** Resolves when home's next agent starts. */
   #nextAgent = nobodyYet();
   #epoch = 0;
   #boots = 0;
@@ -72,14 +73,14 @@ export class MoveRoom {
     return found;
   }
 
-  /** Starts a program and gives its job; the deputy waits for its end. */
+  /** Starts a program and returns its job. */
   async run(where: string, program: Program = {}): Promise<Job> {
     const done = await this.outcome(this.ask(where, program));
     if (!('job' in done)) throw new Error('nothing to run');
     return done.job;
   }
 
-  /** Asks for a program as its deputy does: once more when the agent was killed meanwhile. */
+  /** Requests a program like a deputy, which repeats the request if the agent is killed. */
   async ask(where: string, program: Program = {}): Promise<StartAnswer> {
     const place = where === 'best' || where === 'home' ? where : [this.member(where).host.overlay];
     const request = startRequest(place, program);
@@ -91,7 +92,7 @@ export class MoveRoom {
     }
   }
 
-  /** Lets time pass until the promise is settled. */
+  /** Advances the clock until the promise settles. */
   async outcome<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
     const done = promise.finally(() => (settled = true));
@@ -100,7 +101,7 @@ export class MoveRoom {
     return done;
   }
 
-  /** Cuts or joins the way between two members, both directions. */
+  /** Cuts or restores the link between two members in both directions. */
   cut(a: string, b: string, on = true): void {
     const pair = [a, b].toSorted().join(' ');
     if (on) this.cuts.add(pair);
@@ -114,7 +115,7 @@ export class MoveRoom {
     member.host.lose();
   }
 
-  /** kill -9 of a member's agent; a new one takes over a second later. */
+  /** Kills a member's agent with SIGKILL. A new one takes over a second later. */
   killAgent(name: string): void {
     const member = this.member(name);
     if (member.left) return;
@@ -129,7 +130,7 @@ export class MoveRoom {
     });
   }
 
-  /** Home's power fails, for good or until it is another boot, thus another address; deputies, guests and locks are gone. */
+  /** Cuts home's power, which destroys its deputies, guests and locks. Unless `forGood`, it boots with a new address. */
   rebootHome({ forGood = false } = {}): void {
     this.#epoch++;
     this.powerOff('home');
@@ -143,7 +144,7 @@ export class MoveRoom {
     });
   }
 
-  /** Lets time pass until nothing is wrong any more, at most some minutes more than anything may take; tells what is. */
+  /** Advances the clock until `check` finds no problem or every timeout has passed. Returns the remaining problems. */
   async settled(look: () => Promise<readonly string[]>): Promise<readonly string[]> {
     const limit = this.clock.now() + MAX_MS;
     let wrong = await look();
@@ -154,13 +155,13 @@ export class MoveRoom {
     return wrong;
   }
 
-  /** `mosctl expel`: the guests of others are to go. */
+  /** Simulates `mosctl expel`. */
   expel(name: string): Promise<SweepReport> {
     const { host } = this.member(name);
     return expelGuests(host.overlay, host, { home: () => this.homeFor(host) });
   }
 
-  /** `plumpos leave`, or the power button: guests go first, as far as there is time. */
+  /** Simulates `plumpos leave` or the power button. Guests migrate away first, as far as time allows. */
   async leave(name: string): Promise<void> {
     const member = this.member(name);
     member.leaving = true;
@@ -175,27 +176,27 @@ export class MoveRoom {
     }
   }
 
-  /** The program has done all it had to: it ends as soon as it runs and its deputy can hear it. */
+  /** Makes the program exit as soon as it is running and connected to its deputy. */
   finish(job: Job): void {
     this.#hosts.finished.add(job.id);
   }
 
-  /** A machine that was off comes back as another boot: new key, thus new address, nothing left on it. */
+  /** Boots a machine that was off. It gets a new address and has no guests. */
   powerOn(name: string): void {
     this.#add(name, `fd00::1:${++this.#boots}`);
   }
 
-  /** Name of the member that owns the job. */
+  /** The name of the member that owns the job. */
   hostName(job: Job): string {
     return this.members.get(job.host)?.host.name ?? job.host;
   }
 
-  /** All copies of all jobs, wherever. */
+  /** All copies of all jobs on all members. */
   copies(): { readonly on: string; readonly runs: boolean; readonly state: string }[] {
     return this.#guests().map(({ on, runs, state }) => ({ on, runs, state }));
   }
 
-  /** Images that lie about on members. */
+  /** The names of the members that still store images. */
   images(): readonly string[] {
     return this.#guests().flatMap(({ on, image }) => (image === undefined ? [] : [on]));
   }
@@ -237,7 +238,7 @@ export class MoveRoom {
     return new HostRequestGuard(door, () => (member.leaving ? 'leaves the cluster' : undefined));
   }
 
-  /** Home, as a host reaches it. */
+  /** Home's operations as a host calls them over the network. */
   homeFor({ name, overlay }: MemoryHost): HomeOps {
     return homeOverWire(
       () => name === 'home' || this.reaches('home', name),
@@ -245,7 +246,7 @@ export class MoveRoom {
     );
   }
 
-  /** Do these agents hear each other? */
+  /** Whether the agents of two members can reach each other. */
   reaches(a: string, b: string): boolean {
     const up = (name: string) => this.member(name).power && this.member(name).agent;
     return up(a) && up(b) && !this.cuts.has([a, b].toSorted().join(' '));
@@ -301,11 +302,11 @@ export class MoveRoom {
   }
 
   async #put(job: Job, durable: boolean): Promise<void> {
-    this.#point(`the journal is written${durable ? ' for good' : ''}`);
+    this.#point(`the ${durable ? 'durable ' : ''}journal write begins`);
     if (!this.member('home').power) await NEVER;
     if (this.diskFull) throw new PlumpError('PLUMP_DISK', 'no space left');
     this.journal.set(job.id, JSON.stringify(job));
-    this.#point('the journal is written already');
+    this.#point('the journal write has finished');
   }
 
   #point(label: string): void {
@@ -322,7 +323,7 @@ export class MoveRoom {
     return fault;
   }
 
-  /** Every program that runs does its work: counts, and writes the number into its file at home. */
+  /** Lets every running program increment its counter and write it to its file at home. */
   #tick(): void {
     for (const { host, power } of this.members.values()) {
       if (!power) continue;
@@ -340,7 +341,7 @@ export class MoveRoom {
     this.clock.after(TICK_MS, () => this.#tick());
   }
 
-  /** The agent looks whether deputies live. */
+  /** Simulates the agent's poll for deputies that have exited. */
   lookAtDeputies(): void {
     if (!this.member('home').agent) return;
     for (const job of [...this.home.jobs(), ...this.home.endedJobs()]) {

@@ -1,6 +1,6 @@
+// An in-memory replacement for the file in which a home's agent saves the known members.
 import type { MemberMemory, SeenMember } from '#runtime/home/core/host-liveness.ts';
 
-/** What agents of a home hand on to each other, in memory. */
 export class RememberedMembers implements MemberMemory {
   writes = 0;
   #members: ReadonlyMap<string, SeenMember> = new Map();

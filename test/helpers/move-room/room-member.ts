@@ -1,3 +1,4 @@
+// A member of a MoveRoom, and how it appears in the member list and as a placement candidate.
 import type { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
 import type { Candidate } from '#runtime/home/core/placement.ts';
 import type { XsaveLayout } from '#runtime/model/cpu-compatibility.ts';
@@ -5,28 +6,27 @@ import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../member-room.ts';
 import type { MemoryHost } from './memory-host.ts';
 
-/** A member of the room. */
 export interface RoomMember {
   readonly host: MemoryHost;
   power: boolean;
-  /** Its agent runs. */
+  /** Whether its agent is running. */
   agent: boolean;
-  /** It takes no guests any more. */
+  /** It is leaving and takes no more guests. */
   leaving: boolean;
   left: boolean;
-  /** The others are not sure that it lives. */
+  /** The membership protocol lists it as suspect. */
   doubted: boolean;
-  /** Its agent answers only after so long, which no question waits for but that for a sign of life. */
+  /** The delay of its answers. Every request except the ping times out before that. */
   lateMs?: number | undefined;
   gate: HostRequestGuard;
-  /** Features of its CPU, where those are not the usual. */
+  /** Overrides the default CPU features. */
   cpuFlags?: readonly string[];
   xsave?: XsaveLayout;
-  /** What it tells of itself as a place for jobs, where that is not the usual. */
+  /** Overrides fields of its load report. */
   place: Partial<Candidate>;
 }
 
-/** The members as gossip lists them. */
+/** The members as the membership protocol lists them. */
 export function viewsOf(members: readonly RoomMember[], homeAddress: string): NodeView[] {
   return members.map(({ host, power, agent, left, doubted, cpuFlags, xsave }, index) => ({
     ...memberEntry(index),
@@ -43,7 +43,7 @@ export function viewsOf(members: readonly RoomMember[], homeAddress: string): No
   }));
 }
 
-/** The members as places for jobs: those that answer. */
+/** The members that answer, as placement candidates. */
 export function placesOf(members: readonly RoomMember[], homeAddress: string): Candidate[] {
   return members
     .filter(({ power, left, doubted }) => power && !left && !doubted)

@@ -1,3 +1,4 @@
+// Sends signals to the jobs of a MoveRoom, and compares them with those that the programs received.
 import type { PlumpError } from '#runtime/base/errors.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
@@ -5,11 +6,10 @@ import type { MoveRoom } from './move-room.ts';
 interface Sent {
   readonly id: string;
   readonly signal: number;
-  /** What its sender was told; missing when the agent was killed just then. */
+  /** The answer that the sender got. It is missing if the agent was killed first. */
   said?: 'done' | 'silent' | 'refused';
 }
 
-/** Signals that somebody sends to the jobs of a room, and those that their programs got. */
 export class SentSignals {
   readonly #room: MoveRoom;
   readonly #sent: Sent[] = [];
@@ -18,7 +18,7 @@ export class SentSignals {
     this.#room = room;
   }
 
-  /** `plumpos kill`, `stop`, `cont`. */
+  /** Simulates `plumpos kill`, `stop` and `cont`. */
   send({ id }: Job, ...signals: readonly number[]): void {
     for (const signal of signals) {
       const job = this.#room.home.jobs().find((one) => one.id === id);
@@ -32,13 +32,13 @@ export class SentSignals {
     }
   }
 
-  /** What a job's program got, wherever it is now. */
+  /** The signals that the job's program has received on any host. */
   heard({ id }: Job): readonly number[] {
     const guests = [...this.#room.members.values()].flatMap(({ host }) => [...host.guests.values()]);
     return guests.find(({ ref }) => ref.id === id)?.heard ?? [];
   }
 
-  /** What it should have got, each once and in its order. What nobody was told to be done it may have. */
+  /** The signals that it should have received, in order. A signal without a definite answer is optional. */
   wanted(job: Job): readonly number[] {
     const heard = this.heard(job);
     const open = (said: string | undefined) => said === undefined || said === 'silent';

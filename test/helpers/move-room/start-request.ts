@@ -1,13 +1,13 @@
+// The default settings and start requests of a MoveRoom.
 import type { HomeSettings } from '#runtime/home/core/home-context.ts';
 import type { StartRequest } from '#runtime/home/core/new-job.ts';
 import type { Job, JobOptions } from '#runtime/job/core/job.ts';
 import type { JobMask } from '#runtime/model/job-mask.ts';
 import { jobSpec } from '../job-spec.ts';
 
-/** Longer than the longest cut of the fault table. */
+/** Longer than the longest link cut in the fault table. */
 const ORPHAN_MS = 330_000;
 
-/** What holds in a room unless it is said. */
 export const SETTINGS: HomeSettings = {
   jobs: 250,
   queue: 2000,
@@ -18,7 +18,7 @@ export const SETTINGS: HomeSettings = {
   stay: false,
 };
 
-/** A program somebody runs in a room. */
+/** The options of a program in a test. */
 export interface Program {
   readonly argv?: readonly string[];
   readonly lostTtlMs?: number;
@@ -26,13 +26,12 @@ export interface Program {
   readonly nomig?: boolean;
   readonly cpuBaseline?: boolean;
   readonly mask?: JobMask;
-  /** Its deputy went away before it began. */
+  /** Aborts when its deputy disconnects. */
   readonly withdrawn?: AbortSignal;
 }
 
 const NEVER = new AbortController().signal;
 
-/** What its deputy asks for. */
 export function startRequest(
   where: JobOptions['where'],
   {
@@ -64,14 +63,14 @@ export function startRequest(
   };
 }
 
-/** Settled when another agent begins, or the machine is gone. */
+/** A promise that resolves when the next agent starts, and rejects if the machine is gone. */
 export function nobodyYet(): PromiseWithResolvers<undefined> {
   const one = Promise.withResolvers<undefined>();
   one.promise.catch(() => {});
   return one;
 }
 
-/** Jobs as a journal has them. */
+/** Parses the entries of an in-memory journal. */
 export function jobsIn(journal: ReadonlyMap<string, string>): Job[] {
   return [...journal.values()].map((text) => JSON.parse(text) as Job);
 }

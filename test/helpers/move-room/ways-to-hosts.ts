@@ -1,3 +1,4 @@
+// Connects home's agent in a MoveRoom to the hosts through the simulated network.
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { HomeDeps } from '#runtime/home/core/home-context.ts';
@@ -5,14 +6,13 @@ import type { MemoryHost } from './memory-host.ts';
 import type { RoomMember } from './room-member.ts';
 import { atHome, mortal, overWire, type WireWorld } from './wire.ts';
 
-/** The room, as far as home's messages pass it. */
 interface Room extends Omit<WireWorld, 'reaches'> {
   readonly members: ReadonlyMap<string, RoomMember>;
-  /** Does home's agent hear that of this member? */
+  /** Whether home's agent can reach this member's agent. */
   hears(name: string): boolean;
 }
 
-/** How the agent of home at `self` reaches the members, for as long as it is alive. */
+/** The connections of the agent at `self`. They stop working when that agent is killed. */
 export function waysToHosts(room: Room, self: string, alive: () => boolean): Pick<HomeDeps, 'host' | 'signOfLife'> {
   const { clock, members } = room;
   const isThere = (host: MemoryHost) => room.hears(host.name) && members.get(host.overlay)?.host === host;

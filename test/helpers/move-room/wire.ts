@@ -1,32 +1,31 @@
+// The simulated network of a MoveRoom: latency, timeouts, and lost, late or duplicated messages.
 import type { Clock } from '#runtime/base/clock.ts';
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { HomeOps, HostOps } from '#runtime/model/guest-ops.ts';
 import { type MemoryHost, NEVER } from './memory-host.ts';
 
-/** What may become of the next message. */
 export type MessageFault = 'lost' | 'answer lost' | 'late' | 'sent twice';
 
-/** What a message passes. */
 export interface WireWorld {
   readonly clock: Clock;
-  /** Can the home reach this member now, and does its agent answer? */
+  /** Whether home can currently reach this member's agent. */
   reaches(host: MemoryHost): boolean;
-  /** Called at each step of each message: where faults strike. */
+  /** Called at each stage of each request. These are the points at which faults are injected. */
   point(label: string): void;
-  /** The fault of the message that is being sent. */
+  /** Returns and clears the fault for the current message. */
   takeFault(): MessageFault | undefined;
 }
 
 const LATENCY_MS = 1;
-/** Until a connection that cannot be made is given up. */
+/** The connect timeout. */
 const CONNECT_MS = 5000;
-/** Until a connection that has fallen silent is given up. */
+/** The idle timeout of an established connection. */
 const SILENT_MS = 10_000;
-/** A late message comes when its sender has long given up. */
+/** A late message arrives long after its sender has timed out. */
 const LATE_MS = 30_000;
 
-/** What a home sees of a member over the overlay: the same operations, through messages that may be lost. */
+/** A host's operations as home calls them over the network. */
 export function overWire(world: WireWorld, host: MemoryHost, door: () => HostOps): HostOps {
   const call = async (operation: string, run: (ops: HostOps) => Promise<unknown>): Promise<unknown> => {
     const { clock } = world;
@@ -51,7 +50,7 @@ export function overWire(world: WireWorld, host: MemoryHost, door: () => HostOps
   });
 }
 
-/** Home as its own host: no messages, but the same steps. */
+/** Home as its own host. There are no messages, but faults can be injected at the same points. */
 export function atHome(world: WireWorld, door: HostOps, alive: () => boolean): HostOps {
   return new Proxy(door, {
     get: (target, operation: keyof HostOps) => {
@@ -67,7 +66,7 @@ export function atHome(world: WireWorld, door: HostOps, alive: () => boolean): H
   });
 }
 
-/** Home, as a host reaches it. */
+/** Home's operations as a host calls them over the network. */
 export function homeOverWire(reaches: () => boolean, home: () => HomeOps): HomeOps {
   const tell = async <T>(work: (ops: HomeOps) => Promise<T>): Promise<T> => {
     if (!reaches()) throw new PlumpError('PLUMP_UNREACHABLE', 'home does not answer');
@@ -82,7 +81,7 @@ export function homeOverWire(reaches: () => boolean, home: () => HomeOps): HomeO
 
 type Outcome = { readonly value: unknown } | { readonly error: unknown };
 
-/** Waits for the host's work, and gives up when its agent dies or it falls silent. */
+/** Waits for the host's operation, and fails if its agent is killed or becomes unreachable. */
 async function watched(world: WireWorld, host: MemoryHost, what: string, work: Promise<unknown>): Promise<Outcome> {
   const { epoch } = host;
   let outcome: Outcome | undefined;
@@ -100,10 +99,10 @@ async function watched(world: WireWorld, host: MemoryHost, what: string, work: P
   return host.epoch === epoch ? outcome : unreachable(world.clock, SILENT_MS);
 }
 
-/** Until images that do not get on are given up. */
+/** The timeout of a stalled image transfer. */
 const STALLED_MS = 20_000;
 
-/** Work that a member does for another over a connection between them: fails when that breaks, or is silent for too long. */
+/** Runs a transfer between two members. It fails if the target's agent is killed or the link is down for too long. */
 export async function unlessItBreaks(
   way: { readonly clock: Clock; readonly reaches: () => boolean },
   host: MemoryHost,
@@ -129,7 +128,7 @@ async function unreachable(clock: Clock, ms: number): Promise<never> {
   throw new PlumpError('PLUMP_UNREACHABLE', 'no answer');
 }
 
-/** Everything of an agent that is killed stops: what it calls has no effect and never returns. */
+/** Wraps an agent's dependencies. After the agent is killed, its calls have no effect and never return. */
 export function mortal<T extends object>(parts: T, alive: () => boolean): T {
   return new Proxy(parts, {
     get: (target, name) => {
@@ -148,7 +147,7 @@ export function mortal<T extends object>(parts: T, alive: () => boolean): T {
   });
 }
 
-/** The same parts, and each call that is listed fails once instead. */
+/** Wraps an object so that each method in `failing` fails once. */
 export function failsOnce<T extends object>(parts: T, failing: string[]): T {
   return new Proxy(parts, {
     get: (target, name) => {

@@ -1,3 +1,4 @@
+// Syncing a disk that is unmounted while jobs keep it in use.
 import test from 'ava';
 import { makeLog } from '#runtime/base/log.ts';
 import { DiskWatch } from '#runtime/home/disk-watch.ts';
@@ -10,7 +11,7 @@ const ROOT = '22 1 8:1 / / rw - ext4 /dev/sda1 rw\n';
 const STICK = '30 22 8:17 / /media/stick rw - vfat /dev/sdb1 rw\n';
 const COPY = '31 22 8:17 / /run/plumpos/export/1/media/stick rw - vfat /dev/sdb1 rw\n';
 
-test('a stick that is unmounted while jobs run is written out at once, though they keep it in use', (t) => {
+test('a USB stick that is unmounted while jobs run is synced at once', (t) => {
   const clock = new VirtualClock();
   const state = { mounts: ROOT + STICK + COPY, busy: true, synced: 0 };
   const watch = new DiskWatch({
@@ -27,10 +28,10 @@ test('a stick that is unmounted while jobs run is written out at once, though th
   clock.pass(1000);
   t.is(state.synced, 1);
   clock.pass(5000);
-  t.is(state.synced, 1, 'once');
+  t.is(state.synced, 1, 'it is synced only once');
   state.mounts = ROOT + STICK;
   clock.pass(2000);
   Object.assign(state, { busy: false, mounts: ROOT });
   clock.pass(2000);
-  t.is(state.synced, 1, 'without jobs umount itself does it');
+  t.is(state.synced, 1, 'without jobs, umount flushes the disk itself');
 });

@@ -1,3 +1,4 @@
+// The journal's files across agent restarts, reboots and upgrades.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -14,7 +15,7 @@ async function given(t: ExecutionContext): Promise<{ folder: string; job: Job }>
   return { folder, job: await new MoveRoom().run('home') };
 }
 
-test('of the jobs that ended the last hundred are kept, short, and none is taken for one that runs', async (t) => {
+test('the last 100 ended jobs are kept without their environment, apart from the running jobs', async (t) => {
   const { folder, job } = await given(t);
   const journal = new JobFiles(folder, SELF);
   for (let i = 0; i < 120; i++)
@@ -34,7 +35,7 @@ test('of the jobs that ended the last hundred are kept, short, and none is taken
   t.deepEqual(next.ended()[0]?.spec.env, []);
 });
 
-test('jobs of another boot are forgotten, the ended ones too; those that it ended can be told', async (t) => {
+test('all jobs of another boot are deleted, and those that were running are listed as lost', async (t) => {
   const { folder, job } = await given(t);
   const journal = new JobFiles(folder, SELF);
   await journal.put(job, true);
@@ -49,7 +50,7 @@ test('jobs of another boot are forgotten, the ended ones too; those that it ende
   t.deepEqual(readdirSync(folder), []);
 });
 
-test('the record of a job that was written before signals were held is read', async (t) => {
+test('an entry of an earlier version without `signals` is loaded', async (t) => {
   const { folder, job } = await given(t);
   await new JobFiles(folder, SELF).put(job, false);
   const file = path.join(folder, `${job.id}.json`);

@@ -1,8 +1,9 @@
+// Inhibiting sleep while other members depend on this machine.
 import test from 'ava';
 import { StayAwake } from '#runtime/home/stay-awake.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-test('a machine stays awake as long as it is needed, and no longer', (t) => {
+test('sleep is inhibited only while the machine is busy', (t) => {
   const clock = new VirtualClock();
   const held: AbortSignal[] = [];
   const state = { busy: false };

@@ -1,10 +1,11 @@
+// The periodic removal of tunnels to members that are gone.
 import test from 'ava';
 import { sweepTunnels } from '#runtime/home/sweep-tunnels.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('tunnels that lead nowhere any more go once an hour, also after an hour in which they did not', async (t) => {
+test('unused tunnels are removed every hour, even after a failed sweep', async (t) => {
   const clock = new VirtualClock();
   const swept: (readonly string[])[] = [];
   const warned: string[] = [];

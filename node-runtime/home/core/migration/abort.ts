@@ -1,3 +1,4 @@
+// Aborts a migration before its commit point. See "Abort" in docs/migration-protocol.md.
 import { messageOf } from '../../../base/errors.ts';
 import { markStale, reapStaleCopies } from '../stale-copies.ts';
 import { endJob } from '../end.ts';
@@ -7,9 +8,8 @@ import { currentRef, type Job, type Move } from '../../../job/core/job.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
 /**
- * A1 to A5, any time before the decision: what the target has is killed, what it was allowed taken back, then the source
- * is told to go on, until it answers: it stands still that long. When the source is silent for good, the watch over hosts
- * ends the job, and this with it. Safe to begin again.
+ * Records the abort, discards the target's copy, revokes its access and resumes the source. The job stays stopped until
+ * the source answers. If it never does, the host watch ends the job, which also ends this call. Idempotent.
  */
 export async function abortMove(home: HomeContext, job: Job, move: Move): Promise<void> {
   if (job.move === move) {
@@ -22,7 +22,7 @@ export async function abortMove(home: HomeContext, job: Job, move: Move): Promis
   await resumeSource(home, job);
 }
 
-/** A3 to A5; again after the agent was killed in it. */
+/** Asks the source to relock, repair and resume the job. Recovery repeats this if the agent was killed in between. */
 export async function resumeSource(home: HomeContext, job: Job): Promise<void> {
   const resuming = job.resuming;
   if (resuming === undefined) return;

@@ -1,3 +1,4 @@
+// The steps of a migration after its commit point: `discard`, `route`, `go` and `connect`.
 import { settleBoth } from '../../../base/settle-both.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { reapStaleCopies } from '../stale-copies.ts';
@@ -9,9 +10,9 @@ import { Steps } from './steps.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
 /**
- * Steps 12 to 14, after the decision: the source's copy is killed (one that cannot be reached stands still until it can),
- * packets and byte stream go to the target, and it is told to go until it answers. Safe to begin again.
- * @throws PlumpError PLUMP_REFUSED when the job ended meanwhile
+ * Kills the source's copy, routes the job's address to the target, activates the new copy and reconnects the deputy. If
+ * the source is unreachable, its copy stays stopped until it can be discarded. Idempotent.
+ * @throws PlumpError PLUMP_REFUSED if the job has ended in the meantime
  */
 export async function finishMove(home: HomeContext, job: Job, steps = new Steps(home.clock)): Promise<void> {
   const address = addressOf(job);

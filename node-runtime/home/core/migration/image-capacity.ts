@@ -1,9 +1,10 @@
-/** CRIU's own tables, beside a job's memory. */
+// Estimates how much memory the target must reserve for a job's checkpoint images.
+
+/** The allowance for CRIU's images other than memory pages. */
 const TABLES_BYTES = 4 * 2 ** 20;
-/** By so much it may have grown until it is frozen. */
+/** The fraction by which the job may grow before it is frozen. */
 const GROWTH = 1 / 8;
 
-/** Bytes to set aside for the images of a job whose memory takes so many. */
 export function imageCapacity(memoryBytes: number): number {
   return Math.ceil(memoryBytes * (1 + GROWTH)) + TABLES_BYTES;
 }

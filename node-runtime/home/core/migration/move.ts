@@ -1,3 +1,4 @@
+// Coordinates one migration up to its commit point. See "Steps" in docs/migration-protocol.md.
 import { textOf } from '../../../base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { DumpRecord, Reservation } from '../../../model/guest.ts';
@@ -15,10 +16,10 @@ import { imageCapacity } from './image-capacity.ts';
 import { Steps } from './steps.ts';
 
 /**
- * Moves a job while it runs: f7 §2, step by step. Until the decision (11) every failure ends in {@link abortMove} and the
- * job runs on where it was; after it nothing is undone. Returns when the job runs at the target.
- * @param room number under which the target's balancer promised room
- * @throws PlumpError saying why it stayed, or how it ended
+ * Migrates a running job, and resolves when it runs on the target. Any failure before {@link commit} leads to
+ * {@link abortMove}, and the job continues on the source. Nothing is undone after the commit.
+ * @param reservationId the reservation that the target's balancer has made for the job, if any
+ * @throws PlumpError that says why the job stayed, or how it ended
  */
 export async function moveJob(home: HomeContext, job: Job, to: string, room?: number): Promise<MoveReport> {
   const begun = home.clock.now();
@@ -49,10 +50,10 @@ export async function moveJob(home: HomeContext, job: Job, to: string, room?: nu
   };
 }
 
-/** The target of a move did not do what it had said it would. */
+/** A migration failure that the target caused. */
 export class TargetError extends PlumpError {}
 
-/** What the target is asked for during a move: unless nobody wants it any more, that it fails is its own fault. */
+/** Attributes the failure of a step to the target, unless the job has ended or the migration was already aborted. */
 async function byTarget<T>(job: Job, move: Move, step: Promise<T>): Promise<T> {
   try {
     return await step;
@@ -63,10 +64,10 @@ async function byTarget<T>(job: Job, move: Move, step: Promise<T>): Promise<T> {
   }
 }
 
-/** Sooner than a host forgets a reservation (jobs/forsaken.ts). */
+/** Must be shorter than the time for which a host keeps an unused reservation (host/core/abandoned.ts). */
 const RENEW_MS = 30_000;
 
-/** Does the other thing again and again as long as the work lasts; whether that succeeds, the next step will show. */
+/** Renews the target's reservation periodically until the work finishes. If a renewal fails, the next step shows it. */
 async function withRenewal<T>({ clock }: HomeContext, work: Promise<T>, other: () => Promise<void>): Promise<T> {
   let timer: Disposable;
   const again = () =>
@@ -78,7 +79,7 @@ async function withRenewal<T>({ clock }: HomeContext, work: Promise<T>, other: (
   return await work.finally(() => timer[Symbol.dispose]());
 }
 
-/** Step 0. */
+/** The `begin` step: assigns the generation and token, and writes the open migration to the journal. */
 async function begin(home: HomeContext, job: Job, to: string): Promise<Move> {
   const move: Move = { phase: 'open', to, generation: ++job.lastGeneration, token: home.newToken() };
   home.waiting.set(job, to);
@@ -93,7 +94,7 @@ async function begin(home: HomeContext, job: Job, to: string): Promise<Move> {
   return move;
 }
 
-/** Steps 1 to 10: in the end the job is at the target, whole and stopped, and stopped at the source. */
+/** The steps from `clear` to `lock`. Afterwards the source and the target each have a complete, stopped copy. */
 async function prepare(
   home: HomeContext,
   job: Job,
@@ -120,11 +121,11 @@ async function prepare(
     withRenewal(home, source.dump(from, images), () => target.reserve(there, want)),
   );
   checkMounts(home, job, spec.mounts, record);
-  // Files without a name come beside the memory.
+  // The images can exceed the estimate, because they also contain deleted files that are still open.
   if (record.bytes > want.imageBytes) await go('widen', target.reserve(there, { ...want, imageBytes: record.bytes }));
   await go('send', source.send(from, images));
   const restored = target.restore(there, spec, token, record);
-  // What the job watches on a disk that home has unmounted nobody can restore.
+  // The target is not to blame if restore fails because the job watches a disk that home has unmounted.
   const isFault = lostMounts(job, spec.mounts).length === 0;
   if ((await go('restore', isFault ? byTarget(job, move, restored) : restored)) === 'queued') {
     await go('unlock', source.unlock(from, generation));
@@ -133,10 +134,10 @@ async function prepare(
   return { dump: record, mounts: spec.mounts };
 }
 
-/** How long it is taken for granted that a job needs a disk home has unmounted: to see it takes a whole dump. */
+/** How long a job is assumed to keep using an unmounted disk. Checking again costs a whole dump. */
 const KEPT_MS = 600_000;
 
-/** @throws PlumpError PLUMP_REFUSED when the job uses a disk that home has unmounted: nobody else can have that */
+/** @throws PlumpError PLUMP_REFUSED if the job uses a disk that home has unmounted and so cannot export to the target */
 function checkMounts(home: HomeContext, job: Job, mounts: readonly HomeMount[], { tasks }: DumpRecord): void {
   const held = tasks.flatMap(({ files }) => files);
   const lost = lostMounts(job, mounts);
@@ -147,12 +148,12 @@ function checkMounts(home: HomeContext, job: Job, mounts: readonly HomeMount[], 
   throw new PlumpError('PLUMP_REFUSED', text);
 }
 
-/** What the job has where it is, and would not have after this move. */
+/** The mounts that the job has on the source but would not have on the target. */
 function lostMounts({ spec }: Job, mounts: readonly HomeMount[]): readonly HomeMount[] {
   return spec.mounts.filter((one, index) => isServed(one) && !isServed(mounts[index] ?? one));
 }
 
-/** What the job uses at this moment: what was last seen of it may be nothing yet, and more images than announced are refused. */
+/** The `look` step. It asks the source, because a new job has no cached report and the target refuses excess images. */
 async function wantOf(home: HomeContext, job: Job, { token }: Move): Promise<Reservation> {
   const { spec, host, wish, id, generation } = job;
   const views = await home.host(host).list();
@@ -165,7 +166,7 @@ async function wantOf(home: HomeContext, job: Job, { token }: Move): Promise<Res
   return { token, uid: spec.user.uid, memoryBytes, imageBytes, ...cpu, source: host, ...own };
 }
 
-/** The world goes on during a move: its deputy may be killed, its host given up. */
+/** Throws if the job has ended during the migration, for example because its deputy was killed or its host was lost. */
 function checkWanted(job: Job, move: Move): void {
   if (job.end !== undefined)
     throw new PlumpError('PLUMP_STOPPED', `the job ended: ${job.end.text || 'its deputy is gone'}`);
@@ -173,7 +174,8 @@ function checkWanted(job: Job, move: Move): void {
 }
 
 /**
- * Step 11. The source's copy is owed from here on, in the same stroke. A decision that cannot be written down is none.
+ * The `decide` step, which is the commit point. One durable journal write makes the target the owner and marks the
+ * source's copy stale. If the write fails, the migration aborts.
  */
 async function commit(home: HomeContext, job: Job, move: Move, mounts: readonly HomeMount[]): Promise<void> {
   const before = { ...job };

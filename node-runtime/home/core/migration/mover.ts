@@ -1,3 +1,4 @@
+// Admits migrations: checks that a job can move, chooses its target and limits the concurrent migrations per member.
 import { sleep } from '../../../base/clock.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { OffloadRequest } from '../../../model/guest.ts';
@@ -10,25 +11,24 @@ import { maskObjection, mayBeOn } from '../constraints.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
 import { moveJob } from './move.ts';
 
-/** Moves that wait at most, for each member. */
+/** The maximum number of waiting migrations per member, and of stored reports. */
 const MAX_WAITING = 256;
-/** Members tried for `best` when one refuses. */
+/** The maximum number of targets that are tried for `best`. */
 const MAX_TRIES = 3;
 const POLL_INTERVAL_MS = 100;
-/** As `plumpos events` tells it. */
+/** The suffix of the `job.moved` event for each of the balancer's reasons. */
 const WHY = { load: ' for load', memory: ' for memory', leave: ' for leaving' } as const;
 
-/** Where a job is to go. */
+/** The target of a migration. `given` is the balancer's request if the migration is automatic. */
 export type Destination = 'best' | { readonly member: string; readonly given?: OffloadRequest };
 
-/** Decides whether and where a job may move, and lets only so many moves touch one member at once. */
 export class Mover {
   readonly #home: HomeContext;
   readonly #gates = new Map<string, FairSemaphore>();
   readonly #asked = new Set<string>();
   /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
   readonly #requested = new Set<string>();
-  /** The last moves, oldest first. */
+  /** The reports of the latest migrations, oldest first. */
   readonly reports: MoveReport[] = [];
 
   constructor(home: HomeContext) {
@@ -36,8 +36,8 @@ export class Mover {
   }
 
   /**
-   * Moves a job to a member (overlay address), home or the best other one; done when it runs there.
-   * @throws PlumpError PLUMP_REFUSED with why it stays where it is, PLUMP_BUSY while it is being moved already
+   * Migrates a job to the given member or to the best other one, and resolves when it runs there.
+   * @throws PlumpError PLUMP_REFUSED with the reason why it stays, or PLUMP_BUSY if it is already migrating
    */
   async move(job: Job, to: Destination): Promise<MoveReport> {
     checkStill(job);
@@ -73,7 +73,7 @@ export class Mover {
     try {
       const targets = await this.#targets(job, to);
       if (to === 'best' || to.given === undefined) return await this.#firstThatTakesIt(job, targets);
-      // Room that is held is held for seconds only: nobody waits with it for other moves.
+      // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
       if (this.#gatesOf(job.host, to.member).some((gate) => gate.isFull()))
         throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
       return await this.#firstThatTakesIt(job, targets, to.given);
@@ -83,8 +83,8 @@ export class Mover {
   }
 
   /**
-   * As {@link move}, after whatever moves or starts the job already. `where` is asked then; undefined: it may stay where
-   * that has brought it.
+   * Like {@link move}, but first waits for a start or migration that is in progress. `where` is called after that, and
+   * returns undefined if the job should stay where it then is.
    */
   async moveAfter(job: Job, where: () => Destination | undefined): Promise<void> {
     const { clock, stop } = this.#home;
@@ -102,7 +102,7 @@ export class Mover {
     return this.#asked.has(job.id) || job.move !== undefined || job.resuming !== undefined;
   }
 
-  /** Why the job cannot move at all, in the old words; empty when it can. */
+  /** The reasons why the job cannot migrate to any member. The list is empty if it can. */
   async #cantmove(job: Job, all: readonly Candidate[]): Promise<string[]> {
     const here = all.find(({ overlay }) => overlay === job.host);
     const immobile = here?.immobile === undefined ? [] : [`${here.name} ${here.immobile}`];
@@ -117,12 +117,12 @@ export class Mover {
     return kept !== undefined && kept.untilMs > this.#home.clock.now() ? kept.text : undefined;
   }
 
-  /** What its host finds it to hold that cannot be moved. */
+  /** Asks the host which of the job's resources prevent a migration. */
   held(job: Job): Promise<readonly string[]> {
     return this.#home.host(job.host).cantmove(currentRef(this.#home.self, job));
   }
 
-  /** Why the job cannot move, and of each other member why it could not go there. */
+  /** The reasons why the job cannot migrate at all, and why it cannot migrate to each other member. */
   async why(job: Job): Promise<WhyView> {
     const need = this.#needOf(job);
     const all = await this.#home.places();
@@ -135,13 +135,13 @@ export class Mover {
     return { reasons, members };
   }
 
-  /** Home takes its jobs back whatever their masks say. */
+  /** A job may always return home, whatever its mask says. */
   #hindrances(job: Job, place: Candidate, need: Need): string[] {
     const masked = place.self ? undefined : maskObjection(this.#home, job, place.overlay);
     return [...(masked === undefined ? [] : [masked]), ...placementBlockers(place, need)];
   }
 
-  /** Its memory and, beside it, its images. */
+  /** The target needs memory for the job and, during the restore, for its images too. */
   #needOf(job: Job): Need {
     const used = this.#home.seen(job)?.memoryBytes ?? 0;
     const cpu = cpuNeedOf(job, this.#home.members());
@@ -186,7 +186,7 @@ export class Mover {
     throw errors[0];
   }
 
-  /** A place at both members, taken in one order by everybody, so that nobody waits for each other. */
+  /** Takes a migration slot for both members and migrates. Slots are taken in sorted order to prevent deadlock. */
   async #through(job: Job, to: string, given?: OffloadRequest): Promise<MoveReport> {
     const gates = this.#gatesOf(job.host, to);
     const entered: FairSemaphore[] = [];
@@ -195,7 +195,7 @@ export class Mover {
         await gate.enter(this.#home.stop, () => {});
         entered.push(gate);
       }
-      // What is on its way to it is not to arrive at both copies.
+      // Wait for pending signals to be delivered, so that none reaches both copies.
       while (job.end === undefined && job.signals.length > 0)
         await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
       checkStill(job);
@@ -228,7 +228,7 @@ export class Mover {
   }
 }
 
-/** As /proc/PID/cantmove had it. */
+/** The prefix comes from openMosix's /proc/PID/cantmove. */
 function inOldWords(reason: string): string {
   return `cantmove: ${reason}`;
 }

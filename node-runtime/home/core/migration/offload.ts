@@ -1,3 +1,4 @@
+// Handles a balancer's request to migrate one of this home's jobs.
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { OffloadRequest, OffloadResult } from '../../../model/guest.ts';
 import type { HomeContext } from '../home-context.ts';
@@ -7,7 +8,7 @@ import { maskObjection } from '../constraints.ts';
 import { TargetError } from './move.ts';
 import type { Mover } from './mover.ts';
 
-/** Why home does not let a balancer move this job anywhere, or there; undefined when it does. */
+/** The reason why home forbids this automatic migration, or undefined if it allows it. */
 function objection(home: HomeContext, job: Job, { to, why }: OffloadRequest): string | undefined {
   const { stay, stayHome } = home.settings();
   const { pinned, wish } = job;
@@ -15,13 +16,13 @@ function objection(home: HomeContext, job: Job, { to, why }: OffloadRequest): st
   if (typeof wish.where === 'object' && !wish.where.includes(to)) return 'it was started for other members (--on)';
   const masked = maskObjection(home, job, to);
   if (masked !== undefined) return masked;
-  // Who goes takes its guests with it, and home's knobs are about moves that need not be.
+  // stay and lstay apply only to optional migrations. A guest that stayed on a leaving host would be killed.
   if (why === 'leave') return undefined;
   if (stay) return 'its home has disabled automatic migration (stay)';
   return stayHome && to !== home.self ? 'its home keeps its jobs (lstay)' : undefined;
 }
 
-/** A host's balancer found a better place for a job of this home: home decides, and moves it as by hand. */
+/** Checks the request against the job's policy and home's settings, and then migrates the job in the usual way. */
 export async function offload(
   home: HomeContext,
   mover: Mover,
@@ -30,7 +31,7 @@ export async function offload(
 ): Promise<OffloadResult> {
   const against = objection(home, job, place);
   if (against !== undefined) return { outcome: 'stays', text: against };
-  // Another place may do: the job is not to rest for that.
+  // `busy` rather than `stays`, because the job may go to another member and needs no cooldown.
   if (place.why !== 'leave' && home.balance?.allows(place.to) === false)
     return { outcome: 'busy', text: `its home avoids ${home.contacts.name(place.to)} after a recent failure` };
   const before = job.lastGeneration;
@@ -42,7 +43,7 @@ export async function offload(
     const text = plain(messageOf(error));
     const begun = job.lastGeneration > before;
     const outcome = home.kept.has(job) ? 'stays' : outcomeOf(error, begun);
-    // Of a move that was begun the events tell already.
+    // A migration that began has already produced its own event.
     if (outcome !== 'stays') return { outcome, ...(begun && { begun }), text };
     const { pid } = job.deputy;
     const [from, to] = [job.host, place.to].map((member) => home.contacts.name(member));
@@ -52,8 +53,9 @@ export async function offload(
 }
 
 /**
- * What the target did wrong is its fault, but for room that it held until it was too late. That the job ended meanwhile, or has no turn
- * now, is nobody's. Where images do not get from one to the other it may be either's.
+ * Tells the balancer who is to blame. An error of the target is `failed`, unless its reservation had merely expired.
+ * Nobody is blamed (`busy`) if the job has ended or has no migration slot. Other errors after the start, such as a
+ * failed image transfer, may be either member's fault and are `aborted`.
  */
 function outcomeOf(error: unknown, begun: boolean): OffloadResult['outcome'] {
   const passes = error instanceof PlumpError && (error.code === 'PLUMP_BUSY' || error.code === 'PLUMP_STOPPED');

@@ -1,16 +1,17 @@
+// Retries the requests without which a stopped job cannot continue: `go` after a commit and `resume` after an abort.
 import { sleep } from '../../../base/clock.ts';
 import { PlumpError } from '../../../base/errors.ts';
 import type { HomeContext } from '../home-context.ts';
 import type { Job } from '../../../job/core/job.ts';
 
 const RETRY_DELAY_MS = 1000;
-/** The host answers, and each time something of its own went wrong: so often, then the job is given up. */
+/** The job is given up after this many unexpected errors from its host. */
 const MAX_FAILURES = 20;
 
 /**
- * Asks a host for what the job cannot go on without, until it is done or the job has ended; a host that is silent, busy with
- * another or without room for its notes is asked without end. `between` is done before each further question.
- * @throws what the host says when it refuses, or fails again and again
+ * Repeats the request until it succeeds or the job ends. There is no limit while the host is unreachable, busy or out of
+ * disk space. `beforeRetry` runs before each further attempt.
+ * @throws the host's error if it refuses, or has failed MAX_FAILURES times
  */
 export async function retryUntilAcknowledged(
   home: HomeContext,

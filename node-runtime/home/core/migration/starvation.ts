@@ -1,3 +1,4 @@
+// Brings jobs home from a host that gives them far less CPU time than its load report promises.
 import { messageOf } from '../../../base/errors.ts';
 import type { GuestView } from '../../../model/guest.ts';
 import { FairShare } from '../../../job/core/fair-share.ts';
@@ -6,25 +7,25 @@ import type { Job } from '../../../job/core/job.ts';
 import { mayBeOn } from '../constraints.ts';
 import type { Mover } from './mover.ts';
 
-/** How long it is known where jobs move (ms). */
+/** How long the set of members with migrations in progress is cached. */
 const MOVES_MS = 100;
 
-/** Who lets jobs starve again so soon after one was taken from it loses all of them (ms). */
+/** If a host starves jobs again within this time after one was taken back, all of them are taken back. */
 const WARNED_MS = 120_000;
 
 /**
- * Home takes back what starves elsewhere, and believes the host no more that let it. One job first, and the others when they starve on
- * after that: what held a host up may be over by then, and the moves of all its jobs would hold it up for longer.
+ * Takes back one starving job first, and the others only if they still starve afterwards. The host's problem may be over
+ * by then, and migrating all of its jobs would prolong it. The balancer is told to avoid the host.
  */
 export class Starvation {
   readonly #home: HomeContext;
   readonly #mover: Mover;
   readonly #shares = new FairShare();
-  /** Hosts from which the first job is being taken. */
+  /** Hosts from which the first job is being taken back. */
   readonly #first = new Set<string>();
-  /** Hosts from which one was taken, and when. */
+  /** When a job was last taken back from each host. */
   readonly #warnedMs = new Map<string, number>();
-  /** Members to or from which jobs of ours move, and when that was looked at. */
+  /** The sources and targets of this home's current migrations. */
   #moving: ReadonlySet<string | undefined> = new Set();
   #lookedMs = Number.NEGATIVE_INFINITY;
 
@@ -33,10 +34,10 @@ export class Starvation {
     this.#mover = mover;
   }
 
-  /** What its host told of a job. */
+  /** Processes a host's report about a job. */
   saw(job: Job, view: GuestView): void {
     const { balance, clock, self } = this.#home;
-    // A nice one waits because it is to.
+    // A job with a positive nice value is expected to wait.
     if (balance === undefined || job.host === self || job.spec.nice > 0) return;
     const said = this.#isMoving(job.host) ? undefined : balance.shareAt(job.host);
     const most = job.spec.limits.cpuPercent;
@@ -50,10 +51,10 @@ export class Starvation {
     this.#shares.forget(job.id);
   }
 
-  /** Jobs of ours come or go there: its CPU works for that too. */
+  /** Whether the member takes part in one of this home's migrations, which also uses its CPU. */
   #isMoving(member: string): boolean {
     const now = this.#home.clock.now();
-    // A host tells of all its jobs at once.
+    // A host reports all of its jobs at once, so cache the set instead of rebuilding it for each job.
     if (now - this.#lookedMs > MOVES_MS) {
       const moving = this.#home.table.live().filter(({ move }) => move !== undefined);
       this.#moving = new Set(moving.flatMap(({ host, move }) => [host, move?.to]));
@@ -68,7 +69,7 @@ export class Starvation {
     const name = contacts.name(host);
     const text = `${name} reports free CPU time, but job ${deputy.pid} is starving there`;
     event('job.starved', text, { pid: deputy.pid, host: name });
-    // Several jobs there, or one that cannot leave at once, are one and the same lie.
+    // Penalise the host only once, even if several jobs starve there or one cannot leave immediately.
     if (balance?.allows(host) === true) balance.starved(host);
     if (settings().stay || pinned.length > 0 || !mayBeOn(this.#home, job, self)) return;
     const isFirst = !this.#isWarned(host);

@@ -1,7 +1,7 @@
+// Times the steps of a migration for its report.
 import type { Clock } from '../../../base/clock.ts';
 import type { MoveStep } from '../../../model/job.ts';
 
-/** How long the steps of a move take. */
 export class Steps {
   readonly done: MoveStep[] = [];
   readonly #clock: Clock;
@@ -12,12 +12,12 @@ export class Steps {
     this.#clock = clock;
   }
 
-  /** From the begin of one step to the end of another. */
+  /** The milliseconds from the start of one step to the end of another. */
   between(first: string, last: string): number {
     return (this.#ends.get(last) ?? 0) - (this.#begins.get(first) ?? 0);
   }
 
-  /** What was just begun, until it is done. */
+  /** Measures a step that has just been started. */
   async time<T>(name: string, step: Promise<T>): Promise<T> {
     const begun = this.#clock.now();
     this.#begins.set(name, begun);

@@ -1,9 +1,10 @@
+// How FairSemaphore shares its slots and its queue between users.
 import test from 'ava';
 import { FairSemaphore } from '#runtime/home/core/fair-semaphore.ts';
 
 const never = new AbortController().signal;
 
-test('who has many jobs does not keep the next place from who has none, nor the queue', async (t) => {
+test('a user with many jobs blocks neither the next slot nor the queue for a user with none', async (t) => {
   const turnstile = new FairSemaphore(
     () => 2,
     () => 4,
@@ -23,13 +24,13 @@ test('who has many jobs does not keep the next place from who has none, nor the 
   t.deepEqual(inside.toSorted(), ['a1', 'a2', 'a7 is refused']);
   turnstile.leave('alice');
   await settle();
-  t.is(inside.at(-1), 'b1', 'she came first, but has one inside');
+  t.is(inside.at(-1), 'b1', 'alice came first, but already holds a slot');
   turnstile.leave('alice');
   await settle();
   t.is(inside.at(-1), 'a3');
 });
 
-test('one who fills all places that she may have leaves some for others, and each hears how many are before him', async (t) => {
+test('one user must leave some slots free, and each waiter learns its position', async (t) => {
   const turnstile = new FairSemaphore(
     () => 16,
     () => 100,
@@ -44,7 +45,7 @@ test('one who fills all places that she may have leaves some for others, and eac
   t.is(inside.length, 14);
   for (let i = 0; i < 3; i++) void come('bob');
   await settle();
-  t.is(inside.filter((who) => who === 'bob').length, 2, 'at once, whoever waits already');
+  t.is(inside.filter((who) => who === 'bob').length, 2, 'bob enters although alice is waiting');
   t.deepEqual(told, [...[0, 1, 2, 3, 4, 5].map((before) => `alice ${before}`), 'bob 0']);
   turnstile.leave('alice');
   await settle();

@@ -1,8 +1,9 @@
+// A home in a simulated cluster: placement, queueing, refused migrations, silent hosts and agent restarts.
 import test from 'ava';
 import { wrongWith } from '../../../helpers/move-room/aftermath.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
-test('a program goes to the member with the fewest runnable jobs; one that has vanished is passed over silently', async (t) => {
+test('a job starts on the least loaded member, and an unreachable member is skipped', async (t) => {
   const room = new MoveRoom();
   await room.run('home', { pid: 1001 });
   room.cut('home', 'n1');
@@ -19,15 +20,15 @@ test('a program goes to the member with the fewest runnable jobs; one that has v
   t.deepEqual(room.files.wrong, []);
 });
 
-test('of a program that runs is told what it uses now, wherever it is', async (t) => {
+test("home reports a remote job's current CPU use", async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
-  t.is(room.home.view(job).cpuPercent, undefined, 'not after one look');
+  t.is(room.home.view(job).cpuPercent, undefined, 'a rate needs two reports');
   await room.clock.passGently(10_000);
   t.is(room.home.view(job).cpuPercent, 50);
 });
 
-test('where no named member answers the caller is told, and nothing is left', async (t) => {
+test('a start fails and leaves nothing behind if no requested member answers', async (t) => {
   const room = new MoveRoom();
   room.cut('home', 'n1');
   await t.throwsAsync(room.run('n1'), { message: /n1/ });
@@ -38,7 +39,7 @@ test('where no named member answers the caller is told, and nothing is left', as
   t.deepEqual([...room.kernel.access], []);
 });
 
-test('a named member that is doubted for a moment is waited for; one that is dead is not', async (t) => {
+test('a start waits for a requested member that is suspect, but not for one that is dead', async (t) => {
   const room = new MoveRoom();
   room.member('n1').doubted = true;
   const starting = room.run('n1');
@@ -50,7 +51,7 @@ test('a named member that is doubted for a moment is waited for; one that is dea
   await t.throwsAsync(room.run('n2', { pid: 1002 }), { message: 'none of the requested members is available' });
 });
 
-test('a program that is not there leaves nothing behind', async (t) => {
+test('a missing program leaves nothing behind', async (t) => {
   const room = new MoveRoom();
   await t.throwsAsync(room.run('n1', { argv: ['missing'] }), { message: 'nothing to run' });
   await room.clock.passGently(10_000);
@@ -58,7 +59,7 @@ test('a program that is not there leaves nothing behind', async (t) => {
   t.deepEqual([...room.kernel.routes, ...room.kernel.access, ...room.journal], []);
 });
 
-test('200 programs of one user asked for at once with room for 50: six places stay free for others, all of them run', async (t) => {
+test("one user's 200 jobs all run through 50 slots, of which six stay free for other users", async (t) => {
   const room = new MoveRoom();
   room.settings = { ...room.settings, jobs: 50 };
   const started = Array.from({ length: 200 }, (_, index) => room.run('home', { pid: 2000 + index }));
@@ -73,7 +74,7 @@ test('200 programs of one user asked for at once with room for 50: six places st
   t.deepEqual(room.copies(), []);
 });
 
-test('more programs than a home has addresses for: the others wait until jobs have ended', async (t) => {
+test('jobs wait for others to end when all addresses of their home are in use', async (t) => {
   const room = new MoveRoom();
   room.settings = { ...room.settings, jobs: 400 };
   const started = Array.from({ length: 260 }, (_, index) => room.run('home', { pid: 2000 + index }));
@@ -86,7 +87,7 @@ test('more programs than a home has addresses for: the others wait until jobs ha
   t.is((await Promise.all(started)).length, 260);
 });
 
-test('a move to where it is, of what cannot move, or while it moves is refused with the reason', async (t) => {
+test('migration is refused to the current host, during another migration and for an unmovable job', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1', { pid: 3001 });
   const to = (name: string) => ({ member: room.member(name).host.overlay });
@@ -105,7 +106,7 @@ test('a move to where it is, of what cannot move, or while it moves is refused w
   );
 });
 
-test('a move to a member that cannot take the job says why, and the job runs on as if nobody had asked', async (t) => {
+test('migration to an unsuitable member fails with the reason and does not disturb the job', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('home', { pid: 3201 });
   await room.clock.passGently(3000);
@@ -135,7 +136,7 @@ test('a move to a member that cannot take the job says why, and the job runs on 
   t.deepEqual([...room.files.wrong, ...wrong], []);
 });
 
-test('a locked job starts on the member named for it, or at home, and stays there', async (t) => {
+test('a locked job starts on the requested member, or else at home, and stays there', async (t) => {
   const room = new MoveRoom();
   const away = await room.run('n1', { pid: 3101, nomig: true });
   t.is(room.hostName(away), 'n1');
@@ -147,7 +148,7 @@ test('a locked job starts on the member named for it, or at home, and stays ther
   t.deepEqual((await room.outcome(room.home.why(best))).reasons, [refused.message]);
 });
 
-test('50 moves asked for at once are done, a few at a time for each member', async (t) => {
+test('50 simultaneous migrations all finish, within the limit per member', async (t) => {
   const room = new MoveRoom();
   const jobs = await Promise.all(Array.from({ length: 50 }, (_, index) => room.run('n1', { pid: 4000 + index })));
   const member = room.member('n2').host.overlay;
@@ -164,7 +165,7 @@ test('50 moves asked for at once are done, a few at a time for each member', asy
   t.deepEqual(room.files.wrong, []);
 });
 
-test('a job is lost after ten seconds of silence, can be forgotten then, and its copy is killed when its host is back', async (t) => {
+test('a job on a silent host is lost and can be forgotten, and its copy is killed when the host returns', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1', { lostTtlMs: 3_600_000 });
   await t.throwsAsync(room.home.forget(job), { code: 'PLUMP_REFUSED', message: /answers/ });
@@ -180,7 +181,7 @@ test('a job is lost after ten seconds of silence, can be forgotten then, and its
   t.deepEqual(room.files.wrong, []);
 });
 
-test('a job given up beside another of its user: that one waits until the copy is dead, and loses nothing', async (t) => {
+test("a lost job blocks its user's other job on that host until the stale copy is killed", async (t) => {
   const room = new MoveRoom();
   const short = await room.run('n1', { pid: 5001, lostTtlMs: 60_000 });
   const long = await room.run('n1', { pid: 5002, lostTtlMs: 3_600_000 });
@@ -199,7 +200,7 @@ test('a job given up beside another of its user: that one waits until the copy i
   t.deepEqual(room.files.wrong, []);
 });
 
-test('a host that answers everything too late keeps its jobs for as long as it does answer', async (t) => {
+test('a host that answers too late keeps its jobs until it stops answering', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1', { lostTtlMs: 60_000 });
   room.member('n1').lateMs = 30_000;
@@ -217,7 +218,7 @@ test('a host that answers everything too late keeps its jobs for as long as it d
   t.deepEqual(room.files.wrong, []);
 });
 
-test('a host that answers too late cannot kill a copy that was given up: nothing of that user is written from there', async (t) => {
+test("a user's access stays held on a host that answers too late to kill a stale copy", async (t) => {
   const room = new MoveRoom();
   const forgotten = await room.run('n1', { pid: 5001 });
   await room.run('n1', { pid: 5002 });
@@ -231,7 +232,7 @@ test('a host that answers too late cannot kill a copy that was given up: nothing
   t.deepEqual(room.files.wrong, []);
 });
 
-test('a job whose deputy was killed has ended, as far as anybody can tell', async (t) => {
+test('a job whose deputy was killed ends with status 125', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1', { pid: 6001 });
   room.deputies.kill(job);
@@ -240,7 +241,7 @@ test('a job whose deputy was killed has ended, as far as anybody can tell', asyn
   t.deepEqual([state, status, text], ['ended', 125, 'the deputy is gone, so the exit status of the job is unknown']);
 });
 
-test('a program whose caller went away while it waited for its place is not begun', async (t) => {
+test('a start is cancelled cleanly if the caller disconnects while it waits', async (t) => {
   for (const afterMs of [0, 1000]) {
     const room = new MoveRoom();
     const gone = new AbortController();
@@ -260,34 +261,34 @@ test('a program whose caller went away while it waited for its place is not begu
   }
 });
 
-test('a host that slept until its job was given up is asked what it holds when it is back', async (t) => {
+test('a host that returns after its job was lost has its copy removed', async (t) => {
   const room = new MoveRoom();
   await room.run('n1', { lostTtlMs: 60_000 });
   const member = room.member('n1');
   member.agent = false;
   await room.clock.passGently(17 * 60_000);
   t.true(room.home.jobs().every(({ end }) => end !== undefined));
-  t.deepEqual([...room.kernel.access.values()], ['fenced'], 'writes of it may wait there');
+  t.deepEqual([...room.kernel.access.values()], ['fenced'], 'the host may still have pending writes');
   member.agent = true;
   await room.clock.passGently(60_000);
   t.deepEqual(room.copies(), []);
   t.deepEqual([...room.kernel.access.values()], []);
 });
 
-test('a new agent holds the ports of each job at once, whatever it has to wait for', async (t) => {
+test("a restarted agent publishes a job's ports without waiting for the rest of its recovery", async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   void room.home.move(job, { member: room.member('n2').host.overlay }).catch(() => {});
   while (job.move === undefined) await room.clock.passGently(10);
   room.cut('home', 'n2');
   room.killAgent('home');
-  // What the agent remembered of them is gone with it.
+  // The published ports do not survive the agent.
   room.kernel.ports.clear();
   await room.clock.passGently(1100);
   t.deepEqual([...room.kernel.ports.keys()], [job.id]);
 });
 
-test('how a job ended is known when the agent has been killed since', async (t) => {
+test('the exit status of a job survives an agent restart', async (t) => {
   const room = new MoveRoom();
   const told = await room.run('n1', { pid: 6101 });
   const late = await room.run('n1', { pid: 6102 });
@@ -308,7 +309,7 @@ test('how a job ended is known when the agent has been killed since', async (t) 
   }
 });
 
-test('while a job is moved it is not made nice, and a stop that nobody would hold is refused', async (t) => {
+test('nice and immediate signals are refused during a migration', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1', { pid: 6201 });
   const moving = room.home.move(job, { member: room.member('n2').host.overlay });

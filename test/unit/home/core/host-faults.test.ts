@@ -1,23 +1,19 @@
+// Makes each operation of a migration fail, hang or be refused on its host. The job must continue, on the source before
+// the commit point and on the target after it, and nothing may be left behind.
 import test from 'ava';
 import { wrongWith } from '../../../helpers/move-room/aftermath.ts';
 import { JOURNEYS, type Journey, sceneOf } from '../../../helpers/move-room/faults.ts';
 import type { HostFault } from '../../../helpers/move-room/memory-host.ts';
 import type { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
-/**
- * What a member is asked for in a move does not work there: CRIU fails, hangs until it is killed, memory or the room for
- * images is full, a task does not die at once. The job runs on, at the source when nothing was decided yet, else at the
- * target; and nothing is left.
- */
-
 const SOURCE = ['cantmove', 'list', 'quiet', 'dump', 'send', 'unlock', 'discard'] as const;
 const TARGET = ['reserve', 'receiveMemory', 'receive', 'restore', 'prepared', 'go'] as const;
-/** After the decision: the move is not undone. */
+/** These steps come after the commit point, so the migration is not undone. */
 const LATE = new Set(['discard', 'go']);
 
 interface Faults {
   readonly hosts?: readonly (HostFault & { readonly member: string })[];
-  /** Of home's kernel and relay. */
+  /** The failing operations of home's kernel and relay. */
   readonly home?: MoveRoom['failing'];
 }
 
@@ -37,7 +33,7 @@ async function play(journey: Journey, faults: Faults): Promise<string[]> {
 }
 
 for (const what of ['fails', 'hangs', 'is refused'] as const)
-  test(`whatever ${what} at a member in a move, the job runs on and nothing is left`, async (t) => {
+  test(`the job survives and nothing is left if any migration step ${what} on a host`, async (t) => {
     for (const journey of JOURNEYS) {
       const { from, to, locks } = journey;
       const asked = [...SOURCE.map((on) => ({ on, member: from })), ...TARGET.map((on) => ({ on, member: to }))].filter(
@@ -52,7 +48,7 @@ for (const what of ['fails', 'hangs', 'is refused'] as const)
     }
   });
 
-test('a job waits at a target that has no room for its notes after the decision, and goes on when there is some', async (t) => {
+test('a committed migration waits while the disk of the target is full, and then finishes', async (t) => {
   for (const journey of JOURNEYS) {
     const hosts = Array.from({ length: 60 }, () => ({ on: 'go', what: 'has no room', member: journey.to }) as const);
     t.deepEqual(await play(journey, { hosts }), ['moved'], `${journey.from} → ${journey.to}`);
@@ -61,7 +57,7 @@ test('a job waits at a target that has no room for its notes after the decision,
 
 const RESTORE_FAILS = ({ to }: Journey): Faults => ({ hosts: [{ on: 'restore', what: 'fails', member: to }] });
 
-test('a job whose way back does not work at once goes on all the same', async (t) => {
+test('the job continues on the source if a step of the abort fails at first', async (t) => {
   for (const journey of JOURNEYS)
     for (const what of ['fails', 'hangs'] as const)
       for (const on of ['resume', 'discard'] as const) {
@@ -71,7 +67,7 @@ test('a job whose way back does not work at once goes on all the same', async (t
       }
 });
 
-test("whatever fails of home's kernel or relay in a move, the job runs on where it is and nothing is left", async (t) => {
+test("the job survives and nothing is left if home's kernel or relay fails during a migration", async (t) => {
   const bad: string[] = [];
   for (const journey of JOURNEYS)
     for (const on of ['grant', 'revoke', 'fence', 'route', 'wait', 'connect'] as const)

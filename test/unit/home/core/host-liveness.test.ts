@@ -1,3 +1,4 @@
+// How a home recognises members that have rebooted or left, also across agent restarts.
 import test from 'ava';
 import { HostLiveness, type MemberMemory } from '#runtime/home/core/host-liveness.ts';
 import type { NodeView } from '#runtime/model/member.ts';
@@ -10,18 +11,18 @@ function view(overlay: string, booted: number, state: NodeView['state'] = 'alive
 
 const contacts = (memory: MemberMemory) => new HostLiveness(new VirtualClock(), memory);
 
-test('a machine that was started again is known by its cards, also to an agent that never saw it before', (t) => {
+test('a restarted agent recognises a rebooted member by its MAC addresses', (t) => {
   const memory = new RememberedMembers();
   contacts(memory).see([view('old', 1)]);
   const later = contacts(memory);
-  t.is(later.fate('old'), 'there', 'as long as nobody else has its cards');
+  t.is(later.fate('old'), 'there', 'no other member has its MAC addresses yet');
   later.see([view('new', 2)]);
   t.is(later.fate('old'), 'rebooted');
   t.is(later.fate('new'), 'there');
   t.is(later.name('old'), 'n1');
 });
 
-test('one that left is known to have left, until it is back', (t) => {
+test('a member that has left is remembered as such until it returns', (t) => {
   const memory = new RememberedMembers();
   contacts(memory).see([view('one', 1, 'left')]);
   const later = contacts(memory);
@@ -30,7 +31,7 @@ test('one that left is known to have left, until it is back', (t) => {
   t.is(later.fate('one'), 'there');
 });
 
-test('what is known already is not kept again', (t) => {
+test('an unchanged member list is not saved again', (t) => {
   const memory = new RememberedMembers();
   const all = contacts(memory);
   for (let i = 0; i < 3; i++) all.see([view('one', 1)]);

@@ -1,3 +1,4 @@
+// The masks of `--only` and `--not`.
 import test from 'ava';
 import { checkMask, maskAllows, maskOf, maskOfNames, maskText } from '#runtime/home/core/job-mask.ts';
 import { NO_MASK } from '#runtime/model/job-mask.ts';
@@ -9,7 +10,7 @@ const members = [
   { number: 3, name: 'n2', state: 'dead' },
 ] as const;
 
-test('a mask says on which members a job may be, or on which it may not', (t) => {
+test('a mask either allows or excludes the members that it lists', (t) => {
   const allowed = (mask: Parameters<typeof maskAllows>[0]) => [1, 2, 3, undefined].map((one) => maskAllows(mask, one));
   t.deepEqual(allowed(undefined), [true, true, true, true]);
   t.deepEqual(allowed(NO_MASK), [true, true, true, true]);
@@ -19,7 +20,7 @@ test('a mask says on which members a job may be, or on which it may not', (t) =>
   t.deepEqual(allowed({ ...maskOf([2], undefined), filter: false }), [true, true, true, true]);
 });
 
-test('a mask that leaves nobody who lives is refused in one sentence', (t) => {
+test('a mask that allows no living member is refused', (t) => {
   checkMask(NO_MASK, []);
   checkMask(maskOf([2], undefined), members);
   for (const [only, not, message] of [
@@ -31,7 +32,7 @@ test('a mask that leaves nobody who lives is refused in one sentence', (t) => {
   t.is(maskText(NO_MASK, members), '');
 });
 
-test('--not that takes away all of --only is refused in the words that were typed', (t) => {
+test('--not that excludes all of --only is refused with the names as typed', (t) => {
   const views = members.map((one) => ({ ...memberEntry(one.number), ...one, addresses: [], self: false, silentMs: 0 }));
   t.deepEqual(maskOfNames(views, { only: ['head', 'n1'], not: ['n1'] }).nodes, [1]);
   t.throws(() => maskOfNames(views, { only: ['n1'], not: ['head', '0x0002'] }), {

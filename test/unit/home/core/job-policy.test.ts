@@ -1,8 +1,9 @@
+// Masks, locks and hints of jobs in a simulated cluster, at the start and when they change later.
 import test from 'ava';
 import { maskOf } from '#runtime/home/core/job-mask.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
-/** As test/helpers/member-room numbers them. */
+/** The node number that helpers/member-room.ts assigns. */
 const numberOf = (room: MoveRoom, name: string) =>
   [...room.members.values()].findIndex(({ host }) => host.name === name) + 1;
 
@@ -16,20 +17,20 @@ const not = (room: MoveRoom, ...names: string[]) =>
     undefined,
     names.map((name) => numberOf(room, name)),
   );
-/** What the host of a job knows of it. */
+/** The traits that the host has stored for its first guest. */
 const told = (room: MoveRoom, name: string) => [...room.member(name).host.guests.values()][0]?.spec?.traits;
 
-test('a job starts only where its mask lets it, and is refused where that is nowhere', async (t) => {
+test('a job starts only on a member that its mask allows, and is refused if there is none', async (t) => {
   const room = new MoveRoom();
   t.is(room.hostName(await room.run('best', { pid: 1, mask: only(room, 'n2') })), 'n2');
   t.is(room.hostName(await room.run('best', { pid: 2, mask: not(room, 'home', 'n1') })), 'n2');
-  t.is(room.hostName(await room.run('home', { pid: 3, mask: only(room, 'n2') })), 'home', 'said in so many words');
+  t.is(room.hostName(await room.run('home', { pid: 3, mask: only(room, 'n2') })), 'home', '--home overrides the mask');
   room.powerOff('n2');
   await room.clock.passGently(60_000);
   await t.throwsAsync(room.run('best', { pid: 4, mask: only(room, 'n2') }), { code: 'PLUMP_REFUSED' });
 });
 
-test('migrate obeys the mask and names it; home takes its job back whatever it says', async (t) => {
+test('migrate obeys the mask and names it, but a job may always return home', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('best', { mask: only(room, 'n1') });
   const n2 = { member: room.member('n2').host.overlay };
@@ -43,7 +44,7 @@ test('migrate obeys the mask and names it; home takes its job back whatever it s
   t.is(room.hostName(job), 'home');
 });
 
-test('a job that runs is locked, masked and let go again; its host is told', async (t) => {
+test('a running job can be locked, masked and unlocked, and its host is informed', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   const n2 = { member: room.member('n2').host.overlay };
@@ -64,7 +65,7 @@ test('a job that runs is locked, masked and let go again; its host is told', asy
   t.is(room.hostName(job), 'n2');
 });
 
-test('a host that could not be reached hears later how a job was steered, and home keeps it over a new agent', async (t) => {
+test('a policy change reaches an unreachable host later and survives an agent restart', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   room.cut('home', 'n1');
@@ -80,7 +81,7 @@ test('a host that could not be reached hears later how a job was steered, and ho
   t.like(kept && room.home.view(kept), { locked: true });
 });
 
-test('what was started to stay at home is not unlocked: no other member has what it sees', async (t) => {
+test('a job that was started to stay at home cannot be unlocked', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('home', { nomig: true });
   await t.throwsAsync(room.outcome(room.home.steer(job, { locked: false })), { code: 'PLUMP_REFUSED' });

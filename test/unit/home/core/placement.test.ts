@@ -1,3 +1,4 @@
+// The reasons why a member cannot take a job, and why a job is pinned to its home.
 import test from 'ava';
 import { criuTrouble } from '#runtime/model/criu-trouble.ts';
 import {
@@ -24,7 +25,7 @@ const place: Candidate = {
 };
 const need = { memoryBytes: 64 * MB, cpuFlags: ['sse2'], xsave: place.xsave, moves: true };
 
-test('what keeps a job from a member names the member and what it lacks', (t) => {
+test('each placement blocker names the member and what it lacks', (t) => {
   t.deepEqual(placementBlockers(place, need), []);
   t.deepEqual(placementBlockers(place, { ...need, cpuFlags: ['avx', 'avx2', 'bmi2', 'sse2'] }), [
     'the CPU of n2 lacks avx2 bmi2',
@@ -34,16 +35,16 @@ test('what keeps a job from a member names the member and what it lacks', (t) =>
   ]);
   const immobile = criuTrouble({ criu: '' });
   t.deepEqual(placementBlockers({ ...place, immobile }, need), ['n2 has no CRIU that works there']);
-  t.deepEqual(placementBlockers({ ...place, immobile }, { ...need, moves: false }), [], 'started there it can be');
+  t.deepEqual(placementBlockers({ ...place, immobile }, { ...need, moves: false }), [], 'a start needs no CRIU');
   t.deepEqual(placementBlockers({ ...place, closed: 'takes no guests' }, need), ['n2 takes no guests']);
   t.deepEqual(
     placementBlockers({ ...place, closed: 'takes no guests', self: true }, need),
     [],
-    'its own jobs it takes',
+    'a member always takes its own jobs',
   );
 });
 
-test('what pins a job to its home is known from its start on', (t) => {
+test('the reasons that pin a job are determined at its start', (t) => {
   const spec = jobSpec();
   const groups = Array.from({ length: 17 }, (_, index) => 2000 + index);
   t.deepEqual(pinnedReasons(spec, false, []), []);
@@ -70,7 +71,7 @@ test('a user with a primary group and 16 others can migrate, and NFS carries eve
   t.deepEqual(withGroupsForNfs(usual), usual);
 });
 
-test('what can only be at home, or was started there for good, stays; what is only locked may be elsewhere', (t) => {
+test('a job stays at home if it cannot leave or was locked there, but a lock alone does not keep it home', (t) => {
   const drive = 'it uses /home/alice/drive: fuse.sshfs cannot be served by NFS';
   t.true(staysHome([drive], 'best'));
   t.true(staysHome(['locked (--nomig, plumpos lock)'], 'home'));

@@ -1,9 +1,10 @@
+// How a stale copy that its host cannot remove affects the other jobs of its user.
 import test from 'ava';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
 const leftOver = (room: MoveRoom) => room.events.filter((event) => event.startsWith('job.left-over'));
 
-test('a copy that its member cannot clear away is told once; nothing of its user is opened there, and nobody waits for it', async (t) => {
+test("an unremovable stale copy is reported once, and its user's starts on that host fail quickly", async (t) => {
   const room = new MoveRoom();
   const { host } = room.member('n1');
   const job = await room.run('n1', { pid: 1001 });
@@ -21,7 +22,7 @@ test('a copy that its member cannot clear away is told once; nothing of its user
   t.is(room.hostName(await room.run('n1', { pid: 1003 })), 'n1');
 });
 
-test('home lets a member write for a job that is to come only when the copy of another one is gone from there', async (t) => {
+test("a migration gets no file access on the target until the user's stale copy there is gone", async (t) => {
   const room = new MoveRoom();
   const { host } = room.member('n1');
   const job = await room.run('n1', { pid: 1001 });

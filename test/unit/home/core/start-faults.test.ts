@@ -1,3 +1,5 @@
+// Injects every fault at every point of a start. The program must start at most once, on another member if one is
+// suitable. The caller must get a running job or an error message, and nothing may be left behind.
 import test from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
 import type { StartAnswer } from '#runtime/home/core/launch.ts';
@@ -5,13 +7,7 @@ import { wrongWith } from '../../../helpers/move-room/aftermath.ts';
 import { type Fault, FAULTS, type Scene } from '../../../helpers/move-room/faults.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
-/**
- * The fault table of starts: at every step of a start each fault strikes. The program is begun once, or not at all; its
- * caller gets a job that runs, or is told in words why not (`run` ends with 125); where another member would do it goes
- * there; and nothing is left over anywhere.
- */
-
-/** `where` as `run` takes it, and whether home has its hands full, so that `best` is somebody else. */
+/** If `busy`, home is overloaded, so that `best` selects another member. */
 interface Start {
   readonly where: 'best' | 'home' | 'n1';
   readonly busy: boolean;
@@ -29,7 +25,7 @@ function roomFor({ busy }: Start): MoveRoom {
   return room;
 }
 
-/** The steps of the start when nothing goes wrong, and the member it is started on. */
+/** The injection points of a start without faults, and the member on which the job starts. */
 async function stepsOf(start: Start): Promise<{ steps: string[]; to: string }> {
   const room = roomFor(start);
   await room.clock.passGently(3000);
@@ -67,11 +63,11 @@ async function play(start: Start, fault: Fault, to: string, step: number): Promi
   return [
     ...room.files.wrong,
     ...left,
-    ...(outcome.refusal === '' && fault.name !== 'the deputy killed' ? ['nobody said why'] : []),
+    ...(outcome.refusal === '' && fault.name !== 'the deputy killed' ? ['the refusal has no message'] : []),
   ];
 }
 
-/** Only where no other member may take it, or where there is nobody left who could. */
+/** A start may fail only if it is restricted to one member, or the fault prevents it on every member. */
 function mayBeRefused(start: Start, fault: Fault): Fault['mayEnd'] {
   const excuse = start.where === 'n1' || fault.mayEnd !== undefined || fault.name.startsWith('the disk');
   return excuse ? () => /^/ : undefined;
@@ -80,7 +76,7 @@ function mayBeRefused(start: Start, fault: Fault): Fault['mayEnd'] {
 for (const start of STARTS)
   for (const fault of FAULTS) {
     if (fault.not?.({ from: 'home', to: start.where === 'home' ? 'home' : 'n1', locks: true }) === true) continue;
-    test(`run on ${start.where}, ${fault.name} at every step: begun once or not at all, nothing left`, async (t) => {
+    test(`run on ${start.where} starts at most once and leaves nothing at every step: ${fault.name}`, async (t) => {
       const { steps, to } = await stepsOf(start);
       const bad: string[] = [];
       for (const [index, step] of steps.entries())
@@ -89,7 +85,7 @@ for (const start of STARTS)
     });
   }
 
-test('whatever fails at the best members, the program is begun on the next best; at the one named, its caller is told', async (t) => {
+test('a failed start falls back to the next member, or is reported if the member was requested', async (t) => {
   for (const on of ['reserve', 'start'] as const)
     for (const what of ['fails', 'hangs', 'is refused'] as const) {
       const best = roomFor({ where: 'best', busy: true });
@@ -106,7 +102,7 @@ test('whatever fails at the best members, the program is begun on the next best;
     }
 });
 
-test("whatever fails of home's kernel or relay at a start, the program is begun once or not at all, and nothing is left", async (t) => {
+test("a program starts at most once and leaves nothing if home's kernel or relay fails", async (t) => {
   for (const start of STARTS)
     for (const on of ['grant', 'route', 'publish', 'connect'] as const) {
       const room = roomFor(start);
@@ -124,6 +120,6 @@ test("whatever fails of home's kernel or relay at a start, the program is begun 
       const mayEnd = () => (job ? undefined : /./);
       t.deepEqual(await room.settled(() => wrongWith({ room, job: before, locks: true, mayEnd })), [], name);
       t.deepEqual(room.files.wrong, [], name);
-      if (on === 'publish') t.deepEqual(room.files.written(before.id), [], 'nothing began without its port');
+      if (on === 'publish') t.deepEqual(room.files.written(before.id), [], 'the program did not run without its port');
     }
 });

@@ -1,10 +1,11 @@
+// Decoding the requests of deputies.
 import test from 'ava';
 import { decodeDeputyRequest } from '#runtime/home/wire/decode.ts';
 
 const request = (...records: string[]) => Buffer.from(records.map((one) => `${one}\0`).join(''), 'latin1');
 const program = ['umask=22', 'nice=0', 'arg=cat', 'env=A=b=c'];
 
-test('what a deputy asks for is understood: placement, program, descriptors, bytes as they are', (t) => {
+test('a run request is decoded with its placement, program, descriptors and raw bytes', (t) => {
   const words = [
     'on=n1,n3',
     'mem=1048576',
@@ -40,12 +41,12 @@ test('what a deputy asks for is understood: placement, program, descriptors, byt
   });
 });
 
-test('a deputy tells how its job ended', (t) => {
+test('an ended request is decoded with its wait status', (t) => {
   const told = decodeDeputyRequest(request('verb=ended', 'id=0badcafe', 'token=x', 'status=1792'));
   t.deepEqual(told, { ended: { id: '0badcafe', token: 'x', waitStatus: 1792 } });
 });
 
-test('nonsense of a deputy is refused', (t) => {
+test('malformed requests are refused', (t) => {
   const bad = [
     Buffer.alloc(0),
     Buffer.from('verb=run'),

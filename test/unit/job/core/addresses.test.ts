@@ -1,17 +1,18 @@
+// Allocating the IPv4 addresses of jobs.
 import test from 'ava';
 import { Addresses, sharesAddress } from '#runtime/job/core/addresses.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 
 const withAddress = (address: string) => ({ spec: { network: { address } } }) as Job;
 
-test('each job has an address of its home, one that was just free last', (t) => {
+test("jobs get the free addresses of their home's network in turn", (t) => {
   const addresses = new Addresses();
   t.is(addresses.next([], 3), '198.18.3.1');
   t.is(addresses.next([], 3), '198.18.3.2');
   t.is(addresses.next([withAddress('198.18.3.3')], 3), '198.18.3.4');
 });
 
-test('511 homes have addresses of their own, within the range for benchmarks', (t) => {
+test('511 homes get distinct networks within 198.18.0.0/15', (t) => {
   const firsts = Array.from({ length: 511 }, (_, number) => new Addresses().next([], number + 1));
   t.is(new Set(firsts).size, 511);
   t.true(firsts.every((address) => /^198\.1[89]\.\d{1,3}\.1$/.test(address)));
@@ -19,12 +20,12 @@ test('511 homes have addresses of their own, within the range for benchmarks', (
   t.is(new Addresses().next([], 513), '198.18.1.1');
 });
 
-test('when all of them are taken it is said', (t) => {
+test('allocation fails when all addresses are in use', (t) => {
   const all = Array.from({ length: 254 }, (_, i) => withAddress(`198.18.1.${i + 1}`));
   t.throws(() => new Addresses().next(all, 1), { code: 'PLUMP_BUSY' });
 });
 
-test("a guest of another home with the same address is not taken beside the first, one of the same home's moves is", (t) => {
+test('equal addresses collide only between guests of different homes', (t) => {
   const there = [{ home: 'fd00::1', address: '198.18.1.1' }];
   t.true(sharesAddress({ home: 'fd00::2', address: '198.18.1.1' }, there));
   t.false(sharesAddress({ home: 'fd00::2', address: '198.18.1.2' }, there));

@@ -1,9 +1,10 @@
+// Detecting jobs that starve on their host.
 import test from 'ava';
 import { FairShare, shareOf } from '#runtime/job/core/fair-share.ts';
 
 const JUDGED_MS = 10_000;
 
-/** Looks at one job until it is judged: twice, after such times each. */
+/** Runs two windows with these CPU and wait times each, and returns whether the job starved. */
 function judged(got: number, waited: number, share: number): boolean {
   const shares = new FairShare();
   const saw = (times: number) =>
@@ -11,30 +12,30 @@ function judged(got: number, waited: number, share: number): boolean {
   return [0, 1, 2].map(saw).at(-1) === true;
 }
 
-test('who has a share and gets less than a quarter of it while it waits is starved', (t) => {
+test('a runnable job starves if it gets less than a quarter of its share', (t) => {
   t.true(judged(0, 10_000, 1));
   t.true(judged(2400, 7600, 1));
   t.false(judged(2600, 7400, 1));
-  t.false(judged(2400, 7600, 0.5), 'two share that CPU');
-  t.false(judged(0, 0, 1), 'it sleeps');
-  t.false(judged(300, 100, 1), 'it sleeps most of the time');
-  t.false(judged(100, 4000, 1), 'also where it waits for its turn each time it wakes up');
+  t.false(judged(2400, 7600, 0.5), 'two jobs share the CPU');
+  t.false(judged(0, 0, 1), 'the job sleeps');
+  t.false(judged(300, 100, 1), 'the job sleeps most of the time');
+  t.false(judged(100, 4000, 1), 'the job mostly sleeps, although it waits after each wakeup');
 });
 
-test('nobody is judged before its time, by another life, or by what its host did not say', (t) => {
+test('a verdict needs two full windows on one host with a known share', (t) => {
   const shares = new FairShare();
   const starving = (at: number) => ({ cpuMs: 0, waitedMs: at });
   t.false(shares.saw('job', 'n1 1', 0, starving(0), 1));
   t.false(shares.saw('job', 'n1 1', JUDGED_MS - 1, starving(JUDGED_MS - 1), 1));
-  t.false(shares.saw('job', 'n2 2', JUDGED_MS, starving(JUDGED_MS), 1), 'it moved');
+  t.false(shares.saw('job', 'n2 2', JUDGED_MS, starving(JUDGED_MS), 1), 'the job has migrated');
   t.false(shares.saw('job', 'n2 2', 2 * JUDGED_MS, starving(2 * JUDGED_MS), undefined));
-  t.false(shares.saw('job', 'n2 2', 3 * JUDGED_MS, starving(3 * JUDGED_MS), 1), 'it begins anew');
-  t.false(shares.saw('job', 'n2 2', 4 * JUDGED_MS, starving(4 * JUDGED_MS), 1), 'once is nothing yet');
+  t.false(shares.saw('job', 'n2 2', 3 * JUDGED_MS, starving(3 * JUDGED_MS), 1), 'a new window begins');
+  t.false(shares.saw('job', 'n2 2', 4 * JUDGED_MS, starving(4 * JUDGED_MS), 1), 'one window is not enough');
   t.true(shares.saw('job', 'n2 2', 5 * JUDGED_MS, starving(5 * JUDGED_MS), 1));
-  t.false(shares.saw('job', 'n2 2', 6 * JUDGED_MS, starving(6 * JUDGED_MS), 1), 'then it begins anew');
+  t.false(shares.saw('job', 'n2 2', 6 * JUDGED_MS, starving(6 * JUDGED_MS), 1), 'the count restarts after a verdict');
 });
 
-test('a host that is busy for a moment lets nobody starve', (t) => {
+test('isolated windows without CPU time do not count as starvation', (t) => {
   const shares = new FairShare();
   const at = (times: number, cpuMs: number) =>
     shares.saw('job', 'n1 1', times * JUDGED_MS, { cpuMs, waitedMs: times * JUDGED_MS - cpuMs }, 1);
@@ -45,7 +46,7 @@ test('a host that is busy for a moment lets nobody starve', (t) => {
   );
 });
 
-test('the least that a host said it had counts', (t) => {
+test('the smallest share that the host promised in a window counts', (t) => {
   const shares = new FairShare();
   shares.saw('job', 'n1 1', 0, { cpuMs: 0, waitedMs: 0 }, 1);
   shares.saw('job', 'n1 1', JUDGED_MS, { cpuMs: 0, waitedMs: JUDGED_MS }, 1);
@@ -53,7 +54,7 @@ test('the least that a host said it had counts', (t) => {
   t.false(shares.saw('job', 'n1 1', 2 * JUDGED_MS, { cpuMs: 1000, waitedMs: 2 * JUDGED_MS }, 1));
 });
 
-test('a share is a whole CPU where there is one for each, and a part where there is not', (t) => {
+test('a share is a whole CPU unless the member is overloaded', (t) => {
   t.is(shareOf({ work: 0, cpus: 1 }), 1);
   t.is(shareOf({ work: 100, cpus: 1 }), 1);
   t.is(shareOf({ work: 400, cpus: 2 }), 0.5);

@@ -1,3 +1,4 @@
+// Which of home's mounts a job sees on other members.
 import test from 'ava';
 import type { MountFate } from '#runtime/model/guest-ops.ts';
 import {
@@ -24,7 +25,7 @@ const MOUNTINFO = String.raw`22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 
 33 22 0:50 / /srv rw - nfs4 server:/ rw
 34 22 0:51 / /misc rw - autofs auto rw`;
 
-test('every real mount of a PC is followed, parents first; a second disk and a tmpfs too', (t) => {
+test('the root, other disks and a tmpfs are followed, with parents first', (t) => {
   const { followed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
   t.deepEqual(
     followed.map((one) => one.path),
@@ -33,7 +34,7 @@ test('every real mount of a PC is followed, parents first; a second disk and a t
   t.like(followed[2], { readOnly: true, noexec: true });
 });
 
-test("what NFS cannot serve is named with its reason, and what is the machine's own; what jobs have themselves is not", (t) => {
+test('each unexportable mount and /run has a reason, and /proc, /sys and /dev are ignored', (t) => {
   const { unfollowed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
   t.deepEqual(unfollowed, [
     { path: '/home/alice/secret', reason: 'fuse.encfs cannot be served by NFS' },
@@ -44,25 +45,25 @@ test("what NFS cannot serve is named with its reason, and what is the machine's 
   ]);
 });
 
-test('what is mounted on the root is there, also when it was mounted before it, as an initramfs does', (t) => {
+test('a mount that an initramfs made before the root is still visible', (t) => {
   const [root = '', ...rest] = MOUNTINFO.split('\n');
   const { unfollowed } = chooseMounts(parseMounts([...rest, root].join('\n')), () => true);
   t.true(unfollowed.some((one) => one.path === '/run'));
 });
 
-test('files whose owners are mapped are not served', (t) => {
+test('an ID-mapped mount is not exported', (t) => {
   const mapped = `${MOUNTINFO}\n40 30 0:60 / /home/bob rw,idmapped - ext4 /dev/sdd1 rw`;
   t.true(chooseMounts(parseMounts(mapped), () => true).unfollowed.some((one) => one.path === '/home/bob'));
 });
 
-test('a mount over another hides it and all below it', (t) => {
+test('a later mount hides the mounts at and below its path', (t) => {
   const over = `${MOUNTINFO}\n40 22 0:60 / /home rw - tmpfs tmpfs rw`;
   const { followed, unfollowed } = chooseMounts(parseMounts(over), () => true);
   t.is(followed.filter((one) => one.path === '/home').length, 1);
   t.false(unfollowed.some((one) => one.path === '/home/alice/secret'));
 });
 
-test('an overlay can be served when it was mounted for it, without the check of folders', (t) => {
+test('an overlay is exported only with nfs_export=on, and without the parent directory check', (t) => {
   const root = (options: string) => parseMounts(`1 0 0:2 / / rw - overlay overlay rw,lowerdir=/l${options}`);
   t.is(chooseMounts(root(',nfs_export=on'), () => true).followed.length, 1);
   t.regex(chooseMounts(root(''), () => true).unfollowed[0]?.reason ?? '', /nfs_export/);
@@ -70,34 +71,34 @@ test('an overlay can be served when it was mounted for it, without the check of 
   t.true(checksFolders({ type: 'ext4' }));
 });
 
-test('a file system without file handles stays at home, whatever its type', (t) => {
+test('a file system without file handles is not exported, whatever its type', (t) => {
   const squash = `${MOUNTINFO}\n40 22 0:60 / /opt/app ro - squashfs /dev/loop0 ro`;
   const { followed, unfollowed } = chooseMounts(parseMounts(squash), (path) => path !== '/opt/app');
   t.false(followed.some((one) => one.path === '/opt/app'));
   t.regex(unfollowed.find((one) => one.path === '/opt/app')?.reason ?? '', /squashfs has no file handles/);
 });
 
-test('what is mounted below a mount that cannot be followed stays with it: elsewhere there is no place for it', (t) => {
+test('a mount below an unfollowed mount is not followed either', (t) => {
   const below = `${MOUNTINFO}\n40 33 8:49 / /srv/disk rw - ext4 /dev/sdd1 rw`;
   const { followed, unfollowed } = chooseMounts(parseMounts(below), () => true);
   t.false(followed.some((one) => one.path === '/srv/disk'));
   t.deepEqual(unfollowed.at(-1), { path: '/srv/disk', reason: 'nfs4 cannot be served by NFS' });
   const root = '1 0 0:2 / / rw - overlay overlay rw\n2 1 0:3 / /tmp rw - tmpfs tmpfs rw';
-  t.deepEqual(chooseMounts(parseMounts(root), () => true).followed, [], 'with the root everything');
+  t.deepEqual(chooseMounts(parseMounts(root), () => true).followed, [], 'an unfollowed root excludes every mount');
 });
 
-test('where nobody else can have what is mounted jobs find an empty folder, not the one below it', (t) => {
+test('an unfollowed mount is replaced by an empty read-only directory', (t) => {
   const below = `${MOUNTINFO}\n40 33 8:49 / /srv/disk rw - ext4 /dev/sdd1 rw`;
   const empty = emptyMounts(chooseMounts(parseMounts(below), () => true).unfollowed);
   t.deepEqual(
     empty.map((one) => one.path),
     ['/home/alice/secret', '/misc', '/srv'],
-    'nothing below them, and not /run',
+    'only the topmost mounts, and not /run',
   );
   t.true(empty.every((one) => one.empty && one.readOnly));
 });
 
-test('a mount behind a folder that is closed to her is not in her jobs, nor what is below it', (t) => {
+test('a mount that the user cannot reach is left out, with the mounts below it', (t) => {
   const { followed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 30 0:60 / /home/bob rw - tmpfs t rw`), () => true);
   const paths = followed.map((one) => one.path);
   t.deepEqual(paths, ['/', '/home', '/home/bob', '/media/my disk', '/tmp']);
@@ -108,7 +109,7 @@ test('a mount behind a folder that is closed to her is not in her jobs, nor what
   );
 });
 
-test('of what a program stands on, the very mount is named, once', (t) => {
+test('the innermost unfollowed mount of each path is listed once', (t) => {
   const { unfollowed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
   const touched = (...paths: string[]) => touchedMounts(unfollowed, paths).map((one) => one.path);
   t.deepEqual(touched('/home/alice', '/srvx', '/usr/bin/awk'), []);
@@ -116,7 +117,7 @@ test('of what a program stands on, the very mount is named, once', (t) => {
   t.deepEqual(touched('/run/user/1000/doc', '/home/alice/secret/x'), ['/run/user/1000', '/home/alice/secret']);
 });
 
-test('what home has unmounted is an empty folder from the next move on, or nowhere where its folder went too', (t) => {
+test('an unmounted disk becomes an empty directory, or is gone if its mount point was removed', (t) => {
   const of = (path: string) => ({ path, readOnly: false, noexec: false });
   const mounts = [of('/'), of('/home'), of('/home/a'), of('/home/a/b'), of('/srv')];
   const fates: Record<string, MountFate> = { '/home/a': 'folder', '/srv': 'nothing' };
@@ -126,5 +127,5 @@ test('what home has unmounted is an empty folder from the next move on, or nowhe
     ['there', 'there', 'empty', 'gone', 'gone'],
   );
   const later = mountsNow(now, () => 'served');
-  t.deepEqual(later, now, 'it does not come back into the job');
+  t.deepEqual(later, now, 'a dropped mount does not come back');
 });

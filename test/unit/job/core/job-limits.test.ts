@@ -1,10 +1,11 @@
+// The resource limits of a job.
 import test from 'ava';
 import { jobLimits } from '#runtime/job/core/job-limits.ts';
 import { parseLimits, readLimits } from '#runtime/job/linux/process-limits.ts';
 
 const INFINITY = String(2n ** 64n - 1n);
 
-test('a job has the limits that its caller wants, and no more than the kernel lets her have', (t) => {
+test("a job gets the requested limits, capped by its caller's hard limits", (t) => {
   const caller = [
     { resource: 7, soft: '1024', hard: '4096' },
     { resource: 8, soft: '8388608', hard: '8388608' },
@@ -14,10 +15,10 @@ test('a job has the limits that its caller wants, and no more than the kernel le
   t.deepEqual(limits(7, '512', '2048'), { resource: 7, soft: '512', hard: '2048' });
   t.deepEqual(limits(8, INFINITY, INFINITY), { resource: 8, soft: '8388608', hard: '8388608' });
   t.is(limits(9, '1', INFINITY), undefined, 'the kernel knows no such limit');
-  t.deepEqual(jobLimits([], caller), caller, 'who wants none has those of her own, not those of the agent');
+  t.deepEqual(jobLimits([], caller), caller, "the defaults are the caller's limits, not the agent's");
 });
 
-test('no job comes before the programs of the PC it is on, even if its caller might', (t) => {
+test('a job cannot raise its priority, even if its caller can', (t) => {
   const caller = [13, 14].map((resource) => ({ resource, soft: '40', hard: INFINITY }));
   t.deepEqual(jobLimits(caller, caller), [
     { resource: 13, soft: '20', hard: '20' },
@@ -25,7 +26,7 @@ test('no job comes before the programs of the PC it is on, even if its caller mi
   ]);
 });
 
-test('limits are read as the kernel tells them', (t) => {
+test('/proc/PID/limits is parsed', (t) => {
   const text = [
     'Limit                     Soft Limit           Hard Limit           Units     ',
     'Max cpu time              unlimited            unlimited            seconds   ',

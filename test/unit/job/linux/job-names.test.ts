@@ -1,22 +1,23 @@
+// Detecting from resolv.conf what a job needs in order to resolve host names.
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { homeNames } from '#runtime/job/linux/job-names.ts';
 
-test('it is known when names are looked up on the machine itself', (t) => {
+test('a name server on a loopback address is detected', (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-names-'));
   const file = path.join(folder, 'resolv.conf');
   const own = (text: string) => (writeFileSync(file, text), homeNames(file).ownResolver);
   t.false(own('search lan\nnameserver 192.168.1.1\n'));
   t.true(own('nameserver 127.0.0.53\noptions edns0\n'));
   t.true(own('nameserver 10.0.0.1\n\tnameserver\t127.0.0.1\n'));
-  t.false(own('# nameserver 127.0.0.1\n'), 'nobody can be asked');
+  t.false(own('# nameserver 127.0.0.1\n'), 'a comment names no server');
   t.false(homeNames(path.join(folder, 'none')).ownResolver);
   rmSync(folder, { recursive: true });
 });
 
-test('what a job cannot read of home’s file, as it is in /run, it is told', (t) => {
+test("a job gets home's resolver and search domains if it cannot read resolv.conf", (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-names-'));
   const link = `${folder}.link`;
   symlinkSync(path.join(folder, 'resolv.conf'), link);

@@ -1,15 +1,11 @@
+// Injects every fault at every point of a migration: before, during and after each request, and at each journal write.
+// The numbers that the job writes must have no gap or duplicate, and nothing may be left behind. The job may end only
+// if its host fails, its home reboots or a user ends it.
 import test from 'ava';
 import { wrongWith } from '../../../../helpers/move-room/aftermath.ts';
 import { type Fault, FAULTS, type Journey, JOURNEYS, sceneOf } from '../../../../helpers/move-room/faults.ts';
 
-/**
- * The fault table: a job is moved, and at every step of the move (each message before it is sent, under way and answered,
- * each write of the journal) each fault strikes. Whatever happens: the numbers the job writes into its file at home have no
- * gap and none comes twice; the job is gone only where the machine that held it lost its power, home was rebooted or
- * somebody ended it; and in the end nothing is left over anywhere.
- */
-
-/** The steps of the move when nothing goes wrong. */
+/** The injection points of a migration without faults. */
 async function stepsOf(journey: Journey): Promise<string[]> {
   const { room, job, to } = await sceneOf(journey);
   const before = room.points.length;
@@ -17,14 +13,14 @@ async function stepsOf(journey: Journey): Promise<string[]> {
   return room.points.slice(before);
 }
 
-/** Plays one case of the table and tells what is wrong with how it went. */
+/** Runs one case and returns the violated invariants. */
 async function play(journey: Journey, fault: Fault, step: number): Promise<string[]> {
   const one = await sceneOf(journey);
   const { room, job, to } = one;
   room.strike = { at: room.points.length + step, act: () => fault.strike(one) };
   const move = room.home.move(job, { member: room.member(to).host.overlay });
   move.catch(() => {});
-  // Until the last late message has come.
+  // Wait until the last late message has arrived.
   await room.clock.passGently(40_000);
   const left = await room.settled(() => wrongWith({ ...one, mayEnd: () => fault.mayEnd?.(one), status: fault.status }));
   return [...room.files.wrong, ...left];
@@ -34,7 +30,7 @@ for (const journey of JOURNEYS)
   for (const fault of FAULTS) {
     if (fault.not?.(journey) === true) continue;
     const { from, to, locks } = journey;
-    test(`${from} → ${to}${locks ? ' with a lock' : ''}, ${fault.name} at every step: never twice, never lost, nothing left`, async (t) => {
+    test(`migration ${from} → ${to}${locks ? ' with a lock' : ''} keeps its guarantees at every step: ${fault.name}`, async (t) => {
       const steps = await stepsOf(journey);
       const bad: string[] = [];
       for (const [index, step] of steps.entries())

@@ -1,3 +1,4 @@
+// Migrations without faults in a simulated cluster, and the CPU and mount conditions that prevent one.
 import test from 'ava';
 import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
 
@@ -7,7 +8,7 @@ for (const [from, to] of [
   ['n1', 'home'],
 ] as const)
   for (const locks of [false, true])
-    test(`a job moves ${from} → ${to}${locks ? ' with a lock' : ''}: goes on where it was, nothing is left behind`, async (t) => {
+    test(`a job migrates ${from} → ${to}${locks ? ' with a lock' : ''}, continues and leaves nothing behind`, async (t) => {
       const room = new MoveRoom({ locks });
       const job = await room.run(from);
       await room.clock.passGently(5000);
@@ -23,14 +24,14 @@ for (const [from, to] of [
       t.is(room.deputies.all.get(job.id)?.stream, room.member(to).host.overlay);
     });
 
-test('a job that has only just started moves, though nobody has looked at it yet', async (t) => {
+test('a job can migrate before its host has reported on it', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('home');
   const report = await room.outcome(room.home.move(job, { member: room.member('n1').host.overlay }));
   t.is(report.to, 'n1');
 });
 
-test('the dump of a job with much to write takes minutes: room for it is kept all the time, and it moves', async (t) => {
+test("the target's reservation is renewed during a dump that takes minutes", async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   room.member('n1').host.faults.push({ on: 'dump', what: 'is slow' });
@@ -41,7 +42,7 @@ test('the dump of a job with much to write takes minutes: room for it is kept al
   t.deepEqual(room.files.wrong, []);
 });
 
-test('a job goes back only where everything is that it has seen of a CPU since', async (t) => {
+test('migration refuses a target that lacks a CPU feature of an earlier host', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   Object.assign(room.member('n2'), { cpuFlags: ['sse2', 'avx2'] });
@@ -50,7 +51,7 @@ test('a job goes back only where everything is that it has seen of a CPU since',
   await t.throwsAsync(back, { code: 'PLUMP_REFUSED', message: 'cantmove: the CPU of n1 lacks avx2' });
 });
 
-test('a disk that home has unmounted is gone from a job with its next move, and keeps one that uses it where it is', async (t) => {
+test('a disk that home has unmounted pins a job that uses it, and is dropped from a job that does not', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('home');
   const of = (path: string) => ({ path, readOnly: false, noexec: false });

@@ -1,3 +1,4 @@
+// How a home answers a balancer's request to migrate a job, and which member it blames for a failure.
 import test from 'ava';
 import type { GuestRef } from '#runtime/model/guest.ts';
 import type { Job } from '#runtime/job/core/job.ts';
@@ -12,26 +13,26 @@ const NO_BALANCE = {
   startEnded: () => {},
 };
 
-/** What the host of the job hears when its balancer asks to have it moved. */
+/** Sends the request of the host's balancer, and returns home's answer. */
 function given(room: MoveRoom, job: Job, to: string, why: 'load' | 'memory' | 'leave' = 'load') {
   const host = [...room.members.values()].find(({ host: one }) => one.overlay === job.host)?.host;
-  if (host === undefined) throw new Error('it is nowhere');
+  if (host === undefined) throw new Error('the job has no host');
   const ref: GuestRef = { home: room.homeAddress, id: job.id, generation: job.generation };
   const place = { to: room.member(to).host.overlay, room: SOME_ROOM, why };
   return room.outcome(room.homeFor(host).giveAway(ref, place));
 }
 
-test('home moves a job to where the balancer of its host found room, and tells why', async (t) => {
+test('home migrates a job to the member that the balancer chose, and logs the reason', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   Object.assign(job.wish, { where: 'best' });
   t.deepEqual(await given(room, job, 'n2'), { outcome: 'moved' });
   t.deepEqual(room.copies(), [{ on: 'n2', runs: true, state: 'running' }]);
   t.true(room.events.includes('job.moved: job 4711 moved from n1 to n2 for load'), room.events.join('\n'));
-  t.is(room.member('n2').host.promised.at(-1), SOME_ROOM, 'the target is told under which number it promised room');
+  t.is(room.member('n2').host.promised.at(-1), SOME_ROOM, 'the target receives the id of its reservation');
 });
 
-test('home keeps a job where it is that is locked, started for others only, or held by its knobs', async (t) => {
+test('a lock, --on, stay and lstay each prevent an automatic migration', async (t) => {
   const room = new MoveRoom();
   const locked = await room.run('home', { nomig: true, pid: 1001 });
   const masked = await room.run('n1', { pid: 1002 });
@@ -47,18 +48,18 @@ test('home keeps a job where it is that is locked, started for others only, or h
   room.settings = { ...room.settings, stay: false, stayHome: true };
   t.like(await given(room, free, 'n1'), { outcome: 'stays' });
   t.is(room.home.reports.length, 0);
-  t.like(await given(room, free, 'n1', 'leave'), { outcome: 'moved' }, 'a member that leaves is stronger');
+  t.like(await given(room, free, 'n1', 'leave'), { outcome: 'moved' }, 'a leaving host overrides lstay');
 });
 
-test('a move that was not begun is nobody’s fault, and its owner can see why', async (t) => {
+test('no member is blamed for an unmovable job, and an event gives the reason', async (t) => {
   const room = new MoveRoom();
   const odd = await room.run('home', { argv: ['io_uring'], pid: 1001 });
   t.deepEqual(await given(room, odd, 'n1'), { outcome: 'stays', text: 'cantmove: io_uring' });
   const told = 'job.stays: job 1001 stays on home, which would send it to n1: cantmove: io_uring';
-  t.true(room.events.includes(told), 'its owner can see why');
+  t.true(room.events.includes(told), 'the event names the reason');
 });
 
-test('a move that went wrong is the target’s fault where the target failed, and nowhere else', async (t) => {
+test('the target is blamed only for the steps that fail on the target', async (t) => {
   const faults = { reserve: 'n1', restore: 'n1', quiet: 'home', dump: 'home', send: 'home' } as const;
   for (const [on, where] of Object.entries(faults)) {
     const room = new MoveRoom();
@@ -70,7 +71,7 @@ test('a move that went wrong is the target’s fault where the target failed, an
   }
 });
 
-test('that a job ended on its way is nobody’s fault', async (t) => {
+test('the target is not blamed if the job ends during the migration', async (t) => {
   for (const afterMs of [1, 50, 100, 200, 400]) {
     const room = new MoveRoom();
     const job = await room.run('home');
@@ -80,7 +81,7 @@ test('that a job ended on its way is nobody’s fault', async (t) => {
   }
 });
 
-test('a job does not rest because its home distrusts one member: another may do', async (t) => {
+test('a job can go to another member at once if its home avoids the first target', async (t) => {
   const home = { ...NO_BALANCE, allows: (member: string) => member !== 'fd00::2' };
   const room = new MoveRoom({ balance: { home, door: (host) => host } });
   const job = await room.run('home');
@@ -88,7 +89,7 @@ test('a job does not rest because its home distrusts one member: another may do'
   t.deepEqual(await given(room, job, 'n2'), { outcome: 'moved' });
 });
 
-test('who is not the host of a job has nothing to say about it', async (t) => {
+test('only the host of a job may request its migration', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
@@ -98,7 +99,7 @@ test('who is not the host of a job has nothing to say about it', async (t) => {
   });
 });
 
-test('home has so many moves at once, and room that is held for seconds does not wait for them', async (t) => {
+test("a balancer's request does not wait for a free migration slot", async (t) => {
   const room = new MoveRoom();
   room.settings = { ...room.settings, movesPerMember: 1 };
   const [first, second] = [await room.run('home', { pid: 1001 }), await room.run('home', { pid: 1002 })];
