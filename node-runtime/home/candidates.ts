@@ -14,41 +14,41 @@ export interface CandidatesDeps {
 }
 
 /** Load reports are cached for this long, so that a burst of starts queries each member only once. */
-const FRESH_MS = 1000;
+const CACHE_MS = 1000;
 
 /** Lists every alive member with its load. Members that do not answer are left out. */
 export class Candidates {
   readonly #deps: CandidatesDeps;
-  #known: Promise<{ readonly at: number; readonly places: readonly Candidate[] }> | undefined;
-  #asked = 0;
+  #cached: Promise<{ readonly at: number; readonly places: readonly Candidate[] }> | undefined;
+  #polledAt = 0;
 
   constructor(deps: CandidatesDeps) {
     this.#deps = deps;
   }
 
   async get(): Promise<readonly Candidate[]> {
-    if (this.#known === undefined || this.#deps.now() - this.#asked > FRESH_MS) {
-      this.#asked = this.#deps.now();
-      this.#known = this.#ask();
+    if (this.#cached === undefined || this.#deps.now() - this.#polledAt > CACHE_MS) {
+      this.#polledAt = this.#deps.now();
+      this.#cached = this.#poll();
     }
-    const { places } = await this.#known;
+    const { places } = await this.#cached;
     // The cached loads do not include jobs that are still starting on a member or migrating to it.
-    const goals = this.#deps
+    const targets = this.#deps
       .jobs()
       .flatMap(({ state, host, generation, move }) => [
         ...(state === 'starting' && generation > 0 ? [host] : []),
         ...(move === undefined ? [] : [move.to]),
       ]);
-    return places.map((place) => {
-      const coming = goals.filter((goal) => goal === place.overlay).length;
-      return coming === 0 ? place : { ...place, runnable: place.runnable + coming };
+    return places.map((candidate) => {
+      const arriving = targets.filter((target) => target === candidate.overlay).length;
+      return arriving === 0 ? candidate : { ...candidate, runnable: candidate.runnable + arriving };
     });
   }
 
-  async #ask() {
-    const living = this.#deps.members().filter(({ state }) => state === 'alive');
+  async #poll() {
+    const alive = this.#deps.members().filter(({ state }) => state === 'alive');
     const answers = await Promise.all(
-      living.map(async (member): Promise<Candidate | undefined> => {
+      alive.map(async (member): Promise<Candidate | undefined> => {
         const load = await this.#deps.load(member).catch(() => undefined);
         const { overlay, name, self, cpuFlags, xsave } = member;
         const immobile = load?.immobile ?? criuTrouble(member) ?? registerTrouble(member);
@@ -56,6 +56,6 @@ export class Candidates {
         return load && { overlay, name, self, cpuFlags, xsave, ...load, immobile, pressed, closed: load.closed };
       }),
     );
-    return { at: this.#asked, places: answers.filter((place) => place !== undefined) };
+    return { at: this.#polledAt, places: answers.filter((candidate) => candidate !== undefined) };
   }
 }

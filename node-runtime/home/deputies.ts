@@ -16,35 +16,35 @@ const { SIGSTOP, SIGCONT } = os.constants.signals;
 export class Deputies implements Disposable {
   readonly #clock: Clock;
   readonly #home: Home;
-  readonly #failed: (error: unknown) => void;
+  readonly #onError: (error: unknown) => void;
   readonly #gone = new Set<string>();
   readonly #stopped = new Set<string>();
   #timer: Disposable;
 
-  constructor(clock: Clock, home: Home, failed: (error: unknown) => void) {
+  constructor(clock: Clock, home: Home, onError: (error: unknown) => void) {
     this.#clock = clock;
     this.#home = home;
-    this.#failed = failed;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#onError = onError;
+    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
     this.#timer[Symbol.dispose]();
   }
 
-  #look(): void {
+  #poll(): void {
     const all = [...this.#home.jobs(), ...this.#home.endedJobs()];
     for (const job of all) {
       if (this.#gone.has(job.id)) continue;
       const state = deputyState(job);
       if (state === undefined) {
         this.#gone.add(job.id);
-        this.#home.deputyGone(job).catch(this.#failed);
+        this.#home.deputyGone(job).catch(this.#onError);
       } else if (!state.stopped) this.#stopped.delete(job.id);
       else if (!this.#stopped.has(job.id) && job.state === 'running') void this.#stop(job);
     }
     if (this.#gone.size + this.#stopped.size > all.length) this.#forget(new Set(all.map(({ id }) => id)));
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 
   #forget(known: ReadonlySet<string>): void {

@@ -35,24 +35,24 @@ export class DiskWatch implements Disposable {
 
   constructor(deps: DiskWatchDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
     this.#timer[Symbol.dispose]();
   }
 
-  #look(): void {
+  #poll(): void {
     const { clock, busy, mounts } = this.#deps;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
     const before = this.#seen;
     const now = busy() ? mounts().filter(isDisk) : [];
     this.#seen = new Set(now.map(({ device }) => device));
     this.#due ||= now.length > 0 && [...before].some((device) => !this.#seen.has(device));
-    if (this.#due && !this.#syncing) void this.#writeOut();
+    if (this.#due && !this.#syncing) void this.#sync();
   }
 
-  async #writeOut(): Promise<void> {
+  async #sync(): Promise<void> {
     const { sync, log } = this.#deps;
     this.#due = false;
     this.#syncing = true;

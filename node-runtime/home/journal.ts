@@ -9,13 +9,13 @@ import type { Journal } from './core/job-table.ts';
 import type { Job } from '../job/core/job.ts';
 
 /** The content of a file. `self` is home's overlay address, which identifies the boot that the job belongs to. */
-interface Kept {
+interface Entry {
   readonly self: string;
   readonly job: Job;
 }
 
 /** Defaults for the fields that earlier versions did not write. */
-const LATER = { signals: [] } as const;
+const DEFAULTS = { signals: [] } as const;
 
 /** The file name suffix of an ended job. */
 const ENDED = '.ended';
@@ -26,7 +26,7 @@ const MAX_ENDED = 100;
  * the hosts kill their guests.
  */
 export class JobFiles implements Journal {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #self: string;
   /** Jobs that were still running when an earlier boot ended. */
   readonly lost: Job[] = [];
@@ -35,10 +35,10 @@ export class JobFiles implements Journal {
   /** Serialises the writes to each file. */
   readonly #writes = new KeyedSerialQueue();
 
-  constructor(folder: string, self: string) {
-    this.#folder = folder;
+  constructor(directory: string, self: string) {
+    this.#directory = directory;
     this.#self = self;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
   }
 
   /**
@@ -47,16 +47,16 @@ export class JobFiles implements Journal {
    */
   load(formerAddresses: readonly string[] = []): Job[] {
     const jobs: Job[] = [];
-    for (const name of readdirSync(this.#folder)) {
-      const file = path.join(this.#folder, name);
-      const kept = name.endsWith('.json') || name.endsWith(ENDED) ? readKept(file) : undefined;
-      if (kept !== undefined && name.endsWith(ENDED) && formerAddresses.includes(kept.self)) {
-        const host = kept.job.host === kept.self ? this.#self : kept.job.host;
-        this.#ended.push({ ...LATER, ...kept.job, host });
-      } else if (kept?.self !== this.#self) {
-        if (kept !== undefined && kept.job.end === undefined) this.lost.push(kept.job);
+    for (const name of readdirSync(this.#directory)) {
+      const file = path.join(this.#directory, name);
+      const entry = name.endsWith('.json') || name.endsWith(ENDED) ? readEntry(file) : undefined;
+      if (entry !== undefined && name.endsWith(ENDED) && formerAddresses.includes(entry.self)) {
+        const host = entry.job.host === entry.self ? this.#self : entry.job.host;
+        this.#ended.push({ ...DEFAULTS, ...entry.job, host });
+      } else if (entry?.self !== this.#self) {
+        if (entry !== undefined && entry.job.end === undefined) this.lost.push(entry.job);
         rmSync(file, { force: true });
-      } else (name.endsWith(ENDED) ? this.#ended : jobs).push({ ...LATER, ...kept.job });
+      } else (name.endsWith(ENDED) ? this.#ended : jobs).push({ ...DEFAULTS, ...entry.job });
     }
     this.#ended.sort((a, b) => a.startedAt - b.startedAt);
     return jobs;
@@ -80,10 +80,10 @@ export class JobFiles implements Journal {
   }
 
   #put(name: string, job: Job, durable: boolean): Promise<void> {
-    const text = JSON.stringify({ self: this.#self, job } satisfies Kept);
+    const text = JSON.stringify({ self: this.#self, job } satisfies Entry);
     return this.#writes.run(name, () =>
-      this.#replace(path.join(this.#folder, name), text, durable).catch((cause: unknown) => {
-        throw writeError('the journal of jobs', this.#folder, cause);
+      this.#replace(path.join(this.#directory, name), text, durable).catch((cause: unknown) => {
+        throw writeError('the journal of jobs', this.#directory, cause);
       }),
     );
   }
@@ -98,7 +98,7 @@ export class JobFiles implements Journal {
       throw error;
     }
     await rename(`${file}.new`, file);
-    if (durable) await this.#syncFolder();
+    if (durable) await this.#syncDirectory();
   }
 
   remove(id: string): Promise<void> {
@@ -106,11 +106,11 @@ export class JobFiles implements Journal {
   }
 
   #remove(name: string): Promise<void> {
-    return this.#writes.run(name, () => rm(path.join(this.#folder, name), { force: true }));
+    return this.#writes.run(name, () => rm(path.join(this.#directory, name), { force: true }));
   }
 
-  async #syncFolder(): Promise<void> {
-    const handle = await open(this.#folder, 'r');
+  async #syncDirectory(): Promise<void> {
+    const handle = await open(this.#directory, 'r');
     try {
       await handle.sync();
     } finally {
@@ -125,9 +125,9 @@ export function readFormerAddresses(): string[] {
 }
 
 /** Only the agent can write these files, so they need no decoder. Returns undefined for a truncated file. */
-function readKept(file: string): Kept | undefined {
+function readEntry(file: string): Entry | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as Kept;
+    return JSON.parse(readFileSync(file, 'utf8')) as Entry;
   } catch {
     return undefined;
   }

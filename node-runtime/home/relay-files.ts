@@ -14,15 +14,15 @@ import { relayClose } from '../job/linux/relay-control.ts';
  * closes the job's connections, and the deputy reconnects according to the new line.
  */
 export class RelayFiles implements RelayTable {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #self: string;
   /** Serialises the writes for each job, so that the last one wins. */
-  readonly #turns = new Map<string, SerialQueue>();
+  readonly #queues = new Map<string, SerialQueue>();
 
-  constructor(folder: string, self: string) {
-    this.#folder = folder;
+  constructor(directory: string, self: string) {
+    this.#directory = directory;
     this.#self = self;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
   }
 
   wait(job: Job): Promise<void> {
@@ -40,19 +40,19 @@ export class RelayFiles implements RelayTable {
   }
 
   async remove({ id }: Job): Promise<void> {
-    await this.#turn(id).run(() => rm(this.#file(id), { force: true }));
-    this.#turns.delete(id);
+    await this.#queueOf(id).run(() => rm(this.#file(id), { force: true }));
+    this.#queues.delete(id);
     await relayClose(id);
   }
 
   #put(job: Job, where: string): Promise<void> {
-    return this.#turn(job.id).run(() => this.#write(job, where));
+    return this.#queueOf(job.id).run(() => this.#write(job, where));
   }
 
-  #turn(id: string): SerialQueue {
-    const turn = this.#turns.get(id) ?? new SerialQueue();
-    this.#turns.set(id, turn);
-    return turn;
+  #queueOf(id: string): SerialQueue {
+    const queue = this.#queues.get(id) ?? new SerialQueue();
+    this.#queues.set(id, queue);
+    return queue;
   }
 
   async #write({ id, spec, deputy }: Job, where: string): Promise<void> {
@@ -62,12 +62,12 @@ export class RelayFiles implements RelayTable {
       await rename(`${file}.new`, file);
     } catch (cause) {
       await rm(`${file}.new`, { force: true });
-      throw writeError("the relay's table", this.#folder, cause);
+      throw writeError("the relay's table", this.#directory, cause);
     }
     await relayClose(id);
   }
 
   #file(id: string): string {
-    return path.join(this.#folder, `out-${id}`);
+    return path.join(this.#directory, `out-${id}`);
   }
 }

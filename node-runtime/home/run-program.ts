@@ -42,24 +42,24 @@ export async function runProgram(
   if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
   const { followed, unfollowed } = await deps.kernel.homeMounts();
   const mounts = await deps.passable.of(caller.user, followed, unfollowed);
-  const used = [...touchedMounts(unfollowed, pathsOf(cwd, request)), ...tooMany(mounts)];
-  const where = typeof request.where === 'string' ? request.where : request.where.map((word) => overlayOf(deps, word));
+  const used = [...touchedMounts(unfollowed, pathsOf(cwd, request)), ...excessMounts(mounts)];
+  const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
   const mask = maskFor(deps, where, request);
   checkRoot(caller, where, deps);
   checkPorts(caller, request);
   const [file] = request.files;
   // Inspect the program only on an exportable local mount. Any other might hang the agent.
-  const own =
+  const programMount =
     file !== undefined && touchedMounts(unfollowed, [file]).length === 0 ? mountOf(followed, file) : undefined;
-  if (file !== undefined && own !== undefined)
-    for (const remark of programRemarks(request.program.argv[0] ?? '', file, own.path)) say('note', remark);
+  if (file !== undefined && programMount !== undefined)
+    for (const remark of programRemarks(request.program.argv[0] ?? '', file, programMount.path)) say('note', remark);
   const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
   return deps.home.start({
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec: {
       ...request.program,
-      ...allowed(caller, request),
+      ...permittedScheduling(caller, request),
       user: caller.user,
       pid: caller.pid,
       hostName: deps.hostName,
@@ -77,19 +77,19 @@ export async function runProgram(
     hostNetwork: request.hostNetwork,
     wish: { where, nomig, cpuBaseline, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
     withdrawn,
-    tell: (before) =>
-      say('queued', before === 0 ? 'the job is queued (next in line)' : `the job is queued (${before} ahead of it)`),
+    onQueued: (ahead) =>
+      say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
   });
 }
 
 /** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
-function tooMany(mounts: readonly HomeMount[]): UnfollowedMount[] {
+function excessMounts(mounts: readonly HomeMount[]): UnfollowedMount[] {
   if (mounts.length <= MAX_MOUNTS) return [];
   return [{ path: '/', reason: `${mounts.length} file systems are mounted; the maximum for a job is ${MAX_MOUNTS}` }];
 }
 
 /** The limits and nice value that the deputy requests, capped by its real ones. */
-function allowed({ pid }: Caller, { program }: RunRequest): Pick<JobSpec, 'rlimits' | 'nice'> {
+function permittedScheduling({ pid }: Caller, { program }: RunRequest): Pick<JobSpec, 'rlimits' | 'nice'> {
   return { rlimits: jobLimits(program.rlimits, readLimits(pid)), nice: Math.max(program.nice, readNice(pid)) };
 }
 
@@ -97,8 +97,8 @@ function allowed({ pid }: Caller, { program }: RunRequest): Pick<JobSpec, 'rlimi
 function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
   const { ownResolver, search } = homeNames();
   if (!ownResolver) return {};
-  const isTold = search === undefined || env.some((one) => one.startsWith('LOCALDOMAIN='));
-  return { ownResolver, ...(isTold ? {} : { env: [...env, `LOCALDOMAIN=${search}`] }) };
+  const keepsEnv = search === undefined || env.some((entry) => entry.startsWith('LOCALDOMAIN='));
+  return { ownResolver, ...(keepsEnv ? {} : { env: [...env, `LOCALDOMAIN=${search}`] }) };
 }
 
 /** @throws PlumpError PLUMP_USAGE if the mask allows no member */
@@ -108,30 +108,27 @@ function maskFor({ members }: RunDeps, where: RunRequest['where'], request: RunR
   return mask;
 }
 
-function overlayOf({ members }: RunDeps, word: string): string {
-  return findNode(members, word).overlay;
+function overlayOf({ members }: RunDeps, name: string): string {
+  return findNode(members, name).overlay;
 }
 
 function checkRoot({ user }: Caller, where: RunRequest['where'], { members }: RunDeps): void {
-  const away = typeof where === 'object' && where.some((one) => members.find(({ self }) => self)?.overlay !== one);
+  const away =
+    typeof where === 'object' && where.some((member) => members.find(({ self }) => self)?.overlay !== member);
   if (user.uid === 0 && away)
     throw new PlumpError('PLUMP_DENIED', "root's programs stay at home (runuser -u NAME -- plumpos run …)");
 }
 
 /** Only root's jobs may publish a privileged port. */
 function checkPorts({ user }: Caller, { publish }: RunRequest): void {
-  const least = user.uid === 0 ? 1 : firstUserPort();
-  const low = publish.find(({ port }) => port < least);
-  if (low) throw new PlumpError('PLUMP_DENIED', `only root can publish port ${low.port}: use ${least} or higher`);
+  const minPort = user.uid === 0 ? 1 : firstUserPort();
+  const privileged = publish.find(({ port }) => port < minPort);
+  if (privileged)
+    throw new PlumpError('PLUMP_DENIED', `only root can publish port ${privileged.port}: use ${minPort} or higher`);
 }
 
 /** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */
 function pathsOf(cwd: string, { program: { argv, stdio }, files }: RunRequest): string[] {
-  const words = argv.filter((word) => !word.startsWith('-')).map((word) => path.resolve(cwd, word));
-  return [
-    cwd,
-    ...files,
-    ...words,
-    ...stdio.flatMap((one) => (typeof one === 'object' && 'path' in one ? [one.path] : [])),
-  ];
+  const args = argv.filter((arg) => !arg.startsWith('-')).map((arg) => path.resolve(cwd, arg));
+  return [cwd, ...files, ...args, ...stdio.flatMap((fd) => (typeof fd === 'object' && 'path' in fd ? [fd.path] : []))];
 }

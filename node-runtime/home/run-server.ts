@@ -4,6 +4,7 @@ import { chmodSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import { FAILURE_STATUS } from '../job/core/job.ts';
 import type { StartAnswer } from './core/launch.ts';
 import { type DeputyRequest, decodeDeputyRequest, type RunRequest } from './wire/decode.ts';
 import { type Caller, callerOf } from './linux/caller.ts';
@@ -17,28 +18,27 @@ export interface RunServerDeps {
 }
 
 /** Sends a line for the user's terminal. */
-export type Say = (word: 'queued' | 'note', text: string) => void;
+export type Say = (kind: 'queued' | 'note', text: string) => void;
 
-const MAX_REQUEST = 8 * 2 ** 20;
+const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** Must exceed the length of the job queue, because each waiting deputy keeps a connection open. */
 const MAX_CONNECTIONS = 8192;
 /** The limits that keep one user from exhausting this member's memory or locking others out. */
-const MAX_OF_ONE = { connections: 4500, bytes: 128 * 2 ** 20 } as const;
+const MAX_PER_USER = { connections: 4500, bytes: 128 * 2 ** 20 } as const;
 /** Extra connections for short requests, so that a user at the limit can still report that a job has ended. */
-const WORD = { connections: 500, bytes: 1024 } as const;
+const SHORT_REQUEST = { connections: 500, bytes: 1024 } as const;
 /** The timeout for receiving a request. A deputy sends it immediately. */
-const REQUEST_MS = 60_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 const NOEXEC_STATUS = 126;
 const NOTFOUND_STATUS = 127;
-const FAILED_STATUS = 125;
 const ENOENT = 2;
 const ENOTDIR = 20;
 
 /** Listens on run.sock, which every local user may connect to. */
 export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposable> {
   rmSync(deps.socketPath, { force: true });
-  const held = new Map<number, Held>();
-  const server = createServer({ allowHalfOpen: true }, (socket) => void serve(deps, socket, held));
+  const usage = new Map<number, Usage>();
+  const server = createServer({ allowHalfOpen: true }, (socket) => void serve(deps, socket, usage));
   server.maxConnections = MAX_CONNECTIONS;
   server.listen(deps.socketPath);
   await once(server, 'listening');
@@ -59,52 +59,53 @@ export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposab
 }
 
 /** The resources that one user's connections occupy. */
-interface Held {
+interface Usage {
   connections: number;
   bytes: number;
 }
 
 /**
- * Charges a connection to its user until it closes, and returns a function that charges received bytes. Root has no limit.
+ * Charges a connection to its user until it closes, and returns a function that charges received bytes.
+ * Root has no limit.
  * @throws PlumpError PLUMP_BUSY if the user is over a limit
  */
-function holdFor(uid: number, socket: Socket, all: Map<number, Held>): (bytes: number) => void {
+function chargeTo(uid: number, socket: Socket, all: Map<number, Usage>): (bytes: number) => void {
   const own = all.get(uid) ?? { connections: 0, bytes: 0 };
-  let mine = 0;
-  const isTooMuch = () => {
-    const isWord = mine <= WORD.bytes;
-    const most = MAX_OF_ONE.connections + (isWord ? WORD.connections : 0);
-    return uid !== 0 && (own.connections > most || (!isWord && own.bytes > MAX_OF_ONE.bytes));
+  let received = 0;
+  const isOverLimit = () => {
+    const isShort = received <= SHORT_REQUEST.bytes;
+    const maxConnections = MAX_PER_USER.connections + (isShort ? SHORT_REQUEST.connections : 0);
+    return uid !== 0 && (own.connections > maxConnections || (!isShort && own.bytes > MAX_PER_USER.bytes));
   };
   all.set(uid, own);
   own.connections++;
   socket.on('close', () => {
     own.connections--;
-    own.bytes -= mine;
+    own.bytes -= received;
     if (own.connections === 0) all.delete(uid);
   });
   const add = (bytes: number) => {
-    mine += bytes;
+    received += bytes;
     own.bytes += bytes;
-    if (isTooMuch()) throw new PlumpError('PLUMP_BUSY', `user ${uid} has too many pending jobs on this member`);
+    if (isOverLimit()) throw new PlumpError('PLUMP_BUSY', `user ${uid} has too many pending jobs on this member`);
   };
   add(0);
   return add;
 }
 
-async function serve(deps: RunServerDeps, socket: Socket, held: Map<number, Held>): Promise<void> {
+async function serve(deps: RunServerDeps, socket: Socket, usage: Map<number, Usage>): Promise<void> {
   const gone = new AbortController();
   socket.on('error', () => {});
   socket.on('close', () => gone.abort(new PlumpError('PLUMP_STOPPED', 'the caller disconnected')));
-  const say = (word: string, text: string) => void socket.write(`${word} ${text.replaceAll('\n', ' ')}\n`);
+  const say = (kind: string, text: string) => void socket.write(`${kind} ${text.replaceAll('\n', ' ')}\n`);
   try {
     const caller = callerOf(socket);
-    const request = await readRequest(socket, holdFor(caller.user.uid, socket, held));
+    const request = await readRequest(socket, chargeTo(caller.user.uid, socket, usage));
     // A deputy sends nothing after its request, so end of file means that it has withdrawn the request.
     socket.on('end', () => socket.destroy()).resume();
     await perform(deps, caller, request, gone.signal, say);
   } catch (error) {
-    say('fail', `${FAILED_STATUS} ${sentence(error)}`);
+    say('fail', `${FAILURE_STATUS} ${errorLine(error)}`);
   }
   socket.end();
 }
@@ -114,7 +115,7 @@ async function perform(
   caller: Caller,
   request: DeputyRequest,
   withdrawn: AbortSignal,
-  say: (word: string, text: string) => void,
+  say: (kind: string, text: string) => void,
 ): Promise<void> {
   if ('ended' in request) {
     const { id, token, waitStatus } = request.ended;
@@ -129,7 +130,7 @@ async function perform(
 }
 
 /** The deputy prints a single line, so the hint follows in parentheses. */
-function sentence(error: unknown): string {
+function errorLine(error: unknown): string {
   const hint = error instanceof PlumpError ? error.hint : undefined;
   return hint === undefined ? messageOf(error) : `${messageOf(error)} (${hint})`;
 }
@@ -145,31 +146,31 @@ function printable(bytes: string): string {
 }
 
 /** Reads one request: a 32-bit little-endian length, followed by the records. */
-async function readRequest(socket: Socket, hold: (bytes: number) => void): Promise<DeputyRequest> {
+async function readRequest(socket: Socket, charge: (bytes: number) => void): Promise<DeputyRequest> {
   const whole = Promise.withResolvers<Buffer>();
   const chunks: Buffer[] = [];
   let length = 0;
   let wanted = 4;
   const take = (chunk: Buffer) => {
     try {
-      hold(chunk.length);
+      charge(chunk.length);
     } catch (error) {
       return whole.reject(error);
     }
     chunks.push(chunk);
     length += chunk.length;
     if (wanted === 4 && length >= 4) wanted += Buffer.concat(chunks).readUInt32LE(0);
-    if (wanted > 4 + MAX_REQUEST)
+    if (wanted > 4 + MAX_REQUEST_BYTES)
       whole.reject(new PlumpError('PLUMP_REFUSED', 'arguments and environment are too long'));
     else if (wanted > 4 && length >= wanted) whole.resolve(Buffer.concat(chunks).subarray(4, wanted));
   };
-  const short = () => whole.reject(new PlumpError('PLUMP_PROTOCOL', "the deputy's request is incomplete"));
-  socket.on('data', take).once('end', short).once('close', short);
-  const timer = setTimeout(short, REQUEST_MS);
+  const incomplete = () => whole.reject(new PlumpError('PLUMP_PROTOCOL', "the deputy's request is incomplete"));
+  socket.on('data', take).once('end', incomplete).once('close', incomplete);
+  const timer = setTimeout(incomplete, REQUEST_TIMEOUT_MS);
   try {
     return decodeDeputyRequest(await whole.promise);
   } finally {
     clearTimeout(timer);
-    socket.off('data', take).off('end', short).off('close', short);
+    socket.off('data', take).off('end', incomplete).off('close', incomplete);
   }
 }

@@ -13,7 +13,7 @@ export interface StayAwakeDeps {
 const POLL_INTERVAL_MS = 5000;
 
 /**
- * An idle desktop suspends itself, after which the hosts of its jobs would wait for home and eventually kill them. A user
+ * An idle desktop suspends itself, after which its jobs' hosts would wait for home and eventually kill them. A user
  * can still suspend it manually after confirming in the desktop.
  */
 export class StayAwake implements Disposable {
@@ -23,7 +23,7 @@ export class StayAwake implements Disposable {
 
   constructor(deps: StayAwakeDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
@@ -31,9 +31,9 @@ export class StayAwake implements Disposable {
     this.#held?.abort();
   }
 
-  #look(): void {
+  #poll(): void {
     const { clock, busy, hold } = this.#deps;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#look());
+    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
     if (!busy()) {
       this.#held?.abort();
       this.#held = undefined;
@@ -46,10 +46,10 @@ export class StayAwake implements Disposable {
 
 /** Takes a systemd-logind inhibitor lock, if logind exists. The lock is also released when this process exits. */
 export function inhibitSleep(signal: AbortSignal): Promise<void> {
-  const words = ['--what=sleep', '--who=PlumpOS', '--why=programs run on other PCs', '--mode=block'];
+  const options = ['--what=sleep', '--who=PlumpOS', '--why=programs run on other PCs', '--mode=block'];
   const forever = ['tail', `--pid=${process.pid}`, '-f', '/dev/null'];
   return new Promise((resolve) => {
-    const child = spawn('systemd-inhibit', [...words, ...forever], { stdio: 'ignore', signal });
+    const child = spawn('systemd-inhibit', [...options, ...forever], { stdio: 'ignore', signal });
     child.on('error', () => resolve());
     child.on('exit', () => resolve());
     child.unref();

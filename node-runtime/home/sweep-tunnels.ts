@@ -4,7 +4,7 @@ import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { JobLinks } from '../job/linux/job-links.ts';
 
-const SWEEP_MS = 3_600_000;
+const SWEEP_INTERVAL_MS = 3_600_000;
 
 /**
  * Sweeps once an hour. Tunnels would otherwise accumulate, because every boot gives a member a new overlay address.
@@ -16,20 +16,20 @@ export function sweepTunnels(
   needed: () => readonly string[],
 ): Disposable {
   let timer: Disposable | undefined;
-  let isOver = false;
-  const later = () => {
-    if (isOver) return;
-    timer = clock.after(SWEEP_MS, () => {
+  let isDisposed = false;
+  const schedule = () => {
+    if (isDisposed) return;
+    timer = clock.after(SWEEP_INTERVAL_MS, () => {
       links
         .keepTunnels(needed())
         .catch((error: unknown) => log.warn('cannot remove unused tunnels', { error: messageOf(error) }))
-        .finally(later);
+        .finally(schedule);
     });
   };
-  later();
+  schedule();
   return {
     [Symbol.dispose]() {
-      isOver = true;
+      isDisposed = true;
       timer?.[Symbol.dispose]();
     },
   };

@@ -25,15 +25,17 @@ function identityOf({ uid, gid, groups }: JobUser): string {
 /**
  * Access is `granted` where a job of the user is or is about to be, and `fenced` where only stale copies remain. If a
  * silent member has both, and a stale copy may be running, access is `held`: all writes block, but the live job loses
- * nothing. A member that answers stays granted, because it kills the copy, which may need home's files in order to exit.
+ * nothing. A member that answers stays granted, because it kills the copy, which may need home's files to exit.
  */
-function accessWanted({ self, jobs, waitsFor, answers }: AccessDeps, member: string, user: JobUser): AccessState {
+function requiredAccess({ self, jobs, waitsFor, answers }: AccessDeps, member: string, user: JobUser): AccessState {
   const identity = identityOf(user);
-  const own = jobs().filter((job) => identityOf(job.spec.user) === identity);
-  const living = own.some((job) => job.end === undefined && waitsFor(job) !== member && usesExports(self, job, member));
-  const owed = own.flatMap((job) => job.owed).filter((one) => one.member === member);
-  if (living) return !answers(member) && owed.some(({ runs }) => runs) ? 'held' : 'granted';
-  return owed.length > 0 ? 'fenced' : 'revoked';
+  const userJobs = jobs().filter((job) => identityOf(job.spec.user) === identity);
+  const hasLiveJob = userJobs.some(
+    (job) => job.end === undefined && waitsFor(job) !== member && usesExports(self, job, member),
+  );
+  const stale = userJobs.flatMap((job) => job.owed).filter((copy) => copy.member === member);
+  if (hasLiveJob) return !answers(member) && stale.some(({ runs }) => runs) ? 'held' : 'granted';
+  return stale.length > 0 ? 'fenced' : 'revoked';
 }
 
 function usesExports(self: string, job: Job, member: string): boolean {
@@ -52,12 +54,12 @@ export class Access {
   }
 
   wanted(member: string, user: JobUser): AccessState {
-    return accessWanted(this.#deps, member, user);
+    return requiredAccess(this.#deps, member, user);
   }
 
   /** Applies the state that the job table now requires for this member and user. */
   settle(member: string, user: JobUser): Promise<void> {
-    return this.#inTurn(member, user, async () => {
+    return this.#serialised(member, user, async () => {
       const { kernel } = this.#deps;
       const wanted = this.wanted(member, user);
       const key = keyOf(member, user);
@@ -73,7 +75,7 @@ export class Access {
 
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
   open(member: string, user: JobUser): Promise<GrantedAccess> {
-    return this.#inTurn(member, user, async () => {
+    return this.#serialised(member, user, async () => {
       this.#applied.delete(keyOf(member, user));
       const access = await this.#deps.kernel.grant(member, user);
       this.#applied.set(keyOf(member, user), 'granted');
@@ -82,18 +84,18 @@ export class Access {
   }
 
   /**
-   * Handles a guest that the journal does not know. Access is revoked if the guest is `gone`. Otherwise it is fenced, so
-   * that tasks blocked in writes get ESTALE and can exit. Does nothing if the user has jobs on that member.
+   * Handles a guest that is not in the journal. Access is revoked if the guest is `gone`. Otherwise it is fenced, so
+   * that tasks blocked in writes get Estale and can exit. Does nothing if the user has jobs on that member.
    */
   async stray(member: string, user: JobUser, gone: boolean): Promise<void> {
-    await this.#inTurn(member, user, async () => {
+    await this.#serialised(member, user, async () => {
       if (this.wanted(member, user) !== 'revoked') return;
       this.#applied.delete(keyOf(member, user));
       await (gone ? this.#deps.kernel.revoke(member, user) : this.#deps.kernel.fence(member, user));
     });
   }
 
-  #inTurn<T>(member: string, user: JobUser, action: () => Promise<T>): Promise<T> {
+  #serialised<T>(member: string, user: JobUser, action: () => Promise<T>): Promise<T> {
     return this.#queues.run(keyOf(member, user), action);
   }
 }

@@ -22,7 +22,7 @@ export function isSentAway(home: Home, job: Pick<Job, 'wish'>): boolean {
 export function maskObjection({ members }: Home, { wish: { mask } }: Pick<Job, 'wish'>, overlay: string) {
   if (mask?.filter !== true) return undefined;
   const all = members();
-  const member = all.find((one) => one.overlay === overlay);
+  const member = all.find((candidate) => candidate.overlay === overlay);
   if (maskAllows(mask, member?.number)) return undefined;
   return `its mask (${maskText(mask, all)}) keeps it from ${member?.name ?? overlay}`;
 }

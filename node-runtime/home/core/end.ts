@@ -2,7 +2,7 @@
 import { markStale, reapStaleCopies } from './stale-copies.ts';
 import type { HomeContext } from './home-context.ts';
 import { tryThenRetryInBackground, retryForever } from './retry.ts';
-import { addressOf, type Job, type JobEnd, type StaleCopy } from '../../job/core/job.ts';
+import { FAILURE_STATUS, addressOf, type Job, type JobEnd, type StaleCopy } from '../../job/core/job.ts';
 
 /** A member that has been silent for this long is fenced first, without waiting for another request to time out. */
 export const SILENT_MS = 5000;
@@ -20,7 +20,7 @@ export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<
   if (job.move !== undefined) markStale(job, { member: job.move.to, generation: job.move.generation, runs: false });
   job.move = undefined;
   job.resuming = undefined;
-  await home.table.note(job);
+  await home.table.update(job);
   if (end.text !== '')
     home.event('job.lost', `job ${job.deputy.pid}: ${end.text}`, { pid: job.deputy.pid, id: job.id });
   await finishEnd(home, job);
@@ -32,17 +32,17 @@ export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
   if (end === undefined) return;
   const address = addressOf(job);
   // If a stale copy lingers for long, a new job may have been given the address.
-  const isOthers = home.table.live().some((other) => addressOf(other) === address);
-  if (address !== undefined && !isOthers)
+  const isReassigned = home.table.live().some((other) => addressOf(other) === address);
+  if (address !== undefined && !isReassigned)
     await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.wish.publish));
-  const silent = job.owed.some(({ member }) => home.contacts.silentMs(member) > SILENT_MS);
-  const cutOff = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
-  if (silent) await Promise.all(job.owed.map(cutOff));
+  const silent = job.owed.some(({ member }) => home.liveness.silentMs(member) > SILENT_MS);
+  const fence = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
+  if (silent) await Promise.all(job.owed.map(fence));
   else await reapStaleCopies(home, job);
   // The deputy prints this text only if it has not received the exit status from the shim.
-  const lost = `the job ended on ${home.contacts.name(job.host)}, but its exit status was lost`;
+  const lost = `the job ended on ${home.liveness.name(job.host)}, but its exit status was lost`;
   const text = end.text || (end.status === undefined ? lost : '');
-  const tell = () => home.relay.over(job, end.status ?? 125, text);
-  await tryThenRetryInBackground(home, () => (home.alone.has(job) ? Promise.resolve() : tell()));
+  const notifyDeputy = () => home.relay.over(job, end.status ?? FAILURE_STATUS, text);
+  await tryThenRetryInBackground(home, () => (home.withoutDeputy.has(job) ? Promise.resolve() : notifyDeputy()));
   if (silent) await reapStaleCopies(home, job);
 }

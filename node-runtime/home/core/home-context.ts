@@ -91,7 +91,7 @@ export interface HomeDeps {
 export interface HomeContext extends HomeDeps {
   readonly table: JobTable;
   readonly access: Access;
-  readonly contacts: HostLiveness;
+  readonly liveness: HostLiveness;
   /** Announces that the job now runs on its host, so that the host's reports count and held signals are delivered. */
   settled(job: Job): void;
   /** The host's latest report about the job. */
@@ -101,13 +101,13 @@ export interface HomeContext extends HomeDeps {
   /** Jobs that wait for a stale copy to be removed, and the member that has it. They get no file access there yet. */
   readonly waiting: Map<Job, string>;
   /** The retry state of stale copies that their hosts failed to remove. */
-  readonly stuck: WeakMap<StaleCopy, CleanupBackoff>;
+  readonly cleanupBackoffs: WeakMap<StaleCopy, CleanupBackoff>;
   /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
-  readonly kept: WeakMap<Job, { readonly text: string; readonly untilMs: number }>;
+  readonly temporaryPins: WeakMap<Job, { readonly text: string; readonly untilMs: number }>;
   /** The time of each job's last migration, on the monotonic clock. */
   readonly movedAt: WeakMap<Job, number>;
   /** Jobs whose deputies have exited, so that nobody waits for their status. */
-  readonly alone: WeakSet<Job>;
+  readonly withoutDeputy: WeakSet<Job>;
   /** Releases the slot of a job that has ended. */
   ended(job: Job): void;
   /** Aborts when the agent stops. */
@@ -115,19 +115,22 @@ export interface HomeContext extends HomeDeps {
 }
 
 /** The initial per-job state that is not stored in the journal. */
-export function emptyJobTables(): Pick<HomeContext, 'placing' | 'waiting' | 'stuck' | 'kept' | 'alone' | 'movedAt'> {
+export function emptyJobTables(): Pick<
+  HomeContext,
+  'placing' | 'waiting' | 'cleanupBackoffs' | 'temporaryPins' | 'withoutDeputy' | 'movedAt'
+> {
   return {
     placing: new Set(),
     waiting: new Map(),
-    stuck: new WeakMap(),
-    kept: new WeakMap(),
-    alone: new WeakSet(),
+    cleanupBackoffs: new WeakMap(),
+    temporaryPins: new WeakMap(),
+    withoutDeputy: new WeakSet(),
     movedAt: new WeakMap(),
   };
 }
 
 /** When home next asks a reachable host to remove a stale copy, and the backoff delay that led to that time. */
 export interface CleanupBackoff {
-  readonly againMs: number;
+  readonly retryAtMs: number;
   readonly waitMs: number;
 }

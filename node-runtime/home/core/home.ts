@@ -15,7 +15,7 @@ import { endJob, SILENT_MS } from './end.ts';
 import { type HomeContext, type HomeDeps, emptyJobTables } from './home-context.ts';
 import { sigillAdvice } from './job-cpu.ts';
 import { JobTable } from './job-table.ts';
-import { currentRef, isSettled, type Job } from '../../job/core/job.ts';
+import { FAILURE_STATUS, currentRef, isSettled, type Job } from '../../job/core/job.ts';
 import { withLivenessTracking } from './liveness-tracking.ts';
 import { launch, type StartAnswer } from './launch.ts';
 import { newJob, type StartRequest } from './new-job.ts';
@@ -24,7 +24,7 @@ import { Signals } from './signals.ts';
 import { JobPolicyUpdater, type JobPolicyChange } from './job-policy.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
 import { viewOf } from './views.ts';
-import { HostWatch, POLL_MS } from './watch.ts';
+import { HostWatch, POLL_INTERVAL_MS } from './watch.ts';
 
 /** A start request that waits for a free slot. */
 export interface Queued {
@@ -34,25 +34,25 @@ export interface Queued {
 }
 
 /** More concurrent starts would only compete for the same disks and CPUs. */
-const STARTS_AT_ONCE = 16;
+const MAX_CONCURRENT_STARTS = 16;
 
-const ADDRESS_MS = 200;
+const ADDRESS_RETRY_DELAY_MS = 200;
 
 /** The status that a shell reports for a program that SIGKILL ended. */
-const KILLED = 137;
+const SIGKILL_STATUS = 137;
 /** How long to wait for a status that a deputy sent just before it exited. */
-const LAST_WORD_MS = 3000;
+const STATUS_GRACE_MS = 3000;
 
 /** Manages the jobs of this home from start to end. */
 export class Home implements Disposable {
   readonly #context: HomeContext;
   readonly #mover: Mover;
   readonly #signals: Signals;
-  readonly #steerer: JobPolicyUpdater;
+  readonly #policy: JobPolicyUpdater;
   readonly #watch: HostWatch;
   readonly #running: FairSemaphore;
   readonly #starting = new FairSemaphore(
-    () => STARTS_AT_ONCE,
+    () => MAX_CONCURRENT_STARTS,
     () => Number.POSITIVE_INFINITY,
   );
   readonly #addresses = new Addresses();
@@ -62,34 +62,34 @@ export class Home implements Disposable {
   readonly #queue = new Set<Queued>();
   readonly #launches = new Map<string, Promise<StartAnswer>>();
   /** New jobs that may not be in the table yet. Their addresses are already in use. */
-  readonly #fresh = new Set<Job>();
-  #round: Disposable | undefined;
+  readonly #newJobs = new Set<Job>();
+  #timer: Disposable | undefined;
 
   /** @param recovered the journal's jobs of the current boot */
-  constructor(deps: HomeDeps, kept: readonly Job[]) {
-    const contacts = new HostLiveness(deps.clock, deps.memory);
+  constructor(deps: HomeDeps, recovered: readonly Job[]) {
+    const liveness = new HostLiveness(deps.clock, deps.memory);
     const failed = (error: unknown) => deps.event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
-    const table = new JobTable(deps.journal, kept, failed);
+    const table = new JobTable(deps.journal, recovered, failed);
     const access = new Access({
       self: deps.self,
       kernel: deps.kernel,
       jobs: () => table.all(),
       waitsFor: (job) => this.#context.waiting.get(job),
-      answers: (member) => contacts.silentMs(member) <= SILENT_MS,
+      answers: (member) => liveness.silentMs(member) <= SILENT_MS,
     });
     this.#context = {
       ...deps,
-      host: (member) => withLivenessTracking(deps.host(member), () => contacts.heard(member)),
+      host: (member) => withLivenessTracking(deps.host(member), () => liveness.heard(member)),
       table,
       access,
-      contacts,
+      liveness,
       stop: this.#stop.signal,
       settled: (job) => {
         this.#watch.settled(job);
-        this.#signals.give(job);
+        this.#signals.deliver(job);
       },
       ...emptyJobTables(),
-      seen: (job) => this.#watch.sightings.get(job.id),
+      seen: (job) => this.#watch.lastReports.get(job.id),
       ended: (job) => {
         this.#watch.forget(job);
         starvation.forget(job);
@@ -98,9 +98,9 @@ export class Home implements Disposable {
     };
     this.#mover = new Mover(this.#context);
     const starvation = new Starvation(this.#context, this.#mover);
-    this.#watch = new HostWatch(this.#context, (job, view) => starvation.saw(job, view));
+    this.#watch = new HostWatch(this.#context, (job, view) => starvation.onReport(job, view));
     this.#signals = new Signals(this.#context);
-    this.#steerer = new JobPolicyUpdater(this.#context);
+    this.#policy = new JobPolicyUpdater(this.#context);
     this.#running = new FairSemaphore(
       () => deps.settings().jobs,
       () => deps.settings().queue,
@@ -109,17 +109,17 @@ export class Home implements Disposable {
 
   /** Recovers the jobs that the previous agent left, and starts to poll their hosts. */
   begin(): void {
-    this.#context.contacts.see(this.#context.members());
+    this.#context.liveness.see(this.#context.members());
     for (const job of this.#context.table.all()) {
       if (job.end === undefined) this.#running.occupy(String(job.spec.user.uid));
       if (job.state === 'starting') void this.#launch(job).catch(() => {});
-      else this.#later(recoverJob(this.#context, job));
+      else this.#inBackground(recoverJob(this.#context, job));
     }
     this.#tick();
   }
 
   [Symbol.dispose](): void {
-    this.#round?.[Symbol.dispose]();
+    this.#timer?.[Symbol.dispose]();
     this.#stop.abort(new PlumpError('PLUMP_STOPPED', 'the agent is stopping'));
   }
 
@@ -138,18 +138,18 @@ export class Home implements Disposable {
     const known = this.#context.table.byDeputy(deputy.pid, deputy.start);
     if (known !== undefined) return this.#launches.get(known.id) ?? { job: known };
     const queued = { request, since: this.#context.clock.wall() };
-    const who = String(request.spec.user.uid);
-    const waits = this.#running.isFull(who);
+    const user = String(request.spec.user.uid);
+    const waits = this.#running.isFull(user);
     const withdrawn = AbortSignal.any([request.withdrawn, this.#closing.signal]);
     this.#queue.add(queued);
     let job: Job;
     try {
-      await this.#running.enter(withdrawn, request.tell, who);
+      await this.#running.enter(withdrawn, request.onQueued, user);
       try {
-        const spec = waits ? await this.#mountedNow(request.spec) : request.spec;
+        const spec = waits ? await this.#withCurrentMounts(request.spec) : request.spec;
         job = await this.#jobFor({ ...request, spec, withdrawn });
       } catch (error) {
-        this.#running.leave(who);
+        this.#running.leave(user);
         throw error;
       }
     } finally {
@@ -159,33 +159,36 @@ export class Home implements Disposable {
   }
 
   /** Drops mounts that disappeared while the job was queued, such as a USB stick whose mount point was removed. */
-  async #mountedNow(spec: StartRequest['spec']): Promise<StartRequest['spec']> {
+  async #withCurrentMounts(spec: StartRequest['spec']): Promise<StartRequest['spec']> {
     const { followed } = await this.#context.kernel.homeMounts();
-    const there = new Set(followed.map((one) => one.path));
-    return { ...spec, mounts: spec.mounts.filter((one, at) => at === 0 || one.empty === true || there.has(one.path)) };
+    const mounted = new Set(followed.map((mount) => mount.path));
+    return {
+      ...spec,
+      mounts: spec.mounts.filter((mount, at) => at === 0 || mount.empty === true || mounted.has(mount.path)),
+    };
   }
 
   /** Ends the job of a deputy that has exited. Its status may still be in transit; a killed deputy sends none. */
   async deputyGone(job: Job): Promise<void> {
-    const { alone, relay } = this.#context;
-    alone.add(job);
+    const { withoutDeputy, relay } = this.#context;
+    withoutDeputy.add(job);
     await endJob(this.#context, job, { status: undefined, text: '' });
     await relay.remove(job);
-    if (job.end?.status === undefined) this.#later(this.#hearLast(job));
+    if (job.end?.status === undefined) this.#inBackground(this.#awaitStatus(job));
   }
 
-  async #hearLast(job: Job): Promise<void> {
+  async #awaitStatus(job: Job): Promise<void> {
     const { table, clock, stop } = this.#context;
-    await sleep(clock, LAST_WORD_MS, stop);
-    await table.told(job, 125, 'the deputy is gone, so the exit status of the job is unknown');
+    await sleep(clock, STATUS_GRACE_MS, stop);
+    await table.recordStatus(job, FAILURE_STATUS, 'the deputy is gone, so the exit status of the job is unknown');
   }
 
   /** Records the status that the deputy reports. Returns a message for the user if there is advice about it. */
   ended(id: string, deputyToken: string, status: number): string | undefined {
     const job = this.#context.table.known(id);
     if (job === undefined || job.deputy.token !== deputyToken) return undefined;
-    if (job.end === undefined) this.#later(endJob(this.#context, job, { status, text: '' }));
-    else this.#later(this.#context.table.told(job, status));
+    if (job.end === undefined) this.#inBackground(endJob(this.#context, job, { status, text: '' }));
+    else this.#inBackground(this.#context.table.recordStatus(job, status));
     return sigillAdvice(job, status, this.#context.members());
   }
 
@@ -202,7 +205,7 @@ export class Home implements Disposable {
   }
 
   view(job: Job): JobView {
-    return viewOf(job, this.#context.self, this.#context.contacts, this.#watch.sightings);
+    return viewOf(job, this.#context.self, this.#context.liveness, this.#watch.lastReports);
   }
 
   move(job: Job, to: Destination | 'home'): Promise<MoveReport> {
@@ -238,20 +241,23 @@ export class Home implements Disposable {
 
   /** Ends a lost job without waiting for its `lost-ttl`. @throws PlumpError PLUMP_REFUSED if its host answers */
   async forget(job: Job): Promise<void> {
-    const name = this.#context.contacts.name(job.host);
+    const name = this.#context.liveness.name(job.host);
     if (this.view(job).state !== 'lost')
       throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} is not lost: its host ${name} answers`, {
         hint: `plumpos kill ${job.deputy.pid}`,
       });
-    await endJob(this.#context, job, { status: 125, text: `the job was forgotten while its host ${name} was silent` });
+    await endJob(this.#context, job, {
+      status: FAILURE_STATUS,
+      text: `the job was forgotten while its host ${name} was silent`,
+    });
   }
 
   /** Ends all jobs because this home is shutting down. Their deputies print the text. */
   async endAll(text: string): Promise<void> {
     // Close the queue first, or each job that ends would let a queued one start.
     this.#closing.abort(new PlumpError('PLUMP_REFUSED', text));
-    const all = new Set([...this.#context.table.live(), ...this.#fresh]);
-    await Promise.all([...all].map((job) => endJob(this.#context, job, { status: 125, text })));
+    const all = new Set([...this.#context.table.live(), ...this.#newJobs]);
+    await Promise.all([...all].map((job) => endJob(this.#context, job, { status: FAILURE_STATUS, text })));
   }
 
   /** Resolves when the signal is delivered, or is queued for delivery after a start or migration. */
@@ -262,20 +268,20 @@ export class Home implements Disposable {
   /** Delivers a signal without queueing it. @throws PlumpError PLUMP_BUSY while the job starts or migrates */
   async signalNow(job: Job, signal: number): Promise<void> {
     const { host, self, newToken } = this.#context;
-    checkInOrder(job);
+    checkSettled(job);
     await host(job.host).signal(currentRef(self, job), signal, newToken());
   }
 
   /** @throws PlumpError PLUMP_BUSY while the job starts or migrates: a change on the source could miss the dump */
   async nice(job: Job, nice: number): Promise<void> {
-    checkInOrder(job);
+    checkSettled(job);
     await this.#context.host(job.host).nice(currentRef(this.#context.self, job), nice);
     job.spec = { ...job.spec, nice };
-    await this.#context.table.note(job);
+    await this.#context.table.update(job);
   }
 
   steer(job: Job, change: JobPolicyChange): Promise<void> {
-    return this.#steerer.steer(job, change);
+    return this.#policy.steer(job, change);
   }
 
   /** The requests that another member may send to this home. They apply only to jobs that the sender hosts. */
@@ -288,7 +294,7 @@ export class Home implements Disposable {
           return fetchExitReason(this.#context, known, { member: sender, generation: ref.generation, text: exit.text });
         const job = this.#hosted(sender, ref);
         await endJob(this.#context, job, {
-          status: exit.text === undefined ? undefined : KILLED,
+          status: exit.text === undefined ? undefined : SIGKILL_STATUS,
           text: exit.text ?? '',
         });
       },
@@ -304,10 +310,10 @@ export class Home implements Disposable {
   /** Finds a job that the sender hosts. With `coming`, a job that is migrating to the sender also counts. */
   #hosted(sender: string, { home, id, generation }: GuestRef, { coming = false } = {}): Job {
     const job = this.#context.table.get(id);
-    const isThat = (one: { generation: number } | undefined, member?: string) =>
-      member === sender && one?.generation === generation;
+    const matches = (copy: { generation: number } | undefined, member?: string) =>
+      member === sender && copy?.generation === generation;
     if (home === this.#context.self && job !== undefined && job.end === undefined)
-      if (isThat(job, job.host) || (coming && isThat(job.move, job.move?.to))) return job;
+      if (matches(job, job.host) || (coming && matches(job.move, job.move?.to))) return job;
     throw new PlumpError('PLUMP_DENIED', `this home has no job ${id} of generation ${generation} on ${sender}`);
   }
 
@@ -319,29 +325,29 @@ export class Home implements Disposable {
         return this.#newJob(request);
       } catch (error) {
         if (!(error instanceof PlumpError && error.code === 'PLUMP_BUSY')) throw error;
-        await sleep(this.#context.clock, ADDRESS_MS, request.withdrawn);
+        await sleep(this.#context.clock, ADDRESS_RETRY_DELAY_MS, request.withdrawn);
       }
     }
   }
 
   #newJob(request: StartRequest): Job {
-    const taken = [...this.#context.table.all().filter((job) => holdsAddress(this.#context, job)), ...this.#fresh];
+    const taken = [...this.#context.table.all().filter((job) => holdsAddress(this.#context, job)), ...this.#newJobs];
     const address = () => this.#addresses.next(taken, this.#context.number());
     const job = newJob(this.#context, request, address);
-    this.#fresh.add(job);
+    this.#newJobs.add(job);
     return job;
   }
 
   #launch(job: Job, withdrawn?: AbortSignal): Promise<StartAnswer> {
     const launching = launch(this.#context, this.#starting, job, withdrawn).finally(() => {
-      this.#fresh.delete(job);
+      this.#newJobs.delete(job);
       this.#launches.delete(job.id);
     });
     this.#launches.set(job.id, launching);
     return launching;
   }
 
-  #later(work: Promise<unknown>): void {
+  #inBackground(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
       if (!this.#stop.signal.aborted) this.#context.event('job.trouble', messageOf(error));
     });
@@ -350,10 +356,10 @@ export class Home implements Disposable {
   #tick(): void {
     this.#watch.round();
     this.#running.admit();
-    this.#round = this.#context.clock.after(POLL_MS, () => this.#tick());
+    this.#timer = this.#context.clock.after(POLL_INTERVAL_MS, () => this.#tick());
   }
 }
 
-function checkInOrder(job: Job): void {
+function checkSettled(job: Job): void {
   if (!isSettled(job)) throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is starting or migrating: try again`);
 }

@@ -5,7 +5,7 @@ import type { NodeView } from '../../model/member.ts';
 /** `there` means only that the member is not known to have rebooted or left. It may still be silent. */
 export type MemberStatus = 'there' | 'rebooted' | 'left';
 
-/** A member as it was last seen. A reboot changes its key and overlay address, so MAC addresses identify the machine. */
+/** A member as it was last seen. A reboot changes its overlay address, so MAC addresses identify the machine. */
 export interface SeenMember {
   readonly macs: readonly string[];
   readonly booted: number;
@@ -46,7 +46,7 @@ export class HostLiveness {
   }
 
   /** The time since the member's last answer, including late ones. */
-  lifelessMs(member: string): number {
+  unresponsiveMs(member: string): number {
     const late = this.#heardLate.get(member);
     return late === undefined ? this.silentMs(member) : this.#clock.now() - late;
   }
@@ -62,9 +62,11 @@ export class HostLiveness {
   /** Takes the current member list, and saves any changes. */
   see(members: readonly NodeView[]): void {
     this.#members = members;
-    const news = members.filter((one) => (one.state === 'alive' || one.state === 'left') && this.#isNew(one));
-    if (news.length === 0) return;
-    for (const { overlay, macs, booted, name, state } of news) {
+    const changed = members.filter(
+      (member) => (member.state === 'alive' || member.state === 'left') && this.#isNew(member),
+    );
+    if (changed.length === 0) return;
+    for (const { overlay, macs, booted, name, state } of changed) {
       // Reinsert the entry at the end, because the oldest entries are evicted first.
       this.#seen.delete(overlay);
       this.#seen.set(overlay, { macs, booted, name, left: state === 'left' });

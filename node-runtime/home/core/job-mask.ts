@@ -24,10 +24,10 @@ export function maskOf(only: readonly number[] | undefined, not: readonly number
  * @throws PlumpError if a name is unknown or ambiguous, or if `--not` excludes everything in `--only`
  */
 export function maskOfNames(members: readonly NodeView[], { only, not }: Names): JobMask {
-  const numbers = (words: Names['only']) => words?.map((word) => findNode(members, word).number);
+  const numbers = (names: Names['only']) => names?.map((name) => findNode(members, name).number);
   const mask = maskOf(numbers(only), numbers(not));
   if (mask.nodes.length === 0 && only !== undefined && not !== undefined)
-    throw leavesNobody(`--only ${only.join(',')} --not ${not.join(',')}`);
+    throw noMemberAllowed(`--only ${only.join(',')} --not ${not.join(',')}`);
   return mask;
 }
 
@@ -41,11 +41,11 @@ interface Names {
 export function checkMask(mask: JobMask, members: readonly Numbered[]): void {
   const living = members.filter(isLiving);
   if (!mask.filter || living.some(({ number }) => maskAllows(mask, number))) return;
-  throw leavesNobody(maskText(mask, members));
+  throw noMemberAllowed(maskText(mask, members));
 }
 
-function leavesNobody(words: string): PlumpError {
-  return new PlumpError('PLUMP_USAGE', `${words} leaves no member that the job may be on`, {
+function noMemberAllowed(options: string): PlumpError {
+  return new PlumpError('PLUMP_USAGE', `${options} leaves no member that the job may be on`, {
     hint: "'plumpos nodes' lists the members",
   });
 }
@@ -53,6 +53,6 @@ function leavesNobody(words: string): PlumpError {
 /** Formats the mask as a command-line option with member names. Returns '' if there is no mask. */
 export function maskText({ filter, allow, nodes }: JobMask, members: readonly Numbered[]): string {
   if (!filter) return '';
-  const names = nodes.map((one) => members.find(({ number }) => number === one)?.name ?? numberText(one));
+  const names = nodes.map((node) => members.find(({ number }) => number === node)?.name ?? numberText(node));
   return `--${allow ? 'only' : 'not'} ${names.length === 0 ? 'nobody' : names.join(',')}`;
 }

@@ -24,7 +24,7 @@ export class JobPolicyUpdater {
   readonly #home: HomeContext;
   /** Jobs whose hosts have not yet received the latest change. */
   readonly #changed = new Set<Job>();
-  readonly #telling = new Set<Job>();
+  readonly #notifying = new Set<Job>();
 
   constructor(home: HomeContext) {
     this.#home = home;
@@ -35,25 +35,25 @@ export class JobPolicyUpdater {
    * @throws PlumpError PLUMP_REFUSED if the job cannot be unlocked, PLUMP_USAGE if the mask allows no member
    */
   async steer(job: Job, { locked, mask, hints }: JobPolicyChange): Promise<void> {
-    if (mask !== undefined) checkMask(mask, this.#named(job));
+    if (mask !== undefined) checkMask(mask, this.#requestedMembers(job));
     const pinned = locked === undefined ? job.pinned : pinnedWith(job, locked);
     job.pinned = pinned;
     job.wish = { ...job.wish, ...(mask === undefined ? {} : { mask }), ...(hints === undefined ? {} : { hints }) };
     await this.#home.table.save(job);
     this.#changed.add(job);
-    void this.#tell(job).catch(() => {});
+    void this.#notifyHost(job).catch(() => {});
   }
 
-  #named({ wish: { where } }: Job): readonly NodeView[] {
+  #requestedMembers({ wish: { where } }: Job): readonly NodeView[] {
     const all = this.#home.members();
     return typeof where === 'object' ? all.filter(({ overlay }) => where.includes(overlay)) : all;
   }
 
   /** Retries until the host has the change. A delay is harmless, because the host asks home before any migration. */
-  async #tell(job: Job): Promise<void> {
-    if (this.#telling.has(job)) return;
+  async #notifyHost(job: Job): Promise<void> {
+    if (this.#notifying.has(job)) return;
     const { host, self, clock, stop } = this.#home;
-    this.#telling.add(job);
+    this.#notifying.add(job);
     try {
       for (; this.#changed.has(job) && job.end === undefined; await sleep(clock, RETRY_DELAY_MS, stop)) {
         if (!isSettled(job)) continue;
@@ -66,7 +66,7 @@ export class JobPolicyUpdater {
           });
       }
     } finally {
-      this.#telling.delete(job);
+      this.#notifying.delete(job);
       this.#changed.delete(job);
     }
   }

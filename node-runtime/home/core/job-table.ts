@@ -12,11 +12,11 @@ export interface Journal {
   ended(): readonly Job[];
 }
 
-const WORDS_KEPT = 64;
+const MAX_ENDED_ARGS = 64;
 
 /** Drops the large fields that an ended job does not need, because many ended jobs stay in memory. */
 function shortened(spec: Job['spec']): Job['spec'] {
-  return { ...spec, argv: spec.argv.slice(0, WORDS_KEPT), env: [], mounts: [] };
+  return { ...spec, argv: spec.argv.slice(0, MAX_ENDED_ARGS), env: [], mounts: [] };
 }
 
 /** The number of ended jobs that are remembered for `plumpos wait`. */
@@ -28,13 +28,13 @@ const MAX_ENDED = 1000;
  */
 export class JobTable {
   readonly #journal: Journal;
-  readonly #failed: (error: unknown) => void;
+  readonly #onError: (error: unknown) => void;
   readonly #jobs = new Map<string, Job>();
   readonly #ended = new Map<string, Job>();
 
-  constructor(journal: Journal, jobs: readonly Job[], failed: (error: unknown) => void) {
+  constructor(journal: Journal, jobs: readonly Job[], onError: (error: unknown) => void) {
     this.#journal = journal;
-    this.#failed = failed;
+    this.#onError = onError;
     for (const job of jobs) this.#jobs.set(job.id, job);
     for (const job of journal.ended()) this.#ended.set(job.id, job);
   }
@@ -77,7 +77,7 @@ export class JobTable {
     if (job.end !== undefined && job.owed.length === 0) {
       this.#jobs.delete(job.id);
       job.spec = shortened(job.spec);
-      if (job.end.status !== undefined) await this.#journal.keepEnded(job).catch(this.#failed);
+      if (job.end.status !== undefined) await this.#journal.keepEnded(job).catch(this.#onError);
       await this.#journal.remove(job.id);
       return;
     }
@@ -86,15 +86,15 @@ export class JobTable {
   }
 
   /** Like {@link save}, but only reports a failed write (such as a full disk) instead of throwing. */
-  async note(job: Job): Promise<void> {
-    await this.save(job).catch(this.#failed);
+  async update(job: Job): Promise<void> {
+    await this.save(job).catch(this.#onError);
   }
 
   /** Records the exit status of a job that ended before its status was known. */
-  async told(job: Job, status: number, text?: string): Promise<void> {
+  async recordStatus(job: Job, status: number, text?: string): Promise<void> {
     if (job.end === undefined || job.end.status !== undefined) return;
     job.end = { status, text: text ?? job.end.text };
-    await this.#journal.keepEnded(job).catch(this.#failed);
+    await this.#journal.keepEnded(job).catch(this.#onError);
   }
 
   #remember(job: Job): void {

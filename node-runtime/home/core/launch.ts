@@ -3,7 +3,7 @@ import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { Started } from '../../model/guest.ts';
 import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
-import { addressOf, type Job } from '../../job/core/job.ts';
+import { FAILURE_STATUS, addressOf, type Job } from '../../job/core/job.ts';
 import { startJob } from './start.ts';
 import type { FairSemaphore } from './fair-semaphore.ts';
 
@@ -17,10 +17,10 @@ export async function launch(
   job: Job,
   withdrawn?: AbortSignal,
 ): Promise<StartAnswer> {
-  const who = String(job.spec.user.uid);
-  await starting.enter(home.stop, () => {}, who);
+  const user = String(job.spec.user.uid);
+  await starting.enter(home.stop, () => {}, user);
   const withdraw = () => {
-    home.alone.add(job);
+    home.withoutDeputy.add(job);
     void endJob(home, job, { status: undefined, text: '' }).catch(() => {});
   };
   withdrawn?.addEventListener('abort', withdraw, { once: true });
@@ -29,33 +29,33 @@ export async function launch(
       withdraw();
       throw new PlumpError('PLUMP_STOPPED', 'the caller disconnected before the job started');
     }
-    await listen(home, job);
+    await publishPorts(home, job);
     const started = await startJob(home, job);
     if (started.exec !== undefined) {
       await endJob(home, job, { status: undefined, text: '' });
       return { exec: started };
     }
-    await begin(home, job);
+    await markRunning(home, job);
     return { job };
   } catch (error) {
-    await endJob(home, job, { status: 125, text: messageOf(error) });
+    await endJob(home, job, { status: FAILURE_STATUS, text: messageOf(error) });
     throw error;
   } finally {
     withdrawn?.removeEventListener('abort', withdraw);
-    starting.leave(who);
+    starting.leave(user);
   }
 }
 
 /** Runs before the program starts, so that a program whose port is in use never runs. */
-async function listen(home: HomeContext, job: Job): Promise<void> {
+async function publishPorts(home: HomeContext, job: Job): Promise<void> {
   const address = addressOf(job);
   if (address !== undefined && job.end === undefined) await home.kernel.publish(job.id, address, job.wish.publish);
 }
 
-async function begin(home: HomeContext, job: Job): Promise<void> {
+async function markRunning(home: HomeContext, job: Job): Promise<void> {
   if (job.end !== undefined) return;
   job.state = 'running';
   home.settled(job);
-  await home.table.note(job);
+  await home.table.update(job);
   if (job.end === undefined) await home.relay.connect(job);
 }

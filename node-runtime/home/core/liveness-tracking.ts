@@ -4,7 +4,7 @@ import type { HostOps } from '../../model/guest-ops.ts';
 
 /** Calls `heard` after each answer from the host, including error answers. */
 export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
-  const listen = async <T>(answer: Promise<T>): Promise<T> => {
+  const track = async <T>(answer: Promise<T>): Promise<T> => {
     try {
       const value = await answer;
       heard();
@@ -15,21 +15,21 @@ export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
     }
   };
   return {
-    reserve: (...args) => listen(ops.reserve(...args)),
-    start: (...args) => listen(ops.start(...args)),
-    cantmove: (...args) => listen(ops.cantmove(...args)),
-    quiet: (...args) => listen(ops.quiet(...args)),
-    dump: (...args) => listen(ops.dump(...args)),
-    send: (...args) => listen(ops.send(...args)),
-    restore: (...args) => listen(ops.restore(...args)),
-    unlock: (...args) => listen(ops.unlock(...args)),
-    prepared: (...args) => listen(ops.prepared(...args)),
-    go: (...args) => listen(ops.go(...args)),
-    resume: (...args) => listen(ops.resume(...args)),
-    discard: (...args) => listen(ops.discard(...args)),
-    signal: (...args) => listen(ops.signal(...args)),
-    nice: (...args) => listen(ops.nice(...args)),
-    steer: (...args) => listen(ops.steer(...args)),
-    list: () => listen(ops.list()),
+    reserve: (...args) => track(ops.reserve(...args)),
+    start: (...args) => track(ops.start(...args)),
+    cantmove: (...args) => track(ops.cantmove(...args)),
+    quiet: (...args) => track(ops.quiet(...args)),
+    dump: (...args) => track(ops.dump(...args)),
+    send: (...args) => track(ops.send(...args)),
+    restore: (...args) => track(ops.restore(...args)),
+    unlock: (...args) => track(ops.unlock(...args)),
+    prepared: (...args) => track(ops.prepared(...args)),
+    go: (...args) => track(ops.go(...args)),
+    resume: (...args) => track(ops.resume(...args)),
+    discard: (...args) => track(ops.discard(...args)),
+    signal: (...args) => track(ops.signal(...args)),
+    nice: (...args) => track(ops.nice(...args)),
+    steer: (...args) => track(ops.steer(...args)),
+    list: () => track(ops.list()),
   };
 }

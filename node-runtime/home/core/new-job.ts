@@ -17,18 +17,23 @@ export interface StartRequest {
   /** Aborts if the deputy disconnects. */
   readonly withdrawn: AbortSignal;
   /** Called if the request is queued, with the number of requests ahead of it. */
-  tell(before: number): void;
+  onQueued(ahead: number): void;
 }
 
 /** Returns a job that has no host yet. @param address allocates an IP address for it */
 export function newJob(
   { table, newToken, clock, self }: HomeContext,
-  { deputy, spec: given, used, hostNetwork, wish }: StartRequest,
+  { deputy, spec: requested, used, hostNetwork, wish }: StartRequest,
   address: () => string,
 ): Job {
   const network = hostNetwork ? 'host' : { address: address() };
-  const pinned = pinnedReasons({ ...given, network }, wish.nomig, used);
-  const spec: JobSpec = { ...given, user: withGroupsForNfs(given.user), network, stays: staysHome(pinned, wish.where) };
+  const pinned = pinnedReasons({ ...requested, network }, wish.nomig, used);
+  const spec: JobSpec = {
+    ...requested,
+    user: withGroupsForNfs(requested.user),
+    network,
+    stays: staysHome(pinned, wish.where),
+  };
   let id = newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);
   const start = { state: 'starting', host: self, local: true, generation: 0, lastGeneration: 0, token: '' } as const;

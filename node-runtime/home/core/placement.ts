@@ -35,14 +35,14 @@ export interface Need {
 }
 
 /** The reasons why the member cannot take the job. The list is empty if it can. */
-export function placementBlockers(place: Candidate, need: Need): string[] {
-  const missing = missingFeatures(need.cpuFlags, place.cpuFlags);
+export function placementBlockers(candidate: Candidate, need: Need): string[] {
+  const missing = missingFeatures(need.cpuFlags, candidate.cpuFlags);
   return [
-    ...(place.closed !== undefined && !place.self ? [`${place.name} ${place.closed}`] : []),
-    ...(missing.length > 0 ? [`the CPU of ${place.name} lacks ${missing.slice(0, 4).join(' ')}`] : []),
-    ...(need.moves && !isSameLayout(need.xsave, place.xsave) ? [differentLayout(place, need)] : []),
-    ...(place.freeBytes < need.memoryBytes ? [lacksMemory(place, need)] : []),
-    ...(need.moves && place.immobile !== undefined ? [`${place.name} ${place.immobile}`] : []),
+    ...(candidate.closed !== undefined && !candidate.self ? [`${candidate.name} ${candidate.closed}`] : []),
+    ...(missing.length > 0 ? [`the CPU of ${candidate.name} lacks ${missing.slice(0, 4).join(' ')}`] : []),
+    ...(need.moves && !isSameLayout(need.xsave, candidate.xsave) ? [differentLayout(candidate, need)] : []),
+    ...(candidate.freeBytes < need.memoryBytes ? [lacksMemory(candidate, need)] : []),
+    ...(need.moves && candidate.immobile !== undefined ? [`${candidate.name} ${candidate.immobile}`] : []),
   ];
 }
 
@@ -64,18 +64,18 @@ export function bestCandidates(
   places: readonly Candidate[],
   need: Need,
   random: () => number,
-  distrusted: (place: Candidate) => boolean = () => false,
+  distrusted: (candidate: Candidate) => boolean = () => false,
 ): Candidate[] {
   return places
-    .filter((place) => placementBlockers(place, need).length === 0)
-    .map((place) => ({
-      place,
-      last: Number(place.pressed === true || distrusted(place)),
-      pressure: place.runnable / Math.max(1, place.cpus),
-      chance: place.self ? -1 : random(),
+    .filter((candidate) => placementBlockers(candidate, need).length === 0)
+    .map((candidate) => ({
+      candidate,
+      last: Number(candidate.pressed === true || distrusted(candidate)),
+      pressure: candidate.runnable / Math.max(1, candidate.cpus),
+      tieBreak: candidate.self ? -1 : random(),
     }))
-    .toSorted((a, b) => a.last - b.last || a.pressure - b.pressure || a.chance - b.chance)
-    .map(({ place }) => place);
+    .toSorted((a, b) => a.last - b.last || a.pressure - b.pressure || a.tieBreak - b.tieBreak)
+    .map(({ candidate }) => candidate);
 }
 
 /** NFS carries the primary group and at most this many others (AUTH_SYS, RFC 5531 appendix A). */
@@ -90,7 +90,7 @@ export function withGroupsForNfs(user: JobSpec['user']): JobSpec['user'] {
   return user.groups.length > MAX_GROUPS && others.length <= MAX_GROUPS ? { ...user, groups: others } : user;
 }
 
-/** The pin reason of a job that its user has locked to its current host. Journals store this text, so it must not change. */
+/** The pin reason of a job that is locked to its current host. Journals store this text, so it must not change. */
 export const LOCKED = 'locked (--nomig, plumpos lock)';
 
 /**

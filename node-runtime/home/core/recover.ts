@@ -14,7 +14,7 @@ import { addressOf, type Job } from '../../job/core/job.ts';
 export async function recoverJob(home: HomeContext, job: Job): Promise<void> {
   if (job.end !== undefined) return finishEnd(home, job);
   // Publish the ports without waiting for the other steps, or another job could take them.
-  await Promise.all([publish(home, job), goOnWith(home, job)]);
+  await Promise.all([publish(home, job), continueJob(home, job)]);
 }
 
 async function publish(home: HomeContext, job: Job): Promise<void> {
@@ -25,7 +25,7 @@ async function publish(home: HomeContext, job: Job): Promise<void> {
   });
 }
 
-async function goOnWith(home: HomeContext, job: Job): Promise<void> {
+async function continueJob(home: HomeContext, job: Job): Promise<void> {
   await retryForever(home, () => home.access.settle(job.host, job.spec.user));
   if (job.move?.phase === 'decided') return finishMove(home, job);
   if (job.move !== undefined) return abortMove(home, job, job.move);

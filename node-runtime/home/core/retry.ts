@@ -11,30 +11,30 @@ const RETRY_DELAY_MS = 1000;
  * first failure is reported as an event.
  * @throws if the agent stops
  */
-export async function retryForever(home: HomeContext, what: () => Promise<void>): Promise<void> {
-  for (let told = false; ; told = true) {
+export async function retryForever(home: HomeContext, operation: () => Promise<void>): Promise<void> {
+  for (let reported = false; ; reported = true) {
     try {
-      await what();
+      await operation();
       return;
     } catch (error) {
       home.stop.throwIfAborted();
-      if (!told) home.event('job.trouble', messageOf(error));
+      if (!reported) home.event('job.trouble', messageOf(error));
       await sleep(home.clock, RETRY_DELAY_MS, home.stop);
     }
   }
 }
 
 /** Like {@link retryForever}, but waits only for the first attempt. */
-export async function tryThenRetryInBackground(home: HomeContext, what: () => Promise<void>): Promise<void> {
+export async function tryThenRetryInBackground(home: HomeContext, operation: () => Promise<void>): Promise<void> {
   try {
-    await what();
+    await operation();
   } catch (error) {
     home.event('job.trouble', messageOf(error));
-    void retryForever(home, what).catch(() => {});
+    void retryForever(home, operation).catch(() => {});
   }
 }
 
-/** Points the relay at the job's host. An ended job is skipped, so that the entry with its status is not overwritten. */
+/** Points the relay at the job's host. An ended job is skipped, so that its final entry is not overwritten. */
 export function connect(home: HomeContext, job: Job): Promise<void> {
   return tryThenRetryInBackground(home, () => (job.end === undefined ? home.relay.connect(job) : Promise.resolve()));
 }

@@ -16,7 +16,7 @@ export class Signals {
   readonly #home: HomeContext;
   /** The callers of {@link send} that are still waiting, by the signal's token. */
   readonly #senders = new Map<string, PromiseWithResolvers<void>>();
-  readonly #giving = new WeakSet<Job>();
+  readonly #delivering = new WeakSet<Job>();
 
   constructor(home: HomeContext) {
     this.#home = home;
@@ -27,36 +27,36 @@ export class Signals {
    * @throws PlumpError if the job's host is unreachable or refuses
    */
   async send(job: Job, signal: number): Promise<void> {
-    if (signal === SIGKILL && isMoved(job)) return this.#kill(job);
-    const one = { signal, token: this.#home.newToken() };
+    if (signal === SIGKILL && isMigrating(job)) return this.#kill(job);
+    const held = { signal, token: this.#home.newToken() };
     const sender = Promise.withResolvers<void>();
-    this.#senders.set(one.token, sender);
-    job.signals = [...job.signals, one];
-    await this.#home.table.note(job);
-    this.give(job);
-    await sender.promise.finally(() => this.#senders.delete(one.token));
+    this.#senders.set(held.token, sender);
+    job.signals = [...job.signals, held];
+    await this.#home.table.update(job);
+    this.deliver(job);
+    await sender.promise.finally(() => this.#senders.delete(held.token));
   }
 
   /** Delivers the queued signals in order, for as long as the job is neither starting nor migrating. */
-  give(job: Job): void {
-    if (this.#giving.has(job)) return;
-    this.#giving.add(job);
-    this.#giveAll(job).catch(() => {
+  deliver(job: Job): void {
+    if (this.#delivering.has(job)) return;
+    this.#delivering.add(job);
+    this.#deliverAll(job).catch(() => {
       // The agent is stopping. The remaining signals are in the journal.
     });
   }
 
-  async #giveAll(job: Job): Promise<void> {
+  async #deliverAll(job: Job): Promise<void> {
     try {
       for (let next = job.signals[0]; next !== undefined && isSettled(job); next = job.signals[0])
-        await this.#giveOne(job, next);
+        await this.#deliverOne(job, next);
     } finally {
-      this.#giving.delete(job);
+      this.#delivering.delete(job);
       for (const { token } of job.signals) this.#senders.get(token)?.resolve();
     }
   }
 
-  async #giveOne(job: Job, { signal, token }: HeldSignal): Promise<void> {
+  async #deliverOne(job: Job, { signal, token }: HeldSignal): Promise<void> {
     const { host, self, table, clock, stop } = this.#home;
     const sender = this.#senders.get(token);
     try {
@@ -66,14 +66,14 @@ export class Signals {
       // Keep the signal queued if a migration has just begun, or if no caller is left to report a silent host to.
       if (code === 'PLUMP_BUSY' || (code === 'PLUMP_UNREACHABLE' && sender === undefined)) {
         sender?.resolve();
-        if (signal === SIGKILL && isMoved(job)) return this.#kill(job);
+        if (signal === SIGKILL && isMigrating(job)) return this.#kill(job);
         return isSettled(job) ? sleep(clock, RETRY_DELAY_MS, stop) : undefined;
       }
       sender?.reject(error);
     }
     sender?.resolve();
-    job.signals = job.signals.filter((one) => one.token !== token);
-    await table.note(job);
+    job.signals = job.signals.filter((held) => held.token !== token);
+    await table.update(job);
   }
 
   /** Kills every copy of the job, and abandons its migration. */
@@ -82,6 +82,6 @@ export class Signals {
   }
 }
 
-function isMoved({ move, resuming }: Job): boolean {
+function isMigrating({ move, resuming }: Job): boolean {
   return move !== undefined || resuming !== undefined;
 }

@@ -17,11 +17,11 @@ import { mountsNow } from '../../job/core/home-mounts.ts';
 import { isSentAway, mayBeOn } from './constraints.ts';
 
 /** The memory that is reserved for a job without `--mem`, and the minimum otherwise. */
-const USUAL_BYTES = 16 * 2 ** 20;
-const REASONS_SHOWN = 3;
+const DEFAULT_MEMORY_BYTES = 16 * 2 ** 20;
+const MAX_REASONS_SHOWN = 3;
 const RETRY_DELAY_MS = 500;
 /** A host normally removes an ended job in a second or two. This is the limit for a slow one. */
-const CLEAR_MS = 30_000;
+const CLEAR_TIMEOUT_MS = 30_000;
 const CLEAR_POLL_MS = 100;
 
 /**
@@ -37,20 +37,20 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
     const started = await tryStart(home, job, refusals);
     if (started !== undefined) return started;
   }
-  const places = await placesNow(home, job);
-  const order = placesFor(home, job, places, refusals);
+  const places = await availableCandidates(home, job);
+  const order = orderCandidates(home, job, places, refusals);
   const refused = new Set<string>();
-  const tries = await balanced(home, job, order);
-  const promiser = tries.find(({ room }) => room !== undefined)?.place;
-  for (const { place, room } of tries) {
+  const tries = await withBalancerChoice(home, job, order);
+  const preferred = tries.find(({ reservationId }) => reservationId !== undefined)?.candidate;
+  for (const { candidate, reservationId } of tries) {
     if (job.end !== undefined) break;
     home.placing.add(job);
-    home.waiting.set(job, place.overlay);
+    home.waiting.set(job, candidate.overlay);
     try {
-      await choose(home, job, place);
-      if (!(await reserved(home, job, room, refusals))) {
+      await choose(home, job, candidate);
+      if (!(await tryReserve(home, job, reservationId, refusals))) {
         // The balancer's reservation may have expired. Only a second refusal, without it, counts against the member.
-        if (place === promiser && room === undefined) refused.add(place.overlay);
+        if (candidate === preferred && reservationId === undefined) refused.add(candidate.overlay);
         continue;
       }
     } finally {
@@ -61,107 +61,121 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
     if (started !== undefined) {
       // Blame members only if another one could start the job, and only once for a burst of refusals.
       for (const member of refused) if (home.balance?.allows(member)) home.balance.startEnded(member, false);
-      home.balance?.startEnded(place.overlay, true);
+      home.balance?.startEnded(candidate.overlay, true);
       return started;
     }
-    refused.add(place.overlay);
+    refused.add(candidate.overlay);
   }
-  throw new PlumpError('PLUMP_REFUSED', job.end?.text ?? whyNowhere(refusals));
+  throw new PlumpError('PLUMP_REFUSED', job.end?.text ?? summariseRefusals(refusals));
 }
 
 /**
- * The members that answer. If none of the requested members does, this retries while any of them is still living: a busy
+ * The members that answer. If no requested member does, this retries while any of them is still living: a busy
  * member is suspect only briefly, and a dead one is declared dead within seconds.
  */
-async function placesNow(home: HomeContext, job: Job): Promise<readonly Candidate[]> {
-  const sought = ({ overlay }: { overlay: string }) => mayBeOn(home, job, overlay);
+async function availableCandidates(home: HomeContext, job: Job): Promise<readonly Candidate[]> {
+  const isAllowed = ({ overlay }: { overlay: string }) => mayBeOn(home, job, overlay);
   for (let waited = 0; ; waited += RETRY_DELAY_MS) {
     const places = await home.places();
-    if (!isSentAway(home, job) || places.some(sought)) return places;
-    const hoped = home.members().some((member) => sought(member) && isLiving(member));
-    if (!hoped || waited >= CLEAR_MS || job.end !== undefined) return places;
+    if (!isSentAway(home, job) || places.some(isAllowed)) return places;
+    const mayReturn = home.members().some((member) => isAllowed(member) && isLiving(member));
+    if (!mayReturn || waited >= CLEAR_TIMEOUT_MS || job.end !== undefined) return places;
     await sleep(home.clock, RETRY_DELAY_MS, home.stop);
   }
 }
 
 /** Summarises the distinct reasons why no member took the job. */
-function whyNowhere(refusals: readonly string[]): string {
+function summariseRefusals(refusals: readonly string[]): string {
   const reasons = [...new Set(refusals)];
-  const more = reasons.length > REASONS_SHOWN ? [`${reasons.length - REASONS_SHOWN} more`] : [];
-  return reasons.length === 0 ? 'no member can take it' : [...reasons.slice(0, REASONS_SHOWN), ...more].join('; ');
+  const more = reasons.length > MAX_REASONS_SHOWN ? [`${reasons.length - MAX_REASONS_SHOWN} more`] : [];
+  return reasons.length === 0 ? 'no member can take it' : [...reasons.slice(0, MAX_REASONS_SHOWN), ...more].join('; ');
 }
 
 function bytesOf({ wish }: Job): number {
-  return Math.max(USUAL_BYTES, wish.memoryBytes);
+  return Math.max(DEFAULT_MEMORY_BYTES, wish.memoryBytes);
 }
 
 /** A member to try, with the id of its balancer's reservation, if any. */
-interface HeldRoom {
-  readonly place: Candidate;
-  readonly room: number | undefined;
+interface PlacementAttempt {
+  readonly candidate: Candidate;
+  readonly reservationId: number | undefined;
 }
 
 /** The members to try, in order. */
-function placesFor(home: HomeContext, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
-  const self = places.filter((place) => place.self);
+function orderCandidates(home: HomeContext, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
+  const self = places.filter((candidate) => candidate.self);
   const { where } = job.wish;
   const need = { memoryBytes: bytesOf(job), cpuFlags: [], xsave: UNKNOWN_LAYOUT, moves: false };
   const named = places.filter(({ overlay }) => mayBeOn(home, job, overlay));
   const distrusted = ({ overlay }: Candidate) => home.balance?.allows(overlay) === false;
   if (isSentAway(home, job)) {
     const bound = job.pinned.filter((reason) => reason !== LOCKED);
-    if (bound.length > 0 && !named.every((place) => place.self)) {
+    if (bound.length > 0 && !named.every((candidate) => candidate.self)) {
       refusals.push(...bound);
       return [];
     }
     const best = bestCandidates(named, need, home.random, distrusted);
-    refusals.push(...named.flatMap((place) => placementBlockers(place, need)));
+    refusals.push(...named.flatMap((candidate) => placementBlockers(candidate, need)));
     if (named.length === 0) refusals.push('none of the requested members is available');
     return best;
   }
   if (where === 'home' || job.pinned.length > 0 || home.settings().stayHome) return self;
   const best = bestCandidates(named, need, home.random, distrusted);
   if (best.length === 0)
-    refusals.push(...named.filter((place) => !place.self).flatMap((place) => placementBlockers(place, need)));
-  return best.some((place) => place.self) ? best : [...best, ...self];
+    refusals.push(
+      ...named.filter((candidate) => !candidate.self).flatMap((candidate) => placementBlockers(candidate, need)),
+    );
+  return best.some((candidate) => candidate.self) ? best : [...best, ...self];
 }
 
 /** Puts the balancer's choice first, because the balancer knows the members' loads and has a reservation there. */
-async function balanced(home: HomeContext, job: Job, order: readonly Candidate[]): Promise<readonly HeldRoom[]> {
-  const all = order.map((place) => ({ place, room: undefined }));
+async function withBalancerChoice(
+  home: HomeContext,
+  job: Job,
+  order: readonly Candidate[],
+): Promise<readonly PlacementAttempt[]> {
+  const all = order.map((candidate) => ({ candidate, reservationId: undefined }));
   const found = order.length < 2 ? undefined : await home.balance?.place(job, bytesOf(job));
-  const place = order.find(({ overlay }) => overlay === found?.member);
-  if (found === undefined || place === undefined) return all;
+  const candidate = order.find(({ overlay }) => overlay === found?.member);
+  if (found === undefined || candidate === undefined) return all;
   // The reservation may expire, so the member also keeps its ordinary position in the list.
-  return [{ place, room: found.room }, ...all.filter((one) => found.room !== undefined || one.place !== place)];
+  return [
+    { candidate, reservationId: found.room },
+    ...all.filter((attempt) => found.room !== undefined || attempt.candidate !== candidate),
+  ];
 }
 
-async function choose(home: HomeContext, job: Job, place: Candidate): Promise<void> {
-  job.host = place.overlay;
+async function choose(home: HomeContext, job: Job, candidate: Candidate): Promise<void> {
+  job.host = candidate.overlay;
   job.generation = ++job.lastGeneration;
   job.token = home.newToken();
-  job.local = place.self;
-  job.cpuFlags = job.wish.cpuBaseline === true ? baselineFeatures(place, home.members()) : place.cpuFlags;
-  job.xsave = place.xsave;
+  job.local = candidate.self;
+  job.cpuFlags = job.wish.cpuBaseline === true ? baselineFeatures(candidate, home.members()) : candidate.cpuFlags;
+  job.xsave = candidate.xsave;
   await home.table.save(job);
 }
 
 /** Asks the chosen member for a reservation. Returns false if it refuses or does not answer. */
-async function reserved(home: HomeContext, job: Job, room: number | undefined, refusals: string[]): Promise<boolean> {
+async function tryReserve(
+  home: HomeContext,
+  job: Job,
+  reservationId: number | undefined,
+  refusals: string[],
+): Promise<boolean> {
   const { spec, token } = job;
   try {
     if (job.host !== home.self) await untilCleared(home, job, job.host);
     const address = addressOf(job);
-    const promised = room === undefined ? {} : { room };
+    const promised = reservationId === undefined ? {} : { room: reservationId };
     // At home a job starts like any local program, however little memory is free, unless it asked for `--mem`.
     const memoryBytes = job.host === home.self ? job.wish.memoryBytes : bytesOf(job);
     const size = { memoryBytes, imageBytes: 0 };
     const cpu = job.wish.cpuBaseline === true ? { cpuFlags: job.cpuFlags, cpuBaseline: true } : { cpuFlags: [] };
-    const want = { token, uid: spec.user.uid, ...size, ...cpu, ...(address && { address }), ...promised };
-    await home.host(job.host).reserve(currentRef(home.self, job), want);
+    const reservation = { token, uid: spec.user.uid, ...size, ...cpu, ...(address && { address }), ...promised };
+    await home.host(job.host).reserve(currentRef(home.self, job), reservation);
     return true;
   } catch (error) {
-    await giveBack(home, job, refusals, error);
+    await releaseHost(home, job, refusals, error);
     return false;
   }
 }
@@ -170,7 +184,7 @@ async function reserved(home: HomeContext, job: Job, room: number | undefined, r
 async function tryStart(home: HomeContext, job: Job, refusals: string[]): Promise<Started | undefined> {
   while (job.end === undefined) {
     try {
-      const [spec] = await settleBoth(specFor(home, job, job.host), sendPackets(home, job));
+      const [spec] = await settleBoth(specFor(home, job, job.host), routeToHost(home, job));
       const started = await home.host(job.host).start(currentRef(home.self, job), spec, job.token);
       job.spec = { ...job.spec, mounts: spec.mounts };
       return started;
@@ -178,7 +192,7 @@ async function tryStart(home: HomeContext, job: Job, refusals: string[]): Promis
       if (error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE')
         await sleep(home.clock, RETRY_DELAY_MS, home.stop);
       else {
-        await giveBack(home, job, refusals, error);
+        await releaseHost(home, job, refusals, error);
         return undefined;
       }
     }
@@ -186,20 +200,20 @@ async function tryStart(home: HomeContext, job: Job, refusals: string[]): Promis
   throw new PlumpError('PLUMP_REFUSED', job.end.text);
 }
 
-async function sendPackets(home: HomeContext, job: Job): Promise<void> {
+async function routeToHost(home: HomeContext, job: Job): Promise<void> {
   const address = addressOf(job);
   const to = job.host === home.self ? 'here' : { member: job.host };
   if (address !== undefined) await home.kernel.route(job.id, address, to);
 }
 
-async function giveBack(home: HomeContext, job: Job, refusals: string[], error: unknown): Promise<void> {
-  refusals.push(`${home.contacts.name(job.host)}: ${messageOf(error)}`);
+async function releaseHost(home: HomeContext, job: Job, refusals: string[], error: unknown): Promise<void> {
+  refusals.push(`${home.liveness.name(job.host)}: ${messageOf(error)}`);
   markStale(job, { member: job.host, generation: job.generation, runs: false });
   // Generation 0 means that the job has no host until the next one is chosen.
   job.host = home.self;
   job.generation = 0;
   job.local = true;
-  await home.table.note(job);
+  await home.table.update(job);
   // Do not wait: a request to an unreachable member must time out first, which would delay the start.
   void reapStaleCopies(home, job).catch((cause: unknown) => home.event('job.left-over', messageOf(cause)));
 }
@@ -210,16 +224,17 @@ async function giveBack(home: HomeContext, job: Job, refusals: string[], error: 
  * @throws PlumpError PLUMP_REFUSED if a copy is not removed
  */
 export async function untilCleared(home: HomeContext, job: Job, member: string): Promise<void> {
-  const hers = home.table.all().filter((other) => other.spec.user.uid === job.spec.user.uid);
-  const owed = () => hers.flatMap((other) => other.owed.filter((one) => one.member === member && one.runs));
+  const userJobs = home.table.all().filter((other) => other.spec.user.uid === job.spec.user.uid);
+  const runningCopies = () =>
+    userJobs.flatMap((other) => other.owed.filter((copy) => copy.member === member && copy.runs));
   // Ignore jobs that end from now on. With many short jobs there would always be another one.
-  const copies = new Set(owed());
-  const remaining = () => owed().filter((one) => copies.has(one));
+  const copies = new Set(runningCopies());
+  const remaining = () => runningCopies().filter((copy) => copies.has(copy));
   home.waiting.set(job, member);
   try {
     for (let waited = 0, left = remaining(); left.length > 0; waited += CLEAR_POLL_MS, left = remaining()) {
-      const isLong = waited >= CLEAR_MS || left.some((one) => home.stuck.has(one));
-      if (isLong || job.end !== undefined || home.contacts.silentMs(member) > SILENT_MS)
+      const isStuck = waited >= CLEAR_TIMEOUT_MS || left.some((copy) => home.cleanupBackoffs.has(copy));
+      if (isStuck || job.end !== undefined || home.liveness.silentMs(member) > SILENT_MS)
         throw new PlumpError('PLUMP_REFUSED', "the member must first remove a stale copy of this user's job");
       await sleep(home.clock, CLEAR_POLL_MS, home.stop);
     }

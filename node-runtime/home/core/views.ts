@@ -15,14 +15,14 @@ interface QueuedProgram {
   readonly since: number;
 }
 
-export function viewOf(job: Job, self: string, contacts: HostLiveness, sightings: HostReports): JobView {
-  const seen = job.end === undefined ? sightings.get(job.id) : undefined;
+export function viewOf(job: Job, self: string, liveness: HostLiveness, lastReports: HostReports): JobView {
+  const seen = job.end === undefined ? lastReports.get(job.id) : undefined;
   return {
     pid: job.deputy.pid,
     id: job.id,
     uid: job.spec.user.uid,
-    state: stateOf(job, contacts),
-    host: contacts.name(job.host),
+    state: stateOf(job, liveness),
+    host: liveness.name(job.host),
     atHome: job.host === self,
     moves: job.moves,
     tasks: seen?.tasks ?? 0,
@@ -31,7 +31,7 @@ export function viewOf(job: Job, self: string, contacts: HostLiveness, sightings
     ...(seen?.cpuPercent === undefined ? {} : { cpuPercent: Math.round(seen.cpuPercent) }),
     started: new Date(job.startedAt).toISOString(),
     ...(job.pinned.includes(LOCKED) ? { locked: true } : {}),
-    ...maskView(job, contacts),
+    ...maskView(job, liveness),
     argv: job.spec.argv,
     ...(job.end?.status === undefined ? {} : { status: job.end.status }),
     ...(job.end === undefined || job.end.text === '' ? {} : { text: job.end.text }),
@@ -56,16 +56,16 @@ export function queuedView({ request: { deputy, spec }, since }: QueuedProgram):
   };
 }
 
-function maskView({ wish: { mask } }: Job, contacts: HostLiveness): Pick<JobView, 'only' | 'not'> {
+function maskView({ wish: { mask } }: Job, liveness: HostLiveness): Pick<JobView, 'only' | 'not'> {
   if (mask?.filter !== true) return {};
-  const known = contacts.members();
-  const names = mask.nodes.map((one) => known.find(({ number }) => number === one)?.name ?? numberText(one));
+  const known = liveness.members();
+  const names = mask.nodes.map((node) => known.find(({ number }) => number === node)?.name ?? numberText(node));
   return mask.allow ? { only: names } : { not: names };
 }
 
-function stateOf(job: Job, contacts: HostLiveness): JobState {
+function stateOf(job: Job, liveness: HostLiveness): JobState {
   if (job.end !== undefined) return 'ended';
-  if (job.host !== '' && contacts.silentMs(job.host) >= LOST_MS) return 'lost';
+  if (job.host !== '' && liveness.silentMs(job.host) >= LOST_MS) return 'lost';
   if (job.move !== undefined || job.resuming !== undefined) return 'moving';
   return job.state;
 }

@@ -4,10 +4,10 @@ import { messageOf } from '../../base/errors.ts';
 import { reapStaleCopies } from './stale-copies.ts';
 import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
-import type { Job } from '../../job/core/job.ts';
+import { FAILURE_STATUS, type Job } from '../../job/core/job.ts';
 
 /** How often each host is asked for its guests. */
-export const POLL_MS = 2000;
+export const POLL_INTERVAL_MS = 2000;
 
 /** A host's latest report about a guest. */
 export interface HostReport extends GuestView {
@@ -19,7 +19,7 @@ export interface HostReport extends GuestView {
 /** The key is the job id. */
 export type HostReports = Map<string, HostReport>;
 
-function seenAt(atMs: number, view: GuestView, before: HostReport | undefined): HostReport {
+function reportAt(atMs: number, view: GuestView, before: HostReport | undefined): HostReport {
   if (before === undefined || atMs <= before.atMs) return { ...view, atMs };
   return { ...view, atMs, cpuPercent: (100 * Math.max(0, view.cpuMs - before.cpuMs)) / (atMs - before.atMs) };
 }
@@ -31,124 +31,125 @@ function seenAt(atMs: number, view: GuestView, before: HostReport | undefined): 
 export class HostWatch {
   readonly #home: HomeContext;
   readonly #settledAt = new Map<string, number>();
-  readonly #asking = new Set<string>();
-  readonly #awaited = new Set<string>();
-  readonly #paying = new Set<string>();
+  readonly #polling = new Set<string>();
+  readonly #pinging = new Set<string>();
+  readonly #reaping = new Set<string>();
   /** Members that were polled since they became alive. The first poll finds guests that an earlier agent left there. */
-  readonly #looked = new Set<string>();
-  readonly sightings: HostReports = new Map();
-  readonly #saw: (job: Job, view: GuestView) => void;
+  readonly #polled = new Set<string>();
+  readonly lastReports: HostReports = new Map();
+  readonly #onReport: (job: Job, view: GuestView) => void;
 
   /** @param onReport receives each report about a running job */
-  constructor(home: HomeContext, saw: (job: Job, view: GuestView) => void) {
+  constructor(home: HomeContext, onReport: (job: Job, view: GuestView) => void) {
     this.#home = home;
-    this.#saw = saw;
+    this.#onReport = onReport;
   }
 
   /** Marks the job as running on its current host, and drops the report of its previous host. */
   settled(job: Job): void {
-    this.sightings.delete(job.id);
+    this.lastReports.delete(job.id);
     this.#settledAt.set(job.id, this.#home.clock.now());
   }
 
   forget(job: Job): void {
     this.#settledAt.delete(job.id);
-    this.sightings.delete(job.id);
+    this.lastReports.delete(job.id);
   }
 
   /** Starts one round of polls without waiting for the answers, and ends the jobs of failed hosts. */
   round(): void {
-    const { contacts, table } = this.#home;
-    contacts.see(this.#home.members());
-    for (const member of this.#concerned()) void this.#ask(member);
-    for (const job of table.live()) if (!this.#home.placing.has(job)) this.#judge(job);
-    // A migration removes its own stale copies. The source's is marked before the commit, and must survive if that fails.
-    for (const job of table.all()) if (job.owed.length > 0 && job.move === undefined) void this.#pay(job);
+    const { liveness, table } = this.#home;
+    liveness.see(this.#home.members());
+    for (const member of this.#membersToPoll()) void this.#poll(member);
+    for (const job of table.live()) if (!this.#home.placing.has(job)) this.#checkHost(job);
+    // A migration removes its own stale copies. The source's is marked before the commit, which may yet fail.
+    for (const job of table.all()) if (job.owed.length > 0 && job.move === undefined) void this.#reap(job);
   }
 
-  #concerned(): Set<string> {
-    const { table, contacts } = this.#home;
+  #membersToPoll(): Set<string> {
+    const { table, liveness } = this.#home;
     const holders = table
       .all()
       .flatMap((job) => [...(job.end === undefined ? [job.host] : []), ...job.owed.map(({ member }) => member)]);
     // Poll a member again when it returns from a long absence: it may still have guests that home has given up.
-    const alive = new Set(contacts.members().flatMap(({ state, overlay }) => (state === 'alive' ? [overlay] : [])));
-    for (const member of this.#looked) if (!alive.has(member)) this.#looked.delete(member);
-    const fresh = contacts.members().filter(({ state, overlay }) => state === 'alive' && !this.#looked.has(overlay));
+    const alive = new Set(liveness.members().flatMap(({ state, overlay }) => (state === 'alive' ? [overlay] : [])));
+    for (const member of this.#polled) if (!alive.has(member)) this.#polled.delete(member);
+    const fresh = liveness.members().filter(({ state, overlay }) => state === 'alive' && !this.#polled.has(overlay));
     return new Set([...holders, ...fresh.map(({ overlay }) => overlay)]);
   }
 
-  async #ask(member: string): Promise<void> {
-    if (this.#asking.has(member)) return;
-    this.#asking.add(member);
-    const askedAt = this.#home.clock.now();
+  async #poll(member: string): Promise<void> {
+    if (this.#polling.has(member)) return;
+    this.#polling.add(member);
+    const polledAt = this.#home.clock.now();
     try {
       const views = await this.#home.host(member).list();
-      this.#looked.add(member);
-      this.#compare(member, views, askedAt);
+      this.#polled.add(member);
+      this.#compare(member, views, polledAt);
     } catch {
-      void this.#awaitLife(member);
+      void this.#ping(member);
     } finally {
-      this.#asking.delete(member);
+      this.#polling.delete(member);
     }
   }
 
   /** An overloaded host may miss every poll's timeout while its jobs run well, so keep one slow ping open to it. */
-  async #awaitLife(member: string): Promise<void> {
-    if (this.#awaited.has(member)) return;
-    this.#awaited.add(member);
+  async #ping(member: string): Promise<void> {
+    if (this.#pinging.has(member)) return;
+    this.#pinging.add(member);
     try {
       await this.#home.signOfLife(member);
-      this.#home.contacts.heardLate(member);
+      this.#home.liveness.heardLate(member);
     } catch {
       // The next round handles the silence.
     } finally {
-      this.#awaited.delete(member);
+      this.#pinging.delete(member);
     }
   }
 
-  async #pay(job: Job): Promise<void> {
-    if (this.#paying.has(job.id)) return;
-    this.#paying.add(job.id);
+  async #reap(job: Job): Promise<void> {
+    if (this.#reaping.has(job.id)) return;
+    this.#reaping.add(job.id);
     try {
       await reapStaleCopies(this.#home, job);
     } catch (error) {
       this.#home.event('job.trouble', messageOf(error));
     } finally {
-      this.#paying.delete(job.id);
+      this.#reaping.delete(job.id);
     }
   }
 
-  #compare(member: string, views: readonly GuestView[], askedAt: number): void {
+  #compare(member: string, views: readonly GuestView[], polledAt: number): void {
     const { table, self } = this.#home;
     for (const job of table.live()) {
-      if (job.host !== member || !this.#isSettled(job, askedAt)) continue;
+      if (job.host !== member || !this.#isSettled(job, polledAt)) continue;
       const view = views.find(({ ref }) => ref.id === job.id && ref.generation === job.generation);
-      const before = this.sightings.get(job.id);
-      if (view !== undefined) this.sightings.set(job.id, seenAt(this.#home.clock.now(), view, before));
-      this.#conclude(job, view, before);
-      if (view?.state === 'running') this.#saw(job, view);
+      const before = this.lastReports.get(job.id);
+      if (view !== undefined) this.lastReports.set(job.id, reportAt(this.#home.clock.now(), view, before));
+      this.#checkGuest(job, view, before);
+      if (view?.state === 'running') this.#onReport(job, view);
     }
-    for (const view of views) if (view.ref.home === self && this.#isStray(member, view)) void this.#clear(member, view);
+    for (const view of views)
+      if (view.ref.home === self && this.#isStray(member, view)) void this.#discardStray(member, view);
   }
 
-  #isSettled(job: Job, askedAt: number): boolean {
+  #isSettled(job: Job, polledAt: number): boolean {
     const since = this.#settledAt.get(job.id);
-    return job.state === 'running' && job.move === undefined && since !== undefined && since < askedAt;
+    return job.state === 'running' && job.move === undefined && since !== undefined && since < polledAt;
   }
 
-  #conclude(job: Job, view: GuestView | undefined, before: GuestView | undefined): void {
-    const { contacts } = this.#home;
-    if (view === undefined) this.#end(job, `${contacts.name(job.host)} no longer has the job`);
+  #checkGuest(job: Job, view: GuestView | undefined, before: GuestView | undefined): void {
+    const { liveness } = this.#home;
+    if (view === undefined) this.#end(job, `${liveness.name(job.host)} no longer has the job`);
     // Wait for a second `over` report, because the host's own exit notification may still be in transit.
     else if (view.state === 'over' && before?.state === 'over') this.#end(job, '');
   }
 
-  #judge(job: Job): void {
-    const { contacts } = this.#home;
-    const name = contacts.name(job.host);
-    const fate = contacts.fate(job.host);
-    const silent = contacts.lifelessMs(job.host);
+  #checkHost(job: Job): void {
+    const { liveness } = this.#home;
+    const name = liveness.name(job.host);
+    const fate = liveness.fate(job.host);
+    const silent = liveness.unresponsiveMs(job.host);
     if (fate === 'rebooted') this.#end(job, `its host ${name} was rebooted`);
     else if (fate === 'left') this.#end(job, `its host ${name} left the cluster`);
     else if (silent >= job.wish.lostTtlMs)
@@ -156,7 +157,7 @@ export class HostWatch {
   }
 
   #end(job: Job, text: string): void {
-    const end = { status: text === '' ? undefined : 125, text };
+    const end = { status: text === '' ? undefined : FAILURE_STATUS, text };
     void endJob(this.#home, job, end).catch((error: unknown) => this.#home.event('job.trouble', messageOf(error)));
   }
 
@@ -165,13 +166,13 @@ export class HostWatch {
     if (job === undefined) return true;
     const current = job.end === undefined && job.host === member && job.generation === ref.generation;
     const coming = job.move?.to === member && job.move.generation === ref.generation;
-    const owed = job.owed.some((one) => one.member === member && one.generation === ref.generation);
-    return !current && !coming && !owed;
+    const stale = job.owed.some((copy) => copy.member === member && copy.generation === ref.generation);
+    return !current && !coming && !stale;
   }
 
-  async #clear(member: string, { ref, uid }: GuestView): Promise<void> {
-    const { host, access, event, contacts } = this.#home;
-    event('job.stray', `${contacts.name(member)} has a guest that is not in this home's journal`, { ...ref });
+  async #discardStray(member: string, { ref, uid }: GuestView): Promise<void> {
+    const { host, access, event, liveness } = this.#home;
+    event('job.stray', `${liveness.name(member)} has a guest that is not in this home's journal`, { ...ref });
     const gone = await host(member)
       .discard(ref)
       .then(

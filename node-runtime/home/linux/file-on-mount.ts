@@ -19,20 +19,20 @@ const { functions: libc } = dlopen(null, {
  * path would enter another file system.
  * @param mount the mount point of a local file system above the file
  */
-export function withFileOn<T>(mount: string, file: string, look: (file: string) => T): T | undefined {
+export function withFileOn<T>(mount: string, file: string, use: (file: string) => T): T | undefined {
   const how = Buffer.alloc(24);
   how.writeBigUInt64LE(BigInt(O_PATH | O_CLOEXEC), 0);
   how.writeBigUInt64LE(BigInt(RESOLVE), 16);
-  const top = openSync(mount, O_PATH | O_CLOEXEC);
+  const mountFd = openSync(mount, O_PATH | O_CLOEXEC);
   try {
-    const fd = Number(libc.syscall(OPENAT2, BigInt(top), path.relative(mount, file), how, BigInt(how.length)));
+    const fd = Number(libc.syscall(OPENAT2, BigInt(mountFd), path.relative(mount, file), how, BigInt(how.length)));
     if (fd < 0) return undefined;
     try {
-      return look(`/proc/self/fd/${fd}`);
+      return use(`/proc/self/fd/${fd}`);
     } finally {
       closeSync(fd);
     }
   } finally {
-    closeSync(top);
+    closeSync(mountFd);
   }
 }

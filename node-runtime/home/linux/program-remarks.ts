@@ -23,11 +23,11 @@ const { functions: libc } = dlopen(null, {
 export function programRemarks(name: string, file: string, mount: string): string[] {
   if (file === SNAP && path.basename(name) !== 'snap')
     return [`${name} is a snap, and snaps need privileges and cannot start in a job: install it in another form`];
-  const right = withFileOn(textOf(mount), textOf(file), rightOf);
-  return right === undefined ? [] : [`${name} ${right}: in a job it runs without that privilege`];
+  const privilege = withFileOn(textOf(mount), textOf(file), privilegeOf);
+  return privilege === undefined ? [] : [`${name} ${privilege}: in a job it runs without that privilege`];
 }
 
-function rightOf(file: string): string | undefined {
+function privilegeOf(file: string): string | undefined {
   const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0;
   if (mode & SETUID) return 'is setuid';
   if (mode & SETGID) return 'is setgid';

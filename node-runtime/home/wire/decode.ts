@@ -40,11 +40,11 @@ type Records = ReadonlyMap<string, readonly string[]>;
  */
 export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   const records = recordsOf(bytes);
-  const verb = one(records, 'verb');
+  const verb = optional(records, 'verb');
   if (verb === 'run') return { run: runOf(records) };
-  if (verb !== 'ended') throw refuse(`unknown verb '${verb}'`);
+  if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
-  return { ended: { id: need(records, 'id'), token: need(records, 'token'), waitStatus } };
+  return { ended: { id: required(records, 'id'), token: required(records, 'token'), waitStatus } };
 }
 
 const RUN_KEYS = new Set(
@@ -53,28 +53,28 @@ const RUN_KEYS = new Set(
 );
 
 function runOf(records: Records): RunRequest {
-  for (const key of records.keys()) if (!RUN_KEYS.has(key)) throw refuse(`unknown key '${key}'`);
+  for (const key of records.keys()) if (!RUN_KEYS.has(key)) throw invalid(`unknown key '${key}'`);
   const argv = records.get('arg') ?? [];
-  if (argv.length === 0) throw refuse('no program');
-  const on = one(records, 'on');
-  const tty = one(records, 'tty');
-  const ignore = one(records, 'ignore');
+  if (argv.length === 0) throw invalid('no program');
+  const on = optional(records, 'on');
+  const tty = optional(records, 'tty');
+  const ignore = optional(records, 'ignore');
   const seconds = number(records, 'lostttl', 1, 2 ** 31);
   return {
     where: on !== undefined ? on.split(',') : records.has('home') ? 'home' : 'best',
     nomig: records.has('nomig'),
     cpuBaseline: records.has('cpubaseline'),
-    only: one(records, 'only')?.split(','),
-    not: one(records, 'not')?.split(','),
+    only: optional(records, 'only')?.split(','),
+    not: optional(records, 'not')?.split(','),
     hints: hintsOf(records),
-    hostNetwork: one(records, 'net') === 'host',
+    hostNetwork: optional(records, 'net') === 'host',
     memoryBytes: number(records, 'mem', 1, Number.MAX_SAFE_INTEGER) ?? 0,
     cpus: number(records, 'cpu', 1, 4096),
     lostTtlMs: seconds === undefined ? undefined : seconds * 1000,
     publish: (records.get('publish') ?? []).map(portOf),
     files: records.get('file') ?? [],
     program: {
-      umask: Number.parseInt(need(records, 'umask'), 8),
+      umask: Number.parseInt(required(records, 'umask'), 8),
       nice: number(records, 'nice', -20, 19) ?? 0,
       rlimits: (records.get('rlimit') ?? []).map(rlimitOf),
       argv,
@@ -93,20 +93,20 @@ const DECAYS: ReadonlyMap<string, JobHint> = new Map([
 ]);
 
 function hintsOf(records: Records): JobHint[] {
-  const word = one(records, 'decay');
-  const decay = word === undefined ? undefined : DECAYS.get(word);
-  if (word !== undefined && decay === undefined) throw refuse(`decay=${word.slice(0, 40)}`);
+  const name = optional(records, 'decay');
+  const decay = name === undefined ? undefined : DECAYS.get(name);
+  if (name !== undefined && decay === undefined) throw invalid(`decay=${name.slice(0, 40)}`);
   const kind = (['cpujob', 'iojob'] as const).filter((hint) => records.has(hint));
   return [...kind, ...(decay === undefined ? [] : [decay])];
 }
 
 function recordsOf(bytes: Buffer): Records {
   const records = new Map<string, string[]>();
-  if (bytes.length > 0 && bytes.at(-1) !== 0) throw refuse('the last record is not terminated');
+  if (bytes.length > 0 && bytes.at(-1) !== 0) throw invalid('the last record is not terminated');
   for (let at = 0; at < bytes.length; ) {
     const end = bytes.indexOf(0, at);
     const equals = bytes.indexOf(0x3d, at);
-    if (equals < 0 || equals > end || equals === at) throw refuse('a record without a key');
+    if (equals < 0 || equals > end || equals === at) throw invalid('a record without a key');
     const key = bytes.toString('latin1', at, equals);
     const values = records.get(key) ?? [];
     values.push(bytes.toString('latin1', equals + 1, end));
@@ -118,10 +118,10 @@ function recordsOf(bytes: Buffer): Records {
 
 function stdioOf(texts: readonly string[]): Stdio[] {
   const stdio: Stdio[] = ['closed', 'closed', 'closed'];
-  for (const one of texts) {
-    const fd = Number(one.slice(0, 1));
-    if (!(fd >= 0 && fd <= 2) || one[1] !== ':') throw refuse(`fd '${one.slice(0, 40)}'`);
-    stdio[fd] = kindOf(one.slice(2));
+  for (const text of texts) {
+    const fd = Number(text.slice(0, 1));
+    if (!(fd >= 0 && fd <= 2) || text[1] !== ':') throw invalid(`fd '${text.slice(0, 40)}'`);
+    stdio[fd] = kindOf(text.slice(2));
   }
   return stdio;
 }
@@ -131,49 +131,49 @@ function kindOf(text: string): Stdio {
   const same = /^same:([01])$/.exec(text);
   if (same) return { same: Number(same[1]) };
   const file = /^file:(\d{1,10}):(-?\d{1,16}):([^]+)$/.exec(text);
-  if (!file) throw refuse(`a descriptor of kind '${text.slice(0, 40)}'`);
+  if (!file) throw invalid(`a descriptor of kind '${text.slice(0, 40)}'`);
   return { flags: Number(file[1]), offset: Math.max(0, Number(file[2])), path: file[3] as string };
 }
 
 function rlimitOf(text: string): JobSpec['rlimits'][number] {
   const parts = /^(\d{1,2}):(\d{1,20}):(\d{1,20})$/.exec(text);
-  if (!parts) throw refuse(`rlimit '${text.slice(0, 60)}'`);
+  if (!parts) throw invalid(`rlimit '${text.slice(0, 60)}'`);
   return { resource: Number(parts[1]), soft: parts[2] as string, hard: parts[3] as string };
 }
 
 function terminalOf(text: string): NonNullable<JobSpec['terminal']> {
   const parts = /^(\d{1,5}):(\d{1,5}):([0-9a-f]*)$/.exec(text);
-  if (!parts) throw refuse('malformed tty record');
+  if (!parts) throw invalid('malformed tty record');
   return { rows: Number(parts[1]), columns: Number(parts[2]), termios: parts[3] as string };
 }
 
 function portOf(text: string): PublishedPort {
   const parts = /^(?:([0-9.]{7,15}):)?(\d{1,5})$/.exec(text);
   const port = Number(parts?.[2]);
-  if (!parts || port < 1 || port > 65_535) throw refuse(`port '${text.slice(0, 40)}'`);
+  if (!parts || port < 1 || port > 65_535) throw invalid(`port '${text.slice(0, 40)}'`);
   return parts[1] === undefined ? { port } : { address: parts[1], port };
 }
 
-function one(records: Records, key: string): string | undefined {
+function optional(records: Records, key: string): string | undefined {
   const values = records.get(key);
-  if (values !== undefined && values.length > 1) throw refuse(`duplicate key '${key}'`);
+  if (values !== undefined && values.length > 1) throw invalid(`duplicate key '${key}'`);
   return values?.[0];
 }
 
-function need(records: Records, key: string): string {
-  const value = one(records, key);
-  if (value === undefined) throw refuse(`missing key '${key}'`);
+function required(records: Records, key: string): string {
+  const value = optional(records, key);
+  if (value === undefined) throw invalid(`missing key '${key}'`);
   return value;
 }
 
-function number(records: Records, key: string, least: number, most: number): number | undefined {
-  const text = one(records, key);
+function number(records: Records, key: string, min: number, max: number): number | undefined {
+  const text = optional(records, key);
   if (text === undefined) return undefined;
   const value = Number(text);
-  if (!/^-?\d+$/.test(text) || value < least || value > most) throw refuse(`${key}=${text.slice(0, 40)}`);
+  if (!/^-?\d+$/.test(text) || value < min || value > max) throw invalid(`${key}=${text.slice(0, 40)}`);
   return value;
 }
 
-function refuse(what: string): PlumpError {
+function invalid(what: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `invalid request from the deputy: ${what}`);
 }

@@ -12,11 +12,11 @@ export interface CpuSample {
 }
 
 /** The current measurement window of a job. It begins at the first report, or when the previous window ends. */
-interface Window_ {
+interface SampleWindow {
   /** Identifies the copy of the job. */
-  readonly life: string;
+  readonly copy: string;
   readonly since: number;
-  readonly begun: CpuSample;
+  readonly first: CpuSample;
   /** The smallest CPU share that the host promised during this window. */
   share: number;
   /** The number of consecutive earlier windows in which the job starved. */
@@ -24,13 +24,13 @@ interface Window_ {
 }
 
 /** A host may be busy briefly and report it late, so a job must starve in this many consecutive windows. */
-const IN_A_ROW = 2;
+const CONSECUTIVE_WINDOWS = 2;
 /** A job can starve only if it is runnable for at least this fraction of the window. */
-const MIN_WANTED = 1 / 2;
+const MIN_RUNNABLE_FRACTION = 1 / 2;
 
 /** A host that reports being idle while its jobs wait for a CPU either lies or cannot see what delays them. */
 export class FairShare {
-  readonly #windows = new Map<string, Window_>();
+  readonly #windows = new Map<string, SampleWindow>();
 
   /**
    * Adds a sample, and returns whether it completes the second consecutive window in which the job starved.
@@ -38,27 +38,28 @@ export class FairShare {
    * @param copy identifies the job's copy, and changes with each migration
    * @param share the CPU share that the host now promises; undefined if it is unknown or this period should not count
    */
-  saw(job: string, life: string, now: number, sight: CpuSample, share: number | undefined): boolean {
+  saw(job: string, copy: string, now: number, sample: CpuSample, share: number | undefined): boolean {
     const window = this.#windows.get(job);
     if (share === undefined) {
       this.forget(job);
       return false;
     }
-    const next = { life, since: now, begun: sight, share, starved: 0 };
-    if (window?.life !== life) {
+    const next = { copy, since: now, first: sample, share, starved: 0 };
+    if (window?.copy !== copy) {
       this.#windows.set(job, next);
       return false;
     }
     window.share = Math.min(window.share, share);
-    const { since, begun } = window;
+    const { since, first } = window;
     if (now - since < STARVATION.judgeMs) return false;
     const passedS = (now - since) / 1000;
-    const gotS = (sight.cpuMs - begun.cpuMs) / 1000;
-    const wantedS = Math.min(passedS, gotS + (sight.waitedMs - begun.waitedMs) / 1000);
-    const isStarved = wantedS >= MIN_WANTED * passedS && wasStarved(window.share, gotS, wantedS, STARVATION.minWork);
+    const gotS = (sample.cpuMs - first.cpuMs) / 1000;
+    const wantedS = Math.min(passedS, gotS + (sample.waitedMs - first.waitedMs) / 1000);
+    const isStarved =
+      wantedS >= MIN_RUNNABLE_FRACTION * passedS && wasStarved(window.share, gotS, wantedS, STARVATION.minWork);
     const starved = isStarved ? window.starved + 1 : 0;
-    this.#windows.set(job, { ...next, starved: starved % IN_A_ROW });
-    return starved === IN_A_ROW;
+    this.#windows.set(job, { ...next, starved: starved % CONSECUTIVE_WINDOWS });
+    return starved === CONSECUTIVE_WINDOWS;
   }
 
   forget(job: string): void {
@@ -77,6 +78,6 @@ export function shareOf({ work, cpus }: { readonly work: number; readonly cpus: 
  * @param gotS the CPU seconds that it used, normalised to the reference CPU
  * @param wantedS the seconds for which it was runnable
  */
-export function wasStarved(promised: number, gotS: number, wantedS: number, least: number): boolean {
-  return wantedS > 0 && gotS < promised * wantedS * least;
+export function wasStarved(promised: number, gotS: number, wantedS: number, minFraction: number): boolean {
+  return wantedS > 0 && gotS < promised * wantedS * minFraction;
 }

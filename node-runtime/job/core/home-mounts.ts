@@ -1,4 +1,4 @@
-// Decides which of home's mounts a job sees on other members. "Followed" mounts are exported over NFS and follow the job.
+// Decides which of home's mounts a job sees on other members. "Followed" mounts are those exported over NFS.
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { HomeMount } from '../../model/job-spec.ts';
@@ -24,7 +24,7 @@ export interface ChosenMounts {
 /** Every job mounts its own file systems at these paths. */
 export const JOBS_OWN = ['/proc', '/sys', '/dev'];
 /** The runtime state of the machine. A job sees home's only while it is at home. */
-const MACHINES_OWN = '/run';
+const RUNTIME_DIRECTORY = '/run';
 /** The file systems that have persistent file handles, which the kernel's NFS server requires. */
 const SERVABLE = new Set(
   'ext2 ext3 ext4 xfs btrfs f2fs jfs reiserfs zfs tmpfs vfat exfat ntfs3 squashfs iso9660 udf'.split(' '),
@@ -53,24 +53,24 @@ export function chooseMounts(mounts: readonly SeenMount[], hasHandles: (path: st
  */
 export function emptyMounts(unfollowed: readonly UnfollowedMount[]): HomeMount[] {
   const hidden = ({ path }: UnfollowedMount) =>
-    isWithin(path, MACHINES_OWN) || unfollowed.some((other) => other.path !== path && isWithin(path, other.path));
+    isWithin(path, RUNTIME_DIRECTORY) || unfollowed.some((other) => other.path !== path && isWithin(path, other.path));
   return unfollowed
-    .filter((one) => one.path !== '/' && !hidden(one))
+    .filter((entry) => entry.path !== '/' && !hidden(entry))
     .map(({ path }) => ({ path, readOnly: true, noexec: true, empty: true }));
 }
 
 /**
- * The job's mounts after its next migration. A mount that home has unmounted becomes an empty read-only directory, or is
- * `gone` if its mount point was removed too. Every mount below it is gone.
+ * The job's mounts after its next migration. A mount that home has unmounted becomes an empty read-only directory,
+ * or is `gone` if its mount point was removed too. Every mount below it is gone.
  */
 export function mountsNow(mounts: readonly HomeMount[], fateOf: (path: string) => MountFate): HomeMount[] {
   const now: HomeMount[] = [];
-  for (const one of mounts) {
-    const isCovered = now.some((above) => !isServed(above) && isWithin(one.path, above.path));
-    const fate = isCovered ? 'nothing' : fateOf(one.path);
-    if (one.gone || fate === 'nothing') now.push({ ...one, gone: true });
-    else if (one.empty || fate === 'folder') now.push({ ...one, readOnly: true, noexec: true, empty: true });
-    else now.push(one);
+  for (const mount of mounts) {
+    const isCovered = now.some((above) => !isServed(above) && isWithin(mount.path, above.path));
+    const fate = isCovered ? 'nothing' : fateOf(mount.path);
+    if (mount.gone || fate === 'nothing') now.push({ ...mount, gone: true });
+    else if (mount.empty || fate === 'folder') now.push({ ...mount, readOnly: true, noexec: true, empty: true });
+    else now.push(mount);
   }
   return now;
 }
@@ -78,12 +78,12 @@ export function mountsNow(mounts: readonly HomeMount[], fateOf: (path: string) =
 /** Leaves out the mounts that the user cannot reach at home because a parent directory denies access. */
 export function passableMounts(followed: readonly HomeMount[], isClosed: (index: number) => boolean): HomeMount[] {
   const closed = followed.filter(({ path }, index) => path !== '/' && isClosed(index));
-  return followed.filter(({ path }) => !closed.some((one) => isWithin(path, one.path)));
+  return followed.filter(({ path }) => !closed.some((entry) => isWithin(path, entry.path)));
 }
 
 /** The distinct unfollowed mounts that contain any of these paths. */
 export function touchedMounts(unfollowed: readonly UnfollowedMount[], paths: readonly string[]): UnfollowedMount[] {
-  const found = paths.flatMap((one) => unfollowed.findLast((mount) => isWithin(one, mount.path)) ?? []);
+  const found = paths.flatMap((path) => unfollowed.findLast((mount) => isWithin(path, mount.path)) ?? []);
   return [...new Set(found)];
 }
 
@@ -115,16 +115,18 @@ function homeMount(mount: SeenMount): HomeMount {
  * own descendants: an initramfs mounts /run before the root and moves it there.
  */
 function visible(mounts: readonly SeenMount[]): SeenMount[] {
-  const byId = new Map(mounts.map((one) => [one.id, one]));
-  const isOn = (one: SeenMount | undefined, mount: SeenMount): boolean =>
-    one !== undefined && one.parent !== one.id && (one.parent === mount.id || isOn(byId.get(one.parent), mount));
+  const byId = new Map(mounts.map((entry) => [entry.id, entry]));
+  const isOn = (entry: SeenMount | undefined, mount: SeenMount): boolean =>
+    entry !== undefined &&
+    entry.parent !== entry.id &&
+    (entry.parent === mount.id || isOn(byId.get(entry.parent), mount));
   let seen: SeenMount[] = [];
   for (const mount of mounts) {
-    seen = seen.filter((one) => !isWithin(one.path, mount.path) || isOn(one, mount));
+    seen = seen.filter((entry) => !isWithin(entry.path, mount.path) || isOn(entry, mount));
     seen.push(mount);
   }
   return seen
-    .filter((one) => !JOBS_OWN.some((own) => isWithin(one.path, own)))
+    .filter((entry) => !JOBS_OWN.some((own) => isWithin(entry.path, own)))
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
@@ -136,14 +138,14 @@ export function exportedAs(root: string, path: string): string {
   return path === '/' ? root : `${root}-${createHash('sha256').update(path, 'latin1').digest('hex').slice(0, 32)}`;
 }
 
-function isWithin(path: string, folder: string): boolean {
-  return folder === '/' || path === folder || path.startsWith(`${folder}/`);
+function isWithin(path: string, directory: string): boolean {
+  return directory === '/' || path === directory || path.startsWith(`${directory}/`);
 }
 
 function unservable(mount: SeenMount): string | undefined {
   if (!isUtf8(Buffer.from(mount.path, 'latin1'))) return 'its path is not valid UTF-8';
   if (mount.options.includes('idmapped')) return 'it is an ID-mapped mount, which NFS cannot serve';
-  if (isWithin(mount.path, MACHINES_OWN)) return 'it is local to this machine';
+  if (isWithin(mount.path, RUNTIME_DIRECTORY)) return 'it is local to this machine';
   if (mount.type === 'overlay')
     return mount.superOptions.includes('nfs_export=on') ? undefined : 'an overlay mounted without nfs_export=on';
   return SERVABLE.has(mount.type) ? undefined : `${mount.type} cannot be served by NFS`;

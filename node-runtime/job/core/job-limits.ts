@@ -10,7 +10,7 @@ const REAL_TIME = 14;
 /** The default of fs.nr_open, which nodes keep. They can neither start nor restore a job with a higher limit. */
 const MAX_OPEN_FILES = 1_048_576n;
 /** RLIMIT_NICE counts down from 20, so a limit of 20 forbids negative nice values. */
-const MOST: Readonly<Record<number, bigint>> = { [OPEN_FILES]: MAX_OPEN_FILES, [NICE]: 20n, [REAL_TIME]: 0n };
+const MAX_LIMITS: Readonly<Record<number, bigint>> = { [OPEN_FILES]: MAX_OPEN_FILES, [NICE]: 20n, [REAL_TIME]: 0n };
 
 /**
  * The requested limits, or else the caller's own, capped by the caller's hard limits. A job must not take priority over
@@ -19,8 +19,8 @@ const MOST: Readonly<Record<number, bigint>> = { [OPEN_FILES]: MAX_OPEN_FILES, [
 export function jobLimits(wanted: Limits, caller: Limits): Limits {
   return caller.map((own) => {
     const { resource, soft, hard } = wanted.find((limit) => limit.resource === own.resource) ?? own;
-    const most = least(BigInt(own.hard), BigInt(hard), MOST[resource] ?? BigInt(hard));
-    return { resource, soft: String(least(BigInt(soft), most)), hard: String(most) };
+    const maximum = min(BigInt(own.hard), BigInt(hard), MAX_LIMITS[resource] ?? BigInt(hard));
+    return { resource, soft: String(min(BigInt(soft), maximum)), hard: String(maximum) };
   });
 }
 
@@ -29,6 +29,6 @@ export function mayBeRealTime(limits: Limits): boolean {
   return limits.some(({ resource, hard }) => resource === REAL_TIME && hard !== '0');
 }
 
-function least(...values: readonly bigint[]): bigint {
+function min(...values: readonly bigint[]): bigint {
   return values.reduce((a, b) => (b < a ? b : a));
 }

@@ -6,6 +6,9 @@ import type { JobHint } from '../../model/job.ts';
 import type { JobMask } from '../../model/job-mask.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 
+/** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
+export const FAILURE_STATUS = 125;
+
 /** The options of `plumpos run` that home needs after the start. */
 export interface JobOptions {
   /** Where the job should start. A list holds the overlay addresses of the members in `--on`. */

@@ -138,8 +138,8 @@ export class JobLinks {
 
   /** Removes all tunnels except those to these members. */
   async keepTunnels(members: readonly string[]): Promise<void> {
-    const kept = new Set(members.map(tunnelName));
-    const old = this.#names().filter((name) => TUNNEL.test(name) && !kept.has(name));
+    const needed = new Set(members.map(tunnelName));
+    const old = this.#names().filter((name) => TUNNEL.test(name) && !needed.has(name));
     await this.#tunnelWork.run(async () => {
       for (const name of old) {
         this.#tunnels.delete(name);
@@ -150,14 +150,14 @@ export class JobLinks {
 
   /** Routes a job's address at home. While the veth is down the route is a blackhole, which {@link linkUp} replaces. */
   async route(address: string, to: { readonly device: string } | 'nowhere'): Promise<void> {
-    const nowhere = `route replace blackhole ${address}/32`;
-    if (to === 'nowhere') return this.#batch(this.#overlay, nowhere);
+    const blackhole = `route replace blackhole ${address}/32`;
+    if (to === 'nowhere') return this.#batch(this.#overlay, blackhole);
     try {
       await this.#batch(this.#overlay, `route replace ${address}/32 dev ${to.device}`);
     } catch (error) {
       // The kernel refuses a route through an interface that is down.
       if (!/not up|down/i.test(messageOf(error))) throw error;
-      await this.#batch(this.#overlay, nowhere);
+      await this.#batch(this.#overlay, blackhole);
     }
   }
 

@@ -25,7 +25,7 @@ table ip plumpos-names {
 
 /** What a job needs in addition to home's /etc/resolv.conf in order to resolve names as home does. */
 export interface HomeNames {
-  /** Home uses a local resolver (systemd-resolved, dnsmasq), or its resolv.conf is a link to a file that jobs cannot see. */
+  /** Home uses a local resolver (systemd-resolved, dnsmasq), or resolv.conf links to a file that jobs cannot see. */
   readonly ownResolver: boolean;
   /** The search domains, if jobs cannot read them from the file. */
   readonly search?: string;
@@ -35,7 +35,7 @@ export interface HomeNames {
 export function homeNames(file = FILE, hidden = HIDDEN): HomeNames {
   try {
     const lines = readFileSync(file, 'latin1').split('\n');
-    const values = (word: RegExp) => lines.flatMap((line) => word.exec(line)?.[1]?.trim() ?? []);
+    const values = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1]?.trim() ?? []);
     if (!realpathSync(file).startsWith(hidden))
       return { ownResolver: values(/^[ \t]*nameserver[ \t]+(.+)/).some((server) => server.startsWith('127.')) };
     // Do not copy the name servers, because they change whenever home joins another network.

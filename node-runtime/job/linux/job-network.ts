@@ -7,7 +7,7 @@ import { nftLibrary } from '../../linux/nft.ts';
 import { OverlayFirewall } from '../../overlay/linux/overlay-firewall.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
-/** A member's home and host roles must share one instance, because `links` and `gate` cache what they have configured. */
+/** A member's home and host roles must share one instance, because `links` and `gate` cache their kernel state. */
 export interface JobNetwork {
   /** The overlay address of this member. */
   readonly self: string;

@@ -8,7 +8,7 @@ const BLACKHOLE_MS = 20_000;
 
 /**
  * Fails all pending requests to the NFS server at an overlay address, which is unreachable until this returns. A killed
- * task with dirty data would otherwise wait forever, even after an unmount. The kernel retries after every connect error
+ * task with dirty data would otherwise wait forever, even after an unmount. The kernel retries every connect error
  * except EINVAL (net/sunrpc/xprtsock.c), and a blackhole route produces that error.
  * @throws PlumpError PLUMP_TOOL
  */

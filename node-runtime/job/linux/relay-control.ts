@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { PATHS } from '../../model/paths.ts';
 
-const WAIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 /** Tells this member's relay to close all connections of a job. It also succeeds if no relay is running. */
 export function relayClose(id: string): Promise<void> {
@@ -13,7 +13,7 @@ export function relayClose(id: string): Promise<void> {
       socket.destroy();
       resolve();
     };
-    const timer = setTimeout(done, WAIT_MS);
+    const timer = setTimeout(done, TIMEOUT_MS);
     socket.on('connect', () => socket.write(`close ${id}\n`));
     socket.on('data', done).on('error', done).on('close', done);
   });

@@ -27,7 +27,7 @@ const TYPES = {
   stopped: 0x54,
   /** To the deputy. `arg` has the terminal mode bits: 1 waiting for input, 2 non-canonical, 4 no echo, 8 ^C is data. */
   mode: 0x52,
-  /** To the deputy. `offset` is the wait status. The payload is the file offsets of fds 0 to 2 as i64le, -1 for none. */
+  /** To the deputy. `offset` is the wait status. Payload: the file offsets of fds 0 to 2 as i64le, -1 for none. */
   exited: 0x58,
 } as const;
 
@@ -43,8 +43,8 @@ export interface JobFrame {
   readonly payload: Buffer;
 }
 
-const HEAD = 16;
-const LONGEST = 65_536;
+const HEADER_BYTES = 16;
+const MAX_PAYLOAD_BYTES = 65_536;
 
 const typeOf = new Map(Object.entries(TYPES).map(([name, code]) => [code as number, name as JobFrameType]));
 
@@ -52,17 +52,17 @@ export function encodeJobFrame(
   type: JobFrameType,
   { arg = 0, offset = 0, payload = Buffer.alloc(0) }: Partial<Omit<JobFrame, 'type'>> = {},
 ): Buffer {
-  const head = Buffer.alloc(HEAD);
-  head[0] = TYPES[type];
-  head[1] = arg;
-  head.writeUInt32LE(payload.length, 4);
-  head.writeBigUInt64LE(BigInt(offset), 8);
-  return Buffer.concat([head, payload]);
+  const header = Buffer.alloc(HEADER_BYTES);
+  header[0] = TYPES[type];
+  header[1] = arg;
+  header.writeUInt32LE(payload.length, 4);
+  header.writeBigUInt64LE(BigInt(offset), 8);
+  return Buffer.concat([header, payload]);
 }
 
 /** Reads the three offsets in the payload of a `hello` or `exited` frame. */
 export function readOffsets(payload: Buffer): [number, number, number] {
-  if (payload.length !== 24) throw nonsense(`${payload.length} bytes of offsets`);
+  if (payload.length !== 24) throw invalidFrame(`${payload.length} bytes of offsets`);
   return [0, 8, 16].map((at) => Number(payload.readBigInt64LE(at))) as [number, number, number];
 }
 
@@ -78,26 +78,26 @@ export class JobFrameReader {
   #bytes: Buffer = Buffer.alloc(0);
 
   /** @throws PlumpError PLUMP_PROTOCOL if the bytes are not a valid frame */
-  *feed(piece: Buffer): Generator<JobFrame> {
-    this.#bytes = this.#bytes.length === 0 ? piece : Buffer.concat([this.#bytes, piece]);
-    while (this.#bytes.length >= HEAD) {
+  *feed(chunk: Buffer): Generator<JobFrame> {
+    this.#bytes = this.#bytes.length === 0 ? chunk : Buffer.concat([this.#bytes, chunk]);
+    while (this.#bytes.length >= HEADER_BYTES) {
       const length = this.#bytes.readUInt32LE(4);
       const type = typeOf.get(this.#bytes[0] ?? 0);
-      if (type === undefined || length > LONGEST || this.#bytes.readUInt16LE(2) !== 0)
-        throw nonsense(this.#bytes.toString('hex', 0, HEAD));
-      if (this.#bytes.length < HEAD + length) return;
+      if (type === undefined || length > MAX_PAYLOAD_BYTES || this.#bytes.readUInt16LE(2) !== 0)
+        throw invalidFrame(this.#bytes.toString('hex', 0, HEADER_BYTES));
+      if (this.#bytes.length < HEADER_BYTES + length) return;
       const frame = {
         type,
         arg: this.#bytes[1] ?? 0,
         offset: Number(this.#bytes.readBigUInt64LE(8)),
-        payload: this.#bytes.subarray(HEAD, HEAD + length),
+        payload: this.#bytes.subarray(HEADER_BYTES, HEADER_BYTES + length),
       };
-      this.#bytes = this.#bytes.subarray(HEAD + length);
+      this.#bytes = this.#bytes.subarray(HEADER_BYTES + length);
       yield frame;
     }
   }
 }
 
-function nonsense(what: string): PlumpError {
+function invalidFrame(what: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `invalid frame in a job stream: ${what}`);
 }

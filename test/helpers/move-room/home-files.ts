@@ -12,11 +12,11 @@ export class HomeFiles {
   readonly memory = new RememberedMembers();
   readonly #begun = new Set<string>();
   readonly #lockedBy = new Map<string, string>();
-  readonly #over: (id: string) => boolean;
+  readonly #hasEnded: (id: string) => boolean;
 
   /** @param hasEnded whether the job's deputy has been told that the job ended */
-  constructor(over: (id: string) => boolean) {
-    this.#over = over;
+  constructor(hasEnded: (id: string) => boolean) {
+    this.#hasEnded = hasEnded;
   }
 
   written(id: string): readonly number[] {
@@ -32,7 +32,7 @@ export class HomeFiles {
   /** A program that runs twice, or continues from an old image, writes a number out of sequence. */
   write(id: string, value: number): void {
     const file = this.#written.get(id) ?? [];
-    if (this.#over(id)) this.wrong.push('written after its end was reported');
+    if (this.#hasEnded(id)) this.wrong.push('written after its end was reported');
     const last = file.at(-1) ?? 0;
     if (value !== last + 1) this.wrong.push(`${value} was written after ${last}`);
     file.push(value);

@@ -15,13 +15,13 @@ export class HostLife {
   /** When each host last heard from the current home. */
   readonly #heardHome = new Map<MemoryHost, number>();
   /** Guests whose exit is being reported. */
-  readonly #telling = new Set<string>();
+  readonly #reporting = new Set<string>();
 
   constructor(room: MoveRoom) {
     this.#room = room;
   }
 
-  look(): void {
+  poll(): void {
     for (const member of this.#room.members.values()) if (member.power && member.agent) void this.#tidy(member);
   }
 
@@ -29,7 +29,7 @@ export class HostLife {
     for (const guest of host.guests.values()) this.#endIfFinished(host, guest);
     if (host === this.#home.host || this.#room.reaches('home', host.name))
       this.#heardHome.set(host, this.#room.clock.now());
-    for (const ref of await host.tidy((home) => this.#silentMs(host, home))) void this.#tellEnd(host, ref);
+    for (const ref of await host.tidy((home) => this.#silentMs(host, home))) void this.#reportExit(host, ref);
   }
 
   /** A home that has left or rebooted only appears silent until the host learns of it. Then this returns Infinity. */
@@ -60,17 +60,17 @@ export class HostLife {
   }
 
   /** Like a real host, this keeps the guest while it tries to report the exit to home. */
-  async #tellEnd(host: MemoryHost, ref: GuestRef): Promise<void> {
+  async #reportExit(host: MemoryHost, ref: GuestRef): Promise<void> {
     const name = `${host.name} ${ref.id} ${ref.generation}`;
-    if (this.#telling.has(name)) return;
-    this.#telling.add(name);
-    const tell = () => this.#room.homeFor(host).exited(ref, {});
-    await tell().catch(() =>
+    if (this.#reporting.has(name)) return;
+    this.#reporting.add(name);
+    const report = () => this.#room.homeFor(host).exited(ref, {});
+    await report().catch(() =>
       sleep(this.#room.clock, 2000)
-        .then(tell)
+        .then(report)
         .catch(() => {}),
     );
     await host.discard(ref).catch(() => {});
-    this.#telling.delete(name);
+    this.#reporting.delete(name);
   }
 }

@@ -99,10 +99,10 @@ export class MemoryHost implements HostOps {
       spec: undefined,
     } as const;
     const signals = { heard: [], given: new Set<string>() };
-    const there = this.guests.get(key(ref));
-    if ((there?.state === 'reserved' || there?.state === 'receiving') && there.token === want.token)
-      Object.assign(there, { imageBytes: want.imageBytes, since: clock.now() });
-    if (!there) this.guests.set(key(ref), { ref, ...want, ...fresh, ...signals, since: clock.now() });
+    const existing = this.guests.get(key(ref));
+    if ((existing?.state === 'reserved' || existing?.state === 'receiving') && existing.token === want.token)
+      Object.assign(existing, { imageBytes: want.imageBytes, since: clock.now() });
+    if (!existing) this.guests.set(key(ref), { ref, ...want, ...fresh, ...signals, since: clock.now() });
   }
 
   /** A launched program survives an agent restart. The next agent finds it and does not start it again. */
@@ -296,8 +296,8 @@ export class MemoryHost implements HostOps {
     for (const { ref, spec, state, since } of this.guests.values()) {
       const heldMs = this.#world.clock.now() - since;
       if (state === 'over') ended.push(ref);
-      const forsaken = isAbandoned({ state, orphanMs: spec?.orphanMs, heldMs, homeSilentMs: homeSilentMs(ref.home) });
-      if (forsaken) await this.discard(ref);
+      const abandoned = isAbandoned({ state, orphanMs: spec?.orphanMs, heldMs, homeSilentMs: homeSilentMs(ref.home) });
+      if (abandoned) await this.discard(ref);
     }
     return ended;
   }

@@ -19,9 +19,9 @@ import { MemoryKernel } from './memory-kernel.ts';
 import type { RoomOptions } from './room-options.ts';
 import { placesOf, type RoomMember, viewsOf } from './room-member.ts';
 import { SentSignals } from './sent-signals.ts';
-import { jobsIn, nobodyYet, type Program, SETTINGS, startRequest } from './start-request.ts';
-import { waysToHosts } from './ways-to-hosts.ts';
-import { failsOnce, homeOverWire, type MessageFault, mortal, unlessItBreaks } from './wire.ts';
+import { jobsIn, nextAgentPromise, type Program, SETTINGS, startRequest } from './start-request.ts';
+import { hostConnections } from './host-connections.ts';
+import { failsOnce, homeOverWire, type MessageFault, killable, transfer } from './wire.ts';
 
 const TICK_MS = 500;
 /** The time that agent/jobs.ts gives guests to leave. */
@@ -54,7 +54,7 @@ export class MoveRoom {
   readonly #options: Omit<RoomOptions, 'hosts'>;
   readonly #hosts = new HostLife(this);
   /** Resolves when home's next agent starts. */
-  #nextAgent = nobodyYet();
+  #nextAgent = nextAgentPromise();
   #epoch = 0;
   #boots = 0;
 
@@ -130,7 +130,7 @@ export class MoveRoom {
     });
   }
 
-  /** Cuts home's power, which destroys its deputies, guests and locks. Unless `forGood`, it boots with a new address. */
+  /** Cuts home's power, ending its deputies, guests and locks. Unless `forGood`, it reboots at a new address. */
   rebootHome({ forGood = false } = {}): void {
     this.#epoch++;
     this.powerOff('home');
@@ -145,12 +145,12 @@ export class MoveRoom {
   }
 
   /** Advances the clock until `check` finds no problem or every timeout has passed. Returns the remaining problems. */
-  async settled(look: () => Promise<readonly string[]>): Promise<readonly string[]> {
+  async settled(check: () => Promise<readonly string[]>): Promise<readonly string[]> {
     const limit = this.clock.now() + MAX_MS;
-    let wrong = await look();
+    let wrong = await check();
     while (wrong.length > 0 && this.clock.now() < limit) {
       await this.clock.passGently(10_000);
-      wrong = await look();
+      wrong = await check();
     }
     return wrong;
   }
@@ -212,7 +212,7 @@ export class MoveRoom {
     for (const lost of [this.deputies.all, access, routes, ports, this.journal]) lost.clear();
     this.files.reboot();
     this.#nextAgent.reject(new Error('this machine is gone'));
-    this.#nextAgent = nobodyYet();
+    this.#nextAgent = nextAgentPromise();
   }
 
   #add(name: string, overlay: string): void {
@@ -224,7 +224,7 @@ export class MoveRoom {
         const target = this.members.get(to)?.host;
         if (target === undefined) throw new PlumpError('PLUMP_TOOL', 'nobody is there');
         const reaches = () => this.reaches(name, target.name);
-        await unlessItBreaks({ clock: this.clock, reaches }, target, () => deliver(target));
+        await transfer({ clock: this.clock, reaches }, target, () => deliver(target));
       },
     });
     const state = { power: true, agent: true, leaving: false, left: false, doubted: false, place: {} };
@@ -234,8 +234,8 @@ export class MoveRoom {
   }
 
   #gate(member: RoomMember): HostRequestGuard {
-    const door = this.#options.balance?.door(member.host) ?? member.host;
-    return new HostRequestGuard(door, () => (member.leaving ? 'leaves the cluster' : undefined));
+    const ops = this.#options.balance?.door(member.host) ?? member.host;
+    return new HostRequestGuard(ops, () => (member.leaving ? 'leaves the cluster' : undefined));
   }
 
   /** Home's operations as a host calls them over the network. */
@@ -263,7 +263,7 @@ export class MoveRoom {
     this.home = new Home({ ...this.#deps(alive), clock }, jobsIn(this.journal));
     this.home.begin();
     this.#nextAgent.resolve(undefined);
-    this.#nextAgent = nobodyYet();
+    this.#nextAgent = nextAgentPromise();
   }
 
   #deps(alive: () => boolean): Omit<HomeDeps, 'clock'> {
@@ -278,8 +278,8 @@ export class MoveRoom {
     return {
       self,
       random: this.random,
-      kernel: mortal(failsOnce(this.kernel, this.failing), alive),
-      journal: mortal(
+      kernel: killable(failsOnce(this.kernel, this.failing), alive),
+      journal: killable(
         {
           put: (job: Job, durable: boolean) => this.#put(job, durable),
           remove: async (id: string) => void this.journal.delete(id),
@@ -289,8 +289,8 @@ export class MoveRoom {
         alive,
       ),
       memory: this.files.memory,
-      relay: mortal(failsOnce(this.deputies.relay(), this.failing), alive),
-      ...waysToHosts(room, self, alive),
+      relay: killable(failsOnce(this.deputies.relay(), this.failing), alive),
+      ...hostConnections(room, self, alive),
       members: () => viewsOf([...this.members.values()], this.homeAddress),
       places: () => Promise.resolve(placesOf([...this.members.values()], this.homeAddress)),
       settings: () => this.settings,
@@ -330,14 +330,14 @@ export class MoveRoom {
       for (const guest of host.guests.values()) {
         if (!guest.runs) continue;
         const local = host.name === 'home' && guest.spec?.nfs === undefined;
-        const way = host.name === 'home' || !this.cuts.has(['home', host.name].toSorted().join(' '));
+        const isLinked = host.name === 'home' || !this.cuts.has(['home', host.name].toSorted().join(' '));
         const homeUp = this.members.get(guest.ref.home)?.power === true;
-        if (local || (way && homeUp && this.kernel.mayWrite(host.overlay, guest.uid)))
+        if (local || (isLinked && homeUp && this.kernel.mayWrite(host.overlay, guest.uid)))
           this.files.write(guest.ref.id, ++guest.memory);
       }
     }
     this.lookAtDeputies();
-    this.#hosts.look();
+    this.#hosts.poll();
     this.clock.after(TICK_MS, () => this.#tick());
   }
 

@@ -21,7 +21,7 @@ export class SentSignals {
   /** Simulates `plumpos kill`, `stop` and `cont`. */
   send({ id }: Job, ...signals: readonly number[]): void {
     for (const signal of signals) {
-      const job = this.#room.home.jobs().find((one) => one.id === id);
+      const job = this.#room.home.jobs().find((other) => other.id === id);
       if (job === undefined || job.end !== undefined) continue;
       const sent: Sent = { id, signal };
       this.#sent.push(sent);

@@ -59,15 +59,15 @@ export function startRequest(
       publish: [{ port: 8080 }],
     },
     withdrawn,
-    tell: () => {},
+    onQueued: () => {},
   };
 }
 
 /** A promise that resolves when the next agent starts, and rejects if the machine is gone. */
-export function nobodyYet(): PromiseWithResolvers<undefined> {
-  const one = Promise.withResolvers<undefined>();
-  one.promise.catch(() => {});
-  return one;
+export function nextAgentPromise(): PromiseWithResolvers<undefined> {
+  const next = Promise.withResolvers<undefined>();
+  next.promise.catch(() => {});
+  return next;
 }
 
 /** Parses the entries of an in-memory journal. */

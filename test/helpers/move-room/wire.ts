@@ -26,16 +26,16 @@ const SILENT_MS = 10_000;
 const LATE_MS = 30_000;
 
 /** A host's operations as home calls them over the network. */
-export function overWire(world: WireWorld, host: MemoryHost, door: () => HostOps): HostOps {
+export function overWire(world: WireWorld, host: MemoryHost, hostOps: () => HostOps): HostOps {
   const call = async (operation: string, run: (ops: HostOps) => Promise<unknown>): Promise<unknown> => {
     const { clock } = world;
     world.point(`${operation} is asked`);
     const fault = world.takeFault();
-    if (fault === 'late') void sleep(clock, LATE_MS).then(() => world.reaches(host) && run(door()).catch(() => {}));
+    if (fault === 'late') void sleep(clock, LATE_MS).then(() => world.reaches(host) && run(hostOps()).catch(() => {}));
     await sleep(clock, LATENCY_MS);
-    if (fault === 'sent twice' && world.reaches(host)) void run(door()).catch(() => {});
+    if (fault === 'sent twice' && world.reaches(host)) void run(hostOps()).catch(() => {});
     if (fault === 'lost' || fault === 'late' || !world.reaches(host)) return unreachable(clock, CONNECT_MS);
-    const outcome = await watched(world, host, operation, run(door()));
+    const outcome = await watched(world, host, operation, run(hostOps()));
     world.point(`${operation} is answered`);
     await sleep(clock, LATENCY_MS);
     if (fault === 'answer lost' || !world.reaches(host)) return unreachable(clock, SILENT_MS);
@@ -51,8 +51,8 @@ export function overWire(world: WireWorld, host: MemoryHost, door: () => HostOps
 }
 
 /** Home as its own host. There are no messages, but faults can be injected at the same points. */
-export function atHome(world: WireWorld, door: HostOps, alive: () => boolean): HostOps {
-  return new Proxy(door, {
+export function atHome(world: WireWorld, hostOps: HostOps, alive: () => boolean): HostOps {
+  return new Proxy(hostOps, {
     get: (target, operation: keyof HostOps) => {
       return async (...args: never[]): Promise<unknown> => {
         world.point(`${operation} is asked`);
@@ -103,15 +103,15 @@ async function watched(world: WireWorld, host: MemoryHost, what: string, work: P
 const STALLED_MS = 20_000;
 
 /** Runs a transfer between two members. It fails if the target's agent is killed or the link is down for too long. */
-export async function unlessItBreaks(
-  way: { readonly clock: Clock; readonly reaches: () => boolean },
+export async function transfer(
+  link: { readonly clock: Clock; readonly reaches: () => boolean },
   host: MemoryHost,
   run: () => Promise<void>,
 ): Promise<void> {
   const { epoch } = host;
   let outcome: Outcome | undefined;
-  for (let silent = 0, begun = false; outcome === undefined || !way.reaches(); await sleep(way.clock, 50)) {
-    silent = way.reaches() ? 0 : silent + 50;
+  for (let silent = 0, begun = false; outcome === undefined || !link.reaches(); await sleep(link.clock, 50)) {
+    silent = link.reaches() ? 0 : silent + 50;
     if (host.epoch !== epoch || silent >= STALLED_MS) throw new PlumpError('PLUMP_TOOL', 'the target does not answer');
     if (begun || silent > 0) continue;
     begun = true;
@@ -129,7 +129,7 @@ async function unreachable(clock: Clock, ms: number): Promise<never> {
 }
 
 /** Wraps an agent's dependencies. After the agent is killed, its calls have no effect and never return. */
-export function mortal<T extends object>(parts: T, alive: () => boolean): T {
+export function killable<T extends object>(parts: T, alive: () => boolean): T {
   return new Proxy(parts, {
     get: (target, name) => {
       const part: unknown = Reflect.get(target, name);
@@ -139,7 +139,7 @@ export function mortal<T extends object>(parts: T, alive: () => boolean): T {
         const value: unknown = Reflect.apply(part, target, args);
         if (!(value instanceof Promise)) return value;
         return value.then(
-          (one: unknown) => (alive() ? one : NEVER),
+          (result: unknown) => (alive() ? result : NEVER),
           (error: unknown) => (alive() ? Promise.reject(error as Error) : NEVER),
         );
       };

@@ -9,15 +9,15 @@ import { MoveRoom } from '../../helpers/move-room/move-room.ts';
 
 const SELF = 'fd00::1';
 
-async function given(t: ExecutionContext): Promise<{ folder: string; job: Job }> {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-journal-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  return { folder, job: await new MoveRoom().run('home') };
+async function setUp(t: ExecutionContext): Promise<{ directory: string; job: Job }> {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-journal-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  return { directory, job: await new MoveRoom().run('home') };
 }
 
 test('the last 100 ended jobs are kept without their environment, apart from the running jobs', async (t) => {
-  const { folder, job } = await given(t);
-  const journal = new JobFiles(folder, SELF);
+  const { directory, job } = await setUp(t);
+  const journal = new JobFiles(directory, SELF);
   for (let i = 0; i < 120; i++)
     await journal.keepEnded({
       ...job,
@@ -26,7 +26,7 @@ test('the last 100 ended jobs are kept without their environment, apart from the
       end: { status: i, text: '' },
     });
   await journal.put(job, false);
-  const next = new JobFiles(folder, SELF);
+  const next = new JobFiles(directory, SELF);
   t.deepEqual(next.load(), JSON.parse(JSON.stringify([job])));
   t.deepEqual(
     next.ended().map(({ end }) => end?.status),
@@ -36,26 +36,26 @@ test('the last 100 ended jobs are kept without their environment, apart from the
 });
 
 test('all jobs of another boot are deleted, and those that were running are listed as lost', async (t) => {
-  const { folder, job } = await given(t);
-  const journal = new JobFiles(folder, SELF);
+  const { directory, job } = await setUp(t);
+  const journal = new JobFiles(directory, SELF);
   await journal.put(job, true);
   await journal.keepEnded({ ...job, id: '0a0b0c0d', end: { status: 0, text: '' } });
-  const next = new JobFiles(folder, 'fd00::2');
+  const next = new JobFiles(directory, 'fd00::2');
   t.deepEqual(next.load(), []);
   t.deepEqual(next.ended(), []);
   t.deepEqual(
     next.lost.map(({ id }) => id),
     [job.id],
   );
-  t.deepEqual(readdirSync(folder), []);
+  t.deepEqual(readdirSync(directory), []);
 });
 
 test('an entry of an earlier version without `signals` is loaded', async (t) => {
-  const { folder, job } = await given(t);
-  await new JobFiles(folder, SELF).put(job, false);
-  const file = path.join(folder, `${job.id}.json`);
-  const kept = JSON.parse(readFileSync(file, 'utf8')) as { job: Partial<Job> };
-  delete kept.job.signals;
-  writeFileSync(file, JSON.stringify(kept));
-  t.deepEqual(new JobFiles(folder, SELF).load()[0]?.signals, []);
+  const { directory, job } = await setUp(t);
+  await new JobFiles(directory, SELF).put(job, false);
+  const file = path.join(directory, `${job.id}.json`);
+  const entry = JSON.parse(readFileSync(file, 'utf8')) as { job: Partial<Job> };
+  delete entry.job.signals;
+  writeFileSync(file, JSON.stringify(entry));
+  t.deepEqual(new JobFiles(directory, SELF).load()[0]?.signals, []);
 });

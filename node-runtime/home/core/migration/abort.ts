@@ -4,7 +4,7 @@ import { markStale, reapStaleCopies } from '../stale-copies.ts';
 import { endJob } from '../end.ts';
 import type { HomeContext } from '../home-context.ts';
 import { connect } from '../retry.ts';
-import { currentRef, type Job, type Move } from '../../../job/core/job.ts';
+import { FAILURE_STATUS, currentRef, type Job, type Move } from '../../../job/core/job.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
 /**
@@ -16,7 +16,7 @@ export async function abortMove(home: HomeContext, job: Job, move: Move): Promis
     markStale(job, { member: move.to, generation: move.generation, runs: false });
     job.move = undefined;
     job.resuming = move.generation;
-    await home.table.note(job);
+    await home.table.update(job);
   }
   await reapStaleCopies(home, job);
   await resumeSource(home, job);
@@ -31,12 +31,12 @@ export async function resumeSource(home: HomeContext, job: Job): Promise<void> {
     await retryUntilAcknowledged(home, job, resume, () => reapStaleCopies(home, job));
   } catch (error) {
     home.stop.throwIfAborted();
-    const text = `${home.contacts.name(job.host)} could not resume the job after an abort: ${messageOf(error)}`;
-    await endJob(home, job, { status: 125, text });
+    const text = `${home.liveness.name(job.host)} could not resume the job after an abort: ${messageOf(error)}`;
+    await endJob(home, job, { status: FAILURE_STATUS, text });
   }
   if (job.end !== undefined) return;
   job.resuming = undefined;
   home.settled(job);
-  await home.table.note(job);
+  await home.table.update(job);
   await connect(home, job);
 }

@@ -5,7 +5,7 @@ import { reapStaleCopies } from '../stale-copies.ts';
 import { endJob } from '../end.ts';
 import type { HomeContext } from '../home-context.ts';
 import { connect, retryForever } from '../retry.ts';
-import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';
+import { FAILURE_STATUS, addressOf, currentRef, type Job } from '../../../job/core/job.ts';
 import { Steps } from './steps.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
@@ -17,27 +17,27 @@ import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 export async function finishMove(home: HomeContext, job: Job, steps = new Steps(home.clock)): Promise<void> {
   const address = addressOf(job);
   const to = job.host === home.self ? 'here' : { member: job.host };
-  const lead = async () => {
+  const route = async () => {
     if (address !== undefined && job.end === undefined) await home.kernel.route(job.id, address, to);
   };
-  await settleBoth(steps.time('discard', reapStaleCopies(home, job)), steps.time('route', retryForever(home, lead)));
-  await steps.time('go', tellToGo(home, job));
+  await settleBoth(steps.time('discard', reapStaleCopies(home, job)), steps.time('route', retryForever(home, route)));
+  await steps.time('go', activate(home, job));
   job.move = undefined;
   job.state = 'running';
   home.movedAt.set(job, home.clock.now());
   home.settled(job);
-  await home.table.note(job);
+  await home.table.update(job);
   await steps.time('connect', connect(home, job));
 }
 
-async function tellToGo(home: HomeContext, job: Job): Promise<void> {
+async function activate(home: HomeContext, job: Job): Promise<void> {
   try {
     await retryUntilAcknowledged(home, job, () => home.host(job.host).go(currentRef(home.self, job)));
   } catch (error) {
     home.stop.throwIfAborted();
     await endJob(home, job, {
-      status: 125,
-      text: `${home.contacts.name(job.host)} could not activate the job after its migration: ${messageOf(error)}`,
+      status: FAILURE_STATUS,
+      text: `${home.liveness.name(job.host)} could not activate the job after its migration: ${messageOf(error)}`,
     });
   }
   if (job.end !== undefined)

@@ -21,14 +21,14 @@ import { Steps } from './steps.ts';
  * @param reservationId the reservation that the target's balancer has made for the job, if any
  * @throws PlumpError that says why the job stayed, or how it ended
  */
-export async function moveJob(home: HomeContext, job: Job, to: string, room?: number): Promise<MoveReport> {
-  const begun = home.clock.now();
-  const from = home.contacts.name(job.host);
+export async function moveJob(home: HomeContext, job: Job, to: string, reservationId?: number): Promise<MoveReport> {
+  const startedAt = home.clock.now();
+  const from = home.liveness.name(job.host);
   const steps = new Steps(home.clock);
   const move = await begin(home, job, to);
   let record: DumpRecord;
   try {
-    const { dump, mounts } = await prepare(home, job, move, { steps, room });
+    const { dump, mounts } = await prepare(home, job, move, { steps, reservationId });
     record = dump;
     await steps.time('decide', commit(home, job, move, mounts));
   } catch (error) {
@@ -41,11 +41,11 @@ export async function moveJob(home: HomeContext, job: Job, to: string, room?: nu
     id: job.id,
     pid: job.deputy.pid,
     from,
-    to: home.contacts.name(to),
+    to: home.liveness.name(to),
     bytes,
     frozenMs,
     stillMs: steps.between('hold', 'connect'),
-    totalMs: home.clock.now() - begun,
+    totalMs: home.clock.now() - startedAt,
     steps: steps.done,
   };
 }
@@ -54,28 +54,28 @@ export async function moveJob(home: HomeContext, job: Job, to: string, room?: nu
 export class TargetError extends PlumpError {}
 
 /** Attributes the failure of a step to the target, unless the job has ended or the migration was already aborted. */
-async function byTarget<T>(job: Job, move: Move, step: Promise<T>): Promise<T> {
+async function blameTarget<T>(job: Job, move: Move, step: Promise<T>): Promise<T> {
   try {
     return await step;
   } catch (error) {
-    checkWanted(job, move);
+    checkActive(job, move);
     const code = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
     throw new TargetError(code, messageOf(error), { cause: error });
   }
 }
 
 /** Must be shorter than the time for which a host keeps an unused reservation (host/core/abandoned.ts). */
-const RENEW_MS = 30_000;
+const RENEW_INTERVAL_MS = 30_000;
 
 /** Renews the target's reservation periodically until the work finishes. If a renewal fails, the next step shows it. */
-async function withRenewal<T>({ clock }: HomeContext, work: Promise<T>, other: () => Promise<void>): Promise<T> {
+async function withRenewal<T>({ clock }: HomeContext, work: Promise<T>, renew: () => Promise<void>): Promise<T> {
   let timer: Disposable;
-  const again = () =>
-    (timer = clock.after(RENEW_MS, () => {
-      again();
-      other().catch(() => {});
+  const schedule = () =>
+    (timer = clock.after(RENEW_INTERVAL_MS, () => {
+      schedule();
+      renew().catch(() => {});
     }));
-  again();
+  schedule();
   return await work.finally(() => timer[Symbol.dispose]());
 }
 
@@ -99,62 +99,66 @@ async function prepare(
   home: HomeContext,
   job: Job,
   move: Move,
-  { steps, room }: { readonly steps: Steps; readonly room: number | undefined },
+  { steps, reservationId }: { readonly steps: Steps; readonly reservationId: number | undefined },
 ): Promise<{ readonly dump: DumpRecord; readonly mounts: readonly HomeMount[] }> {
   const { to, generation, token } = move;
   const source = home.host(job.host);
   const target = home.host(to);
-  const from = currentRef(home.self, job);
-  const there = refOf(home.self, job, generation);
-  const go = <T>(name: string, step: Promise<T>) =>
-    steps.time(name, step).then((value) => (checkWanted(job, move), value));
+  const sourceRef = currentRef(home.self, job);
+  const targetRef = refOf(home.self, job, generation);
+  const runStep = <T>(name: string, step: Promise<T>) =>
+    steps.time(name, step).then((value) => (checkActive(job, move), value));
 
-  await go('clear', untilCleared(home, job, to));
-  const spec = await go('grant', specFor(home, job, to));
-  const want = { ...(await go('look', wantOf(home, job, move))), ...(room === undefined ? {} : { room }) };
-  await go('reserve', byTarget(job, move, target.reserve(there, want)));
-  await go('hold', home.relay.wait(job));
-  await go('quiet', source.quiet(from, generation));
+  await runStep('clear', untilCleared(home, job, to));
+  const spec = await runStep('grant', specFor(home, job, to));
+  const reservation = {
+    ...(await runStep('look', reservationFor(home, job, move))),
+    ...(reservationId === undefined ? {} : { room: reservationId }),
+  };
+  await runStep('reserve', blameTarget(job, move, target.reserve(targetRef, reservation)));
+  await runStep('hold', home.relay.wait(job));
+  await runStep('quiet', source.quiet(sourceRef, generation));
   const images = { overlay: to, generation, token };
-  const record = await go(
+  const record = await runStep(
     'dump',
-    withRenewal(home, source.dump(from, images), () => target.reserve(there, want)),
+    withRenewal(home, source.dump(sourceRef, images), () => target.reserve(targetRef, reservation)),
   );
   checkMounts(home, job, spec.mounts, record);
   // The images can exceed the estimate, because they also contain deleted files that are still open.
-  if (record.bytes > want.imageBytes) await go('widen', target.reserve(there, { ...want, imageBytes: record.bytes }));
-  await go('send', source.send(from, images));
-  const restored = target.restore(there, spec, token, record);
+  if (record.bytes > reservation.imageBytes)
+    await runStep('widen', target.reserve(targetRef, { ...reservation, imageBytes: record.bytes }));
+  await runStep('send', source.send(sourceRef, images));
+  const restored = target.restore(targetRef, spec, token, record);
   // The target is not to blame if restore fails because the job watches a disk that home has unmounted.
-  const isFault = lostMounts(job, spec.mounts).length === 0;
-  if ((await go('restore', isFault ? byTarget(job, move, restored) : restored)) === 'queued') {
-    await go('unlock', source.unlock(from, generation));
-    await go('lock', byTarget(job, move, target.prepared(there)));
+  const isTargetLiable = lostMounts(job, spec.mounts).length === 0;
+  if ((await runStep('restore', isTargetLiable ? blameTarget(job, move, restored) : restored)) === 'queued') {
+    await runStep('unlock', source.unlock(sourceRef, generation));
+    await runStep('lock', blameTarget(job, move, target.prepared(targetRef)));
   }
   return { dump: record, mounts: spec.mounts };
 }
 
 /** How long a job is assumed to keep using an unmounted disk. Checking again costs a whole dump. */
-const KEPT_MS = 600_000;
+const PIN_MS = 600_000;
 
-/** @throws PlumpError PLUMP_REFUSED if the job uses a disk that home has unmounted and so cannot export to the target */
+/** @throws PlumpError PLUMP_REFUSED if the job uses a disk that home has unmounted and cannot export */
 function checkMounts(home: HomeContext, job: Job, mounts: readonly HomeMount[], { tasks }: DumpRecord): void {
-  const held = tasks.flatMap(({ files }) => files);
+  const openFiles = tasks.flatMap(({ files }) => files);
   const lost = lostMounts(job, mounts);
-  const used = lost.find(({ path }) => held.some((file) => file === path || file.startsWith(`${path}/`)));
+  const used = lost.find(({ path }) => openFiles.some((file) => file === path || file.startsWith(`${path}/`)));
   if (used === undefined) return;
   const text = `it uses ${textOf(used.path)}, which home has unmounted`;
-  home.kept.set(job, { text, untilMs: home.clock.now() + KEPT_MS });
+  home.temporaryPins.set(job, { text, untilMs: home.clock.now() + PIN_MS });
   throw new PlumpError('PLUMP_REFUSED', text);
 }
 
 /** The mounts that the job has on the source but would not have on the target. */
 function lostMounts({ spec }: Job, mounts: readonly HomeMount[]): readonly HomeMount[] {
-  return spec.mounts.filter((one, index) => isServed(one) && !isServed(mounts[index] ?? one));
+  return spec.mounts.filter((mount, index) => isServed(mount) && !isServed(mounts[index] ?? mount));
 }
 
 /** The `look` step. It asks the source, because a new job has no cached report and the target refuses excess images. */
-async function wantOf(home: HomeContext, job: Job, { token }: Move): Promise<Reservation> {
+async function reservationFor(home: HomeContext, job: Job, { token }: Move): Promise<Reservation> {
   const { spec, host, wish, id, generation } = job;
   const views = await home.host(host).list();
   const seen = views.find(({ ref }) => ref.id === id && ref.generation === generation);
@@ -167,7 +171,7 @@ async function wantOf(home: HomeContext, job: Job, { token }: Move): Promise<Res
 }
 
 /** Throws if the job has ended during the migration, for example because its deputy was killed or its host was lost. */
-function checkWanted(job: Job, move: Move): void {
+function checkActive(job: Job, move: Move): void {
   if (job.end !== undefined)
     throw new PlumpError('PLUMP_STOPPED', `the job ended: ${job.end.text || 'its deputy is gone'}`);
   if (job.move !== move) throw new PlumpError('PLUMP_STOPPED', 'the migration was aborted');

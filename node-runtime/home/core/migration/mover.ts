@@ -17,15 +17,15 @@ const MAX_WAITING = 256;
 const MAX_TRIES = 3;
 const POLL_INTERVAL_MS = 100;
 /** The suffix of the `job.moved` event for each of the balancer's reasons. */
-const WHY = { load: ' for load', memory: ' for memory', leave: ' for leaving' } as const;
+const REASON_SUFFIX = { load: ' for load', memory: ' for memory', leave: ' for leaving' } as const;
 
 /** The target of a migration. `given` is the balancer's request if the migration is automatic. */
 export type Destination = 'best' | { readonly member: string; readonly given?: OffloadRequest };
 
 export class Mover {
   readonly #home: HomeContext;
-  readonly #gates = new Map<string, FairSemaphore>();
-  readonly #asked = new Set<string>();
+  readonly #slots = new Map<string, FairSemaphore>();
+  readonly #inProgress = new Set<string>();
   /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
   readonly #requested = new Set<string>();
   /** The reports of the latest migrations, oldest first. */
@@ -40,7 +40,7 @@ export class Mover {
    * @throws PlumpError PLUMP_REFUSED with the reason why it stays, or PLUMP_BUSY if it is already migrating
    */
   async move(job: Job, to: Destination): Promise<MoveReport> {
-    checkStill(job);
+    checkRunning(job);
     if (this.#isTaken(job)) throw alreadyMoving(job);
     return await this.#moveNow(job, to);
   }
@@ -51,15 +51,15 @@ export class Mover {
    * @throws PlumpError as {@link move} does, but PLUMP_BUSY only while the job starts or another request is under way
    */
   async moveOnRequest(job: Job, to: Destination): Promise<MoveReport> {
-    checkStill(job);
+    checkRunning(job);
     if (this.#requested.has(job.id)) throw alreadyMoving(job);
     this.#requested.add(job.id);
     try {
       const lastReport = () => this.reports.findLast(({ id }) => id === job.id);
       const before = lastReport();
-      while (job.end === undefined && this.#moves(job))
+      while (job.end === undefined && this.#isMigrating(job))
         await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
-      checkStill(job);
+      checkRunning(job);
       const report = lastReport();
       if (report !== undefined && report !== before && (to === 'best' || to.member === job.host)) return report;
       return await this.#moveNow(job, to);
@@ -69,16 +69,16 @@ export class Mover {
   }
 
   async #moveNow(job: Job, to: Destination): Promise<MoveReport> {
-    this.#asked.add(job.id);
+    this.#inProgress.add(job.id);
     try {
       const targets = await this.#targets(job, to);
-      if (to === 'best' || to.given === undefined) return await this.#firstThatTakesIt(job, targets);
+      if (to === 'best' || to.given === undefined) return await this.#tryTargets(job, targets);
       // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
-      if (this.#gatesOf(job.host, to.member).some((gate) => gate.isFull()))
+      if (this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull()))
         throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
-      return await this.#firstThatTakesIt(job, targets, to.given);
+      return await this.#tryTargets(job, targets, to.given);
     } finally {
-      this.#asked.delete(job.id);
+      this.#inProgress.delete(job.id);
     }
   }
 
@@ -95,26 +95,24 @@ export class Mover {
   }
 
   #isTaken(job: Job): boolean {
-    return this.#moves(job) || this.#requested.has(job.id);
+    return this.#isMigrating(job) || this.#requested.has(job.id);
   }
 
-  #moves(job: Job): boolean {
-    return this.#asked.has(job.id) || job.move !== undefined || job.resuming !== undefined;
+  #isMigrating(job: Job): boolean {
+    return this.#inProgress.has(job.id) || job.move !== undefined || job.resuming !== undefined;
   }
 
   /** The reasons why the job cannot migrate to any member. The list is empty if it can. */
   async #cantmove(job: Job, all: readonly Candidate[]): Promise<string[]> {
     const here = all.find(({ overlay }) => overlay === job.host);
     const immobile = here?.immobile === undefined ? [] : [`${here.name} ${here.immobile}`];
-    const kept = this.#keptBy(job);
-    return [...job.pinned, ...immobile, ...(kept === undefined ? [] : [kept]), ...(await this.held(job))].map(
-      inOldWords,
-    );
+    const pin = this.#temporaryPin(job);
+    return [...job.pinned, ...immobile, ...(pin === undefined ? [] : [pin]), ...(await this.held(job))].map(asCantmove);
   }
 
-  #keptBy(job: Job): string | undefined {
-    const kept = this.#home.kept.get(job);
-    return kept !== undefined && kept.untilMs > this.#home.clock.now() ? kept.text : undefined;
+  #temporaryPin(job: Job): string | undefined {
+    const pin = this.#home.temporaryPins.get(job);
+    return pin !== undefined && pin.untilMs > this.#home.clock.now() ? pin.text : undefined;
   }
 
   /** Asks the host which of the job's resources prevent a migration. */
@@ -128,17 +126,17 @@ export class Mover {
     const all = await this.#home.places();
     const reasons = await this.#cantmove(job, all);
     const others = all.filter(({ overlay }) => overlay !== job.host);
-    const members = others.map((place) => ({
-      name: place.name,
-      reasons: this.#hindrances(job, place, need).map(inOldWords),
+    const members = others.map((candidate) => ({
+      name: candidate.name,
+      reasons: this.#blockers(job, candidate, need).map(asCantmove),
     }));
     return { reasons, members };
   }
 
   /** A job may always return home, whatever its mask says. */
-  #hindrances(job: Job, place: Candidate, need: Need): string[] {
-    const masked = place.self ? undefined : maskObjection(this.#home, job, place.overlay);
-    return [...(masked === undefined ? [] : [masked]), ...placementBlockers(place, need)];
+  #blockers(job: Job, candidate: Candidate, need: Need): string[] {
+    const masked = candidate.self ? undefined : maskObjection(this.#home, job, candidate.overlay);
+    return [...(masked === undefined ? [] : [masked]), ...placementBlockers(candidate, need)];
   }
 
   /** The target needs memory for the job and, during the restore, for its images too. */
@@ -149,7 +147,7 @@ export class Mover {
   }
 
   async #targets(job: Job, to: Destination): Promise<Candidate[]> {
-    const { places, random, contacts } = this.#home;
+    const { places, random, liveness } = this.#home;
     const all = await places();
     const reasons = await this.#cantmove(job, all);
     if (reasons.length > 0) throw new PlumpError('PLUMP_REFUSED', reasons.join('; '));
@@ -158,78 +156,78 @@ export class Mover {
       const others = all.filter(({ overlay }) => overlay !== job.host && mayBeOn(this.#home, job, overlay));
       const best = bestCandidates(others, need, random).slice(0, MAX_TRIES);
       if (best.length > 0) return best;
-      const why = others.flatMap((place) => placementBlockers(place, need)).join('; ');
-      throw new PlumpError('PLUMP_REFUSED', inOldWords(`no other member can take it${why && `: ${why}`}`));
+      const why = others.flatMap((candidate) => placementBlockers(candidate, need)).join('; ');
+      throw new PlumpError('PLUMP_REFUSED', asCantmove(`no other member can take it${why && `: ${why}`}`));
     }
-    const name = contacts.name(to.member);
+    const name = liveness.name(to.member);
     if (to.member === job.host) throw new PlumpError('PLUMP_REFUSED', `it is on ${name} already`);
-    const place = all.find(({ overlay }) => overlay === to.member);
-    if (place === undefined) throw new PlumpError('PLUMP_REFUSED', `${name} does not answer`);
-    const [hindrance] = this.#hindrances(job, place, need);
-    if (hindrance !== undefined) throw new PlumpError('PLUMP_REFUSED', inOldWords(hindrance));
-    return [place];
+    const candidate = all.find(({ overlay }) => overlay === to.member);
+    if (candidate === undefined) throw new PlumpError('PLUMP_REFUSED', `${name} does not answer`);
+    const [blocker] = this.#blockers(job, candidate, need);
+    if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', asCantmove(blocker));
+    return [candidate];
   }
 
-  async #firstThatTakesIt(job: Job, targets: readonly Candidate[], given?: OffloadRequest): Promise<MoveReport> {
+  async #tryTargets(job: Job, targets: readonly Candidate[], given?: OffloadRequest): Promise<MoveReport> {
     const errors: unknown[] = [];
     for (const target of targets) {
       try {
-        return await this.#through(job, target.overlay, given);
+        return await this.#moveWithSlots(job, target.overlay, given);
       } catch (error) {
         errors.push(error);
-        if (job.end !== undefined || job.host === target.overlay || this.#keptBy(job) !== undefined) break;
+        if (job.end !== undefined || job.host === target.overlay || this.#temporaryPin(job) !== undefined) break;
       }
     }
-    const { event, contacts } = this.#home;
-    const text = `job ${job.deputy.pid} stays on ${contacts.name(job.host)}: ${messageOf(errors[0])}`;
+    const { event, liveness } = this.#home;
+    const text = `job ${job.deputy.pid} stays on ${liveness.name(job.host)}: ${messageOf(errors[0])}`;
     event('job.stays', text, { pid: job.deputy.pid });
     throw errors[0];
   }
 
   /** Takes a migration slot for both members and migrates. Slots are taken in sorted order to prevent deadlock. */
-  async #through(job: Job, to: string, given?: OffloadRequest): Promise<MoveReport> {
-    const gates = this.#gatesOf(job.host, to);
+  async #moveWithSlots(job: Job, to: string, given?: OffloadRequest): Promise<MoveReport> {
+    const semaphores = this.#slotsFor(job.host, to);
     const entered: FairSemaphore[] = [];
     try {
-      for (const gate of gates) {
-        await gate.enter(this.#home.stop, () => {});
-        entered.push(gate);
+      for (const semaphore of semaphores) {
+        await semaphore.enter(this.#home.stop, () => {});
+        entered.push(semaphore);
       }
       // Wait for pending signals to be delivered, so that none reaches both copies.
       while (job.end === undefined && job.signals.length > 0)
         await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
-      checkStill(job);
+      checkRunning(job);
       const report = await moveJob(this.#home, job, to, given?.room);
       this.reports.push(report);
       if (this.reports.length > MAX_WAITING) this.reports.shift();
       const text = `job ${report.pid} moved from ${report.from} to ${report.to}`;
-      const why = given && WHY[given.why];
+      const why = given && REASON_SUFFIX[given.why];
       this.#home.event('job.moved', `${text}${why ?? ''}`, { ...report, ...(given ? { why: given.why } : {}) });
       return report;
     } finally {
-      for (const gate of entered) gate.leave();
+      for (const semaphore of entered) semaphore.leave();
     }
   }
 
-  #gatesOf(from: string, to: string): FairSemaphore[] {
-    return [...new Set([from, to])].toSorted().map((member) => this.#gate(member));
+  #slotsFor(from: string, to: string): FairSemaphore[] {
+    return [...new Set([from, to])].toSorted().map((member) => this.#slotsOf(member));
   }
 
-  #gate(member: string): FairSemaphore {
-    let gate = this.#gates.get(member);
-    if (gate === undefined) {
-      gate = new FairSemaphore(
+  #slotsOf(member: string): FairSemaphore {
+    let semaphore = this.#slots.get(member);
+    if (semaphore === undefined) {
+      semaphore = new FairSemaphore(
         () => this.#home.settings().movesPerMember,
         () => MAX_WAITING,
       );
-      this.#gates.set(member, gate);
+      this.#slots.set(member, semaphore);
     }
-    return gate;
+    return semaphore;
   }
 }
 
 /** The prefix comes from openMosix's /proc/PID/cantmove. */
-function inOldWords(reason: string): string {
+function asCantmove(reason: string): string {
   return `cantmove: ${reason}`;
 }
 
@@ -237,7 +235,7 @@ function alreadyMoving(job: Job): PlumpError {
   return new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is already migrating`);
 }
 
-function checkStill(job: Job): void {
+function checkRunning(job: Job): void {
   if (job.end !== undefined) throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} has ended`);
   if (job.state !== 'running') throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is still starting`);
 }

@@ -27,26 +27,26 @@ export async function offload(
   home: HomeContext,
   mover: Mover,
   job: Job,
-  place: OffloadRequest,
+  request: OffloadRequest,
 ): Promise<OffloadResult> {
-  const against = objection(home, job, place);
-  if (against !== undefined) return { outcome: 'stays', text: against };
+  const reason = objection(home, job, request);
+  if (reason !== undefined) return { outcome: 'stays', text: reason };
   // `busy` rather than `stays`, because the job may go to another member and needs no cooldown.
-  if (place.why !== 'leave' && home.balance?.allows(place.to) === false)
-    return { outcome: 'busy', text: `its home avoids ${home.contacts.name(place.to)} after a recent failure` };
+  if (request.why !== 'leave' && home.balance?.allows(request.to) === false)
+    return { outcome: 'busy', text: `its home avoids ${home.liveness.name(request.to)} after a recent failure` };
   const before = job.lastGeneration;
   try {
-    await mover.move(job, { member: place.to, given: place });
+    await mover.move(job, { member: request.to, given: request });
     return { outcome: 'moved' };
   } catch (error) {
     home.stop.throwIfAborted();
-    const text = plain(messageOf(error));
+    const text = sanitise(messageOf(error));
     const begun = job.lastGeneration > before;
-    const outcome = home.kept.has(job) ? 'stays' : outcomeOf(error, begun);
+    const outcome = home.temporaryPins.has(job) ? 'stays' : outcomeOf(error, begun);
     // A migration that began has already produced its own event.
     if (outcome !== 'stays') return { outcome, ...(begun && { begun }), text };
     const { pid } = job.deputy;
-    const [from, to] = [job.host, place.to].map((member) => home.contacts.name(member));
+    const [from, to] = [job.host, request.to].map((member) => home.liveness.name(member));
     home.event('job.stays', `job ${pid} stays on ${from}, which would send it to ${to}: ${text}`, { pid });
     return { outcome, ...(begun && { begun }), text };
   }
@@ -58,12 +58,12 @@ export async function offload(
  * failed image transfer, may be either member's fault and are `aborted`.
  */
 function outcomeOf(error: unknown, begun: boolean): OffloadResult['outcome'] {
-  const passes = error instanceof PlumpError && (error.code === 'PLUMP_BUSY' || error.code === 'PLUMP_STOPPED');
-  if (error instanceof TargetError) return passes ? 'aborted' : 'failed';
-  if (passes) return 'busy';
+  const isTransient = error instanceof PlumpError && (error.code === 'PLUMP_BUSY' || error.code === 'PLUMP_STOPPED');
+  if (error instanceof TargetError) return isTransient ? 'aborted' : 'failed';
+  if (isTransient) return 'busy';
   return begun ? 'aborted' : 'stays';
 }
 
-function plain(text: string): string {
+function sanitise(text: string): string {
   return text.replace(/\p{Cc}/gu, ' ').slice(0, 1000);
 }

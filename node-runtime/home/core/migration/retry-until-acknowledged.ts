@@ -9,26 +9,26 @@ const RETRY_DELAY_MS = 1000;
 const MAX_FAILURES = 20;
 
 /**
- * Repeats the request until it succeeds or the job ends. There is no limit while the host is unreachable, busy or out of
+ * Retries until the request succeeds or the job ends, without limit while the host is unreachable, busy or out of
  * disk space. `beforeRetry` runs before each further attempt.
  * @throws the host's error if it refuses, or has failed MAX_FAILURES times
  */
 export async function retryUntilAcknowledged(
   home: HomeContext,
   job: Job,
-  ask: () => Promise<void>,
-  between: () => Promise<void> = () => Promise.resolve(),
+  request: () => Promise<void>,
+  beforeRetry: () => Promise<void> = () => Promise.resolve(),
 ): Promise<void> {
   for (let failures = 0; job.end === undefined; ) {
     try {
-      await ask();
+      await request();
       return;
     } catch (error) {
       const code = error instanceof PlumpError ? error.code : undefined;
-      const waits = code === 'PLUMP_UNREACHABLE' || code === 'PLUMP_BUSY' || code === 'PLUMP_DISK';
-      if (code === 'PLUMP_REFUSED' || (!waits && ++failures >= MAX_FAILURES)) throw error;
+      const isTransient = code === 'PLUMP_UNREACHABLE' || code === 'PLUMP_BUSY' || code === 'PLUMP_DISK';
+      if (code === 'PLUMP_REFUSED' || (!isTransient && ++failures >= MAX_FAILURES)) throw error;
       await sleep(home.clock, RETRY_DELAY_MS, home.stop);
-      await between();
+      await beforeRetry();
     }
   }
 }

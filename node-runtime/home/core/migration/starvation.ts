@@ -8,13 +8,13 @@ import { mayBeOn } from '../constraints.ts';
 import type { Mover } from './mover.ts';
 
 /** How long the set of members with migrations in progress is cached. */
-const MOVES_MS = 100;
+const MOVING_CACHE_MS = 100;
 
 /** If a host starves jobs again within this time after one was taken back, all of them are taken back. */
-const WARNED_MS = 120_000;
+const PROBATION_MS = 120_000;
 
 /**
- * Takes back one starving job first, and the others only if they still starve afterwards. The host's problem may be over
+ * Takes back one starving job first, and the others only if they still starve afterwards. The problem may be over
  * by then, and migrating all of its jobs would prolong it. The balancer is told to avoid the host.
  */
 export class Starvation {
@@ -24,10 +24,10 @@ export class Starvation {
   /** Hosts from which the first job is being taken back. */
   readonly #first = new Set<string>();
   /** When a job was last taken back from each host. */
-  readonly #warnedMs = new Map<string, number>();
+  readonly #takenBackAtMs = new Map<string, number>();
   /** The sources and targets of this home's current migrations. */
   #moving: ReadonlySet<string | undefined> = new Set();
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #movingAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(home: HomeContext, mover: Mover) {
     this.#home = home;
@@ -35,15 +35,15 @@ export class Starvation {
   }
 
   /** Processes a host's report about a job. */
-  saw(job: Job, view: GuestView): void {
+  onReport(job: Job, view: GuestView): void {
     const { balance, clock, self } = this.#home;
     // A job with a positive nice value is expected to wait.
     if (balance === undefined || job.host === self || job.spec.nice > 0) return;
-    const said = this.#isMoving(job.host) ? undefined : balance.shareAt(job.host);
-    const most = job.spec.limits.cpuPercent;
-    const share = said === undefined || most === undefined ? said : Math.min(said, most / 100);
-    const life = `${job.host} ${job.generation}`;
-    if (this.#shares.saw(job.id, life, clock.now(), view, share) && !this.#first.has(job.host))
+    const promised = this.#isMoving(job.host) ? undefined : balance.shareAt(job.host);
+    const cpuLimit = job.spec.limits.cpuPercent;
+    const share = promised === undefined || cpuLimit === undefined ? promised : Math.min(promised, cpuLimit / 100);
+    const copy = `${job.host} ${job.generation}`;
+    if (this.#shares.saw(job.id, copy, clock.now(), view, share) && !this.#first.has(job.host))
       void this.#takeBack(job);
   }
 
@@ -55,24 +55,24 @@ export class Starvation {
   #isMoving(member: string): boolean {
     const now = this.#home.clock.now();
     // A host reports all of its jobs at once, so cache the set instead of rebuilding it for each job.
-    if (now - this.#lookedMs > MOVES_MS) {
+    if (now - this.#movingAtMs > MOVING_CACHE_MS) {
       const moving = this.#home.table.live().filter(({ move }) => move !== undefined);
       this.#moving = new Set(moving.flatMap(({ host, move }) => [host, move?.to]));
-      this.#lookedMs = now;
+      this.#movingAtMs = now;
     }
     return this.#moving.has(member);
   }
 
   async #takeBack(job: Job): Promise<void> {
-    const { balance, clock, event, contacts, self, settings } = this.#home;
+    const { balance, clock, event, liveness, self, settings } = this.#home;
     const { host, pinned, deputy } = job;
-    const name = contacts.name(host);
+    const name = liveness.name(host);
     const text = `${name} reports free CPU time, but job ${deputy.pid} is starving there`;
     event('job.starved', text, { pid: deputy.pid, host: name });
     // Penalise the host only once, even if several jobs starve there or one cannot leave immediately.
     if (balance?.allows(host) === true) balance.starved(host);
     if (settings().stay || pinned.length > 0 || !mayBeOn(this.#home, job, self)) return;
-    const isFirst = !this.#isWarned(host);
+    const isFirst = !this.#isOnProbation(host);
     if (isFirst) this.#first.add(host);
     try {
       await this.#mover.moveAfter(job, () => (job.host === host ? { member: self } : undefined));
@@ -80,12 +80,12 @@ export class Starvation {
       event('job.trouble', messageOf(error));
     }
     if (isFirst) this.#first.delete(host);
-    this.#warnedMs.set(host, clock.now());
+    this.#takenBackAtMs.set(host, clock.now());
   }
 
-  #isWarned(host: string): boolean {
+  #isOnProbation(host: string): boolean {
     const now = this.#home.clock.now();
-    for (const [one, atMs] of this.#warnedMs) if (now - atMs > WARNED_MS) this.#warnedMs.delete(one);
-    return this.#warnedMs.has(host);
+    for (const [member, atMs] of this.#takenBackAtMs) if (now - atMs > PROBATION_MS) this.#takenBackAtMs.delete(member);
+    return this.#takenBackAtMs.has(host);
   }
 }

@@ -19,12 +19,12 @@ export class Steps {
 
   /** Measures a step that has just been started. */
   async time<T>(name: string, step: Promise<T>): Promise<T> {
-    const begun = this.#clock.now();
-    this.#begins.set(name, begun);
+    const start = this.#clock.now();
+    this.#begins.set(name, start);
     const value = await step;
-    const over = this.#clock.now();
-    this.#ends.set(name, over);
-    this.done.push({ name, ms: over - begun });
+    const end = this.#clock.now();
+    this.#ends.set(name, end);
+    this.done.push({ name, ms: end - start });
     return value;
   }
 }

@@ -153,14 +153,14 @@ test('50 simultaneous migrations all finish, within the limit per member', async
   const jobs = await Promise.all(Array.from({ length: 50 }, (_, index) => room.run('n1', { pid: 4000 + index })));
   const member = room.member('n2').host.overlay;
   const moves = Promise.all(jobs.map((job) => room.home.move(job, { member })));
-  let most = 0;
+  let peak = 0;
   let over = false;
   moves.finally(() => (over = true)).catch(() => {});
   while (!over) {
     await room.clock.passGently(50);
-    most = Math.max(most, room.home.jobs().filter((job) => job.move !== undefined).length);
+    peak = Math.max(peak, room.home.jobs().filter((job) => job.move !== undefined).length);
   }
-  t.is(most, room.settings.movesPerMember);
+  t.is(peak, room.settings.movesPerMember);
   t.true(room.copies().every(({ on, runs }) => on === 'n2' && runs));
   t.deepEqual(room.files.wrong, []);
 });

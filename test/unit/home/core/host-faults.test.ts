@@ -18,8 +18,8 @@ interface Faults {
 }
 
 async function play(journey: Journey, faults: Faults): Promise<string[]> {
-  const one = await sceneOf(journey);
-  const { room, job, to } = one;
+  const scene = await sceneOf(journey);
+  const { room, job, to } = scene;
   for (const { member, ...fault } of faults.hosts ?? []) room.member(member).host.faults.push(fault);
   room.failing.push(...(faults.home ?? []));
   const move = room.outcome(room.home.move(job, { member: room.member(to).host.overlay }));
@@ -27,7 +27,7 @@ async function play(journey: Journey, faults: Faults): Promise<string[]> {
     () => true,
     () => false,
   );
-  const wrong = await room.settled(() => wrongWith({ ...one, mayEnd: () => undefined }));
+  const wrong = await room.settled(() => wrongWith({ ...scene, mayEnd: () => undefined }));
   const unused = [...room.members.values()].flatMap(({ host }) => host.faults);
   return [...room.files.wrong, ...wrong, ...unused.map(({ on }) => `${on} was not asked`), moved ? 'moved' : 'stayed'];
 }
@@ -76,7 +76,9 @@ test("the job survives and nothing is left if home's kernel or relay fails durin
           const wrong = await play(journey, { ...faults, home: Array(times).fill(on) });
           const name = `${journey.from} → ${journey.to}: ${on} ${times}${'hosts' in faults ? ' and the restore' : ''}`;
           bad.push(
-            ...wrong.filter((one) => !/^(moved|stayed|.* was not asked)$/.test(one)).map((one) => `${name}: ${one}`),
+            ...wrong
+              .filter((problem) => !/^(moved|stayed|.* was not asked)$/.test(problem))
+              .map((problem) => `${name}: ${problem}`),
           );
         }
   t.deepEqual(bad, []);

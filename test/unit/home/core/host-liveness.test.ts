@@ -9,12 +9,12 @@ function view(overlay: string, booted: number, state: NodeView['state'] = 'alive
   return { name: 'n1', overlay, macs: ['52:54:00:00:00:01'], booted, state } as unknown as NodeView;
 }
 
-const contacts = (memory: MemberMemory) => new HostLiveness(new VirtualClock(), memory);
+const liveness = (memory: MemberMemory) => new HostLiveness(new VirtualClock(), memory);
 
 test('a restarted agent recognises a rebooted member by its MAC addresses', (t) => {
   const memory = new RememberedMembers();
-  contacts(memory).see([view('old', 1)]);
-  const later = contacts(memory);
+  liveness(memory).see([view('old', 1)]);
+  const later = liveness(memory);
   t.is(later.fate('old'), 'there', 'no other member has its MAC addresses yet');
   later.see([view('new', 2)]);
   t.is(later.fate('old'), 'rebooted');
@@ -24,8 +24,8 @@ test('a restarted agent recognises a rebooted member by its MAC addresses', (t) 
 
 test('a member that has left is remembered as such until it returns', (t) => {
   const memory = new RememberedMembers();
-  contacts(memory).see([view('one', 1, 'left')]);
-  const later = contacts(memory);
+  liveness(memory).see([view('one', 1, 'left')]);
+  const later = liveness(memory);
   t.is(later.fate('one'), 'left');
   later.see([view('one', 1)]);
   t.is(later.fate('one'), 'there');
@@ -33,7 +33,7 @@ test('a member that has left is remembered as such until it returns', (t) => {
 
 test('an unchanged member list is not saved again', (t) => {
   const memory = new RememberedMembers();
-  const all = contacts(memory);
+  const all = liveness(memory);
   for (let i = 0; i < 3; i++) all.see([view('one', 1)]);
   t.is(memory.writes, 1);
 });

@@ -11,7 +11,8 @@ const members = [
 ] as const;
 
 test('a mask either allows or excludes the members that it lists', (t) => {
-  const allowed = (mask: Parameters<typeof maskAllows>[0]) => [1, 2, 3, undefined].map((one) => maskAllows(mask, one));
+  const allowed = (mask: Parameters<typeof maskAllows>[0]) =>
+    [1, 2, 3, undefined].map((number) => maskAllows(mask, number));
   t.deepEqual(allowed(undefined), [true, true, true, true]);
   t.deepEqual(allowed(NO_MASK), [true, true, true, true]);
   t.deepEqual(allowed(maskOf([2], undefined)), [false, true, false, false]);
@@ -33,7 +34,13 @@ test('a mask that allows no living member is refused', (t) => {
 });
 
 test('--not that excludes all of --only is refused with the names as typed', (t) => {
-  const views = members.map((one) => ({ ...memberEntry(one.number), ...one, addresses: [], self: false, silentMs: 0 }));
+  const views = members.map((member) => ({
+    ...memberEntry(member.number),
+    ...member,
+    addresses: [],
+    self: false,
+    silentMs: 0,
+  }));
   t.deepEqual(maskOfNames(views, { only: ['head', 'n1'], not: ['n1'] }).nodes, [1]);
   t.throws(() => maskOfNames(views, { only: ['n1'], not: ['head', '0x0002'] }), {
     code: 'PLUMP_USAGE',

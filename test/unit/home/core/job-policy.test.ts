@@ -18,7 +18,7 @@ const not = (room: MoveRoom, ...names: string[]) =>
     names.map((name) => numberOf(room, name)),
   );
 /** The traits that the host has stored for its first guest. */
-const told = (room: MoveRoom, name: string) => [...room.member(name).host.guests.values()][0]?.spec?.traits;
+const traitsOn = (room: MoveRoom, name: string) => [...room.member(name).host.guests.values()][0]?.spec?.traits;
 
 test('a job starts only on a member that its mask allows, and is refused if there is none', async (t) => {
   const room = new MoveRoom();
@@ -51,12 +51,12 @@ test('a running job can be locked, masked and unlocked, and its host is informed
   Object.assign(job.wish, { where: 'best' });
   await room.outcome(room.home.steer(job, { locked: true, hints: ['cpujob'] }));
   await room.clock.passGently(3000);
-  t.like(told(room, 'n1'), { locked: true, hints: ['cpujob'] });
+  t.like(traitsOn(room, 'n1'), { locked: true, hints: ['cpujob'] });
   await t.throwsAsync(room.outcome(room.home.move(job, n2)), { message: /^cantmove: locked/ });
   t.like(room.home.view(job), { locked: true });
   await room.outcome(room.home.steer(job, { locked: false, mask: not(room, 'n2') }));
   await room.clock.passGently(3000);
-  t.like(told(room, 'n1'), { locked: false, mask: not(room, 'n2') });
+  t.like(traitsOn(room, 'n1'), { locked: false, mask: not(room, 'n2') });
   t.like(room.home.view(job), { locked: undefined, not: ['n2'] });
   const refused = { code: 'PLUMP_USAGE', message: '--only nobody leaves no member that the job may be on' };
   await t.throwsAsync(room.outcome(room.home.steer(job, { mask: maskOf([], undefined) })), refused);
@@ -71,14 +71,14 @@ test('a policy change reaches an unreachable host later and survives an agent re
   room.cut('home', 'n1');
   await room.outcome(room.home.steer(job, { locked: true }));
   await room.clock.passGently(20_000);
-  t.like(told(room, 'n1'), { locked: false });
+  t.like(traitsOn(room, 'n1'), { locked: false });
   room.cut('home', 'n1', false);
   await room.clock.passGently(20_000);
-  t.like(told(room, 'n1'), { locked: true });
+  t.like(traitsOn(room, 'n1'), { locked: true });
   room.killAgent('home');
   await room.clock.passGently(5000);
-  const [kept] = room.home.jobs();
-  t.like(kept && room.home.view(kept), { locked: true });
+  const [recovered] = room.home.jobs();
+  t.like(recovered && room.home.view(recovered), { locked: true });
 });
 
 test('a job that was started to stay at home cannot be unlocked', async (t) => {

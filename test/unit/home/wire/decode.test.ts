@@ -2,11 +2,11 @@
 import test from 'ava';
 import { decodeDeputyRequest } from '#runtime/home/wire/decode.ts';
 
-const request = (...records: string[]) => Buffer.from(records.map((one) => `${one}\0`).join(''), 'latin1');
+const request = (...records: string[]) => Buffer.from(records.map((record) => `${record}\0`).join(''), 'latin1');
 const program = ['umask=22', 'nice=0', 'arg=cat', 'env=A=b=c'];
 
 test('a run request is decoded with its placement, program, descriptors and raw bytes', (t) => {
-  const words = [
+  const options = [
     'on=n1,n3',
     'mem=1048576',
     'publish=8080',
@@ -20,7 +20,7 @@ test('a run request is decoded with its placement, program, descriptors and raw 
     'file=/usr/bin/python3',
   ];
   const fds = ['fd=0:pipe', 'fd=1:file:1025:7:/tmp/\u00e4:b', 'fd=2:same:1', 'tty=24:80:00ff'];
-  const { run } = decodeDeputyRequest(request('verb=run', ...words, ...fds, ...program)) as { run: never };
+  const { run } = decodeDeputyRequest(request('verb=run', ...options, ...fds, ...program)) as { run: never };
   t.like(run, {
     where: ['n1', 'n3'],
     memoryBytes: 1_048_576,
@@ -42,8 +42,8 @@ test('a run request is decoded with its placement, program, descriptors and raw 
 });
 
 test('an ended request is decoded with its wait status', (t) => {
-  const told = decodeDeputyRequest(request('verb=ended', 'id=0badcafe', 'token=x', 'status=1792'));
-  t.deepEqual(told, { ended: { id: '0badcafe', token: 'x', waitStatus: 1792 } });
+  const decoded = decodeDeputyRequest(request('verb=ended', 'id=0badcafe', 'token=x', 'status=1792'));
+  t.deepEqual(decoded, { ended: { id: '0badcafe', token: 'x', waitStatus: 1792 } });
 });
 
 test('malformed requests are refused', (t) => {

@@ -28,7 +28,7 @@ const MOUNTINFO = String.raw`22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 
 test('the root, other disks and a tmpfs are followed, with parents first', (t) => {
   const { followed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
   t.deepEqual(
-    followed.map((one) => one.path),
+    followed.map((mount) => mount.path),
     ['/', '/home', '/media/my disk', '/tmp'],
   );
   t.like(followed[2], { readOnly: true, noexec: true });
@@ -48,19 +48,19 @@ test('each unexportable mount and /run has a reason, and /proc, /sys and /dev ar
 test('a mount that an initramfs made before the root is still visible', (t) => {
   const [root = '', ...rest] = MOUNTINFO.split('\n');
   const { unfollowed } = chooseMounts(parseMounts([...rest, root].join('\n')), () => true);
-  t.true(unfollowed.some((one) => one.path === '/run'));
+  t.true(unfollowed.some((mount) => mount.path === '/run'));
 });
 
 test('an ID-mapped mount is not exported', (t) => {
   const mapped = `${MOUNTINFO}\n40 30 0:60 / /home/bob rw,idmapped - ext4 /dev/sdd1 rw`;
-  t.true(chooseMounts(parseMounts(mapped), () => true).unfollowed.some((one) => one.path === '/home/bob'));
+  t.true(chooseMounts(parseMounts(mapped), () => true).unfollowed.some((mount) => mount.path === '/home/bob'));
 });
 
 test('a later mount hides the mounts at and below its path', (t) => {
   const over = `${MOUNTINFO}\n40 22 0:60 / /home rw - tmpfs tmpfs rw`;
   const { followed, unfollowed } = chooseMounts(parseMounts(over), () => true);
-  t.is(followed.filter((one) => one.path === '/home').length, 1);
-  t.false(unfollowed.some((one) => one.path === '/home/alice/secret'));
+  t.is(followed.filter((mount) => mount.path === '/home').length, 1);
+  t.false(unfollowed.some((mount) => mount.path === '/home/alice/secret'));
 });
 
 test('an overlay is exported only with nfs_export=on, and without the parent directory check', (t) => {
@@ -74,14 +74,14 @@ test('an overlay is exported only with nfs_export=on, and without the parent dir
 test('a file system without file handles is not exported, whatever its type', (t) => {
   const squash = `${MOUNTINFO}\n40 22 0:60 / /opt/app ro - squashfs /dev/loop0 ro`;
   const { followed, unfollowed } = chooseMounts(parseMounts(squash), (path) => path !== '/opt/app');
-  t.false(followed.some((one) => one.path === '/opt/app'));
-  t.regex(unfollowed.find((one) => one.path === '/opt/app')?.reason ?? '', /squashfs has no file handles/);
+  t.false(followed.some((mount) => mount.path === '/opt/app'));
+  t.regex(unfollowed.find((mount) => mount.path === '/opt/app')?.reason ?? '', /squashfs has no file handles/);
 });
 
 test('a mount below an unfollowed mount is not followed either', (t) => {
   const below = `${MOUNTINFO}\n40 33 8:49 / /srv/disk rw - ext4 /dev/sdd1 rw`;
   const { followed, unfollowed } = chooseMounts(parseMounts(below), () => true);
-  t.false(followed.some((one) => one.path === '/srv/disk'));
+  t.false(followed.some((mount) => mount.path === '/srv/disk'));
   t.deepEqual(unfollowed.at(-1), { path: '/srv/disk', reason: 'nfs4 cannot be served by NFS' });
   const root = '1 0 0:2 / / rw - overlay overlay rw\n2 1 0:3 / /tmp rw - tmpfs tmpfs rw';
   t.deepEqual(chooseMounts(parseMounts(root), () => true).followed, [], 'an unfollowed root excludes every mount');
@@ -91,27 +91,27 @@ test('an unfollowed mount is replaced by an empty read-only directory', (t) => {
   const below = `${MOUNTINFO}\n40 33 8:49 / /srv/disk rw - ext4 /dev/sdd1 rw`;
   const empty = emptyMounts(chooseMounts(parseMounts(below), () => true).unfollowed);
   t.deepEqual(
-    empty.map((one) => one.path),
+    empty.map((mount) => mount.path),
     ['/home/alice/secret', '/misc', '/srv'],
     'only the topmost mounts, and not /run',
   );
-  t.true(empty.every((one) => one.empty && one.readOnly));
+  t.true(empty.every((mount) => mount.empty && mount.readOnly));
 });
 
 test('a mount that the user cannot reach is left out, with the mounts below it', (t) => {
   const { followed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 30 0:60 / /home/bob rw - tmpfs t rw`), () => true);
-  const paths = followed.map((one) => one.path);
+  const paths = followed.map((mount) => mount.path);
   t.deepEqual(paths, ['/', '/home', '/home/bob', '/media/my disk', '/tmp']);
-  const hers = passableMounts(followed, (index) => index === paths.indexOf('/home'));
+  const reachable = passableMounts(followed, (index) => index === paths.indexOf('/home'));
   t.deepEqual(
-    hers.map((one) => one.path),
+    reachable.map((mount) => mount.path),
     ['/', '/media/my disk', '/tmp'],
   );
 });
 
 test('the innermost unfollowed mount of each path is listed once', (t) => {
   const { unfollowed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
-  const touched = (...paths: string[]) => touchedMounts(unfollowed, paths).map((one) => one.path);
+  const touched = (...paths: string[]) => touchedMounts(unfollowed, paths).map((mount) => mount.path);
   t.deepEqual(touched('/home/alice', '/srvx', '/usr/bin/awk'), []);
   t.deepEqual(touched('/srv/bin/tool', '/srv'), ['/srv']);
   t.deepEqual(touched('/run/user/1000/doc', '/home/alice/secret/x'), ['/run/user/1000', '/home/alice/secret']);

@@ -15,14 +15,16 @@ async function stepsOf(journey: Journey): Promise<string[]> {
 
 /** Runs one case and returns the violated invariants. */
 async function play(journey: Journey, fault: Fault, step: number): Promise<string[]> {
-  const one = await sceneOf(journey);
-  const { room, job, to } = one;
-  room.strike = { at: room.points.length + step, act: () => fault.strike(one) };
+  const scene = await sceneOf(journey);
+  const { room, job, to } = scene;
+  room.strike = { at: room.points.length + step, act: () => fault.strike(scene) };
   const move = room.home.move(job, { member: room.member(to).host.overlay });
   move.catch(() => {});
   // Wait until the last late message has arrived.
   await room.clock.passGently(40_000);
-  const left = await room.settled(() => wrongWith({ ...one, mayEnd: () => fault.mayEnd?.(one), status: fault.status }));
+  const left = await room.settled(() =>
+    wrongWith({ ...scene, mayEnd: () => fault.mayEnd?.(scene), status: fault.status }),
+  );
   return [...room.files.wrong, ...left];
 }
 

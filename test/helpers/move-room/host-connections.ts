@@ -4,7 +4,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import type { HomeDeps } from '#runtime/home/core/home-context.ts';
 import type { MemoryHost } from './memory-host.ts';
 import type { RoomMember } from './room-member.ts';
-import { atHome, mortal, overWire, type WireWorld } from './wire.ts';
+import { atHome, killable, overWire, type WireWorld } from './wire.ts';
 
 interface Room extends Omit<WireWorld, 'reaches'> {
   readonly members: ReadonlyMap<string, RoomMember>;
@@ -13,7 +13,7 @@ interface Room extends Omit<WireWorld, 'reaches'> {
 }
 
 /** The connections of the agent at `self`. They stop working when that agent is killed. */
-export function waysToHosts(room: Room, self: string, alive: () => boolean): Pick<HomeDeps, 'host' | 'signOfLife'> {
+export function hostConnections(room: Room, self: string, alive: () => boolean): Pick<HomeDeps, 'host' | 'signOfLife'> {
   const { clock, members } = room;
   const isThere = (host: MemoryHost) => room.hears(host.name) && members.get(host.overlay)?.host === host;
   const reaches = (host: MemoryHost) => isThere(host) && members.get(host.overlay)?.lateMs === undefined;
@@ -26,8 +26,8 @@ export function waysToHosts(room: Room, self: string, alive: () => boolean): Pic
   return {
     host: (member) => {
       const found = find(member);
-      const door = () => found.gate.for(self);
-      return mortal(member === self ? atHome(world, door(), alive) : overWire(world, found.host, door), alive);
+      const ops = () => found.gate.for(self);
+      return killable(member === self ? atHome(world, ops(), alive) : overWire(world, found.host, ops), alive);
     },
     signOfLife: async (member) => {
       const { host, lateMs = 0 } = find(member);
