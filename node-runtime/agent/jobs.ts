@@ -205,7 +205,7 @@ function makeHome(
       memory: memoryOf(deps),
       relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
       host: (member) => withFaults('home', member === self ? withFaults('host', gate.for(self)) : client.host(member)),
-      signOfLife: async (member) => (member === self ? undefined : client.signOfLife(member)),
+      ping: async (member) => (member === self ? undefined : client.ping(member)),
       members,
       places: () => places.get(),
       settings: () => settings.forHome(),
@@ -236,11 +236,11 @@ function memoryOf({ log }: JobsDeps) {
 /** How long homes have been silent; one that left or was booted again never comes back. */
 function silenceOf(deps: JobsDeps): (member: string) => number {
   const { clock, members } = deps;
-  const contacts = new HostLiveness(clock, { ...memoryOf(deps), keep: () => {} });
+  const contacts = new HostLiveness(clock, { ...memoryOf(deps), save: () => {} });
   return (member) => {
     const listed = members();
     contacts.see(listed);
-    if (contacts.fate(member) !== 'there') return Number.POSITIVE_INFINITY;
+    if (contacts.statusOf(member) !== 'there') return Number.POSITIVE_INFINITY;
     const view = listed.find(({ overlay }) => overlay === member);
     if (view?.state === 'alive') contacts.heard(member);
     return view?.state === 'alive' ? view.silentMs : contacts.silentMs(member);

@@ -2,7 +2,7 @@
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
-import { checksFolders, chooseMounts, type ChosenMounts, exportedAs } from '../job/core/home-mounts.ts';
+import { supportsSubtreeCheck, chooseMounts, type ChosenMounts, exportedAs } from '../job/core/home-mounts.ts';
 import { type HomeMount, MAX_MOUNTS } from '../model/job-spec.ts';
 import { type MountEntry, readMounts } from '../linux/mount-table.ts';
 import { bindMount, hasFileHandles, MOUNT, mount, unmount } from '../linux/mounts.ts';
@@ -67,7 +67,7 @@ export class ExportTree {
       const type = sources.get(entry.path)?.type ?? '';
       const { slot, uid, gid } = user;
       const fsid = slot * MAX_MOUNTS + user.paths.indexOf(entry.path);
-      return { path: target, fsid, uid, gid, readOnly: entry.readOnly, subtreeCheck: checksFolders({ type }) };
+      return { path: target, fsid, uid, gid, readOnly: entry.readOnly, subtreeCheck: supportsSubtreeCheck({ type }) };
     });
   }
 

@@ -32,7 +32,7 @@ export class HomeNetwork {
       const { links, gate } = this.#deps;
       this.#startExit();
       const tunnel = typeof to === 'object' ? await links.tunnel(to.member) : undefined;
-      const device = to === 'here' ? links.cablesOf(id)[0] : tunnel;
+      const device = to === 'here' ? links.vethsOf(id)[0] : tunnel;
       await gate.placeJob(address, device === undefined ? [] : [device]);
       await links.route(address, device === undefined ? 'nowhere' : { device });
     });

@@ -12,7 +12,7 @@ export function memberFile(file: string, log: Log): MemberMemory {
     load() {
       return new Map((loadState(file, decode, log) ?? []).map(({ overlay, ...seen }) => [overlay, seen]));
     },
-    keep(members) {
+    save(members) {
       try {
         saveState(
           file,

@@ -68,7 +68,7 @@ export class MemberClient implements Disposable {
    * Resolves on any answer, even a very late one.
    * @throws PlumpError PLUMP_UNREACHABLE if none arrives
    */
-  async signOfLife(member: string): Promise<void> {
+  async ping(member: string): Promise<void> {
     await this.#request(member, 'time', [], AbortSignal.timeout(LIVENESS_TIMEOUT_MS));
   }
 

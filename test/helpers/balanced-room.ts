@@ -51,7 +51,7 @@ export class BalancedRoom {
           starved: (by) => at('home').starved(by),
           startEnded: (by, done) => at('home').startEnded(by, done),
         },
-        door: (host) => withReservations(host, () => at(host.name)),
+        wrapHost: (host) => withReservations(host, () => at(host.name)),
       },
     });
     for (const name of ['home', ...hosts]) this.#balances.set(name, this.#balanceOf(this.room.member(name).host));

@@ -9,7 +9,7 @@ type Home = Pick<HomeContext, 'members' | 'self'>;
 export function mayBeOn(home: Home, job: Pick<Job, 'wish'>, overlay: string): boolean {
   const { where } = job.wish;
   if (typeof where === 'object' && !where.includes(overlay)) return false;
-  return maskObjection(home, job, overlay) === undefined;
+  return maskBlocker(home, job, overlay) === undefined;
 }
 
 /** Whether the user named the hosts with `--on`, or excluded home with a mask. Such a job has no fallback to home. */
@@ -19,7 +19,7 @@ export function isSentAway(home: Home, job: Pick<Job, 'wish'>): boolean {
 }
 
 /** The reason why the job's mask excludes this member, or undefined if it does not. */
-export function maskObjection({ members }: Home, { wish: { mask } }: Pick<Job, 'wish'>, overlay: string) {
+export function maskBlocker({ members }: Home, { wish: { mask } }: Pick<Job, 'wish'>, overlay: string) {
   if (mask?.filter !== true) return undefined;
   const all = members();
   const member = all.find((candidate) => candidate.overlay === overlay);

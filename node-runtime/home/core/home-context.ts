@@ -72,7 +72,7 @@ export interface HomeDeps {
    * Pings a member, with a much longer timeout than other requests have.
    * @throws PlumpError PLUMP_UNREACHABLE if it does not answer
    */
-  signOfLife(member: string): Promise<void>;
+  ping(member: string): Promise<void>;
   /** All members, including this one. */
   members(): readonly NodeView[];
   /** Every member that could host a job, with its current load. */

@@ -16,7 +16,7 @@ export interface SeenMember {
 /** Stores members by overlay address, so that a restarted agent can recognise a machine that has rebooted since. */
 export interface MemberMemory {
   load(): ReadonlyMap<string, SeenMember>;
-  keep(members: ReadonlyMap<string, SeenMember>): void;
+  save(members: ReadonlyMap<string, SeenMember>): void;
 }
 
 const MAX_REMEMBERED = 4096;
@@ -72,7 +72,7 @@ export class HostLiveness {
       this.#seen.set(overlay, { macs, booted, name, left: state === 'left' });
     }
     for (const overlay of [...this.#seen.keys()].slice(0, -MAX_REMEMBERED)) this.#seen.delete(overlay);
-    this.#memory.keep(this.#seen);
+    this.#memory.save(this.#seen);
   }
 
   members(): readonly NodeView[] {
@@ -83,7 +83,7 @@ export class HostLiveness {
     return this.#seen.get(member)?.name ?? member;
   }
 
-  fate(member: string): MemberStatus {
+  statusOf(member: string): MemberStatus {
     const listed = this.#members.find(({ overlay }) => overlay === member);
     if (listed?.state === 'alive') return 'there';
     const known = this.#seen.get(member);

@@ -37,7 +37,7 @@ async function reapOnMember(home: HomeContext, job: Job, member: string): Promis
 
 async function isGone(home: HomeContext, job: Job, copy: StaleCopy): Promise<boolean> {
   const { member, generation } = copy;
-  if (home.liveness.fate(member) !== 'there') return true;
+  if (home.liveness.statusOf(member) !== 'there') return true;
   const backoff = home.cleanupBackoffs.get(copy);
   if (backoff !== undefined && home.clock.now() < backoff.retryAtMs) return false;
   try {

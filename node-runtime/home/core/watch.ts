@@ -98,7 +98,7 @@ export class HostWatch {
     if (this.#pinging.has(member)) return;
     this.#pinging.add(member);
     try {
-      await this.#home.signOfLife(member);
+      await this.#home.ping(member);
       this.#home.liveness.heardLate(member);
     } catch {
       // The next round handles the silence.
@@ -148,7 +148,7 @@ export class HostWatch {
   #checkHost(job: Job): void {
     const { liveness } = this.#home;
     const name = liveness.name(job.host);
-    const fate = liveness.fate(job.host);
+    const fate = liveness.statusOf(job.host);
     const silent = liveness.unresponsiveMs(job.host);
     if (fate === 'rebooted') this.#end(job, `its host ${name} was rebooted`);
     else if (fate === 'left') this.#end(job, `its host ${name} left the cluster`);

@@ -93,7 +93,7 @@ export function mountOf(followed: readonly HomeMount[], path: string): HomeMount
 }
 
 /** Whether NFS can check a file handle against the file's parent directories. Overlayfs handles do not support that. */
-export function checksFolders(mount: Pick<SeenMount, 'type'>): boolean {
+export function supportsSubtreeCheck(mount: Pick<SeenMount, 'type'>): boolean {
   return mount.type !== 'overlay';
 }
 

@@ -172,7 +172,7 @@ export class JobLinks {
   }
 
   /** The veth interfaces of a job's copies on this machine, newest generation first. */
-  cablesOf(id: string): string[] {
+  vethsOf(id: string): string[] {
     const generation = (name: string) => Number(name.split('-')[1]);
     return this.#names()
       .filter((name) => name.startsWith(`v${id}-`))

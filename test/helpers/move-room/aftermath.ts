@@ -16,17 +16,17 @@ export interface Expectation {
 const SETTLE_MS = 5000;
 
 /** Lists the violated invariants. The job must run exactly once or have ended as allowed, and leave nothing behind. */
-export async function wrongWith(expected: Expectation): Promise<string[]> {
+export async function violations(expected: Expectation): Promise<string[]> {
   const { room, job } = expected;
   const written = room.files.written(job.id).length;
   await room.clock.passGently(SETTLE_MS);
   const now = room.home.jobs().find(({ id }) => id === job.id);
-  if (!room.member('home').agent || now === undefined || now.end !== undefined) return wrongWithEnded(expected);
+  if (!room.member('home').agent || now === undefined || now.end !== undefined) return violationsOfEndedJob(expected);
   const lives = room.files.written(job.id).length > written;
-  return [...(lives ? [] : ['it does not run']), ...wrongWithLiving({ ...expected, job: now })];
+  return [...(lives ? [] : ['it does not run']), ...violationsOfLiveJob({ ...expected, job: now })];
 }
 
-function wrongWithLiving({ room, job, locks, status }: Expectation): string[] {
+function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[] {
   const host = room.hostName(job);
   return [
     ...(status === undefined ? [] : ['the job should have ended']),
@@ -44,7 +44,7 @@ function wrongWithLiving({ room, job, locks, status }: Expectation): string[] {
   ];
 }
 
-function wrongWithEnded({ room, job, mayEnd, status = 125 }: Expectation): string[] {
+function violationsOfEndedJob({ room, job, mayEnd, status = 125 }: Expectation): string[] {
   const allowed = mayEnd();
   // A member that never answers again stays fenced, because it may still have pending writes.
   const isSilent = (key: string) =>

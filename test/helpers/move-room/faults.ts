@@ -5,20 +5,20 @@ import { bringHome } from '#runtime/agent/sweep.ts';
 import { MoveRoom } from './move-room.ts';
 
 /** The source and target of a migration, and whether the job holds a file lock. */
-export interface Journey {
+export interface MigrationCase {
   readonly from: string;
   readonly to: string;
   readonly locks: boolean;
 }
 
 /** A running job that is about to migrate. */
-export interface Scene extends Journey {
+export interface Scene extends MigrationCase {
   readonly room: MoveRoom;
   readonly job: Job;
 }
 
 /** From home, between two hosts, and back home. A file lock adds the `unlock` and `lock` steps. */
-export const JOURNEYS: readonly Journey[] = [
+export const MIGRATION_CASES: readonly MigrationCase[] = [
   { from: 'home', to: 'n1', locks: true },
   { from: 'n1', to: 'n2', locks: false },
   { from: 'n1', to: 'n2', locks: true },
@@ -26,11 +26,11 @@ export const JOURNEYS: readonly Journey[] = [
 ];
 
 /** Starts a job on the source and lets it run for 3 s. */
-export async function sceneOf(journey: Journey): Promise<Scene> {
-  const room = new MoveRoom(journey);
-  const job = await room.run(journey.from);
+export async function sceneOf(migration: MigrationCase): Promise<Scene> {
+  const room = new MoveRoom(migration);
+  const job = await room.run(migration.from);
   await room.clock.passGently(3000);
-  return { ...journey, room, job };
+  return { ...migration, room, job };
 }
 
 /** A failure or user action during a migration. */
@@ -40,12 +40,12 @@ export interface Fault {
   /** The pattern of the deputy's message if the job is allowed to end; undefined if it must survive. */
   mayEnd?(scene: Scene): RegExp | undefined;
   /** Selects the migrations to which the fault does not apply. */
-  readonly not?: (journey: Journey) => boolean;
+  readonly not?: (migration: MigrationCase) => boolean;
   /** If set, the job must end with this status. */
   readonly status?: number;
 }
 
-type Role = (journey: Journey) => string;
+type Role = (migration: MigrationCase) => string;
 
 const home: Role = () => 'home';
 const source: Role = ({ from }) => from;
@@ -65,7 +65,7 @@ function cut(a: [string, Role], b: [string, Role], time: string, ms: number, may
       room.clock.after(ms, () => room.cut(...ends, false));
     },
     // Skip cases in which the source or target is home. Other entries of the table cover them.
-    not: (journey) => b[1](journey) === 'home' || (a[1](journey) === 'home' && a[0] !== 'home'),
+    not: (migration) => b[1](migration) === 'home' || (a[1](migration) === 'home' && a[0] !== 'home'),
     ...(mayEnd ? { mayEnd } : {}),
   };
 }
@@ -73,7 +73,7 @@ function cut(a: [string, Role], b: [string, Role], time: string, ms: number, may
 /** The job may be lost only if this member was its last host, and the message must name that member. */
 const ifHeldBy = (member: Role) => (scene: Scene) =>
   scene.room.hostName(scene.job) === member(scene) ? new RegExp(`host ${member(scene)} `) : undefined;
-const atHome = (member: Role) => (journey: Journey) => member(journey) === 'home';
+const atHome = (member: Role) => (migration: MigrationCase) => member(migration) === 'home';
 
 const MESSAGES: readonly Fault[] = (
   [

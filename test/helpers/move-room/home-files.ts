@@ -7,7 +7,7 @@ export class HomeFiles {
   /** The numbers that each job has written, in order. */
   readonly #written = new Map<string, number[]>();
   /** The violations of the exactly-once guarantee. */
-  readonly wrong: string[] = [];
+  readonly violations: string[] = [];
   /** Stands in for the file in which home's agent saves the known members. */
   readonly memory = new RememberedMembers();
   readonly #begun = new Set<string>();
@@ -25,16 +25,16 @@ export class HomeFiles {
 
   /** Records that a program starts from its beginning. */
   begin(id: string): void {
-    if (this.#begun.has(id)) this.wrong.push('started twice');
+    if (this.#begun.has(id)) this.violations.push('started twice');
     this.#begun.add(id);
   }
 
   /** A program that runs twice, or continues from an old image, writes a number out of sequence. */
   write(id: string, value: number): void {
     const file = this.#written.get(id) ?? [];
-    if (this.#hasEnded(id)) this.wrong.push('written after its end was reported');
+    if (this.#hasEnded(id)) this.violations.push('written after its end was reported');
     const last = file.at(-1) ?? 0;
-    if (value !== last + 1) this.wrong.push(`${value} was written after ${last}`);
+    if (value !== last + 1) this.violations.push(`${value} was written after ${last}`);
     file.push(value);
     this.#written.set(id, file);
   }

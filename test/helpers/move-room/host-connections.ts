@@ -13,7 +13,7 @@ interface Room extends Omit<WireWorld, 'reaches'> {
 }
 
 /** The connections of the agent at `self`. They stop working when that agent is killed. */
-export function hostConnections(room: Room, self: string, alive: () => boolean): Pick<HomeDeps, 'host' | 'signOfLife'> {
+export function hostConnections(room: Room, self: string, alive: () => boolean): Pick<HomeDeps, 'host' | 'ping'> {
   const { clock, members } = room;
   const isThere = (host: MemoryHost) => room.hears(host.name) && members.get(host.overlay)?.host === host;
   const reaches = (host: MemoryHost) => isThere(host) && members.get(host.overlay)?.lateMs === undefined;
@@ -29,7 +29,7 @@ export function hostConnections(room: Room, self: string, alive: () => boolean):
       const ops = () => found.gate.for(self);
       return killable(member === self ? atHome(world, ops(), alive) : overWire(world, found.host, ops), alive);
     },
-    signOfLife: async (member) => {
+    ping: async (member) => {
       const { host, lateMs = 0 } = find(member);
       await sleep(clock, lateMs);
       if (!isThere(host)) throw new PlumpError('PLUMP_UNREACHABLE', 'no answer');

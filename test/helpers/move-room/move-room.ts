@@ -227,14 +227,14 @@ export class MoveRoom {
         await transfer({ clock: this.clock, reaches }, target, () => deliver(target));
       },
     });
-    const state = { power: true, agent: true, leaving: false, left: false, doubted: false, place: {} };
+    const state = { power: true, agent: true, leaving: false, left: false, suspect: false, place: {} };
     const member = { host, ...state } as RoomMember;
     member.gate = this.#gate(member);
     this.members.set(overlay, member);
   }
 
   #gate(member: RoomMember): HostRequestGuard {
-    const ops = this.#options.balance?.door(member.host) ?? member.host;
+    const ops = this.#options.balance?.wrapHost(member.host) ?? member.host;
     return new HostRequestGuard(ops, () => (member.leaving ? 'leaves the cluster' : undefined));
   }
 

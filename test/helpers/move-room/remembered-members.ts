@@ -9,7 +9,7 @@ export class RememberedMembers implements MemberMemory {
     return this.#members;
   }
 
-  keep(members: ReadonlyMap<string, SeenMember>): void {
+  save(members: ReadonlyMap<string, SeenMember>): void {
     this.writes++;
     this.#members = new Map(members);
   }

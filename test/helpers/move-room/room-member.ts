@@ -15,7 +15,7 @@ export interface RoomMember {
   leaving: boolean;
   left: boolean;
   /** The membership protocol lists it as suspect. */
-  doubted: boolean;
+  suspect: boolean;
   /** The delay of its answers. Every request except the ping times out before that. */
   lateMs?: number | undefined;
   gate: HostRequestGuard;
@@ -28,7 +28,7 @@ export interface RoomMember {
 
 /** The members as the membership protocol lists them. */
 export function viewsOf(members: readonly RoomMember[], homeAddress: string): NodeView[] {
-  return members.map(({ host, power, agent, left, doubted, cpuFlags, xsave }, index) => ({
+  return members.map(({ host, power, agent, left, suspect, cpuFlags, xsave }, index) => ({
     ...memberEntry(index),
     ...(cpuFlags === undefined ? {} : { cpuFlags }),
     ...(xsave === undefined ? {} : { xsave }),
@@ -36,7 +36,7 @@ export function viewsOf(members: readonly RoomMember[], homeAddress: string): No
     overlay: host.overlay,
     macs: [host.name],
     booted: 1_700_000_000 + index,
-    state: left ? 'left' : doubted ? 'suspect' : power && agent ? 'alive' : 'dead',
+    state: left ? 'left' : suspect ? 'suspect' : power && agent ? 'alive' : 'dead',
     addresses: [],
     self: host.overlay === homeAddress,
     silentMs: 0,
@@ -46,7 +46,7 @@ export function viewsOf(members: readonly RoomMember[], homeAddress: string): No
 /** The members that answer, as placement candidates. */
 export function placesOf(members: readonly RoomMember[], homeAddress: string): Candidate[] {
   return members
-    .filter(({ power, left, doubted }) => power && !left && !doubted)
+    .filter(({ power, left, suspect }) => power && !left && !suspect)
     .map(({ host, leaving, place, cpuFlags = ['sse2'], xsave = memberEntry(0).xsave }) => ({
       overlay: host.overlay,
       name: host.name,

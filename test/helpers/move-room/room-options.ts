@@ -7,7 +7,7 @@ import type { MemoryHost } from './memory-host.ts';
 interface RoomBalance {
   readonly home: HomeBalance;
   /** Wraps a host so that it uses its balancer's reservations. */
-  door(host: MemoryHost): HostOps;
+  wrapHost(host: MemoryHost): HostOps;
 }
 
 export interface RoomOptions {

@@ -61,7 +61,7 @@ async function victim(t: ExecutionContext) {
     const before = room.files.written(job.id).length;
     await room.clock.passGently(3000);
     t.true(room.files.written(job.id).length > before, 'the job runs on');
-    t.deepEqual(room.files.wrong, []);
+    t.deepEqual(room.files.violations, []);
     t.deepEqual(room.copies(), [{ on: 'n1', runs: true, state: 'running' }]);
     t.is(room.home.jobs()[0]?.end, undefined);
   };

@@ -7,7 +7,7 @@ import type { HomeContext } from '../home-context.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
 import { bestCandidates, placementBlockers, type Need, type Candidate } from '../placement.ts';
 import { FairSemaphore } from '../fair-semaphore.ts';
-import { maskObjection, mayBeOn } from '../constraints.ts';
+import { maskBlocker, mayBeOn } from '../constraints.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
 import { moveJob } from './move.ts';
 
@@ -135,7 +135,7 @@ export class Mover {
 
   /** A job may always return home, whatever its mask says. */
   #blockers(job: Job, candidate: Candidate, need: Need): string[] {
-    const masked = candidate.self ? undefined : maskObjection(this.#home, job, candidate.overlay);
+    const masked = candidate.self ? undefined : maskBlocker(this.#home, job, candidate.overlay);
     return [...(masked === undefined ? [] : [masked]), ...placementBlockers(candidate, need)];
   }
 

@@ -4,7 +4,7 @@ import type { OffloadRequest, OffloadResult } from '../../../model/guest.ts';
 import type { HomeContext } from '../home-context.ts';
 import type { Job } from '../../../job/core/job.ts';
 import { LOCKED } from '../placement.ts';
-import { maskObjection } from '../constraints.ts';
+import { maskBlocker } from '../constraints.ts';
 import { TargetError } from './move.ts';
 import type { Mover } from './mover.ts';
 
@@ -14,7 +14,7 @@ function objection(home: HomeContext, job: Job, { to, why }: OffloadRequest): st
   const { pinned, wish } = job;
   if (pinned.length > 0) return pinned.find((reason) => reason !== LOCKED) ?? LOCKED;
   if (typeof wish.where === 'object' && !wish.where.includes(to)) return 'it was started for other members (--on)';
-  const masked = maskObjection(home, job, to);
+  const masked = maskBlocker(home, job, to);
   if (masked !== undefined) return masked;
   // stay and lstay apply only to optional migrations. A guest that stayed on a leaving host would be killed.
   if (why === 'leave') return undefined;

@@ -1,6 +1,6 @@
 // A home in a simulated cluster: placement, queueing, refused migrations, silent hosts and agent restarts.
 import test from 'ava';
-import { wrongWith } from '../../../helpers/move-room/aftermath.ts';
+import { violations } from '../../../helpers/move-room/aftermath.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
 test('a job starts on the least loaded member, and an unreachable member is skipped', async (t) => {
@@ -17,7 +17,7 @@ test('a job starts on the least loaded member, and an unreachable member is skip
       { on: 'n2', runs: true },
     ],
   );
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test("home reports a remote job's current CPU use", async (t) => {
@@ -41,11 +41,11 @@ test('a start fails and leaves nothing behind if no requested member answers', a
 
 test('a start waits for a requested member that is suspect, but not for one that is dead', async (t) => {
   const room = new MoveRoom();
-  room.member('n1').doubted = true;
+  room.member('n1').suspect = true;
   const starting = room.run('n1');
   await room.clock.passGently(4000);
   t.deepEqual(room.copies(), []);
-  room.member('n1').doubted = false;
+  room.member('n1').suspect = false;
   t.is(room.hostName(await starting), 'n1');
   room.powerOff('n2');
   await t.throwsAsync(room.run('n2', { pid: 1002 }), { message: 'none of the requested members is available' });
@@ -132,8 +132,8 @@ test('migration to an unsuitable member fails with the reason and does not distu
   const silent = room.home.move(job, { member: room.member('n2').host.overlay });
   await t.throwsAsync(room.outcome(silent), { code: 'PLUMP_UNREACHABLE' });
   room.cut('home', 'n2', false);
-  const wrong = await room.settled(() => wrongWith({ room, job, locks: false, mayEnd: () => undefined }));
-  t.deepEqual([...room.files.wrong, ...wrong], []);
+  const wrong = await room.settled(() => violations({ room, job, locks: false, mayEnd: () => undefined }));
+  t.deepEqual([...room.files.violations, ...wrong], []);
 });
 
 test('a locked job starts on the requested member, or else at home, and stays there', async (t) => {
@@ -162,7 +162,7 @@ test('50 simultaneous migrations all finish, within the limit per member', async
   }
   t.is(peak, room.settings.movesPerMember);
   t.true(room.copies().every(({ on, runs }) => on === 'n2' && runs));
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test('a job on a silent host is lost and can be forgotten, and its copy is killed when the host returns', async (t) => {
@@ -178,7 +178,7 @@ test('a job on a silent host is lost and can be forgotten, and its copy is kille
   await room.clock.passGently(15_000);
   t.deepEqual(room.copies(), []);
   t.deepEqual([...room.kernel.access], []);
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test("a lost job blocks its user's other job on that host until the stale copy is killed", async (t) => {
@@ -197,7 +197,7 @@ test("a lost job blocks its user's other job on that host until the stale copy i
   const written = room.files.written(long.id).length;
   await room.clock.passGently(10_000);
   t.true(room.files.written(long.id).length > written);
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test('a host that answers too late keeps its jobs until it stops answering', async (t) => {
@@ -215,7 +215,7 @@ test('a host that answers too late keeps its jobs until it stops answering', asy
   await room.clock.passGently(65_000);
   t.is(job.end?.status, 125);
   t.regex(job.end?.text ?? '', /^its host n1 has been silent for 6\d s$/);
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test("a user's access stays held on a host that answers too late to kill a stale copy", async (t) => {
@@ -229,7 +229,7 @@ test("a user's access stays held on a host that answers too late to kill a stale
     t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
     await room.clock.passGently(1000);
   }
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test('a job whose deputy was killed ends with status 125', async (t) => {

@@ -15,10 +15,10 @@ test('a restarted agent recognises a rebooted member by its MAC addresses', (t) 
   const memory = new RememberedMembers();
   liveness(memory).see([view('old', 1)]);
   const later = liveness(memory);
-  t.is(later.fate('old'), 'there', 'no other member has its MAC addresses yet');
+  t.is(later.statusOf('old'), 'there', 'no other member has its MAC addresses yet');
   later.see([view('new', 2)]);
-  t.is(later.fate('old'), 'rebooted');
-  t.is(later.fate('new'), 'there');
+  t.is(later.statusOf('old'), 'rebooted');
+  t.is(later.statusOf('new'), 'there');
   t.is(later.name('old'), 'n1');
 });
 
@@ -26,9 +26,9 @@ test('a member that has left is remembered as such until it returns', (t) => {
   const memory = new RememberedMembers();
   liveness(memory).see([view('one', 1, 'left')]);
   const later = liveness(memory);
-  t.is(later.fate('one'), 'left');
+  t.is(later.statusOf('one'), 'left');
   later.see([view('one', 1)]);
-  t.is(later.fate('one'), 'there');
+  t.is(later.statusOf('one'), 'there');
 });
 
 test('an unchanged member list is not saved again', (t) => {

@@ -3,7 +3,7 @@
 import test from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
 import type { StartAnswer } from '#runtime/home/core/launch.ts';
-import { wrongWith } from '../../../helpers/move-room/aftermath.ts';
+import { violations } from '../../../helpers/move-room/aftermath.ts';
 import { type Fault, FAULTS, type Scene } from '../../../helpers/move-room/faults.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
@@ -58,10 +58,10 @@ async function play(start: Start, fault: Fault, to: string, step: number): Promi
   if (outcome.answer !== undefined && 'job' in outcome.answer) job = outcome.answer.job;
   const ended = outcome.refusal === undefined ? fault.mayEnd : mayBeRefused(start, fault);
   const left = await room.settled(() =>
-    wrongWith({ ...scene(), mayEnd: () => ended?.(scene()), status: fault.status }),
+    violations({ ...scene(), mayEnd: () => ended?.(scene()), status: fault.status }),
   );
   return [
-    ...room.files.wrong,
+    ...room.files.violations,
     ...left,
     ...(outcome.refusal === '' && fault.name !== 'the deputy killed' ? ['the refusal has no message'] : []),
   ];
@@ -92,8 +92,8 @@ test('a failed start falls back to the next member, or is reported if the member
       for (const name of ['n1', 'n2']) best.member(name).host.faults.push({ on, what });
       const job = await best.run('best');
       t.is(best.hostName(job), 'home', `${on} ${what}`);
-      t.deepEqual(await best.settled(() => wrongWith({ room: best, job, locks: true, mayEnd: () => undefined })), []);
-      t.deepEqual(best.files.wrong, []);
+      t.deepEqual(await best.settled(() => violations({ room: best, job, locks: true, mayEnd: () => undefined })), []);
+      t.deepEqual(best.files.violations, []);
       const named = roomFor({ where: 'n1', busy: true });
       named.member('n1').host.faults.push({ on, what });
       await t.throwsAsync(named.run('n1'), { message: new RegExp(`^n1: ${on} ${what}`) });
@@ -118,8 +118,8 @@ test("a program starts at most once and leaves nothing if home's kernel or relay
       const before = job ?? room.home.endedJobs()[0];
       if (before === undefined) throw new Error('no job');
       const mayEnd = () => (job ? undefined : /./);
-      t.deepEqual(await room.settled(() => wrongWith({ room, job: before, locks: true, mayEnd })), [], name);
-      t.deepEqual(room.files.wrong, [], name);
+      t.deepEqual(await room.settled(() => violations({ room, job: before, locks: true, mayEnd })), [], name);
+      t.deepEqual(room.files.violations, [], name);
       if (on === 'publish') t.deepEqual(room.files.written(before.id), [], 'the program did not run without its port');
     }
 });

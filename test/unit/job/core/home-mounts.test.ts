@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { MountFate } from '#runtime/model/guest-ops.ts';
 import {
-  checksFolders,
+  supportsSubtreeCheck,
   chooseMounts,
   emptyMounts,
   mountsNow,
@@ -67,8 +67,8 @@ test('an overlay is exported only with nfs_export=on, and without the parent dir
   const root = (options: string) => parseMounts(`1 0 0:2 / / rw - overlay overlay rw,lowerdir=/l${options}`);
   t.is(chooseMounts(root(',nfs_export=on'), () => true).followed.length, 1);
   t.regex(chooseMounts(root(''), () => true).unfollowed[0]?.reason ?? '', /nfs_export/);
-  t.false(checksFolders({ type: 'overlay' }));
-  t.true(checksFolders({ type: 'ext4' }));
+  t.false(supportsSubtreeCheck({ type: 'overlay' }));
+  t.true(supportsSubtreeCheck({ type: 'ext4' }));
 });
 
 test('a file system without file handles is not exported, whatever its type', (t) => {

@@ -17,7 +17,7 @@ for (const [from, to] of [
       const report = await room.outcome(room.home.move(job, { member: room.member(to).host.overlay }));
       t.is(report.to, to);
       await room.clock.passGently(5000);
-      t.deepEqual(room.files.wrong, []);
+      t.deepEqual(room.files.violations, []);
       t.true(room.files.written(job.id).length > before + 5);
       t.deepEqual(room.copies(), [{ on: to, runs: true, state: 'running' }]);
       t.deepEqual([...room.kernel.access], [[`1000 ${room.member(to).host.overlay}`, 'granted']]);
@@ -39,7 +39,7 @@ test("the target's reservation is renewed during a dump that takes minutes", asy
   t.is(report.to, 'n2');
   t.true(report.stillMs > 200_000 && report.stillMs < report.totalMs);
   t.is(report.frozenMs, 5);
-  t.deepEqual(room.files.wrong, []);
+  t.deepEqual(room.files.violations, []);
 });
 
 test('migration refuses a target that lacks a CPU feature of an earlier host', async (t) => {

@@ -83,7 +83,7 @@ test('the target is not blamed if the job ends during the migration', async (t) 
 
 test('a job can go to another member at once if its home avoids the first target', async (t) => {
   const home = { ...NO_BALANCE, allows: (member: string) => member !== 'fd00::2' };
-  const room = new MoveRoom({ balance: { home, door: (host) => host } });
+  const room = new MoveRoom({ balance: { home, wrapHost: (host) => host } });
   const job = await room.run('home');
   t.deepEqual(await offload(room, job, 'n1'), { outcome: 'busy', text: 'its home avoids n1 after a recent failure' });
   t.deepEqual(await offload(room, job, 'n2'), { outcome: 'moved' });
