@@ -2,14 +2,15 @@ import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
-import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
+import { checkCriu, type KernelFinding } from '#runtime/model/kernel-needs.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
-import { openTools } from '../host/open-tools.ts';
+import { openApt, openTools } from '../host/open-tools.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import { BUILD_OPTIONS } from '../plan/build-options.ts';
 import type { RootCompression } from '../plan/kernel-boot-checks.ts';
 import { findKernels, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
+import { imageCriuVersion } from '../steps/image-criu.ts';
 import { chosenModules } from '../steps/pack-modules.ts';
 import { inspectKernel } from '../steps/prepare-kernels.ts';
 
@@ -53,10 +54,13 @@ export const checkVerb = defineVerb({
       throw new PlumpError('PLUMP_USAGE', 'there is no kernel to check', {
         hint: 'name one: plumpos check --kernel PATH',
       });
-    const tools = await openTools('image', { env: io.env, signal: io.signal, notice: io.err });
+    const options = { env: io.env, signal: io.signal, notice: io.err };
+    const tools = await openTools('image', options);
+    const criu = await imageCriuVersion(await openApt(options));
     let fit = true;
     for (const source of sources) {
-      const report = await check(tools, source, cacheFolder(io.env), values.compress);
+      const checked = await check(tools, source, cacheFolder(io.env), values.compress);
+      const report = { ...checked, findings: [...checked.findings, ...checkCriu(checked.release, criu)] };
       fit &&= report.boots;
       io.out(values.json ? `${JSON.stringify(report)}\n` : readable(report));
     }

@@ -11,20 +11,41 @@ export function renderSbom(manifest: Manifest): string {
   const image = 'SPDXRef-Image';
   const packages = withIds(manifest.packages);
   const contains = packages.map(({ id }) => relation(image, 'CONTAINS', id));
+  const head = describeHeadCriu(manifest);
   const document = {
     spdxVersion: 'SPDX-2.3',
     dataLicense: 'CC0-1.0',
     SPDXID: 'SPDXRef-DOCUMENT',
     name: `plumpos-${manifest.image}`,
-    documentNamespace: `urn:uuid:${uuid(manifest.image)}`,
+    documentNamespace: `urn:uuid:${uuid([manifest.image, ...(manifest.headCriu?.packages ?? []).map((one) => one.hash)].join())}`,
     creationInfo: {
       created: new Date(manifest.epoch * 1000).toISOString().replace('.000', ''),
       creators: [`Tool: plumpos-${manifest.version}`],
     },
-    packages: [imagePackage(manifest, image), ...packages.map(({ id, one }) => describe(one, id, manifest.suite))],
-    relationships: [relation('SPDXRef-DOCUMENT', 'DESCRIBES', image), ...contains],
+    packages: [
+      imagePackage(manifest, image),
+      ...packages.map(({ id, one }) => describe(one, id, manifest.suite)),
+      ...head.packages,
+    ],
+    relationships: [relation('SPDXRef-DOCUMENT', 'DESCRIBES', image), ...contains, ...head.relationships],
   };
   return `${JSON.stringify(document, null, 1)}\n`;
+}
+
+/** The newer CRIU is not on the ISO, so the document describes it as the content of a second artifact. */
+function describeHeadCriu(manifest: Manifest) {
+  if (manifest.headCriu === undefined) return { packages: [], relationships: [] };
+  const { suite, packages } = manifest.headCriu;
+  const head = 'SPDXRef-Head';
+  const parts = withIds(packages).map(({ id, one }) => describe(one, `${id}-${suite}`, suite));
+  const archive = { ...imagePackage(manifest, head), name: 'head.tar.zst', primaryPackagePurpose: 'ARCHIVE' };
+  return {
+    packages: [archive, ...parts],
+    relationships: [
+      relation('SPDXRef-DOCUMENT', 'DESCRIBES', head),
+      ...parts.map(({ SPDXID }) => relation(head, 'CONTAINS', SPDXID)),
+    ],
+  };
 }
 
 function imagePackage(manifest: Manifest, id: string) {
@@ -102,9 +123,9 @@ function relation(from: string, relationshipType: string, to: string) {
   return { spdxElementId: from, relationshipType, relatedSpdxElement: to };
 }
 
-/** A name-based UUID (RFC 9562, version 8) out of the image id. */
-function uuid(image: string): string {
-  const hex = hash('sha256', `plumpos sbom ${image}`);
+/** A name-based UUID (RFC 9562, version 8) derived from what the document describes. */
+function uuid(contents: string): string {
+  const hex = hash('sha256', `plumpos sbom ${contents}`);
   return [hex.slice(0, 8), hex.slice(8, 12), `8${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
     '-',
   );

@@ -5,6 +5,7 @@ import type { BuildPlan } from '../plan/build-plan.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
 import type { KernelSource } from '../plan/kernel-sources.ts';
+import type { NewerCriu } from './newer-criu.ts';
 import type { ModuleFile } from './pack-modules.ts';
 import type { PreparedKernel } from './prepare-kernels.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
@@ -48,6 +49,8 @@ export interface BuildContext {
   root?: string;
   /** addons.squashfs, where there are add-ons or an overlay. */
   addons?: string | undefined;
+  /** The second CRIU in head.tar.zst, if it has one. */
+  newerCriu?: NewerCriu | undefined;
   /** head.tar.zst */
   head?: string;
   /** Hash over everything the image is made of: the first 16 hex digits are its id. */

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
+import { checkCriu, SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
 import { AptRoot } from '../host/apt-root.ts';
 import { debianSources } from '../host/debian-sources.ts';
@@ -11,10 +11,12 @@ import { type BuildContext, type KernelPart, made } from './build-context.ts';
 import { bundledPackages, bundleRuntime } from './bundle-runtime.ts';
 import { collectSources } from './collect-sources.ts';
 import { compileNative } from './compile-native.ts';
+import { imageCriuVersion } from './image-criu.ts';
 import { makeKernelPart } from './kernel-part.ts';
 import { makeAddons } from './make-addons.ts';
 import { makeHead } from './make-head.ts';
 import { makeMedia } from './make-media.ts';
+import { fetchNewerCriu, newerCriuSources } from './newer-criu.ts';
 import { prepareNode } from './prepare-node.ts';
 import { publish } from './publish.ts';
 import { squashRoot } from './squash-root.ts';
@@ -32,7 +34,7 @@ export function buildList(context: BuildContext): Step[] {
     step('Assembling the root file system', () => makeTree(context)),
     step('Merging add-ons and overlay', (report) => makeAddons(context, report)),
     step('Packing the root file system', () => squashRoot(context)),
-    step('Packing the tree of a head', () => makeHead(context)),
+    step('Packing the tree of a head', (report) => makeHeadTree(context, report)),
     step('Writing ISO and network boot files', (report) => makeMedia(context, report)),
     ...(context.plan.options.sources
       ? [step('Collecting the source packages', (report) => collectSources(context, report))]
@@ -53,11 +55,12 @@ async function openTools(context: BuildContext, report: StepReport): Promise<str
 
 async function makeKernels(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const parts: KernelPart[] = [];
+  const criu = await imageCriuVersion(made(context, 'apt'));
   for (const source of context.plan.kernels) {
     const taken = namesTaken(context.plan.kernels, parts);
     const from = source.form === 'stock' ? { ...source, path: await stockKernel(context) } : source;
     const part = await makeKernelPart(context, from, taken);
-    for (const { feature, text } of part.findings)
+    for (const { feature, text } of [...part.findings, ...checkCriu(part.release, criu)])
       if (feature !== SECURE_BOOT || !context.plan.options['no-secure-boot'])
         report.warn(`kernel ${part.name}: ${text}`);
     if (source.name === undefined) report.notice(`kernel ${part.release} is called ${part.name}`);
@@ -73,6 +76,13 @@ async function stockKernel(context: BuildContext): Promise<string> {
   const all = await apt.closure(['linux-image-amd64']);
   const image = all.filter((deb) => /^linux-image-\d.*-amd64$/.test(deb.name));
   return (await apt.fetch(image))[0] as string;
+}
+
+async function makeHeadTree(context: BuildContext, report: StepReport): Promise<string | undefined> {
+  const { plan, cacheFolder: cache, signal } = context;
+  const options = { cache, signal, sources: newerCriuSources(plan.options), fresh: plan.options['no-cache'] };
+  context.newerCriu = await fetchNewerCriu(await imageCriuVersion(made(context, 'apt')), options, report);
+  return await makeHead(context);
 }
 
 async function makeNode(context: BuildContext, report: StepReport): Promise<string | undefined> {

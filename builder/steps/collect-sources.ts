@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Manifest } from '#runtime/model/manifest.ts';
+import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
+import type { AptSource } from '../formats/apt-sources.ts';
 import { AptRoot } from '../host/apt-root.ts';
 import { debianSources } from '../host/debian-sources.ts';
 import { SOURCE_LIST } from '../host/own-output.ts';
@@ -9,6 +10,7 @@ import type { StepReport } from '../progress/build-progress.ts';
 import { shownPath } from '../render/shown-path.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { fetchSource } from './fetch-source.ts';
+import { newerCriuSources } from './newer-criu.ts';
 
 /** In the list of the sources: the archive does not give it. */
 const MISSING = 'MISSING';
@@ -17,16 +19,26 @@ const MISSING = 'MISSING';
 export async function collectSources(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache, cacheFolder, signal } = context;
   const text = await readFile(path.join(made(context, 'media'), 'manifest.json'), 'utf8');
-  const wanted = wantedSources((JSON.parse(text) as Manifest).packages);
+  const { packages, headCriu } = JSON.parse(text) as Manifest;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
-  const sources = debianSources({ suite: plan.suite, mirror, keyring });
   const notice = (line: string) => report.notice(line);
-  const apt = await AptRoot.open({ cache: cacheFolder, sources, kind: 'deb-src', signal, notice, fresh });
-  // An archive may get again what it lacked: asked anew whenever its lists are.
-  const inputs = { wanted: wanted.map((one) => JSON.stringify(one)), archive: await apt.stamp, asked: await apt.asked };
+  const open = async (sources: readonly AptSource[], binaries: readonly ManifestPackage[]) => ({
+    apt: await AptRoot.open({ cache: cacheFolder, sources, kind: 'deb-src', signal, notice, fresh }),
+    sources: wantedSources(binaries),
+  });
+  const archives = [
+    await open(debianSources({ suite: plan.suite, mirror, keyring }), packages),
+    ...(headCriu ? [await open(newerCriuSources(plan.options), headCriu.packages)] : []),
+  ];
+  const wanted = archives.flatMap(({ apt, sources }) => sources.map((one) => ({ apt, one })));
+  // An archive may get a missing package back, so the step runs again whenever the lists are refreshed.
+  const inputs = {
+    wanted: wanted.map(({ one }) => JSON.stringify(one)),
+    archives: await Promise.all(archives.map(async ({ apt }) => `${await apt.stamp} ${await apt.asked}`)),
+  };
   const result = await cache.result('sources', inputs, async (folder) => {
     const lines: string[] = [];
-    for (const [i, one] of wanted.entries()) {
+    for (const [i, { apt, one }] of wanted.entries()) {
       notice(`${i + 1} of ${wanted.length}: ${one.name} ${one.version}`);
       const refused = await fetchSource(apt, one, path.join(cacheFolder, 'sources'), folder);
       const snapshot = `https://snapshot.debian.org/package/${one.name}/${one.version}/`;

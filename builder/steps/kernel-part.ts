@@ -40,7 +40,7 @@ export async function makeKernelPart(
     allModules: plan.options['all-modules'],
     epoch: plan.list.epoch,
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
-    recipe: 8,
+    recipe: 9,
   };
   const made = await cache.result('kernel', inputs, (folder) => fill(context, source, lists, folder));
   const facts = JSON.parse(await readFile(path.join(made.folder, 'facts.json'), 'utf8')) as Facts;

@@ -26,7 +26,6 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     kernels: made(context, 'kernels').map((one) => `${one.name} ${one.identity}`),
     root: path.basename(path.dirname(made(context, 'root'))),
     addons: context.addons === undefined ? '' : path.basename(path.dirname(context.addons)),
-    head: path.basename(path.dirname(made(context, 'head'))),
     initrd: await hashFolder(path.join(plan.root, 'rootfs/initrd')),
     menus: await hashFolder(path.join(plan.root, 'rootfs/boot')),
     tools: [made(context, 'tools').root.slice(-16), made(context, 'signed').root.slice(-16)],
@@ -41,7 +40,9 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     recipe: 6,
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
-  const result = await cache.result('media', inputs, (folder) => fill(context, key?.code, folder));
+  // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
+  const head = path.basename(path.dirname(made(context, 'head')));
+  const result = await cache.result('media', { ...inputs, head }, (folder) => fill(context, key?.code, folder));
   context.media = result.folder;
   return result.why;
 }

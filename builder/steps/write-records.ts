@@ -8,6 +8,8 @@ import { type BuildContext, made } from './build-context.ts';
 import type { MediumParts } from './make-iso.ts';
 import { mediumFiles, nodeFiles } from './manifest-files.ts';
 import { allPackages } from './manifest-packages.ts';
+import { NEWER_CRIU_SUITE } from './newer-criu.ts';
+import { debianPackage } from './source-packages.ts';
 
 /**
  * Writes manifest.json, sbom.spdx.json and SHA256SUMS beside the finished media in `folder`.
@@ -31,6 +33,7 @@ export async function writeRecords(
     sizes: await partSizes(parts, path.join(folder, 'plumpos.iso')),
     minimumRamMB: MIN_RAM_MB,
     packages: await allPackages(context, parts),
+    ...(await headCriuRecord(context)),
     files: [
       ...(await nodeFiles(context)),
       ...(await mediumFiles(tree, path.join(folder, 'plumpos.iso'), context)),
@@ -39,6 +42,12 @@ export async function writeRecords(
   await writeFile(path.join(folder, 'manifest.json'), `${JSON.stringify(manifest, null, 1)}\n`);
   await writeFile(path.join(folder, 'sbom.spdx.json'), renderSbom(manifest));
   await writeFile(path.join(folder, 'SHA256SUMS'), await sums(folder));
+}
+
+async function headCriuRecord({ newerCriu }: BuildContext): Promise<Pick<Manifest, 'headCriu'>> {
+  if (newerCriu === undefined) return {};
+  const packages = newerCriu.packages.map(({ name, version, hash, deb }) => debianPackage(name, version, hash, deb));
+  return { headCriu: { suite: NEWER_CRIU_SUITE, packages: await Promise.all(packages) } };
 }
 
 function byPath(a: ManifestFile, b: ManifestFile): number {

@@ -40,6 +40,8 @@ export interface Manifest {
   readonly sizes: Readonly<Record<string, number>>;
   readonly minimumRamMB: typeof MIN_RAM_MB;
   readonly packages: readonly ManifestPackage[];
+  /** The packages of the newer CRIU, which are in head.tar.zst but not on the media. */
+  readonly headCriu?: { readonly suite: string; readonly packages: readonly ManifestPackage[] };
   readonly files: readonly ManifestFile[];
 }
 

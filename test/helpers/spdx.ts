@@ -43,13 +43,13 @@ export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly Ma
     const found = sbom.packages.filter((one) => one.name === name && one.versionInfo === version);
     t.is(found.length, 1, `${name} ${version}`);
     const locator = found[0]?.externalRefs?.[0]?.referenceLocator;
-    if (kind === 'debian') t.regex(locator ?? '', /^pkg:deb\/debian\/.+@.+\?arch=(amd64|all)&distro=bookworm$/);
+    if (kind === 'debian') t.regex(locator ?? '', /^pkg:deb\/debian\/.+@.+\?arch=(amd64|all)&distro=trixie$/);
     if (kind === 'npm') t.regex(locator ?? '', /^pkg:npm\/.+@.+$/);
   }
   t.deepEqual(
     new Set(
       sbom.relationships.filter((one) => one.relationshipType === 'CONTAINS').map((one) => one.relatedSpdxElement),
     ),
-    new Set([...ids].filter((id) => id !== 'SPDXRef-Image')),
+    new Set([...ids].filter((id) => id !== 'SPDXRef-Image' && id !== 'SPDXRef-Head')),
   );
 }
