@@ -1,3 +1,4 @@
+// The services that run while this member is in a cluster: the overlay, membership, discovery and jobs.
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
@@ -29,18 +30,18 @@ export interface SessionDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly events: EventRing;
-  /** What this member goes by, and the addresses of peers somebody listed. */
+  /** This member's number, and the peer addresses from the map file. */
   readonly number: OwnNumber;
-  /** Members, addresses or checks changed. */
+  /** Called when members, addresses or checks have changed. */
   onChange(): void;
-  /** Starts what this member does for jobs in the cluster; without it, or when it fails, there is none. */
+  /** Starts the job services. If it is absent or fails, the member takes part in the cluster without running jobs. */
   startJobs?(overlay: Overlay, members: () => readonly NodeView[]): Promise<Jobs>;
 }
 
-/** Peers are set once after a burst of news. */
-const GATHER_MS = 50;
+/** WireGuard's peers are updated once per burst of changes, after this delay. */
+const PEER_UPDATE_DELAY_MS = 50;
 
-/** Taking part in one cluster, from its secret to byebye: overlay, membership in it, discovery on the LANs. */
+/** Runs from joining a cluster until leaving it. */
 export class ClusterSession implements AsyncDisposable {
   readonly #deps: SessionDeps;
   readonly #peers: KnownPeers;
@@ -49,8 +50,8 @@ export class ClusterSession implements AsyncDisposable {
   #discovery: Discovery | undefined;
   #jobs: Jobs | undefined;
   #starting: Promise<void> | undefined;
-  #gather: Disposable | undefined;
-  #listening: Disposable | undefined;
+  #peerUpdate: Disposable | undefined;
+  #nicSubscription: Disposable | undefined;
   #closed = false;
   #isStarting = false;
 
@@ -60,21 +61,21 @@ export class ClusterSession implements AsyncDisposable {
     this.#peers = new KnownPeers(deps.clock);
   }
 
-  /** Starts taking part. Without WireGuard the session has a `problem` and stays alone; nothing fails. */
+  /** Starts the session. If the overlay cannot start, this does not throw: the session has a `problem` instead. */
   static async start(deps: SessionDeps, secret: Uint8Array, signal: AbortSignal) {
     const { clock, log, nics } = deps;
     const overlay = await startOverlay({ secret, nics, clock, log: log.child({ service: 'overlay' }) }, signal);
     const session = new ClusterSession(deps, overlay);
     if (overlay.problem === undefined) {
-      await session.#takePart(secret, signal);
-      // Joined is joined, however long it takes until jobs can run.
+      await session.#startMembershipAndDiscovery(secret, signal);
+      // The member counts as joined without waiting for the job services.
       session.#starting = session.#startJobs();
     }
-    session.#listening = nics.onChange(() => session.factsChanged());
+    session.#nicSubscription = nics.onChange(() => session.factsChanged());
     return session;
   }
 
-  /** Why this member stays alone although it has a secret. */
+  /** The reason why this member cannot join although it has a secret. */
   get problem(): string | undefined {
     return this.#overlay.problem;
   }
@@ -87,7 +88,7 @@ export class ClusterSession implements AsyncDisposable {
     return this.#overlay.self.overlay;
   }
 
-  /** Was this member announced on any LAN? */
+  /** True once this member has sent an announcement on any LAN. */
   get announced(): boolean {
     return this.#discovery?.stats().some((nic) => nic.sent > 0) === true;
   }
@@ -104,7 +105,7 @@ export class ClusterSession implements AsyncDisposable {
     return this.#jobs;
   }
 
-  /** Jobs can run here soon. */
+  /** True while the job services are starting. */
   get isStarting(): boolean {
     return this.#isStarting;
   }
@@ -124,17 +125,17 @@ export class ClusterSession implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
-    this.#listening?.[Symbol.dispose]();
-    this.#gather?.[Symbol.dispose]();
+    this.#nicSubscription?.[Symbol.dispose]();
+    this.#peerUpdate?.[Symbol.dispose]();
     await this.#starting;
     await this.#jobs?.[Symbol.asyncDispose]();
-    // In this order: the others hear that we leave, on the LAN and in the overlay, before the way to them goes.
+    // The overlay stops last, so that the other members hear that this one leaves, both on the LAN and in the overlay.
     await this.#discovery?.[Symbol.asyncDispose]();
     await this.#membership?.[Symbol.asyncDispose]();
     await this.#overlay[Symbol.asyncDispose]();
   }
 
-  async #takePart(secret: Uint8Array, signal: AbortSignal): Promise<void> {
+  async #startMembershipAndDiscovery(secret: Uint8Array, signal: AbortSignal): Promise<void> {
     const { identity, nics, clock, log, events, number } = this.#deps;
     const { id, overlay, port } = this.#overlay.self;
     const prefix = overlayPrefix(secret);
@@ -160,10 +161,10 @@ export class ClusterSession implements AsyncDisposable {
         secret,
         openDeviceSocket,
         self: () => this.#announcedSelf(),
-        members: () => this.#living(),
-        sought: () => this.#sought(),
-        onSeen: (peer) => this.#seen(peer),
-        onBye: (key) => this.#bye(key),
+        members: () => this.#liveMemberCount(),
+        sought: () => this.#missingMapAddresses(),
+        onSeen: (peer) => this.#onAnnouncement(peer),
+        onBye: (key) => this.#onByebye(key),
       },
       signal,
     );
@@ -187,31 +188,31 @@ export class ClusterSession implements AsyncDisposable {
     return { protocol: PROTOCOL, publicKey: id, port: this.#overlay.self.port, name, image };
   }
 
-  #living(): number {
+  #liveMemberCount(): number {
     return this.views().filter(isLiving).length;
   }
 
-  /** Addresses somebody listed in a map file where no member is known to live. */
-  #sought(): string[] {
-    const living = this.views().filter(isLiving);
-    const known = new Set(living.flatMap(({ addresses }) => addresses));
+  /** Returns the addresses from the map file at which no live member is known. */
+  #missingMapAddresses(): string[] {
+    const live = this.views().filter(isLiving);
+    const known = new Set(live.flatMap(({ addresses }) => addresses));
     return this.#deps.number.listed.filter((address) => !known.has(address));
   }
 
-  #seen(peer: SeenPeer): void {
+  #onAnnouncement(peer: SeenPeer): void {
     const [from] = peer.endpoints;
     this.#peers.seen(peer);
     this.#setPeersSoon();
     if (from !== undefined) this.#overlay.peerHeard(peer.id, from);
     const core = this.#membership?.core;
     const meet = () => core?.meet({ id: peer.id, overlay: peer.overlay });
-    // WireGuard must know the peer before the first word to it is sent.
-    if (peer.protocol === PROTOCOL) return void this.#deps.clock.after(2 * GATHER_MS, meet);
+    // WireGuard must know the peer before the first message is sent to it.
+    if (peer.protocol === PROTOCOL) return void this.#deps.clock.after(2 * PEER_UPDATE_DELAY_MS, meet);
     meet();
     core?.foreign(peer.overlay, peer.protocol, peer.image);
   }
 
-  #bye(id: string): void {
+  #onByebye(id: string): void {
     this.#peers.gone(id);
     this.#setPeersSoon();
   }
@@ -222,19 +223,22 @@ export class ClusterSession implements AsyncDisposable {
   }
 
   #setPeersSoon(): void {
-    if (this.#gather !== undefined || this.#closed) return;
-    this.#gather = this.#deps.clock.after(GATHER_MS, () => {
-      this.#gather = undefined;
+    if (this.#peerUpdate !== undefined || this.#closed) return;
+    this.#peerUpdate = this.#deps.clock.after(PEER_UPDATE_DELAY_MS, () => {
+      this.#peerUpdate = undefined;
       this.#overlay.setPeers(this.#peers.peers(this.views()));
     });
   }
 
-  /** Our NICs or our map changed. `held` false: the number we go by is no longer ours by right. */
-  factsChanged(held = true): void {
+  /**
+   * Advertises this member's current NICs, number and migration support.
+   * @param keepNumber false if the map has changed, so that the number must be derived again
+   */
+  factsChanged(keepNumber = true): void {
     if (this.#closed) return;
     const { identity, nics, number } = this.#deps;
     const core = this.#membership?.core;
-    const claim = number.claim(held ? core?.self.number : undefined);
+    const claim = number.claim(keepNumber ? core?.self.number : undefined);
     if (core?.change(changingFacts(identity, nics.list(), this.#overlay.self.port, claim)) === true)
       this.#discovery?.announce();
     this.#deps.onChange();

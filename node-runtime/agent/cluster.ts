@@ -1,3 +1,4 @@
+// Manages this member's cluster secret, and starts or ends a session when it joins or leaves.
 import { SerialQueue } from '../base/serial-queue.ts';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,42 +12,42 @@ import { ClusterSession, type SessionDeps } from './cluster-session.ts';
 import { changingFacts, firstEntry, usableNics } from '../membership/own-facts.ts';
 import { OwnNumber } from '../membership/own-number.ts';
 
-/** What the cluster service needs beside a session's needs. */
+/** What the cluster service needs in addition to a session's dependencies. */
 export interface ClusterDeps extends Omit<SessionDeps, 'number'> {
-  /** Where a typed secret is kept: in RAM on a node, /var/lib/plumpos on a head. */
+  /** Where an entered secret is stored: in RAM on a node, and in /var/lib/plumpos on a head. */
   readonly stateFolder: string;
-  /** Where is noted that this member left; forgotten at reboot. */
-  readonly runFolder?: string;
+  /** Where the marker is stored that this member has left. A reboot clears it. */
+  readonly runDirectory?: string;
 }
 
-/** Which cluster this member is in, if any: its secret, leaving and joining again. */
+/** The cluster that this member belongs to, if any. */
 export class Cluster implements AsyncDisposable {
   readonly #deps: ClusterDeps & Pick<SessionDeps, 'number'>;
   readonly #signal: AbortSignal;
-  readonly #leftMark: string;
+  readonly #leftMarker: string;
   #session: ClusterSession | undefined;
   #secret: Uint8Array | undefined;
   #left = false;
-  /** Why the given join code is none. */
-  #badCode: string | undefined;
-  /** Joining and leaving happen one after the other. */
+  /** The reason why the configured join code or key file is invalid. */
+  #secretError: string | undefined;
+  /** Serialises joining and leaving. */
   readonly #queue = new SerialQueue();
 
   private constructor(deps: ClusterDeps, signal: AbortSignal) {
-    const { stateFolder, runFolder = PATHS.run, nics } = deps;
-    const files = { map: path.join(stateFolder, 'map'), number: path.join(runFolder, 'number') };
+    const { stateFolder, runDirectory = PATHS.run, nics } = deps;
+    const files = { map: path.join(stateFolder, 'map'), number: path.join(runDirectory, 'number') };
     const number = new OwnNumber(files, () => usableNics(nics.list()).map(({ address }) => address));
     this.#deps = { ...deps, number };
     this.#signal = signal;
-    this.#leftMark = path.join(runFolder, 'left');
+    this.#leftMarker = path.join(runDirectory, 'left');
   }
 
-  /** Joins at once where there is a secret, unless this member left since it was booted. */
+  /** Joins at once if there is a secret, unless this member has left the cluster since it booted. */
   static async start(deps: ClusterDeps, signal: AbortSignal): Promise<Cluster> {
     const cluster = new Cluster(deps, signal);
     cluster.#secret = cluster.#findSecret();
-    cluster.#left = existsSync(cluster.#leftMark);
-    if (!cluster.#left) await cluster.#begin();
+    cluster.#left = existsSync(cluster.#leftMarker);
+    if (!cluster.#left) await cluster.#startSession();
     return cluster;
   }
 
@@ -62,47 +63,47 @@ export class Cluster implements AsyncDisposable {
     return this.#secret !== undefined;
   }
 
-  /** Everybody, this member first. */
+  /** Returns all members, this one first. */
   views(): NodeView[] {
     const views = this.#session?.views() ?? [];
-    return views.length > 0 ? views : [this.#alone()];
+    return views.length > 0 ? views : [this.#ownView()];
   }
 
   checks(): Check[] {
     const { problem } = this.#deps.number;
     const map: Check[] =
       problem === undefined ? [] : [{ name: 'network', ok: false, text: `cannot use the stored map: ${problem}` }];
-    return [...map, ...this.#ownChecks()];
+    return [...map, ...this.#sessionChecks()];
   }
 
-  /** Says goodbye and stays out until {@link join} or reboot. */
+  /** Leaves the cluster and stays out until {@link join} or a reboot. */
   async leave(): Promise<void> {
     await this.#queue.run(async () => {
-      writeFileSync(this.#leftMark, '');
+      writeFileSync(this.#leftMarker, '');
       this.#left = true;
-      await this.#end();
+      await this.#endSession();
       this.#deps.events.publish('cluster.left', 'this member left the cluster');
       this.#deps.onChange();
     });
   }
 
-  /** Leaves, does this, and comes back as a new member: with another key. */
+  /** Leaves, runs `change`, and joins again as a new member with a new WireGuard key. */
   async renew(change: () => void): Promise<void> {
     await this.#queue.run(async () => {
-      const was = this.#session !== undefined;
-      await this.#end();
+      const wasJoined = this.#session !== undefined;
+      await this.#endSession();
       try {
         change();
       } finally {
-        if (was) await this.#begin();
+        if (wasJoined) await this.#startSession();
         this.#deps.onChange();
       }
     });
   }
 
   /**
-   * Joins the cluster of a join code, or comes back to this member's own without one.
-   * @throws PlumpError PLUMP_KEY when the code is wrong, or none is given and none is known.
+   * Joins the cluster of a join code or, without one, rejoins the previous cluster.
+   * @throws PlumpError PLUMP_KEY if the code is invalid, or if there is neither a code nor a known secret
    */
   async join(code: string | undefined): Promise<void> {
     const secret = code === undefined ? this.#secret : decodeJoinCode(code);
@@ -111,58 +112,58 @@ export class Cluster implements AsyncDisposable {
     await this.#queue.run(async () => {
       const same = this.#secret !== undefined && Buffer.from(secret).equals(this.#secret);
       if (code !== undefined) writeKeyFile(this.#keyFile(), secret);
-      rmSync(this.#leftMark, { force: true });
+      rmSync(this.#leftMarker, { force: true });
       this.#left = false;
-      this.#badCode = undefined;
+      this.#secretError = undefined;
       this.#secret = secret;
       if (same && this.#session !== undefined) return;
-      await this.#end();
-      await this.#begin();
+      await this.#endSession();
+      await this.#startSession();
       this.#deps.onChange();
     });
   }
 
   /**
-   * Fixes numbers and peers by a map file, or undoes that.
-   * @throws PlumpError PLUMP_CONFIG when it is none, or this member is not in it
+   * Sets member numbers and peers from the text of a map file. Undefined removes the map.
+   * @throws PlumpError PLUMP_CONFIG if the map is invalid or does not list this member
    */
   setMap(text: string | undefined): void {
     const { number, events, onChange } = this.#deps;
     if (text === undefined) number.clear();
     else number.set(text);
     this.#session?.factsChanged(false);
-    const what = text === undefined ? 'the map was removed' : `the map lists ${number.listed.length} addresses`;
-    events.publish('cluster.map', `${what}; this member is number ${number.claim().number}`);
+    const change = text === undefined ? 'the map was removed' : `the map lists ${number.listed.length} addresses`;
+    events.publish('cluster.map', `${change}; this member is number ${number.claim().number}`);
     onChange();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#queue.run(() => this.#end());
+    await this.#queue.run(() => this.#endSession());
   }
 
-  #ownChecks(): Check[] {
+  #sessionChecks(): Check[] {
     const name = 'key';
     if (this.#left) return [{ name, ok: false, text: "this member left the cluster; 'plumpos join' brings it back" }];
-    if (this.#badCode !== undefined) return [{ name, ok: false, text: this.#badCode }];
+    if (this.#secretError !== undefined) return [{ name, ok: false, text: this.#secretError }];
     if (this.#secret === undefined)
       return [{ name, ok: false, text: 'no cluster secret: this member announces nothing and joins nobody' }];
     return this.#session?.checks() ?? [];
   }
 
-  async #begin(): Promise<void> {
+  async #startSession(): Promise<void> {
     if (this.#secret === undefined) return;
     this.#session = await ClusterSession.start(this.#deps, this.#secret, this.#signal);
     const { problem } = this.#session;
     if (problem !== undefined) this.#deps.events.publish('cluster.alone', `this member stays alone: ${problem}`);
   }
 
-  async #end(): Promise<void> {
+  async #endSession(): Promise<void> {
     const session = this.#session;
     this.#session = undefined;
     await session?.[Symbol.asyncDispose]();
   }
 
-  /** A secret typed on this machine wins over the medium's and the kernel's command line. */
+  /** A secret that was entered on this machine overrides the one from the boot medium or the kernel command line. */
   #findSecret(): Uint8Array | undefined {
     const { config } = this.#deps.identity;
     try {
@@ -170,8 +171,8 @@ export class Cluster implements AsyncDisposable {
         readKeyFileIfThere(this.#keyFile()) ?? (config.join === undefined ? undefined : decodeJoinCode(config.join))
       );
     } catch (error) {
-      this.#badCode = messageOf(error);
-      this.#deps.events.publish('cluster.key', this.#badCode);
+      this.#secretError = messageOf(error);
+      this.#deps.events.publish('cluster.key', this.#secretError);
       return undefined;
     }
   }
@@ -180,11 +181,11 @@ export class Cluster implements AsyncDisposable {
     return path.join(this.#deps.stateFolder, 'secret');
   }
 
-  #alone(): NodeView {
+  #ownView(): NodeView {
     const { identity, nics, number, clock } = this.#deps;
     const facts = changingFacts(identity, nics.list(), 0, number.claim());
-    const who = { id: this.#session?.id ?? '', overlay: this.#session?.overlayAddress ?? '' };
-    const entry = firstEntry(identity, who, facts, clock.wall());
+    const ids = { id: this.#session?.id ?? '', overlay: this.#session?.overlayAddress ?? '' };
+    const entry = firstEntry(identity, ids, facts, clock.wall());
     const addresses = entry.endpoints.map(({ address }) => address);
     return { ...entry, state: this.#left ? 'left' : 'alive', addresses, self: true, silentMs: 0 };
   }

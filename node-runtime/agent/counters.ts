@@ -1,7 +1,8 @@
+// Collects the counters of the event log, gossip and discovery for /metrics.
 import type { Cluster } from './cluster.ts';
 import type { EventRing } from '../events/events.ts';
 
-/** Figures of the services for /metrics, by name. */
+/** Returns the counters by metric name, without the `plumpos_` prefix. */
 export function serviceCounters(cluster: Cluster, events: EventRing): Record<string, number> {
   const gossip = cluster.session?.membership?.counts;
   const lan = cluster.session?.discovery?.stats() ?? [];

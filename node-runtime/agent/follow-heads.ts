@@ -1,9 +1,10 @@
+// Connects NodeClock to the running cluster and to the kernel's clock.
 import { PlumpError } from '../base/errors.ts';
 import { setWallClock, slewWallClock } from '../linux/wall-clock.ts';
 import type { Cluster } from './cluster.ts';
 import { NodeClock, type NodeClockDeps } from './node-clock.ts';
 
-/** From now on this node's clock goes with the heads'. */
+/** Starts to synchronise this node's clock with a head's. */
 export function followHeads(deps: Pick<NodeClockDeps, 'clock' | 'log' | 'publish'> & { readonly cluster: Cluster }) {
   const { cluster, ...rest } = deps;
   const jobs = () => cluster.session?.jobs;
@@ -11,16 +12,16 @@ export function followHeads(deps: Pick<NodeClockDeps, 'clock' | 'log' | 'publish
     ...rest,
     members: () => cluster.views(),
     async ask(member) {
-      const now = jobs();
-      if (now === undefined) throw new PlumpError('PLUMP_BUSY', 'the job services have not started yet');
-      return now.timeAt(member);
+      const running = jobs();
+      if (running === undefined) throw new PlumpError('PLUMP_BUSY', 'the job services have not started yet');
+      return running.timeAt(member);
     },
     busy() {
-      const now = jobs();
-      const guests = now?.guests.all().some(({ isUnkillable }) => !isUnkillable);
-      return guests === true || now?.home.jobs().some(({ end }) => end === undefined) === true;
+      const running = jobs();
+      const guests = running?.guests.all().some(({ isUnkillable }) => !isUnkillable);
+      return guests === true || running?.home.jobs().some(({ end }) => end === undefined) === true;
     },
-    clear: () => void jobs()?.expel(),
+    expel: () => void jobs()?.expel(),
     renew: (change) => cluster.renew(change),
     set: setWallClock,
     slew: slewWallClock,

@@ -1,3 +1,4 @@
+// The operations on jobs and guests that the local HTTP API offers, with their ownership checks.
 import os from 'node:os';
 import { sleep, type Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -23,21 +24,21 @@ import type { SettingsFile } from '../settings/job-settings.ts';
 import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
 
-/** What local users may see and do with jobs; who asks is known by uid. */
+/** What the jobs API needs. */
 export interface JobsApiDeps {
   jobs(): Jobs | undefined;
-  /** It is about to take up what an agent before it left. */
+  /** Returns true while the job services are still recovering the state of the previous agent. */
   starting?(): boolean;
   readonly settings: SettingsFile;
   members(): readonly NodeView[];
   readonly clock: Clock;
 }
 
-/** Answers of `wait` come at the latest after so long; the asker asks again. */
-const WAIT_MS = 20_000;
+/** `wait` is a long poll. It answers after this time even if the job has not ended, and the client asks again. */
+const WAIT_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 200;
 
-/** The jobs of this member, as the API on the unix socket offers them. */
+/** Jobs are addressed by their deputy's PID. `uid` is the caller, who must be the job's owner or root. */
 export class JobsApi {
   readonly #deps: JobsApiDeps;
 
@@ -45,12 +46,12 @@ export class JobsApi {
     this.#deps = deps;
   }
 
-  /** Own jobs, and what waits to become one; root sees all. */
+  /** Returns the caller's running and queued jobs. Root sees those of all users. */
   list(uid: number): JobView[] {
     const { home } = this.#jobs();
     const mine = (view: JobView) => uid === 0 || view.uid === uid;
-    const living = home.jobs().filter((job) => job.end === undefined);
-    return [...living.map((job) => withStop(home.view(job))), ...home.queued().map(queuedView)].filter(mine);
+    const running = home.jobs().filter((job) => job.end === undefined);
+    return [...running.map((job) => withStoppedState(home.view(job))), ...home.queued().map(queuedView)].filter(mine);
   }
 
   async guests(): Promise<HostedView[]> {
@@ -79,7 +80,7 @@ export class JobsApi {
     return await home.move(job, { member: member.overlay });
   }
 
-  /** What waits for its turn is its deputy only; and a deputy that stopped with its job goes on with it. */
+  /** For a queued job the deputy gets the signal. SIGCONT also goes to the deputy, which stops with its job. */
   async signal(uid: number, pid: number, signal: number): Promise<void> {
     const queued = this.#queued(uid, pid);
     if (queued) return signalProcess(pid, queued.request.deputy.start, signal);
@@ -90,14 +91,14 @@ export class JobsApi {
 
   async nice(uid: number, pid: number, nice: number): Promise<void> {
     const job = this.#find(uid, pid);
-    // The deputy is as nice as its job: for ps and top at home, and so that nobody comes back from what she gave away.
+    // The deputy has its job's nice value, so that ps and top show it at home and a user cannot lower it again.
     if (uid !== 0 && nice < os.getPriority(pid))
       throw new PlumpError('PLUMP_DENIED', 'only root may make a job less nice');
     await this.#jobs().home.nice(job, nice);
     os.setPriority(pid, nice);
   }
 
-  /** Locks a job, masks it, says what kind of job it is. */
+  /** Changes a job's placement policy: its lock, its mask of members and its hints. */
   async steer(uid: number, pid: number, { mask, ...change }: JobPolicyRequest): Promise<void> {
     await this.steerTo(uid, pid, {
       ...change,
@@ -105,7 +106,7 @@ export class JobsApi {
     });
   }
 
-  /** As {@link steer}, with the mask as it is kept. */
+  /** Like {@link steer}, but the mask is already in its stored form. */
   async steerTo(uid: number, pid: number, change: JobPolicyChange): Promise<void> {
     await this.#jobs().home.steer(this.#find(uid, pid), change);
   }
@@ -114,29 +115,29 @@ export class JobsApi {
     await this.#jobs().home.forget(this.#find(uid, pid));
   }
 
-  /** The job when it has ended and its status is known, or as it is after a while. */
+  /** Returns the job once its exit status is known, or its current state after a timeout. */
   async wait(uid: number, pid: number): Promise<JobView> {
     const { home } = this.#jobs();
     for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
       const queued = this.#queued(uid, pid);
       if (!queued) break;
-      if (waited >= WAIT_MS) return queuedView(queued);
+      if (waited >= WAIT_TIMEOUT_MS) return queuedView(queued);
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
     }
     const job = this.#find(uid, pid, { ended: true });
-    for (let waited = 0; waited < WAIT_MS; waited += POLL_INTERVAL_MS) {
+    for (let waited = 0; waited < WAIT_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
       if (job.end?.status !== undefined) break;
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
     }
     return home.view(job);
   }
 
-  /** Sends the guests of others away; whoever cannot leave is named. */
+  /** Asks the homes of all guests to move them away, and reports those that stayed. */
   expel(): Promise<SweepReport> {
     return this.#jobs().expel();
   }
 
-  /** Own jobs come home, and stay until nolstay. */
+  /** Brings this home's jobs back. They stay until `nolstay`. */
   async bring(): Promise<SweepReport> {
     const { home } = this.#jobs();
     this.#deps.settings.set({ brought: true });
@@ -147,7 +148,7 @@ export class JobsApi {
     return this.#deps.settings.get();
   }
 
-  /** @throws PlumpError PLUMP_USAGE when a value cannot be */
+  /** Changes the settings. @throws PlumpError PLUMP_USAGE if a value is invalid */
   change(patch: unknown) {
     try {
       return this.#deps.settings.set(patch);
@@ -184,10 +185,10 @@ export class JobsApi {
     checkOwner(uid, pid, job?.spec);
     if (job === undefined || (job.end !== undefined && !ended)) {
       if (job !== undefined) throw new PlumpError('PLUMP_REFUSED', `job ${pid} has ended`);
-      const there = processState(pid) !== undefined;
+      const exists = processState(pid) !== undefined;
       throw new PlumpError(
         'PLUMP_REFUSED',
-        there ? `process ${pid} is not a PlumpOS job` : `there is no process ${pid}`,
+        exists ? `process ${pid} is not a PlumpOS job` : `there is no process ${pid}`,
       );
     }
     return job;
@@ -209,7 +210,7 @@ function checkOwner(uid: number, pid: number, spec: Pick<Job['spec'], 'user'> | 
     throw new PlumpError('PLUMP_DENIED', `${pid} is not yours`);
 }
 
-/** A deputy stops and goes on with its job: what stands still is known without asking the host. */
-function withStop(view: JobView): JobView {
+/** A deputy stops and continues with its job, so a stopped job can be recognised without asking its host. */
+function withStoppedState(view: JobView): JobView {
   return view.state === 'running' && processState(view.pid)?.stopped === true ? { ...view, state: 'stopped' } : view;
 }

@@ -1,15 +1,16 @@
+// Merges the peers from discovery and from gossip into the peer list for WireGuard.
 import type { Clock } from '../base/clock.ts';
 import type { Endpoint, NodeView } from '../model/member.ts';
 import type { SeenPeer } from '../discovery/discovery.ts';
 import type { OverlayPeer } from '../overlay/overlay-peers.ts';
 
-/** An announcement is good for so long. */
-const HINT_MS = 600_000;
-/** Announced peers remembered, newest kept; members known by gossip come on top. */
+/** How long an announcement stays valid. */
+const HINT_TTL_MS = 600_000;
+/** Only the newest announced peers are kept. Members that are known through gossip do not count. */
 const MAX_HINTS = 4096;
 const MAX_ENDPOINTS = 8;
 
-/** Whom WireGuard should talk to: whoever was announced lately, and whoever gossip tells of. */
+/** The peers for WireGuard: those that were announced recently, and those that membership knows. */
 export class KnownPeers {
   readonly #clock: Clock;
   readonly #hints = new Map<string, { readonly seen: SeenPeer; readonly at: number }>();
@@ -18,7 +19,7 @@ export class KnownPeers {
     this.#clock = clock;
   }
 
-  /** An announcement was heard. */
+  /** Records an announcement. */
   seen(peer: SeenPeer): void {
     this.#hints.delete(peer.id);
     this.#hints.set(peer.id, { seen: peer, at: this.#clock.now() });
@@ -26,15 +27,15 @@ export class KnownPeers {
     if (this.#hints.size > MAX_HINTS && oldest !== undefined) this.#hints.delete(oldest);
   }
 
-  /** A byebye was heard. */
+  /** Records an SSDP byebye. */
   gone(id: string): void {
     this.#hints.delete(id);
   }
 
-  /** The peers to be in touch with, given what membership knows. */
+  /** Returns the peers that WireGuard should have, given the current members. */
   peers(members: readonly NodeView[]): OverlayPeer[] {
-    const fresh = this.#clock.now() - HINT_MS;
-    for (const [id, hint] of this.#hints) if (hint.at < fresh) this.#hints.delete(id);
+    const cutoff = this.#clock.now() - HINT_TTL_MS;
+    for (const [id, hint] of this.#hints) if (hint.at < cutoff) this.#hints.delete(id);
     const peers = new Map<string, OverlayPeer>();
     for (const { seen } of this.#hints.values()) peers.set(seen.id, seen);
     for (const member of members) {
@@ -47,10 +48,10 @@ export class KnownPeers {
   }
 }
 
-/** Its own words first; an announcement may know an address that gossip could not yet bring. */
+/** A member's own endpoints come first. An announcement may add an address that gossip has not delivered yet. */
 function merge(own: readonly Endpoint[], announced: readonly Endpoint[]): Endpoint[] {
-  const more = announced.filter(
-    ({ address, port }) => !own.some((one) => one.address === address && one.port === port),
+  const additional = announced.filter(
+    ({ address, port }) => !own.some((endpoint) => endpoint.address === address && endpoint.port === port),
   );
-  return [...own, ...more].slice(0, MAX_ENDPOINTS);
+  return [...own, ...additional].slice(0, MAX_ENDPOINTS);
 }

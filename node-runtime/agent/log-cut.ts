@@ -1,11 +1,12 @@
+// Limits the size of the log files on a machine without a journal, where they are stored in RAM.
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 
 const POLL_INTERVAL_MS = 60_000;
 const MAX_BYTES = 512 * 1024;
-const KEPT_BYTES = 128 * 1024;
+const RETAINED_BYTES = 128 * 1024;
 
-/** Logs that no journal takes are files in memory: looked at now and then, and cut where they have grown. Whoever writes them appends. */
+/** Periodically truncates each file to its most recent part. The writers must have opened it in append mode. */
 export class LogCut implements Disposable {
   readonly #files: readonly string[];
   readonly #clock: Clock;
@@ -14,23 +15,23 @@ export class LogCut implements Disposable {
   constructor(files: readonly string[], clock: Clock) {
     this.#files = files;
     this.#clock = clock;
-    this.#look();
+    this.#poll();
   }
 
   [Symbol.dispose](): void {
     this.#timer?.[Symbol.dispose]();
   }
 
-  #look(): void {
-    for (const file of this.#files) cut(file);
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.#look());
+  #poll(): void {
+    for (const file of this.#files) truncate(file);
+    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 }
 
-function cut(file: string): void {
+function truncate(file: string): void {
   try {
-    if (statSync(file).size > MAX_BYTES) writeFileSync(file, readFileSync(file).subarray(-KEPT_BYTES));
+    if (statSync(file).size > MAX_BYTES) writeFileSync(file, readFileSync(file).subarray(-RETAINED_BYTES));
   } catch {
-    // There is none: the machine has a journal.
+    // The file does not exist on a machine that logs to a journal.
   }
 }

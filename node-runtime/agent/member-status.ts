@@ -1,3 +1,4 @@
+// Computes the agent's phase and the report of `plumpos status`, including the clock, network and config checks.
 import os from 'node:os';
 import { isLiving } from '../model/member.ts';
 import type { Clock } from '../base/clock.ts';
@@ -16,27 +17,27 @@ interface UnusableNics {
   driverless?(): readonly string[];
 }
 
-/** What the status is made from. */
+/** The sources of the status. */
 export interface StatusDeps {
   readonly identity: AgentIdentity;
   readonly nics: NicSource & UnusableNics;
   readonly cluster: Cluster;
   readonly clock: Clock;
-  /** Checks of the machine itself (a head's firewall). */
+  /** Returns the checks of other services, such as a head's firewall. */
   moreChecks(): Check[];
-  /** Of one CPU. */
+  /** Returns the speed of one CPU. */
   speed(): number;
-  /** Is the agent on its way out? */
+  /** Returns true once the agent is shutting down. */
   stopping(): boolean;
 }
 
-/** A clock before this is certainly wrong: it is older than PlumpOS 7. */
+/** An earlier time is certainly wrong, because it predates PlumpOS 7. */
 export const MIN_SANE_CLOCK = Date.UTC(2026, 0, 1);
-const ORDER = ['key', 'members', 'wireguard', 'clock', 'firewall', 'multicast', 'network', 'config'] as const;
+const CHECK_ORDER = ['key', 'members', 'wireguard', 'clock', 'firewall', 'multicast', 'network', 'config'] as const;
 
 /**
- * How far this member is. `joined` as the issue defines it: a lease (or static address), announcements sent, overlay
- * address up, member of a cluster of one or more. Without a secret a member is `ready`, never `joined`.
+ * Returns the agent's phase. A member is `joined` once it has an address, has sent an announcement, and runs the
+ * overlay and membership, even if it is the only member. Without a secret it stays `ready`.
  */
 export function phaseOf({ cluster, nics, stopping }: Pick<StatusDeps, 'cluster' | 'nics' | 'stopping'>): Phase {
   if (stopping()) return 'leaving';
@@ -51,7 +52,7 @@ export function phaseOf({ cluster, nics, stopping }: Pick<StatusDeps, 'cluster' 
   return joined ? 'joined' : 'ready';
 }
 
-/** Everything `plumpos status` tells. */
+/** Returns the data that `plumpos status` shows. */
 export function statusOf(deps: StatusDeps): Status {
   const { identity, nics, cluster, clock } = deps;
   const { config, facts, kind } = identity;
@@ -87,7 +88,7 @@ export function statusOf(deps: StatusDeps): Status {
   };
 }
 
-/** The check `config`: what was said at the boot and is not understood. */
+/** The check `config`: reports an unknown role on the kernel command line. */
 export function configChecks({ unknownRole }: Pick<NodeConfig, 'unknownRole'>): Check[] {
   if (unknownRole === undefined) return [];
   const text = `plumpos.role=${unknownRole} is no role (${ROLES.join(', ')}): single is used`;
@@ -113,14 +114,14 @@ function clockCheck(clock: Clock): Check {
   return { name: 'clock', ok, text: ok ? `${time} UTC` : `${time} UTC cannot be right: set it in the firmware` };
 }
 
-/** A head without any interface of use says why by itself. */
+/** A head without a usable interface gets no check here, because its NIC service reports the reason. */
 function networkChecks(kind: Status['kind'], nics: readonly NicStatus[], driverless: readonly string[]): Check[] {
   return kind === 'head' && nics.length === 0 ? [] : [networkCheck(nics, driverless)];
 }
 
 /**
- * The check `network`: which NICs have an address, or why none has. A NIC without a driver is always named, but the check
- * passes as long as another NIC works.
+ * The check `network`: which NICs have an address, or why none has. A NIC without a driver is always named, but the
+ * check passes as long as another NIC works.
  */
 export function networkCheck(nics: readonly NicStatus[], driverless: readonly string[] = []): Check {
   const usable = usableNics(nics);
@@ -147,12 +148,12 @@ function noAddress(nics: readonly NicStatus[]): string {
   return `no network card has an address yet: ${plugged.map((nic) => `${nic.name} ${nicStateText(nic)}`).join(', ')}`;
 }
 
-/** One line each, in a fixed order; of several about one thing those that complain, else the first. */
+/** Returns one check per name, in a fixed order. Failures of one name are joined; otherwise the first is kept. */
 function orderedChecks(all: readonly Check[]): Check[] {
-  return ORDER.flatMap((name) => {
-    const own = all.filter((check) => check.name === name);
-    const bad = own.filter((check) => !check.ok);
-    if (bad.length > 0) return [{ name, ok: false, text: bad.map(({ text }) => text).join('; ') }];
-    return own.slice(0, 1);
+  return CHECK_ORDER.flatMap((name) => {
+    const named = all.filter((check) => check.name === name);
+    const failed = named.filter((check) => !check.ok);
+    if (failed.length > 0) return [{ name, ok: false, text: failed.map(({ text }) => text).join('; ') }];
+    return named.slice(0, 1);
   });
 }

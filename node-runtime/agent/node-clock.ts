@@ -1,3 +1,4 @@
+// Keeps a node's wall clock synchronised with a head's.
 import type { Clock } from '../base/clock.ts';
 import { durationText } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
@@ -7,16 +8,16 @@ import { isLiving, type NodeView } from '../model/member.ts';
 import type { Check } from '../model/status.ts';
 import { MIN_SANE_CLOCK } from './member-status.ts';
 
-/** What a node's clock needs. */
+/** What the clock synchronisation needs. */
 export interface NodeClockDeps {
   members(): readonly NodeView[];
-  /** The wall clock of a member, by overlay address (ms since 1970). Rejects when it does not answer. */
+  /** Reads the wall clock (ms since 1970) of the member with this overlay address. It rejects if there is no answer. */
   ask(member: string): Promise<number>;
-  /** Whether a job of anybody's runs here: its clock must not jump. */
+  /** Returns true if any job runs here. The clock must not jump then. */
   busy(): boolean;
-  /** Sends the jobs of others away. */
-  clear(): void;
-  /** Leaves the cluster, does this, and comes back with a new key. */
+  /** Asks the homes of all guests to move them away. */
+  expel(): void;
+  /** Leaves the cluster, runs `change`, and joins again with a new key. */
   renew(change: () => void): Promise<void>;
   set(wallMs: number): void;
   slew(ms: number): void;
@@ -26,36 +27,36 @@ export interface NodeClockDeps {
 }
 
 const SAMPLES = 3;
-/** Between looks for a head: at first before any job can come here, later it is no matter of seconds. */
-const SOON_MS = 500;
-const LATER_MS = 5000;
-const SOON_FOR_MS = 60_000;
-/** Between looks at its clock. */
-const RETRY_DELAY_MS = 5 * 60_000;
+/** The search for a head is fast at first, so that the clock is set before any job arrives. */
+const FAST_POLL_MS = 500;
+const SLOW_POLL_MS = 5000;
+const FAST_POLL_PERIOD_MS = 60_000;
+/** The interval between comparisons once a head has answered. */
+const SYNC_INTERVAL_MS = 5 * 60_000;
 
 /**
- * Keeps a node's clock with the heads': spare PCs have empty batteries, or local time where UTC belongs, and jobs would see times of
- * their own files that have not come yet. All nodes follow the same head. Where there is none, clocks are left as they are.
+ * Spare PCs often have a dead RTC battery or keep local time instead of UTC, and jobs would then see their own files
+ * with timestamps in the future. All nodes follow the same head. Without a head the clock is left alone.
  */
 export class NodeClock implements Disposable {
   readonly #deps: NodeClockDeps;
-  readonly #begunMs: number;
+  readonly #startedMs: number;
   #timer: Disposable | undefined;
-  /** Whose clock it goes by, as long as that one lives: others may differ. */
+  /** The id of the head that this node follows. It is kept while that head is alive, because heads may disagree. */
   #followed: string | undefined;
-  /** What could not be set yet, because a job is here. */
+  /** Describes a correction that has to wait until no job runs here. */
   #problem: string | undefined;
 
-  /** When guests are sent away, the next time. */
-  #clearMs = 0;
+  /** The earliest time at which guests are expelled again. */
+  #nextExpelMs = 0;
 
   constructor(deps: NodeClockDeps) {
     this.#deps = deps;
-    this.#begunMs = deps.clock.now();
-    this.#later(SOON_MS);
+    this.#startedMs = deps.clock.now();
+    this.#schedule(FAST_POLL_MS);
   }
 
-  /** Why no guests may come: it is so far from the heads' that they would see it, and cannot be set yet. */
+  /** The reason to refuse guests while the clock is far off and cannot be set yet. */
   get unfit(): string | undefined {
     return this.#problem === undefined ? undefined : 'waits for its clock to be set';
   }
@@ -69,37 +70,37 @@ export class NodeClock implements Disposable {
     this.#timer = undefined;
   }
 
-  #later(ms: number): void {
+  #schedule(ms: number): void {
     this.#timer = this.#deps.clock.after(ms, () => {
-      this.#look().then(
-        (looked) => this.#again(looked),
+      this.#synchronise().then(
+        (answered) => this.#scheduleNext(answered),
         (error: unknown) => {
           this.#deps.log.warn("cannot set this node's clock", { error: messageOf(error) });
-          this.#again(true);
+          this.#scheduleNext(true);
         },
       );
     });
   }
 
-  #again(looked: boolean): void {
+  #scheduleNext(answered: boolean): void {
     if (this.#timer === undefined) return;
-    const isNew = this.#deps.clock.now() - this.#begunMs < SOON_FOR_MS;
-    // What waits for the end of a job is done soon after it.
-    if (looked) this.#later(this.#problem === undefined ? RETRY_DELAY_MS : LATER_MS);
-    else this.#later(isNew ? SOON_MS : LATER_MS);
+    const isNew = this.#deps.clock.now() - this.#startedMs < FAST_POLL_PERIOD_MS;
+    // A postponed correction is retried frequently, so that it happens soon after the last job ends.
+    if (answered) this.#schedule(this.#problem === undefined ? SYNC_INTERVAL_MS : SLOW_POLL_MS);
+    else this.#schedule(isNew ? FAST_POLL_MS : SLOW_POLL_MS);
   }
 
-  /** @returns whether a head has answered */
-  async #look(): Promise<boolean> {
-    const living = this.#deps.members().filter((one) => one.kind === 'head' && !one.self && isLiving(one));
-    // Who has nobody to go by is as right as any.
-    if (living.length === 0) this.#problem = undefined;
-    const followed = living.filter(({ id }) => id === this.#followed);
-    for (const head of followed.length > 0 ? followed : living.toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
+  /** Compares the clock with a head's and corrects it. Returns false if no head has answered. */
+  async #synchronise(): Promise<boolean> {
+    const heads = this.#deps.members().filter((member) => member.kind === 'head' && !member.self && isLiving(member));
+    // Without a head there is no reference, so the clock does not count as wrong.
+    if (heads.length === 0) this.#problem = undefined;
+    const followed = heads.filter(({ id }) => id === this.#followed);
+    for (const head of followed.length > 0 ? followed : heads.toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
       const sample = await this.#compare(head.overlay);
       if (sample === undefined || this.#deps.clock.wall() + sample.offsetMs < MIN_SANE_CLOCK) continue;
       this.#followed = head.id;
-      await this.#change(sample, head.name);
+      await this.#correct(sample, head.name);
       return true;
     }
     return false;
@@ -110,35 +111,35 @@ export class NodeClock implements Disposable {
     const samples: ClockSample[] = [];
     try {
       for (let i = 0; i < SAMPLES; i++) {
-        const [sentMs, begun] = [clock.wall(), clock.now()];
+        const [sentMs, startedMs] = [clock.wall(), clock.now()];
         const theirs = await ask(head);
-        const roundTripMs = clock.now() - begun;
+        const roundTripMs = clock.now() - startedMs;
         samples.push({ offsetMs: theirs - (sentMs + roundTripMs / 2), roundTripMs });
       }
     } catch {
-      // It has just come, or is about to go.
+      // The head may be joining or leaving. Use the samples collected so far.
     }
     return bestSample(samples);
   }
 
-  async #change(sample: ClockSample, head: string): Promise<void> {
-    const { clock, busy, clear, renew, set, slew, publish } = this.#deps;
+  async #correct(sample: ClockSample, head: string): Promise<void> {
+    const { clock, busy, expel, renew, set, slew, publish } = this.#deps;
     const change = clockChange(sample);
     const { offsetMs } = sample;
-    const off = `${durationText(Math.abs(offsetMs) / 1000)} ${offsetMs < 0 ? 'ahead of' : 'behind'} ${head}`;
+    const offsetText = `${durationText(Math.abs(offsetMs) / 1000)} ${offsetMs < 0 ? 'ahead of' : 'behind'} ${head}`;
     this.#problem = undefined;
     if (change === 'nothing') return;
     const jobs = busy();
     if (change === 'slew' || (change === 'step' && jobs)) return slew(offsetMs);
     if (jobs) {
-      this.#problem = `${off}; it will be set when no job runs here`;
-      if (clock.now() < this.#clearMs) return;
-      this.#clearMs = clock.now() + RETRY_DELAY_MS;
-      return clear();
+      this.#problem = `${offsetText}; it will be set when no job runs here`;
+      if (clock.now() < this.#nextExpelMs) return;
+      this.#nextExpelMs = clock.now() + SYNC_INTERVAL_MS;
+      return expel();
     }
     const step = () => set(clock.wall() + offsetMs);
     if (change === 'step') return step();
     await renew(step);
-    publish('clock.set', `the clock was ${off}, and has been set`);
+    publish('clock.set', `the clock was ${offsetText}, and has been set`);
   }
 }

@@ -1,36 +1,39 @@
+// Polls the agent's phase and publishes its changes as events.
 import type { Clock } from '../base/clock.ts';
 import type { Phase } from '../model/status.ts';
 import type { EventRing } from '../events/events.ts';
 
-/** Joining is waited for by people and tests; afterwards a look now and then is enough. */
+/** Polling is fast until the member has joined, because users and tests wait for that. */
 const POLL_INTERVAL_MS = 500;
-const LOOK_JOINED_MS = 5000;
+const JOINED_POLL_INTERVAL_MS = 5000;
 
-/** Publishes each change of the phase (`agent.joined` …) and calls back regularly, for what shows the phase. */
+/** Publishes each change of phase (`agent.joined` …), and calls `onPoll` each time so that displays can refresh. */
 export class PhaseWatch implements Disposable {
   readonly #clock: Clock;
   readonly #phase: () => Phase;
   readonly #events: EventRing;
-  readonly #look: () => void;
+  readonly #onPoll: () => void;
   #last: Phase | undefined;
   #timer: Disposable | undefined;
 
-  constructor(clock: Clock, events: EventRing, phase: () => Phase, look: () => void) {
+  constructor(clock: Clock, events: EventRing, phase: () => Phase, onPoll: () => void) {
     this.#clock = clock;
     this.#events = events;
     this.#phase = phase;
-    this.#look = look;
+    this.#onPoll = onPoll;
     this.check();
   }
 
-  /** Looks now, and again later. */
+  /** Checks the phase now and schedules the next poll. */
   check(): void {
     this.#timer?.[Symbol.dispose]();
     const phase = this.#phase();
     if (phase !== this.#last) this.#events.publish(`agent.${phase}`, `the agent is ${phase}`, { before: this.#last });
     this.#last = phase;
-    this.#look();
-    this.#timer = this.#clock.after(phase === 'joined' ? LOOK_JOINED_MS : POLL_INTERVAL_MS, () => this.check());
+    this.#onPoll();
+    this.#timer = this.#clock.after(phase === 'joined' ? JOINED_POLL_INTERVAL_MS : POLL_INTERVAL_MS, () =>
+      this.check(),
+    );
   }
 
   [Symbol.dispose](): void {

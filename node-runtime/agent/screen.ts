@@ -1,3 +1,4 @@
+// Renders the status screen that a node shows on tty1, and keeps its file up to date.
 import type { Clock } from '../base/clock.ts';
 import { loadBars } from '../model/load-bars.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
@@ -7,12 +8,15 @@ import { replaceFile } from '../linux/replace-file.ts';
 
 const ROWS = 20;
 const COLUMNS = 78;
-const MOVES = 3;
+const MAX_MOVES_SHOWN = 3;
 const INDENT = '    ';
-/** Load is told in steps: a room where nothing happens has a screen that is not drawn again. */
+/** Loads are rounded to this step, so that the screen of an idle cluster is not redrawn. */
 const LOAD_STEP = 10;
 
-/** What tty1 shows (rootfs/…/boot/screen adds the keys): this member, how busy all are, and the latest moves. Plain text of at most 20 lines of 78 columns. */
+/**
+ * Returns the screen as plain text of at most 20 lines by 78 columns: this member, the loads and the latest migrations.
+ * The script boot/screen in rootfs displays it and adds the key bindings.
+ */
 export function screenText(status: Status, nodes: readonly NodeView[], moves: readonly string[] = []): string {
   const lines = [
     `PlumpOS ${status.version}   image ${status.image}   kernel ${status.kernel}`,
@@ -25,22 +29,22 @@ export function screenText(status: Status, nodes: readonly NodeView[], moves: re
     '',
     ...problemLines(status),
   ];
-  const moved = moves.slice(-MOVES).map((line, i) => `  ${(i === 0 ? 'moves' : '').padEnd(8)}  ${line}`);
+  const moved = moves.slice(-MAX_MOVES_SHOWN).map((line, i) => `  ${(i === 0 ? 'moves' : '').padEnd(8)}  ${line}`);
   return `${[...lines, ...loadLines(nodes, ROWS - lines.length - moved.length), ...moved]
     .map((line) => line.slice(0, COLUMNS))
     .slice(0, ROWS)
     .join('\n')}\n`;
 }
 
-/** The picture of `plumpos mon`, where there is room for it and any load is known. */
+/** Returns the bar chart of `plumpos mon`, if it fits and any load is known. */
 function loadLines(nodes: readonly NodeView[], rows: number): string[] {
-  const shown = nodes.filter(({ state }) => state !== 'left').map(coarse);
+  const shown = nodes.filter(({ state }) => state !== 'left').map(withRoundedLoad);
   if (rows < 2 || !shown.some(({ load }) => load !== undefined)) return [];
   const bars = loadBars(shown, 'load', { columns: COLUMNS - 2, rows: rows - 1 });
   return ['  load      100: one job per standard CPU', ...bars.map((line) => `  ${line}`)];
 }
 
-function coarse(node: NodeView): NodeView {
+function withRoundedLoad(node: NodeView): NodeView {
   return node.load === undefined ? node : { ...node, load: Math.round(node.load / LOAD_STEP) * LOAD_STEP };
 }
 
@@ -84,17 +88,17 @@ function wrap(text: string): string[] {
   return [first.slice(0, cut), ...wrap(`${INDENT}${text.slice(cut + 1)}`)];
 }
 
-/** Loads and ages (how long a member has been silent) change without an event. */
+/** The screen is also polled, because loads and silence times change without an event. */
 const POLL_INTERVAL_MS = 5000;
 
-/** Keeps the file current; it is written only when its text changes. */
+/** Keeps the screen's file current. The file is written only when its text changes. */
 export class Screen implements Disposable {
   readonly #file: string;
   readonly #text: () => string;
   readonly #clock: Clock;
   #shown = '';
   #timer: Disposable | undefined;
-  #look: Disposable | undefined;
+  #pollTimer: Disposable | undefined;
 
   constructor(file: string, clock: Clock, text: () => string) {
     this.#file = file;
@@ -103,19 +107,19 @@ export class Screen implements Disposable {
     this.refresh();
   }
 
-  /** Something may have changed: looks again in a moment, once for many calls. */
+  /** Schedules an update. Calls in quick succession cause only one. */
   refresh(): void {
     this.#timer ??= this.#clock.after(200, () => {
       this.#timer = undefined;
       this.#write();
-      this.#look?.[Symbol.dispose]();
-      this.#look = this.#clock.after(POLL_INTERVAL_MS, () => this.refresh());
+      this.#pollTimer?.[Symbol.dispose]();
+      this.#pollTimer = this.#clock.after(POLL_INTERVAL_MS, () => this.refresh());
     });
   }
 
   [Symbol.dispose](): void {
     this.#timer?.[Symbol.dispose]();
-    this.#look?.[Symbol.dispose]();
+    this.#pollTimer?.[Symbol.dispose]();
     this.#write();
   }
 
@@ -123,11 +127,11 @@ export class Screen implements Disposable {
     const text = this.#text();
     if (text === this.#shown) return;
     try {
-      // The screen's shell reads at any time.
+      // The file is replaced atomically, because the display script may read it at any time.
       replaceFile(this.#file, text);
       this.#shown = text;
     } catch {
-      // The folder is full: the next look tries again.
+      // The file system is full. The next poll retries.
     }
   }
 }

@@ -1,3 +1,4 @@
+// Migrates many jobs at once, for `plumpos ctl expel` and `plumpos ctl bring`.
 import pLimit from 'p-limit';
 import { messageOf } from '../base/errors.ts';
 import type { Home } from '../home/core/home.ts';
@@ -5,16 +6,15 @@ import type { HostOps } from '../model/guest-ops.ts';
 import type { Stayed, SweepReport } from '../model/job.ts';
 import type { MemberClient } from '../rpc/member-client.ts';
 
-/** How many leave at once. */
-const WIDTH = 4;
+const MAX_CONCURRENT_MOVES = 4;
 
-/** Moves all of them, a few at once; `move` tells what stays, and why. */
-async function sweep<T>(all: readonly T[], move: (one: T) => Promise<Stayed | undefined>): Promise<SweepReport> {
-  const stayed = (await pLimit(WIDTH).map(all, move)).filter((problem) => problem !== undefined);
-  return { moved: all.length - stayed.length, stayed };
+/** Calls `move` for each item with limited concurrency. `move` returns a reason if the job stayed. */
+async function sweep<T>(items: readonly T[], move: (item: T) => Promise<Stayed | undefined>): Promise<SweepReport> {
+  const stayed = (await pLimit(MAX_CONCURRENT_MOVES).map(items, move)).filter((problem) => problem !== undefined);
+  return { moved: items.length - stayed.length, stayed };
 }
 
-/** Asks the homes of all guests of others to take them away. */
+/** Asks the homes of all other members' guests to move them away. */
 export async function expelGuests(
   self: string,
   guests: Pick<HostOps, 'list'>,
@@ -31,7 +31,7 @@ export async function expelGuests(
   });
 }
 
-/** Takes all jobs of this home back that are elsewhere. */
+/** Brings back all jobs of this home that run elsewhere. */
 export async function bringHome(home: Home): Promise<SweepReport> {
   return sweep(home.away(), async (job) => {
     try {

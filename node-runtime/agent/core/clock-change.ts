@@ -1,33 +1,35 @@
-/** Another clock beside ours, asked once. */
+// Decides how a node corrects its wall clock, given its measured offset from a head's clock.
+
+/** One measurement of another member's clock. */
 export interface ClockSample {
-  /** Theirs minus ours, as if the answer had been given half way (RFC 5905 §8). */
+  /** The remote clock minus the local one, assuming that it was read halfway through the round trip (RFC 5905 §8). */
   readonly offsetMs: number;
-  /** Between question and answer: half of it is as much as the offset may be wrong. */
+  /** The error of the offset is at most half of this. */
   readonly roundTripMs: number;
 }
 
-/** Nobody notices less. */
-const FINE_MS = 20;
-/** More would take hours at half a millisecond a second. */
+/** Smaller offsets are not corrected. */
+const TOLERANCE_MS = 20;
+/** Slewing corrects 0.5 ms per second, so larger offsets would take too long. */
 const MAX_SLEWED_MS = 500;
 /**
- * WireGuard takes no handshake that is older than the last one: after a long step back nobody would hear this member. And what it told of
- * its boot is wrong.
+ * From this offset on, the member rejoins with a new key. WireGuard rejects a handshake whose timestamp is older than
+ * the previous one, so no peer would hear the member after a long step back. Its advertised boot time is also wrong.
  */
-const STRANGE_MS = 60_000;
+const REJOIN_OFFSET_MS = 60_000;
 
-/** What becomes of our clock. `anew`: this member comes back as another one, with a new key. */
+/** The correction to apply. `step anew` also makes the member rejoin with a new key. */
 export type ClockChange = 'nothing' | 'slew' | 'step' | 'step anew';
 
-/** Of several answers the one that was given fastest tells best. */
+/** Returns the sample with the shortest round trip, which is the most accurate. */
 export function bestSample(samples: readonly ClockSample[]): ClockSample | undefined {
   return samples.toSorted((a, b) => a.roundTripMs - b.roundTripMs)[0];
 }
 
-/** What is to be done about a difference. Pure. */
+/** Chooses the correction for a measured offset. */
 export function clockChange({ offsetMs, roundTripMs }: ClockSample): ClockChange {
-  const off = Math.abs(offsetMs);
-  if (off <= Math.max(FINE_MS, roundTripMs / 2)) return 'nothing';
-  if (off <= MAX_SLEWED_MS) return 'slew';
-  return off < STRANGE_MS ? 'step' : 'step anew';
+  const distanceMs = Math.abs(offsetMs);
+  if (distanceMs <= Math.max(TOLERANCE_MS, roundTripMs / 2)) return 'nothing';
+  if (distanceMs <= MAX_SLEWED_MS) return 'slew';
+  return distanceMs < REJOIN_OFFSET_MS ? 'step' : 'step anew';
 }

@@ -1,28 +1,29 @@
+// The interface between the agent's services and its local HTTP API (docs/api.md).
 import type { NodeView } from '../../model/member.ts';
 import type { Phase, Status } from '../../model/status.ts';
 import type { EventRing } from '../../events/events.ts';
 import type { JobsApi } from '../jobs-api.ts';
 import type { Speed } from '../../balance/speed.ts';
 
-/** What the agent lets others see and do. */
+/** The state and operations that the agent offers to local clients. */
 export interface AgentApi {
   phase(): Phase;
   status(): Status;
-  /** Looks at what is looked at only when somebody wants to know. */
+  /** Updates the checks that run only on demand, such as a head's firewall check. */
   look(): Promise<void>;
   nodes(): readonly NodeView[];
-  /** Asks one member (by overlay address) how busy it is, or those of whom that is not known. Done after a second at the latest. */
+  /** Asks one member (by overlay address) for its load, or all whose load is unknown. It waits at most one second. */
   askLoads(member?: string): Promise<void>;
   readonly events: EventRing;
-  /** Says goodbye to the cluster; done when the others were told. */
+  /** Leaves the cluster, and resolves when the other members have been told. */
   leave(): Promise<void>;
-  /** Joins with a join code, or comes back without one. */
+  /** Joins the cluster of a join code or, without one, rejoins the previous cluster. */
   join(code: string | undefined): Promise<void>;
-  /** Fixes numbers and peers by a map file; undefined undoes it. */
+  /** Sets member numbers and peers from the text of a map file. Undefined removes the map. */
   setMap(text: string | undefined): void;
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
   readonly jobs: JobsApi;
   readonly speed: Pick<Speed, 'view' | 'tune'>;
-  /** Figures beside those of status and nodes, by metric name (`plumpos_…_total`). */
+  /** Returns the service counters by metric name, without the `plumpos_` prefix. */
   counters(): Readonly<Record<string, number>>;
 }

@@ -1,28 +1,30 @@
+// Streams the agent's events to a local client as server-sent events.
 import type { ServerResponse } from 'node:http';
 import { PlumpError } from '../../base/errors.ts';
 import type { ClusterEvent } from '../../model/event.ts';
 import type { EventRing } from '../../events/events.ts';
 
-/** A follower that does not read so many bytes is dropped; it may come back with `after`. */
-const MAX_UNREAD = 2 ** 20;
+/** A client with more unread bytes is disconnected. It can reconnect and resume with `after`. */
+const MAX_UNREAD_BYTES = 2 ** 20;
 const HEARTBEAT_MS = 15_000;
 
-/** Answers with server-sent events: those after number `after`, then each as it happens, until the follower goes. */
+/** Sends the stored events after number `after`, and then each new event until the client disconnects. */
 export function followEvents(events: EventRing, after: number, response: ServerResponse): void {
   const send = (text: string) => {
-    if (response.writableLength > MAX_UNREAD) response.destroy();
+    if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
     else response.write(text);
   };
-  const following = events.follow((event) => send(eventText(event)));
-  if (following === undefined) throw new PlumpError('PLUMP_BUSY', 'too many clients follow the events of this member');
+  const subscription = events.follow((event) => send(eventText(event)));
+  if (subscription === undefined)
+    throw new PlumpError('PLUMP_BUSY', 'too many clients follow the events of this member');
   response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
   send(': hello\n\n');
   for (const event of events.since(after)) send(eventText(event));
-  // So that both ends notice when the other one is gone.
+  // The heartbeat lets each end notice when the other is gone.
   const heartbeat = setInterval(() => send(':\n\n'), HEARTBEAT_MS);
   response.on('close', () => {
     clearInterval(heartbeat);
-    following[Symbol.dispose]();
+    subscription[Symbol.dispose]();
   });
 }
 

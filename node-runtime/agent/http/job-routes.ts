@@ -1,3 +1,4 @@
+// The routes of the local HTTP API for jobs, guests and `plumpos ctl`.
 import { boolean, choice, integer, type Decoder, list, object, optional, text } from '../../base/decoder.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { JOB_HINTS } from '../../model/job.ts';
@@ -16,31 +17,31 @@ const decodeSteer = object({
 });
 const decodeNice = object({ pid, nice: integer(-20, 19) });
 
-/** The URLs of jobs. What a caller may do with which job follows from her uid. */
+/** The caller's uid decides which jobs it may see and control. */
 export const JOB_ROUTES: readonly Route[] = [
-  { method: 'GET', path: '/v1/jobs', run: (api, { uid }) => ({ json: api.jobs.list(need(uid)) }) },
+  { method: 'GET', path: '/v1/jobs', run: (api, { uid }) => ({ json: api.jobs.list(requireUid(uid)) }) },
   { method: 'GET', path: '/v1/guests', run: async (api) => ({ json: await api.jobs.guests() }) },
   { method: 'GET', path: '/v1/places', run: async (api) => ({ json: await api.jobs.places() }) },
   { method: 'GET', path: '/v1/moves', run: (api) => ({ json: api.jobs.moves() }) },
   {
     method: 'POST',
     path: '/v1/jobs/why',
-    run: async (api, { uid, body }) => ({ json: await api.jobs.why(need(uid), read(decodePid, body).pid) }),
+    run: async (api, { uid, body }) => ({ json: await api.jobs.why(requireUid(uid), decodeBody(decodePid, body).pid) }),
   },
   {
     method: 'POST',
     path: '/v1/jobs/migrate',
     run: async (api, { uid, body }) => {
-      const { pid: job, to } = read(decodeMigrate, body);
-      return { json: await api.jobs.migrate(need(uid), job, to) };
+      const { pid: job, to } = decodeBody(decodeMigrate, body);
+      return { json: await api.jobs.migrate(requireUid(uid), job, to) };
     },
   },
   {
     method: 'POST',
     path: '/v1/jobs/signal',
     run: async (api, { uid, body }) => {
-      const { pid: job, signal } = read(decodeSignal, body);
-      await api.jobs.signal(need(uid), job, signal);
+      const { pid: job, signal } = decodeBody(decodeSignal, body);
+      await api.jobs.signal(requireUid(uid), job, signal);
       return { json: {} };
     },
   },
@@ -48,8 +49,8 @@ export const JOB_ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/v1/jobs/nice',
     run: async (api, { uid, body }) => {
-      const { pid: job, nice } = read(decodeNice, body);
-      await api.jobs.nice(need(uid), job, nice);
+      const { pid: job, nice } = decodeBody(decodeNice, body);
+      await api.jobs.nice(requireUid(uid), job, nice);
       return { json: {} };
     },
   },
@@ -57,21 +58,23 @@ export const JOB_ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/v1/jobs/steer',
     run: async (api, { uid, body }) => {
-      const { pid: job, ...change } = read(decodeSteer, body);
-      await api.jobs.steer(need(uid), job, change);
+      const { pid: job, ...change } = decodeBody(decodeSteer, body);
+      await api.jobs.steer(requireUid(uid), job, change);
       return { json: {} };
     },
   },
   {
     method: 'POST',
     path: '/v1/jobs/wait',
-    run: async (api, { uid, body }) => ({ json: await api.jobs.wait(need(uid), read(decodePid, body).pid) }),
+    run: async (api, { uid, body }) => ({
+      json: await api.jobs.wait(requireUid(uid), decodeBody(decodePid, body).pid),
+    }),
   },
   {
     method: 'POST',
     path: '/v1/jobs/forget',
     run: async (api, { uid, body }) => {
-      await api.jobs.forget(need(uid), read(decodePid, body).pid);
+      await api.jobs.forget(requireUid(uid), decodeBody(decodePid, body).pid);
       return { json: {} };
     },
   },
@@ -81,12 +84,12 @@ export const JOB_ROUTES: readonly Route[] = [
   { method: 'POST', path: '/v1/ctl/bring', mutates: true, run: async (api) => ({ json: await api.jobs.bring() }) },
 ];
 
-function need(uid: number | undefined): number {
+function requireUid(uid: number | undefined): number {
   if (uid === undefined) throw new PlumpError('PLUMP_DENIED', 'cannot determine the uid of the caller');
   return uid;
 }
 
-function read<T>(decode: Decoder<T>, body: unknown): T {
+function decodeBody<T>(decode: Decoder<T>, body: unknown): T {
   try {
     return decode(body, 'the request');
   } catch (error) {

@@ -1,9 +1,10 @@
+// Renders the response of GET /metrics.
 import type { MemberState } from '../../model/member.ts';
 import type { AgentApi } from './agent-api.ts';
 
 const STATES: readonly MemberState[] = ['alive', 'suspect', 'dead', 'left', 'incompatible'];
 
-/** The figures of this member in Prometheus' text format. */
+/** Returns this member's metrics in the Prometheus text format. */
 export function metricsText(api: AgentApi): string {
   const status = api.status();
   const nodes = api.nodes();
@@ -57,5 +58,5 @@ function metric(
 }
 
 function label(text: string): string {
-  return text.replace(/["\\\n]/g, (one) => (one === '\n' ? '\\n' : `\\${one}`));
+  return text.replace(/["\\\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`));
 }

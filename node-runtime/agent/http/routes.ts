@@ -1,22 +1,23 @@
+// The routes of the local HTTP API for status, members, events and joining, and the types that all routes share.
 import type { ServerResponse } from 'node:http';
 import { PlumpError } from '../../base/errors.ts';
 import type { AgentApi } from './agent-api.ts';
 import { followEvents } from './event-stream.ts';
 import { metricsText } from './metrics.ts';
 
-/** A request as routes see it: its body is read and is JSON. */
+/** A request whose body has been read and parsed as JSON. */
 export interface ApiRequest {
   readonly query: URLSearchParams;
   readonly body: unknown;
-  /** Who asks, by the kernel's word. */
+  /** The caller's uid, as reported by the kernel. */
   readonly uid: number | undefined;
   readonly response: ServerResponse;
 }
 
-/** What a route gives back: JSON, or text, or nothing because it answers on its own. */
+/** A route's response: JSON, text, or undefined if the route writes the response itself. */
 export type Answer = { readonly json: unknown } | { readonly text: string } | undefined;
 
-/** One URL of the API. `mutates`: root only. */
+/** One endpoint of the API. Only root may call a route that has `mutates`. */
 export interface Route {
   readonly method: 'GET' | 'POST';
   readonly path: string;
@@ -24,7 +25,7 @@ export interface Route {
   run(api: AgentApi, request: ApiRequest): Promise<Answer> | Answer;
 }
 
-/** Every URL of the agent on its unix socket. */
+/** All routes except those in job-routes.ts. */
 export const ROUTES: readonly Route[] = [
   { method: 'GET', path: '/healthz', run: (api) => ({ json: { phase: api.phase() } }) },
   { method: 'GET', path: '/metrics', run: metrics },
@@ -49,7 +50,7 @@ async function metrics(api: AgentApi): Promise<Answer> {
   return { text: metricsText(api) };
 }
 
-/** `ask=missing`: those whose load is not known are asked; `ask=OVERLAY`: that member is. */
+/** `ask=missing` first queries the members whose load is unknown, and `ask=OVERLAY` the member with that address. */
 async function nodes(api: AgentApi, { query }: ApiRequest): Promise<Answer> {
   const ask = query.get('ask');
   if (ask !== null) await api.askLoads(ask === 'missing' ? undefined : ask);

@@ -1,3 +1,4 @@
+// Serves the agent's local HTTP API on a unix socket: connection limits, authorisation, routing and errors.
 import { chmodSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
@@ -12,18 +13,18 @@ import { type Answer, ROUTES, type Route } from './routes.ts';
 export interface HttpDeps {
   readonly api: AgentApi;
   readonly socketPath: string;
-  /** The uid at the other end of a connection, from the kernel. */
+  /** Returns the uid of the connected process, as reported by the kernel. */
   peerUid(socket: Socket): number | undefined;
   readonly log: Log;
 }
 
-/** The longest map file fits. */
-const MAX_BODY = 128 * 1024;
-/** Of all users but root, and of one of them: nobody shuts the others out. */
+/** Large enough for the longest map file. */
+const MAX_BODY_BYTES = 128 * 1024;
+/** Connection limits in total and per user, so that one user cannot lock out the others. Root is exempt. */
 const MAX_CONNECTIONS = 2048;
-const MAX_OF_ONE = 512;
+const MAX_CONNECTIONS_PER_USER = 512;
 
-/** HTTP status of an error; anything else is a 500. */
+/** The HTTP status for each error code. Any other error is a 500. */
 const STATUS: Partial<Record<ErrorCode, number>> = {
   PLUMP_USAGE: 400,
   PLUMP_CONFIG: 400,
@@ -39,9 +40,8 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 };
 
 /**
- * The agent's API on its unix socket. Everybody on the machine may look; whoever changes something must be root, by the
- * kernel's word.
- * @throws PlumpError PLUMP_BUSY when another agent answers there.
+ * Starts the server. Every local user may read; only root may change the member.
+ * @throws PlumpError PLUMP_BUSY if another agent is listening on the socket
  */
 export async function startHttp(deps: HttpDeps, signal: AbortSignal): Promise<AsyncDisposable> {
   signal.throwIfAborted();
@@ -49,7 +49,7 @@ export async function startHttp(deps: HttpDeps, signal: AbortSignal): Promise<As
   const server = createServer((request, response) => {
     answer(deps, request, response).catch((error: unknown) => fail(deps, request, response, error));
   });
-  boundConnections(server, deps);
+  limitConnections(server, deps);
   server.requestTimeout = 10_000;
   server.listen(deps.socketPath);
   await once(server, 'listening');
@@ -64,18 +64,18 @@ export async function startHttp(deps: HttpDeps, signal: AbortSignal): Promise<As
   };
 }
 
-function boundConnections(server: Server, { peerUid }: HttpDeps): void {
+function limitConnections(server: Server, { peerUid }: HttpDeps): void {
   const open = new Map<number, number>();
   server.on('connection', (socket: Socket) => {
     const uid = peerUid(socket) ?? -1;
     if (uid === 0) return;
     const own = open.get(uid) ?? 0;
     const all = open.values().reduce((sum, count) => sum + count, 0);
-    if (own >= MAX_OF_ONE || all >= MAX_CONNECTIONS) return void socket.destroy();
+    if (own >= MAX_CONNECTIONS_PER_USER || all >= MAX_CONNECTIONS) return void socket.destroy();
     open.set(uid, own + 1);
     socket.on('close', () => {
-      const left = (open.get(uid) ?? 1) - 1;
-      if (left > 0) open.set(uid, left);
+      const remaining = (open.get(uid) ?? 1) - 1;
+      if (remaining > 0) open.set(uid, remaining);
       else open.delete(uid);
     });
   });
@@ -92,13 +92,13 @@ async function answer(deps: HttpDeps, request: IncomingMessage, response: Server
 }
 
 function findRoute(method: string, path: string): Route {
-  const same = [...ROUTES, ...JOB_ROUTES].filter((route) => route.path === path);
-  const route = same.find((one) => one.method === method);
+  const samePath = [...ROUTES, ...JOB_ROUTES].filter((route) => route.path === path);
+  const route = samePath.find((candidate) => candidate.method === method);
   if (route !== undefined) return route;
-  throw new HttpError(same.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);
+  throw new HttpError(samePath.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);
 }
 
-/** An error of HTTP itself. */
+/** An error at the HTTP level, with its own status. */
 class HttpError extends Error {
   readonly status: number;
 
@@ -113,7 +113,7 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
   let length = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > MAX_BODY) throw new HttpError(413, `the body is longer than ${MAX_BODY} bytes`);
+    if (length > MAX_BODY_BYTES) throw new HttpError(413, `the body is longer than ${MAX_BODY_BYTES} bytes`);
     chunks.push(chunk);
   }
   if (length === 0) return undefined;

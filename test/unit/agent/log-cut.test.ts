@@ -5,13 +5,13 @@ import test from 'ava';
 import { LogCut } from '#runtime/agent/log-cut.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-test('of a log that grows the latest is kept, and one that is not there is no trouble', (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-log-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+test('a large log is truncated to its most recent part, and a missing log is ignored', (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-log-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
   const clock = new VirtualClock();
-  const log = path.join(folder, 'agent.log');
+  const log = path.join(directory, 'agent.log');
   writeFileSync(log, 'first\n');
-  using _cut = new LogCut([log, path.join(folder, 'none')], clock);
+  using _cut = new LogCut([log, path.join(directory, 'none')], clock);
   appendFileSync(log, 'a line that says little\n'.repeat(40_000));
   appendFileSync(log, 'last\n');
   clock.pass(60_000);
@@ -19,5 +19,5 @@ test('of a log that grows the latest is kept, and one that is not there is no tr
   t.regex(readFileSync(log, 'utf8'), /little\nlast\n$/);
   const size = statSync(log).size;
   clock.pass(60_000);
-  t.is(statSync(log).size, size, 'what is short is let be');
+  t.is(statSync(log).size, size, 'a short log is left alone');
 });

@@ -3,12 +3,12 @@ import type { NicStatus } from '#runtime/model/status.ts';
 import { networkCheck, withUnaddressedNics } from '#runtime/agent/member-status.ts';
 
 function nic(name: string, state: string, address?: string): NicStatus {
-  const card = { name, mac: '02:00:00:00:00:01', driver: 'e1000', carrier: state !== 'no-link', state };
-  return address === undefined ? card : { ...card, address, prefix: 24 };
+  const base = { name, mac: '02:00:00:00:00:01', driver: 'e1000', carrier: state !== 'no-link', state };
+  return address === undefined ? base : { ...base, address, prefix: 24 };
 }
 
 for (const [what, nics, ok, text] of [
-  ['no card', [], false, 'no network card was found: the kernel may lack its driver'],
+  ['no NIC', [], false, 'no network card was found: the kernel may lack its driver'],
   ['no cable', [nic('eth0', 'no-link'), nic('eth1', 'no-link')], false, 'no network card has a cable (eth0, eth1)'],
   [
     'no answer yet',
@@ -28,9 +28,9 @@ for (const [what, nics, ok, text] of [
     true,
     'eth0 169.254.3.4 (link-local: no DHCP server answers)',
   ],
-  ['all well', [nic('eth0', 'BOUND', '10.0.0.7'), nic('eth1', 'no-link')], true, 'eth0 10.0.0.7'],
+  ['a lease', [nic('eth0', 'BOUND', '10.0.0.7'), nic('eth1', 'no-link')], true, 'eth0 10.0.0.7'],
 ] as const)
-  test(`status says about the network: ${what}`, (t) => {
+  test(`the network check describes the case: ${what}`, (t) => {
     t.deepEqual(networkCheck(nics), { name: 'network', ok, text });
   });
 

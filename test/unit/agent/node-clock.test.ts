@@ -10,14 +10,14 @@ const log = makeLog({ write: () => {}, wall: () => 0 });
 const HOUR = 3_600_000;
 const now = Date.UTC(2026, 5, 1);
 
-/** A node whose wall clock is `behindMs` behind that of the heads. */
+/** Creates a node whose wall clock is `behindMs` behind the heads' clock. */
 function node(t: ExecutionContext, behindMs: number) {
   const clock = new VirtualClock();
   const state = { behindMs, busy: false, answers: true, done: [] as string[], heads: ['ada'] };
-  const right = () => now + clock.now();
-  const wall = () => right() - state.behindMs;
+  const headTime = () => now + clock.now();
+  const wall = () => headTime() - state.behindMs;
   const set = (to: number) => {
-    state.behindMs = Math.round(right() - to);
+    state.behindMs = Math.round(headTime() - to);
     state.done.push('set');
   };
   const nodeClock = new NodeClock({
@@ -27,10 +27,10 @@ function node(t: ExecutionContext, behindMs: number) {
       ),
     async ask() {
       if (!state.answers) throw new PlumpError('PLUMP_UNREACHABLE', 'silent');
-      return right();
+      return headTime();
     },
     busy: () => state.busy,
-    clear: () => void state.done.push('clear'),
+    expel: () => void state.done.push('expel'),
     async renew(change) {
       state.done.push('leave');
       change();
@@ -46,20 +46,20 @@ function node(t: ExecutionContext, behindMs: number) {
   return { clock, state, nodeClock };
 }
 
-test('a PC whose battery is empty has the time of the head soon after it has joined, and is a new member then', async (t) => {
+test("a node with a dead RTC battery takes the head's time soon after joining, and rejoins", async (t) => {
   const { clock, state } = node(t, 20 * 365 * 24 * HOUR);
   await clock.passGently(2000);
   t.deepEqual(state.done, ['leave', 'set', 'join', 'clock.set: the clock was 7300 d behind ada, and has been set']);
   t.is(state.behindMs, 0);
   await clock.passGently(HOUR);
-  t.is(state.done.length, 4, 'that was all');
+  t.is(state.done.length, 4, 'no further correction follows');
 });
 
-test('while a job runs here the clock does not jump: it is told, and set when the job has ended', async (t) => {
+test('a large correction is reported and postponed until no job runs on the node', async (t) => {
   const { clock, state, nodeClock } = node(t, -2 * HOUR);
   state.busy = true;
   await clock.passGently(30_000);
-  t.deepEqual(state.done, ['clear'], 'guests are sent away, once');
+  t.deepEqual(state.done, ['expel'], 'the guests are expelled once');
   t.is(nodeClock.unfit, 'waits for its clock to be set');
   t.deepEqual(nodeClock.checks(), [
     { name: 'clock', ok: false, text: '2 h ahead of ada; it will be set when no job runs here' },
@@ -70,7 +70,7 @@ test('while a job runs here the clock does not jump: it is told, and set when th
   t.deepEqual(nodeClock.checks(), []);
 });
 
-test('a few seconds are made up for without a jump where a job is; a head that comes later is followed, too', async (t) => {
+test('a node follows a head that appears later, and slews a few seconds while a job runs', async (t) => {
   const { clock, state } = node(t, 3000);
   state.heads = [];
   state.busy = true;

@@ -8,11 +8,11 @@ import { networkCheck } from '#runtime/agent/member-status.ts';
 import { Screen, screenText } from '#runtime/agent/screen.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
-test('ages on a node’s screen go on although nothing happens', (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-screen-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+test('the screen is refreshed periodically even without events', (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-screen-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
   const clock = new VirtualClock();
-  const file = path.join(folder, 'screen');
+  const file = path.join(directory, 'screen');
   using _screen = new Screen(file, clock, () => `silent ${Math.floor(clock.now() / 1000)} s\n`);
   clock.pass(1000);
   const first = readFileSync(file, 'utf8');
@@ -45,7 +45,7 @@ const member = (number: number, more: Partial<NodeView>) =>
     ...more,
   }) as NodeView;
 
-test('a node’s screen shows below its name, address and role how busy the members are', (t) => {
+test("the screen shows the node's name, address and role, and the load of each member", (t) => {
   const nodes = [
     member(1, { self: true, load: 203 }),
     member(2, { load: 98 }),
@@ -70,7 +70,7 @@ test('a node’s screen shows below its name, address and role how busy the memb
   );
 });
 
-test('small changes of load are not drawn on a node’s screen, and many members take no more than its lines', (t) => {
+test('small load changes do not redraw the screen, and a long member list is cut to fit', (t) => {
   const all = (load: number) => Array.from({ length: 40 }, (_, i) => member(i + 1, { load }));
   t.is(screenText(STATUS, all(98)), screenText(STATUS, all(103)));
   const lines = screenText(STATUS, all(98)).trimEnd().split('\n');
@@ -79,11 +79,11 @@ test('small changes of load are not drawn on a node’s screen, and many members
   t.true(lines.every((line) => line.length <= 78));
 });
 
-test('where no load is known a node’s screen has nothing of it', (t) => {
+test('the screen has no load chart if no load is known', (t) => {
   t.notRegex(screenText(STATUS, [member(1, { self: true })]), /load/);
 });
 
-test('the latest moves stand at the bottom of a node’s screen, and leave the others less room', (t) => {
+test('the latest migrations are shown at the bottom of the screen and shorten the load chart', (t) => {
   const moves = ['12:00:01  job 1 of head came from n1', '12:00:02  b', '12:00:03  c', '12:00:04  d'];
   const lines = screenText(
     STATUS,

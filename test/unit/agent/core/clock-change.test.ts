@@ -3,7 +3,7 @@ import { bestSample, clockChange } from '#runtime/agent/core/clock-change.ts';
 
 const off = (offsetMs: number, roundTripMs = 1) => clockChange({ offsetMs, roundTripMs });
 
-test('a clock that is a little off is slewed, one that is far off is set; after a long step the member comes back as another', (t) => {
+test('a small offset is slewed, a larger one is stepped, and a very large one also renews the key', (t) => {
   t.is(off(5), 'nothing');
   t.is(off(-100), 'slew');
   t.is(off(3000), 'step');
@@ -11,7 +11,7 @@ test('a clock that is a little off is slewed, one that is far off is set; after 
   t.is(off(20 * 365 * 86_400_000), 'step anew');
 });
 
-test('a difference within what the answer took on its way is none; the fastest answer tells best', (t) => {
+test('an offset within the measurement error is ignored, and the fastest sample is used', (t) => {
   t.is(off(400, 900), 'nothing');
   t.is(off(400, 100), 'slew');
   const samples = [

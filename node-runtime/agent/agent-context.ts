@@ -1,0 +1,40 @@
+// Reads the agent's arguments and configuration, and creates what all of its services share.
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import { systemClock } from '../base/clock.ts';
+import type { Fields, Log } from '../base/log.ts';
+import { parseOptions } from '../base/options.ts';
+import { EventRing } from '../events/events.ts';
+import { machineFacts } from '../linux/machine-facts.ts';
+import { readNodeConfig } from '../linux/node-config-file.ts';
+import type { NodeConfig } from '../model/node-config.ts';
+import { PATHS } from '../model/paths.ts';
+import { agentLog } from './agent-log.ts';
+
+/** A node starts the agent without options, and a head starts it with --head. */
+const OPTIONS = {
+  head: { type: 'flag', help: 'run as a head: do not configure the network interfaces' },
+  state: { type: 'string', help: 'directory for persistent state', value: 'DIR' },
+} as const;
+
+/** Creates the run and state directories, and returns the configuration, clock, log and event ring. */
+export async function openAgentContext(argv: readonly string[]) {
+  const { values } = parseOptions(OPTIONS, argv, { env: {}, config: {} });
+  const kind = values.head ? 'head' : 'node';
+  const stateFolder = values.state ?? (values.head ? PATHS.headState : PATHS.run);
+  mkdirSync(PATHS.run, { recursive: true });
+  mkdirSync(stateFolder, { recursive: true, mode: 0o700 });
+
+  const clock = systemClock();
+  const config = readNodeConfig(values.head ? path.join(stateFolder, 'config.json') : PATHS.nodeConfig);
+  const log = agentLog(clock, config.debug);
+  logConfig(log, config);
+  const events = new EventRing(clock, log);
+  const publish = (event: string, text: string, fields?: Fields) => events.publish(event, text, fields);
+  return { kind, stateFolder, clock, config, log, events, publish, facts: await machineFacts() } as const;
+}
+
+/** The join code is secret, so the log says only whether there is one. */
+function logConfig(log: Log, { addresses, noDhcp, role, hostname, join }: NodeConfig): void {
+  log.debug('configuration', { addresses, noDhcp, role, hostname, secret: join !== undefined });
+}

@@ -1,0 +1,65 @@
+// Implements AgentApi on top of the running services.
+import type { Speed } from '../balance/speed.ts';
+import type { Clock } from '../base/clock.ts';
+import type { EventRing } from '../events/events.ts';
+import { type NodeView, withoutPredecessors } from '../model/member.ts';
+import type { Nics } from '../nic/nics.ts';
+import type { ObservedNics } from '../nic/observed-nics.ts';
+import type { OwnFirewall } from '../overlay/own-firewall.ts';
+import type { SettingsFile } from '../settings/job-settings.ts';
+import type { Cluster } from './cluster.ts';
+import { serviceCounters } from './counters.ts';
+import type { AgentApi } from './http/agent-api.ts';
+import { JobsApi } from './jobs-api.ts';
+import { phaseOf, type StatusDeps, statusOf } from './member-status.ts';
+import type { NodeClock } from './node-clock.ts';
+
+/** The services behind the API. */
+export interface AgentServices {
+  readonly identity: StatusDeps['identity'];
+  readonly nics: Nics | ObservedNics;
+  readonly cluster: Cluster;
+  readonly firewall: OwnFirewall;
+  /** A head has none, because its own system sets its clock. */
+  readonly nodeClock: NodeClock | undefined;
+  readonly speed: Speed;
+  readonly settings: SettingsFile;
+  readonly events: EventRing;
+  readonly clock: Clock;
+}
+
+/** @param stop is aborted when the agent shuts down, which puts it in the phase `leaving` */
+export function createAgentApi(services: AgentServices, stop: AbortSignal): AgentApi {
+  const { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock } = services;
+  const stopping = () => stop.aborted;
+  const moreChecks = () => [...nics.checks(), ...firewall.checks(), ...(nodeClock?.checks() ?? [])];
+  const statusDeps = { identity, nics, cluster, clock, stopping, moreChecks, speed: () => speed.speed() };
+  return {
+    phase: () => phaseOf(statusDeps),
+    status: () => statusOf(statusDeps),
+    look: async () => (identity.kind === 'head' ? firewall.look() : undefined),
+    nodes: () => viewsWithLoad(cluster, speed.speed()),
+    askLoads: async (member) => cluster.session?.jobs?.loads.ask(cluster.views(), member),
+    events,
+    speed,
+    jobs: createJobsApi(cluster, settings, clock),
+    leave: () => cluster.leave(),
+    join: (code) => cluster.join(code),
+    setMap: (text) => cluster.setMap(text),
+    setAddress: (nic, cidr, gateway) => nics.setAddress(nic, cidr, gateway),
+    counters: () => serviceCounters(cluster, events),
+  };
+}
+
+function createJobsApi(cluster: Cluster, settings: SettingsFile, clock: Clock): JobsApi {
+  const jobs = () => cluster.session?.jobs;
+  const starting = () => cluster.session?.isStarting === true;
+  return new JobsApi({ jobs, starting, settings, members: () => cluster.views(), clock });
+}
+
+/** Returns the members with their known loads. */
+function viewsWithLoad(cluster: Cluster, speed: number): NodeView[] {
+  const views = withoutPredecessors(cluster.views());
+  const loaded = cluster.session?.jobs?.loads.views(views) ?? views;
+  return loaded.map((view) => (view.self ? { ...view, speed } : view));
+}
