@@ -207,13 +207,13 @@ export class Guest {
     const { links, gate } = this.context;
     if (this.address === undefined) return;
     const tunnel = this.atHome ? undefined : await links.tunnel(this.ref.home);
-    const interfaces = [this.names.cable, ...(tunnel === undefined ? [] : [tunnel])];
+    const interfaces = [this.names.veth, ...(tunnel === undefined ? [] : [tunnel])];
     await gate.placeJob(this.address, interfaces);
-    await links.plug(this.names, this.address, tunnel);
+    await links.linkUp(this.names, this.address, tunnel);
   }
 
   async disconnect(): Promise<void> {
-    if (this.address !== undefined) await this.context.links.unplug(this.names);
+    if (this.address !== undefined) await this.context.links.linkDown(this.names);
   }
 
   /** Removes the veth from the firewall, and the whole address unless this member is home or has another copy. */
@@ -221,7 +221,7 @@ export class Guest {
     const { gate } = this.context;
     if (!this.#record.spec || this.address === undefined) return;
     const interfaces = await gate.jobInterfaces(this.address);
-    const remaining = interfaces.filter((name) => name !== this.names.cable);
+    const remaining = interfaces.filter((name) => name !== this.names.veth);
     const used = this.atHome || remaining.some((name) => name.startsWith('v'));
     await gate.placeJob(this.address, used ? remaining : []);
   }

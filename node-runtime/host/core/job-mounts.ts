@@ -2,7 +2,7 @@
 import { textOf } from '../../base/byte-text.ts';
 import type { GuestPaths } from '../../model/guest-paths.ts';
 import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
-import { exportedAs, JOBS_OWN } from '../../job/core/home-mounts.ts';
+import { exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
 
 /**
  * A mount for the shim to create. `target` is relative to the root that the shim is given. The special kinds are:
@@ -57,7 +57,7 @@ export function launchMounts(spec: JobSpec, paths: GuestPaths, addresses: NfsAdd
 function homeFiles({ nfs, mounts, stays }: JobSpec, addresses: NfsAddresses): JobMount[] {
   if (nfs) return mounts.filter(isMounted).map((mount) => nfsMount(mount, nfs, addresses, mount.path));
   return stays
-    ? [{ ...bind('/', ['nosuid', 'nodev']), kind: 'tree' }, ...JOBS_OWN.map((path) => plain('detach', path))]
+    ? [{ ...bind('/', ['nosuid', 'nodev']), kind: 'tree' }, ...JOB_PRIVATE_MOUNTS.map((path) => plain('detach', path))]
     : mounts.map(localMount);
 }
 

@@ -22,7 +22,7 @@ export interface ChosenMounts {
 }
 
 /** Every job mounts its own file systems at these paths. */
-export const JOBS_OWN = ['/proc', '/sys', '/dev'];
+export const JOB_PRIVATE_MOUNTS = ['/proc', '/sys', '/dev'];
 /** The runtime state of the machine. A job sees home's only while it is at home. */
 const RUNTIME_DIRECTORY = '/run';
 /** The file systems that have persistent file handles, which the kernel's NFS server requires. */
@@ -126,7 +126,7 @@ function visible(mounts: readonly SeenMount[]): SeenMount[] {
     seen.push(mount);
   }
   return seen
-    .filter((entry) => !JOBS_OWN.some((own) => isWithin(entry.path, own)))
+    .filter((entry) => !JOB_PRIVATE_MOUNTS.some((own) => isWithin(entry.path, own)))
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 

@@ -25,12 +25,12 @@ export interface JobLinkNames {
   /** The path of its network namespace. */
   readonly namespace: string;
   /** The outer end of its veth pair, in the overlay's namespace. */
-  readonly cable: string;
+  readonly veth: string;
 }
 
 /** The names contain the generation, because two copies of a job can be on one host at the same time. */
 export function jobLinkNames(id: string, generation: number): JobLinkNames {
-  return { namespace: `/run/netns/j${id}-${generation}`, cable: `v${id}-${generation}` };
+  return { namespace: `/run/netns/j${id}-${generation}`, veth: `v${id}-${generation}` };
 }
 
 const TUNNEL = /^pj[0-9a-f]{12}$/;
@@ -70,14 +70,14 @@ export class JobLinks {
   }
 
   /** Creates a new network namespace for a job. The outer end of its veth pair stays down. */
-  async make({ namespace, cable }: JobLinkNames, address: string): Promise<void> {
-    await this.remove({ namespace, cable });
+  async make({ namespace, veth }: JobLinkNames, address: string): Promise<void> {
+    await this.remove({ namespace, veth });
     using inside = openNamespace(namespace);
     inside.run(() => writeFileSync('/proc/sys/net/ipv6/conf/default/disable_ipv6', '1'));
     // Creating the pair from inside the job's namespace needs only one `ip` process for everything.
     await this.#batch(
       inside,
-      `link add eth0 address ${INNER_MAC} mtu ${MTU} type veth peer name ${cable} netns ${this.#overlay.path} address ${OUTER_MAC} mtu ${MTU}`,
+      `link add eth0 address ${INNER_MAC} mtu ${MTU} type veth peer name ${veth} netns ${this.#overlay.path} address ${OUTER_MAC} mtu ${MTU}`,
       'link set lo up',
       `link set eth0 mtu ${MTU} up`,
       `addr add ${address}/32 dev eth0`,
@@ -91,25 +91,25 @@ export class JobLinks {
    * Connects the job's network. If the job's home is another member, all of its packets go into `tunnel`. Without a
    * tunnel they follow this member's own routes.
    */
-  async plug({ cable }: JobLinkNames, address: string, tunnel: string | undefined): Promise<void> {
+  async linkUp({ veth }: JobLinkNames, address: string, tunnel: string | undefined): Promise<void> {
     const index = tunnel === undefined ? 0 : this.#indexOf(tunnel);
     await this.#batch(
       this.#overlay,
-      `link set ${cable} up`,
-      `neigh replace ${address} lladdr ${INNER_MAC} dev ${cable} nud permanent`,
-      `route replace ${address}/32 dev ${cable}${index === 0 ? '' : ` table ${TO_JOBS + index}`}`,
-      ...(index === 0 ? [] : await this.#rule(cable, TO_PEER + index)),
+      `link set ${veth} up`,
+      `neigh replace ${address} lladdr ${INNER_MAC} dev ${veth} nud permanent`,
+      `route replace ${address}/32 dev ${veth}${index === 0 ? '' : ` table ${TO_JOBS + index}`}`,
+      ...(index === 0 ? [] : await this.#rule(veth, TO_PEER + index)),
     );
   }
 
   /** Disconnects the job's network. */
-  async unplug({ cable }: JobLinkNames): Promise<void> {
-    await this.#batch(this.#overlay, `link set ${cable} down`);
+  async linkDown({ veth }: JobLinkNames): Promise<void> {
+    await this.#batch(this.#overlay, `link set ${veth} down`);
   }
 
-  async remove({ namespace, cable }: JobLinkNames): Promise<void> {
-    if (this.#names().includes(cable))
-      await this.#batch(this.#overlay, `link del ${cable}`, ...(await this.#forgetRules(cable)));
+  async remove({ namespace, veth }: JobLinkNames): Promise<void> {
+    if (this.#names().includes(veth))
+      await this.#batch(this.#overlay, `link del ${veth}`, ...(await this.#forgetRules(veth)));
     removeNamespace(namespace);
   }
 
