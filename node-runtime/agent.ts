@@ -25,16 +25,16 @@ import { SettingsFile } from './settings/job-settings.ts';
 
 /** Runs until `stop` aborts. The services are then disposed in reverse order, which leaves the cluster cleanly. */
 async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<void> {
-  const { kind, stateFolder, clock, config, log, events, publish, facts } = await openAgentContext(argv);
+  const { kind, stateDirectory, clock, config, log, events, publish, facts } = await openAgentContext(argv);
   const isHead = kind === 'head';
   await using services = new AsyncDisposableStack();
 
   // This machine: CRIU, NICs, settings and CPU speed. A head accepts guests only after its owner allows it.
-  const migration = services.use(await openMigrationSupport({ ...facts, kind, stateFolder, clock, log }));
+  const migration = services.use(await openMigrationSupport({ ...facts, kind, stateDirectory, clock, log }));
   const identity = { kind, config, facts, migration } as const;
   const nics = services.use(startNics(kind, { config, clock, log, publish }));
-  const settings = new SettingsFile(path.join(stateFolder, 'settings.json'), isHead ? { block: true } : {});
-  const speed = services.use(machineSpeed(stateFolder, settings, clock, publish));
+  const settings = new SettingsFile(path.join(stateDirectory, 'settings.json'), isHead ? { block: true } : {});
+  const speed = services.use(machineSpeed(stateDirectory, settings, clock, publish));
   void speed.begin();
 
   // The cluster: overlay, membership, discovery and jobs. It calls back into two services that start after it.
@@ -42,9 +42,9 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   let nodeClock: NodeClock | undefined;
   const onChange = () => phaseWatch?.check();
   const unfit = () => nodeClock?.unfit;
-  const startJobs = jobStarter({ settings, stateFolder, clock, log, events, speed, unfit, migration });
+  const startJobs = jobStarter({ settings, stateDirectory, clock, log, events, speed, unfit, migration });
   const cluster = services.use(
-    await Cluster.start({ identity, nics, clock, log, events, onChange, stateFolder, startJobs }, stop),
+    await Cluster.start({ identity, nics, clock, log, events, onChange, stateDirectory, startJobs }, stop),
   );
   const firewall = new OwnFirewall(clock, () => lanPorts(cluster.session?.overlay.self.port));
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));

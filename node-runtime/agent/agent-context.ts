@@ -21,17 +21,17 @@ const OPTIONS = {
 export async function openAgentContext(argv: readonly string[]) {
   const { values } = parseOptions(OPTIONS, argv, { env: {}, config: {} });
   const kind = values.head ? 'head' : 'node';
-  const stateFolder = values.state ?? (values.head ? PATHS.headState : PATHS.run);
+  const stateDirectory = values.state ?? (values.head ? PATHS.headState : PATHS.run);
   mkdirSync(PATHS.run, { recursive: true });
-  mkdirSync(stateFolder, { recursive: true, mode: 0o700 });
+  mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
 
   const clock = systemClock();
-  const config = readNodeConfig(values.head ? path.join(stateFolder, 'config.json') : PATHS.nodeConfig);
+  const config = readNodeConfig(values.head ? path.join(stateDirectory, 'config.json') : PATHS.nodeConfig);
   const log = agentLog(clock, config.debug);
   logConfig(log, config);
   const events = new EventRing(clock, log);
   const publish = (event: string, text: string, fields?: Fields) => events.publish(event, text, fields);
-  return { kind, stateFolder, clock, config, log, events, publish, facts: await machineFacts() } as const;
+  return { kind, stateDirectory, clock, config, log, events, publish, facts: await machineFacts() } as const;
 }
 
 /** The join code is secret, so the log says only whether there is one. */

@@ -15,7 +15,7 @@ import { OwnNumber } from '../membership/own-number.ts';
 /** What the cluster service needs in addition to a session's dependencies. */
 export interface ClusterDeps extends Omit<SessionDeps, 'number'> {
   /** Where an entered secret is stored: in RAM on a node, and in /var/lib/plumpos on a head. */
-  readonly stateFolder: string;
+  readonly stateDirectory: string;
   /** Where the marker is stored that this member has left. A reboot clears it. */
   readonly runDirectory?: string;
 }
@@ -34,8 +34,8 @@ export class Cluster implements AsyncDisposable {
   readonly #queue = new SerialQueue();
 
   private constructor(deps: ClusterDeps, signal: AbortSignal) {
-    const { stateFolder, runDirectory = PATHS.run, nics } = deps;
-    const files = { map: path.join(stateFolder, 'map'), number: path.join(runDirectory, 'number') };
+    const { stateDirectory, runDirectory = PATHS.run, nics } = deps;
+    const files = { map: path.join(stateDirectory, 'map'), number: path.join(runDirectory, 'number') };
     const number = new OwnNumber(files, () => usableNics(nics.list()).map(({ address }) => address));
     this.#deps = { ...deps, number };
     this.#signal = signal;
@@ -178,7 +178,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   #keyFile(): string {
-    return path.join(this.#deps.stateFolder, 'secret');
+    return path.join(this.#deps.stateDirectory, 'secret');
   }
 
   #ownView(): NodeView {

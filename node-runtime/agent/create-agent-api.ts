@@ -37,7 +37,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
   return {
     phase: () => phaseOf(statusDeps),
     status: () => statusOf(statusDeps),
-    look: async () => (identity.kind === 'head' ? firewall.look() : undefined),
+    refreshChecks: async () => (identity.kind === 'head' ? firewall.look() : undefined),
     nodes: () => viewsWithLoad(cluster, speed.speed()),
     askLoads: async (member) => cluster.session?.jobs?.loads.ask(cluster.views(), member),
     events,

@@ -1,3 +1,4 @@
+// Wires up this member's two roles for jobs, home and host, with the balancer and the servers that they need.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -54,15 +55,15 @@ import { withFaults } from '../rpc/faults.ts';
 import { expelGuests } from './sweep.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
 
-/** What a member needs to be home and host. */
+/** What a member needs to be a home and a host. */
 export interface JobsDeps {
   readonly overlay: Overlay;
   members(): readonly NodeView[];
   readonly settings: SettingsFile;
-  /** Folder of what is kept: on a disk where there is one. */
-  readonly stateFolder: string;
+  /** The directory for persistent state. It is on a disk if the member has one. */
+  readonly stateDirectory: string;
   readonly speed: StartBalanceDeps['speed'];
-  /** Why this member takes no guests now, whatever its owner allows; undefined when it does. */
+  /** Returns the reason why this member cannot accept guests now, regardless of its settings, or undefined. */
   unfit(): string | undefined;
   readonly migration: Pick<MigrationSupport, 'status' | 'program'>;
   readonly clock: Clock;
@@ -70,45 +71,45 @@ export interface JobsDeps {
   readonly events: EventRing;
 }
 
-/** A member's part in running jobs: its own, and those it hosts. */
+/** The running job services of a member. */
 export interface Jobs extends AsyncDisposable {
   readonly home: Home;
-  /** What is hosted here, whoever's. */
+  /** All jobs that run here, including this home's own. */
   readonly guests: Pick<HostOps, 'list'> & Pick<Guests, 'all'>;
-  /** How busy the members are. */
+  /** The known loads of the members. */
   readonly loads: MemberLoads;
-  /** The wall clock of another member, by its overlay address (ms since 1970). */
+  /** Reads the wall clock of the member with this overlay address, in milliseconds since 1970. */
   timeAt(member: string): Promise<number>;
-  /** Sends the guests of others away. */
+  /** Asks the homes of other members' guests to move them away. */
   expel(): Promise<SweepReport>;
 }
 
-/** Sticks are slow. */
-const SYNC_MS = 10 * 60_000;
-const LOST_SHOWN = 5;
-const LEAVES = 'leaves the cluster';
+/** Syncing a USB stick can take minutes. */
+const SYNC_TIMEOUT_MS = 10 * 60_000;
+const MAX_LOST_SHOWN = 5;
+const LEAVING_REASON = 'leaves the cluster';
 
-/** Asks a member, by its overlay address, how busy it is. */
+/** Asks the member with this overlay address for its load. */
 type LoadAt = (member: string) => Promise<MemberLoad>;
 
-/** {@link startJobs} for whoever has an overlay. */
+/** Binds the dependencies that are known before a session has an overlay. */
 export function jobStarter(deps: Omit<JobsDeps, 'overlay' | 'members'>) {
   return (overlay: Overlay, members: () => readonly NodeView[]): Promise<Jobs> =>
     startJobs({ ...deps, overlay, members });
 }
 
-/** Takes up what an agent before left, then serves: run.sock, the members' API, guests. */
+/** Recovers the jobs and guests of the previous agent, and then serves run.sock and the API between members. */
 async function startJobs(deps: JobsDeps): Promise<Jobs> {
-  const { overlay, clock, log, stateFolder } = deps;
+  const { overlay, clock, log, stateDirectory } = deps;
   const self = overlay.self.overlay;
   await using services = new AsyncDisposableStack();
-  const nameOf = (member: string) => deps.members().find((one) => one.overlay === member)?.name ?? member;
+  const nameOf = (member: string) => deps.members().find((view) => view.overlay === member)?.name ?? member;
   const connectTcp = (address: string, port: number) => overlay.connectTcp(address, port);
   const client = services.use(new MemberClient({ connectTcp, nameOf }));
   const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, self));
   const common = { network, run: PATHS.run, clock };
   const kernel = services.use(
-    startHomeKernel({ ...common, state: stateFolder, log: log.child({ service: 'exports' }) }),
+    startHomeKernel({ ...common, state: stateDirectory, log: log.child({ service: 'exports' }) }),
   );
   const homeOf = (member: string) => (member === self ? home.opsFor(self) : client.home(member));
   const ended = (ref: GuestRef) => balance.ended(ref);
@@ -116,28 +117,28 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const guests = services.use(startGuests({ ...common, ...hosting, send: client.sendImages }));
   let leaving = false;
   const host = withReservations(withFaults('guests', guests), () => balance);
-  const gate = new HostRequestGuard(host, (home) => {
-    if (leaving) return LEAVES;
-    return home === self ? undefined : closedTo(deps, 'takes no guests (plumpos ctl noblock)');
+  const guard = new HostRequestGuard(host, (home) => {
+    if (leaving) return LEAVING_REASON;
+    return home === self ? undefined : guestRefusal(deps, 'takes no guests (plumpos ctl noblock)');
   });
   const balance: MemberBalance = services.use(
     startBalance({ ...deps, guests: () => guests.all(), hosts: () => hostsOf(home), homeOf }),
   );
-  const unfit = () => (leaving ? LEAVES : deps.unfit());
+  const unfit = () => (leaving ? LEAVING_REASON : deps.unfit());
   const loadAt = async (member: string) =>
     member === self ? ownLoad({ ...deps, unfit }, balance, self) : await client.load(member);
-  const home: Home = services.use(makeHome(deps, client, gate, { kernel, balance, loadAt }));
+  const home: Home = services.use(makeHome(deps, client, guard, { kernel, balance, loadAt }));
   home.begin();
-  const failed = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
-  services.use(new Deputies(clock, home, failed));
+  const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
+  services.use(new Deputies(clock, home, logFailure));
   services.use(listenForRelay(self));
   services.use(watchDisks(deps, home));
   const others = () => partnersOf(home, guests).filter((member) => member !== self);
-  services.use(sweepTunnels(deps, network.links, () => [...deps.members().map((one) => one.overlay), ...others()]));
+  services.use(sweepTunnels(deps, network.links, () => [...deps.members().map((view) => view.overlay), ...others()]));
   services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock }));
-  const keepsakes = services.use(startKeepsakes(deps, client));
-  const parts = { guests: host, load: () => loadAt(self), keep: keepsakes.exchange.bind(keepsakes) };
-  services.use(serveMembers(deps, home, gate, parts));
+  const replication = services.use(startSettingsReplication(deps, client));
+  const parts = { guests: host, load: () => loadAt(self), keep: replication.exchange.bind(replication) };
+  services.use(serveMembers(deps, home, guard, parts));
   services.use(await serveDeputies(deps, home, kernel));
   const owned = services.move();
   return {
@@ -149,25 +150,25 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
     async [Symbol.asyncDispose]() {
       leaving = true;
       balance.close();
-      await Promise.race([expelGuests(self, guests, client).catch(failed), sleep(clock, LEAVE_TIMES.guests)]);
-      const ending = home.endAll('its home left the cluster').catch(failed);
+      await Promise.race([expelGuests(self, guests, client).catch(logFailure), sleep(clock, LEAVE_TIMES.guests)]);
+      const ending = home.endAll('its home left the cluster').catch(logFailure);
       await Promise.race([ending, sleep(clock, LEAVE_TIMES.ownJobs)]);
       await owned.disposeAsync();
     },
   };
 }
 
-function startKeepsakes(deps: JobsDeps, client: MemberClient): SettingsReplication {
+function startSettingsReplication(deps: JobsDeps, client: MemberClient): SettingsReplication {
   return new SettingsReplication({ ...deps, boot: bootId(), tell: (member, own) => client.keep(member, own) });
 }
 
-/** Members that run a job of this home, or whose job runs here. */
+/** Returns the members that host a job of this home, and the homes of the guests here. */
 function partnersOf(home: Home, guests: Pick<Guests, 'all'>): string[] {
   const hosts = home.away().flatMap(({ host, move }) => [host, ...(move ? [move.to] : [])]);
   return [...hosts, ...guests.all().map(({ ref }) => ref.home)];
 }
 
-/** What this member's hosting takes from the agent. */
+/** Selects the agent's settings for the host service. */
 function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' | 'cpuFlags' | 'criu' | 'log'> {
   return {
     cgroups: PATHS.jobCgroups,
@@ -181,19 +182,19 @@ function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' |
 function makeHome(
   deps: JobsDeps,
   client: MemberClient,
-  gate: HostRequestGuard,
+  guard: HostRequestGuard,
   { loadAt, ...parts }: Pick<HomeDeps, 'kernel' | 'balance'> & { readonly loadAt: LoadAt },
 ): Home {
   const { overlay, clock, events, settings, members } = deps;
   const self = overlay.self.overlay;
-  const journal = new JobFiles(path.join(deps.stateFolder, 'jobs'), self);
+  const journal = new JobFiles(path.join(deps.stateDirectory, 'jobs'), self);
   const places = new Candidates({
     members,
     load: ({ overlay: member }) => loadAt(member),
     jobs: () => home.jobs(),
     now: () => clock.now(),
   });
-  const kept = journal.load(readFormerAddresses());
+  const recovered = journal.load(readFormerAddresses());
   if (journal.lost.length > 0) events.publish('job.lost', lostText(journal.lost));
   const home: Home = new Home(
     {
@@ -202,9 +203,9 @@ function makeHome(
       random: Math.random,
       ...parts,
       journal,
-      memory: memoryOf(deps),
+      memory: memberFileOf(deps),
       relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
-      host: (member) => withFaults('home', member === self ? withFaults('host', gate.for(self)) : client.host(member)),
+      host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
       ping: async (member) => (member === self ? undefined : client.ping(member)),
       members,
       places: () => places.get(),
@@ -213,14 +214,14 @@ function makeHome(
       newToken: () => randomBytes(16).toString('hex'),
       event: (type, text, fields) => events.publish(type, text, fields),
     },
-    kept,
+    recovered,
   );
   return home;
 }
 
-/** What ran when this machine went down: nobody else could tell. */
+/** Names the jobs that were running at the last shutdown. Their deputies are gone and cannot report them. */
 function lostText(jobs: readonly Job[]): string {
-  const names = jobs.slice(0, LOST_SHOWN).map(({ spec }) => textOf(spec.argv.join(' ').slice(0, 60)));
+  const names = jobs.slice(0, MAX_LOST_SHOWN).map(({ spec }) => textOf(spec.argv.join(' ').slice(0, 60)));
   const more = jobs.length > names.length ? ` and ${jobs.length - names.length} more` : '';
   return `these jobs ended when this machine shut down: ${names.join(', ')}${more}`;
 }
@@ -229,31 +230,31 @@ function hostsOf(home: Home): Set<string> {
   return new Set(home.away().map(({ host }) => host));
 }
 
-function memoryOf({ log }: JobsDeps) {
+function memberFileOf({ log }: JobsDeps) {
   return memberFile(path.join(PATHS.run, 'members.json'), log);
 }
 
-/** How long homes have been silent; one that left or was booted again never comes back. */
+/** Returns a function that gives a home's time of silence. It is infinite once the home has left or rebooted. */
 function silenceOf(deps: JobsDeps): (member: string) => number {
   const { clock, members } = deps;
-  const contacts = new HostLiveness(clock, { ...memoryOf(deps), save: () => {} });
+  const liveness = new HostLiveness(clock, { ...memberFileOf(deps), save: () => {} });
   return (member) => {
     const listed = members();
-    contacts.see(listed);
-    if (contacts.statusOf(member) !== 'there') return Number.POSITIVE_INFINITY;
+    liveness.see(listed);
+    if (liveness.statusOf(member) !== 'there') return Number.POSITIVE_INFINITY;
     const view = listed.find(({ overlay }) => overlay === member);
-    if (view?.state === 'alive') contacts.heard(member);
-    return view?.state === 'alive' ? view.silentMs : contacts.silentMs(member);
+    if (view?.state === 'alive') liveness.heard(member);
+    return view?.state === 'alive' ? view.silentMs : liveness.silentMs(member);
   };
 }
 
-/** Why others' jobs cannot come; `blocked` is said where its owner wants it so. */
-function closedTo({ settings, unfit }: JobsDeps, blocked: string): string | undefined {
+/** Returns the reason why this member refuses guests. `blocked` is the text for `plumpos ctl block`. */
+function guestRefusal({ settings, unfit }: JobsDeps, blocked: string): string | undefined {
   return settings.get().block === true ? blocked : unfit();
 }
 
 function ownLoad(deps: JobsDeps, balance: MemberBalance, self: string): MemberLoad {
-  const closed = closedTo(deps, 'takes no guests');
+  const closed = guestRefusal(deps, 'takes no guests');
   const own = balance.loadOf(self);
   const figures = own && { figures: { ...own.figures, unusedMB: unusedMB() } };
   const immobile = deps.migration.status.reason;
@@ -265,7 +266,7 @@ function ownLoad(deps: JobsDeps, balance: MemberBalance, self: string): MemberLo
   };
 }
 
-/** What anybody sees of the load of members. */
+/** Combines the loads that the balancer knows with direct requests for the missing ones. */
 function loadsOf(balance: MemberBalance, loadAt: LoadAt, clock: Clock): MemberLoads {
   const known = (member: string) => {
     const load = balance.loadOf(member);
@@ -275,19 +276,19 @@ function loadsOf(balance: MemberBalance, loadAt: LoadAt, clock: Clock): MemberLo
 }
 
 function watchDisks({ clock, log }: JobsDeps, home: Home): Disposable {
-  // Services of systemd that began meanwhile may hold what was mounted for jobs: umount writes nothing out then.
+  // A systemd service that started later may hold a copy of a mount made for jobs. umount then does not flush the disk.
   let hadJobs = false;
   const busy = () => (hadJobs ||= home.jobs().length > 0);
   return new DiskWatch({
     busy,
     mounts: readMounts,
-    sync: () => runCommand('sync', [], { timeoutMs: SYNC_MS }),
+    sync: () => runCommand('sync', [], { timeoutMs: SYNC_TIMEOUT_MS }),
     clock,
     log,
   });
 }
 
-/** The relay learns where to listen. */
+/** Writes the file that tells the relay where to listen. */
 function listenForRelay(self: string): Disposable {
   const file = path.join(PATHS.run, 'relay', 'listen');
   mkdirSync(path.dirname(file), { recursive: true });
@@ -298,23 +299,23 @@ function listenForRelay(self: string): Disposable {
 function serveMembers(
   deps: JobsDeps,
   home: Home,
-  gate: HostRequestGuard,
+  guard: HostRequestGuard,
   { guests, load, keep }: Pick<MemberServerDeps, 'load' | 'keep'> & { readonly guests: ImageReceiver },
 ): AsyncDisposable {
-  const wanted = async (ref: GuestRef, receive: () => Promise<void>) => {
-    if (gate.gone(ref)) throw discardedError(ref);
+  const unlessDiscarded = async (ref: GuestRef, receive: () => Promise<void>) => {
+    if (guard.gone(ref)) throw discardedError(ref);
     await receive();
   };
   return startMemberServer({
     listenTcp: (server, port) => deps.overlay.listenTcp(server, port),
-    host: (sender) => withFaults('host', gate.for(sender)),
+    host: (sender) => withFaults('host', guard.for(sender)),
     home: (sender) => home.opsFor(sender),
     load,
     wall: () => deps.clock.wall(),
     keep,
     images: withFaults<ImageReceiver>('host', {
-      receiveMemory: (ref, ...rest) => wanted(ref, () => guests.receiveMemory(ref, ...rest)),
-      receive: (ref, ...rest) => wanted(ref, () => guests.receive(ref, ...rest)),
+      receiveMemory: (ref, ...rest) => unlessDiscarded(ref, () => guests.receiveMemory(ref, ...rest)),
+      receive: (ref, ...rest) => unlessDiscarded(ref, () => guests.receive(ref, ...rest)),
     }),
     log: deps.log,
   });
@@ -324,13 +325,13 @@ function serveDeputies(deps: JobsDeps, home: Home, kernel: HomeKernel): Promise<
   const passable = new PassableMounts(deps.clock);
   return startRunServer({
     socketPath: path.join(PATHS.run, 'run.sock'),
-    run: (caller, request, withdrawn, say) =>
+    run: (caller, request, withdrawn, notify) =>
       runProgram(
         { home, kernel, settings: deps.settings.forHome(), members: deps.members(), hostName: os.hostname(), passable },
         caller,
         request,
         withdrawn,
-        say,
+        notify,
       ),
     ended: (id, token, status) => home.ended(id, token, status),
   });

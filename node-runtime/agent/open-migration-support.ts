@@ -19,15 +19,15 @@ import { probeCriu } from '../criu/probe.ts';
 export interface MigrationSupportOptions {
   readonly kind: 'node' | 'head';
   readonly cpuFlags: readonly string[];
-  readonly stateFolder: string;
+  readonly stateDirectory: string;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 /** Finds the CRIU binaries and reads the stored result. No test runs before {@link MigrationSupport.start}. */
 export async function openMigrationSupport(options: MigrationSupportOptions): Promise<MigrationSupport> {
-  const { kind, cpuFlags, stateFolder, clock, log } = options;
-  const file = path.join(stateFolder, 'criu-tested.json');
+  const { kind, cpuFlags, stateDirectory, clock, log } = options;
+  const file = path.join(stateDirectory, 'criu-tested.json');
   const write = (fingerprint: string) => {
     try {
       replaceFile(file, fingerprint, 0o600);

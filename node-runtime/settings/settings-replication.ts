@@ -15,7 +15,7 @@ import type { SettingsFile } from './job-settings.ts';
 
 export interface SettingsReplicationDeps {
   readonly settings: SettingsFile;
-  readonly stateFolder: string;
+  readonly stateDirectory: string;
   /** The kernel's boot ID. */
   readonly boot: string;
   members(): readonly NodeView[];
@@ -45,11 +45,11 @@ export class SettingsReplication implements Disposable {
   #timer: Disposable | undefined;
 
   constructor(deps: SettingsReplicationDeps) {
-    const { stateFolder, boot, log } = deps;
+    const { stateDirectory, boot, log } = deps;
     this.#deps = deps;
-    this.#file = path.join(stateFolder, 'own-settings.json');
+    this.#file = path.join(stateDirectory, 'own-settings.json');
     this.#own = loadState(this.#file, decodeOwn, log) ?? untouched(boot);
-    const replicasFile = path.join(stateFolder, 'keepsakes.json');
+    const replicasFile = path.join(stateDirectory, 'keepsakes.json');
     this.#store = new ReplicaStore(loadState(replicasFile, decodeReplicas, log) ?? [], (all) =>
       saveState(replicasFile, all),
     );

@@ -10,7 +10,7 @@ export interface AgentApi {
   phase(): Phase;
   status(): Status;
   /** Updates the checks that run only on demand, such as a head's firewall check. */
-  look(): Promise<void>;
+  refreshChecks(): Promise<void>;
   nodes(): readonly NodeView[];
   /** Asks one member (by overlay address) for its load, or all whose load is unknown. It waits at most one second. */
   askLoads(member?: string): Promise<void>;

@@ -41,12 +41,12 @@ export const ROUTES: readonly Route[] = [
 ];
 
 async function status(api: AgentApi): Promise<Answer> {
-  await api.look();
+  await api.refreshChecks();
   return { json: api.status() };
 }
 
 async function metrics(api: AgentApi): Promise<Answer> {
-  await api.look();
+  await api.refreshChecks();
   return { text: metricsText(api) };
 }
 

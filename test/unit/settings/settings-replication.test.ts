@@ -26,13 +26,13 @@ class Cluster {
   boot(name: string): SettingsFile {
     this.off(name);
     const boot = `${++this.#boots}`;
-    const stateFolder = path.join(this.#directory, `${name}-${name.startsWith('head') ? '' : boot}`);
-    mkdirSync(stateFolder, { recursive: true });
+    const stateDirectory = path.join(this.#directory, `${name}-${name.startsWith('head') ? '' : boot}`);
+    mkdirSync(stateDirectory, { recursive: true });
     const overlay = `fd00::${boot}`;
-    const settings = new SettingsFile(path.join(stateFolder, 'settings.json'), {});
+    const settings = new SettingsFile(path.join(stateDirectory, 'settings.json'), {});
     const replication = new SettingsReplication({
       settings,
-      stateFolder,
+      stateDirectory,
       boot,
       members: () => this.#views(overlay),
       tell: async (member, own) => {
