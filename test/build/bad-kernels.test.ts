@@ -47,7 +47,7 @@ const DAMAGED_MODULES: readonly (readonly [string, Spoil, RegExp])[] = [
   [
     'modules of another release are rejected',
     (modules) => renameSync(path.join(modules, kernel.release), path.join(modules, '6.1.0-1-cloud-amd64')),
-    /the kernel is 6\.1\.\S+, its modules are for 6\.1\.0-1-cloud-amd64/,
+    /the kernel is 6\.\S+, its modules are for 6\.1\.0-1-cloud-amd64/,
   ],
   [
     'a single module with another vermagic is rejected',

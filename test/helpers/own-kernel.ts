@@ -1,5 +1,6 @@
 import {
   copyFileSync,
+  existsSync,
   globSync,
   mkdirSync,
   mkdtempSync,
@@ -9,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { openApt } from '#builder/host/open-tools.ts';
+import { openApt, openTools } from '#builder/host/open-tools.ts';
 import { run } from '#builder/host/exec.ts';
 
 /** A kernel that is not the stock one: Debian's for virtual machines, small and with everything a node needs. */
@@ -39,9 +40,15 @@ export async function ownKernel(folder: string): Promise<OwnKernel> {
   const deb = await kernelDeb('linux-image-cloud-amd64');
   const unpacked = mkdtempSync(path.join(folder, 'kernel-'));
   await run('dpkg-deb', ['-x', deb, unpacked]);
+  // Debian 13 keeps the modules below usr/ and compresses them. The tests edit them, so they need plain files.
+  if (existsSync(path.join(unpacked, 'usr/lib/modules')))
+    renameSync(path.join(unpacked, 'usr/lib'), path.join(unpacked, 'lib'));
   const release = readdirSync(path.join(unpacked, 'lib/modules'))[0] ?? '';
   for (const folder of globSync(UNUSED, { cwd: path.join(unpacked, 'lib/modules', release, 'kernel') }))
     rmSync(path.join(unpacked, 'lib/modules', release, 'kernel', folder), { recursive: true });
+  const compressed = globSync('lib/modules/**/*.ko.xz', { cwd: unpacked });
+  const tools = await openTools('image', { env: process.env, notice: () => {} });
+  if (compressed.length > 0) await tools.run('xz', ['-d', '--', ...compressed], { cwd: unpacked });
   return { deb, release, unpacked };
 }
 
