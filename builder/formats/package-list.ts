@@ -15,7 +15,7 @@ export interface ListEntry {
 }
 
 /** The maximum number of tarballs in one list. */
-export const MAX_LIST_ENTRIES = 1000;
+const MAX_LIST_ENTRIES = 1000;
 /** The usual extensions of tarballs. They help to split a line; the compression is detected from the content. */
 export const TARBALL = /\.(tar(\.(gz|xz|zstd?|bz2|lz4|lzma|lz))?|tgz|txz|tzst|tbz2?|tlz)$/i;
 /** PlumpOS 6.9 named the path on the running node. Both prefixes mean the directory of the list. */

@@ -6,7 +6,7 @@ import type { TarEntry } from '../formats/tar-entry.ts';
 /** All add-ons become one file on the medium, and an ISO 9660 extent holds less than 4 GiB. */
 export const MAX_ADDON_BYTES = 4_000_000_000;
 /** The builder keeps every entry in memory, and the manifest lists each file. */
-export const MAX_ADDON_ENTRIES = 200_000;
+const MAX_ADDON_ENTRIES = 200_000;
 /** What to do about add-ons that are too large. */
 export const TOO_LARGE_HINT = 'keep large data on the head: a job sees the files of the PC it was started on';
 
