@@ -69,7 +69,7 @@ async function runVerb(
     if (parsed.help) return showHelp(verb, name, undefined, io);
     const most = verb.words === undefined ? 0 : (verb.maxWords ?? Number.POSITIVE_INFINITY);
     const extra = parsed.positionals[most];
-    if (extra !== undefined) throw new PlumpError('PLUMP_USAGE', `one word too many: '${extra}'`);
+    if (extra !== undefined) throw new PlumpError('PLUMP_USAGE', `unexpected argument '${extra}'`);
     return await verb.run({ values: parsed.values, positionals: parsed.positionals, io, calledAs: name, program });
   } catch (error) {
     throw withHelp(error, name);
@@ -105,8 +105,8 @@ function findVerb(verbs: readonly Verb[], name: string, of?: string): Verb {
   const verb = verbs.find((one) => one.name === name || one.aliases?.includes(name));
   if (verb) return verb;
   if (of !== undefined)
-    throw new PlumpError('PLUMP_USAGE', `unknown verb '${of} ${name}'`, { hint: `plumpos ${of} --help` });
-  throw new PlumpError('PLUMP_USAGE', `unknown verb '${name}'`, { hint: "'plumpos' alone lists the verbs" });
+    throw new PlumpError('PLUMP_USAGE', `unknown command '${of} ${name}'`, { hint: `plumpos ${of} --help` });
+  throw new PlumpError('PLUMP_USAGE', `unknown command '${name}'`, { hint: "'plumpos --help' lists the commands" });
 }
 
 function report(thrown: unknown, io: Io, debug: boolean): number {
@@ -122,6 +122,6 @@ function report(thrown: unknown, io: Io, debug: boolean): number {
     io.err(error.stack ?? '');
     if (error.cause !== undefined)
       io.err(`caused by: ${error.cause instanceof Error ? error.cause.stack : String(error.cause)}`);
-  } else if (!known) io.err('  this is a defect of plumpos; --debug shows where');
+  } else if (!known) io.err('  this is a defect of plumpos; --debug shows the stack trace');
   return known?.exitCode ?? EXIT.failed;
 }

@@ -34,7 +34,7 @@ export function readConfigFile(
   const bytes = readBytes(file);
   if (bytes === undefined) return { config: {}, configLocation: () => file };
   if (findUntrustedPath([file]) !== undefined)
-    throw configError(`${file} is somebody else's, who is not to tell root what to do`, 'go to another folder');
+    throw configError(`${file} can be changed by another user, so root does not use it`, 'change to another directory');
   if (utf16Encoding(bytes) !== undefined) throw configError(`${file}:1: the file is UTF-16; save it as UTF-8`);
   const text = decodeText(bytes);
   const scan = scanJson(text);

@@ -68,7 +68,8 @@ export function optional<T>(decode: Decoder<T>): Decoder<T | undefined> {
 /** A text; `pattern` must match all of it. */
 export function text({ most = MAX_TEXT, pattern }: { most?: number; pattern?: RegExp } = {}): Decoder<string> {
   return (value, where) => {
-    if (typeof value !== 'string' || value.length > most) throw refuse(where, `a text of at most ${most}`, value);
+    if (typeof value !== 'string' || value.length > most)
+      throw refuse(where, `a string of at most ${most} characters`, value);
     if (pattern !== undefined && !pattern.test(value)) throw refuse(where, `like ${pattern.source}`, value);
     return value;
   };
@@ -97,7 +98,8 @@ export function integer(least = 0, most: number = Number.MAX_SAFE_INTEGER): Deco
 
 /** A number, not necessarily whole, not negative. */
 export const amount: Decoder<number> = (value, where) => {
-  if (typeof value !== 'number' || !Number.isFinite(value) || value < 0) throw refuse(where, 'an amount', value);
+  if (typeof value !== 'number' || !Number.isFinite(value) || value < 0)
+    throw refuse(where, 'a non-negative number', value);
   return value;
 };
 

@@ -15,12 +15,12 @@ export function verbHelp(verb: Verb, name = verb.name): string {
 /** `plumpos` alone: all verbs under their headings, and three examples. */
 export function overviewHelp(verbs: readonly Verb[], examples: readonly string[], part: Part = 'whole'): string {
   const groups = Map.groupBy(verbs, (verb) => verb.group);
-  const lines = part === 'tail' ? [] : ['Usage: plumpos VERB [OPTIONS] …', ''];
+  const lines = part === 'tail' ? [] : ['Usage: plumpos COMMAND [OPTIONS] …', ''];
   for (const [group, members] of groups) {
     lines.push(`${group}:`, ...members.map((verb) => `  ${verb.name.padEnd(10)}  ${verb.summary}`), '');
   }
   lines.push('Examples:', ...examples.map((example) => `  ${example}`), '');
-  if (part !== 'head') lines.push("'plumpos VERB --help' tells the rest.");
+  if (part !== 'head') lines.push("Run 'plumpos COMMAND --help' for details.");
   return `${lines.join('\n')}\n`;
 }
 

@@ -25,8 +25,10 @@ export async function* withIdleTimeout<T>(
     signal?.throwIfAborted();
     const givenUp = Promise.withResolvers<never>();
     const abort = () => givenUp.reject(signal?.reason as Error);
-    const late = () => givenUp.reject(new PlumpError('PLUMP_TIMEOUT', 'nothing more comes'));
-    const timer = setTimeout(late, Math.max(0, Math.min(idleMs, end - performance.now())));
+    const remainingMs = end - performance.now();
+    const reason = idleMs <= remainingMs ? `no data for ${idleMs / 1000} s` : `not complete after ${totalMs / 1000} s`;
+    const late = () => givenUp.reject(new PlumpError('PLUMP_TIMEOUT', `stream timed out: ${reason}`));
+    const timer = setTimeout(late, Math.max(0, Math.min(idleMs, remainingMs)));
     signal?.addEventListener('abort', abort, { once: true });
     try {
       const next = await Promise.race([chunks.next(), givenUp.promise]);

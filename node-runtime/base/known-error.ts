@@ -2,15 +2,15 @@ import { type ErrorCode, messageOf, PlumpError } from './errors.ts';
 
 /** What Linux refuses a user for a reason of the user's own: no defect of ours. */
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
-  EACCES: ['PLUMP_DENIED', 'run it as a user who may, or choose another folder'],
-  EPERM: ['PLUMP_DENIED', 'run it as a user who may, or choose another folder'],
-  EROFS: ['PLUMP_DENIED', 'choose another folder'],
-  ENOENT: ['PLUMP_INPUT', 'it is missing, or a link to nothing; --debug shows who wanted it'],
-  EISDIR: ['PLUMP_INPUT', 'a folder stands where a file is wanted'],
-  EEXIST: ['PLUMP_INPUT', 'a file stands where a folder is wanted'],
-  ENOTDIR: ['PLUMP_INPUT', 'a file stands where a folder is wanted'],
-  ENOSPC: ['PLUMP_DISK', 'make room, and run the same command again'],
-  EDQUOT: ['PLUMP_DISK', 'make room, and run the same command again'],
+  EACCES: ['PLUMP_DENIED', 'run it as a user who has permission, or choose another directory'],
+  EPERM: ['PLUMP_DENIED', 'run it as a user who has permission, or choose another directory'],
+  EROFS: ['PLUMP_DENIED', 'choose another directory'],
+  ENOENT: ['PLUMP_INPUT', 'the path is missing or is a dangling link; --debug shows the stack trace'],
+  EISDIR: ['PLUMP_INPUT', 'expected a file, found a directory'],
+  EEXIST: ['PLUMP_INPUT', 'expected a directory, found a file'],
+  ENOTDIR: ['PLUMP_INPUT', 'expected a directory, found a file'],
+  ENOSPC: ['PLUMP_DISK', 'free some disk space and run the same command again'],
+  EDQUOT: ['PLUMP_DISK', 'free some disk space and run the same command again'],
 };
 
 /** A system call's error that the user can do something about, as a PlumpError; anything else as it is. */

@@ -13,17 +13,18 @@ const SIGNS: Readonly<Record<string, string>> = {
   '~': String.raw`\(ti`,
 };
 
-const DESCRIPTION = `Data goes to standard output, progress and errors to standard error. Options win over PLUMPOS_OPTION in the environment, that over
-plumpos.config.json in the working directory, that over the default.`;
+const DESCRIPTION = `Data goes to standard output; progress and errors go to standard error. An option is taken from the
+command line, else from PLUMPOS_OPTION in the environment, else from plumpos.config.json in the working directory, else
+from its default.`;
 
 const EXIT_STATUS = [
-  ['0', 'done'],
-  ['1', 'failed'],
-  ['2', 'the command line is wrong'],
-  ['3', 'done in part'],
-  ['69', 'no agent, or no lab, is running'],
-  ['75', 'try again later'],
-  ['78', 'the configuration or what was given cannot be used'],
+  ['0', 'success'],
+  ['1', 'failure'],
+  ['2', 'the command line is invalid'],
+  ['3', 'partial success'],
+  ['69', 'no agent or no lab is running'],
+  ['75', 'temporary failure; try again later'],
+  ['78', 'the configuration or an input is invalid'],
 ] as const;
 
 /** plumpos(1), as roff with the macros of man: all verbs under the headings that `plumpos` alone has. */
@@ -43,11 +44,11 @@ function head(version: string): string[] {
     '.SH NAME',
     String.raw`plumpos \- spare PCs become one cluster: programs start on any of them, and move while they run`,
     '.SH SYNOPSIS',
-    String.raw`\fBplumpos\fR \fIVERB\fR [\fIOPTIONS\fR] ...`,
+    String.raw`\fBplumpos\fR \fICOMMAND\fR [\fIOPTIONS\fR] ...`,
     '.SH DESCRIPTION',
     ...text(DESCRIPTION),
     '.PP',
-    'Every verb also takes',
+    'Every command also takes',
     ...optionRows(COMMON_OPTIONS),
   ];
 }
@@ -55,7 +56,7 @@ function head(version: string): string[] {
 function tail(): string[] {
   const rows = EXIT_STATUS.flatMap(([status, meaning]) => ['.TP', `.B ${status}`, ...text(meaning)]);
   const ofRun =
-    'run ends as the program ended; 125 when PlumpOS itself failed, 126 and 127 when the program cannot be started.';
+    "run exits with the program's status, 125 if PlumpOS itself failed, and 126 or 127 if the program cannot start.";
   return ['.SH "EXIT STATUS"', ...rows, '.PP', ...text(ofRun)];
 }
 

@@ -6,6 +6,9 @@ import { messageOf, PlumpError } from './errors.ts';
  */
 export function writeError(what: string, folder: string, cause: unknown): PlumpError {
   if (['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException).code ?? ''))
-    return new PlumpError('PLUMP_DISK', `no room for ${what} in ${folder}`, { cause, hint: 'make room there' });
+    return new PlumpError('PLUMP_DISK', `not enough space for ${what} in ${folder}`, {
+      cause,
+      hint: 'free some space there',
+    });
   return new PlumpError('PLUMP_SYSTEM', `${what} in ${folder}: ${messageOf(cause)}`, { cause });
 }

@@ -96,7 +96,7 @@ function call(method: string, path: string, { body, ms = ANSWER_MS, signal }: Ca
           if (response.statusCode === 200) resolve(answer);
           else reject(refusal(answer));
         } catch (cause) {
-          reject(new PlumpError('PLUMP_PROTOCOL', `the agent gave no JSON for ${path}`, { cause }));
+          reject(new PlumpError('PLUMP_PROTOCOL', `the agent's response to ${path} is not valid JSON`, { cause }));
         }
       });
     });

@@ -62,12 +62,12 @@ export function decodeEvent(value: unknown): ClusterEvent {
 
 /** Decodes a list, one by one. */
 export function decodeAnswer<T>(value: unknown, what: string, decode: (one: unknown) => T): T[] {
-  if (!Array.isArray(value)) throw refused(`${what} is no list`);
+  if (!Array.isArray(value)) throw refused(`${what} is not a list`);
   return value.map(decode);
 }
 
 function checked<T>(value: unknown, fields: Readonly<Record<string, Kind>>, what: string): T {
-  if (typeof value !== 'object' || value === null) throw refused(`${what} is no object`);
+  if (typeof value !== 'object' || value === null) throw refused(`${what} is not an object`);
   for (const [field, kind] of Object.entries(fields)) {
     const given = (value as Record<string, unknown>)[field];
     const is = kind === 'list' ? Array.isArray(given) : typeof given === kind && given !== null;
@@ -77,7 +77,7 @@ function checked<T>(value: unknown, fields: Readonly<Record<string, Kind>>, what
 }
 
 function refused(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `the agent's answer was not understood: ${what}`, {
-    hint: 'tools and agent are of different versions',
+  return new PlumpError('PLUMP_PROTOCOL', `cannot decode the agent's response: ${what}`, {
+    hint: 'the tools and the agent may be different versions',
   });
 }

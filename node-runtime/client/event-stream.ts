@@ -15,7 +15,8 @@ export async function* readEventStream(
   signal: AbortSignal,
 ): AsyncGenerator<ClusterEvent> {
   const sent = request({ socketPath, path: `/v1/events?follow=1&after=${after}`, signal, timeout: SILENCE_MS }).end();
-  sent.on('timeout', () => sent.destroy(new PlumpError('PLUMP_TIMEOUT', 'the agent fell silent')));
+  const reason = `the agent's event stream timed out: no data for ${SILENCE_MS / 1000} s`;
+  sent.on('timeout', () => sent.destroy(new PlumpError('PLUMP_TIMEOUT', reason)));
   try {
     const response = await answered(sent);
     for await (const block of blocks(response)) {
@@ -31,7 +32,7 @@ export async function* readEventStream(
 async function answered(sent: ClientRequest): Promise<IncomingMessage> {
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
   if (response.statusCode === 200) return response;
-  throw new PlumpError('PLUMP_BUSY', 'the agent lets nobody follow its events now');
+  throw new PlumpError('PLUMP_BUSY', `the agent refused to stream its events (HTTP ${response.statusCode})`);
 }
 
 async function* blocks(response: IncomingMessage): AsyncGenerator<string> {

@@ -117,5 +117,5 @@ export function jobsClient(ask: Ask): JobsClient {
 
 function settings(value: unknown): Readonly<Record<string, unknown>> {
   if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
-  throw new PlumpError('PLUMP_PROTOCOL', 'the settings are no object');
+  throw new PlumpError('PLUMP_PROTOCOL', "the agent's settings are not an object");
 }

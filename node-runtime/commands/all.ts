@@ -12,14 +12,15 @@ export const allVerb = defineVerb({
   summary: 'run a command here and on every member that takes guests',
   words: '[--] COMMAND…',
   stopAtWord: true,
-  details: `Each line is put out behind the name of its member. It has my files, as everywhere. Ends with 3 when it failed on some.
-Heads take no guests until their owner says so (plumpos ctl noblock). Started by root on a node it runs as plump, the node's only user.`,
+  details: `Each output line is prefixed with the member's name. The command sees your files on every member. The exit
+status is 3 if it failed on only some members. A head takes guests only after 'plumpos ctl noblock'. If root runs this
+on a node, the command runs as plump, the node's only user.`,
   examples: ['plumpos all -- uptime', 'plumpos all -- sh -c "nproc; free -m"'],
   options: {
-    user: { type: 'string', value: 'NAME', help: 'as this user (for root, whose own programs stay at home)' },
+    user: { type: 'string', value: 'NAME', help: 'run as this user (for root, whose own programs stay at home)' },
   },
   run: async ({ values, positionals, io }) => {
-    if (positionals.length === 0) throw new PlumpError('PLUMP_USAGE', 'plumpos all: which command?');
+    if (positionals.length === 0) throw new PlumpError('PLUMP_USAGE', 'plumpos all: a command is required');
     const agent = agentClient();
     const [nodes, places] = await Promise.all([agent.nodes(), agent.jobs.places()]);
     const kind = nodes.find(({ self }) => self)?.kind ?? 'head';

@@ -6,10 +6,10 @@ import { defineVerb } from '../base/verb.ts';
 export const completionVerb = defineVerb({
   name: 'completion',
   group: 'Help',
-  summary: 'a script by which bash completes verbs, options and members',
+  summary: 'print a bash completion script for commands, options and members',
   words: 'bash',
   maxWords: 1,
-  details: 'A PC that joined has it in /usr/local/share/bash-completion; elsewhere one line of ~/.bashrc is enough.',
+  details: 'Joining installs it in /usr/local/share/bash-completion. Elsewhere, add the example line to ~/.bashrc.',
   examples: ['source <(plumpos completion bash)'],
   options: {},
   run: async ({ positionals, io, program }) => {

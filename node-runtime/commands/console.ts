@@ -9,7 +9,7 @@ import { PATHS } from '../model/paths.ts';
 export const consoleVerb = defineVerb({
   name: 'console',
   group: 'Node',
-  summary: "what the keys on a node's screen do",
+  summary: "run an action of the menu on a node's screen",
   words: 'address NIC CIDR [GATEWAY] | join CODE | reboot | poweroff',
   maxWords: 32,
   examples: ['plumpos console address eth0 192.168.1.7/24 192.168.1.1'],
@@ -49,7 +49,7 @@ function isJoinCode(text: string): boolean {
 
 async function power(action: 'reboot' | 'poweroff'): Promise<number> {
   if (!existsSync(PATHS.nodeConfig))
-    throw new PlumpError('PLUMP_REFUSED', `this PC is no node, and its users may work on it: use its own ${action}`);
+    throw new PlumpError('PLUMP_REFUSED', `this PC is not a node and may be in use: use its own ${action} command`);
   const { execFileSync } = await import('node:child_process');
   try {
     // For boot/shutdown, which cannot tell otherwise.

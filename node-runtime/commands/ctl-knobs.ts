@@ -47,16 +47,16 @@ function numberOf(word: string | undefined, least: number, most: number): number
   if (word !== undefined && /^\d{1,4}$/.test(word) && number >= least && number <= most) return number;
   throw new PlumpError(
     'PLUMP_USAGE',
-    `plumpos ctl setdecay: ${word === undefined ? 'a number is missing' : `'${word}' cannot be`}`,
+    `plumpos ctl setdecay: ${word === undefined ? 'a number is missing' : `'${word}' is not a valid value`}`,
     {
-      hint: `setdecay INTERVAL [SLOW FAST]: seconds from 1 to ${MAX_INTERVAL_S}, and parts of 1000 that are left after so long`,
+      hint: `setdecay INTERVAL [SLOW FAST]: INTERVAL is 1 to ${MAX_INTERVAL_S} seconds; SLOW and FAST are 0 to 1000`,
     },
   );
 }
 
 async function yardOf(word: string | undefined): Promise<number | undefined> {
   if (word === undefined)
-    throw new PlumpError('PLUMP_USAGE', 'plumpos ctl setyard: whose speed is 100?', {
+    throw new PlumpError('PLUMP_USAGE', 'plumpos ctl setyard: a member is required as the reference', {
       hint: 'setyard NODE, setyard this, or setyard standard (the reference CPU)',
     });
   if (word === 'standard') return STANDARD_SPEED;
@@ -70,5 +70,5 @@ async function yardOf(word: string | undefined): Promise<number | undefined> {
 /** @throws PlumpError PLUMP_USAGE when there are more words than these */
 export function checkEnd(name: string, words: Words, most: number): void {
   const more = words[most];
-  if (more !== undefined) throw new PlumpError('PLUMP_USAGE', `plumpos ctl ${name}: '${more}' is one word too many`);
+  if (more !== undefined) throw new PlumpError('PLUMP_USAGE', `plumpos ctl ${name}: unexpected argument '${more}'`);
 }

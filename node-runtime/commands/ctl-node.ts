@@ -45,7 +45,7 @@ export async function ctlNode(word: NodeWord, words: readonly (string | undefine
   const agent = agentClient();
   const nodes = await agent.nodes();
   const node = given === undefined ? nodes.find(({ self }) => self) : findNode(nodes, given);
-  if (node === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member is in no list of members yet');
+  if (node === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member is not in the member list yet');
   const asked = word === 'isup' || word === 'whois' ? nodes : await agent.nodes(node.overlay);
   const isSetHere = word === 'getload' || (word === 'status' && node.self);
   const settings = isSetHere ? await agent.jobs.settings() : {};
@@ -94,6 +94,6 @@ function statusWords(node: NodeView): string {
 }
 
 function unknownFigure(node: NodeView): PlumpError {
-  const why = isLiving(node) ? 'does not tell (plumpos status there says why)' : `is ${node.state}`;
+  const why = isLiving(node) ? "does not report this value (run 'plumpos status' there)" : `is ${node.state}`;
   return new PlumpError('PLUMP_REFUSED', `${node.name} ${why}`);
 }

@@ -33,37 +33,38 @@ export const ctlVerb = defineVerb({
   name: 'ctl',
   aliases: ['mosctl'],
   group: 'Jobs',
-  summary: 'what this member does for others, and with its own jobs',
+  summary: "show or change this member's settings for guests and its own jobs",
   words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|expel|bring | ${NODE_WORDS.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
   maxWords: 4,
-  details: `block, noblock      take no guests, take guests (a head takes none until noblock)
-stay, nostay        no automatic moves, automatic moves
-lstay, nolstay      my own jobs stay at home, may leave
-quiet, noquiet      load is neither told nor heard here: nobody comes or goes for it; told and heard
-expel               send all guests away now; for a minute none comes by itself
-bring               bring my own jobs home now; they stay until nolstay
-status [NODE]       how this member is, or another: up or dead, whether it takes guests
+  details: `block, noblock      refuse or accept guests (a head refuses them until noblock)
+stay, nostay        disable or enable automatic migration
+lstay, nolstay      keep this member's own jobs at home, or let them leave
+quiet, noquiet      stop or resume exchanging load; no job arrives or leaves because of load while quiet
+expel               send all guests away now, and accept none automatically for a minute
+bring               bring this member's own jobs home now; they stay until nolstay
+status [NODE]       whether this member or NODE is up, and whether it takes guests
 isup [NODE]         yes (exit status 0) or no (1)
 whois [NODE]        number, name and addresses
-getload [NODE]      its load; 100 = one CPU-bound process per CPU of standard speed
+getload [NODE]      load; 100 = one CPU-bound process per CPU of standard speed
 getspeed [NODE]     speed of one CPU; 10000 = the reference CPU
-getmem [NODE]       memory a program could have there, MB; getfree: memory nothing uses, not even as a cache
-getutil [NODE]      how much of its CPU time is wanted, percent
-setspeed N          take it for that (of one CPU) until plumpos tune measures it again
-setyard NODE        getload and /run/hpc tell loads by the speed of its CPUs (this: of mine;
-                    standard: the reference CPU), getyard
+getmem [NODE]       memory available to a program, in MB
+getfree [NODE]      memory that is not used at all, not even as a cache, in MB
+getutil [NODE]      demand for CPU time, in percent
+setspeed N          override the speed of one CPU until 'plumpos tune' measures it again
+setyard NODE        scale the loads in getload and /run/hpc to the CPU speed of NODE ('this' for this member,
+                    'standard' for the reference CPU); getyard prints that speed
 setdecay INTERVAL [SLOW FAST]
-                    what jobs with the hints slowdecay and fastdecay used is left by so many parts of 1000
-                    after so many seconds; getdecay
-set NAME VALUE      lost-ttl, orphan-ttl (seconds), jobs, queue, moves
-Without a word: how it is set.`,
+                    every INTERVAL seconds, multiply the recorded CPU use of slowdecay and fastdecay jobs by
+                    SLOW/1000 and FAST/1000; getdecay prints the three values
+set NAME VALUE      set lost-ttl or orphan-ttl (seconds), jobs, queue or moves
+Without arguments, ctl prints the current settings.`,
   examples: [
     'sudo plumpos ctl noblock',
     'sudo plumpos ctl expel',
     'plumpos ctl getload 0x0210',
     'sudo plumpos ctl set lost-ttl 600',
   ],
-  options: { json: { type: 'flag', help: 'the answer as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
   run: async ({ values, positionals: [word, name, value, more], io }) => {
     const { jobs } = agentClient(io.signal);
     const show = (answer: unknown, text: string) => io.out(values.json ? `${JSON.stringify(answer)}\n` : text);
@@ -96,7 +97,7 @@ Without a word: how it is set.`,
     if (word === 'gettune')
       throw new PlumpError(
         'PLUMP_USAGE',
-        'plumpos ctl gettune: there are no overheads to set: each member learns what moves cost from those it makes',
+        'plumpos ctl gettune: there are no overheads to set: each member learns the cost from its own migrations',
       );
     const patch = word === 'set' ? numberPatch(name, value) : Object.hasOwn(CHANGES, word) ? CHANGES[word] : undefined;
     if (patch === undefined || more !== undefined || (word !== 'set' && name !== undefined))

@@ -8,12 +8,12 @@ import { withoutControls } from '../terminal/controls.ts';
 export const eventsVerb = defineVerb({
   name: 'events',
   group: 'Cluster',
-  summary: 'what happened, as this member saw it',
+  summary: 'show the events that this member has recorded',
   examples: ['plumpos events', 'plumpos events --follow --json'],
   options: {
-    follow: { type: 'flag', short: 'f', help: 'go on with new events until stopped' },
-    json: { type: 'flag', help: 'one JSON object a line' },
-    after: { type: 'integer', min: 0, default: 0, help: 'only events after this number' },
+    follow: { type: 'flag', short: 'f', help: 'keep printing new events until interrupted' },
+    json: { type: 'flag', help: 'print one JSON object per line' },
+    after: { type: 'integer', min: 0, default: 0, help: 'show only events after this sequence number' },
   },
   run: async ({ values, io }) => {
     const show = (event: ClusterEvent) => io.out(values.json ? `${JSON.stringify(event)}\n` : eventLine(event));

@@ -66,7 +66,7 @@ async function restartAgent(io: Io): Promise<void> {
   await refuseIfAgentAnswers();
   if (!(await wakeHead()))
     throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, but its agent does not answer', {
-      hint: `${PATHS.run}/agent.log or 'systemctl status plumpos' tells more; 'sudo plumpos leave' undoes the join`,
+      hint: `see ${PATHS.run}/agent.log or 'systemctl status plumpos'; 'sudo plumpos leave' undoes the join`,
     });
   io.err('this machine is a member already: its agent is started again');
 }

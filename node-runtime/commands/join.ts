@@ -14,26 +14,28 @@ import { waitJoined, waitMigrationTested } from './wait-joined.ts';
 
 const OPTIONS = {
   key: { type: 'string', value: 'FILE', help: 'key file (default: ./cluster.key)' },
-  code: { type: 'string', value: 'CODE', help: "join code, as 'plumpos key show' prints it; '-': from standard input" },
+  code: { type: 'string', value: 'CODE', help: "join code from 'plumpos key show'; '-' reads it from standard input" },
   name: { type: 'string', value: 'NAME', help: 'name in the cluster (default: the host name)' },
-  json: { type: 'flag', help: "how this member stands then, as 'plumpos status --json' has it" },
-  wait: { type: 'integer', value: 'SECONDS', min: 1, default: 60, help: 'give up waiting after so long' },
+  json: { type: 'flag', help: "print the member's status afterwards, like 'plumpos status --json'" },
+  wait: { type: 'integer', value: 'SECONDS', min: 1, default: 60, help: 'stop waiting for the join after this time' },
 } as const;
 
 /** `plumpos join`: this PC becomes a member. */
 export const joinVerb = defineVerb({
   name: 'join',
   group: 'Cluster',
-  summary: 'make this PC a member, upgrade it, or bring a node that left back',
-  details:
-    'On an ordinary Debian PC: makes it a head, the home of its users’ jobs; it runs nobody else’s. Nothing but files in\n/usr/lib/plumpos, /var/lib/plumpos, links in /usr/local (bin, completion, man) and three systemd units are added; plumpos leave undoes it.\nRun from another build, it upgrades a head in place and keeps its key, settings and journal. It refuses while jobs run.',
+  summary: 'make this PC a member, upgrade it, or rejoin a node that left',
+  details: `An ordinary Debian PC becomes a head: the home of its users' jobs, which takes no guests by default. The join
+adds only files in /usr/lib/plumpos and /var/lib/plumpos, links in /usr/local (bin, completion, man) and three systemd
+units; 'plumpos leave' removes them. When run from another build, join upgrades a head in place and keeps its key,
+settings and journal. It refuses to upgrade while jobs run.`,
   examples: ['sudo plumpos join', 'sudo plumpos join --code - <code.txt'],
   options: OPTIONS,
   run: async ({ values, io, program }) => {
     if (process.getuid?.() !== 0)
       throw new PlumpError('PLUMP_DENIED', 'only root can join a cluster', { hint: 'sudo plumpos join' });
     if (values.name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/.test(values.name))
-      throw new PlumpError('PLUMP_USAGE', `'${values.name}' is no host name`);
+      throw new PlumpError('PLUMP_USAGE', `'${values.name}' is not a valid host name`);
     const code = values.code === '-' ? await readCode(io) : values.code;
     const secret = findSecret(values.key, code, io) ?? (await askForCode(io));
     if (existsSync(PATHS.nodeConfig)) await rejoinNode(secret, io);
@@ -67,15 +69,15 @@ async function askForCode(io: Io): Promise<Uint8Array | undefined> {
 /** Undefined: none was given, and there is no ./cluster.key. */
 function findSecret(key: string | undefined, code: string | undefined, io: Io): Uint8Array | undefined {
   if (key !== undefined && code !== undefined)
-    throw new PlumpError('PLUMP_USAGE', '--key and --code say the same thing: give one');
+    throw new PlumpError('PLUMP_USAGE', '--key and --code exclude each other');
   if (code !== undefined) return decodeJoinCode(code);
   if (key !== undefined) return readKeyFile(path.resolve(io.cwd, key));
   const here = path.join(io.cwd, 'cluster.key');
   if (!existsSync(here)) return undefined;
   const strange = findUntrustedPath(pathsFrom(io.cwd, here));
   if (strange === undefined) return readKeyFile(here);
-  throw new PlumpError('PLUMP_KEY', `${here}: somebody else can change ${strange}, and whose cluster that is`, {
-    hint: `if it is right all the same: --key ${here}`,
+  throw new PlumpError('PLUMP_KEY', `${here} is not trusted: another user can change ${strange}`, {
+    hint: `to use it anyway: --key ${here}`,
   });
 }
 
@@ -116,7 +118,7 @@ async function reportJoined(seconds: number, json: boolean, io: Io): Promise<num
   if (!json) {
     if (status.migration) io.err(`migration ${migrationText(status.migration)}`);
     io.err('next: plumpos nodes; plumpos run PROGRAM');
-    if (status.kind === 'head') io.err('it takes no work of others unless you say so: sudo plumpos ctl noblock');
+    if (status.kind === 'head') io.err('this head takes no guests until you allow them: sudo plumpos ctl noblock');
   }
   return EXIT.done;
 }

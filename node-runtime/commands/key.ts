@@ -12,15 +12,15 @@ import { readNodeConfig } from '../linux/node-config-file.ts';
 export const keyVerb = defineVerb({
   name: 'key',
   group: 'Cluster',
-  summary: "the cluster's join code: show it, or make a new one",
+  summary: "show the cluster's join code, or create a new key",
   words: 'show|new',
   maxWords: 1,
-  details:
-    'The key is ./cluster.key, made at the first build; on a member it is the one this member joined with. Whoever has it can join.',
+  details: `The key is ./cluster.key, which the first build creates. On a member, it is the key that the member joined
+with. Anyone who has the key can join the cluster.`,
   examples: ['plumpos key show', 'plumpos key new'],
   options: {
     file: { type: 'string', value: 'FILE', help: 'the key file (default: ./cluster.key)' },
-    json: { type: 'flag', help: 'the code, or what was done, as one JSON object' },
+    json: { type: 'flag', help: 'print the code or the result as one JSON object' },
   },
   run: async ({ values, positionals, io }) => {
     const given = values.file === undefined ? undefined : path.resolve(io.cwd, values.file);
@@ -49,7 +49,7 @@ function findKey(given: string | undefined, here: string): Uint8Array {
     ofNode();
   if (found !== undefined) return found;
   throw new PlumpError('PLUMP_KEY', `there is no key: neither ${here} nor a cluster this machine joined`, {
-    hint: "'plumpos build' makes one at its first run, 'plumpos key new' does so now; --file FILE names another one",
+    hint: "the first 'plumpos build' creates a key, as does 'plumpos key new'; --file FILE selects another file",
   });
 }
 
@@ -67,7 +67,7 @@ function makeKey(file: string, say: (line: string) => void): boolean {
   say(`${file}: ${replaced ? 'replaced' : 'made'}. 'plumpos build' puts it on the medium.`);
   if (replaced)
     say(
-      'Members with the old key stay in their cluster. Boot nodes from the new medium; PCs that joined leave and join again.',
+      'Members with the old key stay in their cluster. Boot nodes from the new medium; heads must leave and join again.',
     );
   return replaced;
 }

@@ -14,21 +14,21 @@ export const killVerb = defineVerb({
   group: 'Jobs',
   summary: 'send a signal to jobs, wherever they are',
   words: 'PID…',
-  details: 'As of kill(1), -KILL, -SIGKILL and -9 are the same as -s KILL.',
+  details: 'As with kill(1), -KILL, -SIGKILL and -9 mean the same as -s KILL.',
   examples: ['plumpos kill 4711', 'plumpos kill -9 4711', 'plumpos kill -s HUP 4711'],
   rewrite: withSignal,
   options: {
-    signal: { type: 'string', short: 's', value: 'SIGNAL', help: 'its name or number (TERM)' },
+    signal: { type: 'string', short: 's', value: 'SIGNAL', help: 'signal name or number (default: TERM)' },
   },
   run: ({ values, positionals, io }) =>
     sendAll('kill', positionals, values.signal === undefined ? SIGTERM : signalOf(values.signal), io),
 });
 
 /** `plumpos stop PID…` */
-export const stopVerb = sendingVerb('stop', 'make jobs stand still', SIGSTOP);
+export const stopVerb = sendingVerb('stop', 'suspend jobs (SIGSTOP)', SIGSTOP);
 
 /** `plumpos cont PID…` */
-export const contVerb = sendingVerb('cont', 'let stopped jobs go on', SIGCONT);
+export const contVerb = sendingVerb('cont', 'resume stopped jobs (SIGCONT)', SIGCONT);
 
 function sendingVerb(name: string, summary: string, signal: number): Verb {
   return defineVerb({
@@ -68,5 +68,5 @@ function signalOf(word: string): number {
   const known = (os.constants.signals as Readonly<Record<string, number>>)[name];
   const number = known ?? (/^\d{1,2}$/.test(word) ? Number(word) : 0);
   if (number >= 1 && number <= 64) return number;
-  throw new PlumpError('PLUMP_USAGE', `plumpos kill: '${word}' is no signal`);
+  throw new PlumpError('PLUMP_USAGE', `plumpos kill: '${word}' is not a signal`);
 }

@@ -9,10 +9,10 @@ export const leaveVerb = defineVerb({
   name: 'leave',
   group: 'Cluster',
   summary: 'leave the cluster; on a head, undo the join without a trace',
-  details:
-    'Guests get 30 s to move elsewhere; own jobs end. A node stays up and out of the cluster until plumpos join or a reboot.',
+  details: `Guests get 30 s to migrate elsewhere, and the member's own jobs end. A node keeps running outside the cluster
+until 'plumpos join' or a reboot.`,
   examples: ['sudo plumpos leave'],
-  options: { json: { type: 'flag', help: 'what was left, as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
   run: async ({ values, io }) => {
     const say = (kind: Status['kind'], text: string) =>
       io.out(values.json ? `${JSON.stringify({ left: true, kind })}\n` : `${text}\n`);

@@ -6,8 +6,8 @@ import { defineVerb } from '../base/verb.ts';
 export const manVerb = defineVerb({
   name: 'man',
   group: 'Help',
-  summary: 'the manual page, as man reads it: all verbs on one page',
-  details: "A PC that joined has it: 'man plumpos'.",
+  summary: 'print the manual page for all commands, in roff format',
+  details: "Joining installs the page, so 'man plumpos' works on a head.",
   examples: ['plumpos man | man -l -'],
   options: {},
   run: async ({ io, program }) => {

@@ -9,12 +9,12 @@ import { type MapLine, mapNumbers, mapOf, mapText, parseLocatedMap } from '../mo
 import { isHostAddress } from '../model/ipv4.ts';
 
 const OPTIONS = {
-  write: { type: 'flag', short: 'w', help: 'put the map in FILE in force on this member' },
-  read: { type: 'flag', short: 'r', help: 'write the members there are as a map, to FILE or standard output' },
+  write: { type: 'flag', short: 'w', help: 'apply the map in FILE to this member' },
+  read: { type: 'flag', short: 'r', help: 'write the current members as a map, to FILE or standard output' },
   // In the old `-off` the parser sees -o and `-f f`.
-  off: { type: 'flag', short: 'o', help: 'undo --write (as -off too): numbers come from addresses again' },
+  off: { type: 'flag', short: 'o', help: 'undo --write, so that numbers derive from addresses again (also -off)' },
   file: { type: 'string', short: 'f', value: 'FILE', help: 'the map file' },
-  json: { type: 'flag', help: 'the map read or put in force, as one JSON array' },
+  json: { type: 'flag', help: 'print the map that was read or applied as one JSON array' },
 } as const;
 
 /** `plumpos map`, once `setpe`: numbers and peers fixed by hand. */
@@ -22,13 +22,13 @@ export const mapVerb = defineVerb({
   name: 'map',
   aliases: ['setpe'],
   group: 'Cluster',
-  summary: 'fix numbers and peers by a map file, as openMosix did',
+  summary: 'assign member numbers and peers from a map file, as in openMosix',
   words: '[FILE]',
   maxWords: 1,
   details: [
-    'A line is NUMBER ADDRESS COUNT (COUNT members with numbers and addresses counting up), or NUMBER ADDRESS ALIAS for a',
-    'further address of a member; ADDRESS may be a host name where COUNT is 1. Each member is told its own map, which should be',
-    'the same. Members listed are sought at their addresses, beyond routers too. Without options: what --read writes.',
+    'A line is NUMBER ADDRESS COUNT (COUNT members with consecutive numbers and addresses), or NUMBER ADDRESS ALIAS',
+    'for an additional address of a member. ADDRESS may be a host name if COUNT is 1. Apply the same map on every',
+    'member. Listed members are contacted at their addresses, also across routers. The default action is --read.',
   ].join('\n'),
   examples: [
     'plumpos map',
@@ -40,11 +40,11 @@ export const mapVerb = defineVerb({
   run: async ({ values, positionals, io }) => {
     const file = positionals[0] ?? values.file;
     if ([values.write, values.read, values.off].filter(Boolean).length > 1)
-      throw new PlumpError('PLUMP_USAGE', 'one of --write, --read and --off at a time');
+      throw new PlumpError('PLUMP_USAGE', '--write, --read and --off exclude each other');
     // Of the old `-off` the parser made a file, too.
     if (file !== undefined && !values.write && !values.read && !values.off)
-      throw new PlumpError('PLUMP_USAGE', `plumpos map: what about ${file}?`, {
-        hint: '--write puts it in force; --read writes the members there are into it, over what it says',
+      throw new PlumpError('PLUMP_USAGE', `plumpos map: ${file} needs --write or --read`, {
+        hint: '--write applies the file; --read overwrites it with the current members',
       });
     const lines = values.write ? await write(file, io) : values.off ? await off() : await read(file, io);
     if (values.json) io.out(`${JSON.stringify(lines)}\n`);

@@ -12,13 +12,15 @@ export const migrateVerb = defineVerb({
   summary: 'move a job while it runs',
   words: 'PID NODE|home|best',
   maxWords: 2,
-  details:
-    'Ends when the job runs there. If the balancer is moving the job, the command waits for that migration first. A job that cannot move runs on where it is, and the reason is told. --json has the time it stood still as stillMs, and as frozenMs the part of it that CRIU took, in which its memory goes to the target.',
+  details: `Returns when the job runs on the target. If the balancer is moving the job, the command waits for that
+migration first. A job that cannot move keeps running where it is, and the reason is printed. With --json, stillMs is
+the time for which the job did not run, and frozenMs is CRIU's part of that time, in which the memory is transferred.`,
   examples: ['plumpos migrate 4711 n2', 'plumpos migrate 4711 home'],
-  options: { json: { type: 'flag', help: 'the record of the move, as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print the migration report as one JSON object' } },
   run: async ({ values, positionals: [word, to], io }) => {
     const pid = pidOf(word, 'migrate');
-    if (to === undefined) throw new PlumpError('PLUMP_USAGE', 'plumpos migrate: where to? NODE, home or best');
+    if (to === undefined)
+      throw new PlumpError('PLUMP_USAGE', 'plumpos migrate: a target is required: NODE, home or best');
     const move = await agentClient(io.signal).jobs.migrate(pid, to === 'balance' ? 'best' : to);
     io.out(values.json ? `${JSON.stringify(move)}\n` : moveText(move));
     return EXIT.done;

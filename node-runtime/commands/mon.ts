@@ -18,20 +18,21 @@ export const monVerb = defineVerb({
   name: 'mon',
   aliases: ['mosmon'],
   group: 'Cluster',
-  summary: 'load, speed, memory of every member, and moves, as a picture that lives',
-  details: `Once where there is no terminal. Keys: l load, s speed, m memory, u utilisation, d dead members shown or
-not, t totals, arrows where not all members fit, q or Ctrl-C ends. Moves are those of this member's own jobs, wherever they are, and of those that come here or leave. docs/seeing.md says what the bars are.`,
+  summary: 'show a live chart of load, speed and memory, and recent migrations',
+  details: `Prints the chart once if the output is not a terminal. Keys: l load, s speed, m memory, u utilisation, d show or
+hide dead members, t totals, arrow keys to scroll, q or Ctrl-C to quit. The migrations shown are those of this member's
+own jobs, wherever they run, and of guests that arrive or leave. docs/seeing.md explains the bars.`,
   rewrite: (words) => words.filter((word) => !OLD_LAYOUT.test(word)),
   examples: ['plumpos mon', 'plumpos mon -m', 'plumpos mon --json'],
   options: {
-    load: { type: 'flag', short: 'l', help: 'begin with load (so it does unless told otherwise)' },
-    speed: { type: 'flag', short: 's', help: 'begin with the speed of a CPU' },
-    memory: { type: 'flag', short: 'm', help: 'begin with memory' },
-    utilisation: { type: 'flag', short: 'u', help: 'begin with utilisation' },
-    totals: { type: 'flag', short: 't', help: 'with a line about all members together' },
-    dead: { type: 'flag', short: 'd', help: "as mosmon's: dead members are shown anyway, until the key d hides them" },
-    every: { type: 'number', min: 0.5, default: 1, value: 'SECONDS', help: 'how often' },
-    json: { type: 'flag', help: 'one JSON object a line: time, nodes, and the moves since the one before' },
+    load: { type: 'flag', short: 'l', help: 'start with the load chart (the default)' },
+    speed: { type: 'flag', short: 's', help: 'start with the CPU speed chart' },
+    memory: { type: 'flag', short: 'm', help: 'start with the memory chart' },
+    utilisation: { type: 'flag', short: 'u', help: 'start with the utilisation chart' },
+    totals: { type: 'flag', short: 't', help: 'add a line with the totals of all members' },
+    dead: { type: 'flag', short: 'd', help: 'accepted for mosmon; dead members are shown until the d key hides them' },
+    every: { type: 'number', min: 0.5, default: 1, value: 'SECONDS', help: 'refresh interval' },
+    json: { type: 'flag', help: 'print one JSON object per line: time, nodes, and the moves since the previous line' },
   },
   run: async ({ values, io }) => {
     const view: MonView = { kind: kindOf(values), dead: true, totals: values.totals, from: 0 };
@@ -48,7 +49,7 @@ not, t totals, arrows where not all members fit, q or Ctrl-C ends. Moves are tho
 
 function kindOf(values: Readonly<Record<BarKind, boolean>>): BarKind {
   const [kind = 'load', more] = BAR_KINDS.filter((one) => values[one]);
-  if (more !== undefined) throw new PlumpError('PLUMP_USAGE', `--${kind} and --${more} are not shown at once`);
+  if (more !== undefined) throw new PlumpError('PLUMP_USAGE', `--${kind} and --${more} exclude each other`);
   return kind;
 }
 

@@ -11,14 +11,14 @@ import { type TypedNode, withCpuTypes } from './cpu-types.ts';
 export const nodesVerb = defineVerb({
   name: 'nodes',
   group: 'Cluster',
-  summary: 'who is in the cluster',
+  summary: 'list the members of the cluster',
   words: '[NODE…]',
   details: `NODE is a name, a number as showmap prints it, or an address. This member is marked with *.
 LOAD: 100 is one CPU-bound process per CPU of standard speed. SPEED: of one CPU, 10000 is the reference.
 CPU: members of one type can exchange running jobs. MOVES-TO: the types to which a job that started there can move.
 A job that was started with --cpu-baseline can move between all types with the same letter (the same XSAVE layout).`,
   examples: ['plumpos nodes', 'plumpos nodes --json'],
-  options: { json: { type: 'flag', help: 'everything, as one JSON array' } },
+  options: { json: { type: 'flag', help: 'print all fields as one JSON array' } },
   run: async ({ values, positionals, io }) => {
     const all = withCpuTypes(await agentClient().nodes('missing'));
     const chosen = positionals.length === 0 ? all : positionals.map((word) => findNode(all, word));

@@ -12,7 +12,7 @@ const RETRY_DELAY_MS = 1000;
 export const reniceVerb = defineVerb({
   name: 'renice',
   group: 'Jobs',
-  summary: 'how nice a job is, wherever it is',
+  summary: 'set the nice value of a job, wherever it runs',
   words: 'NICE PID',
   maxWords: 2,
   examples: ['plumpos renice 10 4711'],
@@ -30,11 +30,11 @@ export const reniceVerb = defineVerb({
 export const waitVerb = defineVerb({
   name: 'wait',
   group: 'Jobs',
-  summary: 'wait for the end of a job, and end as it ended',
+  summary: "wait for a job to end, and exit with the job's status",
   words: 'PID',
   maxWords: 1,
   examples: ['pid=$(plumpos run --detach make); plumpos wait $pid'],
-  options: { json: { type: 'flag', help: 'the job, as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print the ended job as one JSON object' } },
   run: async ({ values, positionals: [word], io }) => {
     const pid = pidOf(word, 'wait');
     for (;;) {
@@ -66,10 +66,10 @@ async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise
 export const forgetVerb = defineVerb({
   name: 'forget',
   group: 'Jobs',
-  summary: 'give up a job whose host is silent, instead of waiting for it',
+  summary: 'give up a job whose host is unreachable, instead of waiting for it',
   words: 'PID',
   maxWords: 1,
-  details: 'Its host is cut off from the files of home first; the deputy ends with 125.',
+  details: "The host first loses its access to the home's files. The deputy then exits with status 125.",
   options: {},
   run: async ({ positionals: [word] }) => {
     await agentClient().jobs.forget(pidOf(word, 'forget'));

@@ -7,17 +7,17 @@ import { whoRuns } from './who-runs.ts';
 export const proveVerb = defineVerb({
   name: 'prove',
   group: 'Cluster',
-  summary: 'measure what the cluster gains: loops held here, balanced, and placed by hand',
-  details: `Two equal loops of awk (on a PC with more CPUs: one more for each CPU that others help with) run here, held; then they start here and are left to the
-balancer; then they are placed by hand; then so many for each CPU of the cluster run wherever the balancer has them. The speed-up is
-held ÷ balanced, the ceiling held ÷ by hand, in the same run. One that prints a wrong number makes the exit status 1.
-Takes about five times --seconds. docs/balance.md says how to read it.`,
+  summary: 'measure the speed-up that the cluster gives to CPU-bound loops',
+  details: `Runs two equal awk loops three times: held on this member, left to the balancer, and placed by hand. A PC with
+more CPUs runs one loop per CPU, plus one for each CPU that other members contribute. A last run starts --per-cpu loops
+for each CPU of the cluster. The speed-up is held ÷ balanced, and the ceiling is held ÷ by hand. The exit status is 1 if
+a loop prints a wrong result. The command takes about five times --seconds. docs/balance.md explains the output.`,
   examples: ['plumpos prove', 'sudo plumpos prove --user alice --seconds 300', 'plumpos prove --seconds 30 --json'],
   options: {
-    seconds: { type: 'integer', value: 'S', min: 1, default: 120, help: 'that one loop takes alone on a CPU here' },
-    'per-cpu': { type: 'integer', value: 'K', min: 0, default: 1, help: 'loops for each CPU at the end; 0: none' },
-    user: { type: 'string', value: 'NAME', help: 'as this user (for root, whose own programs stay at home)' },
-    json: { type: 'flag', help: 'the figures as one JSON object' },
+    seconds: { type: 'integer', value: 'S', min: 1, default: 120, help: 'run time of one loop alone on a local CPU' },
+    'per-cpu': { type: 'integer', value: 'K', min: 0, default: 1, help: 'loops per CPU in the last run; 0 skips it' },
+    user: { type: 'string', value: 'NAME', help: 'run as this user (for root, whose own programs stay at home)' },
+    json: { type: 'flag', help: 'print the figures as one JSON object' },
   },
   run: async ({ values, io }) => {
     const agent = agentClient();

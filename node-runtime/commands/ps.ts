@@ -16,15 +16,15 @@ export const psVerb = defineVerb({
   name: 'ps',
   aliases: ['mps'],
   group: 'Jobs',
-  summary: 'my jobs and where they are (root: everybody\u2019s)',
-  details:
-    'PID is the one at home, which the program sees as its own, too. NMIGS counts moves. --why looks at each job now; docs/migration.md explains the reasons. What ps takes (aux, -ef) is taken, and changes nothing.',
+  summary: 'list your jobs and their hosts (root sees all jobs)',
+  details: `PID is the PID at home, which the program also sees as its own. NMIGS counts migrations. --why inspects each
+job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux and -ef are accepted and ignored.`,
   rewrite: (words) => words.filter((word) => !PS_LETTERS.test(word)),
   examples: ['plumpos ps', 'plumpos ps --why', 'plumpos ps --guests --json'],
   options: {
-    guests: { type: 'flag', help: 'what this member hosts, and whose it is' },
-    why: { type: 'flag', help: 'why jobs cannot move' },
-    json: { type: 'flag', help: 'everything, as one JSON array' },
+    guests: { type: 'flag', help: 'list the guests on this member and their homes' },
+    why: { type: 'flag', help: 'show why jobs cannot move' },
+    json: { type: 'flag', help: 'print all fields as one JSON array' },
   },
   run: async ({ values, io }) => {
     const { jobs } = agentClient();

@@ -24,10 +24,10 @@ export const runVerb = defineVerb({
   summary: 'run a program on the best PC of the cluster as if it ran here',
   words: '[--] PROGRAM [ARGUMENT…]',
   stopAtWord: true,
-  details: `It has your files, user, environment, folder and terminal, and ends as the program ends: with its status, 128+n after
-signal n, 126 when it may not be run, 127 when there is none, 125 when PlumpOS itself failed or the job was lost.
+  details: `The program gets your files, user, environment, working directory and terminal. run exits with its status: 128+n
+after signal n, 126 if it is not executable, 127 if it is not found, 125 if PlumpOS itself failed or the job was lost.
 NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M or 2G, TIME like 90s, 10m or 2h.
---cpujob, --iojob and --decay are hints for the balancer, as the old names from cpujob to fastdecay are.`,
+--cpujob, --iojob and --decay are hints for the balancer, like the openMosix commands cpujob to fastdecay.`,
   examples: [
     'plumpos run awk -f prime.awk numbers.txt',
     'plumpos run --on n1 sleep 60 & plumpos ps',
@@ -35,42 +35,42 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
     'pid=$(plumpos run --detach make -C /home/me/world); plumpos wait $pid',
   ],
   options: {
-    on: { type: 'string', value: 'NODE,…', help: 'start it on one of these members, and leave it on these' },
-    home: { type: 'flag', help: 'start it here; it may be moved later' },
-    best: { type: 'flag', help: 'on the least busy member that has the memory (the default)' },
-    only: { type: 'string', value: 'NODE,…', help: 'it may be on these members only, now and later' },
-    not: { type: 'string', value: 'NODE,…', help: 'it may not be on these members, now or later' },
+    on: { type: 'string', value: 'NODE,…', help: 'start the job on one of these members, and keep it on them' },
+    home: { type: 'flag', help: 'start the job here; it may be moved later' },
+    best: { type: 'flag', help: 'start the job on the least busy member that has enough memory (the default)' },
+    only: { type: 'string', value: 'NODE,…', help: 'allow only these members, at the start and later' },
+    not: { type: 'string', value: 'NODE,…', help: 'exclude these members, at the start and later' },
     mem: {
       type: 'string',
       value: 'SIZE',
-      help: 'set so much memory aside for it; it starts only where that is free, and is killed beyond it',
+      help: 'reserve this much memory; the job starts only where it is free, and is killed if it uses more',
     },
-    cpu: { type: 'integer', value: 'N', help: 'the most CPU time it gets, as so many CPUs; usually all there is' },
+    cpu: { type: 'integer', value: 'N', help: 'limit the CPU time of the job to N CPUs (default: no limit)' },
     'cpu-baseline': {
       type: 'flag',
-      help: 'promise that it selects CPU instructions only through glibc, so that it can move between unlike CPUs',
+      help: 'promise that the job selects CPU instructions only through glibc, so it can move between unlike CPUs',
     },
-    nomig: { type: 'flag', help: 'never move it' },
-    tty: { type: 'flag', help: 'give it a terminal although none of its descriptors is one' },
-    'no-tty': { type: 'flag', help: 'give it pipes although it would have a terminal' },
-    detach: { type: 'flag', help: "print its pid and leave it running; 'plumpos wait PID' tells how it ended" },
-    net: { type: 'string', value: 'host', help: 'the network of this PC itself, where it then stays' },
-    publish: { type: 'list', value: '[ADDR:]PORT', help: 'connections to this port here reach it wherever it is' },
+    nomig: { type: 'flag', help: 'never migrate the job' },
+    tty: { type: 'flag', help: 'give the job a terminal even if none of its descriptors is one' },
+    'no-tty': { type: 'flag', help: 'give the job pipes even if it would get a terminal' },
+    detach: { type: 'flag', help: "print the job's PID and leave it running; 'plumpos wait PID' returns its status" },
+    net: { type: 'string', value: 'host', help: "use this PC's own network; the job then stays on this PC" },
+    publish: { type: 'list', value: '[ADDR:]PORT', help: 'forward this local port to the job, wherever it runs' },
     'lost-ttl': {
       type: 'string',
       value: 'TIME',
-      help: 'how long to wait for a member that is silent before the job is given up',
+      help: 'how long to wait for an unreachable host before the job is given up',
     },
-    cpujob: { type: 'flag', help: 'it computes: it counts as a whole CPU at least, whatever it does now' },
+    cpujob: { type: 'flag', help: 'the job is CPU-bound: count it as at least one CPU, whatever it currently uses' },
     iojob: {
       type: 'flag',
-      help: 'it reads and writes: it counts as a quarter of what it uses, and does not move for load',
+      help: 'the job is I/O-bound: count a quarter of its CPU use, and do not move it because of load',
     },
     decay: {
       type: 'choice',
       value: 'no|slow|fast',
       choices: ['no', 'slow', 'fast'],
-      help: 'how fast the CPU it used is forgotten; no: its busiest second counts',
+      help: "how fast the job's recorded CPU use decays; with 'no', its busiest second counts",
     },
   },
   run: notAMember,
@@ -79,7 +79,7 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
 export const shVerb = defineVerb({
   name: 'sh',
   group: 'Jobs',
-  summary: 'a shell that runs as a job: make and others place their commands with it',
+  summary: 'run a shell as a job, so that make and similar tools use the cluster',
   words: '[ARGUMENT…]',
   stopAtWord: true,
   details: "'plumpos sh ARGUMENT…' is 'plumpos run sh ARGUMENT…', and simply 'sh ARGUMENT…' on a PC without an agent.",

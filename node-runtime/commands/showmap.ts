@@ -8,8 +8,8 @@ import { type NodeView, isLiving } from '../model/member.ts';
 export const showmapVerb = defineVerb({
   name: 'showmap',
   group: 'Cluster',
-  summary: 'the map of the cluster, as openMosix printed it',
-  options: { json: { type: 'flag', help: 'as one JSON object' } },
+  summary: 'print the map of the cluster in the openMosix format',
+  options: { json: { type: 'flag', help: 'print the map as one JSON object' } },
   run: async ({ values, io }) => {
     const map = openMosixMap(await agentClient().nodes());
     io.out(values.json ? `${JSON.stringify(map)}\n` : showmapText(map));

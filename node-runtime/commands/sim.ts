@@ -10,19 +10,19 @@ import { tableText } from '../terminal/table.ts';
 const MANY = 400;
 
 const OPTIONS = {
-  nodes: { type: 'integer', min: 1, default: 14, help: 'members, all equal' },
-  jobs: { type: 'integer', min: 0, default: 56, help: 'jobs that never end, all started on member 1' },
-  scenario: { type: 'string', value: 'FILE', help: 'play this file instead, or a scenario that ships, by its name' },
-  seed: { type: 'integer', min: 0, default: 1, help: 'the same seed gives the same run' },
-  alone: { type: 'flag', help: 'without the rule of MOSIX beside it' },
-  json: { type: 'flag', help: 'one JSON object a line for each rule, ours last' },
+  nodes: { type: 'integer', min: 1, default: 14, help: 'number of identical members' },
+  jobs: { type: 'integer', min: 0, default: 56, help: 'number of endless jobs, all started on member 1' },
+  scenario: { type: 'string', value: 'FILE', help: 'run this scenario file or built-in scenario instead' },
+  seed: { type: 'integer', min: 0, default: 1, help: 'random seed; the same seed gives the same run' },
+  alone: { type: 'flag', help: 'skip the comparison with the MOSIX rule' },
+  json: { type: 'flag', help: 'print one JSON object per line for each rule, PlumpOS last' },
 } as const;
 
 /** `plumpos sim`: the balancer and its gossip on a virtual clock. */
 export const simVerb = defineVerb({
   name: 'sim',
   group: 'Cluster',
-  summary: 'play the balancer on a virtual clock, beside the rule of MOSIX',
+  summary: 'simulate the balancer on a virtual clock and compare it with MOSIX',
   details: [
     "Runs the agent's balancing and gossip code with simulated members, jobs and datagrams. It needs no agent and no",
     'privileges. Built-in scenarios: 2/2, 14/56, 100/400, 1000/4000, 10000/40000, mixed, flash, reboot, liar, evening,',
@@ -35,7 +35,7 @@ export const simVerb = defineVerb({
     const scenario = await scenarioOf(values, io.cwd);
     const members = scenario.members.reduce((sum, { count }) => sum + count, 0);
     if (members > MANY)
-      io.err(`${members} members take minutes${values.alone ? '' : ', most of them for the rule of MOSIX (--alone)'}`);
+      io.err(`${members} members take minutes${values.alone ? '' : ', mostly for the MOSIX rule (--alone skips it)'}`);
     const mosix = values.alone ? undefined : playMosix(scenario, values.seed);
     if (values.json && mosix !== undefined) io.out(line('mosix', scenario, values.seed, mosix));
     const ours = playOurs(scenario, values.seed);
@@ -60,7 +60,7 @@ function textOf(file: string, names: readonly string[]): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
-    const hint = `scenarios that ship: ${names.join(', ')}`;
+    const hint = `built-in scenarios: ${names.join(', ')}`;
     throw new PlumpError('PLUMP_INPUT', `the scenario cannot be read: ${messageOf(cause)}`, { hint, cause });
   }
 }

@@ -12,10 +12,10 @@ import { tableText } from '../terminal/table.ts';
 export const statusVerb = defineVerb({
   name: 'status',
   group: 'Cluster',
-  summary: 'this member on one screen: why it is alone, if it is',
-  details: 'docs/alone.md says for each check what to do. Exit status 3 when a check fails.',
+  summary: "show this member's state, and why it is alone if it is",
+  details: 'The exit status is 3 if a check fails. docs/alone.md explains what to do about each check.',
   examples: ['plumpos status', 'plumpos status --json'],
-  options: { json: { type: 'flag', help: 'as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print the status as one JSON object' } },
   run: async ({ values, io }) => {
     const status = await agentClient().status();
     io.out(values.json ? `${JSON.stringify(status)}\n` : statusText(status));

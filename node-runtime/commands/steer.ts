@@ -8,10 +8,10 @@ import { pidOf } from './pid-word.ts';
 export const lockVerb = defineVerb({
   name: 'lock',
   group: 'Jobs',
-  summary: 'leave a job where it is: neither the balancer nor migrate moves it',
+  summary: 'keep a job where it is: neither the balancer nor migrate moves it',
   words: 'PID',
   maxWords: 1,
-  details: "As --nomig does from its start on. Once 'echo 1 >/proc/PID/lock'; now /run/hpc/PID/lock does it, too.",
+  details: "Like 'run --nomig', for a running job. /run/hpc/PID/lock does the same, like openMosix's /proc/PID/lock.",
   examples: ['plumpos lock 4711'],
   options: {},
   run: ({ positionals: [word] }) => lock(word, true),
@@ -38,17 +38,18 @@ async function lock(word: string | undefined, locked: boolean): Promise<number> 
 export const maskVerb = defineVerb({
   name: 'mask',
   group: 'Jobs',
-  summary: 'which members a job may be on, from now on',
+  summary: 'show or change the members on which a job may run',
   words: 'PID',
   maxWords: 1,
-  details: `As 'plumpos run --only' and '--not' say it at its start. A job that is where it may not be stays there until it is moved; home takes
-its jobs back whatever their masks say. Without an option: the mask it has. Once migfilter, migpolicy and mignodes, which /run/hpc/PID has, too.`,
+  details: `Sets what 'plumpos run --only' and '--not' set at the start. A job on an excluded member stays there until it is
+moved, and a job may always return home. Without options, prints the current mask. /run/hpc/PID offers the same through
+openMosix's files migfilter, migpolicy and mignodes.`,
   examples: ['plumpos mask 4711 --only n1,n3', 'plumpos mask 4711 --not n2', 'plumpos mask 4711 --none'],
   options: {
-    only: { type: 'string', value: 'NODE,…', help: 'on these members only' },
-    not: { type: 'string', value: 'NODE,…', help: 'not on these members' },
-    none: { type: 'flag', help: 'on all members' },
-    json: { type: 'flag', help: 'the mask as one JSON object' },
+    only: { type: 'string', value: 'NODE,…', help: 'allow only these members' },
+    not: { type: 'string', value: 'NODE,…', help: 'exclude these members' },
+    none: { type: 'flag', help: 'remove the mask and allow all members' },
+    json: { type: 'flag', help: 'print the mask as one JSON object' },
   },
   run: async ({ values, positionals: [word], io }) => {
     const pid = pidOf(word, 'mask');

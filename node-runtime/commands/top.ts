@@ -21,13 +21,13 @@ export const topVerb = defineVerb({
   name: 'top',
   aliases: ['mtop'],
   group: 'Jobs',
-  summary: 'my jobs, busiest first, until Ctrl-C; once where there is no terminal',
-  details: 'As of top, -d SECONDS is taken for --every.',
+  summary: 'show your jobs, busiest first, until Ctrl-C (once if not on a terminal)',
+  details: 'As with top(1), -d SECONDS means the same as --every.',
   rewrite: rewriteTop,
   examples: ['plumpos top', 'plumpos top --every 5'],
   options: {
-    every: { type: 'number', min: 0.5, default: 2, value: 'SECONDS', help: 'how often' },
-    json: { type: 'flag', help: 'one JSON array a line' },
+    every: { type: 'number', min: 0.5, default: 2, value: 'SECONDS', help: 'refresh interval' },
+    json: { type: 'flag', help: 'print one JSON array per line' },
   },
   run: async ({ values, io }) => {
     const { jobs } = agentClient();

@@ -12,7 +12,7 @@ export const tuneVerb = defineVerb({
 This command measures at once, which takes two seconds, and uses the result even if it is lower.
 It also clears a speed set with 'plumpos ctl setspeed'. 10000 is the reference CPU of docs/balance.md.`,
   examples: ['sudo plumpos tune'],
-  options: { json: { type: 'flag', help: 'the answer as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
   run: async ({ values, io }) => {
     const view = await agentClient().tune();
     io.out(values.json ? `${JSON.stringify(view)}\n` : tuneText(view));

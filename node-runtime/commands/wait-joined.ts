@@ -39,7 +39,7 @@ export async function waitJoined(seconds: number, signal: AbortSignal): Promise<
     'PLUMP_TIMEOUT',
     `not in the cluster after ${seconds} s: ${why.join('; ') || 'no reason is known'}`,
     {
-      hint: "it goes on trying; 'plumpos status' shows how it stands, docs/alone.md what to do",
+      hint: "the agent keeps trying; 'plumpos status' shows its state, and docs/alone.md explains what to do",
     },
   );
 }

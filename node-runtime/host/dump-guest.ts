@@ -58,7 +58,7 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   await nameSharedFiles(guest.cgroup.pids());
   const memory = new PageSender(guest, options);
   const end = await runShim({
-    args: ['restore', '--', guest.context.criu(), ...dumpArgs(request)],
+    args: ['criu', '--', guest.context.criu(), ...dumpArgs(request)],
     records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
     timeoutMs: DUMP_IDLE_TIMEOUT_MS,
     signal,

@@ -79,7 +79,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   cgroup.make(guest.limits);
   const end = await whileMounting(context, spec, (mounted) =>
     runShim({
-      args: ['restore', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
+      args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
       records: records(guest, spec),
       timeoutMs: RESTORE_TIMEOUT_MS,
       signal: guest.stop.signal,

@@ -126,7 +126,7 @@ test.serial('filters of the shell finish their work after the program has ended'
 test.serial("what only the shell's own programs have keeps a program here, and is said", async (t) => {
   const { stdout, stderr, status } = await room.sh("bash -c 'plumpos run diff <(echo a) <(echo b)'");
   t.deepEqual([`${stdout}`, status], ['1c1\n< a\n---\n> b\n', 1]);
-  t.regex(stderr, /\/dev\/fd\/\d+ is there for this machine's programs only: diff runs here/);
+  t.regex(stderr, /\/dev\/fd\/\d+ is visible only on this machine, so diff runs here/);
   const memory = `/dev/shm/plumpos-test-${process.pid}`;
   t.is(`${(await room.sh(`plumpos run echo here >${memory}; cat ${memory}; rm ${memory}`)).stdout}`, 'here\n');
 });

@@ -123,7 +123,7 @@ test.serial('what is no job of mine is said, by every verb', async (t) => {
   t.deepEqual(await listed(77), []);
   const hint = "  'plumpos ps' lists your jobs\n";
   t.deepEqual(await tried('plumpos kill'), [2, `plumpos: plumpos kill: a PID is needed (PLUMP_USAGE)\n${hint}`]);
-  t.deepEqual(await tried('plumpos wait 12x'), [2, `plumpos: plumpos wait: '12x' is no PID (PLUMP_USAGE)\n${hint}`]);
+  t.deepEqual(await tried('plumpos wait 12x'), [2, `plumpos: plumpos wait: '12x' is not a PID (PLUMP_USAGE)\n${hint}`]);
   t.is((await tried(`plumpos renice 50 ${job.pid}`))[0], 2);
   t.is((await tried(`plumpos kill -s NONE ${job.pid}`))[0], 2);
   t.deepEqual(await tried(`plumpos forget ${job.pid}`), [
@@ -145,7 +145,7 @@ test.serial('--detach prints the pid and lets go of the pipe it is read from; a 
   t.deepEqual(await tried(filed), [0, 'out\n']);
   const [full, said] = await tried('plumpos run --detach true >/dev/full');
   t.is(full, 1);
-  t.regex(said, /^plumpos run: \d+ runs, but that could not be printed: No space left on device\n$/);
+  t.regex(said, /^plumpos run: job \d+ is running, but its PID could not be printed: No space left on device\n$/);
   t.deepEqual(await tried('plumpos run --detach no-such'), [127, 'plumpos run: no-such: No such file or directory\n']);
 });
 
@@ -222,8 +222,8 @@ test.serial('a knob that is not known, or has a word too many, changes nothing',
   const ctl = async (words: string) => (await tried(`plumpos ctl ${words}`, 0)).join(' ');
   const before = await ctl('');
   t.regex(await ctl('volume'), /^2 plumpos: plumpos ctl: 'volume' is not known /);
-  t.regex(await ctl('bring 4711'), /^2 .*'4711' is one word too many/);
-  t.regex(await ctl('expel n2'), /^2 .*'n2' is one word too many/);
+  t.regex(await ctl('bring 4711'), /^2 .*unexpected argument '4711'/);
+  t.regex(await ctl('expel n2'), /^2 .*unexpected argument 'n2'/);
   t.is(await ctl(''), before);
 });
 
@@ -281,7 +281,7 @@ test.serial('without an agent plumpos sh is a plain shell, at once, and run says
   await room.killAgent();
   t.deepEqual(await tried(`plumpos sh -c 'echo "$0 $1"; exit 3' a b`), [3, 'a b\n']);
   const impatient = await tried('timeout 4 plumpos run true');
-  t.deepEqual(impatient, [124, 'plumpos run: waits for the PlumpOS agent of this machine\n']);
+  t.deepEqual(impatient, [124, 'plumpos run: waiting for the PlumpOS agent of this machine\n']);
   await room.startAgent();
   t.deepEqual(await tried('plumpos run echo back'), [0, 'back\n']);
 });

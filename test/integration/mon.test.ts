@@ -74,7 +74,7 @@ test.serial('mosctl tells of a member by name, number and address, and says what
   t.regex((await say('plumpos ctl whois 1')).join(' '), /^0 0x0001 here$/m);
   t.regex((await say('plumpos ctl status')).join(' '), /^0 here: up/);
   t.regex((await say('plumpos ctl isup nobody')).join(' '), /^2 .*no member is called 'nobody'/);
-  t.regex((await say('plumpos ctl getload here more')).join(' '), /^2 .*'more' is one word too many/);
+  t.regex((await say('plumpos ctl getload here more')).join(' '), /^2 .*unexpected argument 'more'/);
   // The agent of this room has no balancer.
-  t.regex((await say('plumpos ctl getload')).join(' '), /^1 .*here does not tell/);
+  t.regex((await say('plumpos ctl getload')).join(' '), /^1 .*here does not report this value/);
 });

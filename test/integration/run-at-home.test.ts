@@ -221,9 +221,10 @@ test.serial('lines of programs that write to one pipe at once are whole', async 
 
 test.serial('a full disk at home keeps programs from starting, in words, and only as long as it is full', async (t) => {
   const cases = {
-    [path.join(room.state, 'jobs')]: /^plumpos run: no room for the journal of jobs in \S+ \(make room there\)\n$/,
-    '/run/plumpos/relay': /^plumpos run: here: no room for the relay's table in \S+\n$/,
-    '/run/plumpos/guests': /^plumpos run: here: no room for the record of a guest in \S+\n$/,
+    [path.join(room.state, 'jobs')]:
+      /^plumpos run: not enough space for the journal of jobs in \S+ \(free some space there\)\n$/,
+    '/run/plumpos/relay': /^plumpos run: here: not enough space for the relay's table in \S+\n$/,
+    '/run/plumpos/guests': /^plumpos run: here: not enough space for the record of a guest in \S+\n$/,
   };
   for (const [folder, words] of Object.entries(cases)) {
     inRoom(`mount -t tmpfs -o size=16k full ${folder}; head -c 100000 /dev/zero >${folder}/fill || true`);

@@ -157,7 +157,7 @@ test.serial('a program for another machine is named as such', async (t) => {
 test.serial('what is wrong on the command line is said, with status 2, and nobody is asked', async (t) => {
   const before = room.requests.length;
   const cases = {
-    'plumpos run': 'plumpos run: which program?',
+    'plumpos run': 'plumpos run: a program is required',
     'plumpos run --od x': "unknown option '--od'",
     'plumpos run -x y': "unknown option '-x'",
     'plumpos run --mem': '--mem needs a value',
@@ -196,7 +196,7 @@ test.serial('what an agent may have begun that went away is not begun again, by 
   t.deepEqual([status, `${stdout}`], [125, '']);
   t.regex(
     `${stderr}`,
-    /^plumpos run: the agent went away in the middle of the start: the program may have begun, or not$/m,
+    /^plumpos run: the agent disconnected during the start: the program may or may not have started$/m,
   );
 });
 

@@ -123,7 +123,7 @@ test.serial('a TCP connection left in repair mode goes on', async (t) => {
 });
 
 test.serial(
-  'shim restore gives a program groups, mounts of its own, no way to more rights, and of this machine its images and programs only',
+  'shim criu gives a program groups, mounts of its own, no way to more rights, and of this machine its images and programs only',
   (t) => {
     // As guests are, not below /tmp: that is its own then.
     const root = mkdtempSync('/run/plumpos-seal-');
@@ -147,7 +147,7 @@ test.serial(
     const around = `for one in img dev m; do mkdir -p ${root}/$one; mount -t tmpfs own ${root}/$one; done; exec "$@"`;
     const text = execFileSync(
       'unshare',
-      ['-m', 'sh', '-ec', around, 'sh', shim, 'restore', '--', 'sh', '-c', script.join('\n')],
+      ['-m', 'sh', '-ec', around, 'sh', shim, 'criu', '--', 'sh', '-c', script.join('\n')],
       {
         input: records.map((one) => `${one}\0`).join(''),
         encoding: 'utf8',

@@ -53,7 +53,7 @@ export interface ClusterViews {
  */
 export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePlan {
   const own = nodes.find(({ self }) => self);
-  if (own === undefined) throw new PlumpError('PLUMP_REFUSED', 'this machine is no member yet');
+  if (own === undefined) throw new PlumpError('PLUMP_REFUSED', 'this machine is not a member yet');
   const home = machineOf(own, STANDARD_SPEED);
   const others = membersFor(nodes, places)
     .filter(({ self }) => !self)
@@ -83,7 +83,7 @@ export function checkKnobs(settings: Readonly<Record<string, unknown>>): void {
   const [knob, command] = Object.entries(ALLOWED_BY).find(([name]) => settings[name] === true) ?? [];
   if (knob === undefined) return;
   const what = knob === 'brought' ? 'its jobs were brought home, and stay' : `${knob} is set`;
-  throw new PlumpError('PLUMP_REFUSED', `nothing moves from this member by itself: ${what}`, {
+  throw new PlumpError('PLUMP_REFUSED', `automatic migration is disabled on this member: ${what}`, {
     hint: `sudo plumpos ctl ${command}`,
   });
 }

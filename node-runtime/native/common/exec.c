@@ -107,7 +107,7 @@ static void explain(const char *path, struct exec_failure *failure)
 	else if (failure->error == ENOENT && length > 0 && strncmp(head, "#!", 2) == 0)
 		snprintf(failure->text, sizeof failure->text, "its interpreter %s is missing", head + 2 + strspn(head + 2, " \t"));
 	else if (failure->error == ENOENT && length > 0)
-		snprintf(failure->text, sizeof failure->text, "the loader it asks for is missing");
+		snprintf(failure->text, sizeof failure->text, "its ELF loader is missing");
 	else
 		snprintf(failure->text, sizeof failure->text, "%s", strerror(is_folder(path) && failure->error == EACCES ? EISDIR : failure->error));
 }

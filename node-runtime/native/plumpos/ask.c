@@ -119,7 +119,7 @@ static int ask_once(const struct text *request, struct job *job, int *asked)
 /* To begin it a second time would be worse than to say that nobody knows. */
 static int unknown(void)
 {
-	fprintf(stderr, "plumpos run: the agent went away in the middle of the start: the program may have begun, or not\n");
+	fprintf(stderr, "plumpos run: the agent disconnected during the start: the program may or may not have started\n");
 	return FAILED;
 }
 
@@ -134,7 +134,7 @@ int ask_run(const struct text *request, struct job *job, int patient)
 		if (waited < SAY_MS && waited + pause >= SAY_MS) {
 			if (!patient && !asked)
 				break;
-			say("waits for the PlumpOS agent of this machine");
+			say("waiting for the PlumpOS agent of this machine");
 		}
 		pause_ms(pause);
 	}

@@ -48,7 +48,7 @@ static void lost(int error)
 	if (is_incomplete || error == EPIPE)
 		return;
 	is_incomplete = 1;
-	fprintf(stderr, "plumpos run: not all that it wrote could be saved: %s\n", strerror(error));
+	fprintf(stderr, "plumpos run: could not write all output of the job: %s\n", strerror(error));
 }
 
 static void put_out(struct sink *sink, short events)

@@ -210,7 +210,7 @@ static int detach(unsigned char silent)
 		exit(status);
 	if (fprintf(out, "%d\n", pid) > 0 && fflush(out) == 0)
 		exit(0);
-	fprintf(stderr, "plumpos run: %d runs, but that could not be printed: %s\n", pid, strerror(errno));
+	fprintf(stderr, "plumpos run: job %d is running, but its PID could not be printed: %s\n", pid, strerror(errno));
 	exit(1);
 }
 
@@ -257,7 +257,7 @@ static int start(const char *verb, char **words)
 		return other_verb("help", (char *[]){ "help", strcmp(verb, "sh") == 0 ? "sh" : "run", NULL });
 	const char *own = own_descriptor(options.program);
 	if (own != NULL)
-		fprintf(stderr, "plumpos run: %s is there for this machine's programs only: %s runs here\n", own, options.program[0]);
+		fprintf(stderr, "plumpos run: %s is visible only on this machine, so %s runs here\n", own, options.program[0]);
 	if (own != NULL || is_job())
 		return options.detach ? detach_here(options.program) : run_here(options.program);
 	int starter = options.detach ? detach(125) : -1;

@@ -321,6 +321,6 @@ void options_parse(struct options *options, const char *verb, char **words)
 		words[-1] = "sh"; /* `plumpos sh -c X` is `plumpos run sh -c X` */
 	options->program = sh ? words - 1 : run ? parse_words(options, verb, words) : parse_old(options, verb, words);
 	if (options->program[0] == NULL && !options->help)
-		usage("run", "plumpos %s: which program?%s", verb, "");
+		usage("run", "plumpos %s: a program is required%s", verb, "");
 	finish(options, sh ? verb : "run");
 }

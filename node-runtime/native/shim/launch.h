@@ -12,7 +12,7 @@ enum { FD_PAGES = 3 };
 
 int launch(struct spec *spec, char **words);
 
-/* `shim restore -- PROGRAM…`: CRIU with what it does not restore itself. */
+/* `shim criu -- PROGRAM…`: CRIU with what it does not restore itself. */
 int restore(struct spec *spec, char **words);
 
 #endif

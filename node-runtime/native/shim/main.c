@@ -1,13 +1,13 @@
 /*
  * shim: pid 1 of a job (inside, as `init`), and what starts it. Only the agent calls it.
  *   shim launch <specification             answers `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`
- *   shim restore -- PROGRAM… <specification  CRIU in the job's cgroup, groups and mounts, its network namespace as descriptor 9,
+ *   shim criu -- PROGRAM… <specification     CRIU in the job's cgroup, groups and mounts, its network namespace as descriptor 9,
  *                                          `tty=` its terminal, by its name inside; descriptor 3 is left to it
  *   shim access <specification             which files of `arg=` its user could not open (again)
  *   shim locks|unlock PID…                 what stopped tasks hold, one JSON object a line; unlock: and lets it go
  *   shim relock PID… <lines of locks       takes them again; prints those that somebody else has now
  *   shim unrepair PID…                     TCP sockets that CRIU left in repair mode go on
- *   shim flush FOLDER…                     what was written below them is at home, or a line says why not
+ *   shim flush DIRECTORY…                     what was written below them is at home, or a line says why not
  *   shim cpuid                             prints the results of CPUID and XGETBV
  */
 #define _GNU_SOURCE
@@ -48,7 +48,7 @@ int main(int argc, char **argv)
 		return with_spec(launch, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(verb, "access") == 0)
 		return with_spec(access_check, NULL, STDERR_FILENO);
-	if (argc > 3 && strcmp(verb, "restore") == 0 && strcmp(argv[2], "--") == 0)
+	if (argc > 3 && strcmp(verb, "criu") == 0 && strcmp(argv[2], "--") == 0)
 		return with_spec(restore, argv + 3, FD_PAGES);
 	if (argc > 2 && (strcmp(verb, "locks") == 0 || strcmp(verb, "unlock") == 0))
 		return locks_list(argv + 2, *verb == 'u');
@@ -60,6 +60,6 @@ int main(int argc, char **argv)
 		return flush_folders(argv + 2);
 	if (argc == 2 && strcmp(verb, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | restore -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush FOLDER... | cpuid\n");
+	fprintf(stderr, "usage: shim launch | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | cpuid\n");
 	return 2;
 }

@@ -10,9 +10,9 @@ test.serial('an unknown option, a value that does not fit, a word too many, an o
   const usage = (message: RegExp) => ({ status: 2, code: 'PLUMP_USAGE', message });
   await refuses(t, place, (at) => at.run('build', '--fast'), usage(/--fast/));
   await refuses(t, place, (at) => at.run('build', '--compress', 'lzma'), usage(/--compress takes one of zstd, xz/));
-  await refuses(t, place, (at) => at.run('install', 'everything'), usage(/one word too many: 'everything'/));
+  await refuses(t, place, (at) => at.run('install', 'everything'), usage(/unexpected argument 'everything'/));
   await refuses(t, place, (at) => at.run('build', '--kernel'), usage(/--kernel/));
-  await refuses(t, place, (at) => at.run('bild'), usage(/unknown verb 'bild'/));
+  await refuses(t, place, (at) => at.run('bild'), usage(/unknown command 'bild'/));
 });
 
 test.serial('a folder that is not there, a configuration that is none, a key that is none', async (t) => {

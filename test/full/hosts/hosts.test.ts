@@ -50,7 +50,7 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   t.is((await asAlice('plumpos run --on n2 hostname')).stdout, 'head\n', 'that home is welcome again');
 });
 
-const UNSAVED = /^plumpos run: not all that it wrote could be saved: No space left on device$/m;
+const UNSAVED = /^plumpos run: could not write all output of the job: No space left on device$/m;
 
 const FILL = `touch /root/filling
 while [ -e /root/filling ]; do

@@ -149,7 +149,7 @@ test.serial('wrong words are refused by name, before anything happens', async (t
     [['kill'], 2, /which machine/],
     [['add', 'many'], 2, /whole number/],
     [['add', '200'], 2, /at most 99 nodes/],
-    [['dance'], 2, /unknown verb 'lab dance'/],
+    [['dance'], 2, /unknown command 'lab dance'/],
     [['start', 'n1'], 1, /n1 is running already/],
     [['up', '1'], 75, /a lab is running already/],
   ];

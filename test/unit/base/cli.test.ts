@@ -68,7 +68,10 @@ test('help comes from the table', async (t) => {
 
 test('of two programs that follow each other both show their examples', async (t) => {
   t.regex((await run('help', '--head')).out, /^Usage: [\s\S]*\nExamples:\n {2}plumpos greet\n\n$/);
-  t.regex((await run('help', '--tail')).out, /^Words:[\s\S]*\nExamples:\n {2}plumpos greet\n\n'plumpos VERB --help'/);
+  t.regex(
+    (await run('help', '--tail')).out,
+    /^Words:[\s\S]*\nExamples:\n {2}plumpos greet\n\nRun 'plumpos COMMAND --help'/,
+  );
 });
 
 test('a verb may have verbs of its own, with their own help and errors', async (t) => {
@@ -82,7 +85,7 @@ test('a verb may have verbs of its own, with their own help and errors', async (
   t.deepEqual(await run('bye', 'dance'), {
     status: 2,
     out: '',
-    err: "plumpos: unknown verb 'bye dance' (PLUMP_USAGE)\n  plumpos bye --help",
+    err: "plumpos: unknown command 'bye dance' (PLUMP_USAGE)\n  plumpos bye --help",
   });
   t.is((await run('bye')).status, 2);
 });
@@ -107,6 +110,6 @@ test('what Linux refuses for a reason of the user is told as such, and is no def
   t.is(status, 78);
   t.regex(
     err,
-    /^plumpos: not a directory, mkdir '\S+\/folder' \(PLUMP_INPUT\)\n {2}a file stands where a folder is wanted$/,
+    /^plumpos: not a directory, mkdir '\S+\/folder' \(PLUMP_INPUT\)\n {2}expected a directory, found a file$/,
   );
 });

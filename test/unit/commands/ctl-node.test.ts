@@ -35,5 +35,8 @@ test('status says how a member is and whether it takes guests', (t) => {
 
 test('a figure that is not known is an error that says why', (t) => {
   t.throws(() => nodeAnswer('getload', node({ state: 'dead' })), { code: 'PLUMP_REFUSED', message: 'n1 is dead' });
-  t.throws(() => nodeAnswer('getfree', node({ load: 5 })), { code: 'PLUMP_REFUSED', message: /^n1 does not tell/ });
+  t.throws(() => nodeAnswer('getfree', node({ load: 5 })), {
+    code: 'PLUMP_REFUSED',
+    message: /^n1 does not report this value/,
+  });
 });
