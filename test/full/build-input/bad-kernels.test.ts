@@ -5,9 +5,9 @@ import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { chosenModules } from '#builder/steps/pack-modules.ts';
 import { inspectKernel } from '#builder/steps/prepare-kernels.ts';
-import { bzImage } from '../helpers/kernel-bytes.ts';
-import { type OwnKernel, ownKernel, type Spoil, writeBuildTree, writeKernelFolder } from '../helpers/own-kernel.ts';
-import { type Refusal, refuses, Workplace } from '../helpers/workplace.ts';
+import { bzImage } from '../../helpers/kernel-bytes.ts';
+import { type OwnKernel, ownKernel, type Spoil, writeBuildTree, writeKernelFolder } from '../../helpers/own-kernel.ts';
+import { type Refusal, refuses, Workplace } from '../../helpers/workplace.ts';
 
 const place = new Workplace();
 let kernel: OwnKernel;
