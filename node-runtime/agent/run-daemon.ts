@@ -23,7 +23,8 @@ export function runDaemon(main: (stop: AbortSignal) => Promise<void>): void {
   );
 }
 
-/** Resolves on the signal's next abort event. */
+/** Resolves when the signal has aborted, which may have happened during start-up. */
 export function aborted(signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
