@@ -31,14 +31,14 @@ export const simVerb = defineVerb({
   examples: ['plumpos sim --nodes 14 --jobs 56', 'plumpos sim --scenario evening --seed 7 --json'],
   options: OPTIONS,
   run: async ({ values, io }) => {
-    const { playMosix, playOurs } = await import('../balance/simulator/play.ts');
+    const { playMosix, playPlumpos } = await import('../balance/simulator/play.ts');
     const scenario = await scenarioOf(values, io.cwd);
     const members = scenario.members.reduce((sum, { count }) => sum + count, 0);
     if (members > MANY)
       io.err(`${members} members take minutes${values.alone ? '' : ', mostly for the MOSIX rule (--alone skips it)'}`);
     const mosix = values.alone ? undefined : playMosix(scenario, values.seed);
     if (values.json && mosix !== undefined) io.out(line('mosix', scenario, values.seed, mosix));
-    const ours = playOurs(scenario, values.seed);
+    const ours = playPlumpos(scenario, values.seed);
     if (values.json) io.out(line('plumpos', scenario, values.seed, ours));
     else tell(io, scenario, ours, mosix);
     return EXIT.done;

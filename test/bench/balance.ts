@@ -1,7 +1,7 @@
 // `plumpos bench balance`: prints the balancing tables of docs/benchmarks.md.
 import { cpus, loadavg } from 'node:os';
 import { messageOf } from '#runtime/base/errors.ts';
-import { playMosix, playOurs } from '#runtime/balance/simulator/play.ts';
+import { playMosix, playPlumpos } from '#runtime/balance/simulator/play.ts';
 import type { Scenario } from '#runtime/balance/simulator/scenario.ts';
 import { allOnOne, SCENARIOS } from '#runtime/balance/simulator/scenarios.ts';
 import type { SimResult } from '#runtime/balance/simulator/sim-result.ts';
@@ -58,7 +58,7 @@ function growth(): void {
   console.log('|---|---|---|---|---|---|---|---|---|');
   for (const size of SIZES.filter((candidate) => candidate <= values.most)) {
     const scenario = allOnOne(size, 4 * size);
-    row(scenario, 'PlumpOS', playOurs);
+    row(scenario, 'PlumpOS', playPlumpos);
     if (size <= MAX_MOSIX) row(scenario, 'MOSIX', playMosix);
   }
 }
@@ -81,7 +81,7 @@ function scenarios(): void {
   for (const name of ['mixed', 'flash', 'reboot', 'liar', 'evening', 'mix']) {
     const scenario = (SCENARIOS[name] as () => Scenario)();
     for (const [rule, play] of [
-      ['PlumpOS', playOurs],
+      ['PlumpOS', playPlumpos],
       ['MOSIX', playMosix],
     ] as const) {
       const run = play(scenario, values.seed);

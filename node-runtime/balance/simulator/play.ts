@@ -7,7 +7,7 @@ import type { SimResult } from './sim-result.ts';
 import { Simulation } from './simulation.ts';
 
 /** Runs a scenario with the PlumpOS balancer. The same seed gives the same result. */
-export function playOurs(scenario: Scenario, seed: number): SimResult {
+export function playPlumpos(scenario: Scenario, seed: number): SimResult {
   return new Simulation(scenario, (deps) => new Balancer({ ...deps, settings: BALANCE }), seed).run();
 }
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { playMosix, playOurs } from '#runtime/balance/simulator/play.ts';
+import { playMosix, playPlumpos } from '#runtime/balance/simulator/play.ts';
 import { allOnOne, SCENARIOS } from '#runtime/balance/simulator/scenarios.ts';
 import type { Scenario } from '#runtime/balance/simulator/scenario.ts';
 import { SimCpu } from '#runtime/balance/simulator/sim-cpu.ts';
@@ -10,14 +10,14 @@ const shipped = (name: string) => (SCENARIOS[name] as () => Scenario)();
 const text = (name: string, result: SimResult) => `${name}: ${JSON.stringify(result)}`;
 
 test('the same seed gives the same run, and another seed a different one', (t) => {
-  const first = playOurs(allOnOne(14, 56), 7);
-  t.deepEqual(playOurs(allOnOne(14, 56), 7), first);
-  t.notDeepEqual(playOurs(allOnOne(14, 56), 8), first);
+  const first = playPlumpos(allOnOne(14, 56), 7);
+  t.deepEqual(playPlumpos(allOnOne(14, 56), 7), first);
+  t.notDeepEqual(playPlumpos(allOnOne(14, 56), 8), first);
 });
 
 test('14 members balance 56 jobs within 15 seconds, with almost no extra migrations and faster than MOSIX', (t) => {
   for (const seed of [1, 2, 3]) {
-    const ours = playOurs(allOnOne(14, 56), seed);
+    const ours = playPlumpos(allOnOne(14, 56), seed);
     const mosix = playMosix(allOnOne(14, 56), seed);
     t.log(text('plumpos', ours));
     t.log(text('mosix', mosix));
@@ -31,7 +31,7 @@ test('14 members balance 56 jobs within 15 seconds, with almost no extra migrati
 test('doubling the cluster raises the convergence time by at most half, and traffic stays bounded', (t) => {
   const sizes = [100, 200, 400];
   const times = sizes.map((nodes) => {
-    const run = playOurs(allOnOne(nodes, 4 * nodes), 1);
+    const run = playPlumpos(allOnOne(nodes, 4 * nodes), 1);
     t.log(text(`${nodes}`, run));
     t.true(run.max_hops <= 2);
     t.true(run.worst_sent_per_s <= 8000 && run.worst_received_per_s <= 8000);
@@ -45,34 +45,34 @@ test('doubling the cluster raises the convergence time by at most half, and traf
 });
 
 test('under changing load no job bounces, and no member stays idle while others are overloaded', (t) => {
-  const mix = playOurs({ ...shipped('mix'), seconds: 600 }, 1);
+  const mix = playPlumpos({ ...shipped('mix'), seconds: 600 }, 1);
   t.log(text('mix', mix));
   t.true(mix.most_moves_in_a_minute <= 2);
   t.true(mix.idle_s <= 2 + mix.slowest_move_s);
 });
 
 test('the cluster converges although two members lie', (t) => {
-  const liar = playOurs(shipped('liar'), 1);
+  const liar = playPlumpos(shipped('liar'), 1);
   t.log(text('liar', liar));
   t.true(liar.convergence_s !== null);
 });
 
 test('members of mixed speeds converge with almost no extra migrations', (t) => {
-  const mixed = playOurs(shipped('mixed'), 1);
+  const mixed = playPlumpos(shipped('mixed'), 1);
   t.log(text('mixed', mixed));
   t.true((mixed.convergence_s ?? 999) < 40);
   t.true(mixed.moves <= 1.1 * (mixed.min_moves ?? 0));
 });
 
 test('a rolling reboot loses no job, and each rebooted member gets work at once', (t) => {
-  const reboot = playOurs(shipped('reboot'), 1);
+  const reboot = playPlumpos(shipped('reboot'), 1);
   t.log(text('reboot', reboot));
   t.is(reboot.lost, 0);
   t.true(reboot.idle_s <= 2 + reboot.slowest_move_s);
 });
 
 test('a burst of starts needs less than half the migrations of MOSIX', (t) => {
-  const flash = playOurs(shipped('flash'), 1);
+  const flash = playPlumpos(shipped('flash'), 1);
   const mosix = playMosix(shipped('flash'), 1);
   t.log(text('flash', flash));
   t.log(text('mosix', mosix));
@@ -81,7 +81,7 @@ test('a burst of starts needs less than half the migrations of MOSIX', (t) => {
 });
 
 test('in the evening scenario no job bounces, slowdown is low, and at most two jobs are lost', (t) => {
-  const evening = playOurs(shipped('evening'), 1);
+  const evening = playPlumpos(shipped('evening'), 1);
   t.log(text('evening', evening));
   t.true(evening.most_moves_in_a_minute <= 2);
   t.true(evening.lost <= 2);
