@@ -51,7 +51,7 @@ own() {
   apt-get -o "Dir::State::lists=$work/lists" -o "Dir::Cache=$work" -o "Dir::Cache::archives=$work/archives" \
     -o APT::Sandbox::User= -o Debug::NoLocking=1 -qq "$@"
 }
-# The machine's own package lists serve where they are there; otherwise lists of our own, from the same sources.
+# Try the machine's package lists first. If that fails, download private lists from the same sources.
 apt-get -qq download libatomic1 >"$work/log" 2>&1 ||
   { own update >>"$work/log" 2>&1 && own download libatomic1 >>"$work/log" 2>&1; } ||
   fail 75 "libatomic1 could not be fetched: $(tail -n 1 "$work/log")" "try again when apt reaches its sources, or: sudo apt-get install libatomic1"

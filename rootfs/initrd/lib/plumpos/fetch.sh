@@ -1,7 +1,7 @@
-# Network boot in two stages: the root comes by HTTP or TFTP once a NIC has an address. Needs 30 to 60 MB less RAM than a
-# boot loader that loads everything, and is faster.
+# Two-stage network boot: fetches the root over HTTP or TFTP once a NIC has an address. This is faster and needs 30 to
+# 60 MB less RAM than having the boot loader load everything.
 
-# fetch_root URL: id and what else that folder says it has (root, add-ons, configuration) into /fetched.
+# fetch_root URL: downloads the image id and the listed files (root, add-ons, configuration) into /fetched.
 fetch_root() {
 	modules=/medium/plumpos/modules-$kernel.squashfs
 	[ -e "$modules" ] || fail 'plumpos.root= needs the initrd modules.cpio of this kernel' \
@@ -22,7 +22,7 @@ fetch_root() {
 	umount -l /netmodules
 }
 
-# fetch_listed URL: every file the folder's list names. A node without its add-ons or its secret would be found out late.
+# fetch_listed URL: downloads every listed file, or fails. Missing add-ons or a missing secret would be noticed late.
 fetch_listed() {
 	fetch_file "$1" files || fail "$1 has no list of its files" 'Copy the folder plumpos/ of pxe/ there again, whole.'
 	for name in $(cat /fetched/files); do
@@ -30,7 +30,7 @@ fetch_listed() {
 	done
 }
 
-# fetch_file URL NAME: by HTTP or TFTP, whole or not at all.
+# fetch_file URL NAME: downloads one file over HTTP or TFTP. A failed download leaves no partial file.
 fetch_file() {
 	case $1 in
 		tftp://*)
@@ -45,7 +45,7 @@ fetch_file() {
 	return 1
 }
 
-# The first NIC with a link that gets an address; without one the boot goes on asking.
+# Tries DHCP on each NIC that has a link until one gets an address. The boot fails after 30 rounds.
 get_address() {
 	rounds=0
 	while [ $rounds -lt 30 ]; do

@@ -1,10 +1,10 @@
-# The root: one read-only squashfs layer, or several, and a writable one in RAM on top.
+# Assembles the root file system from read-only squashfs layers and a writable layer in RAM.
 
-# With less beside the kernel (and the root, where the boot loader has put that into RAM) nothing can start: the agent
-# loads its program anew for ever, or the kernel panics (measured: a PC of 116 MB; one of 122 MB joins). What a node needs to be of
-# use is more: MIN_RAM_MB of node-runtime/model/manifest.ts, which the screen names.
+# The minimum RAM in addition to the kernel, and to the root if the boot loader loaded it. With less, the agent thrashes
+# or the kernel panics: a 116 MB machine fails, and a 122 MB machine joins. A node needs more to run jobs; that figure
+# is MIN_RAM_MB in node-runtime/model/manifest.ts, and the screen shows it.
 MIN_KB=74000
-# What a node needs beside the copy of its root to run well.
+# The RAM that a node needs to run well, in addition to the copy of its root.
 RESERVE_KB=160000
 
 memory_kb() {
@@ -12,8 +12,8 @@ memory_kb() {
 }
 
 check_memory() {
-	# What the boot loader brought did not fit into RAM: the kernel goes on with what it could unpack. Its words depend on
-	# CONFIG_BLK_DEV_RAM (init/initramfs.c).
+	# If the initrds do not fit into RAM, the kernel continues with what it could unpack. Its message depends on
+	# CONFIG_BLK_DEV_RAM (see init/initramfs.c).
 	if dmesg | grep -Eq '(Initramfs unpacking failed: |rootfs image is not initramfs \()write error'; then
 		fail 'this machine has too little RAM for what its boot loader brought' \
 			'PlumpOS needs 240 MB when it starts by network (192 MB with plumpos.root=), 144 MB from CD or stick.'
@@ -25,14 +25,14 @@ check_memory() {
 		"PlumpOS needs a machine with at least 144 MB (240 MB when it starts by network)."
 }
 
-# The image's configuration holds the cluster's secret: readable by root only.
+# The image's configuration contains the cluster secret, so only root may read the copy.
 keep_configuration() {
 	umask 077
 	if [ -e $folder/config.json ]; then cat $folder/config.json >/run/plumpos/image.json; fi
 	umask 022
 }
 
-# Copies the layers to RAM and lets go of the medium, so that it can be taken out; plumpos.toram=0|1 decides otherwise.
+# Copies the layers to RAM if they fit, and unmounts the medium so that it can be removed. plumpos.toram=0|1 overrides.
 copy_to_ram() {
 	[ "$folder" = /source/plumpos ] || return
 	layers=$(ls $folder/root.squashfs $folder/modules-$kernel.squashfs $folder/addons.squashfs 2>/dev/null)
@@ -49,16 +49,17 @@ copy_to_ram() {
 	medium=
 }
 
-# mount_squashfs FILE NAME: mounts it below /layers.
+# mount_squashfs FILE NAME: mounts FILE on /layers/NAME.
 mount_squashfs() {
 	[ -e "$1" ] || return 1
 	mkdir -p "/layers/$2"
 	mount -t squashfs -o ro,loop "$1" "/layers/$2"
 }
 
-# Programs started here may run on other members, with this root as theirs. NFS can serve an overlay whose lower layers have
-# an identity, which squashfs has not: there may be one such layer. So the modules are a mount of their own, and add-ons are
-# copied into RAM where there is plenty; where there is not, they are layers, and programs started here stay here.
+# Jobs that start here use this root over NFS when they run on other members. NFS can export an overlay only if its
+# lower layers have distinct UUIDs. squashfs has no UUID, so at most one layer may be a squashfs. The modules are
+# therefore a separate mount, and add-ons are copied into RAM. If RAM is short or the add-ons contain modules, all of
+# them become layers, and jobs that start here cannot migrate.
 mount_layers() {
 	mount_squashfs $folder/root.squashfs root || fail 'the root of this image cannot be read' 'Write the medium again.'
 	mount_squashfs $folder/modules-$kernel.squashfs modules ||
@@ -78,7 +79,7 @@ mount_layers() {
 add_addons() {
 	mount_squashfs $folder/addons.squashfs addons || fail 'the add-ons of this image cannot be read' 'Write the medium again.'
 	size=$(du -sk /layers/addons)
-	# In RAM each file takes whole pages, however small it is.
+	# In tmpfs, even the smallest file takes a whole page.
 	size=$((${size%%[!0-9]*} + 4 * $(find /layers/addons | wc -l)))
 	if [ -d /layers/addons/usr/lib/modules ] || [ $(($(memory_kb MemAvailable) - size)) -lt $((2 * RESERVE_KB)) ]; then
 		served=
@@ -92,7 +93,7 @@ add_addons() {
 	lower=/layers/copied:$lower
 }
 
-# The overlay holds the layers by itself, the loop devices their files; only a medium still in use stays visible.
+# The overlay and the loop devices keep their own references, so only a medium that is still in use stays visible.
 hand_over_medium() {
 	if [ -n "$medium" ]; then mount --move /source /newroot/cdrom; fi
 	for mount in /layers/root /layers/modules /layers/addons /layers/copied /layers/rw /ram; do umount -l $mount 2>/dev/null; done

@@ -1,12 +1,12 @@
-# Finding the CD or USB stick this initrd belongs to: the one that carries the same id.
+# Finds the CD or USB stick that has the same image id as this initrd.
 
-# Loads a driver for every device that says what it is (the kernel loads none by itself without help).
+# Loads a driver for every device that has a modalias. The kernel does not load them by itself.
 coldplug() {
-	# Names of makers hold quotes (INT'L), which xargs would take for its own.
+	# Separate the aliases with NUL, because xargs would interpret the quotes in vendor names such as INT'L.
 	find /sys/devices -name modalias -exec cat {} + 2>/dev/null | sort -u | tr '\n' '\0' | xargs -0 modprobe -a -q 2>/dev/null
 }
 
-# Drives in the order in which a medium is likely. A card reader that had no card when it was asked first says so until it is opened.
+# Lists the drives, the most likely first. A card reader that was empty when probed has size 0 until it is opened.
 drives() {
 	for pattern in 'sr*' 'sd*' 'vd*' 'nvme*n*' 'hd*' 'mmcblk*'; do
 		for path in /sys/class/block/$pattern; do
@@ -16,8 +16,8 @@ drives() {
 	done
 }
 
-# is_ours DEVICE: mounts it on /source and keeps it there when its id is ours. Our media are ISO 9660 only: nothing else
-# is even looked at, and that file system cannot be written to.
+# is_ours DEVICE: mounts DEVICE on /source, and leaves it mounted if it has our image id. Only ISO 9660 is tried,
+# which is a read-only file system.
 is_ours() {
 	mount -t iso9660 -o ro,nosuid,nodev "$1" /source 2>/dev/null || return 1
 	cmp -s /source/plumpos/id /etc/plumpos/id && return 0
@@ -26,9 +26,9 @@ is_ours() {
 	return 1
 }
 
-# A USB stick may need ten seconds to appear, and an old CD drive as many to spin up.
-# Their drivers are loaded by name: the devices appear after their controller's driver, too late for one pass over the
-# modaliases (sr_mod would be missing then).
+# Polls for the medium: a USB stick may take ten seconds to appear, and an old CD drive as long to spin up.
+# The drive modules are loaded by name, because drives appear only after their controller's driver has loaded. A single
+# pass over the modaliases would miss sr_mod.
 find_medium() {
 	modprobe -a -q isofs sr_mod sd_mod usb_storage uas 2>/dev/null
 	tries=0

@@ -1,6 +1,6 @@
-# Words to whoever sits in front of the machine: all consoles get them, the kernel's log too.
+# Reads kernel arguments, and writes boot messages to the consoles and the kernel log.
 
-# argument NAME: the value of NAME=… on the kernel's command line, the last one counts.
+# argument NAME: prints the value of the last NAME=VALUE on the kernel command line.
 argument() {
 	for word in $(cat /proc/cmdline); do
 		case $word in "$1"=*) found=${word#*=} ;; esac
@@ -17,7 +17,7 @@ say() {
 	for console in $(consoles); do printf '%s\r\n' "$@" >"$console" 2>/dev/null; done
 }
 
-# phase NAME: how far the boot is. On the screen of a PC it would only be noise: serial consoles and the log get it.
+# phase NAME: reports boot progress to the serial consoles and the kernel log. It would only be noise on the screen.
 phase() {
 	echo "<6>plumpos: $1" >/dev/kmsg
 	for console in $(consoles); do
@@ -25,7 +25,7 @@ phase() {
 	done
 }
 
-# fail WHAT HINT…: ends the boot. The machine stays on so that the words can be read, and does nothing any more.
+# fail MESSAGE HINT...: stops the boot. The machine stays on so that the message can be read.
 fail() {
 	what=$1
 	shift

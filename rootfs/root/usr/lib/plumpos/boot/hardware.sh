@@ -1,47 +1,47 @@
-# Drivers, swap in compressed RAM, and helpers only where there is something for them to do.
+# Loads drivers, sets up compressed swap, and starts the services for the hardware that this machine has.
 
-# Only for devices that were not there at the last look: modprobe reads long lists.
+# Loads drivers only for devices that are new since the last call, because modprobe reads long alias lists.
 coldplug() {
 	seen=/run/plumpos/modaliases
-	# busybox' grep takes an empty list for one that everything matches.
+	# busybox grep treats an empty pattern file as matching everything.
 	[ -e $seen ] || echo none >$seen
 	find /sys/devices -name modalias -exec cat {} + 2>/dev/null | sort -u >$seen.now
-	# Names of makers hold quotes (INT'L), which xargs would take for its own.
+	# Separate the aliases with NUL, because xargs would interpret the quotes in vendor names such as INT'L.
 	grep -vxFf $seen $seen.now | tr '\n' '\0' | xargs -0 -r modprobe -a -q 2>/dev/null
 	mv $seen.now $seen
 }
 
-# What a bus driver shows only now is found by the script hotplug a moment later.
+# Devices that appear only after their bus driver has loaded are handled by the hotplug script.
 load_drivers() {
 	modprobe -a -q button evdev virtio_console 2>/dev/null
 	coldplug
 }
 
-# Below 512 MB: half of the RAM again, compressed; the kernel's own figure leaves out what it took for itself.
-# Nobody waits for it: mkswap wants random numbers, which a PC without a source of them has late.
+# Adds zram swap of half the RAM size on machines below 512 MB. MemTotal excludes what the kernel has reserved.
+# rc runs this in the background, because mkswap needs random numbers, which come late without a hardware source.
 swap_into_ram() {
 	kb=$(awk '$1 == "MemTotal:" { print $2 }' /proc/meminfo)
 	[ "$kb" -lt 480000 ] && modprobe -q zram num_devices=1 || return
 	echo lzo-rle >/sys/block/zram0/comp_algorithm 2>/dev/null
 	echo $((kb / 2))K >/sys/block/zram0/disksize
 	mkswap /dev/zram0 >/dev/null && swapon /dev/zram0 || return
-	# Swapping is quick here; a page of a program that was dropped has to be read from a CD and unpacked.
+	# Prefer swapping, which is fast. A dropped file page would have to be read from the CD and decompressed.
 	echo 180 >/proc/sys/vm/swappiness
 	echo 0 >/proc/sys/vm/page-cluster
 }
 
-# Where RAM is short the kernel's newer way of choosing what to drop (6.1 and later) keeps what is in use.
+# Enables the multi-generational LRU (Linux 6.1 and later), which keeps the working set better when RAM is short.
 drop_wisely() {
 	echo y >/sys/kernel/mm/lru_gen/enabled
 } 2>/dev/null
 
-# add_respawned COMMAND…: init keeps it running from now on.
+# add_respawned COMMAND...: adds an inittab entry, so that init keeps the command running.
 add_respawned() {
 	echo "::respawn:$*" >>/etc/inittab
 }
 
-# The command channel exists only in a lab's virtual machines. Its port gets its name a moment after the driver came, on a busy
-# host seconds after: nobody else waits for it.
+# Starts the lab agent if this is a lab VM. The virtio port gets its name after the driver has loaded, seconds later
+# on a busy host, so rc runs this in the background.
 add_lab_agent() {
 	grep -qsx 0x0003 /sys/bus/virtio/devices/*/device || return
 	tries=0
@@ -57,13 +57,13 @@ add_lab_agent() {
 	done
 }
 
-# Consoles beside tty1.
+# Starts the status screen on the consoles other than tty1.
 add_screens() {
 	for line in $(screen_lines); do echo "$line::respawn:/usr/lib/plumpos/boot/screen" >>/etc/inittab; done
 	kill -HUP 1
 }
 
-# Where the node's state is shown beside tty1: serial lines the kernel was told of, and plumpos.console=LINE[,SPEED].
+# Lists the status consoles other than tty1: the kernel's serial consoles and each plumpos.console=LINE[,SPEED].
 screen_lines() {
 	{
 		for console in $(consoles); do

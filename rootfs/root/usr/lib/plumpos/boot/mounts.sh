@@ -1,6 +1,6 @@
-# Mounts every Linux program expects, and the cgroups.
+# Mounts the standard file systems and sets up the cgroups.
 
-# The agent is kept alive on machines that are kept busy on purpose: it has memory of its own and runs first.
+# This cgroup gives the agent reserved memory and a high CPU weight, so that it stays responsive under full load.
 AGENT_CGROUP=/sys/fs/cgroup/plumpos
 
 mount_basics() {
@@ -17,10 +17,10 @@ mount_basics() {
 		echo +$controller >/sys/fs/cgroup/cgroup.subtree_control
 	done 2>/dev/null
 	mkdir -p $AGENT_CGROUP
-	# 64 MB of its own, on a small machine a third of the RAM: the kernel needs some that it may take.
+	# Reserve 64 MB, but at most a third of the RAM, because the kernel needs some memory that it can reclaim.
 	echo $(($(awk '$1 == "MemTotal:" { kb = int($2 / 3); print kb < 65536 ? kb : 65536 }' /proc/meminfo) * 1024)) >$AGENT_CGROUP/memory.min
 	echo 1000 >$AGENT_CGROUP/cpu.weight
-	# Read only: the agent looks there whether Secure Boot is on.
+	# The agent reads the Secure Boot state from efivarfs.
 	if [ -d /sys/firmware/efi ]; then
 		modprobe -q efivarfs
 		mount -t efivarfs -o ro,nosuid,nodev,noexec efivarfs /sys/firmware/efi/efivars

@@ -1,12 +1,12 @@
-# Writes the NodeConfig (node-runtime/model/node-config.ts) for the agent: what the image says and what the kernel's
-# command line adds. Later keys win over earlier ones of the same name in JSON.
+# Writes the agent's NodeConfig (node-runtime/model/node-config.ts) from the image's configuration and the kernel
+# command line. The command line takes precedence, because the last duplicate key in the JSON wins.
 
-# json TEXT: as a JSON string. Command lines hold no control characters.
+# json TEXT: prints TEXT as a JSON string. The kernel command line contains no control characters.
 json() {
 	printf '"%s"' "$(printf '%s' "$1" | sed 's/[\\"]/\\&/g')"
 }
 
-# has WORD: is it on the command line, alone?
+# has FLAG: succeeds if FLAG is a whole argument on the kernel command line.
 has() {
 	case " $(cat /proc/cmdline) " in *" $1 "*) return 0 ;; esac
 	return 1
@@ -28,7 +28,7 @@ prefix_length() {
 	echo $bits
 }
 
-# The kernel's own form, ip=CLIENT:SERVER:GATEWAY:MASK:HOST:DEVICE:…, in ours.
+# Converts the kernel's ip=CLIENT:SERVER:GATEWAY:MASK:HOST:DEVICE:... to the format of plumpos.ip=.
 kernel_ip() {
 	echo "$1" | {
 		IFS=: read -r client _ gateway mask _ device _
@@ -37,7 +37,7 @@ kernel_ip() {
 	}
 }
 
-# Every static address of the command line, one a line.
+# Prints the static addresses from the kernel command line, one per line.
 addresses() {
 	for word in $(cat /proc/cmdline); do
 		case $word in
@@ -56,7 +56,7 @@ address_list() {
 	done
 }
 
-# optional KEY ARGUMENT: a pair of the object, only where the argument was given.
+# optional KEY ARGUMENT: prints a JSON key and value if the kernel argument was given.
 optional() {
 	value=$(argument "$2")
 	if [ -n "$value" ]; then printf ',"%s":%s' "$1" "$(json "$value")"; fi
@@ -75,7 +75,7 @@ is_role() {
 	return 1
 }
 
-# ,"unknownRole":… where plumpos.role= names none; whoever sits in front of the machine is told.
+# If plumpos.role= has an invalid value, prints the "unknownRole" key and warns on the consoles.
 unknown_role() {
 	given=$(argument plumpos.role)
 	if [ -z "$given" ] || is_role "$given"; then return; fi
@@ -97,8 +97,8 @@ write_node_config() {
 	umask 022
 }
 
-# A shell for whoever sits in front of this machine exists only where the image was built for it: with a password (then its
-# hash is in the configuration, and the screen asks for it), or for debugging, with none.
+# Enables the console's root shell if the image was built with one. The configuration then has either a password hash,
+# or "open" for a debug image, which needs no password.
 settle_root_shell() {
 	shell=$(sed -n 's/.*"rootShell":"\([^"]*\)".*/\1/p' /run/plumpos/image.json)
 	case $shell in
