@@ -6,7 +6,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 /** What a build writes at most: into an empty cache, into one that has packages and tools, into the output folder. */
 const WANTED_MB = { emptyCache: 1500, cache: 400, out: 300, sources: 400 } as const;
 
-const ELSEWHERE = 'name another place: --out DIR, PLUMPOS_CACHE=DIR';
+const ELSEWHERE = 'choose another directory with --out DIR or PLUMPOS_CACHE=DIR';
 
 /**
  * Refuses a build that could not end well, before anything is fetched.
@@ -29,8 +29,8 @@ export async function refuseFullDisk(cache: string, out: string, { sources = fal
     if (free < megabytes)
       throw new PlumpError(
         'PLUMP_DISK',
-        `too little room for a build in ${folder}: ${Math.floor(free)} MB free, ${megabytes} MB wanted`,
-        { hint: `make room, or ${ELSEWHERE}` },
+        `not enough space for a build in ${folder}: ${Math.floor(free)} MB free, ${megabytes} MB needed`,
+        { hint: `free some space, or ${ELSEWHERE}` },
       );
   }
 }
@@ -40,7 +40,7 @@ function existingPart(file: string): string {
   const state = statSync(file, { throwIfNoEntry: false });
   if (state === undefined) return existingPart(path.dirname(file));
   if (!state.isDirectory())
-    throw new PlumpError('PLUMP_INPUT', `${file} is a file, and a folder is wanted there`, {
+    throw new PlumpError('PLUMP_INPUT', `${file} is a file, but the build needs a directory there`, {
       hint: ELSEWHERE,
     });
   return file;

@@ -58,6 +58,6 @@ export class StepCache {
     const before = JSON.parse(last) as StepInputs;
     const keys = [...new Set([...Object.keys(before), ...Object.keys(inputs)])];
     const changed = keys.filter((key) => JSON.stringify(before[key]) !== JSON.stringify(inputs[key]));
-    return changed.length === 0 ? 'not in the cache any more' : `changed: ${changed.join(', ')}`;
+    return changed.length === 0 ? 'evicted from the cache' : `changed: ${changed.join(', ')}`;
   }
 }

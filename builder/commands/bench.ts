@@ -8,10 +8,14 @@ import { buildHere } from '../host/build-here.ts';
 const root = path.resolve(import.meta.dirname, '../..');
 
 /** `plumpos bench NAME`: a measurement that prints figures and ratios and asserts nothing. */
-export const benchVerb = runnerVerb('bench', 'measure against something else, in one run', 'image');
+export const benchVerb = runnerVerb('bench', 'run a benchmark that compares PlumpOS with a baseline', 'image');
 
 /** `plumpos soak NAME`: a test too long for every run. */
-export const soakVerb = runnerVerb('soak', 'run a test that is too long for every day', 'migrate --count 100');
+export const soakVerb = runnerVerb(
+  'soak',
+  'run a soak test, which takes too long for the regular test tiers',
+  'migrate --count 100',
+);
 
 /** With one of these it only says something. */
 const ASKS = ['--help', '-h', '--list'];
@@ -42,9 +46,9 @@ function runnerVerb(folder: string, summary: string, example: string): Verb {
       if (name === undefined || !names.includes(name) || !existsSync(file))
         throw new PlumpError(
           'PLUMP_USAGE',
-          name === undefined ? `${folder} what?` : `there is no ${folder} '${name}'`,
+          name === undefined ? `${folder} needs a NAME` : `there is no ${folder} '${name}'`,
           {
-            hint: names.length === 0 ? 'there is none yet' : `there are: ${names.toSorted().join(', ')}`,
+            hint: names.length === 0 ? 'none is available' : `choose one of: ${names.toSorted().join(', ')}`,
           },
         );
       if (!words.some((word) => ASKS.includes(word)) && io.env['PLUMPOS_FINAL'] === undefined)

@@ -24,7 +24,7 @@ export const buildVerb = defineVerb({
   name: 'build',
   aliases: ['install'],
   group: 'On the workstation',
-  summary: 'make the ISO and the network boot files',
+  summary: 'build the ISO and the network boot files',
   examples: ['plumpos build', 'plumpos build --kernel ./mykernel', 'plumpos build --dry-run'],
   options: BUILD_OPTIONS,
   async run({ values, io }) {
@@ -106,11 +106,11 @@ async function explained(error: unknown, log: BuildLog, cacheDir: string, io: Io
     () => true,
     () => false,
   );
-  if (saved) io.err(`the log of this build: ${kept}`);
+  if (saved) io.err(`the build log is in ${kept}`);
   if (!(error instanceof PlumpError) && /ENOSPC|no space left on device/i.test(messageOf(error)))
     return new PlumpError('PLUMP_DISK', `the disk is full: ${messageOf(error).trim().split('\n').at(-1)}`, {
       cause: error,
-      hint: 'make room, or name another place: --out DIR, PLUMPOS_CACHE=DIR',
+      hint: 'free some space, or choose another directory with --out DIR or PLUMPOS_CACHE=DIR',
     });
   return error;
 }

@@ -34,19 +34,19 @@ interface Report {
 export const checkVerb = defineVerb({
   name: 'check',
   group: 'On the workstation',
-  summary: 'look whether a kernel is fit for the image',
+  summary: 'check whether a kernel is suitable for the image',
   details: [
-    'Takes kernels as build does, drop-ins in kernels/ too. Errors are what keeps a node from booting; warnings are',
-    'what will not work on it. The exit status is 78 when there is an error.',
+    'Accepts the same kernels as build, including those in kernels/. An error means that a node would not boot, and',
+    'a warning names a feature that would not work. The exit status is 78 if there is an error.',
   ].join('\n'),
   examples: [
     'plumpos check --kernel ./mykernel',
     'plumpos check --kernel linux-image-6.1.0-56-amd64_6.1.192-2_amd64.deb --json',
   ],
   options: {
-    kernel: { type: 'list', value: '[NAME=]PATH', help: 'a kernel folder, kernel .deb, kernel build tree or bzImage' },
+    kernel: { type: 'list', value: '[NAME=]PATH', help: 'a kernel directory, .deb, build tree or bzImage' },
     compress: BUILD_OPTIONS.compress,
-    json: { type: 'flag', help: 'one JSON object a kernel' },
+    json: { type: 'flag', help: 'print one JSON object per kernel' },
   },
   async run({ values, io }) {
     const sources = findKernels(values.kernel, io.cwd).filter((one) => one.form !== 'stock');

@@ -35,7 +35,7 @@ const LISTS_LAST_MS = 24 * 3600 * 1000;
 
 function noPackage(name: string): PlumpError {
   return new PlumpError('PLUMP_FETCH', `the Debian archive has no package '${name}'`, {
-    hint: 'in another suite it may have another name: rootfs/packages.json has those of the image',
+    hint: "package names can differ between suites; the image's packages are listed in rootfs/packages.json",
   });
 }
 
@@ -194,7 +194,7 @@ export class AptRoot {
       );
       const got = new Set(await readdir(work));
       for (const deb of missing) {
-        if (!got.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt did not deliver ${deb.file}`);
+        if (!got.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${deb.file}`);
         // It comes with the date of its upload, and a sweep of the cache goes by dates.
         await touch([path.join(work, deb.file)]);
         await rename(path.join(work, deb.file), this.#pathOf(deb));
@@ -234,9 +234,9 @@ export class AptRoot {
       if (lost) throw noPackage(lost[1] ?? lost[2] ?? '');
       throw new PlumpError(
         'PLUMP_FETCH',
-        `apt could not do its part: ${shortened(complaints(cause), messageOf(cause))}`,
+        `apt-get ${words[0]} failed: ${shortened(complaints(cause), messageOf(cause))}`,
         {
-          hint: 'is the network there, and does apt reach its archive? (the same as for apt-get update)',
+          hint: "check the network connection, and that 'apt-get update' can reach its archive",
           cause,
         },
       );
@@ -253,7 +253,7 @@ export class AptRoot {
       await this.#apt(['update', '-qq', '--error-on=any']);
     } catch (error) {
       if (!made) throw error;
-      this.#options.notice('the package lists could not be refreshed; those of before are used');
+      this.#options.notice('the package lists could not be refreshed; using the cached lists');
       return;
     }
     await writeFile(stamp, await this.#listsIdentity());

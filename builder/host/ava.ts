@@ -63,11 +63,11 @@ export async function runAva(run: AvaRun): Promise<readonly string[]> {
   const { status, stderr } = await ava.ended();
   if (run.signal.aborted) throw new PlumpError('PLUMP_STOPPED', 'stopped');
   if (hung)
-    return [`nothing came for ${run.hangMinutes} minutes after '${reader.last}': stopped\n${stderr.slice(-2000)}`];
+    return [`ava timed out: no output for ${run.hangMinutes} minutes after '${reader.last}'\n${stderr.slice(-2000)}`];
   // Without a match ava ends with 1, too.
   const told = failures > 0 || (run.match !== undefined && reader.planned === 0);
   if (status === 0 || (told && reader.planned !== undefined)) return [];
-  return [`ava ended with ${status}: ${stderr.slice(-2000)}`];
+  return [`ava exited with ${status}: ${stderr.slice(-2000)}`];
 }
 
 const PAUSE_MS = 200;
@@ -109,7 +109,7 @@ export function avaHere(
       lines: child.iterable(),
       async ended() {
         const end = await child;
-        return { status: end.exitCode ?? end.signal ?? 'nothing', stderr: end.stderr };
+        return { status: end.exitCode ?? end.signal ?? 'an unknown status', stderr: end.stderr };
       },
       stop: () => void child.kill(),
     };

@@ -17,6 +17,5 @@ export async function buildHere(root: string, io: Pick<Io, 'signal'>): Promise<v
     cancelSignal: io.signal,
     forceKillAfterDelay: 20_000,
   });
-  if (build.exitCode !== 0)
-    throw new PlumpError('PLUMP_IMAGE', 'there is no image to try: the build failed (see above)');
+  if (build.exitCode !== 0) throw new PlumpError('PLUMP_IMAGE', 'building the image failed (see the output above)');
 }

@@ -11,7 +11,7 @@ export interface ClusterKey {
 
 /**
  * The cluster's join code out of `file`; a first build makes it. An existing file is never written to.
- * @throws PlumpError PLUMP_KEY when the file holds no join code, or cannot be read or made. No message holds the code.
+ * @throws PlumpError PLUMP_KEY when the file contains no valid join code, or cannot be read or made. No message holds the code.
  */
 export async function readOrMakeKey(file: string): Promise<ClusterKey> {
   const code = encodeJoinCode(randomBytes(SECRET_BYTES));
@@ -47,8 +47,8 @@ async function readKey(file: string): Promise<string> {
   try {
     return encodeJoinCode(decodeJoinCode(text));
   } catch (cause) {
-    throw new PlumpError('PLUMP_KEY', `${file} holds no join code: ${messageOf(cause)}`, {
-      hint: "bring back the cluster's own file; 'plumpos key new' makes a new secret, and old media then join no more",
+    throw new PlumpError('PLUMP_KEY', `${file} contains no valid join code: ${messageOf(cause)}`, {
+      hint: "restore the cluster's key file, or run 'plumpos key new'; existing media cannot join with a new secret",
       cause,
     });
   }
@@ -56,7 +56,7 @@ async function readKey(file: string): Promise<string> {
 
 function unusable(file: string, cause: unknown): PlumpError {
   return new PlumpError('PLUMP_KEY', `the cluster key ${file} cannot be used: ${messageOf(cause)}`, {
-    hint: 'it belongs to whoever builds; --no-key builds without it',
+    hint: 'the user who runs the build needs access to it; --no-key builds without a key',
     cause,
   });
 }

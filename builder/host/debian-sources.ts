@@ -47,7 +47,7 @@ export function debianSources(options: SourceOptions, root = '/'): readonly AptS
   );
   if (!archive)
     throw new PlumpError('PLUMP_CONFIG', 'the apt configuration of this machine names no Debian archive', {
-      hint: 'name one for every verb: PLUMPOS_MIRROR=URL [PLUMPOS_KEYRING=FILE]; or for a build: --mirror URL [--keyring FILE]',
+      hint: 'set PLUMPOS_MIRROR=URL [PLUMPOS_KEYRING=FILE] for all commands, or build with --mirror URL [--keyring FILE]',
     });
   const sources = [turn(archive, [options.suite, `${options.suite}-updates`])];
   return security ? [...sources, turn(security, [`${options.suite}-security`])] : sources;

@@ -27,7 +27,7 @@ export async function run(
   const full = /No space left on device/i.test(said);
   throw new PlumpError(full ? 'PLUMP_DISK' : 'PLUMP_TOOL', `${nameOf(file, args)} failed: ${lastLines(said)}`, {
     cause: end,
-    ...(full ? { hint: 'make room on that disk and run the same command again' } : {}),
+    ...(full ? { hint: 'free some space on that disk and run the same command again' } : {}),
   });
 }
 

@@ -26,9 +26,13 @@ export function refuseForeignOutput(out: string, sources: boolean): void {
     ...(sources && !areSources(path.join(out, 'sources')) ? ['sources'] : []),
   ];
   if (foreign[0] === undefined) return;
-  throw new PlumpError('PLUMP_INPUT', `${path.join(out, foreign[0])} was not made by a build, which would replace it`, {
-    hint: 'name another folder: --out DIR; or move it away',
-  });
+  throw new PlumpError(
+    'PLUMP_INPUT',
+    `${path.join(out, foreign[0])} was not made by a build and would be overwritten`,
+    {
+      hint: 'move it away, or choose another directory with --out DIR',
+    },
+  );
 }
 
 /** What a build put there; a stamp of another program names no image of ours. */

@@ -25,8 +25,8 @@ export async function makeSound(
   await make([...SOUND, ...ONE_THREAD]);
   const left = await damage(tools, out, signal);
   if (left !== undefined)
-    throw new PlumpError('PLUMP_TOOL', `mksquashfs wrote a damaged ${out}, twice: ${left}`, {
-      hint: 'is the disk full, or the RAM of this machine bad?',
+    throw new PlumpError('PLUMP_TOOL', `mksquashfs wrote a damaged ${out} twice: ${left}`, {
+      hint: 'check whether the disk is full or the RAM of this machine is faulty',
     });
 }
 

@@ -64,6 +64,7 @@ export interface BuildContext {
 /** A field an earlier step has made. */
 export function made<K extends keyof BuildContext>(context: BuildContext, field: K): NonNullable<BuildContext[K]> {
   const value = context[field];
-  if (value === undefined || value === null) throw new Error(`build step out of order: ${field} is not made yet`);
+  if (value === undefined || value === null)
+    throw new Error(`build step out of order: no earlier step has set ${field}`);
   return value;
 }

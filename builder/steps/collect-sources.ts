@@ -12,7 +12,7 @@ import { type BuildContext, made } from './build-context.ts';
 import { fetchSource } from './fetch-source.ts';
 import { newerCriuSources } from './newer-criu.ts';
 
-/** In the list of the sources: the archive does not give it. */
+/** In the list of the sources: the archive lacks it. */
 const MISSING = 'MISSING';
 
 /** Fetches the source packages of everything from Debian that the media hold (`--sources`), and says which could not be had. */
@@ -54,8 +54,8 @@ export async function collectSources(context: BuildContext, report: StepReport):
   const list = shownPath(path.join(plan.out, 'sources', SOURCE_LIST), plan.cwd);
   if (names.length > 0)
     report.warn(
-      `the archive does not give ${names.length} of ${wanted.length} source packages (${names.join(', ')}): ` +
-        `${list} says why, and where they may be`,
+      `the archive lacks ${names.length} of ${wanted.length} source packages (${names.join(', ')}): ` +
+        `${list} has the reasons and other places to look`,
     );
   return result.why;
 }

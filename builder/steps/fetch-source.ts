@@ -17,7 +17,7 @@ export async function fetchSource(
   folder: string,
 ): Promise<string | undefined> {
   const files = await apt.sourceFiles(name, version);
-  if (files.length === 0) return 'not in its lists';
+  if (files.length === 0) return "not in the archive's index";
   await mkdir(store, { recursive: true });
   if (!files.every(({ file }) => existsSync(path.join(store, file)))) {
     const work = await mkdtemp(path.join(store, '.fetch-'));

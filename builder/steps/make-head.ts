@@ -20,7 +20,7 @@ const LEFT_TO_HOST = ['busybox-static', 'tar'];
 
 /** Starts Node.js for the verbs that `plumpos` does not do itself; also where the tree was unpacked, before `join` has put it in its place. */
 const LAUNCHER = `#!/bin/sh
-# The command-line tools of PlumpOS, for ./plumpos: verb and words.
+# Starts the command-line tools of PlumpOS. ./plumpos calls this with the command and its arguments.
 here=$(dirname "$(dirname "$(readlink -f "$0")")")
 [ "$here" = ${HOME} ] || exec "$here/lib/ld-linux-x86-64.so.2" --library-path "$here/lib" "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"
 exec "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"

@@ -21,7 +21,7 @@ import { writeRecords } from './write-records.ts';
 export async function makeMedia(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
   const key = plan.options['no-key'] && !plan.options['pxe-key'] ? undefined : await readOrMakeKey(plan.keyFile);
-  if (key?.isNew) report.notice(`made the cluster's secret: ${plan.keyFile}`);
+  if (key?.isNew) report.notice(`created the cluster secret: ${plan.keyFile}`);
   const inputs = {
     kernels: made(context, 'kernels').map((one) => `${one.name} ${one.identity}`),
     root: path.basename(path.dirname(made(context, 'root'))),

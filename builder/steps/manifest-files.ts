@@ -66,7 +66,7 @@ async function bootCatalog(iso: string): Promise<ManifestFile> {
   await using file = await open(iso);
   const image = await openIso(readAt(file));
   const data = await image?.file(name);
-  if (data === undefined) throw new PlumpError('PLUMP_TOOL', `xorriso has put no ${name} into the ISO`);
+  if (data === undefined) throw new PlumpError('PLUMP_TOOL', `xorriso did not write ${name} to ${iso}`);
   return { path: `/cdrom/${name}`, sha256: hash('sha256', data), bytes: data.length, from: 'plumpos' };
 }
 

@@ -82,7 +82,7 @@ async function checkModule(file: string, kernel: PreparedKernel): Promise<void> 
   const name = path.basename(file).replace(MODULE_FILE, '');
   const wrong =
     info === undefined
-      ? 'is no kernel module, or damaged'
+      ? 'is damaged or not a kernel module'
       : !info.is64
         ? 'is a 32-bit module'
         : info.release !== kernel.release
@@ -90,7 +90,7 @@ async function checkModule(file: string, kernel: PreparedKernel): Promise<void> 
           : undefined;
   if (wrong !== undefined)
     throw new PlumpError('PLUMP_KERNEL', `${kernel.source}: module ${name} ${wrong}; the kernel is ${kernel.release}`, {
-      hint: 'take bzImage and modules of the same build',
+      hint: 'use the image and the modules of the same build',
     });
 }
 

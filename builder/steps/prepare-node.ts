@@ -32,9 +32,9 @@ export async function prepareNode(options: PrepareNodeOptions): Promise<StepResu
     const program = await readFile(target);
     const icu = trimIcuData(program);
     if (blankUnusedParts(program) === 0)
-      warn(`Node.js ${version} does not look as expected: parts without use are left in it (2 MB more)`);
+      warn(`Node.js ${version} has an unexpected layout, so its unused parts are kept (2 MB more)`);
     if (icu === undefined)
-      warn(`the ICU data of Node.js ${version} does not look as expected: left as it is (8 MB more)`);
+      warn(`the ICU data of Node.js ${version} has an unexpected layout, so it is not trimmed (8 MB more)`);
     else if (icu.zeroed < 10_000_000) throw new PlumpError('PLUMP_TOOL', `trimming ICU saved only ${icu.zeroed} bytes`);
     await writeFile(target, program);
     await chmod(target, 0o755);

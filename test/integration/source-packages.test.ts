@@ -83,7 +83,7 @@ test('a source whose archive lacks a file is told with the reason, the others co
     for (const [file, text] of Object.entries(files)) if (text !== 'lost') archive.pool.set(file, text);
   t.is(await fetch('holed'), 'holed_1.orig.tar.xz: 404 Not Found');
   t.deepEqual(await fetch('whole'), LISTED.whole);
-  t.is(await fetch('whole', '2'), 'not in its lists');
+  t.is(await fetch('whole', '2'), "not in the archive's index");
   archive.pool.set('holed_1.orig.tar.xz', 'lost');
   t.deepEqual(await fetch('holed'), LISTED.holed);
 });

@@ -31,7 +31,7 @@ test.serial('a folder that is not there, a configuration that is none, a key tha
     bad('PLUMP_INPUT', /no directory \S+nowhere/),
   );
   place.write('cluster.key', 'S3F0-A0BF-MY-SECRET\n');
-  await refuses(t, place, (at) => at.run('build'), bad('PLUMP_KEY', /cluster\.key holds no join code/));
+  await refuses(t, place, (at) => at.run('build'), bad('PLUMP_KEY', /cluster\.key contains no valid join code/));
   t.notRegex((await place.run('build')).stderr, /S3F0/, 'a key must not be shown, not even a wrong one');
   rmSync(place.path('cluster.key'));
   place.write('plumpos.config.json', '{"build": {"compress": ');
@@ -47,7 +47,7 @@ test.serial('a disk that is too small is told before anything is done', async (t
   const full = {
     status: 1,
     code: 'PLUMP_DISK',
-    message: /too little room for a build in \S+small\/final: \d+ MB free/,
+    message: /not enough space for a build in \S+small\/final: \d+ MB free/,
   };
   await refuses(t, place, (at) => at.runIn('m', small, 'build'), full);
 });
@@ -55,7 +55,7 @@ test.serial('a disk that is too small is told before anything is done', async (t
 test.serial('a place for the results or the cache that is a file, or nobody may write to', async (t) => {
   using place = new Workplace();
   place.write('file', '');
-  const input = { status: 78, code: 'PLUMP_INPUT', message: /\/file is a file, and a folder is wanted there/ };
+  const input = { status: 78, code: 'PLUMP_INPUT', message: /\/file is a file, but the build needs a directory there/ };
   await refuses(t, place, (at) => at.run('build', '--out', 'file'), input);
   await refuses(t, place, (at) => at.start(['build'], { PLUMPOS_CACHE: at.path('file') }).ended, input);
   const locked = 'mkdir locked && mount -t tmpfs -o size=900m,ro none locked && exec "$@" --out locked/final';
@@ -96,7 +96,7 @@ for (const [when, missing, folder, more] of FULL) {
 test.serial('no network, and nothing in the cache', async (t) => {
   using place = new Workplace();
   rmSync(place.cache, { recursive: true });
-  const unreachable = { status: 75, code: 'PLUMP_FETCH', message: /apt could not do its part[^]*is the network there/ };
+  const unreachable = { status: 75, code: 'PLUMP_FETCH', message: /apt-get update failed[^]*check the network/ };
   const words = ['build', '--mirror', 'http://192.0.2.1/debian'];
   await refuses(t, place, (at) => at.runIn('n', 'exec "$@"', ...words), unreachable);
 });

@@ -24,12 +24,12 @@ async function told(lines: readonly string[], status: number | undefined): Promi
 
 test('a run that hangs is stopped, and the test after which nothing came is named', async (t) => {
   t.deepEqual(await told(['ok 1 - a', 'not ok 2 - b'], undefined), [
-    "nothing came for 0.001 minutes after 'b': stopped\ncause",
+    "ava timed out: no output for 0.001 minutes after 'b'\ncause",
   ]);
 });
 
 test('a run that ends early is a failure of its own, although a test had failed before', async (t) => {
-  t.deepEqual(await told(['not ok 1 - a'], 1), ['ava ended with 1: cause']);
+  t.deepEqual(await told(['not ok 1 - a'], 1), ['ava exited with 1: cause']);
   t.deepEqual(await told(['not ok 1 - a', '1..1'], 1), []);
   t.deepEqual(await told(['ok 1 - a', '1..1'], 0), []);
 });

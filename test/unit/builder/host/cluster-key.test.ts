@@ -16,7 +16,7 @@ test('a network boot takes the code of the first line alone; a key that cannot b
   writeFileSync(file, `${code}\nmine, of the lab\n`);
   t.is(await joinArgument(file), `plumpos.join=${code}`);
   writeFileSync(file, 'nonsense\n');
-  await t.throwsAsync(joinArgument(file), { code: 'PLUMP_KEY', message: /holds no join code/ });
+  await t.throwsAsync(joinArgument(file), { code: 'PLUMP_KEY', message: /contains no valid join code/ });
   rmSync(file);
   mkdirSync(file);
   await t.throwsAsync(joinArgument(file), { code: 'PLUMP_KEY', message: /cannot be used/ });

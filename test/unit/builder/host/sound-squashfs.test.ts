@@ -27,5 +27,5 @@ test('a damaged one is made again, with one thread', async (t) => {
 
 test('damaged twice is an error that says how', async (t) => {
   const { pack } = machine(2);
-  await t.throwsAsync(pack, { code: 'PLUMP_TOOL', message: /damaged root\.squashfs, twice: .*zstd uncompress failed/ });
+  await t.throwsAsync(pack, { code: 'PLUMP_TOOL', message: /damaged root\.squashfs twice: .*zstd uncompress failed/ });
 });
