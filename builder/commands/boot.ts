@@ -13,18 +13,28 @@ import { readFirstKernel, readOwnImage } from '../lab/own-image.ts';
 import { openVmTools } from '../lab/vm-tools.ts';
 
 const OPTIONS = {
-  firmware: { type: 'choice', choices: ['bios', 'uefi', 'secureboot'], default: 'bios', help: 'what the PC has' },
-  medium: { type: 'choice', choices: ['cd', 'usb', 'pxe', 'kernel'], default: 'cd', help: 'what it starts from' },
+  firmware: {
+    type: 'choice',
+    choices: ['bios', 'uefi', 'secureboot'],
+    default: 'bios',
+    help: 'the firmware of the PC',
+  },
+  medium: { type: 'choice', choices: ['cd', 'usb', 'pxe', 'kernel'], default: 'cd', help: 'the boot medium' },
   memory: { type: 'integer', value: 'MB', default: 512, min: 16, help: 'RAM of the PC' },
-  nics: { type: 'integer', value: 'N', default: 1, min: 0, help: 'network cards, each on a network of its own' },
-  'nic-model': { type: 'string', value: 'NAME', default: 'virtio-net-pci', help: 'e.g. e1000, rtl8139, pcnet' },
-  cpu: { type: 'string', value: 'MODEL', default: 'qemu64', help: 'e.g. core2duo, Nehalem, max' },
-  until: { type: 'choice', choices: ['ready', 'joined'], help: 'end when the agent is that far' },
+  nics: { type: 'integer', value: 'N', default: 1, min: 0, help: 'number of NICs, each on a separate network' },
+  'nic-model': {
+    type: 'string',
+    value: 'NAME',
+    default: 'virtio-net-pci',
+    help: 'NIC model, e.g. e1000, rtl8139, pcnet',
+  },
+  cpu: { type: 'string', value: 'MODEL', default: 'qemu64', help: 'CPU model, e.g. core2duo, Nehalem, max' },
+  until: { type: 'choice', choices: ['ready', 'joined'], help: 'exit when the agent reaches this phase' },
   timeout: { type: 'number', value: 'SECONDS', min: 1, help: 'give up after this time (default: 300 with --until)' },
   'no-dhcp': { type: 'flag', help: 'no DHCP server on the networks' },
   kernel: { type: 'string', value: 'NAME', help: "a kernel of the image's menu (default: the first)" },
-  append: { type: 'string', value: 'ARGS', default: '', help: 'further kernel arguments' },
-  json: { type: 'flag', help: 'one event a line, the last one is the result' },
+  append: { type: 'string', value: 'ARGS', default: '', help: 'additional kernel arguments' },
+  json: { type: 'flag', help: 'print one JSON event per line; the last one is the result' },
 } as const;
 
 type Input = VerbInput<typeof OPTIONS>;
@@ -40,9 +50,9 @@ export const bootVerb = defineVerb({
   words: '[ISO]',
   maxWords: 1,
   details: [
-    'ISO is final/plumpos.iso unless given. pxe and kernel take the files of pxe/ beside it, and the join code of',
-    './cluster.key if there is one. The console is on the terminal; Ctrl-C ends everything.',
-    '--kernel and --append are typed at the menu (BIOS, CD and USB), put into the script (pxe) or handed over (kernel).',
+    'ISO defaults to final/plumpos.iso. The media pxe and kernel use the pxe/ directory beside it, and the join code',
+    'in ./cluster.key if that exists. The serial console appears on the terminal; Ctrl-C stops the PC.',
+    '--kernel and --append are typed at the menu (BIOS, CD and USB), put in the script (pxe) or given to QEMU (kernel).',
   ].join('\n'),
   examples: [
     'plumpos boot',
@@ -84,8 +94,8 @@ async function powerOn(input: Input, onPhase: (reached: ReachedPhase) => void): 
 async function requestOf({ values, positionals, io }: Input): Promise<BootRequest> {
   const iso = path.resolve(io.cwd, positionals[0] ?? 'final/plumpos.iso');
   if (values.nics === 0 && values.until === 'joined')
-    throw new PlumpError('PLUMP_USAGE', 'without a network card a node never joins: --nics 0 --until joined', {
-      hint: '--until ready',
+    throw new PlumpError('PLUMP_USAGE', '--until joined cannot be used with --nics 0: a node needs a NIC to join', {
+      hint: 'use --until ready',
     });
   const fromNetwork = values.medium === 'pxe' || values.medium === 'kernel';
   const join =

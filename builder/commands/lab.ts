@@ -14,11 +14,11 @@ import { upVerb } from './lab/up.ts';
 export const labVerb = defineVerb({
   name: 'lab',
   group: 'On the workstation',
-  summary: 'a room of virtual PCs on one network, to try everything',
+  summary: 'run a test cluster of virtual PCs on one virtual network',
   words: 'VERB …',
   details: [
-    'Nodes are called n1, n2 …, heads head, head2 …; these are their names in the cluster, too. A room lives in the',
-    'background until lab down, or two hours. PLUMPOS_LAB=DIR makes it another room, beside the first one.',
+    'Nodes are named n1, n2 … and heads head, head2 …, in the lab and in the cluster. A lab runs in the background',
+    'until lab down, or for two hours. Set PLUMPOS_LAB=DIR to run a second lab beside the first.',
   ].join('\n'),
   examples: ['plumpos lab up 2 --head', 'plumpos lab exec -t head -- su - alice', 'plumpos lab down'],
   options: {},
@@ -37,6 +37,6 @@ export const labVerb = defineVerb({
     downVerb,
   ],
   run: async () => {
-    throw new PlumpError('PLUMP_USAGE', 'lab what?', { hint: 'plumpos lab --help lists its verbs' });
+    throw new PlumpError('PLUMP_USAGE', 'lab needs a subcommand', { hint: 'plumpos lab --help lists the subcommands' });
   },
 });

@@ -54,7 +54,7 @@ function kernelName({ kernels }: OwnImage, { iso, kernel }: BootRequest): string
 async function typeAtMenu(vm: Vm, watch: BootWatch, line: string): Promise<void> {
   await vm.console.waitFor(/boot:/, AbortSignal.timeout(vm.spec.timeLimitSeconds * 1000));
   await typeText(vm.qmp, `${line}\n`);
-  if (watch.phase !== 'firmware') watch.fail(`'${line}' was typed too late: the menu had gone`);
+  if (watch.phase !== 'firmware') watch.fail(`'${line}' was typed too late: the boot menu had timed out`);
 }
 
 /**

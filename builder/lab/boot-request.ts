@@ -54,17 +54,14 @@ export function checkBootRequest(request: BootRequest): void {
   if (noDhcp && medium === 'pxe')
     throw usage('a network boot needs DHCP: --no-dhcp and --medium pxe exclude each other', 'choose another medium');
   if (firmware === 'secureboot' && medium === 'kernel')
-    throw usage(
-      'with Secure Boot the firmware starts signed loaders only: --medium kernel has none',
-      'choose --medium cd',
-    );
+    throw usage('Secure Boot needs a signed boot loader, and --medium kernel has none', 'choose --medium cd');
   const least = medium === 'kernel' ? UEFI_MIN_MB : MIN_RAM_MB.uefi;
   if (firmware !== 'bios' && request.memoryMB < least)
     throw usage(
       `with ${request.memoryMB} MB the virtual PC does not get past its UEFI firmware and menu`,
       `give it ${least} or more`,
     );
-  if (medium === 'pxe' && request.nics < 1) throw usage('a network boot needs a network card', 'give --nics 1 or more');
+  if (medium === 'pxe' && request.nics < 1) throw usage('a network boot needs a NIC', 'give --nics 1 or more');
 }
 
 /** Of OVMF (evidence f1 §2): below, the screen stays black. */

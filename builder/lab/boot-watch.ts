@@ -36,7 +36,10 @@ export class BootWatch implements Disposable {
     this.#pass('firmware', 0);
     this.#lines = vm.console.onLine((line, whole) => whole && this.#line(line));
     void vm.exited.then((exit) => {
-      const why = exit.signal === 'SIGKILL' ? 'its time is up' : exit.stderr || 'the guest switched off or rebooted';
+      const why =
+        exit.signal === 'SIGKILL'
+          ? 'it was killed or reached its time limit'
+          : exit.stderr || 'the guest switched off or rebooted';
       this.fail(`the virtual machine ended: ${why}`);
     });
   }

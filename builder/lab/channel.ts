@@ -141,7 +141,7 @@ export class Channel implements Disposable {
       return await answer;
     } catch (cause) {
       if (cause === late || this.#lost !== undefined) throw cause;
-      throw new PlumpError('PLUMP_NO_AGENT', `nobody answers on ${unixPath} in the guest`, { cause });
+      throw new PlumpError('PLUMP_NO_AGENT', `cannot connect to ${unixPath} in the VM`, { cause });
     } finally {
       clearTimeout(timer);
       session.end();

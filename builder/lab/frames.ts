@@ -62,7 +62,8 @@ export class FrameReader {
     this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     while (this.#rest.length >= HEAD) {
       const length = this.#rest.readUInt32LE(0);
-      if (length > LONGEST) throw new PlumpError('PLUMP_PROTOCOL', `command channel: a frame of ${length} bytes`);
+      if (length > LONGEST)
+        throw new PlumpError('PLUMP_PROTOCOL', `command channel: a frame of ${length} bytes is too long`);
       if (this.#rest.length < HEAD + length) return;
       const payload = this.#rest.subarray(HEAD, HEAD + length);
       const frame = { id: this.#rest.readUInt32LE(4), type: this.#rest.readUInt8(8), payload };

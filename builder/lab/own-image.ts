@@ -23,10 +23,10 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
     throw new PlumpError('PLUMP_IMAGE', message, { cause, ...(missing ? { hint: './plumpos build makes it' } : {}) });
   });
   const state = await file.stat();
-  if (state.isDirectory()) throw new PlumpError('PLUMP_IMAGE', `${iso} is a folder, not an image`);
+  if (state.isDirectory()) throw new PlumpError('PLUMP_IMAGE', `${iso} is a directory, not an image`);
   const image = await openIso(readAt(file));
   if (image !== undefined && state.isFile() && state.size < image.size)
-    throw new PlumpError('PLUMP_IMAGE', `${iso} is cut off: ${state.size} of ${image.size} bytes are there`, {
+    throw new PlumpError('PLUMP_IMAGE', `${iso} is truncated: it has ${state.size} of ${image.size} bytes`, {
       hint: 'copy it again',
     });
   const id = (await image?.file('plumpos/id'))?.toString().trim();
@@ -55,5 +55,5 @@ export async function checkPxe(pxe: string, iso: string, image: OwnImage): Promi
       hint: './plumpos build makes it beside the ISO',
     });
   if (id.trim() !== image.id)
-    throw new PlumpError('PLUMP_IMAGE', `${pxe} and ${iso} are of different builds`, { hint: 'run ./plumpos build' });
+    throw new PlumpError('PLUMP_IMAGE', `${pxe} and ${iso} are from different builds`, { hint: 'run ./plumpos build' });
 }

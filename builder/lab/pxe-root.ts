@@ -65,7 +65,7 @@ export function kernelFiles(pxe: string, append: string, wish?: string): KernelF
   const name = wish ?? first;
   if (wish !== undefined && !existsSync(path.join(pxe, wish, 'vmlinuz')))
     throw new PlumpError('PLUMP_KERNEL', `${pxe} has no kernel called '${wish}'`, {
-      hint: `its first one is ${first}`,
+      hint: `its default kernel is ${first}`,
     });
   if (name === undefined) throw new PlumpError('PLUMP_IMAGE', `${pxe}/plumpos.ipxe names no kernel`);
   const parts = [`${name}/initrd.img`, `${name}/modules.cpio`].map((part) => path.join(pxe, part));

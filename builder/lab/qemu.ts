@@ -122,7 +122,7 @@ async function greet(child: ChildProcess, exited: Promise<VmExit>): Promise<Qmp>
     const exit = await Promise.race([exited, wait(LAST_WORDS_MS, undefined, { ref: false })]);
     if (exit === undefined) throw cause;
     const words = exit.stderr.replaceAll(/^\S*qemu-system-x86_64: (?:-\w+ \{.*\}: )?/gm, '');
-    throw new PlumpError('PLUMP_VM', `QEMU does not start: ${words || `exit status ${exit.code}`}`, { cause });
+    throw new PlumpError('PLUMP_VM', `QEMU failed to start: ${words || `exit status ${exit.code}`}`, { cause });
   }
 }
 

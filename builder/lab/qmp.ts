@@ -39,7 +39,7 @@ export class Qmp implements Disposable {
     const qmp = new Qmp(stream);
     await new Promise<void>((resolve, reject) => {
       const timer = setTimeout(
-        () => reject(new PlumpError('PLUMP_VM', `QEMU does not greet within ${timeoutMs / 1000} s`)),
+        () => reject(new PlumpError('PLUMP_VM', `QEMU sent no QMP greeting within ${timeoutMs / 1000} s`)),
         timeoutMs,
       );
       qmp.#greeted = () => {
@@ -48,7 +48,7 @@ export class Qmp implements Disposable {
       };
       stream.on('close', () => {
         clearTimeout(timer);
-        reject(new PlumpError('PLUMP_VM', 'QEMU ended before it greeted'));
+        reject(new PlumpError('PLUMP_VM', 'QEMU exited before its QMP greeting'));
       });
     });
     await qmp.execute('qmp_capabilities');
@@ -58,7 +58,7 @@ export class Qmp implements Disposable {
   /**
    * Runs one command.
    * @returns its `return` value.
-   * @throws PlumpError PLUMP_VM when QEMU refuses it, ends, or does not answer in time.
+   * @throws PlumpError PLUMP_VM when QEMU rejected it, ends, or does not answer in time.
    */
   execute(command: string, args: object = {}, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<unknown> {
     if (this.#closed) return Promise.reject(this.#closed);
@@ -66,7 +66,7 @@ export class Qmp implements Disposable {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#pending.delete(id);
-        reject(new PlumpError('PLUMP_VM', `QEMU does not answer '${command}' within ${timeoutMs / 1000} s`));
+        reject(new PlumpError('PLUMP_VM', `QEMU did not answer '${command}' within ${timeoutMs / 1000} s`));
       }, timeoutMs);
       this.#pending.set(id, { command, timer, resolve, reject });
       this.#stream.write(`${JSON.stringify({ execute: command, arguments: args, id })}\n`);
@@ -117,7 +117,9 @@ export class Qmp implements Disposable {
     clearTimeout(pending.timer);
     const error = message['error'] as { desc?: string } | undefined;
     if (!error) return pending.resolve(message['return']);
-    pending.reject(new PlumpError('PLUMP_VM', `QEMU refuses '${pending.command}': ${error.desc ?? 'no reason given'}`));
+    pending.reject(
+      new PlumpError('PLUMP_VM', `QEMU rejected '${pending.command}': ${error.desc ?? 'no reason given'}`),
+    );
   }
 
   #close(): void {

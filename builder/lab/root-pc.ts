@@ -50,7 +50,7 @@ export async function startRootPc(
   const words = shares.flatMap(({ tag, folder }) => [tag, folder]);
   const seen = await vm.channel.exec(['sh', '-c', script, 'sh', ...words], { signal, timeoutMs: UP_MS });
   if (seen.status !== 0)
-    throw new PlumpError('PLUMP_LAB', `the virtual PC does not see ${folders.join(', ')}: ${seen.stderr}`);
+    throw new PlumpError('PLUMP_LAB', `the virtual PC cannot mount ${folders.join(', ')}: ${seen.stderr}`);
   stack.move();
   return vm;
 }

@@ -48,7 +48,7 @@ function chordFor(character: string): readonly string[] {
   const plain = KEYS[character];
   if (plain !== undefined) return [plain];
   const base = SHIFTED[character];
-  if (base === undefined) throw new RangeError(`no key writes '${character}'`);
+  if (base === undefined) throw new RangeError(`cannot type '${character}' on a US keyboard`);
   return ['shift', KEYS[base] ?? base];
 }
 

@@ -10,16 +10,16 @@ import { count } from './words.ts';
 export const addVerb = defineVerb({
   name: 'add',
   group: 'Lab',
-  summary: 'put N more nodes (1), or heads, into the room; ends when they are joined',
+  summary: 'add N nodes (default 1) or heads to the lab and wait until they have joined',
   words: '[N]',
   maxWords: 1,
-  details: 'With plumpos.join=CODE in ARGS they are of another cluster on the same network.',
+  details: 'With plumpos.join=CODE in ARGS, the new nodes belong to another cluster on the same network.',
   examples: ['plumpos lab add', 'plumpos lab add 0 --head'],
   options: {
-    head: { type: 'integer', value: 'M', implied: '1', default: 0, min: 0, help: 'ordinary Debian PCs that join' },
-    'no-join': { type: 'flag', help: 'leave the heads as they are; sudo plumpos join on them is yours' },
-    append: { type: 'string', value: 'ARGS', default: '', help: 'further kernel arguments of the nodes' },
-    json: { type: 'flag', help: 'the new machines as a JSON array' },
+    head: { type: 'integer', value: 'M', implied: '1', default: 0, min: 0, help: 'number of heads (Debian PCs)' },
+    'no-join': { type: 'flag', help: 'do not join the heads; run sudo plumpos join on them yourself' },
+    append: { type: 'string', value: 'ARGS', default: '', help: 'additional kernel arguments for the nodes' },
+    json: { type: 'flag', help: 'print the new machines as a JSON array' },
   },
   async run({ values, positionals, io }) {
     const nodes = count(positionals[0] ?? '1', 'N');

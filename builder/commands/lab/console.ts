@@ -11,16 +11,16 @@ const ESCAPE = 0x1d;
 export const consoleVerb = defineVerb({
   name: 'console',
   group: 'Lab',
-  summary: 'the serial console of a machine, what it said last first',
+  summary: 'attach to the serial console of a machine, starting with its last lines',
   words: 'NAME',
   maxWords: 1,
-  details: 'Ctrl-] ends it, as does the end of the input.',
+  details: 'Ctrl-] or the end of the input detaches.',
   examples: ['plumpos lab console n1'],
   options: {},
   async run({ positionals, io }) {
     const [name = ''] = needNames(positionals, 'console');
     const session = await attachLab(labFolder(io.env), { verb: 'console', name });
-    if (process.stdin.isTTY) io.err(`console of ${name}; Ctrl-] ends it`);
+    if (process.stdin.isTTY) io.err(`console of ${name}; press Ctrl-] to detach`);
     return await passThrough(session, { raw: true, escape: ESCAPE, signal: io.signal });
   },
 });

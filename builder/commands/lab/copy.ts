@@ -15,13 +15,13 @@ export const copyVerb = defineVerb({
   words: 'FILE NAME:PATH | NAME:PATH FILE',
   maxWords: 2,
   examples: ['plumpos lab copy ./a.out head:/home/alice', 'plumpos lab copy n1:/run/plumpos/agent.log .'],
-  options: { json: { type: 'flag', help: 'what was copied, and its bytes, as one JSON object' } },
+  options: { json: { type: 'flag', help: 'print source, target and size as a JSON object' } },
   async run({ values, positionals: [from = '', to = ''], io }) {
     const source = remoteOf(from);
     const target = remoteOf(to);
     if (from === '' || to === '' || (source === undefined) === (target === undefined))
-      throw new PlumpError('PLUMP_USAGE', 'lab copy takes a file here and a NAME:PATH, in the order of the copy', {
-        hint: 'plumpos lab copy ./a.out n1:/tmp; a file here with a colon: ./a:b',
+      throw new PlumpError('PLUMP_USAGE', 'lab copy needs a source and a target: a local file and a NAME:PATH', {
+        hint: 'plumpos lab copy ./a.out n1:/tmp; write a local name with a colon as ./a:b',
       });
     const bytes = target
       ? await copyTo(starterOn(target.name, io), path.resolve(io.cwd, from), target.path)

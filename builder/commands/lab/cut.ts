@@ -9,13 +9,16 @@ import { needNames } from './words.ts';
 export const cutVerb = defineVerb({
   name: 'cut',
   group: 'Lab',
-  summary: 'cut a machine off: from everybody, or from one other machine',
+  summary: 'disconnect a machine from the network, or from one other machine',
   words: 'NAME [NAME2]',
   maxWords: 2,
   details:
-    'All frames are lost in silence, the link stays up. With --carrier the cables are out, and its cards see it.',
+    'The switch drops all frames and the link stays up. With --carrier the link goes down, which the NICs detect.',
   examples: ['plumpos lab cut n3', 'plumpos lab cut n1 n2', 'plumpos lab cut n3 --carrier'],
-  options: { carrier: { type: 'flag', help: 'pull the cables out' }, json: MACHINES_AS_JSON },
+  options: {
+    carrier: { type: 'flag', help: 'take the link down, like unplugging the cables' },
+    json: MACHINES_AS_JSON,
+  },
   async run({ values: { carrier, json }, positionals, io }) {
     const [name = '', other = ''] = needNames(positionals, 'cut');
     if (carrier && other !== '')
@@ -31,7 +34,7 @@ export const cutVerb = defineVerb({
 export const mendVerb = defineVerb({
   name: 'mend',
   group: 'Lab',
-  summary: 'mend everything that was cut',
+  summary: 'undo every lab cut',
   options: { json: MACHINES_AS_JSON },
   async run({ values, io }) {
     const all = await askLab(labFolder(io.env), { verb: 'mend' }, io.signal);

@@ -12,8 +12,8 @@ const MAX_LOOKS = 500;
 export const downVerb = defineVerb({
   name: 'down',
   group: 'Lab',
-  summary: 'switch everything off at once; nothing of the room is left',
-  options: { json: { type: 'flag', help: 'say so as one JSON object' } },
+  summary: 'stop all machines immediately and remove the lab',
+  options: { json: { type: 'flag', help: 'print the result as a JSON object' } },
   async run({ values, io }) {
     const folder = labFolder(io.env);
     const { pid } = (await askLab(folder, { verb: 'down' }, io.signal)) as { pid: number };

@@ -12,17 +12,17 @@ export const execVerb = defineVerb({
   words: 'NAME -- COMMAND…',
   stopAtWord: true,
   details:
-    'Input, output and exit status are those of the program. It needs no network: a machine that is cut off obeys.',
+    'Input, output and exit status are those of the program. It uses no network, so it also works after lab cut.',
   examples: ['plumpos lab exec n1 -- plumpos nodes', 'plumpos lab exec -t head -- su - alice'],
   options: {
-    tty: { type: 'flag', short: 't', help: 'give it a terminal' },
-    timeout: { type: 'number', value: 'SECONDS', min: 1, help: 'kill it after this time (default: never)' },
+    tty: { type: 'flag', short: 't', help: 'give the program a terminal' },
+    timeout: { type: 'number', value: 'SECONDS', min: 1, help: 'kill the program after this time (default: never)' },
   },
   async run({ values: { tty, timeout }, positionals, io }) {
     const [name = '', ...rest] = positionals;
     const argv = rest[0] === '--' ? rest.slice(1) : rest;
     if (argv[0] === undefined || (argv[0].startsWith('-') && rest[0] !== '--'))
-      throw new PlumpError('PLUMP_USAGE', 'lab exec: which program on which machine?', {
+      throw new PlumpError('PLUMP_USAGE', 'lab exec needs a machine name and a command', {
         hint: 'plumpos lab exec n1 -- plumpos nodes',
       });
     const seconds = timeout ?? 0;

@@ -9,8 +9,8 @@ import { machineTable } from './machine-table.ts';
 export const listVerb = defineVerb({
   name: 'list',
   group: 'Lab',
-  summary: 'the machines of the room',
-  options: { json: { type: 'flag', help: 'as a JSON array' } },
+  summary: 'list the machines of the lab',
+  options: { json: { type: 'flag', help: 'print the machines as a JSON array' } },
   async run({ values, io }) {
     const machines = (await askLab(labFolder(io.env), { verb: 'list' }, io.signal)) as readonly MachineView[];
     io.out(values.json ? `${JSON.stringify(machines)}\n` : machineTable(machines));

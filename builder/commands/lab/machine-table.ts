@@ -4,7 +4,7 @@ import type { MachineView } from '../../lab/control/room-answers.ts';
 /** `--json` of a verb that changes machines: they are told as they are then. */
 export const MACHINES_AS_JSON = {
   type: 'flag',
-  help: 'the machines, as they are then, as a JSON array',
+  help: 'print the new state of the machines as a JSON array',
 } as const satisfies OptionSpec;
 
 /** The machines of a room for people. */

@@ -6,13 +6,13 @@ import { MACHINES_AS_JSON } from './machine-table.ts';
 import { needNames } from './words.ts';
 
 /** `plumpos lab kill`: the power cord. */
-export const killVerb = powerVerb('kill', 'pull the power cord of machines');
+export const killVerb = powerVerb('kill', 'cut the power of machines');
 
 /** `plumpos lab off`: the power button. */
-export const offVerb = powerVerb('off', 'press the power button of machines; ends when they are off');
+export const offVerb = powerVerb('off', 'press the power button of machines and wait until they are off');
 
 /** `plumpos lab start`: on again, with nothing left of before. */
-export const startVerb = powerVerb('start', 'switch machines on again; ends when they are joined');
+export const startVerb = powerVerb('start', 'power machines on again and wait until they have joined');
 
 function powerVerb(name: 'kill' | 'off' | 'start', summary: string): Verb {
   return defineVerb({

@@ -15,29 +15,29 @@ import { machineTable } from './machine-table.ts';
 import { count } from './words.ts';
 
 const OPTIONS = {
-  iso: { type: 'string', value: 'FILE', help: 'the image (default: final/plumpos.iso, built where there is none)' },
-  head: { type: 'integer', value: 'M', implied: '1', default: 0, min: 0, help: 'ordinary Debian PCs that join' },
+  iso: { type: 'string', value: 'FILE', help: 'the image (default: final/plumpos.iso, built if it is missing)' },
+  head: { type: 'integer', value: 'M', implied: '1', default: 0, min: 0, help: 'number of heads (Debian PCs)' },
   'head-suite': {
     type: 'choice',
     choices: ['trixie', 'bookworm'],
     help: 'the Debian suite of the heads (default: trixie)',
   },
-  'no-join': { type: 'flag', help: 'leave the heads as they are; sudo plumpos join on them is yours' },
+  'no-join': { type: 'flag', help: 'do not join the heads; run sudo plumpos join on them yourself' },
   memory: { type: 'list', value: '[NAME=]MB', help: 'RAM of a machine (nodes 256, with UEFI 400; heads 768)' },
-  nics: { type: 'integer', value: 'K', default: 1, min: 1, help: 'network cards of each, on K segments' },
-  'one-segment': { type: 'flag', help: 'all cards on one segment' },
-  mtu: { type: 'list', value: '[NAME=]BYTES', help: "of a machine's cards; 9000 is jumbo frames (1500)" },
+  nics: { type: 'integer', value: 'K', default: 1, min: 1, help: 'NICs per machine, on K network segments' },
+  'one-segment': { type: 'flag', help: 'put all NICs on one segment' },
+  mtu: { type: 'list', value: '[NAME=]BYTES', help: "MTU of a machine's NICs (default 1500; jumbo frames: 9000)" },
   kernel: { type: 'string', value: 'NAME', help: "the nodes' kernel, if the image has several" },
-  cpu: { type: 'list', value: '[NAME=]MODEL', help: 'e.g. Nehalem, core2duo, max (qemu64)' },
-  cpus: { type: 'list', value: '[NAME=]COUNT', help: 'how many processors a machine has (1)' },
-  speed: { type: 'list', value: '[NAME=]FRACTION', help: 'a slow machine: 0.5 runs half of the time' },
-  disk: { type: 'list', value: 'NAME=FILE', help: "a node's disk (raw), to see that it stays as it is" },
-  firmware: { type: 'choice', choices: ['bios', 'uefi', 'secureboot'], default: 'bios', help: 'what the nodes have' },
-  medium: { type: 'choice', choices: ['kernel', 'cd', 'usb', 'pxe'], default: 'kernel', help: 'what they start from' },
-  append: { type: 'string', value: 'ARGS', default: '', help: 'further kernel arguments (--medium kernel)' },
+  cpu: { type: 'list', value: '[NAME=]MODEL', help: 'CPU model, e.g. Nehalem, core2duo, max (default qemu64)' },
+  cpus: { type: 'list', value: '[NAME=]COUNT', help: 'number of CPUs of a machine (default 1)' },
+  speed: { type: 'list', value: '[NAME=]FRACTION', help: 'slow a machine down: at 0.5 it runs half of the time' },
+  disk: { type: 'list', value: 'NAME=FILE', help: 'attach a raw disk to a node, e.g. to check that it is unchanged' },
+  firmware: { type: 'choice', choices: ['bios', 'uefi', 'secureboot'], default: 'bios', help: 'node firmware' },
+  medium: { type: 'choice', choices: ['kernel', 'cd', 'usb', 'pxe'], default: 'kernel', help: 'boot medium' },
+  append: { type: 'string', value: 'ARGS', default: '', help: 'additional kernel arguments (--medium kernel)' },
   capture: { type: 'string', value: 'FILE', help: 'write every frame of the network to a pcap file' },
-  life: { type: 'number', value: 'MINUTES', default: 120, min: 0.1, help: 'the room ends by itself after this time' },
-  json: { type: 'flag', help: 'the machines as a JSON array' },
+  life: { type: 'number', value: 'MINUTES', default: 120, min: 0.1, help: 'stop the lab after this time' },
+  json: { type: 'flag', help: 'print the machines as a JSON array' },
 } as const;
 
 const root = path.resolve(import.meta.dirname, '../../..');
@@ -46,12 +46,12 @@ const root = path.resolve(import.meta.dirname, '../../..');
 export const upVerb = defineVerb({
   name: 'up',
   group: 'Lab',
-  summary: 'start a room of N nodes, and heads; ends when all are joined',
+  summary: 'start a lab of N nodes and optional heads, and wait until all have joined',
   words: 'N',
   maxWords: 1,
   details: [
-    'N may be 0. The room has a DHCP server of its own and no way out. Options with [NAME=] may be repeated, for one',
-    'machine each. The first head of all takes some minutes to make (about 150 MB are fetched); it is kept.',
+    'N may be 0. The lab has its own DHCP server and no route to the outside. Options with [NAME=] may be repeated,',
+    'once per machine. Building the image for heads takes a few minutes and downloads about 150 MB; it is then cached.',
   ].join('\n'),
   examples: ['plumpos lab up 3 --head', 'plumpos lab up 2 --nics 3 --memory n2=384', 'plumpos lab up 1 --medium pxe'],
   options: OPTIONS,
@@ -80,10 +80,10 @@ function checkSettings(settings: LabSettings, io: Io): void {
   for (const name of namesIn([...memory, ...cpu, ...cpus, ...speed, ...mtu, ...disk])) {
     const place = places.get(name);
     if (place === undefined)
-      throw new PlumpError('PLUMP_USAGE', `no machine of a room is called '${name}'`, {
+      throw new PlumpError('PLUMP_USAGE', `'${name}' is not a valid name for a lab machine`, {
         hint: 'nodes are n1, n2 …; heads head, head2 …',
       });
-    if (!isTaken(place)) io.err(`${name} is not in this room yet: what is said of it waits for 'lab add'`);
+    if (!isTaken(place)) io.err(`${name} is not in this lab yet; its options take effect when 'lab add' adds it`);
   }
   for (const word of disk) checkDisk(word);
   for (const place of places.values()) if (isTaken(place)) memoryOf(place, memoryIn(place.name), settings);
@@ -92,15 +92,16 @@ function checkSettings(settings: LabSettings, io: Io): void {
 function checkDisk(word: string): void {
   const [, file] = /^n\d+=(.+)$/.exec(word) ?? [];
   if (file === undefined)
-    throw new PlumpError('PLUMP_USAGE', `--disk ${word}: whose disk is it?`, {
-      hint: '--disk n1=FILE; heads have theirs',
+    throw new PlumpError('PLUMP_USAGE', `--disk ${word}: the value must start with the name of a node`, {
+      hint: 'use --disk n1=FILE; heads cannot be given a disk',
     });
-  if (!existsSync(file)) throw new PlumpError('PLUMP_INPUT', `there is no ${file}`);
+  if (!existsSync(file)) throw new PlumpError('PLUMP_INPUT', `disk image ${file} does not exist`);
 }
 
 function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): LabSettings {
   const [nodes] = positionals;
-  if (nodes === undefined) throw new PlumpError('PLUMP_USAGE', 'how many nodes?', { hint: 'plumpos lab up 2 --head' });
+  if (nodes === undefined)
+    throw new PlumpError('PLUMP_USAGE', 'lab up needs the number of nodes', { hint: 'plumpos lab up 2 --head' });
   const { head, memory, cpu, cpus, speed, mtu, disk, firmware, medium, kernel, append, capture } = values;
   const here = (file: string) => path.resolve(io.cwd, file);
   return {
@@ -128,8 +129,8 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
 }
 
 function running(): PlumpError {
-  return new PlumpError('PLUMP_BUSY', 'a lab is running already', {
-    hint: 'plumpos lab down ends it; a second one needs a folder of its own: PLUMPOS_LAB=DIR',
+  return new PlumpError('PLUMP_BUSY', 'a lab is already running', {
+    hint: 'plumpos lab down stops it; a second lab needs its own directory: PLUMPOS_LAB=DIR',
   });
 }
 

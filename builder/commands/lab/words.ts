@@ -9,5 +9,7 @@ export function count(word: string, what: string): number {
 /** The machines a verb is about. @throws PlumpError PLUMP_USAGE when none is named. */
 export function needNames(names: readonly string[], verb: string): readonly string[] {
   if (names.length > 0) return names;
-  throw new PlumpError('PLUMP_USAGE', `lab ${verb}: which machine?`, { hint: 'plumpos lab list shows them' });
+  throw new PlumpError('PLUMP_USAGE', `lab ${verb} needs the name of a machine`, {
+    hint: 'plumpos lab list shows them',
+  });
 }

@@ -83,7 +83,7 @@ async function connectLab(folder: string): Promise<Wire> {
 }
 
 function ended(): PlumpError {
-  return new PlumpError('PLUMP_LAB', 'the lab has ended');
+  return new PlumpError('PLUMP_LAB', 'the lab stopped before the request finished');
 }
 
 function jsonOf(payload: Buffer): Record<string, unknown> {

@@ -15,7 +15,7 @@ part=$to.part$$; trap 'rm -f "$part"' EXIT
 cat >"$part"; chmod "$3" "$part"; mv -f "$part" "$to"`;
 /** The mode on the first line, then the file. */
 const GET = `set -e
-[ ! -d "$1" ] || { echo "$1 is a folder" >&2; exit 1; }
+[ ! -d "$1" ] || { echo "$1 is a directory" >&2; exit 1; }
 exec <"$1"; stat -c %a "$1"; cat`;
 
 /** Copies a file of this machine into one of the lab, with its mode. @returns its bytes. @throws PlumpError PLUMP_LAB, PLUMP_INPUT */
@@ -23,7 +23,7 @@ export async function copyTo(start: StartProgram, local: string, remote: string)
   const found = await stat(local).catch((cause: Error) => {
     throw new PlumpError('PLUMP_INPUT', `${local} cannot be read: ${cause.message}`, { cause });
   });
-  if (found.isDirectory()) throw new PlumpError('PLUMP_INPUT', `${local} is a folder; only files are copied`);
+  if (found.isDirectory()) throw new PlumpError('PLUMP_INPUT', `${local} is a directory; only files can be copied`);
   const mode = (found.mode & 0o7777).toString(8);
   let bytes = 0;
   await finish(start, ['sh', '-c', PUT, 'sh', remote, path.basename(local), mode], async (session) => {
@@ -78,6 +78,9 @@ async function finish(
   moved.catch(() => {});
   const status = await session.exited;
   if (status !== 0)
-    throw new PlumpError('PLUMP_LAB', Buffer.concat(said).toString().trim() || `the copy ended with ${status}`);
+    throw new PlumpError(
+      'PLUMP_LAB',
+      Buffer.concat(said).toString().trim() || `copy failed with exit status ${status}`,
+    );
   await moved;
 }

@@ -107,8 +107,8 @@ async function occupy(
   await mkdir(cache, { recursive: true });
   await using _lock = await lock(path.join(cache, 'lab.lock'), listener);
   if (await labAnswers(folder))
-    throw new PlumpError('PLUMP_BUSY', 'a lab is running already', {
-      hint: 'plumpos lab down ends it; a second one needs a folder of its own: PLUMPOS_LAB=DIR',
+    throw new PlumpError('PLUMP_BUSY', 'a lab is already running', {
+      hint: 'plumpos lab down stops it; a second lab needs its own directory: PLUMPOS_LAB=DIR',
     });
   await using stack = new AsyncDisposableStack();
   stack.use(await privateFolder(folder));

@@ -55,7 +55,7 @@ function parse(bytes: Buffer): Readonly<Record<string, unknown>> {
   } catch {
     // said below
   }
-  throw refused('no JSON object');
+  throw refused('a body that is not a JSON object');
 }
 
 function fits(value: unknown, kind: keyof Kinds): boolean {
@@ -65,7 +65,7 @@ function fits(value: unknown, kind: keyof Kinds): boolean {
 }
 
 function refused(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `a request to the lab with ${what}`, {
-    hint: 'is the lab of another version of PlumpOS? plumpos lab down, and up again',
+  return new PlumpError('PLUMP_PROTOCOL', `the lab received a request with ${what}`, {
+    hint: 'if another version of PlumpOS started the lab, run plumpos lab down and start it again',
   });
 }

@@ -77,7 +77,7 @@ export function roomAnswers(room: Lab, signal: AbortSignal): (request: LabReques
     },
   };
   return (request, wire) => {
-    if (request.verb === 'down') throw new PlumpError('PLUMP_LAB', 'a room does not end itself');
+    if (request.verb === 'down') throw new PlumpError('PLUMP_LAB', 'only the lab process handles a down request');
     return (answers[request.verb] as (request: LabRequest, wire: Wire) => Promise<unknown>)(request, wire);
   };
 }

@@ -13,7 +13,7 @@ let up = false;
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
   process.on(name, () => stop.abort(new PlumpError('PLUMP_STOPPED', `stopped by ${name}`)));
 process.on('disconnect', () => {
-  if (!up) stop.abort(new PlumpError('PLUMP_STOPPED', 'nobody waits for the room'));
+  if (!up) stop.abort(new PlumpError('PLUMP_STOPPED', 'lab up exited before the lab was ready'));
 });
 process.once('message', (settings: LabSettings) => void hold(settings));
 

@@ -68,7 +68,7 @@ async function untilReady(
     else ready.reject(decodeError(message.error));
   });
   child.on('exit', () =>
-    ready.reject(new PlumpError('PLUMP_LAB', 'the process that holds the room ended', { hint: `its log: ${log}` })),
+    ready.reject(new PlumpError('PLUMP_LAB', 'the lab process exited unexpectedly', { hint: `see ${log}` })),
   );
   return await ready.promise;
 }

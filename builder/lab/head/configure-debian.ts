@@ -88,5 +88,5 @@ async function runScripts(
   });
   if (end.status === 0) return;
   const said = end.stdout.toString().trim().split('\n').slice(-LINES_SHOWN).join('\n');
-  throw new PlumpError('PLUMP_LAB', `the Debian of the head cannot be configured:\n${said}`);
+  throw new PlumpError('PLUMP_LAB', `failed to configure the head's Debian packages:\n${said}`);
 }

@@ -19,7 +19,7 @@ export function dpkgRecord(files: ControlFiles, where: string): DpkgRecord {
   const field = (name: string) => new RegExp(`^${name}: *(.*)$`, 'mi').exec(control ?? '')?.[1]?.trim();
   const name = field('Package');
   if (control === undefined || name === undefined)
-    throw new PlumpError('PLUMP_PACKAGE', `${where} is no Debian package: it has no control file`);
+    throw new PlumpError('PLUMP_PACKAGE', `${where} is not a Debian package: it has no control file`);
   const stem = field('Multi-Arch') === 'same' ? `${name}:${field('Architecture')}` : name;
   const stanza = control.replace(/^(Package:.*)$/m, '$1\nStatus: install ok unpacked');
   return { stanza: `${stanza}\n`, stem, triggers: interests(files.get('triggers')?.toString() ?? '', stem) };

@@ -47,7 +47,7 @@ async function configured(supplies: LabSupplies, kernel: LabKernel, base: string
   const setup = await readFile(recipe('guest/setup'), 'utf8');
   const inputs = { base: identity, setup, configure: await readFile(recipe('guest/configure'), 'utf8') };
   const { folder } = await supplies.cache.result('head-config', inputs, async (out) => {
-    supplies.notice('configuring it once in a virtual PC (some minutes; the result is kept)');
+    supplies.notice('configuring it in a virtual PC (takes a few minutes; the result is cached)');
     await configureDebian(supplies, kernel, base, path.join(out, 'config.squashfs'));
     for (const name of ['.changes.tar', '.configure-initrd']) await rm(path.join(out, name), { force: true });
   });

@@ -77,7 +77,7 @@ async function untilServing(vm: Vm, signal: AbortSignal): Promise<void> {
   } catch (cause) {
     if (signal.aborted) throw cause;
     const said = vm.console.lines.slice(-10).join('\n');
-    throw new PlumpError('PLUMP_LAB', `the room's DHCP server does not start:\n${said}`, { cause });
+    throw new PlumpError('PLUMP_LAB', `the lab's DHCP server failed to start:\n${said}`, { cause });
   }
 }
 

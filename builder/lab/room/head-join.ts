@@ -19,7 +19,7 @@ mount -t squashfs -o ro /dev/vdd "$folder"
 trap 'umount --lazy "$folder"; rmdir "$folder"' EXIT
 tries=0
 until ip -4 -o address show scope global | grep -q .; do
-  tries=$((tries + 1)); [ $tries -lt 300 ] || { echo 'the head gets no address' >&2; exit 1; }
+  tries=$((tries + 1)); [ $tries -lt 300 ] || { echo 'the head got no IPv4 address within 60 s' >&2; exit 1; }
   sleep 0.2
 done
 "$folder/plumpos/bin/plumpos" join --code "$1" --wait 300

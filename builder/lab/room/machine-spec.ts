@@ -37,7 +37,7 @@ export function checkChoices({
   append,
 }: Pick<MachineChoices, 'firmware' | 'medium' | 'kernel' | 'append'>): void {
   if (medium === 'kernel' && firmware === 'secureboot')
-    throw usage('with Secure Boot the firmware starts signed loaders only', 'choose --medium cd');
+    throw usage('Secure Boot needs a signed boot loader, and --medium kernel has none', 'choose --medium cd');
   if (kernel !== undefined && medium !== 'kernel')
     throw usage(
       `--kernel ${kernel} cannot be chosen at the menu of --medium ${medium}`,
@@ -52,9 +52,9 @@ export function checkJoins({ iso, joinInIso }: RoomImage, medium: Medium): void 
   if (joinInIso || medium === 'kernel' || medium === 'pxe') return;
   throw new PlumpError(
     'PLUMP_KEY',
-    `${iso} holds no cluster secret: a node that starts from it joins nobody by itself`,
+    `${iso} holds no cluster secret, so nodes that boot from it cannot join automatically`,
     {
-      hint: `choose another medium than --medium ${medium}, or build without --no-key`,
+      hint: `choose a medium other than ${medium}, or build without --no-key`,
     },
   );
 }

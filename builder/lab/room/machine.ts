@@ -81,9 +81,11 @@ export class Machine implements AsyncDisposable {
    * @throws PlumpError PLUMP_LAB with the phase reached, the last lines of its console and a command to replay it.
    */
   async start(signal: AbortSignal): Promise<void> {
-    if (this.#state !== 'off') throw new PlumpError('PLUMP_LAB', `${this.name} is running already`);
+    if (this.#state !== 'off') throw new PlumpError('PLUMP_LAB', `${this.name} is already running`);
     if (this.fault !== undefined)
-      throw new PlumpError('PLUMP_LAB', `${this.name} is cut off and would join nobody`, { hint: 'plumpos lab mend' });
+      throw new PlumpError('PLUMP_LAB', `${this.name} is cut off from the network and could not join`, {
+        hint: 'plumpos lab mend',
+      });
     const vm = await this.#powerOn();
     using watch = new BootWatch(vm, () => {});
     try {
@@ -114,7 +116,7 @@ export class Machine implements AsyncDisposable {
       new Promise((resolve) => timer.addEventListener('abort', () => resolve(late))),
     ]);
     await this.kill();
-    if (end === late) throw new PlumpError('PLUMP_LAB', `${this.name} did not switch itself off; its cord was pulled`);
+    if (end === late) throw new PlumpError('PLUMP_LAB', `${this.name} did not power off in time and was killed`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -153,8 +155,8 @@ export class Machine implements AsyncDisposable {
 
 function explain(name: string, vm: Vm, watch: BootWatch, cause: unknown): PlumpError {
   const late = cause instanceof Error && cause.name === 'TimeoutError';
-  const why = late ? 'it took too long' : messageOf(cause);
+  const why = late ? 'timed out' : messageOf(cause);
   const lines = vm.console.lines.slice(-LINES_SHOWN).map((line) => `  ${line}`);
-  const text = [`${name} does not come up: ${why} (phase '${watch.phase}')`, ...lines].join('\n');
+  const text = [`${name} failed to start: ${why} (phase '${watch.phase}')`, ...lines].join('\n');
   return new PlumpError('PLUMP_LAB', text, { cause, hint: `to replay: ${shownCommand(vm.command)}` });
 }

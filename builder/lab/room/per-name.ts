@@ -18,7 +18,7 @@ export function perName<T>(
     const [, name = '', text = ''] = /^(?:([a-z][a-z0-9]*)=)?(.*)$/s.exec(word) ?? [];
     const value = read(text);
     if (value === undefined)
-      throw new PlumpError('PLUMP_USAGE', `--${option} ${word}: '${text}' is no value for it`, {
+      throw new PlumpError('PLUMP_USAGE', `--${option} ${word}: '${text}' is not a valid value`, {
         hint: 'plumpos lab up --help',
       });
     values.set(name, value);

@@ -34,10 +34,10 @@ export async function privateFolder(folder: string): Promise<AsyncDisposable> {
 async function refuseStrange(folder: string): Promise<void> {
   const there = await lstat(folder).catch(() => undefined);
   if (there === undefined) return;
-  const hint = 'name another: PLUMPOS_LAB=DIR';
+  const hint = 'choose another directory: PLUMPOS_LAB=DIR';
   if (!there.isDirectory() || there.uid !== process.getuid?.())
-    throw new PlumpError('PLUMP_LAB', `${folder} is not a folder of yours`, { hint });
+    throw new PlumpError('PLUMP_LAB', `${folder} is not a directory that you own`, { hint });
   const names = await readdir(folder);
   if (names.length > 0 && !names.includes(MARK))
-    throw new PlumpError('PLUMP_LAB', `${folder} has other things in it`, { hint });
+    throw new PlumpError('PLUMP_LAB', `${folder} is neither empty nor a lab directory`, { hint });
 }

@@ -103,8 +103,8 @@ export class Lab implements AsyncDisposable {
   machine(name: string): Machine {
     const found = this.#machines.get(name);
     if (found) return found;
-    throw new PlumpError('PLUMP_USAGE', `there is no '${name}' in the room`, {
-      hint: `there are: ${[...this.#machines.keys()].join(', ') || 'none yet'}`,
+    throw new PlumpError('PLUMP_USAGE', `there is no machine '${name}' in the lab`, {
+      hint: `machines: ${[...this.#machines.keys()].join(', ') || 'none yet'}`,
     });
   }
 
@@ -135,7 +135,7 @@ export class Lab implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stop.abort(new PlumpError('PLUMP_STOPPED', 'the room is closed'));
+    this.#stop.abort(new PlumpError('PLUMP_STOPPED', 'the lab is stopping'));
     await Promise.all(this.machines.map((machine) => machine[Symbol.asyncDispose]()));
     await this.infra.catch(() => {});
     await this.#owned.disposeAsync();

@@ -30,8 +30,7 @@ const MOST = { node: 99, head: 9 } as const;
 
 /** @throws PlumpError PLUMP_USAGE for more machines of a kind than a room has places. */
 export function checkNumber(kind: Seat['kind'], count: number): void {
-  if (count > MOST[kind])
-    throw new PlumpError('PLUMP_USAGE', `a room has at most ${MOST[kind]} ${kind}s, not ${count}`);
+  if (count > MOST[kind]) throw new PlumpError('PLUMP_USAGE', `a lab has at most ${MOST[kind]} ${kind}s, not ${count}`);
 }
 
 /** Segments of a room. */

@@ -17,7 +17,8 @@ export async function untilTogether(room: Lab, limitMs: number, signal: AbortSig
   for (;;) {
     const problem = whoMisses(await viewsOf(room.machines.filter(isReachable)));
     if (problem === undefined) return;
-    if (performance.now() > end) throw new PlumpError('PLUMP_LAB', `the room is not one cluster: ${problem}`);
+    if (performance.now() > end)
+      throw new PlumpError('PLUMP_LAB', `the lab's machines did not form one cluster: ${problem}`);
     await wait(POLL_INTERVAL_MS, undefined, { signal });
   }
 }

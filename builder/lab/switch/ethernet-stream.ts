@@ -22,7 +22,7 @@ export class EthernetReader {
     while (this.#rest.length >= 4) {
       const length = this.#rest.readUInt32BE(0);
       if (length < LEAST || length > LONGEST)
-        throw new PlumpError('PLUMP_PROTOCOL', `virtual switch: a frame of ${length} bytes`);
+        throw new PlumpError('PLUMP_PROTOCOL', `virtual switch: a frame of ${length} bytes is invalid`);
       if (this.#rest.length < 4 + length) return;
       const frame = this.#rest.subarray(4, 4 + length);
       this.#rest = this.#rest.subarray(4 + length);

@@ -33,12 +33,12 @@ test('without a lab every verb says that there is none', async (t) => {
 test('what cannot be is refused before anything starts', async (t) => {
   await using lab = new LabUnderTest();
   const refused: [string[], number, RegExp][] = [
-    [[], 2, /how many nodes/],
+    [[], 2, /needs the number of nodes/],
     [['100'], 2, /at most 99 nodes/],
     [['1', '--medium', 'cd', '--kernel', 'other'], 2, /cannot be chosen at the menu/],
-    [['1', '--firmware', 'secureboot'], 2, /signed loaders only/],
-    [['1', '--memory', 'n1=much'], 2, /'much' is no value/],
-    [['1', '--speed', '2'], 2, /'2' is no value/],
+    [['1', '--firmware', 'secureboot'], 2, /needs a signed boot loader/],
+    [['1', '--memory', 'n1=much'], 2, /'much' is not a valid value/],
+    [['1', '--speed', '2'], 2, /'2' is not a valid value/],
     [['1', '--iso', '/etc/passwd'], 78, /not an image of PlumpOS/],
     [['1', '--iso', '/no/such.iso'], 78, /there is no image/],
     [['1', '--kernel', 'NONE', '--iso', iso], 78, /no kernel called 'NONE'/],

@@ -142,16 +142,16 @@ test.serial('files go in and out with their mode', async (t) => {
 
 test.serial('wrong words are refused by name, before anything happens', async (t) => {
   const refused: [string[], number, RegExp][] = [
-    [['exec', 'n9', '--', 'true'], 2, /there is no 'n9' in the room[\s\S]*there are: head, n1/],
-    [['exec', 'n1'], 2, /which program/],
+    [['exec', 'n9', '--', 'true'], 2, /there is no machine 'n9' in the lab[\s\S]*machines: head, n1/],
+    [['exec', 'n1'], 2, /needs a machine name and a command/],
     [['copy', 'a', 'b'], 2, /NAME:PATH/],
     [['cut', 'n1', 'n2', '--carrier'], 2, /takes one name/],
-    [['kill'], 2, /which machine/],
+    [['kill'], 2, /needs the name of a machine/],
     [['add', 'many'], 2, /whole number/],
     [['add', '200'], 2, /at most 99 nodes/],
     [['dance'], 2, /unknown command 'lab dance'/],
-    [['start', 'n1'], 1, /n1 is running already/],
-    [['up', '1'], 75, /a lab is running already/],
+    [['start', 'n1'], 1, /n1 is already running/],
+    [['up', '1'], 75, /a lab is already running/],
   ];
   for (const [words, status, text] of refused) {
     const end = await lab.run(words);

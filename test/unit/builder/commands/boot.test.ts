@@ -28,7 +28,7 @@ async function boot(...words: string[]): Promise<{ status: number; out: string; 
 const REFUSED: readonly (readonly [words: string, status: number, message: RegExp])[] = [
   ['', 78, /there is no image .*final\/plumpos\.iso/],
   [junk, 78, /junk\.iso is not an image of PlumpOS/],
-  [cwd, 78, /is a folder, not an image/],
+  [cwd, 78, /is a directory, not an image/],
   ['one.iso two.iso', 2, /unexpected argument 'two\.iso'/],
   ['--frobnicate', 2, /unknown option '--frobnicate'/],
   ['--firmware coreboot', 2, /--firmware takes one of bios, uefi, secureboot/],
@@ -42,9 +42,9 @@ const REFUSED: readonly (readonly [words: string, status: number, message: RegEx
   ['--firmware secureboot --kernel mine', 2, /--kernel cannot be typed at GRUB's menu/],
   ['--append plümp', 2, /--append takes plain ASCII only/],
   ['--no-dhcp --medium pxe', 2, /--no-dhcp and --medium pxe exclude each other/],
-  ['--nics 0 --medium pxe', 2, /a network boot needs a network card/],
-  ['--nics 0 --until joined', 2, /without a network card a node never joins/],
-  ['--firmware secureboot --medium kernel', 2, /signed loaders only/],
+  ['--nics 0 --medium pxe', 2, /a network boot needs a NIC/],
+  ['--nics 0 --until joined', 2, /--until joined cannot be used with --nics 0/],
+  ['--firmware secureboot --medium kernel', 2, /needs a signed boot loader/],
 ];
 
 for (const [words, status, message] of REFUSED)

@@ -21,17 +21,17 @@ async function up(words: string): Promise<string> {
 }
 
 test('values for a machine that can never be are refused; those for one that may come are told', async (t) => {
-  t.regex(await up('2 --memory box=512'), /no machine of a room is called 'box'.*PLUMP_USAGE/);
-  t.regex(await up('2 --cpus n100=2'), /no machine of a room is called 'n100'/);
+  t.regex(await up('2 --memory box=512'), /'box' is not a valid name for a lab machine.*PLUMP_USAGE/);
+  t.regex(await up('2 --cpus n100=2'), /'n100' is not a valid name for a lab machine/);
   const later = await up('2 --memory n9=512');
-  t.regex(later, /n9 is not in this room yet/);
+  t.regex(later, /n9 is not in this lab yet/);
   t.regex(later, /nowhere\.iso/);
 });
 
 test('a disk is somebody’s, and there', async (t) => {
-  t.regex(await up('1 --disk /etc/passwd'), /whose disk is it/);
-  t.regex(await up('1 --head --disk head=/etc/passwd'), /whose disk is it/);
-  t.regex(await up('1 --disk n1=nowhere.img'), new RegExp(`there is no ${cwd}/nowhere.img`));
+  t.regex(await up('1 --disk /etc/passwd'), /must start with the name of a node/);
+  t.regex(await up('1 --head --disk head=/etc/passwd'), /must start with the name of a node/);
+  t.regex(await up('1 --disk n1=nowhere.img'), new RegExp(`disk image ${cwd}/nowhere.img does not exist`));
 });
 
 test('a UEFI node with too little RAM, and arguments that reach nobody, are refused', async (t) => {

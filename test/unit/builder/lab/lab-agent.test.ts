@@ -108,7 +108,7 @@ test('HTTP reaches a server on a unix socket, and a missing one is told as such'
     (await channel.request(socket, '/v1/join', { method: 'POST', body: { code: 'x' } })).body,
     /^POST \/v1\/join /,
   );
-  await t.throwsAsync(channel.request(path.join(folder, 'nobody'), '/'), { message: /nobody answers on/ });
+  await t.throwsAsync(channel.request(path.join(folder, 'nobody'), '/'), { message: /cannot connect to/ });
   server.close();
   channel[Symbol.dispose]();
   t.is(await ended, 0);
