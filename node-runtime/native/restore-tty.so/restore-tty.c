@@ -5,6 +5,8 @@
  * it earlier here: when CRIU opens its transport socket in it, all mounts are there, and none was forked. So the terminal,
  * which CRIU opens later, is opened here, too, and handed to CRIU when it asks for it.
  *
+ * It is also loaded for every restore away from home, because it works around an NFS problem with FIFOs (see open_file).
+ *
  * For the C library that CRIU is linked with, whichever that is: nothing is asked of it but where errno and the environment are.
  */
 #define _GNU_SOURCE
@@ -13,6 +15,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -93,6 +96,20 @@ static int ends_with(const char *text, const char *end)
 	return rest == 0;
 }
 
+/*
+ * An NFSv4 client opens a name that it has not looked up yet as if it were a regular file. For a FIFO, the server of Linux
+ * 6.12 answers NFS4ERR_WRONG_TYPE, which the client reports as EIO. After a stat, the client knows the type and opens the
+ * FIFO locally.
+ */
+static long open_file(int directory, const char *path, int flags, long mode)
+{
+	struct stat status;
+	long result = call(SYS_openat, directory, (long)path, flags, mode);
+	if (result == -EIO && call(SYS_newfstatat, directory, (long)path, (long)&status, 0) == 0 && S_ISFIFO(status.st_mode))
+		return call(SYS_openat, directory, (long)path, flags, mode);
+	return result;
+}
+
 /* What the headers of our own C library call it is not the name in CRIU's. */
 #undef openat64
 int openat64(int folder, const char *path, int flags, ...)
@@ -102,7 +119,7 @@ int openat64(int folder, const char *path, int flags, ...)
 	long mode = (flags & (O_CREAT | O_TMPFILE)) != 0 ? va_arg(rest, int) : 0;
 	va_end(rest);
 	if (master < 0 || !is_first() || !ends_with(path, "/ptmx"))
-		return (int)or_errno(call(SYS_openat, folder, (long)path, flags | O_LARGEFILE, mode));
+		return (int)or_errno(open_file(folder, path, flags | O_LARGEFILE, mode));
 	int opened = master;
 	master = -1;
 	call(SYS_fcntl, opened, F_SETFL, flags, 0);

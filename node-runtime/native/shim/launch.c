@@ -191,14 +191,6 @@ static void preload(const char *library)
 		fail(library);
 }
 
-/* Tasks get their terminal back. */
-static void with_terminal(const char *terminal)
-{
-	preload("restore-tty.so");
-	if (setenv("PLUMPOS_TERMINAL", terminal, 1) < 0)
-		fail("terminal");
-}
-
 /* Home's files, and of this machine what a restore needs. */
 static void enter_seal(const struct spec *spec)
 {
@@ -231,8 +223,11 @@ int restore(struct spec *spec, char **words)
 		fail("capabilities");
 	if (setgroups(spec->group_count, spec->groups) < 0)
 		fail("groups");
-	if (spec->tty != NULL)
-		with_terminal(spec->tty);
+	/* The library gives a restored job its terminal back, and lets CRIU open FIFOs on home's NFS mounts. */
+	if (spec->tty != NULL || spec->mounts.count > 0)
+		preload("restore-tty.so");
+	if (spec->tty != NULL && setenv("PLUMPOS_TERMINAL", spec->tty, 1) < 0)
+		fail("terminal");
 	if (spec->mounts.count > 0)
 		enter_seal(spec);
 	if ((net >= 0 && dup2(net, FD_RESTORE_NET) < 0) || dup2(null, STDIN_FILENO) < 0)
