@@ -9,8 +9,8 @@ import { largeTmp } from '#builder/host/large-tmp.ts';
 /** Wired cards of PCs, old ones first, as far as Debian's kernel has a driver of its own for them. */
 const PCI = [
   '3c59x typhoon 8139too 8139cp e100 e1000 ne2k-pci pcnet32 amd8111e tulip dmfe de2104x uli526x winbond-840 xircom_cb via-rhine',
-  'via-velocity sis900 sis190 natsemi ns83820 epic100 starfire sundance dl2k hamachi yellowfin fealnx sunhme sungem r6040 smsc9420',
-  'tg3 b44 bnx2 forcedeth skge sky2 atl1 atl2 atl1c atl1e alx jme e1000e igb igc ixgb ixgbe i40e r8169 tehuti vmxnet3',
+  'via-velocity sis900 sis190 natsemi ns83820 epic100 starfire sundance dl2k hamachi yellowfin sunhme sungem r6040 smsc9420',
+  'tg3 b44 bnx2 forcedeth skge sky2 atl1 atl2 atl1c atl1e alx jme e1000e igb igc ixgbe i40e r8169 tehuti vmxnet3',
   'mlx4_core be2net netxen_nic bnxt_en',
   // The slots of old laptops, where xircom_cb and some 3c59x are.
   'yenta_socket',
