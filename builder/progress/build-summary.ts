@@ -1,3 +1,4 @@
+// Produces the summary that is printed after a successful build.
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { shownPath } from '../render/shown-path.ts';
@@ -6,13 +7,13 @@ import { secretPlaces } from '../plan/build-plan.ts';
 import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 import { type BuildContext, made } from '../steps/build-context.ts';
 
-/** What a finished build says: for people, and as data. */
+/** The summary as text, and as data for `--json`. */
 export interface BuildSummary {
   readonly text: string;
   readonly data: Record<string, unknown>;
 }
 
-/** Sizes by part, least RAM, who may join, and the next command. */
+/** Reports the size of each part, the minimum RAM, who can join the cluster, and the next commands to run. */
 export async function buildSummary(context: BuildContext, seconds: number): Promise<BuildSummary> {
   const { plan } = context;
   const sizes = await partSizes(context);
@@ -31,40 +32,40 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
     ...Object.entries(sizes)
       .filter(([name]) => name !== 'iso')
       .map(([name, size]) => `  ${name.padEnd(28)} ${megabytes(size).padStart(9)}`),
-    `Least RAM of a node: ${MIN_RAM_MB.cd} MB from CD or USB stick, ${MIN_RAM_MB.pxe} MB from the network (BIOS); ${MIN_RAM_MB.uefi} MB with UEFI.`,
+    `Minimum RAM per node: ${MIN_RAM_MB.cd} MB from CD or USB stick, ${MIN_RAM_MB.pxe} MB from the network (BIOS); ${MIN_RAM_MB.uefi} MB with UEFI.`,
     ...secretLines(plan.options, shownPath(plan.keyFile, plan.cwd)),
     ...shellLines(plan.options),
     '',
-    `Look at it:      ${plan.root === plan.cwd ? './plumpos' : shownPath(path.join(plan.root, 'plumpos'), plan.cwd)} boot ${shown}`,
-    `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (README: which sdX)`,
-    `Network boot:    ${shownPath(path.join(plan.out, 'pxe'), plan.cwd)} is a TFTP root; dnsmasq.conf.example in it is a server for it`,
+    `Try it in a VM:  ${plan.root === plan.cwd ? './plumpos' : shownPath(path.join(plan.root, 'plumpos'), plan.cwd)} boot ${shown}`,
+    `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (see the README for sdX)`,
+    `Network boot:    ${shownPath(path.join(plan.out, 'pxe'), plan.cwd)} is a TFTP root; see its dnsmasq.conf.example for a server`,
     ...(plan.options['pxe-key']
       ? []
-      : ["                 Its nodes ask for the join code ('plumpos key show'); build --pxe-key puts it in."]),
+      : ["                 These nodes ask for the join code ('plumpos key show'); --pxe-key embeds it."]),
   ];
   return { text: `${lines.join('\n')}\n`, data };
 }
 
-/** What a build says of the cluster's secret, and where it is. Pure. */
+/** Explains which outputs contain the cluster secret. */
 export function secretLines(options: Pick<BuildOptions, 'no-key' | 'pxe-key'>, keyFile: string): string[] {
   const places = secretPlaces(options);
   if (places.length === 0) return ["The image holds no secret: its nodes ask for the join code ('plumpos key show')."];
   const who = {
-    'plumpos.iso': `Whoever holds this medium can join the cluster (${keyFile}).`,
-    'pxe/': `Whoever can boot from a server of pxe/ can join the cluster (${keyFile}).`,
+    'plumpos.iso': `Anyone who has this medium can join the cluster (${keyFile}).`,
+    'pxe/': `Anyone who can boot from the server of pxe/ can join the cluster (${keyFile}).`,
   };
   return [
     ...places.map((place) => who[place]),
     ...(places.includes('plumpos.iso') ? [] : ['The ISO holds no secret: its nodes ask for the join code.']),
-    "To shut them out: 'plumpos key new', build again, boot all anew.",
+    "To revoke access, run 'plumpos key new', rebuild, and reboot all nodes.",
   ];
 }
 
 function shellLines({ 'debug-image': open, 'console-password': password }: BuildOptions): string[] {
-  if (open) return ['Whoever sits in front of a node of this image gets a root shell (--debug-image).'];
+  if (open) return ['Anyone at the console of a node gets a root shell without a password (--debug-image).'];
   return password === undefined
     ? []
-    : ["Nodes of this image have a root shell on screen and serial line, behind the console's password."];
+    : ['Nodes offer a root shell on the screen and the serial console, protected by the console password.'];
 }
 
 async function partSizes(context: BuildContext): Promise<Record<string, number>> {

@@ -1,3 +1,4 @@
+// Builds an image with a custom kernel, add-ons from both lists and an overlay, then inspects and boots it.
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
@@ -19,7 +20,6 @@ import { checkSpdx, type Spdx } from '../../helpers/spdx.ts';
 import { makeTar } from '../../helpers/tarballs.ts';
 import { Workplace } from '../../helpers/workplace.ts';
 
-/** An image with a kernel, add-ons of both lists, and an overlay of the user's own. */
 const place = new Workplace();
 let kernel: OwnKernel;
 let summary = '';
@@ -60,14 +60,14 @@ async function writeAddons(): Promise<void> {
   place.write('overlay/opt/secret', 'secret', 0o600);
 }
 
-/** A file of the image, without mounting it. */
+/** Reads a file from the ISO without mounting it. */
 async function onMedium(file: string): Promise<string> {
   await using iso = await open(place.path('final/plumpos.iso'));
   const image = await openIso(readAt(iso));
   return (await image?.file(file))?.toString() ?? '';
 }
 
-test.serial('the summary says sizes by part, least RAM, who can join, and what to do next', (t) => {
+test.serial('the summary shows the size of each part, the minimum RAM, who can join and the next commands', (t) => {
   const lines = summary.split('\n');
   t.regex(lines[1] ?? '', /^final\/plumpos\.iso {2}\d+\.\d MB {2}\(image [0-9a-f]{16}, [\d.]+ s\)$/);
   for (const part of [
@@ -84,26 +84,26 @@ test.serial('the summary says sizes by part, least RAM, who can join, and what t
     );
   t.regex(
     summary,
-    /^Least RAM of a node: \d+ MB from CD or USB stick, \d+ MB from the network \(BIOS\); \d+ MB with UEFI\.$/m,
+    /^Minimum RAM per node: \d+ MB from CD or USB stick, \d+ MB from the network \(BIOS\); \d+ MB with UEFI\.$/m,
   );
   t.regex(
     summary,
-    /^Whoever holds this medium can join the cluster \(cluster\.key\)\.\nTo shut them out: '\S*plumpos key new'/m,
+    /^Anyone who has this medium can join the cluster \(cluster\.key\)\.\nTo revoke access, run '\S*plumpos key new'/m,
   );
-  t.regex(summary, /^Whoever sits in front of a node of this image gets a root shell/m);
-  t.regex(summary, /^Look at it: +\S+ boot final\/plumpos\.iso$/m);
+  t.regex(summary, /^Anyone at the console of a node gets a root shell/m);
+  t.regex(summary, /^Try it in a VM: +\S+ boot final\/plumpos\.iso$/m);
   t.regex(summary, /^USB stick: +sudo dd if=final\/plumpos\.iso of=\/dev\/sdX/m);
   const parts = lines.flatMap((line) => / (\d+\.\d) MB$/.exec(line)?.[1] ?? []).map(Number);
   const whole = Number(/ {2}(\d+\.\d) MB/.exec(lines[1] ?? '')?.[1]);
   t.true(Math.abs(parts.reduce((a, b) => a + b, 0) - whole) < 1, 'the parts do not add up to the whole');
 });
 
-test.serial('every menu has both kernels, the first one first', async (t) => {
+test.serial('every boot menu lists both kernels in the order given', async (t) => {
   const pxe = (file: string) => place.read(`final/pxe/${file}`);
   t.regex(await onMedium('isolinux/isolinux.cfg'), /^DEFAULT mykernel$[^]*^LABEL mykernel$[^]*^LABEL STOCK\.deb$/m);
   t.regex(await onMedium('boot/grub/grub.cfg'), /set default=0[^]*--id mykernel [^]*--id STOCK\.deb /);
   t.regex(await onMedium('plumpos/config.json'), /"join":"\w/);
-  // Started by UEFI the kernel joins them as they are, and finds one that does not begin on a word not at all.
+  // The EFI stub concatenates the initrds as they are, and the kernel misses one that is not aligned to 4 bytes.
   for (const initrd of ['mykernel/initrd.img', 'mykernel/modules.cpio', 'root.cpio'])
     t.is(statSync(place.path(`final/pxe/${initrd}`)).size % 4, 0);
   t.regex(pxe('plumpos.ipxe'), /item mykernel [^]*item STOCK\.deb [^]*--default mykernel/);
@@ -111,7 +111,7 @@ test.serial('every menu has both kernels, the first one first', async (t) => {
   t.regex(pxe('grub/grub.cfg'), /--id mykernel [^]*--id STOCK\.deb /);
 });
 
-test.serial('SHA256SUMS covers everything, and files of the user in final/ are let be', async (t) => {
+test.serial("SHA256SUMS covers every output, and the user's files in final/ are kept", async (t) => {
   await t.notThrowsAsync(
     run('sha256sum', ['--check', '--strict', '--quiet', 'SHA256SUMS'], { cwd: place.path('final') }),
   );
@@ -133,7 +133,7 @@ test.serial('SHA256SUMS covers everything, and files of the user in final/ are l
   t.regex(place.read('final/build.log'), /^step Putting the results in place: a new image/m);
 });
 
-test.serial('the manifest tells of every file where it is from', (t) => {
+test.serial('the manifest names the origin of every file', (t) => {
   const manifest = JSON.parse(place.read('final/manifest.json')) as Manifest;
   const at = (path: string) => manifest.files.find((file) => file.path === path);
   t.deepEqual(
@@ -168,37 +168,34 @@ test.serial('the bill of materials is SPDX 2.3, and names every package of the m
   checkSpdx(t, JSON.parse(place.read('final/sbom.spdx.json')) as Spdx, manifest.packages);
 });
 
-test.serial(
-  'the default entry boots the kernel that was named first, with the add-ons of both lists in their order',
-  async (t) => {
-    const image = { iso: place.path('final/plumpos.iso'), pxe: place.path('final/pxe') };
-    await withBoot(t, image, async ({ boot, sh }) => {
-      const status = await boot.watch.until('joined', AbortSignal.timeout(300_000));
-      t.is(status.kernel, kernel.release);
-      t.is(await sh('uname -r'), kernel.release);
-      t.is(await sh('cat /opt/order /opt/first /opt/last /opt/secret'), 'secondfirstoverlaysecret');
-      t.is(await sh('hello'), 'hello from rootdisk');
-      t.is(await sh('cat /etc/profile'), 'mine');
-      t.is(
-        await sh('stat -c "%a %u %g %n" /opt/mine /opt/secret /opt /usr/bin/hello'),
-        '4750 1000 5 /opt/mine\n600 0 0 /opt/secret\n755 0 0 /opt\n755 0 0 /usr/bin/hello',
-      );
-      t.regex(
-        await sh('cat /usr/share/licenses/criu/copyright /usr/share/common-licenses/GPL-2'),
-        /GNU GENERAL PUBLIC LICENSE/,
-      );
-      await openShell(boot.vm);
-    });
-  },
-);
+test.serial('the default entry boots the first kernel, with the add-ons of both lists applied in order', async (t) => {
+  const image = { iso: place.path('final/plumpos.iso'), pxe: place.path('final/pxe') };
+  await withBoot(t, image, async ({ boot, sh }) => {
+    const status = await boot.watch.until('joined', AbortSignal.timeout(300_000));
+    t.is(status.kernel, kernel.release);
+    t.is(await sh('uname -r'), kernel.release);
+    t.is(await sh('cat /opt/order /opt/first /opt/last /opt/secret'), 'secondfirstoverlaysecret');
+    t.is(await sh('hello'), 'hello from rootdisk');
+    t.is(await sh('cat /etc/profile'), 'mine');
+    t.is(
+      await sh('stat -c "%a %u %g %n" /opt/mine /opt/secret /opt /usr/bin/hello'),
+      '4750 1000 5 /opt/mine\n600 0 0 /opt/secret\n755 0 0 /opt\n755 0 0 /usr/bin/hello',
+    );
+    t.regex(
+      await sh('cat /usr/share/licenses/criu/copyright /usr/share/common-licenses/GPL-2'),
+      /GNU GENERAL PUBLIC LICENSE/,
+    );
+    await openShell(boot.vm);
+  });
+});
 
-/** The build of the image that these tests look at. */
+/** The arguments that build the image under test. */
 async function ownBuild(): Promise<string[]> {
   const stock = await kernelDeb('linux-image-amd64');
   return ['build', '--debug-image', '--kernel', './mykernel', '--kernel', `STOCK.deb=${stock}`];
 }
 
-/** The key of an image for debugging, at the keyboard and at the serial line: nothing is asked. */
+/** On a debug image, the s key opens a root shell without a password, on the screen and on the serial console. */
 async function openShell(vm: Vm): Promise<void> {
   await screenWith(vm, /Keys:.*s root shell/);
   await typeText(vm.qmp, 's');
@@ -212,7 +209,7 @@ async function openShell(vm: Vm): Promise<void> {
 }
 
 test.serial(
-  'the same again changes nothing; what is missing in final/ is put back; a terminal shows ticks',
+  'a repeated build changes nothing, restores missing outputs and shows check marks on a terminal',
   async (t) => {
     const words = await ownBuild();
     const all = () => place.final().filter((line) => !line.startsWith('build.log'));
@@ -231,7 +228,7 @@ test.serial(
   },
 );
 
-test.serial("'install' with other folders, without the key on the ISO, and as JSON", async (t) => {
+test.serial("'install' accepts other directories, omits the key from the ISO and prints JSON", async (t) => {
   place.write('others/list', 'cdrom:first.tar.gz\n');
   place.write('others/first.tar.gz', readFileSync(place.path('packages/first.tar.gz')));
   place.write('laid/opt/laid', 'laid');
@@ -283,7 +280,7 @@ interface Event {
   readonly iso?: string;
 }
 
-test.serial('--dry-run prints the plan and makes nothing; an error is the last line of JSON', async (t) => {
+test.serial('--dry-run prints the plan and creates nothing, and --json reports an error as its result', async (t) => {
   using fresh = new Workplace();
   rmSync(fresh.cache, { recursive: true });
   const plan = await fresh.run('build', '--dry-run', '--out', 'never', '--json');
@@ -301,7 +298,7 @@ test.serial('--dry-run prints the plan and makes nothing; an error is the last l
   t.like(JSON.parse(bad.stdout), { event: 'result', ok: false, code: 'PLUMP_KERNEL' });
 });
 
-test.serial("'key new' replaces the key, 'key show' prints it as people type it", async (t) => {
+test.serial("'key new' replaces the key, and 'key show' prints it as a join code", async (t) => {
   using fresh = new Workplace();
   t.is((await fresh.run('key', 'show')).status, 78);
   t.is((await fresh.run('key', 'new')).status, 0);
