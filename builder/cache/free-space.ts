@@ -1,16 +1,17 @@
+// Checks before a build that the cache and the output directory are writable and have enough free space.
 import { constants, statSync } from 'node:fs';
 import { access, readdir, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** What a build writes at most: into an empty cache, into one that has packages and tools, into the output folder. */
+/** The most that a build writes: to an empty cache, to a cache with tools, to the output, and for `--sources`. */
 const WANTED_MB = { emptyCache: 1500, cache: 400, out: 300, sources: 400 } as const;
 
 const ELSEWHERE = 'choose another directory with --out DIR or PLUMPOS_CACHE=DIR';
 
 /**
- * Refuses a build that could not end well, before anything is fetched.
- * @throws PlumpError PLUMP_DISK, PLUMP_INPUT or PLUMP_DENIED naming the folder
+ * Rejects a build that would fail for lack of space or permission, before anything is downloaded.
+ * @throws PlumpError PLUMP_DISK, PLUMP_INPUT or PLUMP_DENIED, naming the directory.
  */
 export async function refuseFullDisk(cache: string, out: string, { sources = false } = {}): Promise<void> {
   const warm = (await readdir(path.join(cache, 'trees')).catch(() => [])).length > 0;
@@ -35,7 +36,7 @@ export async function refuseFullDisk(cache: string, out: string, { sources = fal
   }
 }
 
-/** The nearest folder at or above `file` that exists. */
+/** Returns `file` or its nearest ancestor that exists, which must be a directory. */
 function existingPart(file: string): string {
   const state = statSync(file, { throwIfNoEntry: false });
   if (state === undefined) return existingPart(path.dirname(file));

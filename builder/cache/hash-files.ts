@@ -1,16 +1,20 @@
+// Hashes files and directories for cache keys and the manifest.
 import { createHash } from 'node:crypto';
 import { createReadStream, globSync, lstatSync, readlinkSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import path from 'node:path';
 
-/** SHA-256 of a file, hex. */
+/** Returns the hexadecimal SHA-256 of a file. */
 export async function hashFile(file: string): Promise<string> {
   const sum = createHash('sha256');
   await pipeline(createReadStream(file), sum);
   return sum.digest('hex');
 }
 
-/** SHA-256 over names, kinds, the executable bit and contents of the files below a folder that a pattern finds (no hidden ones), hex: for folders of ours. */
+/**
+ * Returns a hexadecimal SHA-256 of the names, types, executable bits and contents of the files that match `pattern`.
+ * Hidden files are skipped, so this is suitable only for the repository's own directories.
+ */
 export async function hashFolder(folder: string, pattern = '**/*'): Promise<string> {
   const sum = createHash('sha256');
   for (const name of globSync(pattern, { cwd: folder }).toSorted()) {

@@ -1,19 +1,19 @@
+// A lock file that serialises access to a directory between plumpos processes.
 import { readFileSync } from 'node:fs';
 import { open, readFile, rm } from 'node:fs/promises';
 import { systemClock, sleep } from '#runtime/base/clock.ts';
 
 const LOOK_AGAIN_MS = 200;
 
-/** How somebody waits for a lock. */
 export interface LockOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Told once, when it has to wait, for whom. */
+  /** Called once if the lock is busy, with a text that names its owner. */
   notice?(text: string): void;
 }
 
 /**
- * Holds a lock file while another process may want the same folder; waits for its turn. A lock whose owner is gone is taken over.
- * @param file path of the lock; its folder must exist.
+ * Waits for a lock and holds it until the result is disposed. A lock whose owner has exited is taken over.
+ * @param file the path of the lock file, whose directory must exist.
  */
 export async function lock(file: string, { signal, notice }: LockOptions = {}): Promise<AsyncDisposable> {
   const clock = systemClock();
@@ -36,13 +36,13 @@ export async function lock(file: string, { signal, notice }: LockOptions = {}): 
   }
 }
 
-/** The process that holds a lock; its start time tells it from a later one with its number. None: it was given back just now. */
+/** Returns the owner's PID, 'gone' if the lock is stale, or 'none' if it has just been released. */
 async function ownerOf(file: string): Promise<number | 'gone' | 'none'> {
   const text = await textOf(file);
   if (text === undefined) return 'none';
   const [, pid = '', started] = /^(\d+)(?: (\d+))?$/.exec(text) ?? [];
   if (pid === '') {
-    // Just made and not yet written, or left by a crash in between: give its maker a moment.
+    // The owner has not written the file yet, or crashed before it could. Wait briefly to find out which.
     await sleep(systemClock(), LOOK_AGAIN_MS);
     return (await textOf(file)) === text ? 'gone' : await ownerOf(file);
   }
@@ -58,10 +58,11 @@ async function textOf(file: string): Promise<string | undefined> {
   }
 }
 
+/** Compares start times, so that a reused PID is not mistaken for the owner. */
 function isAlive(pid: number, started: string | undefined): boolean {
   const now = startOf(pid);
   if (now !== undefined && started !== undefined) return now === started;
-  // Another user's, where /proc hides them.
+  // /proc may hide the processes of other users.
   try {
     process.kill(pid, 0);
     return true;
@@ -70,7 +71,7 @@ function isAlive(pid: number, started: string | undefined): boolean {
   }
 }
 
-/** Field 22 of /proc/PID/stat (proc(5)): clock ticks from the boot to the start of the process. */
+/** Returns field 22 of /proc/PID/stat (proc(5)): the start time of the process in clock ticks since boot. */
 function startOf(pid: number): string | undefined {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'latin1');

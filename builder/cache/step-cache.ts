@@ -1,21 +1,21 @@
+// Caches the result of each build step in a directory that is named after the hash of the step's inputs.
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { touch } from './touch.ts';
 
-/** Everything a result depends on, by name: hashes, versions, options. Named so that a rebuild can say what changed. */
+/** Everything that a result depends on. The inputs have names, so that a rebuild can report which ones changed. */
 export type StepInputs = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** What came of asking for a result. */
 export interface StepResult {
-  /** Folder that holds the result; not to be written to. */
+  /** The directory that contains the result. Callers must not modify it. */
   readonly folder: string;
-  /** Why it was made, or undefined when it was there. */
+  /** Why the step had to run, or undefined for a cache hit. */
   readonly why: string | undefined;
 }
 
-/** Results of steps by the hash over their inputs, in the cache folder. A result is written beside and renamed: it is there whole or not at all. */
+/** Results are built in a temporary directory and then renamed, so the cache never contains a partial one. */
 export class StepCache {
   readonly #root: string;
   readonly #use: boolean;
@@ -25,7 +25,7 @@ export class StepCache {
     this.#use = use;
   }
 
-  /** The result of step `name` for `inputs`; `make` fills an empty folder when there is none (or the cache is not to be used). */
+  /** Returns the result of a step. On a miss, or if the cache is disabled, `make` fills an empty directory. */
   async result(name: string, inputs: StepInputs, make: (folder: string) => Promise<void>): Promise<StepResult> {
     const folder = path.join(this.#root, `${name}-${hash('sha256', JSON.stringify(inputs)).slice(0, 20)}`);
     const there = existsSync(folder);
@@ -38,16 +38,16 @@ export class StepCache {
     const work = await mkdtemp(path.join(this.#root, '.work-'));
     try {
       await make(work);
-      // One that another build made meanwhile is in use there.
+      // Remove only a result that existed before. A concurrent build may be using one that appeared since.
       if (there) await rm(folder, { recursive: true, force: true });
       await rename(work, folder).catch(async (error: NodeJS.ErrnoException) => {
-        // Another build made the same result meanwhile: equally good.
+        // A concurrent build has stored the same result, which is just as good.
         if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
       });
     } finally {
       await rm(work, { recursive: true, force: true });
     }
-    // The cluster's secret is among them.
+    // The inputs can include the cluster secret.
     await writeFile(path.join(this.#root, `${name}.json`), JSON.stringify(inputs), { mode: 0o600 });
     return { folder, why };
   }

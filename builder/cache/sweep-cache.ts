@@ -1,15 +1,16 @@
+// Evicts old entries from the cache.
 import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 
 const DAY_MS = 86_400_000;
 
-/** What of a cache goes when nobody asked for it for so many days. */
+/** An entry in each of these directories is removed when it has not been used for this many days. */
 const KEPT_DAYS = { steps: 14, trees: 30, unpacked: 30, debs: 30, sources: 30 } as const;
 
-/** Work folders have such names; those of a build that was killed stay behind, and go after a day. */
+/** Matches temporary directories. A killed build leaves them behind, and they are removed after a day. */
 const WORK = /^\.(build|work|fetch)-|\.[A-Za-z0-9]{6}$/;
 
-/** Removes from a cache what nobody asked for of late, and what killed builds left behind. */
+/** Removes entries that have not been used recently, and the temporary directories of killed builds. */
 export async function sweepCache(cache: string, now: number = Date.now()): Promise<void> {
   const old = async (file: string, days: number) => {
     const state = await stat(file).catch(() => undefined);

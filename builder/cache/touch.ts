@@ -1,8 +1,9 @@
+// Marks cache entries as recently used.
 import { utimes } from 'node:fs/promises';
 
-/** Notes that somebody asked for these parts of the cache just now: sweepCache lets them be. */
+/** Sets the modification times to now, so that sweepCache keeps these entries. */
 export async function touch(files: readonly string[]): Promise<void> {
   const now = new Date();
-  // Parts that belong to somebody else serve as well, and are theirs to keep.
+  // This fails for the entries of another user, which are still usable.
   await Promise.all(files.map((file) => utimes(file, now, now).catch(() => {})));
 }

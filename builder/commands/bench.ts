@@ -1,3 +1,4 @@
+// `plumpos bench` and `plumpos soak`: run one program from test/bench or test/soak against the current image.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
@@ -7,20 +8,19 @@ import { buildHere } from '../host/build-here.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** `plumpos bench NAME`: a measurement that prints figures and ratios and asserts nothing. */
+/** A benchmark prints figures and ratios, and asserts nothing. */
 export const benchVerb = runnerVerb('bench', 'run a benchmark that compares PlumpOS with a baseline', 'image');
 
-/** `plumpos soak NAME`: a test too long for every run. */
 export const soakVerb = runnerVerb(
   'soak',
   'run a soak test, which takes too long for the regular test tiers',
   'migrate --count 100',
 );
 
-/** With one of these it only says something. */
+/** With one of these flags, the program only prints information and needs no image. */
 const ASKS = ['--help', '-h', '--list'];
 
-/** A program calls itself by this; what it is made of lies beside it. */
+/** A file is a program if it declares its own name like this. The other files in the directory are its modules. */
 const NAMED = /^ *name: '(?:soak )?([a-z]+)'/m;
 
 function programsIn(folder: string): string[] {
@@ -30,7 +30,7 @@ function programsIn(folder: string): string[] {
     .filter((name) => NAMED.exec(readFileSync(path.join(root, `test/${folder}/${name}.ts`), 'utf8'))?.[1] === name);
 }
 
-/** A verb that runs one program of test/FOLDER on the image of this checkout, and ends as it ends. */
+/** Defines a command that builds the image, runs one program from test/DIRECTORY and returns its exit status. */
 function runnerVerb(folder: string, summary: string, example: string): Verb {
   return defineVerb({
     name: folder,

@@ -1,3 +1,4 @@
+// `plumpos build`: builds the ISO and the network boot files from the kernels, the packages and PlumpOS's own files.
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -19,7 +20,7 @@ import { buildList } from '../steps/build-list.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** `plumpos build` (of old: `plumpos install`): one ISO and the network boot files from kernels, packages and our own parts. */
+/** The alias `install` is the command's traditional name. */
 export const buildVerb = defineVerb({
   name: 'build',
   aliases: ['install'],
@@ -48,7 +49,7 @@ async function build(plan: BuildPlan, io: Io): Promise<void> {
   await refuseFullDisk(cacheDir, plan.out, plan.options);
   mkdirSync(cacheDir, { recursive: true });
   const work = mkdtempSync(path.join(cacheDir, '.build-'));
-  // Even process.exit on a second Ctrl-C leaves no work folder behind.
+  // Remove the work directory even if a second Ctrl-C calls process.exit.
   const clean = () => rmSync(work, { recursive: true, force: true });
   process.on('exit', clean);
   const log = new BuildLog(path.join(work, 'build.log'));
@@ -75,11 +76,11 @@ async function build(plan: BuildPlan, io: Io): Promise<void> {
 
 function styleOf(plan: BuildPlan, io: Io): ProgressStyle {
   if (plan.options.json) return 'json';
-  // The moving list is drawn on standard output, which must not go into somebody's file.
+  // The animated list is drawn on standard output, so it is used only if that is a terminal.
   return io.interactive && io.terminal ? 'moving' : 'plain';
 }
 
-/** What a build did, line by line; a full disk silences it, and leaves the word to whoever met the full disk. */
+/** Appends lines to the build log. Write errors, such as a full disk, are ignored. */
 class BuildLog {
   readonly file: string;
 
@@ -92,12 +93,12 @@ class BuildLog {
     try {
       appendFileSync(this.file, `${line}\n`);
     } catch {
-      // The step that runs will meet the same.
+      // The running step will hit the same error and report it.
     }
   }
 }
 
-/** The error as the user shall see it; the log of a build that failed is kept in the cache. */
+/** Saves the log of a failed build in the cache, and returns the error to show to the user. */
 async function explained(error: unknown, log: BuildLog, cacheDir: string, io: Io): Promise<unknown> {
   if (io.signal.aborted) return new PlumpError('PLUMP_STOPPED', 'stopped');
   log.write(error instanceof Error ? (error.stack ?? error.message) : String(error));

@@ -1,3 +1,4 @@
+// `plumpos check`: reports whether a kernel would boot and which features it lacks, without building an image.
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
@@ -16,21 +17,20 @@ import { inspectKernel } from '../steps/prepare-kernels.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** What is told of one kernel. */
+/** The result for one kernel. `--json` prints it as it is. */
 interface Report {
   readonly path: string;
   readonly form: string;
   readonly name: string | null;
   readonly release: string;
-  /** Modules that came with it, and those of them the image would take. */
+  /** The number of modules that came with the kernel, and how many of them the image would include. */
   readonly modules: number;
   readonly taken: number;
-  /** Would an image with it be built? */
+  /** Whether `plumpos build` would accept the kernel. */
   readonly boots: boolean;
   readonly findings: readonly KernelFinding[];
 }
 
-/** `plumpos check`: what a kernel would be good for, without building anything. */
 export const checkVerb = defineVerb({
   name: 'check',
   group: 'On the workstation',
@@ -75,7 +75,7 @@ async function check(tools: Tools, source: KernelSource, cache: string, compress
   const index = kernel.modules?.index;
   const choice = index && chooseModules(index, decodeModuleLists(await readFile(lists, 'utf8'), lists), false);
   const taken = new Set([...(choice?.initrd ?? []), ...(choice?.node ?? [])]);
-  // Reads each module that would be taken, and so finds those of another version.
+  // This reads every selected module, which detects modules that were built for another release.
   await chosenModules(tools, kernel, taken, path.join(scratch.path, 'chosen'));
   return {
     path: source.path,
@@ -89,7 +89,7 @@ async function check(tools: Tools, source: KernelSource, cache: string, compress
   };
 }
 
-/** In the cache: a kernel's modules are hundreds of megabytes, and /tmp may be small. One that is left over is swept away by a build. */
+/** Uses the cache, because modules take hundreds of megabytes and /tmp may be small. Builds remove any leftovers. */
 async function scratchFolder(cache: string): Promise<AsyncDisposable & { readonly path: string }> {
   await mkdir(cache, { recursive: true });
   const folder = await mkdtemp(path.join(cache, '.build-check-'));

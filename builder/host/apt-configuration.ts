@@ -1,8 +1,9 @@
+// Writes the configuration of a private apt root.
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type AptSource, type ArchiveKind, formatDeb822 } from '../formats/apt-sources.ts';
 
-/** Writes apt.conf, the sources and an empty package database into an apt root's folder. */
+/** Writes apt.conf, the sources and an empty package database into the directory of an apt root. */
 export async function writeAptConfiguration(
   folder: string,
   sources: readonly AptSource[],
@@ -12,7 +13,7 @@ export async function writeAptConfiguration(
   await writeFile(path.join(folder, 'status'), '');
   const stanzas = sources.map((source) => formatDeb822(source, kind));
   await writeFile(path.join(folder, 'etc/plumpos.sources'), stanzas.join('\n'));
-  // The host's hooks would work on the host; everything else of its configuration (proxies, certificates) is wanted.
+  // Disable the host's hooks, which would act on the host. Its other settings (proxies, certificates) are inherited.
   const lines = [
     '#clear APT::Update::Post-Invoke;',
     '#clear APT::Update::Post-Invoke-Success;',

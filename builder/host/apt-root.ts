@@ -1,3 +1,4 @@
+// Resolves and downloads Debian packages with a private apt configuration in the cache.
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,17 +18,16 @@ import { writeAptConfiguration } from './apt-configuration.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { isSoundDeb } from './sound-deb.ts';
 
-/** What an apt root of ours is made from. */
 export interface AptRootOptions {
-  /** The product's cache folder. */
+  /** The cache directory. */
   readonly cache: string;
   readonly sources: readonly AptSource[];
-  /** Packages unless given. */
+  /** Defaults to binary packages. */
   readonly kind?: ArchiveKind;
   readonly signal?: AbortSignal | undefined;
-  /** Says what takes long. */
+  /** Reports slow operations. */
   notice(text: string): void;
-  /** Fetch the package lists anew, however young they are, and trust nothing in the cache that was not looked at. */
+  /** Refresh the package lists regardless of their age, and verify the hashes of cached packages. */
   readonly fresh?: boolean;
 }
 
@@ -39,13 +39,13 @@ function noPackage(name: string): PlumpError {
   });
 }
 
-/** What the user's own apt-get would heed beside its configuration. */
+/** The proxy variables that the user's own apt-get would use. */
 function proxies(): Record<string, string> {
   const named = Object.entries(process.env).filter(([name]) => /^(https?|ftp|no)_proxy$/i.test(name));
   return Object.fromEntries(named.map(([name, value]) => [name, value ?? '']));
 }
 
-/** All that apt called an error: a line each, without the details it adds (the hashes of a file that is another one). */
+/** Returns apt's error lines, without the details that follow them (such as the hashes of a mismatch). */
 function complaints(error: unknown): string[] {
   const { stderr, cause } = error as { stderr?: unknown; cause?: unknown };
   if (typeof stderr === 'string') return stderr.split('\n').filter((line) => line.startsWith('E: '));
@@ -61,8 +61,8 @@ function shortened(lines: readonly string[], otherwise: string): string {
 }
 
 /**
- * An apt of our own in the cache: the host's sources, proxies and keys, but our suite, our lists and an empty package database. Needs no
- * rights and changes nothing on the machine.
+ * A private apt instance. It uses the host's sources, proxies and keys, but its own suite and package lists and an
+ * empty package database. It needs no privileges and changes nothing outside the cache.
  */
 export class AptRoot {
   readonly #options: AptRootOptions;
@@ -77,7 +77,7 @@ export class AptRoot {
     this.#debs = path.join(options.cache, 'debs');
   }
 
-  /** @throws PlumpError PLUMP_CONFIG without apt, PLUMP_FETCH when there are no package lists and none can be fetched. */
+  /** @throws PlumpError PLUMP_CONFIG if apt is missing, PLUMP_FETCH if no package lists are cached or reachable. */
   static async open(options: AptRootOptions): Promise<AptRoot> {
     if (!existsSync('/usr/bin/apt-get') || !existsSync('/usr/bin/dpkg-deb'))
       throw new PlumpError('PLUMP_CONFIG', 'this machine has no apt-get and dpkg-deb', {
@@ -93,7 +93,7 @@ export class AptRoot {
     return root;
   }
 
-  /** Shall what was unpacked be unpacked anew? */
+  /** Whether packages must be unpacked again even if the cache has them. */
   get fresh(): boolean {
     return this.#options.fresh === true;
   }
@@ -102,7 +102,7 @@ export class AptRoot {
     this.#options.notice(text);
   }
 
-  /** Identity of the package lists: what was resolved under the same stamp resolves the same again. */
+  /** A hash of the package lists. With the same stamp, a request resolves to the same packages. */
   get stamp(): Promise<string> {
     return readFile(path.join(this.#folder, 'stamp'), 'utf8');
   }
@@ -112,19 +112,19 @@ export class AptRoot {
     return stat(path.join(this.#folder, 'stamp')).then(({ mtimeMs }) => Math.floor(mtimeMs));
   }
 
-  /** The packages and all they depend on, as apt resolves them on an empty machine. */
+  /** Resolves the packages and all their dependencies, as apt would on an empty machine. */
   async closure(packages: readonly string[]): Promise<DebReference[]> {
     return this.#resolve(['install', '--yes', '--no-install-recommends', '--print-uris', '-qq', ...packages], packages);
   }
 
-  /** Just the packages named. */
+  /** Resolves only the named packages. */
   async exact(packages: readonly string[]): Promise<DebReference[]> {
     return this.#resolve(['download', '--print-uris', '-qq', ...packages], packages);
   }
 
   /**
-   * Fetches package files into the cache; apt checks their hashes.
-   * @returns their paths, in the order of `wanted`.
+   * Downloads the packages that are not in the cache yet. apt verifies their hashes.
+   * @returns the paths of all packages, in the order given.
    * @throws PlumpError PLUMP_FETCH
    */
   async fetch(wanted: readonly DebReference[]): Promise<string[]> {
@@ -140,10 +140,7 @@ export class AptRoot {
     return files;
   }
 
-  /**
-   * The files of a source package; none where the archive has not got this version (any more). For roots of kind deb-src.
-   * @param name of the source package, and its version.
-   */
+  /** Lists the files of a source package, or none if the archive lacks this version. Needs a root of kind deb-src. */
   async sourceFiles(name: string, version: string): Promise<SourceFile[]> {
     const words = ['source', '--download-only', '--print-uris', '-qq', `${name}=${version}`];
     try {
@@ -155,9 +152,9 @@ export class AptRoot {
   }
 
   /**
-   * Downloads a source package into a folder, the newest there is unless told; apt checks the hashes.
-   * @returns what the archive answered for the files it names in its list and has not got: none when all came.
-   * @throws PlumpError PLUMP_FETCH when anything else went wrong.
+   * Downloads a source package into a directory, by default the newest version. apt verifies the hashes.
+   * @returns the archive's response for each file that it lists but does not have. Empty on success.
+   * @throws PlumpError PLUMP_FETCH for any other failure.
    */
   async downloadSource(name: string, version: string | undefined, folder: string): Promise<string[]> {
     try {
@@ -195,7 +192,7 @@ export class AptRoot {
       const got = new Set(await readdir(work));
       for (const deb of missing) {
         if (!got.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${deb.file}`);
-        // It comes with the date of its upload, and a sweep of the cache goes by dates.
+        // apt gives the file its upload date, which would make sweepCache evict it.
         await touch([path.join(work, deb.file)]);
         await rename(path.join(work, deb.file), this.#pathOf(deb));
       }
@@ -204,7 +201,7 @@ export class AptRoot {
     }
   }
 
-  /** Takes apt a second, so what was resolved with the same package lists is remembered. */
+  /** apt takes about a second to resolve packages, so the result is cached for as long as the lists are unchanged. */
   async #resolve(words: readonly string[], packages: readonly string[]): Promise<DebReference[]> {
     const memo = path.join(
       this.#folder,
@@ -243,7 +240,7 @@ export class AptRoot {
     }
   }
 
-  /** Lists older than a day are fetched anew; where that fails, old ones still serve. */
+  /** Refreshes package lists that are older than a day. If that fails, the old lists are used. */
   async #refresh(): Promise<void> {
     const stamp = path.join(this.#folder, 'stamp');
     const made = await stat(stamp).catch(() => undefined);

@@ -1,29 +1,30 @@
+// Runs the ava test runner, streams its results and detects hangs.
 import path from 'node:path';
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { endsWithUs } from './ends-with-us.ts';
 import { TapReader, type TapResult } from '../formats/tap.ts';
 
-/** An ava that runs: its lines as they come, and how it ended. */
+/** A running ava process. */
 export interface RunningAva {
   readonly lines: AsyncIterable<string>;
-  /** What it wrote to standard error by then. */
+  /** Waits for the exit status or signal, and returns it with the standard error output. */
   ended(): Promise<{ readonly status: number | string; readonly stderr: string }>;
   stop(): void;
 }
 
-/** Starts ava with these words, in the checkout. */
+/** Starts ava in the repository with these arguments. */
 export type StartAva = (words: readonly string[]) => RunningAva;
 
 /** Which tests ava runs, and how. */
 export interface AvaRun {
-  /** Of the checkout. */
+  /** Paths relative to the repository. */
   readonly files: readonly string[];
-  /** Only tests whose title holds this text. */
+  /** Run only the tests whose title contains this text. */
   readonly match?: string | undefined;
-  /** Test files at the same time. */
+  /** How many test files run at the same time. */
   readonly concurrency: number;
-  /** Silence after which a run counts as hung. */
+  /** A run that prints nothing for this long is considered hung. */
   readonly hangMinutes: number;
   readonly signal: AbortSignal;
   readonly start: StartAva;
@@ -31,9 +32,9 @@ export interface AvaRun {
 }
 
 /**
- * Runs one folder of tests with ava and hands over the results as they come.
- * @returns the number of failures that no test stands for (a file that did not load, an ava that ended early), as text each.
- * @throws PlumpError PLUMP_STOPPED when the signal aborted.
+ * Runs test files with ava and reports each result as it arrives.
+ * @returns a text for each failure that belongs to no test, such as a file that did not load or an early exit.
+ * @throws PlumpError PLUMP_STOPPED if the signal was aborted.
  */
 export async function runAva(run: AvaRun): Promise<readonly string[]> {
   let failures = 0;
@@ -41,7 +42,7 @@ export async function runAva(run: AvaRun): Promise<readonly string[]> {
     if (!result.passed) failures++;
     run.onResult(result);
   });
-  // Longer than ours: ava does not say what it waited for.
+  // ava's timeout is longer than ours, because its message does not say what it was waiting for.
   const words = ['--tap', `--concurrency=${run.concurrency}`, `--timeout=${2 * run.hangMinutes}m`];
   if (run.match !== undefined) words.push(`--match=*${run.match}*`);
   const ava = run.start([...words, ...run.files]);
@@ -50,7 +51,7 @@ export async function runAva(run: AvaRun): Promise<readonly string[]> {
     hung = true;
     ava.stop();
   }, run.hangMinutes * 60_000);
-  // What ava has to say of a test comes in one piece.
+  // ava prints a test's output in one burst, so a short pause means that the result is complete.
   const pause = setTimeout(() => reader.pause(), PAUSE_MS);
   for await (const line of ava.lines) {
     silence.refresh();
@@ -64,22 +65,25 @@ export async function runAva(run: AvaRun): Promise<readonly string[]> {
   if (run.signal.aborted) throw new PlumpError('PLUMP_STOPPED', 'stopped');
   if (hung)
     return [`ava timed out: no output for ${run.hangMinutes} minutes after '${reader.last}'\n${stderr.slice(-2000)}`];
-  // Without a match ava ends with 1, too.
+  // ava also exits with 1 if no title matches.
   const told = failures > 0 || (run.match !== undefined && reader.planned === 0);
   if (status === 0 || (told && reader.planned !== undefined)) return [];
   return [`ava exited with ${status}: ${stderr.slice(-2000)}`];
 }
 
 const PAUSE_MS = 200;
-/** What ava said before it ended has been read by then. */
+/** The time allowed for reading ava's remaining output after it has exited. */
 const LEFT_MS = 10_000;
 
-/** Where ava and the pinned Node.js of a checkout are. */
+/** Returns the directory that contains ava and the pinned Node.js. */
 export function avaFolder(root: string): string {
   return path.join(root, 'node_modules/.bin');
 }
 
-/** On this machine, on the pinned Node.js. @param nice 0 to 19: what it leaves to others */
+/**
+ * Starts ava on this machine with the pinned Node.js.
+ * @param nice the niceness, from 0 to 19.
+ */
 export function avaHere(
   root: string,
   signal: AbortSignal,
@@ -98,7 +102,7 @@ export function avaHere(
       env: { ...env, PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1' },
       buffer: { stdout: false },
     });
-    // A process that a test left behind may have it, too: nobody waits for its end.
+    // A process that a test left behind may still hold the pipes open. Do not wait for it.
     child.nodeChildProcess.once('exit', () =>
       setTimeout(() => {
         child.stdout.destroy();

@@ -1,11 +1,12 @@
+// Builds the image that tests and benchmarks run against.
 import path from 'node:path';
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/base/verb.ts';
 
 /**
- * Makes the image of this checkout as it is now, as its user does: `plumpos build` into final/. What it says goes to stderr.
- * @throws PlumpError PLUMP_IMAGE when the build fails
+ * Runs `plumpos build` in the repository, which writes to final/. Its output goes to standard error.
+ * @throws PlumpError PLUMP_IMAGE if the build fails.
  */
 export async function buildHere(root: string, io: Pick<Io, 'signal'>): Promise<void> {
   const build = await execa(path.join(root, 'plumpos'), ['build'], {

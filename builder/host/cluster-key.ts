@@ -1,17 +1,18 @@
+// Reads and creates cluster.key, the file that contains the cluster's join code.
 import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '#runtime/model/join-code.ts';
 
-/** A cluster's join code, and whether it was made just now. */
+/** A cluster's join code, and whether this call created it. */
 export interface ClusterKey {
   readonly code: string;
   readonly isNew: boolean;
 }
 
 /**
- * The cluster's join code out of `file`; a first build makes it. An existing file is never written to.
- * @throws PlumpError PLUMP_KEY when the file contains no valid join code, or cannot be read or made. No message holds the code.
+ * Returns the join code in `file`, and creates the file if it is missing. An existing file is never modified.
+ * @throws PlumpError PLUMP_KEY if the file is invalid or cannot be read or created. Messages never contain the code.
  */
 export async function readOrMakeKey(file: string): Promise<ClusterKey> {
   const code = encodeJoinCode(randomBytes(SECRET_BYTES));
@@ -25,7 +26,7 @@ export async function readOrMakeKey(file: string): Promise<ClusterKey> {
 }
 
 /**
- * The join code out of `file`; undefined where there is no such file.
+ * Returns the join code in `file`, or undefined if the file does not exist.
  * @throws PlumpError PLUMP_KEY as {@link readOrMakeKey}
  */
 export async function readKeyIfThere(file: string): Promise<string | undefined> {

@@ -1,9 +1,10 @@
+// Derives the apt sources of the image from the options and the host's apt configuration.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { type AptSource, parseDeb822, parseOneLine } from '../formats/apt-sources.ts';
 import { likeliestDebian } from './debian-likelihood.ts';
 
-/** Where the image's packages come from; what is not given is taken from the host's own apt configuration. */
+/** Where the image's packages come from. Missing values are taken from the host's apt configuration. */
 export interface SourceOptions {
   /** Codename, e.g. bookworm. */
   readonly suite: string;
@@ -19,8 +20,9 @@ const DEBIAN_KEYRINGS = [
 ];
 
 /**
- * The Debian sources of this machine, turned to the pinned suite: its archive, its updates and, where the host has one, its security archive.
- * @throws PlumpError PLUMP_CONFIG when the machine names no Debian archive.
+ * Returns the host's Debian sources, rewritten for the given suite: the main archive with its updates, and the
+ * security archive if the host has one.
+ * @throws PlumpError PLUMP_CONFIG if the host has no Debian archive.
  */
 export function debianSources(options: SourceOptions, root = '/'): readonly AptSource[] {
   const signed = options.keyring === undefined ? {} : { 'Signed-By': options.keyring };
@@ -53,7 +55,7 @@ export function debianSources(options: SourceOptions, root = '/'): readonly AptS
   return security ? [...sources, turn(security, [`${options.suite}-security`])] : sources;
 }
 
-/** The sources of verbs that have no options for them: the environment says what `build` can be told (PLUMPOS_SUITE, …_MIRROR, …_KEYRING). */
+/** Returns the sources for commands without such options, from PLUMPOS_SUITE, PLUMPOS_MIRROR and PLUMPOS_KEYRING. */
 export function environmentSources(
   env: Readonly<Record<string, string | undefined>>,
   suite: string,
@@ -70,7 +72,7 @@ function isSecurity(suite: string): boolean {
   return /(-security|\/updates)$/.test(suite);
 }
 
-/** A source that names no key is checked with Debian's own keyring where the machine has it. */
+/** A source without a key of its own is verified with Debian's keyring, if the host has it. */
 function keyringOf(fields: Readonly<Record<string, string>>): Record<string, string> {
   const keyring = DEBIAN_KEYRINGS.find((file) => existsSync(file));
   return fields['Signed-By'] !== undefined || keyring === undefined ? {} : { 'Signed-By': keyring };

@@ -1,7 +1,8 @@
+// Ties the lifetime of a child process to that of its parent.
+
 /**
- * A command line for a program that must not outlive the process that started it, however that ends (Ctrl-C, a kill, a defect):
- * the kernel sends it the signal then; SIGTERM lets it tidy up. setpriv (util-linux, on every Debian) asks for that, then becomes
- * the program: its pid stays the one of the command.
+ * Wraps a command so that the kernel sends it `signal` when its parent exits for any reason (Ctrl-C, a kill, a crash).
+ * TERM lets it clean up. setpriv, which every Debian has, execs the command, so the PID stays the same.
  */
 export function endsWithUs(command: readonly string[], signal: 'TERM' | 'KILL'): readonly [string, ...string[]] {
   return ['setpriv', '--pdeathsig', signal, '--', ...command];

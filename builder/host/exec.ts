@@ -1,7 +1,8 @@
+// Runs external programs in a fixed environment and turns their failures into PlumpErrors.
 import { execa, type Options } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** The environment every build tool runs in: nothing of the user's locale, time zone or umask reaches an output. */
+/** The environment of every build tool. The user's locale and time zone must not affect the output. */
 export function toolEnvironment(): Record<string, string> {
   return { LC_ALL: 'C', TZ: 'UTC', PATH: process.env['PATH'] ?? '/usr/bin:/bin', HOME: process.env['HOME'] ?? '/' };
 }
@@ -9,8 +10,8 @@ export function toolEnvironment(): Record<string, string> {
 const LINES_SHOWN = 6;
 
 /**
- * Runs an outside program to its end.
- * @throws PlumpError PLUMP_TOOL with the last lines it printed when it fails, PLUMP_STOPPED when the signal in `options` aborted.
+ * Runs a program to completion.
+ * @throws PlumpError PLUMP_TOOL or PLUMP_DISK with the last lines of its output, or PLUMP_STOPPED if it was cancelled.
  */
 export async function run(
   file: string,
@@ -31,7 +32,7 @@ export async function run(
   });
 }
 
-/** A tool run through its loader is called by its own name. */
+/** Returns the program name for messages. If a tool runs through the dynamic loader, this is the tool's name. */
 function nameOf(file: string, args: readonly string[]): string {
   const program = file.includes('ld-linux') ? (args[args.indexOf('--argv0') + 1] ?? file) : file;
   return program.slice(program.lastIndexOf('/') + 1);

@@ -1,17 +1,18 @@
+// Creates the FAT image that contains the UEFI boot loaders, using mtools.
 import { stat } from 'node:fs/promises';
 import type { Tools } from './tool-tree.ts';
 
-/** A file of a FAT image: its path there (DOS names), and where its bytes are. */
+/** A file's path in the image, made of DOS names, and the path of its content on this machine. */
 export interface FatFile {
   readonly path: string;
   readonly source: string;
 }
 
-/** FAT12 fits up to 4084 clusters of 4 sectors: 8 MB; our loaders are below 6. */
+/** FAT12 has at most 4084 clusters, which is 8 MB with 4 sectors each. The boot loaders take less than 6 MB. */
 const CLUSTER_SECTORS = 4;
 const SECTOR = 512;
 
-/** Writes a FAT file system that just holds `files`; same files, same bytes: mtools takes SOURCE_DATE_EPOCH for now. */
+/** Writes a FAT image that is just large enough for `files`. SOURCE_DATE_EPOCH makes the result reproducible. */
 export async function writeFatImage(
   tools: Tools,
   out: string,
@@ -22,7 +23,7 @@ export async function writeFatImage(
   const sizes = await Promise.all(files.map(async (file) => (await stat(file.source)).size));
   const folders = foldersOf(files);
   const clusters = sizes.reduce((sum, size) => sum + Math.ceil(size / cluster), folders.length);
-  // Boot sector, two FATs and the root folder take less than 64 sectors at this size.
+  // At this size, the boot sector, the two FATs and the root directory take less than 64 sectors.
   const sectors = (Math.ceil((clusters * CLUSTER_SECTORS + 64) / 32) + 1) * 32;
   const env = { SOURCE_DATE_EPOCH: String(epoch), MTOOLS_SKIP_CHECK: '1' };
   const serial = '506c756d';

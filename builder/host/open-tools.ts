@@ -1,3 +1,4 @@
+// Gives commands and tests other than `build` access to apt and the unpacked tools in the default cache.
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { readImagePackages } from '../plan/image-packages.ts';
@@ -9,7 +10,7 @@ import { type Tools, toolTree } from './tool-tree.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** Where {@link openTools} looks, and whom it tells what takes long. */
+/** `env` selects the cache and the Debian archive, and `notice` reports slow operations. */
 export interface OpenToolsOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal?: AbortSignal;

@@ -1,12 +1,13 @@
+// Prevents a build from overwriting files in the output directory that no build created.
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** File of an output folder that names every other one a build put there, in the form of sha256sum. */
+/** The file that lists the other files that a build wrote to the output directory, in the format of sha256sum. */
 export const STAMP = 'SHA256SUMS';
-/** Folders of a build that was killed while it put its results in place begin so; they hold the new stamp until the end. */
+/** The prefix of staging directories. One that a killed build left behind still contains the new checksum file. */
 export const BESIDE = '.new-';
-/** In sources/: which packages are there, and for what. */
+/** The file in sources/ that lists the source packages and the binary packages built from each. */
 export const SOURCE_LIST = 'list';
 
 const FOLDERS = ['pxe'];
@@ -14,9 +15,9 @@ const FILES = ['plumpos.iso', 'head.tar.zst', 'manifest.json', 'sbom.spdx.json',
 const SOURCE_LINE = /^\S+ \S+ {2}\(.+\)/;
 
 /**
- * Refuses an output folder in which a build would replace what no build put there.
- * @param sources is `sources/` made, too?
- * @throws PlumpError PLUMP_INPUT naming what is somebody else's
+ * Rejects an output directory in which the build would overwrite a file that no build created.
+ * @param sources whether the build also writes `sources/`.
+ * @throws PlumpError PLUMP_INPUT naming the first such file.
  */
 export function refuseForeignOutput(out: string, sources: boolean): void {
   const known = ownNames(out);
@@ -35,7 +36,7 @@ export function refuseForeignOutput(out: string, sources: boolean): void {
   );
 }
 
-/** What a build put there; a stamp of another program names no image of ours. */
+/** Returns the names that earlier builds wrote. A checksum file without plumpos.iso belongs to another program. */
 function ownNames(out: string): ReadonlySet<string> {
   const names = globSync([STAMP, `${BESIDE}*/${STAMP}`], { cwd: out }).flatMap((stamp) =>
     namesIn(path.join(out, stamp)),

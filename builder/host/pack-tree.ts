@@ -1,9 +1,10 @@
+// Writes a root tree to a tar stream.
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { TarWriter } from '../formats/tar-writer.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 
-/** Writes a root tree into a tar stream: sorted, everything owned by root, one time for all, so that the same tree gives the same bytes. */
+/** The entries are sorted, owned by root and have the same time, so the same tree always gives the same bytes. */
 export async function packTree(tar: TarWriter, tree: RootTree, mtime: number): Promise<void> {
   for (const [path, entry] of tree.sorted()) {
     if (entry.kind === 'folder') tar.folder(path, { mode: entry.mode, mtime });

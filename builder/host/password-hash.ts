@@ -1,9 +1,10 @@
+// Hashes the console password for /etc/shadow on the nodes.
 import { hash } from 'node:crypto';
 import { run } from './exec.ts';
 
 /**
- * A password as /etc/shadow of a node takes it (SHA-512, 5000 rounds), made by busybox, which will also check it.
- * @param secret decides the salt: the same inputs must give the same image, and no two clusters the same hash.
+ * Returns a SHA-512 crypt hash with 5000 rounds. It is computed by busybox, which also verifies it on the node.
+ * @param secret determines the salt, so that builds are reproducible but different clusters get different hashes.
  */
 export async function passwordHash(busybox: string, password: string, secret: string): Promise<string> {
   const salt = hash('sha256', `plumpos console ${secret}`).slice(0, 16);

@@ -1,8 +1,9 @@
+// Verifies a downloaded package file against apt's description of it.
 import { stat } from 'node:fs/promises';
 import { hashFile } from '../cache/hash-files.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 
-/** Is a package file there as apt described it? `thoroughly`: by its hash; otherwise its size is believed. */
+/** Checks that the file exists and has the right size, and optionally the right hash. */
 export async function isSoundDeb(
   file: string,
   deb: Pick<DebReference, 'size' | 'hash'>,

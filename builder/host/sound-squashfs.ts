@@ -1,18 +1,19 @@
+// Works around a race in mksquashfs, and verifies each image that it writes.
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import type { Tools } from './tool-tree.ts';
 
 /**
- * While it looks for files that are there twice mksquashfs (4.5, and up to 4.7) reads fragments that another thread has not finished: of the lab's
- * Debian every second result was damaged, and nothing was said. What that search saves is 0.6 % of it.
+ * Duplicate detection in mksquashfs 4.5 to 4.7 reads fragments that another thread has not finished writing. This
+ * silently corrupted every second image of the lab's Debian, and it saves only 0.6 % of the size.
  */
 const SOUND = ['-no-duplicates'];
-/** What a second attempt is made with. */
+/** The extra arguments for the retry. */
 const ONE_THREAD = ['-processors', '1'];
 
 /**
- * Makes a squashfs and reads it back whole: a cache would keep what no kernel can read to its end. Reading costs about a second.
- * @param make runs mksquashfs with these arguments more; called once more, for one thread, when the first result is damaged
- * @throws PlumpError PLUMP_TOOL when the second one is damaged too, or what `make` throws
+ * Creates a squashfs and reads all of it back, so that a corrupt image is never cached. Reading takes about a second.
+ * @param make runs mksquashfs with the extra arguments. If the result is corrupt, it is retried once with one thread.
+ * @throws PlumpError PLUMP_TOOL if the second result is also corrupt. Errors from `make` are passed on.
  */
 export async function makeSound(
   tools: Pick<Tools, 'run'>,
@@ -30,7 +31,7 @@ export async function makeSound(
     });
 }
 
-/** Why the file cannot be read to its end; undefined where it can. A pseudo file holds the content of every file. */
+/** Returns the read error, or undefined if the image is intact. Writing a pseudo file (-pf) reads every file. */
 async function damage(tools: Pick<Tools, 'run'>, file: string, signal?: AbortSignal): Promise<string | undefined> {
   try {
     const words = ['-quiet', '-no-progress', '-pf', '/dev/null', file];

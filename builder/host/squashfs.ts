@@ -1,30 +1,30 @@
+// Creates squashfs images from tar streams.
 import { PlumpError } from '#runtime/base/errors.ts';
 import { TarWriter } from '../formats/tar-writer.ts';
 import { makeSound } from './sound-squashfs.ts';
 import type { Tools } from './tool-tree.ts';
 
-/** How a squashfs is made. */
 export interface SquashfsOptions {
   readonly compress: keyof typeof SQUASHFS_ARGS;
-  /** Time of the file system, seconds since 1970; later times of files are brought down to it. */
+  /** The time of the file system, in seconds since 1970. Later file times are clamped to it. */
   readonly epoch: number;
   readonly signal?: AbortSignal;
 }
 
-/** Belongs to the inputs of every cached step that makes a squashfs; counted up when one of the same files comes out another way. */
+/** Part of the cache key of each step that makes a squashfs. Increment it if the same files give different bytes. */
 export const SQUASHFS_RECIPE = { zstd: 3, lz4: 2, xz: 2 } as const;
 
-/** Blocks of 1 MB would save 3 MB of the medium and cost a small node 32 MB of RAM, and everyone time (docs/benchmarks.md). */
+/** With zstd, 1 MB blocks would save 3 MB on the medium, but cost time and 32 MB of RAM on a small node. */
 const SQUASHFS_ARGS = {
   zstd: ['-comp', 'zstd', '-Xcompression-level', '22', '-b', '256K'],
-  /** For what is read on the same machine: twice the size of zstd, and made at once. */
+  /** For images that are read on this machine. They are twice as large as with zstd, but very fast to create. */
   lz4: ['-comp', 'lz4', '-b', '256K'],
   xz: ['-comp', 'xz', '-Xbcj', 'x86', '-b', '1M'],
 } as const;
 
 /**
- * Makes a squashfs of what `write` puts into a tar stream, so that owners and modes are those of the stream, whoever builds
- * and whatever the umask. `write` is called again where the result is damaged.
+ * Creates a squashfs from the entries that `write` produces. Owners and modes come from the tar stream, so they do not
+ * depend on the user or the umask. `write` is called again if the first result is corrupt.
  */
 export async function squashTar(
   tools: Tools,
@@ -48,7 +48,7 @@ async function pack(
     '-quiet',
     '-no-progress',
     '-no-xattrs',
-    // NFS can serve it; from a tar stream that is off by default.
+    // Allow NFS export, which is off by default for tar input.
     '-exports',
     '-root-mode',
     '755',
@@ -73,15 +73,15 @@ async function pack(
 }
 
 /**
- * The root folder itself is in no tar stream: it would be the builder's own, and mksquashfs 4.5 has no option that changes it
- * (-root-uid is not heeded there). So it is told that it runs as root; without its key fakeroot does nothing else.
+ * The root directory is not in the tar stream, so it would belong to the current user, and mksquashfs 4.5 ignores
+ * -root-uid here. fakeroot makes mksquashfs believe that it runs as root; without a real key it does nothing else.
  */
 function asRoot(tools: Tools): Record<string, string> {
   const library = tools.path('usr/lib/x86_64-linux-gnu/libfakeroot/libfakeroot-sysv.so');
   return { LD_PRELOAD: library, FAKEROOTKEY: '0' };
 }
 
-/** An error of the writer makes mksquashfs fail too, and the other way round: then the writer's stream has broken, no more. */
+/** If the writer or mksquashfs fails, so does the other. This tells the original error from the broken stream. */
 function isCause(error: Error): boolean {
   const { code, syscall } = error as NodeJS.ErrnoException;
   return error instanceof PlumpError || (syscall !== undefined && code !== 'EPIPE');

@@ -1,8 +1,8 @@
 // Lists the Debian packages of the tools that the builder, the lab and the tests unpack into the cache.
 
-/** Debian packages each set of tools is unpacked from; apt adds what they depend on unless the set is `exact`. */
+/** The packages of each tool set. apt adds their dependencies unless the set is `exact`. */
 export const TOOL_SETS = {
-  /** Everything that makes the image. cc1, as, ld and musl instead of a compiler driver: see compile-native. */
+  /** The tools that build the image. compile-native.ts runs cc1, as and ld directly, and links against musl. */
   image: [
     'xorriso',
     'squashfs-tools',
@@ -24,7 +24,7 @@ export const TOOL_SETS = {
     'musl-dev',
     'linux-libc-dev',
   ],
-  /** Everything that runs virtual machines and makes disks for them. */
+  /** The tools that run virtual machines and create their disks. */
   vm: [
     'qemu-system-x86',
     'qemu-utils',
@@ -40,7 +40,7 @@ export const TOOL_SETS = {
   ],
   /** The linter for shell scripts. */
   lint: ['shellcheck'],
-  /** Signed boot loaders: data, whose dependencies would be wanted on a machine that boots from its disk. */
+  /** The signed boot loaders. Only their files are used; their dependencies serve to install them on a disk. */
   signed: { exact: ['shim-signed', 'grub-efi-amd64-signed'] },
   /** glibc and the sanitizer libraries. Tests compile C programs with `image` and link them against these. */
   libc: { exact: ['libc6', 'libc6-dev', 'libgcc-s1', 'libgcc-12-dev'] },
@@ -52,7 +52,6 @@ export const TOOL_SETS = {
   serf: { exact: ['serf'] },
 } as const satisfies Record<string, readonly string[] | { exact: readonly string[] }>;
 
-/** Name of a set. */
 export type ToolSet = keyof typeof TOOL_SETS;
 
 /**

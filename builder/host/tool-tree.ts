@@ -1,3 +1,4 @@
+// Unpacks tools from Debian packages into the cache and runs them from there, without installing anything.
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { hash } from 'node:crypto';
@@ -12,18 +13,18 @@ import { run, toolEnvironment } from './exec.ts';
 import { TOOL_SETS, type ToolSet } from './tool-sets.ts';
 import { unpackDebs } from './unpack-deb.ts';
 
-/** A program with the arguments its own loader needs. */
+/** The dynamic loader, and the arguments with which it starts a tool. */
 export interface ToolCommand {
   readonly file: string;
   readonly args: readonly string[];
 }
 
-/** Programs unpacked from Debian packages, run through the loader and libraries they came with. Nothing is installed. */
+/** A tree of unpacked packages. Its programs run with the tree's own loader and libraries. */
 export class Tools {
   readonly root: string;
-  /** The packages inside, for the record. */
+  /** The packages in the tree. */
   readonly packages: readonly DebReference[];
-  /** They were unpacked just now, not found in the cache. */
+  /** Whether the tree was unpacked by this run, rather than found in the cache. */
   readonly areNew: boolean;
 
   constructor(root: string, packages: readonly DebReference[], areNew: boolean) {
@@ -32,7 +33,10 @@ export class Tools {
     this.areNew = areNew;
   }
 
-  /** A file of one of the packages, e.g. `usr/lib/ISOLINUX/isolinux.bin`. @throws PlumpError PLUMP_TOOL when it is not there */
+  /**
+   * Returns the absolute path of a packaged file, such as `usr/lib/ISOLINUX/isolinux.bin`.
+   * @throws PlumpError PLUMP_TOOL if the file does not exist.
+   */
   path(inPackage: string): string {
     const file = path.join(this.root, inPackage);
     if (!existsSync(file)) throw new PlumpError('PLUMP_TOOL', `the tool tree has no ${inPackage} (in ${this.root})`);
@@ -45,7 +49,7 @@ export class Tools {
     return this.path(existsSync(path.join(this.root, unmerged)) ? unmerged : `usr/${unmerged}`);
   }
 
-  /** How to start a program, for those who start it themselves; `name` may be a path inside the tree. */
+  /** Returns the command line for callers that spawn the program themselves. `name` may be a path in the tree. */
   command(name: string): ToolCommand {
     const file = name.includes('/') ? this.path(name) : this.#find(name);
     const libraries = LIBRARY_FOLDERS.map((folder) => path.join(this.root, folder)).filter((folder) =>
@@ -55,7 +59,7 @@ export class Tools {
     return { file: loader, args: ['--inhibit-cache', '--library-path', libraries.join(':'), '--argv0', file, file] };
   }
 
-  /** Runs a program to its end, in the tools' environment plus `options.env`. */
+  /** Runs a program to completion, in the tool environment plus `options.env`. */
   async run(name: string, args: readonly string[], options: Options = {}): Promise<{ stdout: string; stderr: string }> {
     const command = this.command(name);
     const env = { ...toolEnvironment(), ...options.env };
@@ -70,14 +74,14 @@ export class Tools {
   }
 }
 
-/** Of the documentation only the licences are kept. */
+/** All documentation is removed except the licences. */
 const NOT_UNPACKED = ['usr/share/doc/*/!(copyright)', 'usr/share/{man,locale,info}', 'var', 'etc/init.d'];
 const PROGRAM_FOLDERS = ['usr/bin', 'usr/sbin', 'bin', 'sbin'];
 const LIBRARY_FOLDERS = ['lib/x86_64-linux-gnu', 'usr/lib/x86_64-linux-gnu', 'lib', 'usr/lib'];
 
 /**
- * The tools of a set, unpacked below `cache`/trees on first use.
- * @throws PlumpError PLUMP_FETCH when they are not there yet and cannot be fetched.
+ * Returns the tools of a set, and unpacks them below `cache`/trees on first use.
+ * @throws PlumpError PLUMP_FETCH if they are not cached and cannot be downloaded.
  */
 export async function toolTree(cache: string, apt: AptRoot, set: ToolSet, signal?: AbortSignal): Promise<Tools> {
   const trees = path.join(cache, 'trees');

@@ -1,3 +1,4 @@
+// Unpacks Debian packages into the cache.
 import { existsSync, globSync, lstatSync, readlinkSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -5,14 +6,13 @@ import { touch } from '../cache/touch.ts';
 import { run } from './exec.ts';
 
 /**
- * Unpacks Debian packages into one folder, which appears whole or not at all. Absolute links are made relative: else they would lead
- * to whatever the host has at that place, or nowhere.
- * One that is there already is replaced.
- * @param drop patterns of files left out.
+ * Unpacks packages into one directory, which appears atomically and replaces an existing one. Absolute links are made
+ * relative, because they would otherwise point to the host's files or to nothing.
+ * @param drop glob patterns of the files to leave out.
  */
 export async function unpackDebs(debs: readonly string[], folder: string, drop: readonly string[] = []): Promise<void> {
   const work = await mkdtemp(`${folder}.`);
-  // dpkg-deb gives its target the date of the package: another command's sweep of the cache would take that for long forgotten.
+  // Use a subdirectory: dpkg-deb gives its target the package's date, and a concurrent sweepCache would evict it.
   const fresh = path.join(work, 'new');
   try {
     await mkdir(fresh);
@@ -21,10 +21,10 @@ export async function unpackDebs(debs: readonly string[], folder: string, drop: 
       await rm(path.join(fresh, name), { recursive: true, force: true });
     await makeLinksRelative(fresh);
     await touch([fresh]);
-    // Another build may be using the one that is there: it is replaced in a moment.
+    // Another build may be using the existing directory, so swap it with two quick renames.
     if (existsSync(folder)) await rename(folder, path.join(work, 'old'));
     await rename(fresh, folder).catch((error: NodeJS.ErrnoException) => {
-      // Another process made the same folder meanwhile: equally good.
+      // A concurrent process has created the same directory, which is just as good.
       if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
     });
   } finally {

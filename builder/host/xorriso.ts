@@ -1,6 +1,7 @@
+// Writes the bootable ISO with xorriso.
 import type { Tools } from './tool-tree.ts';
 
-/** A hybrid ISO: boots from CD and from USB stick, on BIOS (isolinux) and on UEFI (the FAT image). */
+/** A hybrid ISO boots from a CD or a USB stick, with BIOS (isolinux) or UEFI (the FAT image). */
 export interface HybridIso {
   readonly tree: string;
   readonly out: string;
@@ -10,9 +11,9 @@ export interface HybridIso {
 }
 
 /**
- * Writes the ISO, filled up to whole cylinders (1 MiB), which old BIOSes expect of a USB stick. Without xorriso's own padding
- * (300 kB against the read-ahead of CD drives): last comes the copy of the GPT, which nobody reads from a CD. The same tree gives
- * the same bytes (evidence f1 §5). The tree holds isolinux/isolinux.bin and boot/efi.img.
+ * Writes a reproducible ISO from a tree that contains isolinux/isolinux.bin and boot/efi.img. The size is a multiple of
+ * a cylinder (1 MiB), which old BIOSes expect of a USB stick. xorriso's 300 kB of padding against the read-ahead of CD
+ * drives is disabled, because the image ends with the backup GPT, which is never read from a CD.
  */
 export async function writeIso(tools: Tools, iso: HybridIso): Promise<void> {
   await tools.run('xorriso', mkisofsArgs(tools, iso, isoDate(iso.epoch)), {

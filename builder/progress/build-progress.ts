@@ -1,24 +1,25 @@
+// Runs the build steps and shows their progress as an animated list, plain lines or JSON.
 import { Listr, type ListrTask } from 'listr2';
 import type { Io } from '#runtime/base/verb.ts';
 
-/** What a step may say while it runs. */
+/** The messages that a running step can send. */
 export interface StepReport {
-  /** What it is at: shown while it runs on a terminal, a line of its own elsewhere. */
+  /** Reports the current activity. A terminal shows it while the step runs; other outputs get a separate line. */
   notice(text: string): void;
-  /** Something the user should know when all is done. */
+  /** Reports something that the user should still see when the build has finished. */
   warn(text: string): void;
 }
 
-/** One step of a list; `title` is a present participle. Returns why it had to be done, or `cached`. */
+/** `title` starts with a present participle. `run` returns why the step had to run, or undefined for a cache hit. */
 export interface Step {
   readonly title: string;
   run(report: StepReport): Promise<string | undefined>;
 }
 
-/** How progress is shown: moving on a terminal, plain lines elsewhere, one JSON object a line for programs. */
+/** An animated list for terminals, plain lines for other outputs, or one JSON object per line for programs. */
 export type ProgressStyle = 'moving' | 'plain' | 'json';
 
-/** Runs steps one after the other and shows them. The first error ends the list and is thrown. */
+/** Runs the steps in order. The first error stops the build and is rethrown. */
 export async function runSteps(
   steps: readonly Step[],
   style: ProgressStyle,
@@ -29,10 +30,10 @@ export async function runSteps(
   else for (const step of steps) await runPlain(step, style, io, log);
 }
 
-/** What a step says, in the log as on the screen. */
+/** Sends a step's message to both the log and the display. */
 type Say = (event: 'step' | 'notice' | 'warning', text: string) => void;
 
-/** Runs a step and says how it ended. */
+/** Runs a step and reports its outcome and duration. */
 async function runStep(step: Step, io: Io, say: Say): Promise<string> {
   const from = performance.now();
   const why = await step.run({ notice: (text) => say('notice', text), warn: (text) => say('warning', text) });
@@ -70,7 +71,7 @@ async function runMoving(steps: readonly Step[], io: Io, log: (line: string) => 
       rendererOptions: { collapseErrors: false, showErrorMessage: false },
     }).run();
   } finally {
-    // Below the list, where nothing draws any more.
+    // Print the warnings after the list has stopped redrawing.
     for (const text of warnings) io.err(`warning: ${text}`);
   }
 }

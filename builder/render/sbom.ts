@@ -1,12 +1,10 @@
+// Renders the software bill of materials from the manifest.
 import { hash } from 'node:crypto';
 import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
 
 const UNSAID = 'NOASSERTION';
 
-/**
- * The software bill of materials as an SPDX 2.3 document (JSON). Ids, namespace and time follow from the image, so that the
- * same image has the same document.
- */
+/** Returns an SPDX 2.3 document as JSON. Its ids, namespace and time derive from the image, so it is reproducible. */
 export function renderSbom(manifest: Manifest): string {
   const image = 'SPDXRef-Image';
   const packages = withIds(manifest.packages);
@@ -103,7 +101,7 @@ function checksum(text: string): { algorithm: string; checksumValue: string } | 
   return { algorithm: 'SHA512', checksumValue: Buffer.from(base64, 'base64').toString('hex') };
 }
 
-/** Two names that differ only in what an id cannot hold (a.b and a/b) are numbered. */
+/** Names that map to the same SPDX id, such as a_b and a/b, get a numeric suffix. */
 function withIds(packages: readonly ManifestPackage[]): { id: string; one: ManifestPackage }[] {
   const seen = new Map<string, number>();
   return packages.map((one) => {
@@ -114,7 +112,7 @@ function withIds(packages: readonly ManifestPackage[]): { id: string; one: Manif
   });
 }
 
-/** SPDX ids are letters, digits, dots and dashes. */
+/** An SPDX id may contain only letters, digits, dots and dashes. */
 function spdxId({ kind, name }: ManifestPackage): string {
   return `SPDXRef-${kind}-${name.replace(/[^A-Za-z0-9.-]+/g, '-').replace(/^-/, '')}`;
 }

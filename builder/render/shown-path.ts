@@ -1,6 +1,7 @@
+// Formats paths for the commands that the builder prints.
 import path from 'node:path';
 
-/** A path as a printed command holds it: short below the working directory, and quoted where a shell would take it apart. */
+/** Returns a relative path if the file is below `cwd`, and quotes the result for the shell if necessary. */
 export function shownPath(file: string, cwd: string): string {
   const relative = path.relative(cwd, file);
   const shown = relative === '..' || relative.startsWith('../') ? file : relative || '.';

@@ -1,3 +1,4 @@
+// Assembles the root file system of a node from Debian packages, Node.js, the runtime and rootfs/root.
 import { existsSync, globSync, lstatSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -10,22 +11,20 @@ import { addLicences, type Licensed } from './licences.ts';
 import { selectLibraries } from './select-libraries.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 
-/** Everything the root file system is made of. */
 export interface RootParts {
   readonly list: ImagePackages;
   readonly packages: readonly UnpackedPackage[];
-  /** Folder with the stripped `node`. */
+  /** The directory that contains the stripped `node`. */
   readonly node: string;
-  /** Folder with the C programs, and the sources they came from. */
+  /** The directories of the compiled C programs and of their sources. */
   readonly native: string;
   readonly nativeSources: string;
-  /** Folder with agent.cjs and tools.cjs. */
+  /** The directory that contains agent.cjs and tools.cjs. */
   readonly bundle: string;
-  /** Our own files: rootfs/root. */
+  /** The path of rootfs/root. */
   readonly files: string;
-  /** What brings licence texts. */
   readonly licensed: Licensed;
-  /** Names `plumpos` is also called by. */
+  /** The openMosix command names, which become links to `plumpos`. */
   readonly oldNames: readonly string[];
 }
 
@@ -45,7 +44,7 @@ const LINKS = {
 const PROGRAM = 'usr/bin/plumpos';
 const SCRIPT = 'usr/lib/plumpos/plumpos-tools';
 
-/** Puts the root file system of a node together. @throws PlumpError PLUMP_PACKAGE when a package lacks a file or a library is missing. */
+/** @throws PlumpError PLUMP_PACKAGE if a package lacks a file or a library is missing. */
 export async function assembleRoot(parts: RootParts): Promise<RootTree> {
   const tree = new RootTree();
   for (const folder of EMPTY_FOLDERS) tree.add(folder, { kind: 'folder', mode: folder === 'root' ? 0o700 : 0o755 });
@@ -62,7 +61,7 @@ export async function assembleRoot(parts: RootParts): Promise<RootTree> {
   return tree;
 }
 
-/** @returns the files whose libraries are needed. */
+/** Adds the Debian programs and returns their source paths, from which the needed libraries are determined. */
 function addPrograms(tree: RootTree, { list, packages }: RootParts): string[] {
   return Object.entries(list.programs).flatMap(([name, files]) => {
     const folder = packages.find((one) => one.name === name)?.folder ?? '';
@@ -100,7 +99,7 @@ function addRuntime(tree: RootTree, parts: RootParts): void {
   for (const name of parts.oldNames) tree.add(`usr/bin/${name}`, { kind: 'link', target: 'plumpos' });
 }
 
-/** Of the modes of our own files only "may be run" counts: the rest depends on the umask of whoever made the checkout. */
+/** Only the executable bit of each mode is kept, because the rest depends on the umask of the checkout. */
 function addOwnFiles(tree: RootTree, files: string): void {
   for (const name of globSync('**/*', { cwd: files }).toSorted()) {
     const source = path.join(files, name);
@@ -114,7 +113,7 @@ function addOwnFiles(tree: RootTree, files: string): void {
   if (!tree.has(SCRIPT)) throw new PlumpError('PLUMP_CONFIG', `${files}/${SCRIPT} is missing from this checkout`);
 }
 
-/** A link for each of busybox's programs that nothing else brings. */
+/** Adds a link for each busybox applet that no package provides. */
 async function addApplets(tree: RootTree, parts: RootParts): Promise<void> {
   const { stdout } = await run(findBusybox(parts.packages), ['--list-full']);
   for (const applet of stdout

@@ -1,3 +1,4 @@
+// The state that the steps of a build share.
 import type { StepCache } from '../cache/step-cache.ts';
 import type { AptRoot } from '../host/apt-root.ts';
 import type { Tools } from '../host/tool-tree.ts';
@@ -10,14 +11,14 @@ import type { ModuleFile } from './pack-modules.ts';
 import type { PreparedKernel } from './prepare-kernels.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 
-/** A kernel ready for the medium. */
+/** A kernel that is ready to be written to the medium. */
 export interface KernelPart {
   readonly name: string;
   readonly release: string;
   readonly form: KernelSource['form'];
   /** Where it came from, for messages and the manifest. */
   readonly source: string;
-  /** Name of the finished part in the cache: changes with everything it is made of. */
+  /** The name of its cache entry, which changes whenever one of its inputs does. */
   readonly identity: string;
   readonly image: string;
   readonly modules: string;
@@ -27,19 +28,19 @@ export interface KernelPart {
   readonly why: string | undefined;
 }
 
-/** What the steps of a build hand on to each other. A field is there once the step that makes it has run. */
+/** Each optional field is set by the step that produces it. */
 export interface BuildContext {
   readonly plan: BuildPlan;
   readonly cacheFolder: string;
   readonly cache: StepCache;
-  /** A folder of this build alone, gone when it ends. */
+  /** A temporary directory that is removed when the build ends. */
   readonly work: string;
   readonly signal: AbortSignal;
   apt?: AptRoot;
   tools?: Tools;
   signed?: Tools;
   kernels?: readonly KernelPart[];
-  /** Folders of finished parts. */
+  /** The result directories of the steps for Node.js, the C programs and the bundles. */
   node?: string;
   native?: string;
   bundle?: string;
@@ -47,21 +48,21 @@ export interface BuildContext {
   tree?: RootTree;
   /** root.squashfs */
   root?: string;
-  /** addons.squashfs, where there are add-ons or an overlay. */
+  /** addons.squashfs, if there are add-ons or an overlay. */
   addons?: string | undefined;
   /** The second CRIU in head.tar.zst, if it has one. */
   newerCriu?: NewerCriu | undefined;
   /** head.tar.zst */
   head?: string;
-  /** Hash over everything the image is made of: the first 16 hex digits are its id. */
+  /** The hash of all inputs of the image. Its first 16 hexadecimal digits are the image id. */
   identity?: string;
-  /** Folder with plumpos.iso, pxe/, manifest.json … ready to be put into final/. */
+  /** The directory with plumpos.iso, pxe/, manifest.json and the other files that are copied to final/. */
   media?: string;
-  /** Folder with the source packages, where they were asked for. */
+  /** The directory with the source packages, for `--sources`. */
   sources?: string;
 }
 
-/** A field an earlier step has made. */
+/** Returns a field that an earlier step must have set. */
 export function made<K extends keyof BuildContext>(context: BuildContext, field: K): NonNullable<BuildContext[K]> {
   const value = context[field];
   if (value === undefined || value === null)

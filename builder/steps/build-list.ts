@@ -1,3 +1,4 @@
+// Lists the steps of a build in order. This is the place to start reading this directory.
 import path from 'node:path';
 import { checkCriu, SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
@@ -22,7 +23,6 @@ import { publish } from './publish.ts';
 import { squashRoot } from './squash-root.ts';
 import { unpackPackages } from './unpack-packages.ts';
 
-/** The steps of a build in their order: the table of contents of everything in this folder. */
 export function buildList(context: BuildContext): Step[] {
   const step = (title: string, run: (report: StepReport) => Promise<string | undefined>): Step => ({ title, run });
   return [
@@ -70,7 +70,7 @@ async function makeKernels(context: BuildContext, report: StepReport): Promise<s
   return parts.find((one) => one.why !== undefined)?.why;
 }
 
-/** The .deb of the suite's own kernel: what the package linux-image-amd64 stands for. */
+/** Downloads the suite's stock kernel, which the metapackage linux-image-amd64 depends on, and returns its path. */
 async function stockKernel(context: BuildContext): Promise<string> {
   const apt = made(context, 'apt');
   const all = await apt.closure(['linux-image-amd64']);

@@ -1,3 +1,4 @@
+// Bundles the agent and the command-line tools with esbuild.
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build, version as esbuildVersion } from 'esbuild';
@@ -5,15 +6,15 @@ import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
 import { dependencyHash } from '../host/npm-lock.ts';
 
-/** The two programs of a member. */
+/** The entry points in node-runtime. */
 const ENTRIES = ['agent', 'tools'] as const;
 const NPM_LIST = 'npm.json';
 
 /**
- * Bundles the agent and the tools, one CommonJS file each: a third of the start-up time and RAM of loose files (evidence f3 §4).
- * Names stay readable, so that a stack trace from a node tells something.
- * @param root the checkout.
- * @returns the folder with agent.cjs, tools.cjs and a list of the npm packages inside.
+ * Bundles the agent and the tools into one CommonJS file each, which needs a third of the start-up time and RAM of
+ * separate files. Names are not minified, so that stack traces from a node stay readable.
+ * @param root the repository.
+ * @returns the directory with agent.cjs, tools.cjs and the list of the bundled npm packages.
  */
 export async function bundleRuntime(cache: StepCache, root: string): Promise<StepResult> {
   const runtime = path.join(root, 'node-runtime');
@@ -33,8 +34,8 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
 }
 
 /**
- * @param out folder for agent.cjs and tools.cjs.
- * @param faults lets tests say where something is to fail (node-runtime/rpc/faults.ts).
+ * @param out the directory for agent.cjs and tools.cjs.
+ * @param faults enables fault injection for tests (node-runtime/rpc/faults.ts).
  */
 export async function bundle(root: string, out: string, faults: boolean) {
   return build({
@@ -61,7 +62,7 @@ export interface BundledPackage {
   readonly name: string;
   readonly version: string;
   readonly license: string;
-  /** Where it lies, relative to the checkout: node_modules/…; the same name may be there twice, in two versions. */
+  /** Its directory relative to the repository. A package may be installed twice, in different versions. */
   readonly folder: string;
 }
 

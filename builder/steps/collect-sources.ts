@@ -1,3 +1,4 @@
+// Implements `build --sources`: downloads the source package of every Debian package in the image.
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
@@ -12,10 +13,10 @@ import { type BuildContext, made } from './build-context.ts';
 import { fetchSource } from './fetch-source.ts';
 import { newerCriuSources } from './newer-criu.ts';
 
-/** In the list of the sources: the archive lacks it. */
+/** Marks the entries of sources/list that could not be downloaded. */
 const MISSING = 'MISSING';
 
-/** Fetches the source packages of everything from Debian that the media hold (`--sources`), and says which could not be had. */
+/** A source package that the archive lacks causes a warning, not an error. */
 export async function collectSources(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache, cacheFolder, signal } = context;
   const text = await readFile(path.join(made(context, 'media'), 'manifest.json'), 'utf8');

@@ -1,3 +1,4 @@
+// Compiles the C programs in node-runtime/native with the GCC and musl of the tool tree.
 import { existsSync, globSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -22,10 +23,10 @@ const CC1_FLAGS = [
   '-nostdinc',
 ];
 
-/** Without a stack protector, whose failure is reported by the C library. */
+/** Shared libraries get no stack protector, because its failure handler is in the C library. */
 const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
 
-/** Names of the C programs below node-runtime/native; `common` holds what they share. */
+/** Lists the C programs, one per directory. `common` contains their shared code. */
 export function nativePrograms(native: string): string[] {
   if (!existsSync(native)) return [];
   return readdirSync(native, { withFileTypes: true })
@@ -36,10 +37,9 @@ export function nativePrograms(native: string): string[] {
 }
 
 /**
- * Compiles every C program to a static binary, or to a shared library where its name says so, with the compiler of the tool
- * tree and musl. The driver gcc would start cc1, as and ld without their own loader and libraries; so they are started one
- * by one.
- * @returns the folder with one program per name.
+ * Compiles each program to a static binary, or to a shared library if its name ends in .so. cc1, as and ld are run
+ * directly, because the gcc driver would start them without the tool tree's loader and libraries.
+ * @returns the directory that contains the programs.
  */
 export async function compileNative(cache: StepCache, tools: Tools, native: string): Promise<StepResult> {
   const versions = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'].map(
@@ -62,7 +62,7 @@ async function compileProgram(tools: Tools, native: string, name: string, out: s
   const objects: string[] = [];
   for (const source of globSync(`${folders}/*.c`, { cwd: native }).toSorted()) {
     const stem = path.join(out, `.${name}-${source.replaceAll('/', '-')}`);
-    // Relative names and the sources as working folder: no path of this machine reaches the program.
+    // Compile with relative paths, so that no path of this machine ends up in the program.
     await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: native });
     await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`], { cwd: out });
     objects.push(`${stem}.o`);
@@ -103,7 +103,7 @@ async function link(tools: Tools, objects: readonly string[], out: string): Prom
   ]);
 }
 
-/** Is loaded into a program that brings its C library along: of that it may only use what every one has. */
+/** The library uses the C library of the program that loads it, so it may call only what every C library has. */
 async function linkLibrary(tools: Tools, objects: readonly string[], out: string): Promise<void> {
   const flags = ['-shared', '--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z', 'relro', '-z', 'now'];
   await tools.run('ld', [...flags, '-o', out, ...objects]);

@@ -1,3 +1,4 @@
+// Downloads one Debian source package through the cache.
 import { existsSync } from 'node:fs';
 import { copyFile, link, mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,9 +7,9 @@ import type { AptRoot } from '../host/apt-root.ts';
 import type { WantedSource } from '../plan/wanted-sources.ts';
 
 /**
- * Brings the files of one source package into `folder`, by way of `store`, which keeps them for the next time.
- * @returns why the archive could not give it; then nothing of it is in `folder`.
- * @throws PlumpError PLUMP_FETCH when the archive cannot be reached or sends something else.
+ * Links the files of a source package into a directory. They are downloaded into `store` unless it already has them.
+ * @returns the reason if the archive lacks the package, in which case no file is linked.
+ * @throws PlumpError PLUMP_FETCH if the archive is unreachable or sends the wrong content.
  */
 export async function fetchSource(
   apt: AptRoot,
@@ -36,7 +37,7 @@ export async function fetchSource(
   return undefined;
 }
 
-/** Two source packages may have one upstream archive in common. */
+/** The target may already exist, because two source packages can share an upstream tarball. */
 async function share(from: string, to: string): Promise<void> {
   await link(from, to).catch(async (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') await copyFile(from, to);

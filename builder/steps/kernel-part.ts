@@ -1,3 +1,4 @@
+// Turns one kernel source into a cached vmlinuz, modules.squashfs and set of initrd modules.
 import { createHash } from 'node:crypto';
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { existsSync, globSync, statSync } from 'node:fs';
@@ -15,7 +16,7 @@ import { chosenModules, type ModuleFile, squashModules } from './pack-modules.ts
 import { prepareKernel } from './prepare-kernels.ts';
 import { listModuleFiles } from './unpack-kernel.ts';
 
-/** In the folder of a finished part: its files on the node, for the manifest. */
+/** The file in a step's result that lists what the step installs on a node, for the manifest. */
 export const FILE_LIST = 'files.json';
 
 interface Facts {

@@ -1,11 +1,9 @@
+// Finds the modules in a kernel build tree.
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-/**
- * The modules a kernel build tree holds, relative to it: what its modules.order names (older trees write `.ko`, since 6.2
- * `.o`), as far as they are built.
- */
+/** Lists the built modules in modules.order, relative to the tree. Its entries end in `.o` since 6.2, `.ko` before. */
 export async function treeModules(tree: string): Promise<string[]> {
   const order = path.join(tree, 'modules.order');
   if (!existsSync(order)) return [];

@@ -1,3 +1,4 @@
+// Adds the licence texts of everything in the image to the root file system.
 import { existsSync, globSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import { findGcc } from '../host/gcc.ts';
@@ -14,19 +15,19 @@ export function shippedTools(tools: Tools): string[] {
 
 export const SIGNED_LOADERS = ['shim-signed', 'grub-efi-amd64-signed'] as const;
 
-/** Everything whose licence belongs on the image; that of a kernel comes with its modules. */
+/** The sources of the licence texts. A kernel's licence is packed with its modules instead. */
 export interface Licensed {
   readonly packages: readonly UnpackedPackage[];
   readonly tools: Tools;
   readonly signed: Tools;
   readonly npm: readonly BundledPackage[];
-  /** The checkout. */
+  /** The repository. */
   readonly root: string;
 }
 
 const COMMON = 'usr/share/common-licenses';
 
-/** Puts the licence texts into the root: Debian's copyright files with the texts they point to, npm's and our own. */
+/** Adds Debian's copyright files with the common licences that they refer to, and the licences of npm and PlumpOS. */
 export function addLicences(tree: RootTree, { packages, tools, signed, npm, root }: Licensed): void {
   const add = (owner: string, file: string | undefined, name: string) => {
     if (file !== undefined && existsSync(file))
@@ -43,7 +44,7 @@ export function addLicences(tree: RootTree, { packages, tools, signed, npm, root
   addCommon(tree, packages);
 }
 
-/** A package may have its whole documentation folder in common with another: libgcc-s1 -> gcc-14-base. */
+/** A package's documentation directory may be a link to that of another package, as in libgcc-s1 -> gcc-14-base. */
 function copyrightOf(name: string, packages: readonly UnpackedPackage[]): string | undefined {
   const folder = packages.find((one) => one.name === name)?.folder;
   if (folder === undefined) return undefined;
@@ -52,7 +53,7 @@ function copyrightOf(name: string, packages: readonly UnpackedPackage[]): string
   return linked ? copyrightOf(readlinkSync(path.join(doc, name)), packages) : path.join(doc, name, 'copyright');
 }
 
-/** The licence file of an npm package, or the page that tells its licence. */
+/** Returns the licence file of an npm package, or else its README. */
 function textOf(folder: string): string | undefined {
   const names = readdirSync(folder);
   const found =

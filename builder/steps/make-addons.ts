@@ -1,3 +1,4 @@
+// The build step that packs and caches the add-ons.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -13,7 +14,7 @@ import { workshop } from './workshop.ts';
 /** The warnings are cached with the result, so that every build repeats them. */
 const WARNINGS_FILE = 'warnings.json';
 
-/** Merges the add-on tarballs and the overlay into addons.squashfs; nothing where there are none. */
+/** Merges the add-on tarballs and the overlay into addons.squashfs, if there are any. */
 export async function makeAddons(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
   const { tarballs, overlay } = plan.addons;

@@ -1,3 +1,5 @@
+// Builds head.tar.zst, a self-contained /usr/lib/plumpos for an ordinary Debian machine. It has its own loader and
+// libraries, so it works with any Debian release.
 import { createWriteStream } from 'node:fs';
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,13 +14,13 @@ import { type BuildContext, made } from './build-context.ts';
 import { nativePrograms } from './compile-native.ts';
 import { selectLibraries } from './select-libraries.ts';
 
-/** Where `plumpos join` puts the tree: loader and libraries are found there by absolute path. */
+/** Where `plumpos join` installs the tree. The programs refer to their loader and libraries by this absolute path. */
 const HOME = '/usr/lib/plumpos';
 
-/** Programs a head's agent needs beside Node.js: the package and the file inside. `tar` is the host's own. */
+/** The packages of the image that a head does not get. It uses its own shell and `tar`. */
 const LEFT_TO_HOST = ['busybox-static', 'tar'];
 
-/** Starts Node.js for the verbs that `plumpos` does not do itself; also where the tree was unpacked, before `join` has put it in its place. */
+/** Starts Node.js for the commands that the C program does not handle. It also works before the tree is installed. */
 const LAUNCHER = `#!/bin/sh
 # Starts the command-line tools of PlumpOS. ./plumpos calls this with the command and its arguments.
 here=$(dirname "$(dirname "$(readlink -f "$0")")")
@@ -26,10 +28,6 @@ here=$(dirname "$(dirname "$(readlink -f "$0")")")
 exec "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"
 `;
 
-/**
- * Makes head.tar.zst: a self-contained /usr/lib/plumpos for an ordinary Debian PC, with its own loader and libraries, so that the
- * release of the PC does not matter.
- */
 export async function makeHead(context: BuildContext): Promise<string | undefined> {
   const { plan, cache } = context;
   const inputs = {
@@ -92,7 +90,7 @@ async function headTree(context: BuildContext, work: string): Promise<RootTree> 
   return tree;
 }
 
-/** A copy of a program that takes loader and libraries from the tree; DT_RPATH, since it holds for the libraries' own needs too. */
+/** Copies a program and points it at the tree's loader and libraries. DT_RPATH also covers indirect dependencies. */
 async function relocated(tools: Tools, file: string, work: string, libraries: string): Promise<string> {
   const copy = path.join(work, path.basename(file));
   await copyFile(file, copy);

@@ -1,3 +1,4 @@
+// Builds the initrd of one kernel: busybox, /init and the modules that are needed to read the medium.
 import { readdir, readFile, readlink, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
@@ -6,15 +7,14 @@ import type { KernelConfig } from '../formats/kernel-config.ts';
 import { run } from '../host/exec.ts';
 import { type ModuleFile, moduleEntries } from './pack-modules.ts';
 
-/** What goes into the initrd of one kernel. */
 export interface InitrdParts {
-  /** Name of the kernel, for /etc/plumpos/kernel. */
+  /** The kernel's name, for /etc/plumpos/kernel. */
   readonly name: string;
-  /** Image id, for /etc/plumpos/id: the initrd takes only the medium with the same one. */
+  /** The image id, for /etc/plumpos/id. The initrd accepts only a medium with the same id. */
   readonly image: string;
-  /** Static busybox. */
+  /** The path of the static busybox. */
   readonly busybox: string;
-  /** rootfs/initrd: /init and what it needs. */
+  /** The path of rootfs/initrd, which contains /init and its scripts. */
   readonly files: string;
   readonly modules: readonly ModuleFile[];
   readonly release: string;
@@ -22,16 +22,16 @@ export interface InitrdParts {
   readonly epoch: number;
 }
 
-/** Makes the small initrd of one kernel: busybox, our /init, and the modules that reach the medium. */
+/** Returns the compressed cpio archive. */
 export async function makeInitrd(parts: InitrdParts): Promise<Buffer> {
   const text = (file: string, content: string): CpioEntry => ({ path: file, kind: 'file', data: Buffer.from(content) });
   const entries: CpioEntry[] = [
     ...['dev', 'etc', 'proc', 'run', 'sys', 'tmp'].map((folder): CpioEntry => ({ path: folder, kind: 'folder' })),
-    // The kernel opens it for /init before anyone could mount /dev.
+    // The kernel opens the console for /init before /dev can be mounted.
     { path: 'dev/console', kind: 'device', major: 5, minor: 1 },
     { path: 'bin/busybox', kind: 'file', mode: 0o755, data: await readFile(parts.busybox) },
     ...(await applets(parts.busybox)),
-    // The kernel itself calls it: for the file system of a mount, for a checksum a module wants.
+    // The kernel runs modprobe itself, for example to load a file system or a checksum algorithm.
     { path: 'sbin/modprobe', kind: 'link', target: '../bin/busybox' },
     text('etc/plumpos/id', `${parts.image}\n`),
     text('etc/plumpos/kernel', `${parts.name}\n`),
@@ -41,7 +41,7 @@ export async function makeInitrd(parts: InitrdParts): Promise<Buffer> {
   return padded(pack(writeCpio(entries, parts.epoch), parts));
 }
 
-/** Debian's busybox finds its programs by name only: each needs a link. */
+/** Debian's busybox selects an applet by the name it is called with, so each applet needs a link. */
 async function applets(busybox: string): Promise<CpioEntry[]> {
   const names = (await run(busybox, ['--list'])).stdout.split('\n').filter((name) => name !== '' && name !== 'busybox');
   return names.map((name) => ({ path: `bin/${name}`, kind: 'link', target: 'busybox' }));
@@ -55,7 +55,7 @@ async function ownFiles(folder: string, below: string): Promise<CpioEntry[]> {
     if (one.isDirectory()) found.push(...(await ownFiles(folder, file)));
     else if (one.isSymbolicLink()) found.push({ path: file, kind: 'link', target: await readlink(full) });
     else {
-      // Of the mode only "may be run" counts: the rest depends on the umask of whoever made the checkout.
+      // Keep only the executable bit, because the rest of the mode depends on the umask of the checkout.
       const runs = ((await stat(full)).mode & 0o100) !== 0;
       found.push({ path: file, kind: 'file', mode: runs ? 0o755 : 0o644, data: await readFile(full) });
     }
@@ -63,22 +63,22 @@ async function ownFiles(folder: string, below: string): Promise<CpioEntry[]> {
   return found;
 }
 
-/** What is loaded behind it begins on a word: the kernel, started as an EFI program, joins its initrds as they are. */
+/** Pads to a multiple of 4 bytes. The EFI stub concatenates initrds as they are, and each one must be aligned. */
 function padded(initrd: Buffer): Buffer {
   return Buffer.concat([initrd], Math.ceil(initrd.length / 4) * 4);
 }
 
-/** A window of 4 MB: the kernel allocates it while it unpacks, and RAM is short then. */
+/** Limits the zstd window to 4 MB, because the kernel allocates it while RAM is short. */
 const WINDOW_LOG = 22;
 
-/** zstd, unless this kernel cannot unpack it (before 5.9, or built without). */
+/** Compresses with zstd, or with gzip if the kernel lacks zstd support (before 5.9, or not configured). */
 function pack(cpio: Buffer, kernel: Pick<InitrdParts, 'release' | 'config'>): Buffer {
   if (!unpacksZstd(kernel)) return gzipSync(cpio, { level: 9 });
   return zstdCompressSync(cpio, {
     params: {
       [constants.ZSTD_c_compressionLevel]: 19,
       [constants.ZSTD_c_windowLog]: WINDOW_LOG,
-      // The kernel checks it: a damaged initrd then fails at once, not somewhere inside busybox.
+      // The kernel verifies the checksum, so a corrupt initrd fails at once and not somewhere inside busybox.
       [constants.ZSTD_c_checksumFlag]: 1,
     },
   });

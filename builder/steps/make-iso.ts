@@ -1,3 +1,4 @@
+// Lays out the files of the ISO, with the boot loaders for BIOS and UEFI, and writes it.
 import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { writeFatImage } from '../host/fat-image.ts';
@@ -7,10 +8,10 @@ import type { BootMenu } from '../plan/boot-menu.ts';
 import { renderMenu } from '../render/menus.ts';
 import type { MediaWorkshop } from './media-workshop.ts';
 
-/** Volume id of our media: `boot` and `lab` know an image of ours by it. */
+/** `boot` and `lab` recognise a PlumpOS image by this volume id. */
 const VOLUME = 'PLUMPOS';
 
-/** Debian's signed chain: shim by the name firmware looks for, and the GRUB for optical media it starts (evidence f1 §7). */
+/** Debian's signed shim, under the name that firmware looks for, and the signed GRUB for CDs that it starts. */
 export const SECURE_BOOT_CHAIN = [
   { path: 'EFI/BOOT/BOOTX64.EFI', source: 'usr/lib/shim/shimx64.efi.signed', from: 'shim-signed' },
   {
@@ -20,7 +21,7 @@ export const SECURE_BOOT_CHAIN = [
   },
 ] as const;
 
-/** A kernel as it stands on the medium: files ready to be copied. */
+/** The paths of one kernel's finished files. */
 export interface MediumKernel {
   readonly name: string;
   readonly release: string;
@@ -29,7 +30,7 @@ export interface MediumKernel {
   readonly modules: string;
 }
 
-/** All parts of a medium. */
+/** The contents of the ISO and of the network boot files. */
 export interface MediumParts {
   readonly id: string;
   readonly menu: BootMenu;
@@ -37,15 +38,15 @@ export interface MediumParts {
   /** root.squashfs */
   readonly root: string;
   readonly addons: string | undefined;
-  /** Text of plumpos/config.json. */
+  /** The text of plumpos/config.json. */
   readonly config: string;
-  /** Text of packages/list, for the record. */
+  /** The text of packages/list, which is included for reference. */
   readonly list: string;
-  /** With Debian's signed shim and GRUB, or a GRUB of our own (4 MB smaller, no Secure Boot). */
+  /** Use Debian's signed shim and GRUB. Otherwise an unsigned GRUB is built, which is smaller. */
   readonly secureBoot: boolean;
 }
 
-/** Puts the tree of the ISO together below the workshop's folder and writes `out`. */
+/** Assembles the ISO's directory tree in the step's work directory and writes the image to `out`. */
 export async function makeIso(shop: MediaWorkshop, parts: MediumParts, out: string): Promise<void> {
   const tree = new TreeWriter(path.join(shop.folder, 'iso'));
   await addLoaders(shop, tree, parts);
@@ -88,7 +89,7 @@ async function addLoaders(shop: MediaWorkshop, tree: TreeWriter, parts: MediumPa
   await tree.text('isolinux/isolinux.cfg', renderMenu('isolinux', parts.menu));
   await tree.text('isolinux/boot.msg', renderMenu('isolinuxText', parts.menu));
   await tree.text('boot/grub/grub.cfg', renderMenu('grub', parts.menu));
-  // Debian's signed GRUB for optical media looks for this file when it finds no menu beside itself.
+  // Debian's signed GRUB for CDs searches for this file if there is no configuration next to it.
   await tree.text('.disk/info', `PlumpOS ${parts.menu.version} ${parts.id}\n`);
   await tree.text(idFile(parts.id), '');
   const efi = path.join(shop.folder, 'efi.img');
@@ -96,7 +97,7 @@ async function addLoaders(shop: MediaWorkshop, tree: TreeWriter, parts: MediumPa
   await tree.copy('boot/efi.img', efi);
 }
 
-/** Only this very medium has it: installers of other systems have a .disk/info, too, and may be in another port. */
+/** A file that only this image has. Another system's installer may be plugged in, and it has a .disk/info too. */
 function idFile(id: string): string {
   return `.disk/${id}`;
 }

@@ -1,3 +1,4 @@
+// The build step that produces the ISO, the network boot files and the manifest from the finished parts.
 import { hash } from 'node:crypto';
 import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,7 +18,7 @@ import { makePxe } from './make-pxe.ts';
 import { workshop } from './workshop.ts';
 import { writeRecords } from './write-records.ts';
 
-/** Writes the ISO and pxe/ from the finished parts; their hash over everything is the image's id. */
+/** The hash of this step's inputs is the image id. */
 export async function makeMedia(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
   const key = plan.options['no-key'] && !plan.options['pxe-key'] ? undefined : await readOrMakeKey(plan.keyFile);
@@ -73,7 +74,7 @@ async function fill(context: BuildContext, code: string | undefined, folder: str
   await makeIso(shop, parts, path.join(folder, 'plumpos.iso'));
   await makePxe(shop, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(folder, 'pxe'));
   await copyFile(made(context, 'head'), path.join(folder, 'head.tar.zst'));
-  // A TFTP server reads as nobody; whoever can read the ISO can join the cluster.
+  // A TFTP server reads as an unprivileged user. An ISO that contains the cluster secret must stay private.
   await run('chmod', ['-R', 'u=rwX,go=rX', path.join(folder, 'pxe')]);
   await chmod(path.join(folder, 'plumpos.iso'), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);
   await writeRecords(context, parts, path.join(shop.folder, 'iso'), folder);
@@ -85,7 +86,7 @@ function imageConfig(image: string, join: string | undefined, rootShell: string 
   return `${JSON.stringify(value)}\n`;
 }
 
-/** Everyone on the LAN can read a TFTP root: no secret goes there unasked. */
+/** Anyone on the LAN can read a TFTP root, so it gets the secret and the password hash only with `--pxe-key`. */
 function pxeConfig(context: BuildContext, image: string, code: string | undefined, shell: string | undefined): string {
   if (context.plan.options['pxe-key']) return imageConfig(image, code, shell);
   return imageConfig(image, undefined, shell === 'open' ? shell : undefined);

@@ -1,3 +1,4 @@
+// Writes pxe/, the TFTP root for network boots.
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type CpioEntry, writeCpio } from '../formats/cpio.ts';
@@ -5,7 +6,7 @@ import { renderMenu } from '../render/menus.ts';
 import type { MediumKernel, MediumParts } from './make-iso.ts';
 import type { MediaWorkshop } from './media-workshop.ts';
 
-/** The loaders of a TFTP root: where they lie in the tool tree, and how they are called there. */
+/** Maps the name of each boot loader in the TFTP root to its path in the tool tree. */
 const LOADERS = {
   'pxelinux.0': 'usr/lib/PXELINUX/pxelinux.0',
   'ldlinux.c32': 'usr/lib/syslinux/modules/bios/ldlinux.c32',
@@ -19,8 +20,8 @@ const SIGNED_LOADERS = {
 } as const;
 
 /**
- * Writes a complete TFTP root into `out`: loaders, their configurations, kernels and initrds, and the system twice: packed
- * as an initrd (root.cpio) for loaders that bring everything, and as files (plumpos/) for plumpos.root=URL.
+ * Writes the boot loaders, their configurations, the kernels and the initrds to `out`. The system is written twice: as
+ * root.cpio for boot loaders that load everything, and as the files in plumpos/ for plumpos.root=URL.
  */
 export async function makePxe(shop: MediaWorkshop, parts: MediumParts, out: string): Promise<void> {
   const place = async (file: string) => {
@@ -49,7 +50,7 @@ export async function makePxe(shop: MediaWorkshop, parts: MediumParts, out: stri
     ),
   );
   for (const one of system) await writeFile(await place(one.path), one.data);
-  // What a node that fetches them must have got (rootfs/initrd/lib/plumpos/fetch.sh).
+  // A node that boots with plumpos.root= downloads every file in this list (rootfs/initrd/lib/plumpos/fetch.sh).
   const names = system.map((one) => path.basename(one.path)).filter((name) => name !== 'id');
   await writeFile(await place('plumpos/files'), names.map((name) => `${name}\n`).join(''));
 }

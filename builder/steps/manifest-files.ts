@@ -1,3 +1,4 @@
+// Lists the files of the image for the manifest, each with its hash, size and package.
 import { hash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { open, readFile, stat } from 'node:fs/promises';
@@ -13,7 +14,7 @@ import { FILE_LIST } from './kernel-part.ts';
 import { SECURE_BOOT_CHAIN } from './make-iso.ts';
 import { kernelPackage } from './manifest-packages.ts';
 
-/** Every file a node has: of the root, of the modules, of the add-ons. */
+/** Lists the files on a node: those of the root file system, the modules and the add-ons. */
 export async function nodeFiles(context: BuildContext): Promise<ManifestFile[]> {
   const root = made(context, 'tree').sorted();
   const files = await Promise.all(
@@ -39,7 +40,7 @@ async function readFiles(file: string): Promise<ManifestFile[]> {
   return JSON.parse(await readFile(file, 'utf8')) as ManifestFile[];
 }
 
-/** Files of the medium (of `tree` it was made from, and what was made with it), and the package each is from; our own are from `plumpos`. */
+/** Lists the files on the ISO: those in `tree`, the boot catalog, and the signed loaders inside efi.img. */
 export async function mediumFiles(tree: string, iso: string, context: BuildContext): Promise<ManifestFile[]> {
   const owners = new Map([
     ['isolinux/isolinux.bin', 'isolinux'],
@@ -53,14 +54,14 @@ export async function mediumFiles(tree: string, iso: string, context: BuildConte
   return await Promise.all([...files, bootCatalog(iso), ...loadersInside(context)]);
 }
 
-/** Every file below a folder, hidden ones too (`.disk/info`). */
+/** Lists all files below a directory, including hidden ones such as `.disk/info`. */
 export function namesBelow(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => path.relative(folder, path.join(entry.parentPath, entry.name)));
 }
 
-/** xorriso makes it; it is in no folder of ours. */
+/** xorriso generates the boot catalog, so it has to be read from the ISO. */
 async function bootCatalog(iso: string): Promise<ManifestFile> {
   const name = 'isolinux/boot.cat';
   await using file = await open(iso);

@@ -1,3 +1,4 @@
+// Lists the packages of the image for the manifest.
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
@@ -9,7 +10,7 @@ import { shippedTools, SIGNED_LOADERS } from './licences.ts';
 import type { MediumParts } from './make-iso.ts';
 import { debianPackage, loaderPackages, npmPackages } from './source-packages.ts';
 
-/** Every package the image holds something of: Debian's, npm's, the kernels, the add-ons, and ours. */
+/** Returns every package that contributes a file: Debian and npm packages, kernels, add-ons and PlumpOS itself. */
 export async function allPackages(context: BuildContext, parts: MediumParts): Promise<ManifestPackage[]> {
   const { plan } = context;
   const apt = made(context, 'apt');
@@ -42,7 +43,7 @@ export async function allPackages(context: BuildContext, parts: MediumParts): Pr
   ];
 }
 
-/** The package a kernel came in; a kernel that came in none stands for itself. */
+/** Describes a kernel's Debian package, or the kernel image itself if it did not come from one. */
 export async function kernelPackage(kernel: KernelPart): Promise<ManifestPackage> {
   if (kernel.form === 'stock' || kernel.form === 'deb') {
     const [, name = '', version = ''] = /(linux-image-[^_]+)_([^_]+)_/.exec(path.basename(kernel.source)) ?? [];

@@ -1,3 +1,4 @@
+// Verifies and indexes the selected modules of a kernel, and packs them for the root file system and the initrd.
 import { createReadStream } from 'node:fs';
 import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,20 +13,20 @@ import { squashTar } from '../host/squashfs.ts';
 import type { MediaWorkshop } from './media-workshop.ts';
 import type { PreparedKernel } from './prepare-kernels.ts';
 
-/** What modprobe on a node reads; the rest of depmod's output is for other programs. */
+/** The index files that modprobe reads on a node. The rest of depmod's output is not needed. */
 const TEXTS = ['modules.dep', 'modules.alias', 'modules.softdep', 'modules.builtin'];
 
-/** What of a kernel comes onto the medium beside itself: paths relative to `/usr`, and where their bytes are. */
+/** A file that is installed with a kernel: its path relative to `/usr`, and the path of its content. */
 export interface ModuleFile {
   readonly path: string;
   readonly source: string;
 }
 
 /**
- * Puts the chosen modules below `root`, unpacked and otherwise as the distribution signed them, checks that they are for
- * this kernel, and makes their index.
+ * Copies the selected modules below `root`, decompresses them (which keeps their signatures), verifies that they match
+ * the kernel, and indexes them.
  * @returns all files below lib/modules, sorted.
- * @throws PlumpError PLUMP_KERNEL for a module of another release, of another word size, or that is none.
+ * @throws PlumpError PLUMP_KERNEL if a module is invalid, is 32-bit, or was built for another release.
  */
 export async function chosenModules(
   tools: Tools,
@@ -43,7 +44,7 @@ export async function chosenModules(
       tools,
       files.filter((file) => file.endsWith('.xz')).map((file) => path.join(root, base, file)),
     );
-    // As they come from the compiler: with ten times their size of debug information.
+    // Modules from a build tree still have debug information, which is ten times their size.
     if (kernel.form === 'tree' && files.length > 0)
       await tools.run('strip', ['--strip-debug', '--', ...files.map((file) => path.join(root, base, plain(file)))]);
     for (const file of files) await checkModule(path.join(root, base, plain(file)), kernel);
@@ -72,7 +73,7 @@ async function copyOne(from: string, to: string): Promise<void> {
   await copyFile(from, to);
 }
 
-/** The signature is appended to the unpacked module, so unpacking keeps it. */
+/** A module is signed before it is compressed, so decompression keeps the signature. */
 async function unpackXz(tools: Tools, files: readonly string[]): Promise<void> {
   if (files.length > 0) await tools.run('xz', ['-d', '-f', '--', ...files]);
 }
@@ -95,8 +96,8 @@ async function checkModule(file: string, kernel: PreparedKernel): Promise<void> 
 }
 
 /**
- * Makes modules-NAME.squashfs: the chosen modules, owned by root. It is laid over the base root, in which `lib` is a link to
- * `usr/lib`: a real folder of that name would hide all libraries, so the layer has the same link.
+ * Writes modules-NAME.squashfs. The layer is mounted above the base root, where `lib` is a link to `usr/lib`. It has
+ * the same link, because a real `lib` directory would hide all libraries.
  */
 export async function squashModules(
   shop: MediaWorkshop,
@@ -114,7 +115,7 @@ async function writeModules(
   mtime: number,
 ): Promise<void> {
   const folder = () => ({ mode: 0o755, mtime });
-  // A kernel without modules has the folder all the same: modprobe looks for it.
+  // modprobe expects this directory even if the kernel has no modules.
   tar.parents(`usr/lib/modules/${release}/`, folder);
   tar.link('lib', 'link', 'usr/lib', { mode: 0o777, mtime });
   for (const file of files) {
@@ -124,7 +125,7 @@ async function writeModules(
   }
 }
 
-/** The same files as entries of an initrd. */
+/** Converts module files to initrd entries. */
 export async function moduleEntries(files: readonly ModuleFile[]): Promise<CpioEntry[]> {
   return await Promise.all(
     files.map(async (file) => ({ path: file.path, kind: 'file' as const, data: await readFile(file.source) })),

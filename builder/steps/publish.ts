@@ -1,3 +1,4 @@
+// The last build step, which copies the results from the cache to the output directory.
 import { constants, existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,10 +7,7 @@ import { BESIDE, STAMP } from '../host/own-output.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 
-/**
- * Puts the finished media (and the sources) into the output folder: copied beside, then renamed, so that it never holds a mixture
- * for longer than the renames take.
- */
+/** The files are staged and then renamed, so old and new files are mixed only for as long as the renames take. */
 export async function publish(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, signal } = context;
   const media = made(context, 'media');
@@ -25,13 +23,13 @@ export async function publish(context: BuildContext, report: StepReport): Promis
     if (parts.length > 0) await replaceAll(parts, plan.out, signal);
     return changed ? 'a new image' : undefined;
   } catch (error) {
-    // Empty as before, or not there as before.
+    // If this build created the output directory, remove it again.
     if (fresh) await rmdir(plan.out).catch(() => {});
     throw error;
   }
 }
 
-/** What goes into the output folder: as the folder `under` of it; where that is empty each file and folder takes its place there itself. */
+/** A directory to copy to the subdirectory `under` of the output. If `under` is empty, its contents go to the top. */
 interface Part {
   readonly from: string;
   readonly under: string;
@@ -45,7 +43,7 @@ async function replaceAll(parts: readonly Part[], out: string, signal: AbortSign
     const options = { recursive: true, mode: constants.COPYFILE_FICLONE, preserveTimestamps: true };
     for (const { from, under } of parts) await cp(from, path.join(beside, under), options);
     signal.throwIfAborted();
-    // Last: until then the old one and this one together name everything of ours that is there.
+    // Rename the checksum file last. Until then, the old and the staged one together list every file of a build.
     const names = (await readdir(beside)).toSorted((a, b) => Number(a === STAMP) - Number(b === STAMP));
     for (const name of names) {
       await rm(path.join(out, name), { recursive: true, force: true });
@@ -56,10 +54,10 @@ async function replaceAll(parts: readonly Part[], out: string, signal: AbortSign
   }
 }
 
-/** A copy has the time of its original to the millisecond, rounded either way. */
+/** A copy keeps its original's time only to the millisecond, and may be rounded either way. */
 const COPIED_MS = 2;
 
-/** Is every file there as it was put there? Size and time tell; nobody wants to wait for hashes. */
+/** Checks whether the output is up to date. It compares sizes and times, because hashing would be slow. */
 async function isPublished(media: string, out: string): Promise<boolean> {
   const files = await readdir(media, { recursive: true, withFileTypes: true });
   for (const file of files.filter((one) => one.isFile())) {

@@ -1,3 +1,4 @@
+// Determines the shared libraries that the programs of the image need.
 import { existsSync, globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -5,20 +6,19 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { readElfNeeds } from '../formats/elf-needed.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 
-/** A library the image needs. */
 export interface SelectedLibrary {
   readonly soname: string;
-  /** The file itself, not the link with its soname. */
+  /** The library's path in the unpacked package. */
   readonly file: string;
   readonly owner: string;
 }
 
-/** Where Debian's packages put libraries the loader finds by itself. */
+/** Matches the libraries in the loader's default search path. */
 const FOLDERS = '{lib,usr/lib}/x86_64-linux-gnu/*.so*';
 
 /**
- * The libraries all `programs` need, and what those need in turn, found in the packages given.
- * @throws PlumpError PLUMP_PACKAGE naming program and library when none of the packages has it.
+ * Finds the direct and indirect dependencies of `programs` in the given packages.
+ * @throws PlumpError PLUMP_PACKAGE naming the program and the library, if no package has it.
  */
 export async function selectLibraries(
   programs: readonly string[],
@@ -52,7 +52,7 @@ function offeredBy(packages: readonly UnpackedPackage[]): Map<string, SelectedLi
   for (const { name, folder } of packages) {
     for (const found of globSync(FOLDERS, { cwd: folder })) {
       const file = path.join(folder, found);
-      // A link into a folder of another package leads nowhere here.
+      // Skip links whose target is in another package, because they dangle here.
       if (existsSync(file)) offered.set(path.basename(found), { soname: path.basename(found), file, owner: name });
     }
   }

@@ -1,3 +1,4 @@
+// Describes Debian and npm packages, and the source packages they were built from, for the manifest.
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import { lockedPackages } from '../host/npm-lock.ts';
@@ -5,7 +6,7 @@ import type { AptRoot } from '../host/apt-root.ts';
 import { run } from '../host/exec.ts';
 import type { BundledPackage } from './bundle-runtime.ts';
 
-/** A Debian package as the manifest names it: with the source package its control file tells. */
+/** Describes a Debian package. The source package is read from its control file. */
 export async function debianPackage(
   name: string,
   version: string,
@@ -13,9 +14,9 @@ export async function debianPackage(
   deb: string,
 ): Promise<ManifestPackage> {
   const { stdout } = await run('dpkg-deb', ['--field', deb, 'Source', 'Built-Using', 'Architecture']);
-  // `Source: linux-signed-amd64 (6.1.192+2)`; the field is missing where name and version are the same.
+  // Example: `Source: linux-signed-amd64 (6.1.192+2)`. The field is absent if the name and version are the same.
   const [, source = name, sourceVersion = version] = /^Source: (\S+)(?: \((\S+)\))?/m.exec(stdout) ?? [];
-  // `Built-Using: linux (= 6.1.192-2)`: the signed kernel's own source package holds nothing but signatures.
+  // Example: `Built-Using: linux (= 6.1.192-2)`. The signed kernel's own source package contains only signatures.
   const using = /^Built-Using: (.*(?:\n .*)*)/m.exec(stdout)?.[1] ?? '';
   const builtUsing = [...using.matchAll(/([a-z0-9][a-z0-9+.-]+) \(= ([^)\s]+)\)/g)].map(
     ([, from, at]) => `${from} ${at}`,
@@ -28,7 +29,7 @@ export async function debianPackage(
   return { name, version, kind: 'debian', source, sourceVersion, ...more, license: '', hash };
 }
 
-/** Those of a tool tree's packages whose files stand on the medium. */
+/** Describes the named packages of a tool tree, whose files are on the medium. */
 export async function loaderPackages(
   apt: AptRoot,
   offered: readonly DebReference[],

@@ -1,3 +1,4 @@
+// The build step that packs the root tree into root.squashfs.
 import { hash } from 'node:crypto';
 import path from 'node:path';
 import { hashFile } from '../cache/hash-files.ts';
@@ -7,7 +8,6 @@ import { SQUASHFS_RECIPE, squashTar } from '../host/squashfs.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
 
-/** Packs the root tree into root.squashfs. */
 export async function squashRoot(context: BuildContext): Promise<string | undefined> {
   const { plan, cache, signal } = context;
   const tree = made(context, 'tree');
@@ -28,7 +28,7 @@ export async function squashRoot(context: BuildContext): Promise<string | undefi
   return result.why;
 }
 
-/** What each owner contributes, as a hash: so that a rebuild can name the package that changed. */
+/** Hashes the files of each package separately, so that a rebuild can name the package that changed. */
 async function describe(tree: RootTree): Promise<Record<string, string>> {
   const owners = new Map<string, string[]>();
   for (const [at, entry] of tree.sorted()) {

@@ -1,3 +1,4 @@
+// Downloads the Debian packages of the image and unpacks them into the cache.
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,14 +11,14 @@ import { unpackDebs } from '../host/unpack-deb.ts';
 export interface UnpackedPackage {
   readonly name: string;
   readonly version: string;
-  /** As apt knows it, `SHA256:…`. */
+  /** The hash in apt's format, `SHA256:HEX`. */
   readonly hash: string;
-  /** The package file itself. */
+  /** The path of the .deb file. */
   readonly deb: string;
   readonly folder: string;
 }
 
-/** Fetches packages and unpacks each into a folder of its own in the cache, once. */
+/** Each package gets its own directory, which later builds reuse. */
 export async function unpackPackages(
   cache: string,
   apt: AptRoot,

@@ -1,7 +1,7 @@
+// Derives the context of a media step from the context of the build.
 import { type BuildContext, made } from './build-context.ts';
 import type { MediaWorkshop } from './media-workshop.ts';
 
-/** What the media steps work with, taken from a build's context. */
 export function workshop(context: BuildContext, folder: string): MediaWorkshop {
   const { plan, signal } = context;
   const tools = { tools: made(context, 'tools'), signed: made(context, 'signed') };

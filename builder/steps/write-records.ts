@@ -1,3 +1,4 @@
+// Writes the files that describe a finished image: manifest.json, sbom.spdx.json and SHA256SUMS.
 import { globSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,10 +12,7 @@ import { allPackages } from './manifest-packages.ts';
 import { NEWER_CRIU_SUITE } from './newer-criu.ts';
 import { debianPackage } from './source-packages.ts';
 
-/**
- * Writes manifest.json, sbom.spdx.json and SHA256SUMS beside the finished media in `folder`.
- * @param tree folder with the files of the ISO.
- */
+/** Writes them next to the finished media. `tree` is the directory from which the ISO was made. */
 export async function writeRecords(
   context: BuildContext,
   parts: MediumParts,
@@ -66,7 +64,7 @@ async function partSizes(parts: MediumParts, iso: string): Promise<Record<string
   return sizes;
 }
 
-/** In the form `sha256sum --check` reads. */
+/** Returns the checksums in the format that `sha256sum --check` reads. */
 async function sums(folder: string): Promise<string> {
   const names = globSync('**/*', { cwd: folder, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name !== 'SHA256SUMS')

@@ -1,3 +1,4 @@
+// Checks that the built image contains a driver for each common wired NIC.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -6,13 +7,13 @@ import type { Manifest } from '#runtime/model/manifest.ts';
 import { finalFolder } from '../helpers/boots.ts';
 import { largeTmp } from '#builder/host/large-tmp.ts';
 
-/** Wired cards of PCs, old ones first, as far as Debian's kernel has a driver of its own for them. */
+/** The PCI NIC drivers of Debian's kernel that the image must have, the oldest first. */
 const PCI = [
   '3c59x typhoon 8139too 8139cp e100 e1000 ne2k-pci pcnet32 amd8111e tulip dmfe de2104x uli526x winbond-840 xircom_cb via-rhine',
   'via-velocity sis900 sis190 natsemi ns83820 epic100 starfire sundance dl2k hamachi yellowfin sunhme sungem r6040 smsc9420',
   'tg3 b44 bnx2 forcedeth skge sky2 atl1 atl2 atl1c atl1e alx jme e1000e igb igc ixgbe i40e r8169 tehuti vmxnet3',
   'mlx4_core be2net netxen_nic bnxt_en',
-  // The slots of old laptops, where xircom_cb and some 3c59x are.
+  // The CardBus slots of old laptops, which xircom_cb and some 3c59x NICs use.
   'yenta_socket',
 ].flatMap((line) => line.split(' '));
 const USB =
@@ -24,7 +25,7 @@ const VIRTUAL = ['virtio_net', 'hv_netvsc', 'xen-netfront'];
 const folder = mkdtempSync(path.join(largeTmp(), 'plumpos-drivers-'));
 test.after.always(() => rmSync(folder, { recursive: true }));
 
-/** modules-NAME.squashfs of the stock kernel, out of the ISO under test: its modules by name, and depmod's files. */
+/** Extracts the stock kernel's modules from the ISO under test, and returns their names and depmod's files. */
 async function stockModules() {
   const tools = await openTools('image', { env: process.env, notice: () => {} });
   const { kernels } = JSON.parse(readFileSync(path.join(finalFolder, 'manifest.json'), 'utf8')) as Manifest;
@@ -47,22 +48,22 @@ async function stockModules() {
   return { names, dep, alias: text('modules.alias') };
 }
 
-test('the image has a driver for every wired card of a PC, and the kernel finds it by the card', async (t) => {
+test('the image has a driver and a modalias for every listed wired NIC', async (t) => {
   const { names, dep, alias } = await stockModules();
   const all = [...PCI, ...USB, ...VIRTUAL];
   t.deepEqual(
     all.filter((name) => !names.has(name)),
     [],
-    'not in the image',
+    'these drivers are missing from the image',
   );
   const findable = (name: string) =>
     new RegExp(`^alias (pci|usb|virtio|vmbus|xen):\\S+ ${name.replaceAll('-', '_')}$`, 'm').test(alias);
   t.deepEqual(
     all.filter((name) => !findable(name)),
     [],
-    'for no card',
+    'these drivers have no modalias',
   );
-  t.regex(dep, /^\S*\/r8169\.ko:.*\/realtek\.ko/m, 'without its PHY it drives no card');
+  t.regex(dep, /^\S*\/r8169\.ko:.*\/realtek\.ko/m, 'r8169 needs its PHY driver');
   t.true(names.has('realtek'));
-  t.true(names.has('mlx4_en'), 'mlx4_core asks the kernel for it');
+  t.true(names.has('mlx4_en'), 'mlx4_core loads mlx4_en');
 });

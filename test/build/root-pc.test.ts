@@ -1,12 +1,13 @@
+// Checks the VM in which an unprivileged user runs the tests that need root.
 import path from 'node:path';
 import test from 'ava';
 import { startAvaPc } from '#builder/lab/ava-in-pc.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
-/** Mounts something, which is root's. */
+/** This test mounts a file system, so it needs root. */
 const ONE = 'test/integration/remove-folder.test.ts';
 
-test('who is not root has the tests that are root’s in a virtual PC', async (t) => {
+test('an unprivileged user can run tests that need root in a VM', async (t) => {
   const { signal } = new AbortController();
   await using pc = await startAvaPc(root, { env: process.env, signal, notice: (text) => t.log(text) });
   const said: string[] = [];

@@ -1,3 +1,4 @@
+// Runs `plumpos build` with bad arguments, full disks, no network and Ctrl-C. It must fail cleanly each time.
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -5,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { refuses, Workplace } from '../../helpers/workplace.ts';
 
-test.serial('an unknown option, a value that does not fit, a word too many, an option without its value', async (t) => {
+test.serial('an unknown option, an invalid or missing value and an extra argument are usage errors', async (t) => {
   using place = new Workplace();
   const usage = (message: RegExp) => ({ status: 2, code: 'PLUMP_USAGE', message });
   await refuses(t, place, (at) => at.run('build', '--fast'), usage(/--fast/));
@@ -15,7 +16,7 @@ test.serial('an unknown option, a value that does not fit, a word too many, an o
   await refuses(t, place, (at) => at.run('bild'), usage(/unknown command 'bild'/));
 });
 
-test.serial('a folder that is not there, a configuration that is none, a key that is none', async (t) => {
+test.serial('a missing directory, an invalid configuration and an invalid key are rejected', async (t) => {
   using place = new Workplace(['media']);
   const bad = (code: string, message: RegExp) => ({ status: 78, code, message });
   await refuses(
@@ -32,7 +33,7 @@ test.serial('a folder that is not there, a configuration that is none, a key tha
   );
   place.write('cluster.key', 'S3F0-A0BF-MY-SECRET\n');
   await refuses(t, place, (at) => at.run('build'), bad('PLUMP_KEY', /cluster\.key contains no valid join code/));
-  t.notRegex((await place.run('build')).stderr, /S3F0/, 'a key must not be shown, not even a wrong one');
+  t.notRegex((await place.run('build')).stderr, /S3F0/, 'not even an invalid key may be printed');
   rmSync(place.path('cluster.key'));
   place.write('plumpos.config.json', '{"build": {"compress": ');
   await refuses(t, place, (at) => at.run('build'), bad('PLUMP_CONFIG', /plumpos\.config\.json is not valid JSON/));
@@ -41,7 +42,7 @@ test.serial('a folder that is not there, a configuration that is none, a key tha
   await refuses(t, place, (at) => at.run('build'), usage);
 });
 
-test.serial('a disk that is too small is told before anything is done', async (t) => {
+test.serial('a disk that is too small is reported before the build starts', async (t) => {
   using place = new Workplace();
   const small = 'mkdir small && mount -t tmpfs -o size=50m none small && exec "$@" --out small/final';
   const full = {
@@ -52,7 +53,7 @@ test.serial('a disk that is too small is told before anything is done', async (t
   await refuses(t, place, (at) => at.runIn('m', small, 'build'), full);
 });
 
-test.serial('a place for the results or the cache that is a file, or nobody may write to', async (t) => {
+test.serial('an output or cache directory that is a file or read-only is rejected', async (t) => {
   using place = new Workplace();
   place.write('file', '');
   const input = { status: 78, code: 'PLUMP_INPUT', message: /\/file is a file, but the build needs a directory there/ };
@@ -63,7 +64,7 @@ test.serial('a place for the results or the cache that is a file, or nobody may 
   await refuses(t, place, (at) => at.runIn('m', locked, 'build'), denied);
 });
 
-/** Gives a folder a file system of its own, with room for so many more files and folders; says when the build left something behind. */
+/** Puts a directory on a tmpfs with only MORE free inodes, runs the build, and reports anything that it left behind. */
 const NARROW = `
   list() { find final; find final -type f -exec sha256sum {} +; }
   folder=FOLDER more=MORE
@@ -76,7 +77,7 @@ const NARROW = `
   ls -A .cache .cache/steps | grep -E '^[.](build|work|fetch)-' && echo 'plumpos: the cache has leftovers' >&2
   exit $status`;
 
-/** What is missing in the cache, the folder that gets full, and after how many files. */
+/** The step that is missing from the cache, the directory that fills up, and its number of free inodes. */
 const FULL = [
   ['while a kernel is unpacked', 'kernel', '.cache/steps', 20],
   ['while the root is packed', 'root', '.cache/steps', 1],
@@ -85,7 +86,7 @@ const FULL = [
 ] as const;
 
 for (const [when, missing, folder, more] of FULL) {
-  test.serial(`a disk that becomes full ${when}`, async (t) => {
+  test.serial(`the build fails cleanly if the disk fills up ${when}`, async (t) => {
     using place = new Workplace([missing]);
     const full = { status: 1, code: 'PLUMP_DISK', message: /disk is full|No space left/ };
     const script = NARROW.replace('FOLDER', folder).replace('MORE', String(more));
@@ -93,7 +94,7 @@ for (const [when, missing, folder, more] of FULL) {
   });
 }
 
-test.serial('no network, and nothing in the cache', async (t) => {
+test.serial('the build fails with a fetch error without a network and a cache', async (t) => {
   using place = new Workplace();
   rmSync(place.cache, { recursive: true });
   const unreachable = { status: 75, code: 'PLUMP_FETCH', message: /apt-get update failed[^]*check the network/ };
@@ -101,13 +102,13 @@ test.serial('no network, and nothing in the cache', async (t) => {
   await refuses(t, place, (at) => at.runIn('n', 'exec "$@"', ...words), unreachable);
 });
 
-test.serial('no network, but everything is in the cache: the image is built', async (t) => {
+test.serial('the build succeeds without a network if everything is cached', async (t) => {
   using place = new Workplace(['media']);
   const end = await place.runIn('n', 'exec "$@"', 'build');
   t.is(end.status, 0, end.stderr);
 });
 
-/** Whether a group of processes has ended; what was told to end may take a moment to. */
+/** Waits briefly for a process group to exit, and returns whether it did. */
 async function gone(group: number): Promise<boolean> {
   for (let tries = 0; tries < 100; tries++) {
     try {
@@ -120,7 +121,7 @@ async function gone(group: number): Promise<boolean> {
   return false;
 }
 
-/** Presses Ctrl-C a moment after the build has said `after`. */
+/** Presses Ctrl-C shortly after the build has printed `after`, and checks that it stops cleanly. */
 async function stops(t: ExecutionContext, place: Workplace, words: readonly string[], after: string): Promise<void> {
   const before = place.final();
   const build = place.start(['build', ...words]);
@@ -136,7 +137,7 @@ async function stops(t: ExecutionContext, place: Workplace, words: readonly stri
   t.deepEqual(place.leftovers(), []);
 }
 
-/** Steps at which a user may lose patience: what is missing in the cache, and the step before it. */
+/** The slow steps that a user may interrupt: the step that is missing from the cache, and the title before it. */
 const STOPS = [
   ['while a kernel is unpacked', 'kernel', 'Fetching the tools'],
   ['while the root is packed', 'root', 'Merging add-ons and overlay'],
@@ -144,13 +145,13 @@ const STOPS = [
 ] as const;
 
 for (const [when, missing, after] of STOPS) {
-  test.serial(`Ctrl-C ${when}`, async (t) => {
+  test.serial(`Ctrl-C stops the build cleanly ${when}`, async (t) => {
     using place = new Workplace([missing]);
     await stops(t, place, [], after);
   });
 }
 
-test.serial('Ctrl-C while apt waits for a server that never answers', async (t) => {
+test.serial('Ctrl-C stops the build cleanly while apt waits for a server that never answers', async (t) => {
   const silent = createServer(() => {}).listen(0, '127.0.0.1');
   t.teardown(() => silent.close());
   await once(silent, 'listening');

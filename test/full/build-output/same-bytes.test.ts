@@ -1,3 +1,4 @@
+// Checks that the build is reproducible.
 import { chmodSync, chownSync, cpSync, linkSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -8,8 +9,8 @@ import { makeTar } from '../../helpers/tarballs.ts';
 import { plumpos, Workplace } from '../../helpers/workplace.ts';
 
 /**
- * Somebody else: another user where we may be one, else one of a user namespace, in which everything of ours is hers. Without a network:
- * Debian may publish a new version of a package between the two builds, and the inputs would not be the same any more.
+ * The second build runs as another user: a real one if the test is root, or else one in a user namespace. It has no
+ * network, because Debian could publish a new version of a package between the two builds.
  */
 const STRANGER = 61234;
 const asStranger =
@@ -24,7 +25,7 @@ function inputs(place: Workplace, key: string): void {
 }
 
 test.serial(
-  'the same inputs give the same bytes: in another folder, of another user, with nothing from the cache',
+  'the same inputs give the same bytes in another directory, as another user and without the cache',
   async (t) => {
     using here = new Workplace();
     using there = new Workplace();
@@ -45,7 +46,7 @@ test.serial(
   },
 );
 
-/** Package files and package lists are copied, all else has to be made: by the stranger, who cannot read our cache. */
+/** Gives the other user, who cannot read our cache, a cache with only the package files and package lists. */
 function ownCache(place: Workplace): void {
   const real = cacheFolder(process.env);
   rmSync(place.cache, { recursive: true });

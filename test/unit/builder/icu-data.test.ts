@@ -1,3 +1,4 @@
+// Tests removing the non-English ICU data from the Node.js binary.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -5,7 +6,7 @@ import path from 'node:path';
 import test from 'ava';
 import { isKept, trimIcuData } from '#builder/formats/icu-data.ts';
 
-test('the trimmed Node.js runs, knows English, and still normalises, matches letters and knows time zones', (t) => {
+test('the trimmed Node.js still supports English, normalisation, Unicode classes and time zones', (t) => {
   const program = readFileSync(process.execPath);
   const trim = trimIcuData(program);
   t.true(trim !== undefined && trim.zeroed > 20_000_000 && trim.dropped > 1000, JSON.stringify(trim));
@@ -13,7 +14,7 @@ test('the trimmed Node.js runs, knows English, and still normalises, matches let
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'node');
   writeFileSync(`${file}.data`, program, { mode: 0o755 });
-  // Not by us: a child that another test starts meanwhile would hold it open for writing, and it could not be run ("text file busy").
+  // Let cp write the program. A child forked by another test could inherit our descriptor and cause ETXTBSY.
   execFileSync('cp', [`${file}.data`, file]);
   const script = `const berlin = new Intl.DateTimeFormat('en', { dateStyle: 'long', timeStyle: 'short', timeZone: 'Europe/Berlin' });
     console.log(berlin.format(0), new Intl.NumberFormat('de').format(1234.5), 'é'.normalize('NFD').length, /^\\p{L}$/u.test('ß'),
@@ -32,7 +33,7 @@ test('a program without the expected table is left as it is', (t) => {
   t.is(trimIcuData(once), undefined, 'trimming twice is refused');
 });
 
-test('what is kept: root, English and everything that is no language', (t) => {
+test('the root locale, English and all language-independent data are kept', (t) => {
   for (const name of [
     'icudt78l/root.res',
     'icudt78l/en.res',

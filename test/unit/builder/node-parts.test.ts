@@ -1,3 +1,4 @@
+// Tests blanking the parts of the Node.js binary that the agent does not use.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -5,7 +6,7 @@ import path from 'node:path';
 import test from 'ava';
 import { blankUnusedParts } from '#builder/formats/node-parts.ts';
 
-/** What the agent does: errors thrown and caught, threads, keys, C functions, a data base, a request that is refused. */
+/** Exercises what the agent uses: exceptions, threads, keys, FFI, SQLite and a refused connection. */
 const SCRIPT = `
 const { Worker } = require('node:worker_threads');
 const { dlopen } = require('node:ffi');
@@ -21,7 +22,7 @@ require('node:net').connect(1, '127.0.0.1').on('error', ({ code }) => {
 });
 `;
 
-test('Node.js without what the agent has no use for does all that the agent does', (t) => {
+test('the trimmed Node.js supports every feature that the agent uses', (t) => {
   const program = readFileSync(process.execPath);
   t.true(blankUnusedParts(program) > 8_000_000);
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-node-'));

@@ -1,3 +1,4 @@
+// Tests cache eviction.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -8,7 +9,7 @@ import { unpackDebs } from '#builder/host/unpack-deb.ts';
 
 const DAY = 86_400;
 
-test('a cache loses what nobody asked for of late, and what killed builds left; nothing else', async (t) => {
+test('a sweep removes only unused entries and the leftovers of killed builds', async (t) => {
   const cache = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(cache, { recursive: true, force: true }));
   const now = Date.now();
@@ -42,7 +43,7 @@ test('a cache loses what nobody asked for of late, and what killed builds left; 
   for (const name of gone) t.false(existsSync(path.join(cache, name)), `${name} is still there`);
 });
 
-/** A package of the year 2003 with one file, which is called as it is. */
+/** Builds a package dated 2003 that contains one file, named after the package. */
 async function oldPackage(folder: string, name: string): Promise<string> {
   const root = path.join(folder, name);
   mkdirSync(path.join(root, 'DEBIAN'), { recursive: true });
@@ -52,7 +53,7 @@ async function oldPackage(folder: string, name: string): Promise<string> {
   return `${root}.deb`;
 }
 
-test('old packages that another command is unpacking are not swept away under it', async (t) => {
+test('a sweep does not remove old packages while another command is unpacking them', async (t) => {
   const cache = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(cache, { recursive: true, force: true }));
   const names = ['first', 'second', 'third'];

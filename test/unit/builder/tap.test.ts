@@ -1,3 +1,4 @@
+// Tests the reader of ava's TAP output.
 import test from 'ava';
 import { TapReader, type TapResult } from '#builder/formats/tap.ts';
 
@@ -30,7 +31,7 @@ test('results, their notes and skipped tests are read', (t) => {
   );
 });
 
-test('a test that passed is told when nothing more comes; one that failed waits for its notes', (t) => {
+test('a pause in the output reports a passed test, but a failed test waits for its notes', (t) => {
   const names: string[] = [];
   const reader = new TapReader(({ name, notes }) => void names.push(`${name} ${notes.length}`));
   reader.line('ok 1 - a');

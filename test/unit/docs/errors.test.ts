@@ -1,3 +1,4 @@
+// Checks docs/errors.md against the error codes in the source.
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { ERROR_CODES } from '#runtime/base/errors.ts';
@@ -7,5 +8,5 @@ const page = readFileSync(new URL('../../../docs/errors.md', import.meta.url), '
 test('docs/errors.md has every error code with its exit status, and no other', (t) => {
   const rows = [...page.matchAll(/^\| `(PLUMP_[A-Z_]+)` \| (\d+) \| (.+) \| (.+) \|$/gm)];
   t.deepEqual(Object.fromEntries(rows.map(([, code, status]) => [code, Number(status)])), ERROR_CODES);
-  t.is(rows.length, Object.keys(ERROR_CODES).length, 'a code stands twice');
+  t.is(rows.length, Object.keys(ERROR_CODES).length, 'a code is listed twice');
 });

@@ -1,3 +1,4 @@
+// Checks the relative links and anchors in the Markdown pages.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -5,13 +6,13 @@ import test from 'ava';
 const root = path.resolve(import.meta.dirname, '../../..');
 const pages = globSync(['*.md', 'docs/*.md', '{kernels,packages,final,rootfs}/README.md'], { cwd: root }).toSorted();
 
-/** `[text](target)` and `![text](target)` outside code, without those that leave the repository. */
+/** Returns the targets of the links and images outside code, except external URLs. */
 function linksOf(text: string): string[] {
   const prose = text.replace(/^( {4}|\t).*$|^```[^]*?^```$|`[^`\n]*`/gm, '');
   return [...prose.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target = '']) => target).filter((one) => !one.includes('://'));
 }
 
-/** The anchors GitHub makes of a page's headings. */
+/** Returns the anchors that GitHub generates from a page's headings. */
 function anchorsOf(file: string): string[] {
   return [...readFileSync(file, 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading
@@ -22,7 +23,7 @@ function anchorsOf(file: string): string[] {
 }
 
 for (const page of pages) {
-  test(`every link of ${page} leads somewhere`, (t) => {
+  test(`every link in ${page} has an existing target`, (t) => {
     const file = path.join(root, page);
     for (const link of linksOf(readFileSync(file, 'utf8'))) {
       const [target = '', anchor] = link.split('#');

@@ -1,3 +1,4 @@
+// Checks, and on request regenerates, the `plumpos mon` examples in the docs.
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { type MonView, monPicture } from '#runtime/commands/mon-picture.ts';
@@ -12,7 +13,7 @@ function drawn(view: Partial<MonView>, rows: number): string {
   return lines.map((line) => `    ${line}`.trimEnd()).join('\n');
 }
 
-/** Pictures of a page, each from its first line to the empty one after the block. */
+/** Checks that a page contains each picture as a block of its own. */
 function holds(page: string, pictures: readonly string[]): boolean {
   const file = new URL(`../../../${page}`, import.meta.url);
   let text = readFileSync(file, 'utf8');
@@ -23,14 +24,14 @@ function holds(page: string, pictures: readonly string[]): boolean {
   return pictures.every((picture) => text.includes(`\n\n${picture}\n`));
 }
 
-/** The indented block that begins with the same words. */
+/** Matches the indented block that has the same title as the picture. */
 function blockLike(picture: string): RegExp {
   const [title = ''] = picture.split(' (').map((part) => part.replace(/\W/g, '\\$&'));
   return new RegExp(`(?<=\\n\\n)${title} [^]*?(?=\\n(\\n(?! {4})|$))`);
 }
 
-test('the pictures of README.md and docs/seeing.md are what plumpos mon draws', (t) => {
-  const anew = "make them anew: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/seeing.md'";
+test('the pictures in README.md and docs/seeing.md match what plumpos mon draws', (t) => {
+  const anew = "regenerate them: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/seeing.md'";
   t.true(holds('README.md', [drawn({}, 11)]), anew);
   t.true(holds('docs/seeing.md', [drawn({}, 11), drawn({ kind: 'memory', totals: true }, 12)]), anew);
 });

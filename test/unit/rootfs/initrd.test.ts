@@ -1,3 +1,4 @@
+// Runs the initrd's shell functions with stubs for the commands that need a booting machine.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,16 +7,16 @@ import { execa } from 'execa';
 
 const scripts = path.resolve(import.meta.dirname, '../../../rootfs/initrd/lib/plumpos');
 const script = (name: string) => readFileSync(path.join(scripts, name), 'utf8');
-/** Words of the boot's end, as the machine's screen has them. */
+/** A stub of `fail` that prints its message and exits instead of halting. */
 const FAIL = 'fail() { for line in "$@"; do echo "$line"; done; exit 9; }';
 
-/** Runs a few lines after the scripts; `fetched` is where fetch.sh puts what it gets. */
+/** Runs shell code with /fetched replaced by the given directory. */
 async function sh(text: string, fetched = '/nowhere') {
   const { stdout, exitCode } = await execa('sh', ['-c', text.replaceAll('/fetched', fetched)], { reject: false });
   return { said: stdout, exitCode };
 }
 
-/** A server's folder: what it has, of which each is served or not. */
+/** Runs fetch_listed against a fake server that lists the files in `listed` and serves those in `served`. */
 async function fetched(t: { teardown(end: () => void): void }, served: readonly string[], listed?: readonly string[]) {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-fetched-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
@@ -27,27 +28,27 @@ async function fetched(t: { teardown(end: () => void): void }, served: readonly 
   return { ...end, got: readdirSync(folder).filter((name) => name !== 'files') };
 }
 
-test('a node that fetches its root has every file its server lists', async (t) => {
+test('a node that fetches its root downloads every file that the server lists', async (t) => {
   const all = ['root.squashfs', 'addons.squashfs', 'config.json'];
   const { got, exitCode } = await fetched(t, all, all);
   t.is(exitCode, 0);
   t.deepEqual(got.toSorted(), all.toSorted());
 });
 
-test('what the server lists but does not give ends the boot with its name on the screen', async (t) => {
+test('a listed file that cannot be downloaded stops the boot and is named on the screen', async (t) => {
   const { said, exitCode } = await fetched(t, ['root.squashfs'], ['root.squashfs', 'config.json']);
   t.is(exitCode, 9);
   t.regex(said, /^config.json cannot be fetched from http:\/\/server\/plumpos$/m);
   t.regex((await fetched(t, ['root.squashfs'])).said, /has no list of its files/);
 });
 
-/** What the boot says about RAM with this in the kernel's log and so much of it. */
+/** Runs check_memory with the given kernel log and RAM size. */
 const memory = (log: string, kb: number) =>
   sh(
     `${script('layers.sh')}\n${FAIL}\ndmesg() { echo '${log}'; }\ndu() { echo '95000 /medium'; }\nmemory_kb() { echo ${kb}; }\ncheck_memory && echo goes on`,
   );
 
-test('a PC whose RAM cannot hold what the network brought is told so, not that its medium is bad', async (t) => {
+test('a machine with too little RAM for a network boot reports that, not a bad medium', async (t) => {
   for (const words of [
     'Initramfs unpacking failed: write error',
     'rootfs image is not initramfs (write error); looks like an initrd',
@@ -60,7 +61,7 @@ test('a PC whose RAM cannot hold what the network brought is told so, not that i
   t.regex((await memory('', 100_000)).said, /too little RAM: 4 MB are left/);
 });
 
-test('a card reader whose card was not ready yet is looked at again; an empty slot of a PC is not', async (t) => {
+test('a removable drive of size 0 is probed, but a fixed one is not', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-drives-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   for (const [name, size, removable] of [
@@ -76,7 +77,7 @@ test('a card reader whose card was not ready yet is looked at again; an empty sl
   t.deepEqual(said.split('\n'), ['/dev/sda', '/dev/sdb']);
 });
 
-test('add-ons that do not fit into RAM end the boot instead of being left out in part', async (t) => {
+test('add-ons that do not fit into RAM stop the boot instead of being copied partially', async (t) => {
   const stubs =
     'mount_squashfs() { :; }\ndu() { echo 100 x; }\nmemory_kb() { echo 9000000; }\nmkdir() { :; }\numount() { :; }';
   const run = (cp: string) =>

@@ -1,3 +1,4 @@
+// Tests how node-config.sh turns the kernel command line into the agent's configuration.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,7 +13,7 @@ const script = readFileSync(
 );
 const say = readFileSync(path.resolve(import.meta.dirname, '../../../rootfs/initrd/lib/plumpos/say.sh'), 'utf8');
 
-/** What the agent gets of a kernel's command line, and what is said on the consoles. */
+/** Runs write_node_config, and returns the agent's configuration and the console output. */
 async function booted(t: { teardown(end: () => void): void }, cmdline: string) {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-boot-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
@@ -24,7 +25,7 @@ async function booted(t: { teardown(end: () => void): void }, cmdline: string) {
   return { config: readNodeConfig(path.join(folder, 'config.json')), said: readFileSync(`${folder}/console`, 'utf8') };
 }
 
-test('a role that is none is said on the console and in status, and the node boots as single', async (t) => {
+test('an invalid role is reported on the console and in status, and the node boots as single', async (t) => {
   const { config, said } = await booted(t, 'quiet plumpos.role=bogus plumpos.hostname=attic');
   t.like(config, { role: 'single', unknownRole: 'bogus', hostname: 'attic' });
   t.regex(said, /plumpos.role=bogus is no role/);
@@ -32,7 +33,7 @@ test('a role that is none is said on the console and in status, and the node boo
   t.regex(configChecks(config)[0]?.text ?? '', /^plumpos.role=bogus is no role \(single, server/);
 });
 
-test('a role that is one, or none given, needs no word', async (t) => {
+test('a valid or absent role causes no warning', async (t) => {
   for (const [cmdline, role] of [
     ['plumpos.role=half-duplex', 'half-duplex'],
     ['plumpos.role=single', 'single'],

@@ -1,3 +1,4 @@
+// Tests the lock file that serialises access to the cache.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,7 +13,7 @@ function lockFile(t: ExecutionContext): string {
 
 const soon = () => AbortSignal.timeout(10_000);
 
-test('a lock left by a process whose number another one has by now is taken over', async (t) => {
+test('a stale lock is taken over, even if its PID has been reused', async (t) => {
   const file = lockFile(t);
   for (const left of [`${process.pid} 1`, '1 1', '4194304 17', '4194304', '', 'nonsense']) {
     writeFileSync(file, left);
@@ -21,7 +22,7 @@ test('a lock left by a process whose number another one has by now is taken over
   }
 });
 
-test('who has to wait says for whom, once, and gets it afterwards', async (t) => {
+test('a waiter reports the owner once and gets the lock after its release', async (t) => {
   const file = lockFile(t);
   const told: string[] = [];
   const first = await lock(file);
@@ -32,7 +33,7 @@ test('who has to wait says for whom, once, and gets it afterwards', async (t) =>
   t.deepEqual(told, [`waiting for another plumpos (process ${process.pid}), which holds ${file}`]);
 });
 
-test('of many who want it each gets it, one at a time', async (t) => {
+test('concurrent callers all get the lock, one at a time', async (t) => {
   const file = lockFile(t);
   let inside = 0;
   const one = async () => {

@@ -1,7 +1,8 @@
+// Tests how runAva reports hangs and early exits.
 import test from 'ava';
 import { runAva } from '#builder/host/ava.ts';
 
-/** What is told beside the tests of an ava that prints these lines and then ends with `status`, or hangs until it is stopped. */
+/** Runs a fake ava that prints `lines` and exits with `status`, or hangs without one. Returns runAva's failures. */
 async function told(lines: readonly string[], status: number | undefined): Promise<readonly string[]> {
   const stopped = Promise.withResolvers<void>();
   const written = async function* () {
@@ -22,13 +23,13 @@ async function told(lines: readonly string[], status: number | undefined): Promi
   });
 }
 
-test('a run that hangs is stopped, and the test after which nothing came is named', async (t) => {
+test('a hung run is stopped, and the failure names the last test that finished', async (t) => {
   t.deepEqual(await told(['ok 1 - a', 'not ok 2 - b'], undefined), [
     "ava timed out: no output for 0.001 minutes after 'b'\ncause",
   ]);
 });
 
-test('a run that ends early is a failure of its own, although a test had failed before', async (t) => {
+test('an early exit is a separate failure, even after a failed test', async (t) => {
   t.deepEqual(await told(['not ok 1 - a'], 1), ['ava exited with 1: cause']);
   t.deepEqual(await told(['not ok 1 - a', '1..1'], 1), []);
   t.deepEqual(await told(['ok 1 - a', '1..1'], 0), []);

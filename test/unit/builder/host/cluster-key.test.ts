@@ -1,3 +1,4 @@
+// Tests reading cluster.key.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,7 +7,7 @@ import { readKeyIfThere } from '#builder/host/cluster-key.ts';
 import { joinArgument } from '#builder/lab/boot-image.ts';
 import { encodeJoinCode, SECRET_BYTES } from '#runtime/model/join-code.ts';
 
-test('a network boot takes the code of the first line alone; a key that cannot be used is told, a missing one is none', async (t) => {
+test("a network boot uses the key file's first line, rejects an invalid file and accepts a missing one", async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const file = path.join(folder, 'cluster.key');

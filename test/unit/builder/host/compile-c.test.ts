@@ -1,3 +1,4 @@
+// Tests the helper that compiles the C programs of other tests.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -18,7 +19,7 @@ int main(int count, char **words) {
 	return *byte;
 }`;
 
-test('C programs of the tests are made with the pinned compiler, and its sanitizers see what is wrong', async (t) => {
+test('the pinned compiler builds test programs whose sanitizers detect overflow and use after free', async (t) => {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   writeFileSync(path.join(folder, 'mistakes.c'), MISTAKES);

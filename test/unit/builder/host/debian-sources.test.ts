@@ -1,10 +1,11 @@
+// Tests how the Debian archive is chosen from the environment and the host's apt sources.
 import { writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import type { PlumpError } from '#runtime/base/errors.ts';
 import { debianSources, environmentSources } from '#builder/host/debian-sources.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
-test('every verb that fetches packages heeds the suite, archive and keyring of the environment', (t) => {
+test('the suite, mirror and keyring are taken from the environment', (t) => {
   const env = { PLUMPOS_SUITE: 'trixie', PLUMPOS_MIRROR: 'http://mirror.lan/debian', PLUMPOS_KEYRING: '/srv/our.gpg' };
   const [source, ...more] = environmentSources(env, 'bookworm');
   t.deepEqual(
@@ -15,7 +16,7 @@ test('every verb that fetches packages heeds the suite, archive and keyring of t
   t.deepEqual(own?.suites, ['bookworm']);
 });
 
-test("another maker's archive whose suite is called like Debian's is not taken for it", (t) => {
+test("a vendor's archive with a Debian suite name is not mistaken for Debian", (t) => {
   const [code, list] = ['etc/apt/sources.list.d/code.sources', 'etc/apt/sources.list'];
   const root = folderWith(t, [code, list]);
   writeFileSync(`${root}/${code}`, 'Types: deb\nURIs: https://code.example/code\nSuites: stable\nComponents: main\n');

@@ -1,7 +1,8 @@
+// Tests the retry after mksquashfs has written a corrupt image.
 import test from 'ava';
 import { makeSound } from '#builder/host/sound-squashfs.ts';
 
-/** Tools whose unsquashfs finds the first `bad` files damaged; remembers how mksquashfs was called. */
+/** Fakes an unsquashfs that fails for the first `bad` images, and records the arguments of each mksquashfs call. */
 function machine(bad: number) {
   const made: string[] = [];
   let left = bad;
@@ -13,19 +14,19 @@ function machine(bad: number) {
   return { made, pack: () => makeSound({ run }, 'root.squashfs', make) };
 }
 
-test('a squashfs that reads back whole is made once', async (t) => {
+test('an intact squashfs is created only once', async (t) => {
   const { made, pack } = machine(0);
   await pack();
   t.deepEqual(made, ['-no-duplicates']);
 });
 
-test('a damaged one is made again, with one thread', async (t) => {
+test('a corrupt squashfs is created again with one thread', async (t) => {
   const { made, pack } = machine(1);
   await pack();
   t.deepEqual(made, ['-no-duplicates', '-no-duplicates -processors 1']);
 });
 
-test('damaged twice is an error that says how', async (t) => {
+test('a second corrupt squashfs is an error that includes the cause', async (t) => {
   const { pack } = machine(2);
   await t.throwsAsync(pack, { code: 'PLUMP_TOOL', message: /damaged root\.squashfs twice: .*zstd uncompress failed/ });
 });

@@ -1,3 +1,4 @@
+// Tests the build log in each progress style.
 import test from 'ava';
 import { runSteps, type Step } from '#builder/progress/build-progress.ts';
 
@@ -15,7 +16,7 @@ const STEPS: readonly Step[] = [
 ];
 
 for (const style of ['moving', 'plain', 'json'] as const)
-  test(`the log of a build has every step and why, every notice and warning, also when one fails (${style})`, async (t) => {
+  test(`the build log has every step, reason, notice and warning, even if a step fails (${style})`, async (t) => {
     const log: string[] = [];
     const err: string[] = [];
     const io = { env: {}, cwd: '/', interactive: false, terminal: false, signal: new AbortController().signal };

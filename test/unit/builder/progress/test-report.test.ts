@@ -1,3 +1,4 @@
+// Tests the text and JSON reports of `plumpos test`.
 import test from 'ava';
 import { jsonReport, textReport } from '#builder/progress/test-report.ts';
 import { builderVerbs } from '#builder/commands/verbs.ts';
@@ -27,7 +28,7 @@ const BAD = {
   seconds: 41.7,
 };
 
-test('a program that runs the tests gets an object for each, and the result as the last', (t) => {
+test('the JSON report has one object per test and ends with the result', (t) => {
   const { io, out, err } = recorder();
   const report = jsonReport(io);
   for (const one of [GOOD, BAD]) report.test(one);
@@ -55,7 +56,7 @@ test('a program that runs the tests gets an object for each, and the result as t
   t.deepEqual(err, []);
 });
 
-test('who runs the tests sees each, failures again at the end, and the sum as the last line', (t) => {
+test('the text report lists each test, repeats the failures and ends with the totals', (t) => {
   const { io, out, err } = recorder();
   const report = textReport(io);
   for (const one of [GOOD, BAD]) report.test(one);
@@ -70,7 +71,7 @@ test('who runs the tests sees each, failures again at the end, and the sum as th
   t.deepEqual(out, ['1 passed, 1 failed\n']);
 });
 
-test('a run of tests that cannot be says so as the last object, too', async (t) => {
+test('the JSON report ends with a result even after a usage error', async (t) => {
   const { io, out } = recorder();
   const program = { verbs: builderVerbs, examples: [], version: '0' };
   t.is(await runProgram(program, ['test', 'unti', '--json'], io), 2);

@@ -1,3 +1,4 @@
+// Tests the cache keys of add-ons and the overlay.
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,7 +7,7 @@ import { findAddons } from '#builder/plan/addon-sources.ts';
 import { addonIdentity, overlayIdentity } from '#builder/steps/read-addons.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
-test('a tarball is the same add-on wherever its folder lies', async (t) => {
+test("a tarball's cache key does not depend on the location of its directory", async (t) => {
   const identities = async (cwd: string, packages: string) => {
     writeFileSync(path.join(path.resolve(cwd, packages), 'list'), 'cdrom:a.txz\n');
     return await Promise.all(findAddons(cwd, packages, undefined).tarballs.map(addonIdentity));
@@ -17,7 +18,7 @@ test('a tarball is the same add-on wherever its folder lies', async (t) => {
   t.deepEqual(inside, outside);
 });
 
-test('every change to an overlay is seen: hidden files, empty folders, modes, links', async (t) => {
+test("an overlay's cache key changes with hidden files, empty directories, modes and links", async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const at = (name: string) => path.join(folder, name);
@@ -35,9 +36,9 @@ test('every change to an overlay is seen: hidden files, empty folders, modes, li
   for (const [index, change] of changes.entries()) {
     change();
     seen.add(await overlayIdentity(folder));
-    t.is(seen.size, index + 2, `change ${index} was not seen`);
+    t.is(seen.size, index + 2, `change ${index} was not detected`);
   }
-  // Nothing of the builder's umask reaches a node.
+  // The user's umask must not affect the image.
   chmodSync(at('root'), 0o775);
   t.true(seen.has(await overlayIdentity(folder)));
 });

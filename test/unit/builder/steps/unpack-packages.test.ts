@@ -1,3 +1,4 @@
+// Tests recovering from a corrupt package cache.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -7,7 +8,7 @@ import { openApt } from '#builder/host/open-tools.ts';
 import { isSoundDeb } from '#builder/host/sound-deb.ts';
 import { unpackPackages } from '#builder/steps/unpack-packages.ts';
 
-test('a build without the cache mends a damaged package file, and what was unpacked from it', async (t) => {
+test('--no-cache detects a corrupt package file and unpacks packages again', async (t) => {
   const cache = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(cache, { recursive: true, force: true }));
   const apt = await openApt({ env: process.env, notice: () => {} });
