@@ -1,3 +1,5 @@
+// `plumpos boot`: boots an image in one virtual PC and reports how far the boot gets.
+
 import path from 'node:path';
 import { pasteable } from '#runtime/base/called.ts';
 import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
@@ -39,10 +41,9 @@ const OPTIONS = {
 
 type Input = VerbInput<typeof OPTIONS>;
 
-/** Without --until a PC runs as long as its user looks at it, but not for ever. */
+/** Default time limit without --until, so that a forgotten PC does not run forever. */
 const LONGEST_SECONDS = 7200;
 
-/** `plumpos boot`: an image in a virtual PC, for anyone who wants to look. */
 export const bootVerb = defineVerb({
   name: 'boot',
   group: 'On the workstation',
@@ -121,7 +122,7 @@ function seconds(values: Input['values']): number {
   return values.timeout ?? (values.until === undefined ? LONGEST_SECONDS : 300);
 }
 
-/** Until what was asked for is reached; without --until, until the PC is switched off. */
+/** Waits for the phase given by --until or, without that option, until the PC powers off. */
 async function follow(boot: Boot, { values, io }: Input): Promise<Status | undefined> {
   const limit = seconds(values);
   const late = new AbortController();
@@ -133,7 +134,7 @@ async function follow(boot: Boot, { values, io }: Input): Promise<Status | undef
     const watched = boot.watch.until('joined', signal).then(
       (status) => void (last = status),
       (error: unknown) => {
-        // Later the console tells, and may be of use.
+        // After the firmware phase the PC keeps running, because its console shows the error and may be useful.
         if (boot.watch.phase === 'firmware') throw error;
       },
     );
@@ -157,7 +158,7 @@ function aborted(signal: AbortSignal): Promise<never> {
   });
 }
 
-/** The fields of a `result` event. Seconds are those of the last phase, from power-on. */
+/** Returns the fields of a `result` event. `seconds` is the time from power-on to the last phase reached. */
 function resultOf(boot: Boot | undefined, { values }: Input, status: Status | undefined): object {
   const { firmware, medium } = values;
   const known = status && {
@@ -182,7 +183,7 @@ function explain(boot: Boot, input: Input, io: Io): void {
   io.err(pasteable(`To see it again: ${replay(input)}`, io.env));
 }
 
-/** The command line that does the same, without what stands for itself. */
+/** Returns a command line that repeats this boot. Options with default values are left out. */
 function replay({ values, positionals }: Input): string {
   const words = ['plumpos boot', ...positionals.map(quote)];
   for (const [name, spec] of Object.entries(OPTIONS)) {

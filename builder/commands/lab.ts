@@ -1,3 +1,5 @@
+// `plumpos lab`: the parent of the commands that run a test cluster of virtual PCs on this machine.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { addVerb } from './lab/add.ts';
@@ -10,7 +12,6 @@ import { listVerb } from './lab/list.ts';
 import { killVerb, offVerb, startVerb } from './lab/power.ts';
 import { upVerb } from './lab/up.ts';
 
-/** `plumpos lab`: a room of PCs on this machine. */
 export const labVerb = defineVerb({
   name: 'lab',
   group: 'On the workstation',

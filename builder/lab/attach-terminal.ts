@@ -1,10 +1,12 @@
+// Shows the serial console of a VM on this process's terminal.
+
 import type { Vm } from './types.ts';
 
 const CTRL_C = 3;
 
 /**
- * Puts a VM's serial console on this process' terminal. With `keys` what is typed goes to the guest, but Ctrl-C is ours:
- * it must end everything, whatever the guest makes of it.
+ * With `keys`, typed input goes to the VM. Ctrl-C is the exception: it interrupts this process, so that the user can
+ * always stop the VM.
  */
 export function attachTerminal(vm: Vm, keys: boolean): Disposable {
   using stack = new DisposableStack();

@@ -1,3 +1,6 @@
+// Runs ava as root in a virtual Debian PC, for tests that need root (network namespaces, several users) when the user
+// is unprivileged.
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
@@ -8,10 +11,10 @@ import { labKernel } from './lab-kernel.ts';
 import { startRootPc } from './root-pc.ts';
 import { openSupplies } from './supplies.ts';
 
-/** Emulated it takes a quarter of an hour. */
+/** Under emulation the tests take about 15 minutes. */
 const LIMIT_SECONDS = 5400;
 const SIGTERM = 15;
-/** Of this machine's apt: tests open tools that were made with it. */
+/** This machine's apt configuration. The tests open tool trees that were built with it. */
 const APT = ['/etc/apt', '/usr/share/keyrings'];
 
 /** A PC in which ava can be started as root. */
@@ -20,8 +23,8 @@ export interface AvaPc extends AsyncDisposable {
 }
 
 /**
- * For tests that are root's (network namespaces, several users) where we are not: the checkout in a virtual Debian PC.
- * @throws PlumpError as the lab's supplies and the PC do
+ * Starts a virtual PC that has the checkout `root` and the cache mounted.
+ * @throws PlumpError see openSupplies and startRootPc.
  */
 export async function startAvaPc(
   root: string,
@@ -34,7 +37,7 @@ export async function startAvaPc(
   const supplies = await openSupplies(options);
   const kernel = async () => readFile((await labKernel(supplies)).vmlinuz);
   const accel = await chooseAccelerator(supplies.qemu, supplies.cacheFolder, options.env, kernel);
-  // What tests compile with; in the PC nothing can be fetched.
+  // Fetch the toolchain that the tests compile with now, because the PC has no network.
   await openTools('libc', options);
   const folders = [root, supplies.cacheFolder, ...APT].filter((folder) => existsSync(folder));
   const vm = await startRootPc({ ...supplies, accel }, folders, LIMIT_SECONDS);

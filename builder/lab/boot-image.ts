@@ -1,3 +1,5 @@
+// Boots an image in a virtual PC from CD, USB, the network or a direct kernel.
+
 import { readKeyIfThere } from '../host/cluster-key.ts';
 import { type BootRequest, bootSpec, checkBootRequest } from './boot-request.ts';
 import { BootWatch, type ReachedPhase } from './boot-watch.ts';
@@ -8,15 +10,15 @@ import { startVm } from './qemu.ts';
 import { typeText } from './type-text.ts';
 import type { Vm, VmTools } from './types.ts';
 
-/** A boot under way. */
+/** A boot in progress. */
 export interface Boot extends AsyncDisposable {
   readonly vm: Vm;
   readonly watch: BootWatch;
 }
 
 /**
- * Powers a virtual PC on with an image in it, by the way the request says.
- * @throws PlumpError for an image that is not ours, or a request that cannot work.
+ * Powers on a virtual PC with the requested image and medium.
+ * @throws PlumpError if the image is not a PlumpOS image or the request is invalid.
  */
 export async function bootImage(
   request: BootRequest,
@@ -35,7 +37,7 @@ export async function bootImage(
   const watch = stack.use(new BootWatch(vm, onPhase));
   const line = `${name} ${request.append}`.trim();
   const typed = !fromNetwork && line !== image.kernels[0] ? typeAtMenu(vm, watch, line) : Promise.resolve();
-  // Who looks at the screen has the PC stand still, and keys are lost. It ends with the machine at the latest.
+  // Reading the screen pauses the VM and would lose keys, so it starts after the typing. It stops with the VM.
   typed.then(() => (request.firmware === 'bios' ? watch.watchScreen() : undefined)).catch(() => {});
   const owned = stack.move();
   return { vm, watch, [Symbol.asyncDispose]: () => owned.disposeAsync() };
@@ -50,7 +52,7 @@ function kernelName({ kernels }: OwnImage, { iso, kernel }: BootRequest): string
   });
 }
 
-/** ISOLINUX shows its prompt on the serial line too. The first key stops its clock, so it must come before that runs out. */
+/** Waits for ISOLINUX's prompt on the serial line. The first key must arrive before the menu times out. */
 async function typeAtMenu(vm: Vm, watch: BootWatch, line: string): Promise<void> {
   await vm.console.waitFor(/boot:/, AbortSignal.timeout(vm.spec.timeLimitSeconds * 1000));
   await typeText(vm.qmp, `${line}\n`);
@@ -58,8 +60,9 @@ async function typeAtMenu(vm: Vm, watch: BootWatch, line: string): Promise<void>
 }
 
 /**
- * The join code of the cluster key beside the image, if there is one: network boots carry none by themselves.
- * @throws PlumpError PLUMP_KEY for a key file that cannot be used
+ * Returns the `plumpos.join=` argument for the cluster key, or '' if there is no key file. Network boots need it,
+ * because their files contain no join code.
+ * @throws PlumpError PLUMP_KEY for an unusable key file.
  */
 export async function joinArgument(keyFile: string): Promise<string> {
   const code = await readKeyIfThere(keyFile);

@@ -1,11 +1,12 @@
+// Validates the options of `plumpos boot` and turns them into a VM specification.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 import type { Drive, Firmware, InitrdPart, Nic, VmSpec } from './types.ts';
 
-/** How an image reaches a virtual PC. `kernel`: handed over by QEMU, without any loader. */
+/** The boot medium. With `kernel`, QEMU loads the kernel directly, without a boot loader. */
 export type Medium = 'cd' | 'usb' | 'pxe' | 'kernel';
 
-/** What `plumpos boot` is asked for. */
 export interface BootRequest {
   readonly iso: string;
   /** TFTP root that was built with the image; used by `pxe` and `kernel` only. */
@@ -19,17 +20,17 @@ export interface BootRequest {
   readonly noDhcp: boolean;
   /** Name of the kernel to start; the first of the menu unless given. */
   readonly kernel?: string | undefined;
-  /** Kernel arguments beside the image's own. */
+  /** Kernel arguments in addition to those of the image. */
   readonly append: string;
   readonly accel: 'tcg' | 'kvm';
-  /** Further disks of the PC. */
+  /** Additional disks. */
   readonly disks?: readonly Drive[];
   readonly timeLimitSeconds: number;
 }
 
-/** What a network boot is served. */
+/** The files for a network boot. */
 export interface ServedFiles {
-  /** Folder that answers TFTP. */
+  /** The directory to serve over TFTP. */
   readonly root: string;
 }
 
@@ -64,11 +65,11 @@ export function checkBootRequest(request: BootRequest): void {
   if (medium === 'pxe' && request.nics < 1) throw usage('a network boot needs a NIC', 'give --nics 1 or more');
 }
 
-/** Of OVMF (evidence f1 §2): below, the screen stays black. */
+/** With less RAM, OVMF leaves the screen black. */
 const UEFI_MIN_MB = 112;
 const WHERE_APPEND = 'it works with --firmware bios, with --medium pxe and with --medium kernel';
 
-/** The virtual PC for a request. Pure. */
+/** Returns the VM for a request. Pure. */
 export function bootSpec(request: BootRequest, files: Partial<ServedFiles> & { kernel?: KernelFiles }): VmSpec {
   const disc: Drive = {
     kind: request.medium === 'usb' ? 'usb' : 'cdrom',
@@ -90,16 +91,16 @@ export function bootSpec(request: BootRequest, files: Partial<ServedFiles> & { k
   };
 }
 
-/** Each NIC is on a network of its own, as in a room with several segments. */
+/** Each NIC is on a separate network, as in a lab with several segments. */
 function bootNic(request: BootRequest, index: number, tftp: string | undefined): Nic {
   const card = { mac: `52:54:00:77:00:${(index + 1).toString(16).padStart(2, '0')}`, model: request.nicModel };
   if (request.noDhcp) return { ...card, kind: 'lonely' };
   const nic = { ...card, kind: 'user', network: `10.77.${index}.0/24` } as const;
   if (request.medium !== 'pxe' || index > 0 || tftp === undefined) return nic;
-  // The firmware of a UEFI PC knows virtio itself; the ROM would only take the boot over.
+  // UEFI has its own virtio driver, and a boot ROM would take over the boot.
   const rom = request.firmware === 'bios' || !request.nicModel.startsWith('virtio');
   return { ...nic, tftp, bootFile: BOOT_FILES[request.firmware], bootIndex: 0, rom };
 }
 
-/** For UEFI the same with and without Secure Boot, as in pxe/dnsmasq.conf.example. */
+/** UEFI uses the same file with and without Secure Boot, as in pxe/dnsmasq.conf.example. */
 const BOOT_FILES = { bios: 'plumpos.ipxe', uefi: 'shimx64.efi', secureboot: 'shimx64.efi' } as const;

@@ -1,3 +1,5 @@
+// Tracks the phases of a boot from the serial console and the agent's API, and detects boot failures.
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Status } from '#runtime/model/status.ts';
@@ -5,7 +7,7 @@ import { PATHS } from '#runtime/model/paths.ts';
 import { readTextScreen } from './text-screen.ts';
 import type { Vm } from './types.ts';
 
-/** How far a boot is, in this order. The first is the firmware's; `initrd` to `agent` come as lines on the console. */
+/** The phases in order. The node announces `initrd` to `agent` with lines on the console. */
 const BOOT_PHASES = ['firmware', 'kernel', 'initrd', 'medium', 'root', 'init', 'agent', 'ready', 'joined'] as const;
 
 export type BootPhase = (typeof BOOT_PHASES)[number];
@@ -20,7 +22,6 @@ export interface ReachedPhase {
 const POLL_MS = 250;
 const SCREEN_MS = 5000;
 
-/** Follows a boot: its phases as they come, and the one failure that ends it. */
 export class BootWatch implements Disposable {
   readonly vm: Vm;
   readonly reached: ReachedPhase[] = [];
@@ -58,14 +59,14 @@ export class BootWatch implements Disposable {
     return await Promise.race([this.#follow(phase, stop), this.#failure.promise]);
   }
 
-  /** What the agent itself names as amiss (`plumpos status`), in one line; empty where there is no agent or nothing amiss. */
+  /** Returns the failed checks of `plumpos status` on one line, or '' if there are none or no agent answers. */
   async complaints(): Promise<string> {
     if (this.phase !== 'ready') return '';
     const status = await this.#get<Status>('/v1/status').catch(() => undefined);
     return (status?.checks ?? []).flatMap(({ ok, text }) => (ok ? [] : [text])).join('; ');
   }
 
-  /** A kernel that this CPU cannot run says so on the screen of a PC with a BIOS, and nowhere else. */
+  /** Polls the BIOS text screen, the only place where a kernel reports that it cannot run on this CPU. */
   async watchScreen(): Promise<void> {
     const signal = this.#ended.signal;
     while (this.phase === 'firmware') {
@@ -76,7 +77,7 @@ export class BootWatch implements Disposable {
     }
   }
 
-  /** Ends the waiting: the boot has failed for that reason. */
+  /** Fails the boot, which rejects {@link until}. */
   fail(reason: string): void {
     this.#failure.reject(new PlumpError('PLUMP_VM', reason));
   }
@@ -100,7 +101,7 @@ export class BootWatch implements Disposable {
     }
   }
 
-  /** An answer of the agent; undefined while there is none. */
+  /** Queries the agent. Returns undefined if it does not answer with status 200. */
   async #get<T>(path: string): Promise<T | undefined> {
     try {
       const answer = await this.vm.channel.request(PATHS.agentSocket, path, { timeoutMs: 10_000 });

@@ -1,3 +1,5 @@
+// The client of the command channel: runs programs and opens Unix sockets in a VM through lab-agent, without a network.
+
 import { randomBytes } from 'node:crypto';
 import http from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -6,11 +8,10 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { EXEC_FLAG, encodeFrame, FRAME, FrameReader } from './frames.ts';
 import { Session } from './session.ts';
 
-/** How a program in the guest is started. */
 export interface StartOptions {
-  /** Give it a terminal: standard output and error come together then. */
+  /** Run it on a terminal, which merges stdout and stderr. */
   readonly tty?: boolean;
-  /** Leave it running on its own: no input, no output; the exit status is that of starting it. */
+  /** Run it in the background without input or output. The exit status only says whether it started. */
   readonly detach?: boolean;
   onStderr?(chunk: Buffer): void;
 }
@@ -20,7 +21,7 @@ export interface ExecOptions {
   readonly tty?: boolean;
   readonly detach?: boolean;
   readonly signal?: AbortSignal;
-  /** 60 s unless told. */
+  /** Defaults to 60 s. */
   readonly timeoutMs?: number;
 }
 
@@ -30,7 +31,7 @@ export interface ExecResult {
   readonly stderr: Buffer;
 }
 
-/** An answer over HTTP on a unix socket of the guest. */
+/** An HTTP response from a Unix socket in the VM. */
 export interface HttpAnswer {
   readonly status: number;
   readonly body: string;
@@ -40,7 +41,7 @@ const PING_MS = 200;
 const DEFAULT_TIMEOUT_MS = 60_000;
 const SIGKILL = 9;
 
-/** The command channel to lab-agent in a guest; one owner for the life of a VM. */
+/** One channel serves a VM for its whole life. */
 export class Channel implements Disposable {
   readonly #stream: Duplex;
   readonly #sessions = new Map<number, Session>();
@@ -66,14 +67,14 @@ export class Channel implements Disposable {
     stream.on('close', gone);
   }
 
-  /** Has lab-agent in the guest answered? */
+  /** Whether lab-agent has answered. */
   get open(): boolean {
     return this.#greeted;
   }
 
   /**
-   * Waits until lab-agent answers. It may have started before or after us, so it is greeted until it greets back.
-   * @throws PlumpError PLUMP_VM when the VM ends, or the signal's reason.
+   * Waits until lab-agent answers. The hello frame is repeated, because lab-agent may not have started yet.
+   * @throws PlumpError PLUMP_VM if the VM exits, or the signal's reason.
    */
   async ready(signal: AbortSignal): Promise<void> {
     const ping = () => this.#stream.write(encodeFrame(0, FRAME.hello, this.#name));
@@ -98,14 +99,14 @@ export class Channel implements Disposable {
     return this.#session(FRAME.exec, Buffer.concat([Uint8Array.of(flags), words]), options.onStderr?.bind(options));
   }
 
-  /** Connects to a unix socket in the guest, as root there. */
+  /** Connects, as root, to a Unix socket in the VM. */
   connect(unixPath: string): Session {
     return this.#session(FRAME.connect, Buffer.from(`${unixPath}\0`));
   }
 
   /**
-   * Runs a program to its end.
-   * @throws PlumpError PLUMP_TIMEOUT when it takes too long (it is killed then), PLUMP_VM when the VM ends.
+   * Runs a program and waits for it to exit.
+   * @throws PlumpError PLUMP_TIMEOUT after killing a program that took too long, PLUMP_VM if the VM exits.
    */
   async exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
     const stderr: Buffer[] = [];
@@ -124,8 +125,8 @@ export class Channel implements Disposable {
   }
 
   /**
-   * HTTP to a server on a unix socket of the guest, e.g. the agent's.
-   * @throws PlumpError PLUMP_NO_AGENT when nobody listens there.
+   * Sends an HTTP request to a Unix socket in the VM, such as the agent's.
+   * @throws PlumpError PLUMP_NO_AGENT if nothing listens there.
    */
   async request(
     unixPath: string,
@@ -196,7 +197,7 @@ export class Channel implements Disposable {
   }
 }
 
-/** One request over a stream that is already connected. */
+/** Sends one request over a stream that is already connected. */
 function httpOver(stream: Duplex, path: string, method: string, body: unknown): Promise<HttpAnswer> {
   const text = body === undefined ? '' : JSON.stringify(body);
   return new Promise((resolve, reject) => {

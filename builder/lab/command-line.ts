@@ -1,12 +1,14 @@
+// Builds the QEMU command line for a VM specification.
+
 import { deviceWords, type Chipset, driveParts, nicParts } from './devices.ts';
 import type { Share, VmSpec, VmTools } from './types.ts';
 
-/** File descriptors of QEMU beside its standard ones: sockets to its owner, and files of its own without a name. */
+/** Extra file descriptors that QEMU inherits: two sockets to this process and two unlinked files. */
 export const FD = { qmp: 3, channel: 4, variables: 5, initrd: 6 } as const;
 
 const fdPath = (fd: number) => `/proc/self/fd/${fd}`;
 
-/** Words for QEMU that make the machine of a spec. Pure. */
+/** Returns QEMU's arguments. Pure. */
 export function commandLine(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[] {
   const chipset: Chipset = spec.firmware === 'bios' ? 'pc' : 'q35';
   return [
@@ -23,11 +25,11 @@ export function commandLine(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[
 
 const words = (...all: string[]) => all;
 
-/** `-nodefaults`: nothing that the spec does not name, but a screen, a keyboard and one serial port. */
+/** With `-nodefaults`, the VM has only a screen, a keyboard, one serial port and the devices in the spec. */
 function basics(spec: VmSpec): string[] {
   return [
     ...words('-name', spec.name, '-nodefaults', '-no-user-config', '-display', 'none', '-device', 'VGA'),
-    // Translated code of V8 is large: with 64 MB it was translated over and over, and a move took ten times as long.
+    // V8 needs a large translation cache. With 64 MB its code was retranslated and a migration took ten times longer.
     ...words('-accel', spec.accel === 'kvm' ? 'kvm' : 'tcg,thread=multi,tb-size=512'),
     ...words(
       '-m',
@@ -44,7 +46,7 @@ function basics(spec: VmSpec): string[] {
   ];
 }
 
-/** QEMU reads no JSON here: a comma of a path is written twice. */
+/** This option takes no JSON, so commas in the path are escaped by doubling them. */
 function shareWords({ tag, folder }: Share): string[] {
   const path = folder.replaceAll(',', ',,');
   return [
@@ -84,14 +86,14 @@ function firmwareWords(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[] {
   ];
 }
 
-/** QEMU takes one initrd: the owner has joined several. */
+/** QEMU accepts only one initrd, so qemu.ts concatenates them. */
 function kernelWords(spec: VmSpec): string[] {
   if (spec.kernel === undefined) return [];
   const initrd = spec.kernel.initrds.length === 0 ? [] : words('-initrd', fdPath(FD.initrd));
   return [...words('-kernel', spec.kernel.vmlinuz, '-append', spec.kernel.append), ...initrd];
 }
 
-/** A command line as an error may show it: a join code among the kernel's arguments is nobody's business. */
+/** Formats a command line for an error message, with any join code redacted. */
 export function shownCommand(command: readonly string[]): string {
   return command.join(' ').replaceAll(/(plumpos\.join=)\S+/g, '$1…');
 }

@@ -1,13 +1,14 @@
+// Reads the serial console of a VM as lines, and keeps the last ones for error messages.
+
 import type { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 
 const KEPT_LINES = 40;
-/** A prompt has no end of line; this much of an unfinished line is looked at. */
+/** A prompt does not end in a newline, so up to this many characters of an unfinished line are kept for matching. */
 const LONGEST_LINE = 4096;
 const ESC = '\u001b';
 const BEGUN_ESCAPE = new RegExp(`(?:${ESC}[^a-zA-Z]{0,20}|\\r)$`);
 
-/** The serial console of a VM: keeps the last lines for error messages, hands every line on, types into the guest. */
 export class ConsoleTail {
   readonly #lines: string[] = [];
   readonly #watchers = new Set<(line: string, whole: boolean) => void>();
@@ -33,19 +34,19 @@ export class ConsoleTail {
     this.#input.write(bytes);
   }
 
-  /** Every byte the guest writes, as it comes. */
+  /** Calls `listener` with the raw output as it arrives. */
   onBytes(listener: (chunk: Buffer) => void): Disposable {
     this.#raw.add(listener);
     return { [Symbol.dispose]: () => void this.#raw.delete(listener) };
   }
 
-  /** Every finished line (`whole`), and unfinished ones as they grow. */
+  /** Calls `watcher` for every complete line (`whole`), and for an unfinished line whenever it grows. */
   onLine(watcher: (line: string, whole: boolean) => void): Disposable {
     this.#watchers.add(watcher);
     return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) };
   }
 
-  /** Resolves with the match as soon as a line matches, those kept included; rejects when `signal` aborts first. */
+  /** Resolves when a buffered or new line matches. Rejects if `signal` aborts first. */
   async waitFor(pattern: RegExp, signal: AbortSignal): Promise<RegExpMatchArray> {
     signal.throwIfAborted();
     const found = Promise.withResolvers<RegExpMatchArray>();
@@ -67,7 +68,7 @@ export class ConsoleTail {
   #feed(chunk: Buffer): void {
     for (const listener of this.#raw) listener(chunk);
     const text = this.#escape + this.#decoder.write(chunk);
-    // Firmware writes byte by byte: a sequence that has begun waits for its end.
+    // Firmware writes byte by byte, so an incomplete escape sequence is held back until the rest arrives.
     const [tail = ''] = text.match(BEGUN_ESCAPE) ?? [];
     this.#escape = tail;
     const parts = (this.#unfinished + plain(text.slice(0, text.length - tail.length))).split('\n');
@@ -82,7 +83,7 @@ export class ConsoleTail {
   }
 }
 
-/** Firmware and menus paint with escape sequences; moving the cursor to another row reads best as a new line. */
+/** Strips the escape sequences of firmware and menus. Cursor positioning becomes a newline. */
 function plain(text: string): string {
   return text
     .replaceAll(new RegExp(`${ESC}\\[\\d+;\\d+H`, 'g'), '\n')

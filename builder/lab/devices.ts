@@ -1,6 +1,8 @@
+// Describes the drives and NICs of a VM as QEMU objects.
+
 import type { Drive, Nic } from './types.ts';
 
-/** Properties of one object QEMU makes, in the form its JSON options and QMP take. */
+/** The properties of a QEMU object, in the form that both JSON options and QMP accept. */
 export type Properties = Readonly<Record<string, unknown>>;
 
 /** What one device adds to a machine: its back end and the devices the guest sees. */
@@ -13,7 +15,7 @@ export interface DeviceParts {
 /** Chipset: `pc` has IDE, `q35` AHCI. */
 export type Chipset = 'pc' | 'q35';
 
-/** Command-line words of one device. */
+/** Returns the QEMU arguments for one device. */
 export function deviceWords(parts: DeviceParts): string[] {
   return [
     ...(parts.blockdev ? ['-blockdev', JSON.stringify(parts.blockdev)] : []),
@@ -35,7 +37,7 @@ export function driveParts(drive: Drive, index: number, chipset: Chipset): Devic
   return { blockdev, devices: [{ ...driveFront(drive, index, chipset), ...front }] };
 }
 
-/** The CD has the second IDE channel for itself: it is where a PC has it, and disks do not slow its probing. */
+/** The CD drive is alone on the second IDE channel, as in a real PC, so that disks do not slow down its probing. */
 function driveFront(drive: Drive, index: number, chipset: Chipset): Properties {
   if (drive.kind === 'usb') return { driver: 'usb-storage', bus: 'xhci.0', removable: true };
   if (drive.kind === 'disk' && drive.bus === 'virtio') return { driver: 'virtio-blk-pci' };
@@ -45,8 +47,8 @@ function driveFront(drive: Drive, index: number, chipset: Chipset): Properties {
 }
 
 /**
- * A NIC: back end `net-ID` and the card. These properties also fit QMP `netdev_add` and `device_add`, for plugging
- * one into a running VM. Only a card to boot from gets its ROM: the others would cost seconds at power-on.
+ * Returns the back end `net-ID` and the device of a NIC. The properties also work with QMP's `netdev_add` and
+ * `device_add` for hotplugging. Only a boot NIC gets a ROM, because each ROM costs seconds at power-on.
  */
 export function nicParts(nic: Nic, index: number): DeviceParts & { readonly netdev: Properties } {
   const id = nic.id ?? `nic${index}`;

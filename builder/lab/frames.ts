@@ -1,12 +1,13 @@
+// The wire format of the command channel between this machine (the host) and lab-agent in a VM (the guest).
+
 import { PlumpError } from '#runtime/base/errors.ts';
 
 /**
- * Frames between the host and lab-agent in the guest; the other half is node-runtime/native/lab-agent/frame.h, and
- * test/unit/builder/lab-agent.test.ts holds the two together.
- * A frame: u32le length of the payload, u32le session id, u8 type, payload.
+ * Frame types. A frame is a u32le payload length, a u32le session ID, a u8 type and the payload.
+ * node-runtime/native/lab-agent/frame.h must match; test/unit/builder/lab/lab-agent.test.ts checks that.
  */
 export const FRAME = {
-  /** Host: flags (u8), then argv, each word ended by NUL. */
+  /** Host: flags (u8), then argv, with a NUL after each argument. */
   exec: 1,
   stdin: 2,
   stdinEof: 3,
@@ -16,24 +17,24 @@ export const FRAME = {
   exit: 6,
   /** Host: u8 number of the signal, to the process group. */
   signal: 7,
-  /** Host: 8 random bytes naming this host; the guest sends them back. A new name ends all older sessions. */
+  /** Host: a random 8-byte ID, which the guest echoes. A new ID ends all earlier sessions. */
   hello: 8,
   /** Host: path of a unix socket; then stdin/stdinEof to it, stdout from it, exit at its end. */
   connect: 9,
   /** Host: u16le rows, u16le columns. */
   windowSize: 10,
-  /** Guest: u32le bytes of stdin passed on, so that the host may send as many more. */
+  /** Guest: u32le count of stdin bytes consumed. The host may then send that many more. */
   taken: 11,
 } as const;
 
 /** Flags of {@link FRAME.exec}. */
 export const EXEC_FLAG = { tty: 1, detach: 2 } as const;
 
-/** The host has at most this much stdin of a session under way: the guest keeps no more than this for each. */
+/** The maximum unacknowledged stdin per session, which is the size of the guest's buffer. */
 export const STDIN_WINDOW = 64 * 1024;
 
 const HEAD = 9;
-/** No frame is longer; a longer one means the two sides lost each other. */
+/** A longer frame means that the stream is out of sync. */
 const LONGEST = 1 << 20;
 
 /** One frame, decoded. */
@@ -43,7 +44,7 @@ export interface Frame {
   readonly payload: Buffer;
 }
 
-/** Bytes of one frame. The length counts the payload alone. */
+/** Encodes a frame. The length field counts only the payload. */
 export function encodeFrame(id: number, type: number, payload: Uint8Array = new Uint8Array()): Buffer {
   const frame = Buffer.allocUnsafe(HEAD + payload.length);
   frame.writeUInt32LE(payload.length, 0);
@@ -53,11 +54,11 @@ export function encodeFrame(id: number, type: number, payload: Uint8Array = new 
   return frame;
 }
 
-/** Cuts a byte stream into frames, however it arrives. */
+/** Splits a byte stream into frames, regardless of chunk boundaries. */
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** @throws PlumpError PLUMP_PROTOCOL for a length no frame has. */
+  /** @throws PlumpError PLUMP_PROTOCOL for a frame that is too long. */
   *feed(chunk: Buffer): Generator<Frame> {
     this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     while (this.#rest.length >= HEAD) {

@@ -1,22 +1,24 @@
+// Chooses the kernel arguments that keep an emulated PC's clock correct and its programs fast.
+
 import { readFileSync } from 'node:fs';
 
-/** What the kernel of this machine says of it. */
+/** What this machine's kernel reports about its clock. */
 export interface HostClock {
   /** Text of /proc/cpuinfo. */
   readonly cpuinfo: string;
-  /** Names of the clock sources that it trusts. */
+  /** The names of the available clock sources. */
   readonly sources: string;
 }
 
 /**
- * Kernel arguments for a virtual PC whose kernel QEMU starts itself.
+ * Returns the kernel arguments for a VM whose kernel QEMU loads directly.
  *
- * An emulated PC has the cycle counter of this machine, and would measure its rate against emulated clocks: on a busy machine that came
- * out wrong by a factor of four, and with it every second there. So it is told the rate, or, where that is not known, not to use the
- * counter: the HPET is right, too, but each look at it is a system call and a trip through QEMU.
+ * An emulated PC uses this machine's TSC and would calibrate it against emulated timers. On a busy machine that result,
+ * and so the VM's clock, can be off by a factor of four. The VM is therefore given the TSC rate. If the rate is
+ * unknown, the TSC is disabled: the HPET is also correct, but each read costs a system call and a trip through QEMU.
  *
- * QEMU translates code anew for each address that it lies at: a small program starts three times as fast where libraries do not get
- * random ones.
+ * QEMU translates code again for every address that it is loaded at, so a small program starts three times faster
+ * without address randomisation.
  */
 export function guestArguments(accel: 'tcg' | 'kvm', host: HostClock = hostClock()): string {
   if (accel === 'kvm') return 'tsc=unstable';
@@ -24,7 +26,7 @@ export function guestArguments(accel: 'tcg' | 'kvm', host: HostClock = hostClock
   return `${kHz === undefined ? 'tsc=unstable' : `tsc=reliable tsc_early_khz=${kHz}`} norandmaps`;
 }
 
-/** On x86 BogoMIPS are twice the counter's MHz (Linux, arch/x86/kernel/tsc.c); nothing else tells an ordinary user. */
+/** On x86, BogoMIPS is twice the TSC rate in MHz (arch/x86/kernel/tsc.c). Unprivileged users have no other source. */
 function cycleKHz({ cpuinfo, sources }: HostClock): number | undefined {
   const isSteady = /\bconstant_tsc\b/.test(cpuinfo) && /\bnonstop_tsc\b/.test(cpuinfo);
   const bogoMips = Number(/^bogomips\s*: ([\d.]+)$/m.exec(cpuinfo)?.[1]);

@@ -1,3 +1,5 @@
+// Tests whether KVM works on this machine, and chooses between it and emulation (TCG).
+
 import { spawn } from 'node:child_process';
 import { mkdtemp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -6,15 +8,15 @@ import { endsWithUs } from '../host/ends-with-us.ts';
 import type { VmTools } from './types.ts';
 
 const DEADLINE_MS = 10_000;
-/** What Linux says when it has come as far as it can without a root; `panic=-1` then ends QEMU. */
+/** The panic message of a kernel that has booted as far as it can without a root. `panic=-1` then ends QEMU. */
 const LAST_WORDS = 'Unable to mount root fs';
 
-/** Gives the bytes of a bzImage that knows the serial line. */
+/** Returns a bzImage with serial console support. */
 export type ProbeKernel = () => Promise<Uint8Array>;
 
 /**
- * Does an accelerator really run Linux? /dev/kvm may exist and hang everything that is started with it, or run the firmware and a
- * boot sector and nothing more. So a kernel is started, and must come to its end within the deadline.
+ * Returns whether an accelerator can boot a Linux kernel within the deadline. A weaker test is not enough: /dev/kvm may
+ * exist but hang every VM, or run only the firmware and a boot sector.
  */
 export async function acceleratorWorks(
   tools: VmTools,
@@ -34,7 +36,10 @@ export async function acceleratorWorks(
   }
 }
 
-/** All that it said, or nothing where it does not end. A QEMU stuck in the kernel does not even die by SIGKILL: it is not waited for. */
+/**
+ * Returns QEMU's console output, or '' on timeout. It does not wait for the process then, because a QEMU that is stuck
+ * in the kernel survives even SIGKILL.
+ */
 function consoleWithin(tools: VmTools, words: readonly string[], deadlineMs: number): Promise<string> {
   const [file, ...argv] = endsWithUs([tools.qemu.file, ...tools.qemu.args, ...words], 'KILL');
   const env = { ...process.env, ...tools.qemu.env };
@@ -57,8 +62,8 @@ function consoleWithin(tools: VmTools, words: readonly string[], deadlineMs: num
 }
 
 /**
- * The accelerator for VMs on this machine: kvm where it runs Linux, otherwise tcg. Asked once per boot of the
- * machine, the answer is kept in `cache`. PLUMPOS_ACCEL=tcg|kvm overrides.
+ * Returns kvm if it can boot Linux, and otherwise tcg. The result is cached until this machine reboots.
+ * PLUMPOS_ACCEL=tcg|kvm overrides it.
  */
 export async function chooseAccelerator(
   tools: VmTools,

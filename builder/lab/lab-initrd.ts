@@ -1,3 +1,5 @@
+// Builds the small initrds of the lab's own VMs: the DHCP server and the head.
+
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type CpioEntry, writeCpio } from '../formats/cpio.ts';
@@ -11,15 +13,15 @@ import type { LabSupplies } from './supplies.ts';
 
 const native = path.resolve(import.meta.dirname, '../../node-runtime/native');
 
-/** What one of the lab's own initrds holds beside busybox and lab-agent. */
+/** The contents of an initrd in addition to busybox and lab-agent. */
 export interface LabInitrdParts {
   readonly kernel: LabKernel;
   readonly modules: readonly string[];
-  /** Files of this machine by their path in the initrd; all may be run. */
+  /** Maps paths in the initrd to local files. All are made executable. */
   readonly programs: Readonly<Record<string, string>>;
 }
 
-/** An initrd of the lab's own: busybox, lab-agent, modules, and what the caller adds (an `init` among it). */
+/** Returns a cpio archive of busybox, lab-agent, the modules and the caller's programs, which must include `init`. */
 export async function labInitrd(supplies: LabSupplies, parts: LabInitrdParts): Promise<Buffer> {
   const programs = { ...(await labPrograms(supplies)), ...parts.programs };
   const files = Object.entries(programs).map(
@@ -51,7 +53,7 @@ async function labPrograms(supplies: LabSupplies): Promise<Record<string, string
   };
 }
 
-/** Debian's busybox finds its programs by name only: each needs a link. */
+/** Debian's busybox finds applets only through PATH, so each needs a link. */
 async function applets(busybox: string): Promise<CpioEntry[]> {
   const names = (await run(busybox, ['--list'])).stdout.split('\n').filter((name) => name !== '' && name !== 'busybox');
   return [

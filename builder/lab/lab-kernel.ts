@@ -1,3 +1,5 @@
+// Prepares Debian's stock kernel for the lab's head and DHCP server.
+
 import { readdirSync } from 'node:fs';
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,18 +11,18 @@ import { chosenModules, type ModuleFile } from '../steps/pack-modules.ts';
 import { prepareKernel } from '../steps/prepare-kernels.ts';
 import { type LabSupplies, resolveOnce } from './supplies.ts';
 
-/** The distribution's kernel, with the modules a virtual PC can use: it runs the head and the room's DHCP server. */
+/** The distribution's kernel, with only the modules that a virtual PC can use. */
 export interface LabKernel {
   readonly vmlinuz: string;
   readonly release: string;
-  /** Folder that holds lib/modules/RELEASE. */
+  /** The directory that contains lib/modules/RELEASE. */
   readonly root: string;
   readonly index: ModuleIndex;
-  /** Changes with everything it is made of. */
+  /** A cache key that changes whenever any input does. */
   readonly identity: string;
 }
 
-/** A PC without graphics, sound, radio and the cards of old: 60 MB of modules instead of 400. */
+/** Leaves out graphics, sound, wireless and legacy hardware, which reduces the modules from 400 MB to 60 MB. */
 const PATTERNS = [
   'kernel/arch/',
   'kernel/block/',
@@ -71,13 +73,13 @@ export async function labKernel(supplies: LabSupplies): Promise<LabKernel> {
 
 const NONE: ModuleIndex = { paths: new Map(), needs: new Map(), soft: new Map(), builtin: new Set() };
 
-/** Some modules, with all they need, and the index as busybox reads it: for an initrd. */
+/** Returns the files for an initrd: the named modules, their dependencies and the text indexes that busybox reads. */
 export function modulesFor(kernel: LabKernel, names: readonly string[]): ModuleFile[] {
   const chosen = [...moduleClosure(kernel.index, names)].map((name) => kernel.index.paths.get(name) ?? '');
   return moduleFiles(kernel, [...chosen, 'modules.dep', 'modules.alias', 'modules.softdep', 'modules.builtin']);
 }
 
-/** All modules and every index: kmod, unlike busybox, reads the binary ones only. */
+/** Returns all modules and all indexes. Unlike busybox, kmod reads only the binary indexes. */
 export function allModules(kernel: LabKernel): ModuleFile[] {
   const indexes = readdirSync(path.join(kernel.root, 'lib/modules', kernel.release)).filter((name) =>
     name.startsWith('modules.'),

@@ -1,20 +1,21 @@
+// Reads the ID and the kernels of a PlumpOS ISO, and checks that a TFTP root belongs to it.
+
 import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { openIso } from '../formats/iso.ts';
 import { readAt } from '../host/read-at.ts';
 
-/** What an image of ours says about itself. */
 export interface OwnImage {
   /** Image id. */
   readonly id: string;
-  /** Names of its kernels in menu order; the first starts by itself. */
+  /** The kernel names in menu order. The first is the default. */
   readonly kernels: readonly string[];
 }
 
 /**
- * Looks into an ISO file without mounting it.
- * @throws PlumpError PLUMP_IMAGE when it cannot be read or is none of ours.
+ * Reads an ISO file without mounting it.
+ * @throws PlumpError PLUMP_IMAGE if it is unreadable or not a PlumpOS image.
  */
 export async function readOwnImage(iso: string): Promise<OwnImage> {
   await using file = await open(iso).catch((cause: NodeJS.ErrnoException) => {
@@ -38,7 +39,7 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
 
 const LARGEST_KERNEL = 256 * 2 ** 20;
 
-/** The bzImage that an image starts by itself. @throws PlumpError PLUMP_IMAGE */
+/** Returns the bzImage of the default kernel. @throws PlumpError PLUMP_IMAGE */
 export async function readFirstKernel(iso: string): Promise<Uint8Array> {
   const [name] = (await readOwnImage(iso)).kernels;
   await using file = await open(iso);

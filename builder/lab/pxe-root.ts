@@ -1,3 +1,5 @@
+// Adapts the TFTP root of a build for a network boot or a direct kernel boot in QEMU.
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -11,9 +13,10 @@ const PREFIX = 'plumpos-tftp-';
 const SCRIPTS = ['plumpos.ipxe', 'grub', 'pxelinux.cfg'];
 
 /**
- * A TFTP root to serve: links to the files of `pxe`, and copies of its scripts with arguments added, that start `kernel` where one is
- * named. They may hold the cluster's secret, so the folder is this user's only; what a killed process left is swept up by the next
- * one. With `plumpos.root=` among the arguments the node fetches its root itself: no loader brings it then.
+ * Creates a temporary TFTP root: links to the files of `pxe`, and copies of its boot scripts that add `append` and
+ * default to `kernel`. The scripts may contain the cluster secret, so the directory is private. Directories left by
+ * killed processes are removed first. With `plumpos.root=` in `append`, the scripts do not load the root, because the
+ * node fetches it.
  */
 export async function serveScratch(
   pxe: string,
@@ -38,10 +41,10 @@ export async function serveScratch(
   return { root, [Symbol.asyncDispose]: () => rm(root, { recursive: true, force: true }) };
 }
 
-/** Arguments with which a node fetches its root by itself. */
+/** Matches the argument that makes a node fetch its root itself. */
 const FETCHES = /(?:^| )plumpos\.root=/;
 
-/** A loader's script that brings the root, or does not where the node fetches it. */
+/** Removes root.cpio from a boot script if the node fetches its root itself. */
 function withWanted(script: string, append: string): string {
   return FETCHES.test(append) ? script.replaceAll(/^initrd root\.cpio\n| \S*root\.cpio/gm, '') : script;
 }
@@ -56,8 +59,8 @@ async function sweep(): Promise<void> {
 }
 
 /**
- * The files of a kernel in a TFTP root, as QEMU takes them: the default one, or the one of that name.
- * @throws PlumpError PLUMP_IMAGE when it is none of ours, PLUMP_KERNEL when it has no kernel of that name
+ * Returns the files and arguments for a direct boot of the named kernel, or of the default one.
+ * @throws PlumpError PLUMP_IMAGE if `pxe` is not a PlumpOS TFTP root, PLUMP_KERNEL if it has no such kernel.
  */
 export function kernelFiles(pxe: string, append: string, wish?: string): KernelFiles {
   const script = readScript(pxe);
@@ -82,9 +85,9 @@ export function kernelFiles(pxe: string, append: string, wish?: string): KernelF
 }
 
 /**
- * QEMU's command line is read by every user of the machine, so a join code does not go there: the node gets the configuration of
- * its image with the code in it, as an archive behind the root's, in which the kernel lets the later file win. (Where the node
- * fetches its root there is none to go before: then the code stays an argument.)
+ * Moves the join code off the command line, which every local user can read. The code goes into a copy of the image's
+ * configuration, in an archive after root.cpio; the kernel lets the later file win. If the node fetches its root
+ * itself, there is no file to override, and the caller leaves the code on the command line.
  */
 function withoutSecret(pxe: string, append: string, root: string): Pick<KernelFiles, 'initrds' | 'append'> {
   const codes = [...append.matchAll(JOIN)].map(([, code]) => code);

@@ -1,3 +1,5 @@
+// Starts QEMU and connects to its monitor, serial console and command channel.
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
@@ -17,9 +19,9 @@ const STDERR_KEPT = 4000;
 const LAST_WORDS_MS = 2000;
 
 /**
- * Powers a virtual PC on. QEMU never outlives its owner: disposing kills it, the time limit kills it, and the kernel
- * kills it when this process dies in any way. Nothing of it lies in a file system: even a crash leaves nothing behind.
- * @throws PlumpError PLUMP_VM when QEMU does not start (its own words are in the message).
+ * Powers on a virtual PC. QEMU never outlives its owner: it is killed on disposal, at the time limit, and by the kernel
+ * when this process dies. Its files are unlinked, so even a crash leaves nothing behind.
+ * @throws PlumpError PLUMP_VM with QEMU's error output if it fails to start.
  */
 export async function startVm(spec: VmSpec, tools: VmTools): Promise<Vm> {
   await using stack = new AsyncDisposableStack();
@@ -53,7 +55,7 @@ export async function startVm(spec: VmSpec, tools: VmTools): Promise<Vm> {
   };
 }
 
-/** Files a VM has for itself: the variables of its firmware, and several initrds joined into one. */
+/** The private files of a VM: its firmware variables and its concatenated initrd. */
 interface OwnFiles extends AsyncDisposable {
   readonly variables: FileHandle | undefined;
   readonly initrd: FileHandle | undefined;
@@ -71,8 +73,8 @@ async function ownFiles(spec: VmSpec, tools: VmTools): Promise<OwnFiles> {
 }
 
 /**
- * The parts behind each other in a file without a name. The kernel finds an uncompressed archive behind a compressed
- * one only at a multiple of four bytes.
+ * Concatenates the parts into an unlinked file. Each is aligned to four bytes, because the kernel finds an uncompressed
+ * archive after a compressed one only at such an offset.
  */
 async function joined(parts: readonly InitrdPart[]): Promise<FileHandle> {
   const folder = await mkdtemp(path.join(largeTmp(), 'plumpos-vm-'));
@@ -93,7 +95,7 @@ function chunksOf(part: InitrdPart): AsyncIterable<Uint8Array> | readonly Uint8A
   return typeof part === 'string' ? (createReadStream(part) as AsyncIterable<Buffer>) : [part];
 }
 
-/** Its own process group keeps a Ctrl-C at the terminal away from it; we end it in order. */
+/** QEMU gets its own process group, so that Ctrl-C does not reach it and this process can stop it in order. */
 function launch(command: readonly string[], tools: VmTools, files: OwnFiles): ChildProcess {
   const [file, ...args] = endsWithUs(command, 'KILL');
   return spawn(file, args, {
@@ -118,7 +120,7 @@ async function greet(child: ChildProcess, exited: Promise<VmExit>): Promise<Qmp>
   try {
     return await Qmp.open(child.stdio[FD.qmp] as Duplex);
   } catch (cause) {
-    // Where QEMU refuses its command line, its own words say why; they come with its end.
+    // If QEMU rejects its command line, its stderr explains why. That output is complete once it has exited.
     const exit = await Promise.race([exited, wait(LAST_WORDS_MS, undefined, { ref: false })]);
     if (exit === undefined) throw cause;
     const words = exit.stderr.replaceAll(/^\S*qemu-system-x86_64: (?:-\w+ \{.*\}: )?/gm, '');

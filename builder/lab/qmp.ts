@@ -1,3 +1,5 @@
+// A client for the QEMU Machine Protocol (QMP).
+
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '#runtime/base/errors.ts';
 
@@ -16,7 +18,7 @@ interface Pending {
 
 const DEFAULT_TIMEOUT_MS = 20_000;
 
-/** Client of the QEMU Machine Protocol: one JSON object a line, replies matched by id, every command with a time limit. */
+/** Sends one JSON object per line, matches replies by ID and applies a timeout to every command. */
 export class Qmp implements Disposable {
   readonly #stream: Duplex;
   readonly #pending = new Map<number, Pending>();
@@ -34,7 +36,7 @@ export class Qmp implements Disposable {
     stream.on('close', () => this.#close());
   }
 
-  /** Waits for QEMU's greeting and ends the negotiation. */
+  /** Waits for QEMU's greeting and completes the capability negotiation. */
   static async open(stream: Duplex, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<Qmp> {
     const qmp = new Qmp(stream);
     await new Promise<void>((resolve, reject) => {

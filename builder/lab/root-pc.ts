@@ -1,3 +1,5 @@
+// Starts a virtual Debian PC in which an unprivileged user can run programs as root on local files.
+
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -10,13 +12,12 @@ import type { Vm } from './types.ts';
 
 const UP_MS = 300_000;
 const MEMORY_MB = 3072;
-/** An emulated PC with more ends programs now and then whose code is made while they run, as Node.js' is (QEMU 7.2). */
+/** With more emulated CPUs, programs with a JIT compiler, such as Node.js, occasionally crash (QEMU 7.2). */
 const CPUS = 1;
 
 /**
- * A virtual Debian PC in which somebody is root who is not so on this machine. Folders of this machine are there under their own
- * names; what is changed in them stays in the PC's memory.
- * @throws PlumpError PLUMP_LAB when it does not come up or cannot see a folder
+ * The local directories appear at the same paths in the PC. Changes to them stay in the PC's memory.
+ * @throws PlumpError PLUMP_LAB if a directory cannot be mounted.
  */
 export async function startRootPc(
   supplies: LabSupplies,

@@ -1,12 +1,11 @@
+// A program or socket connection in a VM as a duplex stream, with flow control for its input.
+
 import { Duplex } from 'node:stream';
 import { FRAME, STDIN_WINDOW } from './frames.ts';
 
 type Send = (type: number, payload?: Uint8Array) => void;
 
-/**
- * One program or connection in the guest, as seen from the host: reads give its standard output, writes go to its
- * standard input, no faster than the guest passes them on.
- */
+/** Reading yields the program's stdout. Writes go to its stdin, no faster than the VM consumes them. */
 export class Session extends Duplex {
   /** Resolves with the exit status (128 + signal), or rejects when the channel is lost first. */
   readonly exited: Promise<number>;
@@ -29,7 +28,7 @@ export class Session extends Duplex {
     this.#send(FRAME.signal, Uint8Array.of(number));
   }
 
-  /** Tells a program with a terminal how large that is. */
+  /** Sets the size of the program's terminal. */
   resize(rows: number, columns: number): void {
     const size = Buffer.alloc(4);
     size.writeUInt16LE(rows, 0);
@@ -37,7 +36,7 @@ export class Session extends Duplex {
     this.#send(FRAME.windowSize, size);
   }
 
-  /** A frame from the guest for this session; true when it was the last. */
+  /** Handles a frame from the VM. Returns true if it was the session's last frame. */
   receive(type: number, payload: Buffer): boolean {
     if (type === FRAME.stdout) this.push(Buffer.from(payload));
     else if (type === FRAME.stderr) this.#stderr?.(Buffer.from(payload));
@@ -46,10 +45,10 @@ export class Session extends Duplex {
     return type === FRAME.exit;
   }
 
-  /** The channel is gone. */
+  /** Fails the session because its channel has closed. */
   lose(error: Error): void {
     this.#exit.reject(error);
-    // A stream without a listener for 'error' would end the process; `exited` tells it in any case.
+    // An 'error' event without a listener would crash the process. `exited` reports the error anyway.
     this.on('error', () => {});
     this.destroy(error);
   }

@@ -1,3 +1,5 @@
+// Opens what a lab is built from: Debian packages, tool trees, QEMU and the build cache.
+
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheFolder } from '../cache/cache-folder.ts';
@@ -9,15 +11,14 @@ import type { Tools } from '../host/tool-tree.ts';
 import type { VmTools } from './types.ts';
 import { vmToolsOf } from './vm-tools.ts';
 
-/** Everything a room is made with: packages, tools, QEMU, and the cache of what was made before. */
 export interface LabSupplies {
   readonly cacheFolder: string;
   readonly cache: StepCache;
   /** Provides the packages and the kernel of the head and of the DHCP server. */
   readonly apt: AptRoot;
-  /** Makes images. */
+  /** The tools that build images. */
   readonly image: Tools;
-  /** Runs virtual PCs. */
+  /** The tools that run VMs. */
   readonly vm: Tools;
   readonly qemu: VmTools;
   readonly accel: 'tcg' | 'kvm';
@@ -27,7 +28,7 @@ export interface LabSupplies {
 
 /**
  * @param headSuite the Debian suite of the head, if it is not the default one.
- * @throws PlumpError PLUMP_FETCH, PLUMP_CONFIG as the apt root and the tool trees do.
+ * @throws PlumpError PLUMP_FETCH or PLUMP_CONFIG if apt or a tool tree cannot be set up.
  */
 export async function openSupplies(
   options: OpenToolsOptions & { signal: AbortSignal },
@@ -40,12 +41,12 @@ export async function openSupplies(
   const image = await openTools('image', options);
   const vm = await openTools('vm', options);
   const qemu = vmToolsOf(vm);
-  // A room is started unattended: the accelerator that works everywhere, unless the user says otherwise.
+  // A lab starts unattended, so it defaults to the accelerator that works everywhere.
   const accel = env['PLUMPOS_ACCEL'] === 'kvm' ? 'kvm' : 'tcg';
   return { cacheFolder: folder, cache: new StepCache(folder), apt, image, vm, qemu, accel, signal, notice };
 }
 
-/** A list of packages and all they depend on; apt is asked once per state of its package lists. */
+/** Resolves packages and their dependencies. The result is cached until apt's package lists change. */
 export async function resolveOnce(
   supplies: LabSupplies,
   packages: readonly string[],

@@ -1,19 +1,21 @@
+// Reads the VGA text screen of a VM through the QEMU monitor.
+
 import type { Qmp } from './qmp.ts';
 
 const COLUMNS = 80;
 const ROWS = 25;
-/** Where a VGA card keeps the text: character and colour alternate. */
+/** The address of VGA text memory, in which character and attribute bytes alternate. */
 const TEXT_MEMORY = 0xb8000;
-/** The card's controller: the number of a register goes to the first port, its value is at the second. */
+/** The ports of the CRT controller: write a register number to the first, then access its value at the second. */
 const CRTC_INDEX = 0x3d4;
 const CRTC_VALUE = 0x3d5;
 const START_HIGH = 0x0c;
 const START_LOW = 0x0d;
 
-/** What stands on a PC's screen while it is in text mode (BIOS, ISOLINUX, the kernel's console): its rows, right-trimmed. */
+/** Returns the rows of a screen in text mode (BIOS, ISOLINUX, the kernel console), without trailing spaces. */
 export async function readTextScreen(qmp: Qmp): Promise<readonly string[]> {
   const monitor = async (line: string) => String(await qmp.execute('human-monitor-command', { 'command-line': line }));
-  // The guest uses the same ports: it stands still meanwhile.
+  // Pause the VM, because it uses the same ports.
   await qmp.execute('stop');
   try {
     const from = TEXT_MEMORY + 2 * (await firstCell(monitor));
@@ -23,7 +25,7 @@ export async function readTextScreen(qmp: Qmp): Promise<readonly string[]> {
   }
 }
 
-/** Linux scrolls by moving the first cell shown through the memory of the card. */
+/** Returns the first visible cell. Linux scrolls by moving this start address through video memory. */
 async function firstCell(monitor: (line: string) => Promise<string>): Promise<number> {
   const read = async (port: number) => Number((await monitor(`i /b 0x${port.toString(16)}`)).split('=')[1]?.trim());
   const select = (register: number) => monitor(`o /b 0x${CRTC_INDEX.toString(16)} 0x${register.toString(16)}`);

@@ -1,7 +1,9 @@
+// Types text on the keyboard of a VM through QMP.
+
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Qmp } from './qmp.ts';
 
-/** QEMU's names of the keys that are not called as what they write (US keyboard). */
+/** QEMU's key names for the characters that are not letters or digits (US layout). */
 const KEYS: Readonly<Record<string, string>> = {
   ' ': 'spc',
   '.': 'dot',
@@ -41,7 +43,7 @@ const SHIFTED: Readonly<Record<string, string>> = {
   ')': '0',
 };
 
-/** The keys to press at once for one character. @throws RangeError for one that no key writes */
+/** Returns the key combination for a character. @throws RangeError if there is none. */
 function chordFor(character: string): readonly string[] {
   if (/^[a-z0-9]$/.test(character)) return [character];
   if (/^[A-Z]$/.test(character)) return ['shift', character.toLowerCase()];
@@ -54,7 +56,7 @@ function chordFor(character: string): readonly string[] {
 
 const HOLD_MS = 20;
 
-/** Types text at the guest's keyboard. A key sent while the one before is still down would be lost, so it is waited for. */
+/** Pauses after each key, because a key that is sent while the previous one is still down would be lost. */
 export async function typeText(qmp: Qmp, text: string, pauseMs = 3 * HOLD_MS): Promise<void> {
   for (const character of text) {
     const keys = chordFor(character).map((data) => ({ type: 'qcode', data }));

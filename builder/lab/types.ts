@@ -1,8 +1,10 @@
+// Types that describe a virtual PC and a running VM.
+
 import type { Channel } from './channel.ts';
 import type { ConsoleTail } from './console-tail.ts';
 import type { Qmp } from './qmp.ts';
 
-/** What a virtual PC starts from. `secureboot`: UEFI that runs only what Microsoft's keys signed. */
+/** `secureboot` is UEFI that runs only code signed with Microsoft's keys. */
 export type Firmware = 'bios' | 'uefi' | 'secureboot';
 
 /** A medium or disk of a virtual PC. */
@@ -13,7 +15,7 @@ export interface Drive {
   readonly readonly: boolean;
   /** Name of the device in QMP; by default the kind and its position, e.g. `cdrom0`. */
   readonly id?: string;
-  /** `disk` only: the controller; a PC's own (IDE or AHCI) unless said otherwise. */
+  /** The controller of a `disk`. Defaults to the chipset's own (IDE or AHCI). */
   readonly bus?: 'ata' | 'virtio';
   /** The firmware tries the lowest first. */
   readonly bootIndex?: number;
@@ -25,15 +27,15 @@ interface NicBase {
   readonly mac: string;
   /** QEMU's device name, e.g. e1000; virtio-net-pci by default. */
   readonly model?: string;
-  /** Set: the firmware may boot from it. */
+  /** If set, the firmware may boot from this NIC. */
   readonly bootIndex?: number;
-  /** Give it its boot ROM (iPXE); by default only a card to boot from has one. */
+  /** Whether the NIC has a boot ROM (iPXE). By default only a NIC with a `bootIndex` has one. */
   readonly rom?: boolean;
-  /** Bytes; a virtio card tells its driver. That of Ethernet by default. */
+  /** The MTU in bytes, which a virtio NIC reports to its driver. Defaults to that of Ethernet. */
   readonly mtu?: number | undefined;
 }
 
-/** A NIC on a switch of the lab: a unix socket that speaks length-prefixed Ethernet frames. */
+/** A NIC on a lab switch, connected through a Unix socket that carries length-prefixed Ethernet frames. */
 export interface SwitchNic extends NicBase {
   readonly kind: 'switch';
   readonly socket: string;
@@ -44,31 +46,31 @@ export interface UserNic extends NicBase {
   readonly kind: 'user';
   /** Network in CIDR form, e.g. 10.0.2.0/24. */
   readonly network: string;
-  /** Folder served by TFTP. */
+  /** The directory to serve over TFTP. */
   readonly tftp?: string;
   /** File the DHCP server names for network boot. */
   readonly bootFile?: string;
 }
 
-/** A NIC with a link and nobody else on the wire. */
+/** A NIC whose link is up but that has no peers. */
 export interface LonelyNic extends NicBase {
   readonly kind: 'lonely';
 }
 
 export type Nic = SwitchNic | UserNic | LonelyNic;
 
-/** A file, or the bytes themselves, which then no file system holds by a name. */
+/** A path, or the contents themselves if they must not appear in any file system. */
 export type InitrdPart = string | Uint8Array;
 
-/** Kernel and initrds handed over by QEMU itself, without firmware's help. */
+/** A kernel and initrds that QEMU loads directly, without a boot loader. */
 export interface DirectKernel {
   readonly vmlinuz: string;
-  /** Joined in this order. */
+  /** Concatenated in this order. */
   readonly initrds: readonly InitrdPart[];
   readonly append: string;
 }
 
-/** A folder of this machine that the guest can mount read-only (9p over virtio), by its tag. */
+/** A local directory that the VM can mount read-only by its tag (9p over virtio). */
 export interface Share {
   readonly tag: string;
   readonly folder: string;
@@ -79,17 +81,17 @@ export interface VmSpec {
   readonly name: string;
   readonly memoryMB: number;
   readonly firmware: Firmware;
-  /** QEMU's CPU model; qemu64 by default, the oldest that everything must run on. */
+  /** QEMU's CPU model. Defaults to qemu64, the oldest model that PlumpOS must run on. */
   readonly cpu?: string | undefined;
-  /** How many of them; one by default. */
+  /** The number of CPUs. Defaults to 1. */
   readonly cpus?: number | undefined;
-  /** tcg by default; kvm only after a probe said so (kvm-probe.ts). */
+  /** Defaults to tcg. Use kvm only after kvm-probe.ts has shown that it works. */
   readonly accel?: 'tcg' | 'kvm';
   readonly drives: readonly Drive[];
   readonly nics: readonly Nic[];
   readonly shares?: readonly Share[];
   readonly kernel?: DirectKernel;
-  /** A guest that reboots ends the VM (so that a panic cannot loop); true by default. */
+  /** Exit when the VM reboots, so that a kernel panic cannot loop. Defaults to true. */
   readonly noReboot?: boolean;
   /** The VM is killed after this time, whatever happens. */
   readonly timeLimitSeconds: number;
@@ -104,19 +106,19 @@ export interface VmExit {
   readonly stderr: string;
 }
 
-/** A running virtual PC. Disposing it kills it at once (the power cord). */
+/** A running virtual PC. Disposing it kills QEMU immediately. */
 export interface Vm extends AsyncDisposable {
   readonly spec: VmSpec;
-  /** Of QEMU itself: SIGSTOP and SIGCONT may be sent to it. */
+  /** The PID of QEMU itself, so that SIGSTOP and SIGCONT can be sent to it. */
   readonly pid: number;
   readonly qmp: Qmp;
   /** The serial port. */
   readonly console: ConsoleTail;
-  /** To lab-agent in the guest. */
+  /** The command channel to lab-agent in the VM. */
   readonly channel: Channel;
   /** Resolves when the VM ended, for whatever reason. */
   readonly exited: Promise<VmExit>;
-  /** How it ended, once it has. */
+  /** Undefined while the VM runs. */
   readonly ended: VmExit | undefined;
   /** performance.now() at power-on. */
   readonly poweredOn: number;

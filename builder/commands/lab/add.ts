@@ -1,3 +1,5 @@
+// `plumpos lab add`: adds nodes or heads to the running lab.
+
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
@@ -6,7 +8,6 @@ import type { MachineView } from '../../lab/control/room-answers.ts';
 import { machineTable } from './machine-table.ts';
 import { count } from './words.ts';
 
-/** `plumpos lab add`: more machines in the running room. */
 export const addVerb = defineVerb({
   name: 'add',
   group: 'Lab',

@@ -1,13 +1,14 @@
+// `plumpos lab console`: attaches the terminal to the serial console of a lab machine.
+
 import { defineVerb } from '#runtime/base/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { labFolder } from '../../lab/control/lab-folder.ts';
 import { passThrough } from '../../lab/control/pass-through.ts';
 import { needNames } from './words.ts';
 
-/** Ctrl-], as telnet and virsh have it. */
+/** Ctrl-], as in telnet and virsh. */
 const ESCAPE = 0x1d;
 
-/** `plumpos lab console`: the serial port of a machine. */
 export const consoleVerb = defineVerb({
   name: 'console',
   group: 'Lab',

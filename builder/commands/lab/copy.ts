@@ -1,3 +1,5 @@
+// `plumpos lab copy`: copies a file to or from a lab machine.
+
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb, type Io } from '#runtime/base/verb.ts';
@@ -7,7 +9,6 @@ import { labFolder } from '../../lab/control/lab-folder.ts';
 
 const LIMIT_SECONDS = 600;
 
-/** `plumpos lab copy`: a file into a machine, or out of it. */
 export const copyVerb = defineVerb({
   name: 'copy',
   group: 'Lab',

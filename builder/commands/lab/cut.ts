@@ -1,3 +1,5 @@
+// `plumpos lab cut` and `plumpos lab mend`: inject network faults and remove them.
+
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
@@ -5,7 +7,6 @@ import { labFolder } from '../../lab/control/lab-folder.ts';
 import { MACHINES_AS_JSON } from './machine-table.ts';
 import { needNames } from './words.ts';
 
-/** `plumpos lab cut`: cables that lose everything, or are pulled out. */
 export const cutVerb = defineVerb({
   name: 'cut',
   group: 'Lab',
@@ -30,7 +31,6 @@ export const cutVerb = defineVerb({
   },
 });
 
-/** `plumpos lab mend`: every cable is good again. */
 export const mendVerb = defineVerb({
   name: 'mend',
   group: 'Lab',

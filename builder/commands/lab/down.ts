@@ -1,3 +1,5 @@
+// `plumpos lab down`: stops the lab and waits until its process and directory are gone.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { EXIT } from '#runtime/base/errors.ts';
@@ -8,7 +10,6 @@ import { labFolder } from '../../lab/control/lab-folder.ts';
 const POLL_INTERVAL_MS = 20;
 const MAX_LOOKS = 500;
 
-/** `plumpos lab down`: everything off, and nothing left. */
 export const downVerb = defineVerb({
   name: 'down',
   group: 'Lab',
@@ -23,7 +24,7 @@ export const downVerb = defineVerb({
   },
 });
 
-/** A process that ended and that nobody has asked about yet runs no more. */
+/** A zombie process does not count as running. */
 function runs(pid: number): boolean {
   try {
     return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));

@@ -1,10 +1,11 @@
+// `plumpos lab exec`: runs a program on a lab machine through the command channel.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { labFolder } from '../../lab/control/lab-folder.ts';
 import { passThrough } from '../../lab/control/pass-through.ts';
 
-/** `plumpos lab exec`: a program in a machine. */
 export const execVerb = defineVerb({
   name: 'exec',
   group: 'Lab',

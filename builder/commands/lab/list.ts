@@ -1,3 +1,5 @@
+// `plumpos lab list`: prints the machines of the lab.
+
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
@@ -5,7 +7,6 @@ import { labFolder } from '../../lab/control/lab-folder.ts';
 import type { MachineView } from '../../lab/control/room-answers.ts';
 import { machineTable } from './machine-table.ts';
 
-/** `plumpos lab list`: the machines of the room. */
 export const listVerb = defineVerb({
   name: 'list',
   group: 'Lab',

@@ -1,13 +1,14 @@
+// Output that the lab commands share: the table of machines and the --json option.
+
 import type { OptionSpec } from '#runtime/base/options.ts';
 import type { MachineView } from '../../lab/control/room-answers.ts';
 
-/** `--json` of a verb that changes machines: they are told as they are then. */
+/** The `--json` option of the commands that change the state of machines. */
 export const MACHINES_AS_JSON = {
   type: 'flag',
   help: 'print the new state of the machines as a JSON array',
 } as const satisfies OptionSpec;
 
-/** The machines of a room for people. */
 export function machineTable(machines: readonly MachineView[]): string {
   const rows = machines.map(({ name, kind, state, fault, speed, upAfter, addresses }) => [
     name,

@@ -1,3 +1,5 @@
+// `plumpos lab kill`, `off` and `start`: control the power of lab machines.
+
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb, type Verb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
@@ -5,13 +7,11 @@ import { labFolder } from '../../lab/control/lab-folder.ts';
 import { MACHINES_AS_JSON } from './machine-table.ts';
 import { needNames } from './words.ts';
 
-/** `plumpos lab kill`: the power cord. */
 export const killVerb = powerVerb('kill', 'cut the power of machines');
 
-/** `plumpos lab off`: the power button. */
 export const offVerb = powerVerb('off', 'press the power button of machines and wait until they are off');
 
-/** `plumpos lab start`: on again, with nothing left of before. */
+/** A restarted machine keeps no state from its previous boot. */
 export const startVerb = powerVerb('start', 'power machines on again and wait until they have joined');
 
 function powerVerb(name: 'kill' | 'off' | 'start', summary: string): Verb {

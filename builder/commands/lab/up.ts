@@ -1,3 +1,5 @@
+// `plumpos lab up`: validates the options, builds the image if it is missing and starts a lab in the background.
+
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
@@ -42,7 +44,6 @@ const OPTIONS = {
 
 const root = path.resolve(import.meta.dirname, '../../..');
 
-/** `plumpos lab up`: starts a room, and leaves it running. */
 export const upVerb = defineVerb({
   name: 'up',
   group: 'Lab',
@@ -68,7 +69,10 @@ export const upVerb = defineVerb({
   },
 });
 
-/** @throws PlumpError PLUMP_USAGE for what cannot be. What is for machines that are not there yet is told. */
+/**
+ * Prints a notice for options that name a machine that the lab does not have yet.
+ * @throws PlumpError PLUMP_USAGE for invalid settings.
+ */
 function checkSettings(settings: LabSettings, io: Io): void {
   const { nodes, heads, wiring, memory, cpu, cpus, speed, mtu, disk } = settings;
   checkChoices(settings);
@@ -134,7 +138,7 @@ function running(): PlumpError {
   });
 }
 
-/** With its own progress on the terminal; it goes to standard error, for our output is data. */
+/** Runs `plumpos build`. Its output goes to stderr, because our stdout carries data. */
 async function build(io: Io): Promise<void> {
   io.err(pasteable('there is no final/plumpos.iso yet: plumpos build', io.env));
   const run = await execa(path.join(root, 'plumpos'), ['build'], {

@@ -1,3 +1,5 @@
+// Connects a client of the lab process to a program in a VM or to a VM's serial console.
+
 import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -11,8 +13,9 @@ const SIGKILL = 9;
 const GRACE_MS = 1000;
 
 /**
- * Passes a program in a guest on to whoever asked for it, until it ends. When they hang up, so does the program's terminal.
- * @throws PlumpError PLUMP_TIMEOUT when it takes longer than `seconds` (0: as long as it likes).
+ * Forwards a program's input and output until it exits. If the client disconnects, the program gets SIGHUP and then
+ * SIGKILL.
+ * @throws PlumpError PLUMP_TIMEOUT if the program runs longer than `seconds` (0 means no limit).
  */
 export async function attachProgram(session: Session, wire: Wire, seconds: number): Promise<void> {
   const late = new PlumpError('PLUMP_TIMEOUT', `the program did not end within ${seconds} s, and was killed`);
@@ -42,7 +45,7 @@ export async function attachProgram(session: Session, wire: Wire, seconds: numbe
   }
 }
 
-/** Passes the serial console on, what it said last first, until either side ends. */
+/** Forwards the serial console, starting with its last lines, until the client disconnects or the VM exits. */
 export async function attachConsole(vm: Vm, wire: Wire): Promise<void> {
   for (const line of vm.console.lines) wire.send(FRAME.stdout, Buffer.from(`${line}\r\n`));
   using _ = vm.console.onBytes((chunk) => void wire.send(FRAME.stdout, chunk));

@@ -1,3 +1,5 @@
+// The client side of the lab's control socket, used by the `plumpos lab` commands.
+
 import { once } from 'node:events';
 import net from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '#runtime/base/errors.ts';
@@ -7,8 +9,8 @@ import type { LabRequest } from './requests.ts';
 import { CONTROL, Wire } from './wire.ts';
 
 /**
- * Asks the running lab, and returns its answer. Giving up by `signal` hangs up.
- * @throws PlumpError PLUMP_NO_LAB when none runs, PLUMP_LAB when it ends meanwhile, and what the lab itself throws.
+ * Sends a request to the running lab and returns the result. Aborting `signal` closes the connection.
+ * @throws PlumpError PLUMP_NO_LAB if no lab runs, PLUMP_LAB if it stops meanwhile, or the error that the lab returns.
  */
 export async function askLab(
   folder: string,
@@ -36,8 +38,8 @@ export async function askLab(
 }
 
 /**
- * Asks for something with input and output of its own: a program, or the console. Destroying the session hangs up.
- * @throws PlumpError PLUMP_NO_LAB when none runs; what else goes wrong is the session's `exited`.
+ * Starts a program or attaches to a console. Destroying the session closes the connection.
+ * @throws PlumpError PLUMP_NO_LAB if no lab runs. Other errors reject the session's `exited`.
  */
 export async function attachLab(
   folder: string,
@@ -48,7 +50,7 @@ export async function attachLab(
   const session = new Session((type, payload) => void wire.send(type, payload), onStderr);
   let over = false;
   const lose = (error: Error) => {
-    // What the program wrote may still lie in the stream: its end is the session's then.
+    // After the exit frame the session must not be destroyed, because it may still hold unread output.
     if (!over) session.lose(error);
     over = true;
   };
@@ -62,7 +64,7 @@ export async function attachLab(
   return session;
 }
 
-/** Does a lab answer there? */
+/** Returns whether a lab accepts connections in this directory. */
 export async function labAnswers(folder: string): Promise<boolean> {
   try {
     (await connectLab(folder))[Symbol.dispose]();
@@ -90,7 +92,7 @@ function jsonOf(payload: Buffer): Record<string, unknown> {
   return JSON.parse(payload.toString()) as Record<string, unknown>;
 }
 
-/** An error as the other side wrote it. */
+/** Rebuilds an error that the lab process serialised. */
 export function decodeError({ code, message, hint }: Readonly<Record<string, unknown>>): PlumpError {
   const known = Object.hasOwn(ERROR_CODES, String(code)) ? (code as ErrorCode) : 'PLUMP_LAB';
   return new PlumpError(known, String(message), typeof hint === 'string' ? { hint } : {});

@@ -1,3 +1,5 @@
+// The server side of the lab's control socket.
+
 import { chmod } from 'node:fs/promises';
 import { once } from 'node:events';
 import net from 'node:net';
@@ -6,13 +8,13 @@ import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { decodeRequest, type LabRequest } from './requests.ts';
 import { CONTROL, Wire } from './wire.ts';
 
-/** Answers one request; what it returns is the result. `wire.closed` aborts when nobody waits for it any more. */
+/** Handles one request and returns its result. `wire.closed` aborts when the client disconnects. */
 export type Answer = (request: LabRequest, wire: Wire) => Promise<unknown>;
 
-/** What nobody reads keeps nothing alive. */
+/** How long shutdown waits for pending replies, so that a client that does not read cannot keep the lab alive. */
 const LAST_WORDS_MS = 2000;
 
-/** Serves requests on a unix socket, each connection one, until disposed. Answers under way are cut off then. */
+/** Serves one request per connection on a Unix socket. Disposing the server closes all connections. */
 export async function serveControl(path: string, answer: Answer): Promise<AsyncDisposable> {
   const wires = new Set<Wire>();
   const answering = new Set<Promise<void>>();

@@ -1,3 +1,5 @@
+// Copies files to and from lab machines by piping them through a shell script on the machine.
+
 import { createReadStream, createWriteStream } from 'node:fs';
 import { chmod, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -8,17 +10,21 @@ import type { Session } from '../session.ts';
 /** Starts a program in a machine of the lab. */
 export type StartProgram = (argv: readonly string[], onStderr: (chunk: Buffer) => void) => Promise<Session>;
 
-/** $1 target, $2 name of the file, $3 its mode: written beside and renamed, as nobody wants half a file. */
+/** Arguments: target, file name, mode. Writes a temporary file and renames it, so that no partial file is left. */
 const PUT = `set -e
 to=$1; [ ! -d "$to" ] || to=$to/$2
 part=$to.part$$; trap 'rm -f "$part"' EXIT
 cat >"$part"; chmod "$3" "$part"; mv -f "$part" "$to"`;
-/** The mode on the first line, then the file. */
+/** Prints the mode on the first line, then the file's contents. */
 const GET = `set -e
 [ ! -d "$1" ] || { echo "$1 is a directory" >&2; exit 1; }
 exec <"$1"; stat -c %a "$1"; cat`;
 
-/** Copies a file of this machine into one of the lab, with its mode. @returns its bytes. @throws PlumpError PLUMP_LAB, PLUMP_INPUT */
+/**
+ * Copies a local file to a lab machine and preserves its mode.
+ * @returns the size in bytes.
+ * @throws PlumpError PLUMP_LAB, PLUMP_INPUT
+ */
 export async function copyTo(start: StartProgram, local: string, remote: string): Promise<number> {
   const found = await stat(local).catch((cause: Error) => {
     throw new PlumpError('PLUMP_INPUT', `${local} cannot be read: ${cause.message}`, { cause });
@@ -35,7 +41,11 @@ export async function copyTo(start: StartProgram, local: string, remote: string)
   return bytes;
 }
 
-/** Copies a file of a machine of the lab to this one, with its mode. @returns its bytes. @throws PlumpError PLUMP_LAB */
+/**
+ * Copies a file from a lab machine and preserves its mode.
+ * @returns the size in bytes.
+ * @throws PlumpError PLUMP_LAB
+ */
 export async function copyFrom(start: StartProgram, remote: string, local: string): Promise<number> {
   const folder = (await stat(local).catch(() => undefined))?.isDirectory() ?? false;
   const target = folder ? path.join(local, path.basename(remote)) : local;

@@ -1,3 +1,5 @@
+// The life cycle of the lab process: claims the lab directory, starts the machines and serves requests until it stops.
+
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -15,16 +17,16 @@ import { type LabSettings, perMachine } from './lab-settings.ts';
 import { type MachineView, roomAnswers, viewOf } from './room-answers.ts';
 import { CONTROL } from './wire.ts';
 
-/** Whom a room tells how it comes up. */
+/** Receives progress while a lab starts. */
 export interface UpListener {
   notice(text: string): void;
-  /** All its machines are members and see each other. */
+  /** Called when all machines are members and see each other. */
   ready(machines: readonly MachineView[]): void;
 }
 
 const TOGETHER_MS = 120_000;
 
-/** Holds a room until `lab down`, the end of its life or `signal`; nothing of it is left then. */
+/** Runs a lab until `lab down`, its time limit or `signal`, and then removes everything that belongs to it. */
 export async function holdRoom(
   settings: LabSettings,
   env: NodeJS.ProcessEnv,
@@ -49,7 +51,7 @@ export async function holdRoom(
   }
 }
 
-/** Answers whoever asks for the room, also while it is not there yet, and tells everybody who waits how it goes on. */
+/** Dispatches requests, which wait until the lab is open, and sends progress notices to every waiting client. */
 class Desk {
   readonly stop: AbortSignal;
   readonly #down = new AbortController();
@@ -94,8 +96,8 @@ class Desk {
 }
 
 /**
- * Takes the folder and opens the socket in it; only one process can.
- * @throws PlumpError PLUMP_BUSY when a lab runs there already.
+ * Creates the lab directory and opens the control socket in it. A lock ensures that only one process succeeds.
+ * @throws PlumpError PLUMP_BUSY if a lab already runs there.
  */
 async function occupy(
   folder: string,

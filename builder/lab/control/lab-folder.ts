@@ -1,10 +1,12 @@
+// Locates the directory that holds the sockets of a running lab.
+
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** Longest path a unix socket may have (unix(7): 108 bytes with the NUL), less the longest name in the folder. */
+/** The maximum path of a Unix socket (108 bytes with the NUL, see unix(7)) minus the longest name in the directory. */
 const LONGEST = 107 - '/head9-99'.length;
 
-/** Where this user's lab lives while it runs: `PLUMPOS_LAB`, so that several may run, or a folder below /tmp. */
+/** Returns `PLUMPOS_LAB`, which lets a user run several labs, or a per-user directory in /tmp. */
 export function labFolder(env: Readonly<Record<string, string | undefined>>): string {
   const folder = path.resolve(env['PLUMPOS_LAB'] || `/tmp/plumpos-lab-${process.getuid?.()}`);
   if (Buffer.byteLength(folder) > LONGEST)
@@ -12,7 +14,7 @@ export function labFolder(env: Readonly<Record<string, string | undefined>>): st
   return folder;
 }
 
-/** The socket by which every `plumpos lab` reaches the process that holds the room. */
+/** Returns the socket on which the `plumpos lab` commands reach the lab process. */
 export function controlSocket(folder: string): string {
   return path.join(folder, 'control');
 }

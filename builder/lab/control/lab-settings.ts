@@ -1,11 +1,13 @@
+// The settings of a lab, and the parsing of those that can differ per machine.
+
 import type { Medium } from '../boot-request.ts';
 import { type PerName, perName, share, wholeNumber } from '../room/per-name.ts';
 import type { Wiring } from '../room/seats.ts';
 import type { Firmware } from '../types.ts';
 
-/** A room as `plumpos lab up` was told to make it; it travels to the process that will hold it. */
+/** The options of `plumpos lab up`, as they are sent to the lab process. */
 export interface LabSettings {
-  /** Where its sockets will be. */
+  /** The directory for the lab's sockets. */
   readonly folder: string;
   readonly iso: string;
   /** Holds the join code for an image that has none. */
@@ -14,15 +16,15 @@ export interface LabSettings {
   readonly heads: number;
   /** The Debian suite of the heads, if it is not the default one. */
   readonly headSuite?: string | undefined;
-  /** Heads stay ordinary PCs. */
+  /** Do not join the heads to the cluster. */
   readonly noJoin: boolean;
-  /** Further kernel arguments of the nodes. */
+  /** Additional kernel arguments for the nodes. */
   readonly append: string;
   readonly wiring: Wiring;
   readonly firmware: Firmware;
   readonly medium: Medium;
   readonly kernel?: string | undefined;
-  /** These five as typed: VALUE or NAME=VALUE. */
+  /** This and the next four are unparsed option values: VALUE or NAME=VALUE. */
   readonly memory: readonly string[];
   readonly cpu: readonly string[];
   readonly cpus: readonly string[];
@@ -30,12 +32,12 @@ export interface LabSettings {
   readonly mtu: readonly string[];
   /** NAME=FILE. */
   readonly disk: readonly string[];
-  /** File for every frame of the room. */
+  /** A pcap file that receives every frame on the lab's network. */
   readonly capture?: string | undefined;
   readonly lifeSeconds: number;
 }
 
-/** What may differ from machine to machine. */
+/** The settings that can differ per machine. */
 export interface PerMachine {
   readonly memory: PerName<number>;
   readonly cpu: PerName<string>;
@@ -45,14 +47,14 @@ export interface PerMachine {
   readonly disk: PerName<string>;
 }
 
-/** Less does not even unpack the initrd. */
+/** With less RAM the kernel cannot even unpack the initrd. */
 const MIN_MB = 64;
-/** Of QEMU's PC, as it is. */
+/** The limit for QEMU's PC as the lab configures it. */
 const MAX_CPUS = 8;
-/** From what every host of IPv4 takes to its largest packet (RFC 791 §3.1). */
+/** From the size that every IPv4 host must accept to the largest IPv4 packet (RFC 791 §3.1). */
 const MTU = { least: 576, most: 65_535 } as const;
 
-/** @throws PlumpError PLUMP_USAGE for a value that is none. */
+/** @throws PlumpError PLUMP_USAGE for an invalid value. */
 export function perMachine({ memory, cpu, cpus, speed, mtu, disk }: Pick<LabSettings, keyof PerMachine>): PerMachine {
   return {
     memory: perName('memory', memory, wholeNumber(MIN_MB)),

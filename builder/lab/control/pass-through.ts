@@ -1,3 +1,5 @@
+// Connects a session in a lab machine to this process's standard input and output.
+
 import { once } from 'node:events';
 import type { Session } from '../session.ts';
 
@@ -5,17 +7,16 @@ const SIGINT = 2;
 const STOPPED = 130;
 const PATIENCE_MS = 5000;
 
-/** How a session is put on this process' standard input and output. */
 export interface PassOptions {
-  /** Every key goes to the other side as it is, if our input is a terminal. */
+  /** Put stdin into raw mode if it is a terminal, so that every key is forwarded. */
   readonly raw: boolean;
-  /** This byte, typed, ends it. */
+  /** Typing this byte ends the session. */
   readonly escape?: number;
-  /** A Ctrl-C at a terminal that is not raw: it is the program's, which then has some seconds to end. */
+  /** Aborts on Ctrl-C when the terminal is not raw. The program then gets SIGINT and a few seconds to exit. */
   readonly signal: AbortSignal;
 }
 
-/** Puts a session on the standard input and output until it ends. @returns its exit status. */
+/** Forwards input and output until the session ends, and returns its exit status. */
 export async function passThrough(session: Session, { raw, escape, signal }: PassOptions): Promise<number> {
   const { stdin, stdout } = process;
   using stack = new DisposableStack();
@@ -48,12 +49,12 @@ export async function passThrough(session: Session, { raw, escape, signal }: Pas
 
 async function endOf(session: Session): Promise<number> {
   const status = await session.exited;
-  // What it wrote last is still on its way through the stream.
+  // The program's last output may still be buffered in the stream.
   if (!session.readableEnded) await once(session, 'end');
   return status;
 }
 
-/** The terminal of this process hands every key on, and tells its size. */
+/** Puts the terminal into raw mode and forwards its size. */
 function rawTerminal(session: Session): Disposable {
   const { stdin, stdout } = process;
   const resize = () => stdout.isTTY && session.resize(stdout.rows, stdout.columns);

@@ -1,6 +1,8 @@
+// Defines and validates the requests on the lab's control socket.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** What a field of a request may hold, by a word for it. */
+/** The types that a request field can have. */
 interface Kinds {
   text: string;
   flag: boolean;
@@ -8,7 +10,7 @@ interface Kinds {
   words: readonly string[];
 }
 
-/** Every request with its fields. Texts may be empty: there is none, then. */
+/** The fields of every request. An empty string means that the field is not set. */
 const REQUESTS = {
   list: {},
   add: { nodes: 'number', heads: 'number', append: 'text', noJoin: 'flag' },
@@ -24,18 +26,16 @@ const REQUESTS = {
 
 type Requests = typeof REQUESTS;
 
-/** Name of a request. */
 export type RequestVerb = keyof Requests;
 
-/** The request of one verb. */
 export type RequestOf<V extends RequestVerb> = { readonly verb: V } & {
   readonly [F in keyof Requests[V]]: Requests[V][F] extends keyof Kinds ? Kinds[Requests[V][F]] : never;
 };
 
-/** What `plumpos lab` asks of the process that holds the room. */
+/** A request from a `plumpos lab` command to the lab process. */
 export type LabRequest = { [V in RequestVerb]: RequestOf<V> }[RequestVerb];
 
-/** @throws PlumpError PLUMP_PROTOCOL for anything that is no request. */
+/** @throws PlumpError PLUMP_PROTOCOL for an invalid request. */
 export function decodeRequest(bytes: Buffer): LabRequest {
   const value = parse(bytes);
   const fields: Readonly<Record<string, keyof Kinds>> | undefined = Object.hasOwn(REQUESTS, String(value['verb']))
@@ -53,7 +53,7 @@ function parse(bytes: Buffer): Readonly<Record<string, unknown>> {
     const value: unknown = JSON.parse(bytes.toString());
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
   } catch {
-    // said below
+    // Reported below.
   }
   throw refused('a body that is not a JSON object');
 }

@@ -1,3 +1,5 @@
+// Handles the control requests of a running lab.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 import { FRAME } from '../frames.ts';
 import { cutOff, mendAll } from '../room/faults.ts';
@@ -15,14 +17,14 @@ export interface MachineView {
   readonly kind: 'node' | 'head';
   readonly state: MachineState;
   readonly macs: readonly string[];
-  /** Those the room's DHCP server keeps for it. */
+  /** The addresses that the lab's DHCP server reserves for the machine. */
   readonly addresses: readonly string[];
   readonly speed: number;
-  /** What `lab cut` did to it. */
+  /** The fault that `lab cut` injected. */
   readonly fault?: Machine['fault'];
-  /** Seconds from power-on until it was up and a member, of the last start. */
+  /** Seconds from the last power-on until the machine was up and had joined. */
   readonly upAfter?: number;
-  /** Of its QEMU. */
+  /** The PID of its QEMU process. */
   readonly pid?: number;
 }
 
@@ -31,7 +33,7 @@ const READY_MS = 60_000;
 
 type Answers = { [V in Exclude<RequestVerb, 'down'>]: (request: RequestOf<V>, wire: Wire) => Promise<unknown> };
 
-/** What a room answers to each request but `down`. */
+/** Returns the handler for every request except `down`. */
 export function roomAnswers(room: Lab, signal: AbortSignal): (request: LabRequest, wire: Wire) => Promise<unknown> {
   const machines = (names: readonly string[]) => names.map((name) => room.machine(name));
   const views = (some: readonly Machine[]) => some.map(viewOf);
@@ -82,12 +84,11 @@ export function roomAnswers(room: Lab, signal: AbortSignal): (request: LabReques
   };
 }
 
-/** The room's own server can be looked into like a machine. */
+/** The name `room` selects the lab's DHCP server, so that it can be inspected like any machine. */
 async function vmOf(room: Lab, name: string): Promise<Vm> {
   return name === 'room' ? await room.infra : room.machine(name).vm;
 }
 
-/** What `lab list` shows of it. */
 export function viewOf(machine: Machine): MachineView {
   const { name, state, seat, speed, fault, upAfter, pid } = machine;
   return {

@@ -1,12 +1,11 @@
+// Entry point of the background lab process. start-room.ts forks it, sends the settings and waits until the lab is up.
+// If the parent exits before that, this process stops too.
+
 import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { holdRoom } from './hold-room.ts';
 import type { LabSettings } from './lab-settings.ts';
 import type { RoomMessage } from './start-room.ts';
 
-/**
- * The process that holds a room, in the background: started by start-room.ts, which hands the settings over and listens
- * until the room is up. When it goes away earlier, so do we.
- */
 const stop = new AbortController();
 let up = false;
 
@@ -39,7 +38,7 @@ async function hold(settings: LabSettings): Promise<void> {
   }
 }
 
-/** To the process that waits for the room, while it does. */
+/** Sends a message to the parent process if it is still connected. */
 function tell(message: RoomMessage): void {
   if (process.connected) process.send?.(message);
 }

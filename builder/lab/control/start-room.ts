@@ -1,3 +1,5 @@
+// Forks the background lab process and waits until the lab is up.
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
@@ -8,16 +10,16 @@ import { decodeError } from './control-client.ts';
 import type { LabSettings } from './lab-settings.ts';
 import type { MachineView } from './room-answers.ts';
 
-/** What the process that holds a room tells the one that started it. */
+/** A message from the lab process to its parent. */
 export type RoomMessage =
   | { readonly notice: string }
   | { readonly ready: readonly MachineView[] }
   | { readonly error: { readonly code: string; readonly message: string; readonly hint?: string } };
 
 /**
- * Starts a room in a process of its own, which lives on when this one ends.
- * @returns its machines, once all of them are members and see each other.
- * @throws PlumpError as that process does; it is gone then, with everything it had.
+ * Starts a lab in a detached process that outlives this one.
+ * @returns the machines, once all of them are members and see each other.
+ * @throws PlumpError the error of the lab process, after that process has cleaned up and exited.
  */
 export async function startRoom(
   settings: LabSettings,

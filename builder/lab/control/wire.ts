@@ -1,19 +1,21 @@
+// Framing for the control socket between the `plumpos lab` commands and the lab process.
+
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { encodeFrame, FrameReader } from '../frames.ts';
 
 /**
- * Frames between `plumpos lab` and the process that holds the room, beside those of the command channel (frames.ts): a
- * request is answered by notices, then by a result or an error. In between, an attached program's frames pass.
+ * Frame types in addition to those of the command channel (frames.ts). The reply to a request is any number of notices,
+ * then a result or an error. The frames of an attached program pass in between.
  */
 export const CONTROL = { request: 32, notice: 33, result: 34, error: 35 } as const;
 
 type OnFrame = (type: number, payload: Buffer) => void;
 
-/** A unix socket as a stream of frames. */
+/** A Unix socket as a stream of frames. */
 export class Wire implements Disposable {
   readonly #socket: Socket;
-  /** Aborts when the other side is gone. */
+  /** Aborts when the connection closes. */
   readonly closed: AbortSignal;
   #onFrame: OnFrame | undefined;
   readonly #held: [type: number, payload: Buffer][] = [];
@@ -34,13 +36,13 @@ export class Wire implements Disposable {
     socket.on('close', () => closed.abort());
   }
 
-  /** Who takes the frames from now on, those first that were held for it. */
+  /** Sets the frame handler, which first receives any buffered frames. */
   set onFrame(onFrame: OnFrame) {
     this.#onFrame = onFrame;
     for (const [type, payload] of this.#held.splice(0)) onFrame(type, payload);
   }
 
-  /** Keeps what comes until somebody takes it: input comes right behind the request that starts a program. */
+  /** Buffers frames until a new handler is set. A program's input can arrive right after the request to start it. */
   hold(): void {
     this.#onFrame = undefined;
   }
@@ -50,7 +52,7 @@ export class Wire implements Disposable {
     else this.#held.push([type, Buffer.from(payload)]);
   }
 
-  /** False when the other side does not keep up: then {@link drained} tells when to go on. */
+  /** Returns false under backpressure; wait for {@link drained} before sending more. */
   send(type: number, payload?: Uint8Array): boolean {
     return this.#socket.destroyed || this.#socket.write(encodeFrame(0, type, payload));
   }
@@ -59,7 +61,7 @@ export class Wire implements Disposable {
     this.send(type, Buffer.from(JSON.stringify(value ?? null)));
   }
 
-  /** Resolves when what was sent is on its way, or the other side is gone. */
+  /** Resolves when the write buffer has drained or the connection has closed. */
   async drained(): Promise<void> {
     await once(this.#socket, 'drain', { signal: this.closed }).catch(() => {});
   }

@@ -1,3 +1,5 @@
+// Runs `dpkg --configure` for the head's Debian in a VM, which needs no privileges on this machine.
+
 import { truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -16,9 +18,8 @@ const LINES_SHOWN = 12;
 const guest = (name: string) => path.join(import.meta.dirname, 'guest', name);
 
 /**
- * Configures unpacked Debian packages inside a virtual PC, where we are root without being it here.
- * @param base squashfs of the unpacked tree.
- * @param out file to make: a squashfs of everything that configuring added or changed.
+ * @param base a squashfs of the unpacked packages.
+ * @param out the squashfs to create, with everything that the configuration added or changed.
  */
 export async function configureDebian(
   supplies: LabSupplies,

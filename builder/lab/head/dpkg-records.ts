@@ -1,19 +1,20 @@
+// Generates the entries of dpkg's database for packages that are unpacked but not yet configured.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** The control files of a package by their name: `control`, `postinst`, `triggers` … */
+/** The control files of a package by name, such as `control`, `postinst` and `triggers`. */
 export type ControlFiles = ReadonlyMap<string, Buffer>;
 
-/** What dpkg's database holds of a package that is unpacked and not yet configured. */
 export interface DpkgRecord {
   /** Its stanza of /var/lib/dpkg/status. */
   readonly stanza: string;
-  /** Beginning of its files in /var/lib/dpkg/info: `NAME`, or `NAME:ARCHITECTURE` where several may be installed. */
+  /** The prefix of its files in /var/lib/dpkg/info: `NAME`, or `NAME:ARCHITECTURE` for `Multi-Arch: same`. */
   readonly stem: string;
-  /** What wakes it up: paths and names, as lines for /var/lib/dpkg/triggers/. */
+  /** The file and named triggers that it is interested in, as lines for /var/lib/dpkg/triggers/. */
   readonly triggers: readonly { readonly on: string; readonly line: string }[];
 }
 
-/** Pure. Source: deb-control(5), deb-triggers(5), dpkg's own database as dpkg --unpack leaves it. */
+/** Pure. Follows deb-control(5), deb-triggers(5) and the database that `dpkg --unpack` writes. */
 export function dpkgRecord(files: ControlFiles, where: string): DpkgRecord {
   const control = files.get('control')?.toString().trimEnd();
   const field = (name: string) => new RegExp(`^${name}: *(.*)$`, 'mi').exec(control ?? '')?.[1]?.trim();

@@ -1,3 +1,5 @@
+// Builds and caches the Debian system that the lab's heads boot.
+
 import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
 import path from 'node:path';
@@ -10,11 +12,11 @@ import { configureDebian } from './configure-debian.ts';
 import { HEAD_PACKAGES } from './packages.ts';
 import { writeDebian } from './write-debian.ts';
 
-/** What a head boots from; all of it lies in the cache and is never written to. */
+/** The files that a head boots from. They are in the cache and read-only. */
 export interface HeadImage {
   readonly vmlinuz: string;
   readonly initrd: string;
-  /** squashfs layers, the lowest first: packages, what configuring them made, the kernel's modules. */
+  /** The squashfs layers, lowest first: unpacked packages, their configuration and the kernel modules. */
   readonly layers: readonly [string, string, string];
 }
 
@@ -22,8 +24,8 @@ const MODULES = ['virtio_pci', 'virtio_console', 'virtio_blk', 'virtio_net', 'sq
 const recipe = (name: string) => path.join(import.meta.dirname, name);
 
 /**
- * An ordinary Debian, made without any right on this machine: apt finds the packages, one tar stream of all of them
- * becomes a squashfs, a virtual PC configures them once. Minutes the first time, nothing later.
+ * Builds a standard Debian without privileges: apt resolves the packages, one tar stream of them becomes a squashfs,
+ * and a VM configures them. The first call takes minutes; later calls use the cache.
  */
 export async function headImage(supplies: LabSupplies, kernel: LabKernel): Promise<HeadImage> {
   const packages = await resolveOnce(supplies, HEAD_PACKAGES);
@@ -65,7 +67,7 @@ async function modules(supplies: LabSupplies, kernel: LabKernel): Promise<string
         supplies.image,
         async (tar) => {
           for (const file of allModules(kernel)) {
-            // `lib` itself is a link in the root: a folder of that name above it would hide it.
+            // `lib` is a link in the root, and a directory of that name in a higher layer would hide it.
             const at = `usr/${file.path}`;
             tar.parents(at, () => ({ mode: 0o755, mtime: 0 }));
             const { size } = await stat(file.source);

@@ -1,6 +1,8 @@
+// The packages, excluded files and masked units of the Debian that the lab's heads run.
+
 /**
- * The head's packages, the essential ones that apt takes for granted among them; what they depend on comes on top. An
- * ordinary PC of somebody who writes programs.
+ * The packages of a typical developer's PC. The list includes the essential packages, which apt assumes are installed.
+ * Dependencies are added later.
  */
 export const HEAD_PACKAGES: readonly string[] = words(`
   base-files base-passwd bash bsdutils coreutils dash debianutils diffutils dpkg findutils grep gzip hostname
@@ -10,12 +12,12 @@ export const HEAD_PACKAGES: readonly string[] = words(`
   perl nodejs tmux vim-tiny criu zstd e2fsprogs btrfs-progs
 `);
 
-/** Not laid into its root: 60 MB that nobody reads in a lab. */
+/** Returns whether a file is left out of the root. This saves 60 MB of documentation and translations. */
 export function leftOut(path: string): boolean {
   return /^usr\/share\/(doc|man|locale|info|lintian|doc-base|bug)\/./.test(path);
 }
 
-/** Units that cost seconds at start and are of no use in a lab; masked by kernel argument, so the root stays ordinary. */
+/** Units that slow down the boot and are useless in a lab. Kernel arguments mask them, so the root stays standard. */
 export const MASKED_UNITS: readonly string[] = words(`
   apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer fstrim.timer
   e2scrub_reap.service systemd-timesyncd.service systemd-random-seed.service nftables.service

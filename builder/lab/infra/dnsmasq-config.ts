@@ -1,21 +1,21 @@
+// Renders the dnsmasq configuration of the lab's DHCP and TFTP server.
+
 import type { Seat } from '../room/seats.ts';
 
-/** What the room's DHCP server is told. */
 export interface DhcpPlan {
   readonly segments: number;
-  /** Every place a machine may take: its cards' addresses are fixed, its name is told to it. */
+  /** Every possible machine. The server assigns fixed addresses and a host name to each. */
   readonly seats: readonly Seat[];
   /** For network boots: text of the TFTP root's dnsmasq.conf.example. */
   readonly example?: string | undefined;
 }
 
-/** The very lines our users copy: first the machine's own PXE program fetches iPXE, then iPXE the script. */
+/** Uses the same lines that users copy: the machine's PXE firmware fetches iPXE, and iPXE fetches the script. */
 function networkBoot(example: string): string[] {
   const lines = example.split('\n').filter((line) => /^(enable-tftp$|dhcp-match=|dhcp-boot=)/.test(line));
   return [...lines, 'tftp-root=/srv'];
 }
 
-/** dnsmasq.conf of the room's server. Pure. */
 export function dnsmasqConfig({ segments, seats, example }: DhcpPlan): string {
   const ranges = Array.from(
     { length: segments },
@@ -33,7 +33,7 @@ export function dnsmasqConfig({ segments, seats, example }: DhcpPlan): string {
     'log-facility=/run/dnsmasq.log',
     'dhcp-authoritative',
     'dhcp-leasefile=/run/dnsmasq.leases',
-    // No router and no DNS server: this LAN leads nowhere.
+    // Announce no router and no DNS server, because the network is isolated.
     'dhcp-option=3',
     'dhcp-option=6',
     ...ranges,

@@ -1,3 +1,5 @@
+// Starts the lab's DHCP, TFTP and HTTP server. It runs in a VM, because binding those ports requires root.
+
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -10,16 +12,15 @@ import { startVm } from '../qemu.ts';
 import type { LabSupplies } from '../supplies.ts';
 import type { SwitchNic, Vm } from '../types.ts';
 
-/** What the room's server needs beside what is always the same. */
 export interface InfraOptions {
   readonly kernel: LabKernel;
   /** Text of dnsmasq.conf. */
   readonly dnsmasq: string;
   /** One NIC per segment, in order. */
   readonly nics: readonly SwitchNic[];
-  /** squashfs with the files it serves by TFTP and HTTP. */
+  /** A squashfs with the files to serve over TFTP and HTTP. */
   readonly files?: string;
-  /** Folder of the room. */
+  /** The lab directory. */
   readonly folder: string;
   readonly timeLimitSeconds: number;
 }
@@ -27,7 +28,7 @@ export interface InfraOptions {
 const MODULES = ['virtio_pci', 'virtio_console', 'virtio_net', 'virtio_blk', 'af_packet', 'squashfs'];
 const READY_MS = 120_000;
 
-/** Starts the room's DHCP, TFTP and HTTP server: a virtual PC of its own, because those ports belong to root. */
+/** Starts the server and waits until it listens for DHCP requests. */
 export async function startInfra(supplies: LabSupplies, options: InfraOptions): Promise<Vm> {
   const initrd = await infraInitrd(supplies, options.kernel);
   const settings = path.join(options.folder, 'infra.cpio');
@@ -62,7 +63,7 @@ function filesDrive(file: string) {
   return { kind: 'disk', bus: 'virtio', file, readonly: true } as const;
 }
 
-/** Its socket is there: UDP port 67, as the kernel writes it. */
+/** Waits for a socket on UDP port 67, which /proc/net/udp shows in hexadecimal. */
 const SERVES = "until grep -q ':0043 ' /proc/net/udp; do sleep 0.2; done";
 
 async function untilServing(vm: Vm, signal: AbortSignal): Promise<void> {
@@ -81,7 +82,7 @@ async function untilServing(vm: Vm, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Made once: nothing in it belongs to one room. */
+/** The initrd is cached, because nothing in it is specific to one lab. */
 async function infraInitrd(supplies: LabSupplies, kernel: LabKernel): Promise<string> {
   const init = path.join(import.meta.dirname, 'guest/init');
   const inputs = {
@@ -96,7 +97,7 @@ async function infraInitrd(supplies: LabSupplies, kernel: LabKernel): Promise<st
   return path.join(folder, 'initrd');
 }
 
-/** A program of the tool tree with its loader and libraries, by their usual paths; the loader itself lists them. */
+/** Maps the standard paths of a program, its loader and its libraries to the files in the tool tree. */
 async function withLibraries(tools: Tools, name: string): Promise<Record<string, string>> {
   const { file: loader, args } = tools.command(name);
   const program = args.at(-1) as string;

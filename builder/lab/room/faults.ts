@@ -1,15 +1,17 @@
+// Injects and removes network faults on lab machines.
+
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine } from './machine.ts';
 import type { Lab } from './room.ts';
 
-/** Cuts a machine off: silently, or (`carrier`) with the cable out, so that its cards see no link. */
+/** Disconnects a machine. With `carrier` its NICs lose their link; otherwise the switch silently drops its frames. */
 export async function cutOff(machine: Machine, carrier: boolean): Promise<void> {
   if (carrier) await setLinks(machine, false);
   else for (const port of machine.ports) port.fault({ cut: true });
   machine.fault = carrier ? 'unplugged' : 'cut';
 }
 
-/** Mends everything that was cut. */
+/** Removes all network faults. */
 export async function mendAll(room: Lab): Promise<void> {
   room.network.mendPairs();
   for (const machine of room.machines) {
@@ -21,6 +23,6 @@ export async function mendAll(room: Lab): Promise<void> {
 
 async function setLinks(machine: Machine, up: boolean): Promise<void> {
   for (const i of machine.ports.keys()) await machine.vm.qmp.execute('set_link', { name: `nic${i}`, up });
-  // The guest's driver hears of it by an interrupt; what is asked of the guest next should find it done.
+  // The driver learns of the change by an interrupt. Give it time before the next command reaches the VM.
   await wait(100);
 }

@@ -1,3 +1,5 @@
+// Installs PlumpOS on the lab's heads and joins them to the cluster.
+
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -46,7 +48,7 @@ export async function headPrograms(supplies: LabSupplies, { head }: RoomImage, f
   return file;
 }
 
-/** Makes an ordinary Debian a member by the same verb its owner would use. @throws PlumpError PLUMP_LAB with what it said. */
+/** Joins a head with `plumpos join`, as its owner would. @throws PlumpError PLUMP_LAB with the command's output. */
 export async function joinHead(vm: Vm, image: RoomImage, signal: AbortSignal): Promise<void> {
   await vm.channel.ready(signal);
   const words = ['sh', '-c', SCRIPT, 'sh', image.join];
@@ -56,9 +58,9 @@ export async function joinHead(vm: Vm, image: RoomImage, signal: AbortSignal): P
   throw new PlumpError('PLUMP_LAB', `${vm.spec.name} cannot join: ${said}`);
 }
 
-/** Ends when an ordinary Debian has started all it starts. */
+/** Waits until systemd on a head has finished starting. */
 export async function headIsUp(vm: Vm, signal: AbortSignal): Promise<void> {
   await vm.channel.ready(signal);
-  // Degraded is up, too: what fails is none of the lab's business.
+  // The exit status is ignored, because a degraded system is good enough for the lab.
   await vm.channel.exec(['systemctl', 'is-system-running', '--wait'], { timeoutMs: LIMIT_MS, signal });
 }

@@ -1,3 +1,5 @@
+// Validates the options of lab machines and turns them into VM specifications.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
 import type { HeadImage } from '../head/head-image.ts';
@@ -9,27 +11,27 @@ import type { DirectKernel, Drive, Firmware, SwitchNic, VmSpec } from '../types.
 import type { RoomImage } from './room-image.ts';
 import type { Seat } from './seats.ts';
 
-/** What all machines of a room have in common, and what each may have of its own. */
+/** The options of one machine, including those that the whole lab shares. */
 export interface MachineChoices {
   readonly image: RoomImage;
   readonly firmware: Firmware;
   readonly medium: Medium;
-  /** Name of the kernel to start, the image's first without one. */
+  /** The kernel to boot. Defaults to the first kernel of the image. */
   readonly kernel?: string | undefined;
   readonly memoryMB: number;
   readonly cpu?: string | undefined;
   readonly cpus?: number | undefined;
-  /** File of its disk; nodes only. */
+  /** A disk image. Nodes only. */
   readonly disk?: string | undefined;
   readonly accel: 'tcg' | 'kvm';
-  /** Further kernel arguments; `kernel` medium and heads only. */
+  /** Additional kernel arguments. Only for nodes with the medium `kernel`. */
   readonly append: string;
   readonly timeLimitSeconds: number;
 }
 
 const usage = (message: string, hint: string) => new PlumpError('PLUMP_USAGE', message, { hint });
 
-/** @throws PlumpError PLUMP_USAGE for choices that cannot work together. */
+/** @throws PlumpError PLUMP_USAGE for incompatible options. */
 export function checkChoices({
   firmware,
   medium,
@@ -62,8 +64,8 @@ export function checkJoins({ iso, joinInIso }: RoomImage, medium: Medium): void 
 const DEFAULT_MB = { node: 256, head: 768 } as const;
 
 /**
- * RAM in MB of a machine: what is wished for, or enough.
- * @throws PlumpError PLUMP_USAGE for a node that would not get past its firmware
+ * Returns the RAM of a machine in MB: the requested amount or a sufficient default.
+ * @throws PlumpError PLUMP_USAGE if a node would have too little RAM for its firmware.
  */
 export function memoryOf(
   { kind, name }: Pick<Seat, 'kind' | 'name'>,
@@ -77,7 +79,7 @@ export function memoryOf(
   return wish;
 }
 
-/** A node as a virtual PC. Reads which kernels there are, and this machine's clock. */
+/** Returns the VM of a node. Reads the TFTP root and this machine's clock source. */
 export function nodeSpec(seat: Seat, nics: readonly SwitchNic[], choices: MachineChoices): VmSpec {
   const { image, firmware, medium, memoryMB, cpu, cpus, accel, timeLimitSeconds } = choices;
   const base = { name: seat.name, memoryMB, firmware, cpu: cpu ?? 'qemu64', cpus, accel, timeLimitSeconds };
@@ -99,7 +101,7 @@ export function nodeSpec(seat: Seat, nics: readonly SwitchNic[], choices: Machin
   return { ...base, drives: [{ kind, file: image.iso, readonly: true, bootIndex: 0 }, ...disks], nics };
 }
 
-/** UEFI knows the card itself; its ROM is an iPXE, which is not signed and starts no signed kernel. */
+/** UEFI has its own driver for the NIC. The boot ROM is an unsigned iPXE, which cannot start a signed kernel. */
 function bootNic(nic: SwitchNic, firmware: Firmware): SwitchNic {
   return { ...nic, bootIndex: 0, rom: firmware === 'bios' };
 }
@@ -107,13 +109,13 @@ function bootNic(nic: SwitchNic, firmware: Firmware): SwitchNic {
 const HEAD_ARGS =
   'console=ttyS0 quiet net.ifnames=0 random.trust_cpu=on panic=10 systemd.show_status=false systemd.ssh_auto=no';
 
-/** What the heads of a room start from. */
+/** The files that the lab's heads boot from. */
 export interface HeadDisks extends HeadImage {
   /** A squashfs of head.tar.zst's contents. */
   readonly programs: string;
 }
 
-/** A head as a virtual PC: Debian's layers, and the programs of a head as its fourth disk. */
+/** Returns the VM of a head. Its disks are the three Debian layers and the PlumpOS programs. */
 export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadDisks, choices: MachineChoices): VmSpec {
   const { memoryMB, cpu, cpus, accel, timeLimitSeconds } = choices;
   return {
@@ -130,7 +132,7 @@ export function headSpec(seat: Seat, nics: readonly SwitchNic[], debian: HeadDis
   };
 }
 
-/** Starts the Debian of the lab, which has its layers as its first disks. */
+/** Returns the kernel and arguments for the lab's Debian, which expects its layers on the first disks. */
 export function debianKernel(
   { vmlinuz, initrd }: HeadImage,
   name: string,

@@ -1,3 +1,5 @@
+// One virtual PC of the lab: powers it on, waits until it is up and powers it off.
+
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { BootWatch } from '../boot-watch.ts';
 import { shownCommand } from '../command-line.ts';
@@ -7,22 +9,21 @@ import type { Vm, VmSpec, VmTools } from '../types.ts';
 import type { Seat } from './seats.ts';
 import { slowDown } from './slow-down.ts';
 
-/** What a machine of a room is doing. */
 export type MachineState = 'off' | 'starting' | 'running';
 
-/** What a machine is made with. */
+/** The dependencies of a {@link Machine}. */
 export interface MachineParts {
   readonly seat: Seat;
-  /** Its sockets of the switch, one per card. */
+  /** Its switch ports, one per NIC. */
   readonly ports: readonly PortSocket[];
   readonly tools: VmTools;
-  /** Part of the time it runs; 1 is full speed. */
+  /** The fraction of the time that it runs; 1 is full speed. */
   readonly speed: number;
-  /** Was it given a join code of its own? Then it is in another cluster than the room. */
+  /** True if it was given a different join code and therefore belongs to another cluster. */
   readonly stranger: boolean;
-  /** Made anew at every start. */
+  /** Called on every start. */
   spec(): Promise<VmSpec>;
-  /** Ends when it is what it shall be: a member, or merely up. */
+  /** Resolves when the machine has joined or, for a head that should not join, has booted. */
   arrive(vm: Vm, watch: BootWatch, signal: AbortSignal): Promise<void>;
 }
 
@@ -30,7 +31,6 @@ const START_LIMIT_MS = 600_000;
 const OFF_LIMIT_MS = 90_000;
 const LINES_SHOWN = 40;
 
-/** A PC of the room, on or off. */
 export class Machine implements AsyncDisposable {
   readonly seat: Seat;
   readonly speed: number;
@@ -38,9 +38,9 @@ export class Machine implements AsyncDisposable {
   #state: MachineState = 'off';
   #vm: Vm | undefined;
   #slow: Disposable | undefined;
-  /** Seconds from power-on until it was what it shall be, of the last start. */
+  /** Seconds from the last power-on until the machine was up. */
   upAfter: number | undefined;
-  /** What is wrong with its cables, by faults.ts: all frames are lost, or they are pulled out. */
+  /** Set by faults.ts: the switch drops its frames (`cut`), or its links are down (`unplugged`). */
   fault: 'cut' | 'unplugged' | undefined;
 
   constructor(parts: MachineParts) {
@@ -65,7 +65,7 @@ export class Machine implements AsyncDisposable {
     return this.#parts.ports;
   }
 
-  /** Of its QEMU, while there is one. */
+  /** The PID of its QEMU process, while that runs. */
   get pid(): number | undefined {
     return this.#vm?.pid;
   }
@@ -77,8 +77,8 @@ export class Machine implements AsyncDisposable {
   }
 
   /**
-   * Switches it on and waits until it is what it shall be.
-   * @throws PlumpError PLUMP_LAB with the phase reached, the last lines of its console and a command to replay it.
+   * Powers the machine on and waits until it is up.
+   * @throws PlumpError PLUMP_LAB with the boot phase, the last console lines and the QEMU command line.
    */
   async start(signal: AbortSignal): Promise<void> {
     if (this.#state !== 'off') throw new PlumpError('PLUMP_LAB', `${this.name} is already running`);
@@ -100,12 +100,12 @@ export class Machine implements AsyncDisposable {
     }
   }
 
-  /** Pulls the power cord. */
+  /** Kills QEMU, which is like cutting the power. */
   async kill(): Promise<void> {
     if (this.#vm) await this.#ended(this.#vm);
   }
 
-  /** Presses the power button and waits until it is off. @throws PlumpError PLUMP_LAB when it does not go off. */
+  /** Presses the power button and waits until the machine is off. @throws PlumpError PLUMP_LAB on timeout. */
   async off(): Promise<void> {
     const vm = this.vm;
     await vm.qmp.execute('system_powerdown');
@@ -124,7 +124,7 @@ export class Machine implements AsyncDisposable {
     for (const port of this.ports) await port[Symbol.asyncDispose]();
   }
 
-  /** Aborts after this time, or more where the machine is slowed down. */
+  /** Returns a timeout signal, extended in proportion if the machine is slowed down. */
   #within(ms: number): AbortSignal {
     return AbortSignal.timeout(Math.ceil(ms / this.speed));
   }
@@ -142,7 +142,7 @@ export class Machine implements AsyncDisposable {
     }
   }
 
-  /** Also of one that switched itself off: its timers would keep the whole process. */
+  /** Releases a VM. This is also needed after it powered itself off, or its timers would keep the process alive. */
   async #ended(vm: Vm): Promise<void> {
     if (this.#vm !== vm) return;
     this.#slow?.[Symbol.dispose]();

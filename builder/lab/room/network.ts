@@ -1,3 +1,5 @@
+// The lab's network: one virtual switch per segment, with a socket for every NIC.
+
 import path from 'node:path';
 import { systemClock } from '#runtime/base/clock.ts';
 import { startCapture } from '../switch/capture.ts';
@@ -6,13 +8,12 @@ import { openPort, type PortSocket } from '../switch/switch-socket.ts';
 import type { SwitchNic } from '../types.ts';
 import type { Seat } from './seats.ts';
 
-/** The cables of a machine: where its NICs plug in. */
+/** The switch ports of a machine and the NICs that connect to them. */
 export interface Cables {
   readonly ports: readonly PortSocket[];
   readonly nics: readonly SwitchNic[];
 }
 
-/** The room's switches, one per segment, with a socket for every card. */
 export class RoomNetwork {
   readonly switches: readonly Switch[];
   readonly #folder: string;
@@ -23,7 +24,7 @@ export class RoomNetwork {
     this.#folder = folder;
   }
 
-  /** Lays cables for a machine. @param mtu of its cards, in bytes */
+  /** Opens a switch port for each NIC of a machine. @param mtu the MTU of the NICs, in bytes. */
   async cables({ name, cards }: Pick<Seat, 'name' | 'cards'>, mtu?: number): Promise<Cables> {
     const ports: PortSocket[] = [];
     for (const [i, card] of cards.entries()) {
@@ -34,7 +35,7 @@ export class RoomNetwork {
     return { ports, nics };
   }
 
-  /** Nothing gets from one machine to the other any more. */
+  /** Drops all frames between two machines, on every segment. */
   cutBetween(one: string, other: string): void {
     for (const ethernet of this.switches) ethernet.cutBetween(one, other);
   }
@@ -47,7 +48,7 @@ export class RoomNetwork {
     for (const ethernet of this.switches) ethernet.mendPairs();
   }
 
-  /** Every frame of the room into one file, until disposed. */
+  /** Captures the frames of all segments in one file, until the result is disposed. */
   capture(file: string): Promise<AsyncDisposable> {
     return startCapture(this.switches, file);
   }

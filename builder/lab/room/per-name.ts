@@ -1,12 +1,13 @@
+// Parses options whose value can differ per machine, such as `--memory n2=384`.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** A setting that may differ from machine to machine. */
 export type PerName<T> = (name: string) => T | undefined;
 
 /**
- * Reads the values of an option that takes `VALUE` (for all) or `NAME=VALUE` (for one machine), repeated at will; the last
- * one that fits counts, one with a name before one without.
- * @throws PlumpError PLUMP_USAGE for a value `read` refuses.
+ * Parses a repeatable option that takes `VALUE` (for all machines) or `NAME=VALUE` (for one). A named value overrides
+ * the general one, and a later value overrides an earlier one.
+ * @throws PlumpError PLUMP_USAGE for a value that `read` rejects.
  */
 export function perName<T>(
   option: string,
@@ -26,18 +27,18 @@ export function perName<T>(
   return (name) => values.get(name) ?? values.get('');
 }
 
-/** The machines for which `words` have values of their own. */
+/** Returns the machine names that occur in `NAME=VALUE` arguments. */
 export function namesIn(words: readonly string[]): string[] {
   return words.flatMap((word) => /^([a-z][a-z0-9]*)=/.exec(word)?.[1] ?? []);
 }
 
-/** A whole number within these bounds. */
+/** Returns a parser for whole numbers within inclusive bounds. */
 export function wholeNumber(least: number, most = Infinity): (text: string) => number | undefined {
   const fits = (value: number) => value >= least && value <= most;
   return (text) => (/^\d+$/.test(text) && fits(Number(text)) ? Number(text) : undefined);
 }
 
-/** A share above 0, up to 1. */
+/** Parses a fraction in (0, 1]. */
 export function share(text: string): number | undefined {
   const value = Number(text);
   return text !== '' && value > 0 && value <= 1 ? value : undefined;

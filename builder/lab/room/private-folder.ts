@@ -1,15 +1,17 @@
+// Creates the lab directory and guarantees that it is removed, even after a crash.
+
 import { spawn } from 'node:child_process';
 import { chmod, lstat, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** A folder with this file in it is one of ours, which a crash left. */
+/** This file marks a directory as ours, so that one left by a crash can be replaced. */
 const MARK = '.plumpos-lab';
 
 /**
- * A folder only this user can look into, gone when it is disposed or this process ends in whatever way: a shell waits for
- * the end of a pipe that the kernel closes with us.
- * @throws PlumpError PLUMP_LAB when something of another user, or with other things in it, has that name.
+ * Creates a directory with mode 0700 that is removed on disposal or when this process dies in any way. For that, a
+ * shell waits for end of file on a pipe, which the kernel closes when this process exits.
+ * @throws PlumpError PLUMP_LAB if the path belongs to another user or holds other files.
  */
 export async function privateFolder(folder: string): Promise<AsyncDisposable> {
   await refuseStrange(folder);

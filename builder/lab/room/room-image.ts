@@ -1,3 +1,5 @@
+// Finds the build outputs and the join code that a lab starts with.
+
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -6,22 +8,22 @@ import { readKeyIfThere } from '../../host/cluster-key.ts';
 import { readAt } from '../../host/read-at.ts';
 import { checkPxe, readOwnImage } from '../own-image.ts';
 
-/** The image a room is started with: the very files of one build. */
+/** The files of one build. */
 export interface RoomImage {
   readonly iso: string;
-  /** TFTP root beside it. */
+  /** The TFTP root beside the ISO. */
   readonly pxe: string;
-  /** Programs of a head. */
+  /** The archive of programs for heads. */
   readonly head: string;
   /** Join code of the cluster. */
   readonly join: string;
-  /** Has the ISO it, too? Without, only nodes that are told it by network or by QEMU join by themselves. */
+  /** Whether the ISO contains the join code. If not, nodes join only when the network boot or QEMU supplies it. */
   readonly joinInIso: boolean;
 }
 
 /**
- * Looks at the files of a build. The join code is the medium's own; an image made without one takes that of `keyFile`.
- * @throws PlumpError PLUMP_IMAGE when something is missing or of different builds, PLUMP_KEY without any join code.
+ * Checks the files of a build. The join code comes from the ISO or, if that has none, from `keyFile`.
+ * @throws PlumpError PLUMP_IMAGE if files are missing or from different builds, PLUMP_KEY if there is no join code.
  */
 export async function readRoomImage(iso: string, keyFile: string): Promise<RoomImage> {
   const image = await readOwnImage(iso);

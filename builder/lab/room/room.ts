@@ -1,3 +1,5 @@
+// A lab: virtual nodes and heads on an isolated network with its own DHCP server.
+
 import pLimit from 'p-limit';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -27,12 +29,11 @@ import type { RoomImage } from './room-image.ts';
 import { allSeats, checkNumber, type Seat, seat, segmentsOf, type Wiring } from './seats.ts';
 import { packTftpRoot } from './tftp-files.ts';
 
-/** How a room is. */
 export interface RoomOptions {
   readonly supplies: LabSupplies;
   readonly image: RoomImage;
   readonly wiring: Wiring;
-  /** A folder of this room's own, for its sockets. */
+  /** A private directory for the lab's sockets. */
   readonly folder: string;
   readonly firmware: Firmware;
   readonly medium: Medium;
@@ -42,7 +43,7 @@ export interface RoomOptions {
   readonly cpus: PerName<number>;
   readonly speed: PerName<number>;
   readonly mtu: PerName<number>;
-  /** File of a node's disk, which it may write to like any PC. */
+  /** A writable disk image for a node. */
   readonly disk: PerName<string>;
   /** Every VM is killed after this time. */
   readonly lifeSeconds: number;
@@ -52,16 +53,16 @@ export interface RoomOptions {
 export interface Addition {
   readonly nodes: number;
   readonly heads: number;
-  /** Heads stay ordinary PCs until somebody makes them join. */
+  /** Boot the heads without joining them. */
   readonly noJoin?: boolean;
-  /** Further kernel arguments of the nodes; a later plumpos.join= wins over the room's. */
+  /** Additional kernel arguments for the nodes. A plumpos.join= here overrides the lab's join code. */
   readonly append?: string;
 }
 
-/** More starting at once gain nothing on an everyday machine: booting is bound by the CPU (evidence f5 §6). */
+/** Booting is CPU-bound, so starting more machines at once is no faster on a typical workstation. */
 const STARTING_AT_ONCE = 2;
 
-/** A room of PCs on one network with a DHCP server. Disposing it switches everything off at once. */
+/** Disposing a lab kills all its machines immediately. */
 export class Lab implements AsyncDisposable {
   readonly options: RoomOptions;
   readonly #network: RoomNetwork;
@@ -70,7 +71,7 @@ export class Lab implements AsyncDisposable {
   readonly #owned = new AsyncDisposableStack();
   readonly #limitStarts = pLimit(STARTING_AT_ONCE);
   readonly #stop = new AbortController();
-  /** The room's server, once it serves. */
+  /** The DHCP server's VM. Resolves once the server listens. */
   readonly infra: Promise<Vm>;
   #debian: Promise<HeadDisks> | undefined;
 
@@ -82,7 +83,7 @@ export class Lab implements AsyncDisposable {
     this.infra.catch(() => {});
   }
 
-  /** An empty room: its switches, and its server starting. */
+  /** Creates a lab without machines and begins to start its DHCP server. */
   static async open(options: RoomOptions): Promise<Lab> {
     checkChoices({ ...options, append: '' });
     checkJoins(options.image, options.medium);
@@ -90,7 +91,7 @@ export class Lab implements AsyncDisposable {
     return new Lab(options, await labKernel(options.supplies));
   }
 
-  /** Every machine there ever was, on or off. */
+  /** All machines, including those that are off. */
   get machines(): readonly Machine[] {
     return [...this.#machines.values()];
   }
@@ -99,7 +100,7 @@ export class Lab implements AsyncDisposable {
     return this.#network;
   }
 
-  /** @throws PlumpError PLUMP_USAGE when there is none of that name. */
+  /** @throws PlumpError PLUMP_USAGE if no machine has that name. */
   machine(name: string): Machine {
     const found = this.#machines.get(name);
     if (found) return found;
@@ -108,7 +109,7 @@ export class Lab implements AsyncDisposable {
     });
   }
 
-  /** Puts more machines into the room and waits until all of them are up. */
+  /** Adds machines and waits until all of them are up. */
   async add(addition: Addition): Promise<readonly Machine[]> {
     const { nodes, heads, append = '' } = addition;
     checkChoices({ ...this.options, append });
@@ -120,7 +121,7 @@ export class Lab implements AsyncDisposable {
     return added;
   }
 
-  /** Switches machines on, two at a time, and waits until they are up. The first failure ends the waiting. */
+  /** Powers machines on, two at a time, and waits until they are up. Rejects on the first failure. */
   async start(machines: readonly Machine[]): Promise<void> {
     const { supplies } = this.options;
     const signal = AbortSignal.any([this.#stop.signal, supplies.signal]);

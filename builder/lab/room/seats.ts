@@ -1,15 +1,16 @@
+// Assigns names, MAC addresses and IP addresses to the machines of a lab.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** One network card of a seat. */
 export interface Card {
   readonly mac: string;
-  /** Number of the segment its cable leads to. */
+  /** The network segment that the NIC is connected to. */
   readonly segment: number;
-  /** Address the DHCP server gives it; one from the pool when absent. */
+  /** The address that the DHCP server reserves. If absent, the NIC gets one from the pool. */
   readonly address?: string;
 }
 
-/** A place in the room: a name, and the cards of the machine that stands there. */
+/** The fixed identity of one machine: its name and its NICs. */
 export interface Seat {
   readonly kind: 'node' | 'head';
   readonly name: string;
@@ -17,28 +18,27 @@ export interface Seat {
   readonly cards: readonly Card[];
 }
 
-/** How the room is wired. */
 export interface Wiring {
-  /** Cards of each machine. */
+  /** NICs per machine. */
   readonly nics: number;
-  /** All cards on one wire, instead of card k on segment k. */
+  /** Put all NICs on segment 0, instead of NIC k on segment k. */
   readonly oneSegment: boolean;
 }
 
-/** Most machines of each kind: their numbers are the last part of their addresses. */
+/** The limits follow from the address plan: a machine's number determines the last byte of its address. */
 const MOST = { node: 99, head: 9 } as const;
 
-/** @throws PlumpError PLUMP_USAGE for more machines of a kind than a room has places. */
+/** @throws PlumpError PLUMP_USAGE if a lab cannot have that many machines of this kind. */
 export function checkNumber(kind: Seat['kind'], count: number): void {
   if (count > MOST[kind]) throw new PlumpError('PLUMP_USAGE', `a lab has at most ${MOST[kind]} ${kind}s, not ${count}`);
 }
 
-/** Segments of a room. */
+/** Returns the number of network segments. */
 export function segmentsOf({ nics, oneSegment }: Wiring): number {
   return oneSegment ? 1 : nics;
 }
 
-/** n1, n2 … and head, head2 …: node N is 10.77.SEGMENT.N, head M 10.77.SEGMENT.(200 + M). */
+/** Nodes are n1, n2 … at 10.77.SEGMENT.N. Heads are head, head2 … at 10.77.SEGMENT.(200 + M). */
 export function seat(kind: Seat['kind'], number: number, wiring: Wiring): Seat {
   const name = kind === 'node' ? `n${number}` : number === 1 ? 'head' : `head${number}`;
   const host = kind === 'node' ? number : 200 + number;
@@ -50,7 +50,7 @@ export function seat(kind: Seat['kind'], number: number, wiring: Wiring): Seat {
   return { kind, name, number, cards };
 }
 
-/** Every place a machine may take. */
+/** Returns the identity of every possible machine. */
 export function allSeats(wiring: Wiring): Seat[] {
   const numbers = (kind: Seat['kind']) => Array.from({ length: MOST[kind] }, (_, i) => seat(kind, i + 1, wiring));
   return [...numbers('node'), ...numbers('head')];

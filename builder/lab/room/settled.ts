@@ -1,3 +1,5 @@
+// Waits until the membership of the lab's cluster has converged.
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { NodeView } from '#runtime/model/member.ts';
@@ -8,8 +10,8 @@ import type { Lab } from './room.ts';
 const POLL_INTERVAL_MS = 500;
 
 /**
- * Waits until all members of the room see each other alive; those that left, or are cut off, are not waited for.
- * @throws PlumpError PLUMP_LAB saying who does not see whom.
+ * Waits until all members see each other as alive. Machines that have left or are cut off are ignored.
+ * @throws PlumpError PLUMP_LAB on timeout, naming a member and the peers that it does not see.
  */
 export async function untilTogether(room: Lab, limitMs: number, signal: AbortSignal): Promise<void> {
   if (room.network.hasCutPairs) return;
@@ -27,7 +29,7 @@ function isReachable({ state, fault, stranger }: Machine): boolean {
   return state === 'running' && fault === undefined && !stranger;
 }
 
-/** Whom each machine sees alive, by names; without those that are members of nothing. */
+/** Maps each machine to the members that it sees as alive. Machines that are not members are left out. */
 async function viewsOf(machines: readonly Machine[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const views = machines.map(async (machine) => [machine.name, await seenBy(machine)] as const);
   return new Map((await Promise.all(views)).filter(([name, seen]) => seen.has(name)));

@@ -1,10 +1,12 @@
-/** Length of one turn of running and standing still: short for the guest's timers, long for ours. */
+// Simulates a slow CPU by stopping and continuing QEMU.
+
+/** One run-and-stop cycle. It is short for the VM's timers and long enough for ours. */
 const TURN_MS = 20;
 
 /**
- * Makes a virtual PC slower by stopping QEMU for part of the time. Its clock goes on, so the guest sees a slow CPU (unlike
- * with QMP's stop, where it sees a fast one and a clock that is late).
- * @param fraction of the time it runs, 0 < fraction < 1.
+ * Stops QEMU for part of the time. The VM's clock keeps running, so it sees a slow CPU. With QMP's `stop` it would see
+ * a fast CPU and a clock that falls behind.
+ * @param fraction the share of the time that it runs, 0 < fraction < 1.
  */
 export function slowDown(pid: number, fraction: number): Disposable {
   let timer: NodeJS.Timeout | undefined;

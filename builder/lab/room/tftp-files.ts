@@ -1,3 +1,5 @@
+// Packs the TFTP root into a disk image for the lab's server.
+
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,14 +8,14 @@ import { squashTar } from '../../host/squashfs.ts';
 import { serveScratch } from '../pxe-root.ts';
 import type { LabSupplies } from '../supplies.ts';
 
-/** Makes a squashfs of the TFTP root `pxe`, with kernel arguments added to its scripts, for the room's server. */
+/** Writes a squashfs of the TFTP root `pxe` to `out`, with kernel arguments added to its boot scripts. */
 export async function packTftpRoot(supplies: LabSupplies, pxe: string, append: string, out: string): Promise<void> {
   await using served = await serveScratch(pxe, append);
   const options = { compress: 'lz4', epoch: 0, signal: supplies.signal } as const;
   await squashTar(supplies.image, (tar) => writeFolder(tar, served.root, ''), out, options);
 }
 
-/** Links are followed: the scratch folder is made of them. */
+/** Follows symbolic links, because the temporary TFTP root consists of them. */
 async function writeFolder(tar: TarWriter, root: string, below: string): Promise<void> {
   for (const name of (await readdir(path.join(root, below))).toSorted()) {
     const file = path.join(below, name);

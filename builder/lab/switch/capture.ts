@@ -1,3 +1,5 @@
+// Records the traffic of the lab's switches in a pcap file.
+
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -5,8 +7,8 @@ import { pcapHeader, pcapRecord } from './pcap.ts';
 import type { Switch } from './switch.ts';
 
 /**
- * Writes every frame of the switches to one capture file until it is disposed; the file is complete then.
- * @throws PlumpError PLUMP_DISK when the file cannot be written.
+ * Writes every frame to `file`. The file is complete once the result has been disposed.
+ * @throws PlumpError PLUMP_DISK if the file cannot be opened.
  */
 export async function startCapture(switches: readonly Switch[], file: string): Promise<AsyncDisposable> {
   const out = createWriteStream(file, { flags: 'w', mode: 0o600 });

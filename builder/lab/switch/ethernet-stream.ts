@@ -1,10 +1,12 @@
+// The length-prefixed framing of QEMU's `-netdev stream`.
+
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** QEMU never sends more than this for one frame, offloads included. */
+/** QEMU never sends a longer frame, even with offloads. */
 const LONGEST = 128 * 1024;
 const LEAST = 14;
 
-/** One frame as QEMU's `-netdev stream` takes it: u32be length, then the frame. */
+/** Encodes a frame as a u32be length followed by its bytes. */
 export function encodeEthernet(frame: Buffer): Buffer {
   const out = Buffer.allocUnsafe(4 + frame.length);
   out.writeUInt32BE(frame.length, 0);
@@ -12,11 +14,11 @@ export function encodeEthernet(frame: Buffer): Buffer {
   return out;
 }
 
-/** Cuts the byte stream of `-netdev stream` into Ethernet frames. Frames are views: copy what is kept. */
+/** Splits a byte stream into Ethernet frames. Frames are views of the input, so copy any that you keep. */
 export class EthernetReader {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** @throws PlumpError PLUMP_PROTOCOL for a length no frame has: the two sides lost each other. */
+  /** @throws PlumpError PLUMP_PROTOCOL for an impossible length, which means that the stream is out of sync. */
   *feed(chunk: Buffer): Generator<Buffer> {
     this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     while (this.#rest.length >= 4) {

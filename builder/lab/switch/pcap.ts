@@ -1,8 +1,9 @@
+// Encodes capture files for tcpdump and Wireshark (pcap 2.4, Ethernet).
+
 const MAGIC_MICROSECONDS = 0xa1b2c3d4;
 const LINK_ETHERNET = 1;
 const SNAP_LENGTH = 256 * 1024;
 
-/** First bytes of a capture file as tcpdump and Wireshark read it (pcap 2.4, Ethernet). */
 export function pcapHeader(): Buffer {
   const header = Buffer.alloc(24);
   header.writeUInt32LE(MAGIC_MICROSECONDS, 0);
@@ -13,7 +14,7 @@ export function pcapHeader(): Buffer {
   return header;
 }
 
-/** One captured frame; `wall` in milliseconds since 1970. */
+/** Encodes one captured frame. `wall` is in milliseconds since the Unix epoch. */
 export function pcapRecord(frame: Buffer, wall: number): Buffer {
   const record = Buffer.allocUnsafe(16 + frame.length);
   record.writeUInt32LE(Math.floor(wall / 1000), 0);

@@ -1,17 +1,19 @@
+// Connects the NIC of a VM to a virtual switch through a Unix socket.
+
 import net from 'node:net';
 import { rm } from 'node:fs/promises';
 import { encodeEthernet, EthernetReader } from './ethernet-stream.ts';
 import type { Faults, Switch, SwitchPort } from './switch.ts';
 
-/** A socket of the switch that one NIC of a VM is plugged into; a VM started again plugs in again. */
+/** The socket for one NIC. A restarted VM connects to the same socket again. */
 export interface PortSocket extends AsyncDisposable {
   /** For QEMU: `-netdev stream,server=off,addr.type=unix,addr.path=…` */
   readonly path: string;
-  /** Changes what is wrong with this cable; kept when the VM is started again. */
+  /** Changes the faults of this port. They persist when the VM restarts. */
   fault(faults: Partial<Faults>): void;
 }
 
-/** Opens a socket of the switch at a path, for one NIC of `owner`. */
+/** Listens on `path` for one NIC of the machine `owner`. */
 export async function openPort(ethernet: Switch, owner: string, path: string): Promise<PortSocket> {
   const sockets = new Set<net.Socket>();
   let plugged: SwitchPort | undefined;

@@ -1,43 +1,42 @@
+// A learning Ethernet switch with fault injection. It does no I/O; switch-socket.ts connects it to VMs.
+
 import type { Clock } from '#runtime/base/clock.ts';
 
-/** Where a port's frames go. */
+/** The receiver of a port's frames. */
 export interface FrameSink {
-  /** Bytes handed over and not yet taken by the machine behind the port. */
+  /** Bytes that were sent to the machine and that it has not read yet. */
   readonly waiting: number;
-  /** The frame is a view: it must be copied or written at once. */
+  /** The frame is a view, so it must be copied or written immediately. */
   send(frame: Buffer): void;
 }
 
-/** What is wrong with a cable; nothing unless said otherwise. */
+/** The faults injected on a port. */
 export interface Faults {
-  /** Every frame, both ways, is lost; the link light stays on. */
+  /** Drop every frame in both directions. The link stays up. */
   readonly cut: boolean;
-  /** Share of the frames to the machine that are lost, 0…1. */
+  /** The fraction of frames to the machine that are dropped, from 0 to 1. */
   readonly loss: number;
-  /** Milliseconds each frame to the machine is late. */
+  /** The delay of each frame to the machine, in milliseconds. */
   readonly delayMs: number;
 }
 
-/** One socket of the switch. */
 export interface SwitchPort {
-  /** The machine it belongs to; a machine may have several. */
+  /** The name of the machine. A machine can have several ports. */
   readonly owner: string;
   readonly sink: FrameSink;
   faults: Faults;
 }
 
-/** What a switch needs of the world. */
 export interface SwitchDeps {
   readonly clock: Clock;
-  /** 0 ≤ x < 1 */
+  /** Returns a number in [0, 1). */
   random(): number;
 }
 
-/** A machine that does not read loses frames, as on a real wire, instead of filling our memory. */
+/** Frames to a machine that does not read are dropped above this backlog, so that they cannot fill our memory. */
 const MAX_WAITING = 2 * 1024 * 1024;
 const NO_FAULTS: Faults = { cut: false, loss: 0, delayMs: 0 };
 
-/** A learning Ethernet switch: frames in, frames out, and every fault a cable can have. No sockets here: see switch-socket.ts. */
 export class Switch {
   readonly #deps: SwitchDeps;
   readonly #ports = new Set<SwitchPort>();
@@ -49,41 +48,39 @@ export class Switch {
     this.#deps = deps;
   }
 
-  /** Plugs a cable in. */
   plug(owner: string, sink: FrameSink): SwitchPort {
     const port: SwitchPort = { owner, sink, faults: NO_FAULTS };
     this.#ports.add(port);
     return port;
   }
 
-  /** Pulls a cable out; what was learned about it is forgotten. */
+  /** Removes a port and the MAC addresses learned on it. */
   unplug(port: SwitchPort): void {
     this.#ports.delete(port);
     for (const [station, at] of this.#stations) if (at === port) this.#stations.delete(station);
   }
 
-  /** From now on nothing gets from one of the two machines to the other. */
+  /** Drops all frames between two machines, in both directions. */
   cutBetween(one: string, other: string): void {
     this.#cutPairs.add(pairOf(one, other));
   }
 
-  /** All pairs are connected again. */
+  /** Undoes every {@link cutBetween}. */
   mendPairs(): void {
     this.#cutPairs.clear();
   }
 
-  /** Is any pair cut? */
   get hasCutPairs(): boolean {
     return this.#cutPairs.size > 0;
   }
 
-  /** Shows every frame that enters the switch to `watcher`, until the result is disposed. */
+  /** Calls `watcher` for every frame that enters the switch, until the result is disposed. */
   watch(watcher: (frame: Buffer, wall: number) => void): Disposable {
     this.#watchers.add(watcher);
     return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) };
   }
 
-  /** A frame from the machine behind `port`. */
+  /** Forwards a frame from the machine on `port`. */
   receive(port: SwitchPort, frame: Buffer): void {
     if (port.faults.cut || !this.#ports.has(port)) return;
     const wall = this.#deps.clock.wall();

@@ -1,3 +1,5 @@
+// Tests the lab's control socket: requests, errors and attached programs.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -17,7 +19,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 
 const never = new AbortController().signal;
 
-/** A folder with a lab in it that answers as told. */
+/** Returns a lab directory whose control socket is served by `answer`. */
 async function lab(t: ExecutionContext, answer: Answer): Promise<string> {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-control-'));
   const server = await serveControl(controlSocket(folder), answer);
@@ -28,7 +30,7 @@ async function lab(t: ExecutionContext, answer: Answer): Promise<string> {
   return folder;
 }
 
-/** A program that gives back what it reads, in capitals, and ends with 3. */
+/** A fake program that echoes its input in upper case and exits with status 3. */
 function shouting(): Session {
   const back = (type: number, bytes: Uint8Array) => setImmediate(() => session.receive(type, Buffer.from(bytes)));
   const input = new PassThrough();
@@ -44,7 +46,7 @@ function shouting(): Session {
   return session;
 }
 
-test('what is asked is answered; notices come first, errors keep their code and hint', async (t) => {
+test('a request gets its notices and then its result, and an error keeps its code and hint', async (t) => {
   const folder = await lab(t, async (request, wire) => {
     if (request.verb !== 'list') throw new PlumpError('PLUMP_BUSY', 'not now', { hint: 'later' });
     wire.sendJson(CONTROL.notice, 'looking');
@@ -58,14 +60,14 @@ test('what is asked is answered; notices come first, errors keep their code and 
   t.deepEqual([error.code, error.message, error.hint], ['PLUMP_BUSY', 'not now', 'later']);
 });
 
-test('without a lab, or when it ends meanwhile, one is told so', async (t) => {
+test('a request fails with a clear error if no lab runs or the lab stops meanwhile', async (t) => {
   const nobody = await t.throwsAsync<PlumpError>(askLab('/no/such/folder', { verb: 'list' }, never));
   t.deepEqual([nobody.code, nobody.exitCode], ['PLUMP_NO_LAB', 69]);
   const folder = await lab(t, async (_, wire) => wire[Symbol.dispose]());
   t.is((await t.throwsAsync<PlumpError>(askLab(folder, { verb: 'list' }, never))).code, 'PLUMP_LAB');
 });
 
-test('input that comes before the program runs is kept for it', async (t) => {
+test('input that arrives before the program starts is buffered', async (t) => {
   const folder = await lab(t, async (_, wire) => {
     await wait(100);
     await attachProgram(shouting(), wire, 0);
@@ -77,7 +79,7 @@ test('input that comes before the program runs is kept for it', async (t) => {
   t.is(await session.exited, 3);
 });
 
-test('a program passes through whole, more than fits in any buffer', async (t) => {
+test('input and output larger than every buffer pass through intact', async (t) => {
   const folder = await lab(t, async (_, wire) => attachProgram(shouting(), wire, 0));
   const session = await attachLab(folder, { verb: 'console', name: 'n1' });
   const output = text(session);
@@ -87,7 +89,7 @@ test('a program passes through whole, more than fits in any buffer', async (t) =
   t.is(await output, long.toUpperCase());
 });
 
-test('a program that takes too long is killed and called late', async (t) => {
+test('a program that exceeds its time limit is killed and reported as a timeout', async (t) => {
   const signals: number[] = [];
   const idle = new Session((type, payload) => {
     if (type === FRAME.signal) signals.push(payload?.[0] ?? 0);
@@ -98,7 +100,7 @@ test('a program that takes too long is killed and called late', async (t) => {
   t.deepEqual(signals, [9]);
 });
 
-test('a request that nobody knows is refused', (t) => {
+test('an unknown or malformed request is rejected', (t) => {
   const decode = (value: unknown) => decodeRequest(Buffer.from(JSON.stringify(value)));
   const good = { verb: 'exec', name: 'n1', argv: ['true'], tty: false, seconds: 0 } as const;
   t.deepEqual(decode(good), good);
@@ -118,7 +120,7 @@ test('a request that nobody knows is refused', (t) => {
   t.throws(() => decodeRequest(Buffer.from('{')), { instanceOf: PlumpError });
 });
 
-test('the folder of a lab is short enough for the sockets in it', (t) => {
+test('the lab directory must be short enough for its sockets', (t) => {
   t.is(labFolder({ PLUMPOS_LAB: '/tmp/x/../y' }), '/tmp/y');
   t.regex(labFolder({}), /^\/tmp\/plumpos-lab-\d+$/);
   t.throws(() => labFolder({ PLUMPOS_LAB: `/tmp/${'x'.repeat(100)}` }), { instanceOf: PlumpError });

@@ -1,3 +1,5 @@
+// Tests the kernel arguments that set a VM's clock source and address randomisation.
+
 import test from 'ava';
 import { guestArguments } from '#builder/lab/guest-arguments.ts';
 
@@ -6,11 +8,11 @@ const host = {
   sources: 'tsc hpet acpi_pm \n',
 };
 
-test('an emulated PC is told how fast the cycle counter of this machine goes', (t) => {
+test('an emulated PC is given the TSC rate of this machine', (t) => {
   t.is(guestArguments('tcg', host), 'tsc=reliable tsc_early_khz=2593980 norandmaps');
 });
 
-test('a counter that stops, that this machine does not trust or whose rate is not known is not used', (t) => {
+test('the TSC is not used if it can stop, is not a clock source here or has an unknown rate', (t) => {
   for (const other of [
     { cpuinfo: host.cpuinfo.replace('nonstop_tsc', '') },
     { sources: 'hpet acpi_pm \n' },
@@ -19,6 +21,6 @@ test('a counter that stops, that this machine does not trust or whose rate is no
     t.is(guestArguments('tcg', { ...host, ...other }), 'tsc=unstable norandmaps');
 });
 
-test('with KVM programs lie at random addresses, as on any PC', (t) => {
+test('address randomisation stays enabled with KVM', (t) => {
   t.notRegex(guestArguments('kvm', host), /norandmaps/);
 });

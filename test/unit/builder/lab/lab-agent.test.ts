@@ -1,3 +1,5 @@
+// Tests the command channel against the real lab-agent, compiled with sanitizers.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { globSync, mkdtempSync, rmSync } from 'node:fs';
@@ -24,7 +26,7 @@ test.before(async () => {
 
 test.after.always(() => rmSync(folder, { recursive: true }));
 
-/** lab-agent on a socket pair; its end must be clean (a leak or a wild read ends it with another status). */
+/** Starts lab-agent on a socket pair. It must exit with 0; a leak or an invalid read gives another status. */
 async function agent(): Promise<{ channel: Channel; stream: Duplex; child: ChildProcess; ended: Promise<unknown> }> {
   const child = spawn(program, ['-'], { stdio: ['ignore', 'ignore', 'inherit', 'pipe'] });
   const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(signal ?? code)));
@@ -34,7 +36,7 @@ async function agent(): Promise<{ channel: Channel; stream: Duplex; child: Child
   return { channel, stream, child, ended };
 }
 
-test('a command tells its output, its errors and its status apart', async (t) => {
+test('a command returns its stdout, stderr and exit status separately', async (t) => {
   const { channel, ended } = await agent();
   const result = await channel.exec(['sh', '-c', 'echo out; echo err >&2; exit 7']);
   t.deepEqual([result.status, `${result.stdout}`, `${result.stderr}`], [7, 'out\n', 'err\n']);
@@ -48,7 +50,7 @@ test('a command tells its output, its errors and its status apart', async (t) =>
   t.is(await ended, 0);
 });
 
-test('a megabyte goes in and comes back whole, several at a time', async (t) => {
+test('several concurrent programs each echo a megabyte intact', async (t) => {
   const { channel, ended } = await agent();
   const bytes = randomBytes(1 << 20);
   const results = await Promise.all([1, 2, 3].map(() => channel.exec(['cat'], { stdin: bytes })));
@@ -94,7 +96,7 @@ test('a terminal has a size, echoes, and turns ^C into a signal', async (t) => {
   t.is(await ended, 0);
 });
 
-test('HTTP reaches a server on a unix socket, and a missing one is told as such', async (t) => {
+test('HTTP reaches a server on a Unix socket, and a missing socket is an error', async (t) => {
   const { channel, ended } = await agent();
   const socket = path.join(folder, 'http.sock');
   const server = http.createServer((request, response) => {
@@ -114,7 +116,7 @@ test('HTTP reaches a server on a unix socket, and a missing one is told as such'
   t.is(await ended, 0);
 });
 
-test('a program that takes too long is killed, and a new host ends what the old one started', async (t) => {
+test('a program is killed on timeout, and a new client ends the sessions of the previous one', async (t) => {
   const { channel, stream, ended } = await agent();
   await t.throwsAsync(channel.exec(['sleep', '50'], { timeoutMs: 200 }), { message: /did not end within 0.2 s/ });
   const old = channel.start(['sleep', '50']);
@@ -128,7 +130,7 @@ test('a program that takes too long is killed, and a new host ends what the old 
   t.is(await ended, 0);
 });
 
-test('nonsense on the channel ends the conversation, not the memory', async (t) => {
+test('garbage on the channel makes lab-agent exit without a memory error', async (t) => {
   for (const nonsense of [
     Buffer.alloc(40, 0xff),
     encodeFrame(3, 99, randomBytes(100)),
@@ -141,7 +143,7 @@ test('nonsense on the channel ends the conversation, not the memory', async (t) 
   }
 });
 
-test('frames are found in a stream however it is cut', (t) => {
+test('frames are decoded regardless of chunk boundaries', (t) => {
   const reader = new FrameReader();
   const all = Buffer.concat([
     encodeFrame(1, 4, Buffer.from('abc')),

@@ -1,3 +1,5 @@
+// Tests the lab's options, address plan and DHCP configuration.
+
 import test from 'ava';
 import { dnsmasqConfig } from '#builder/lab/infra/dnsmasq-config.ts';
 import { checkChoices, checkJoins, memoryOf } from '#builder/lab/room/machine-spec.ts';
@@ -7,7 +9,7 @@ import { makeBootMenu } from '#builder/plan/boot-menu.ts';
 import { renderMenu } from '#builder/render/menus.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-test('an option may be for all machines, and another one for one of them', (t) => {
+test('a value for one machine overrides the value for all machines', (t) => {
   const memory = perName('memory', ['300', 'n2=128', 'head=900', 'n2=200'], wholeNumber(64));
   t.deepEqual(['n1', 'n2', 'head'].map(memory), [300, 200, 900]);
   t.is(perName('speed', ['n1=0.5'], share)('n2'), undefined);
@@ -16,7 +18,7 @@ test('an option may be for all machines, and another one for one of them', (t) =
   for (const bad of ['0', '1.1', '-1', '']) t.throws(() => perName('speed', [bad], share), undefined, bad);
 });
 
-test('no two cards of a room share a MAC or an address, and the server knows each', (t) => {
+test('every NIC in a lab has a unique MAC and IP address, which the DHCP server reserves', (t) => {
   const wiring = { nics: 3, oneSegment: false };
   const seats = allSeats(wiring);
   const cards = seats.flatMap((one) => one.cards);
@@ -28,7 +30,7 @@ test('no two cards of a room share a MAC or an address, and the server knows eac
   t.is(config.filter((line) => line.startsWith('dhcp-range=')).length, 3);
 });
 
-test('a room boots from the network by the very lines users copy from dnsmasq.conf.example', (t) => {
+test('a lab boots from the network with the lines that users copy from dnsmasq.conf.example', (t) => {
   const kernels = [{ name: 'linux61', release: '6.1.0-56-amd64' }];
   const example = renderMenu('dnsmasq', makeBootMenu({ version: '7', id: '0123', kernels, addons: false }));
   const config = dnsmasqConfig({ segments: 1, seats: [], example }).split('\n');
@@ -45,7 +47,7 @@ test('a room boots from the network by the very lines users copy from dnsmasq.co
   ]);
 });
 
-test('with all cards on one segment only the first has an address of its own', (t) => {
+test('with all NICs on one segment, only the first has a reserved address', (t) => {
   const { cards } = seat('node', 7, { nics: 2, oneSegment: true });
   t.deepEqual(
     cards.map(({ segment, address }) => [segment, address]),
@@ -56,7 +58,7 @@ test('with all cards on one segment only the first has an address of its own', (
   );
 });
 
-test('what would never reach a node, or never boot, is refused before anything starts', (t) => {
+test('options that cannot reach a node or let it join are rejected before anything starts', (t) => {
   const choices = { firmware: 'bios', medium: 'cd', kernel: undefined, append: '' } as const;
   t.notThrows(() => checkChoices(choices));
   t.throws(() => checkChoices({ ...choices, append: 'quiet' }), { message: /--append does not reach nodes .* cd/ });
@@ -67,7 +69,7 @@ test('what would never reach a node, or never boot, is refused before anything s
   t.notThrows(() => checkJoins({ ...image, joinInIso: true }, 'cd'));
 });
 
-test('a node with UEFI gets the RAM it wants, and is not started with less', (t) => {
+test('a UEFI node gets enough RAM by default and is not started with less', (t) => {
   const wiring = { nics: 1, oneSegment: false };
   const node = seat('node', 1, wiring);
   const uefi = { firmware: 'uefi', medium: 'cd' } as const;

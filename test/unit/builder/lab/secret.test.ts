@@ -1,3 +1,5 @@
+// Tests that the join code never appears on QEMU's command line or in an error message.
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -7,7 +9,7 @@ import { kernelFiles } from '#builder/lab/pxe-root.ts';
 
 const CODE = 'plump-4r7k-secret';
 
-/** What of a TFTP root is read here. */
+/** Creates the parts of a TFTP root that kernelFiles reads. */
 function tftpRoot(t: { teardown(fn: () => void): void }): string {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
@@ -17,7 +19,7 @@ function tftpRoot(t: { teardown(fn: () => void): void }): string {
   return folder;
 }
 
-test('the join code reaches a node in an archive of its own, not on the command line everybody sees', (t) => {
+test('the join code reaches a node in a separate archive, not on the command line', (t) => {
   const pxe = tftpRoot(t);
   const kernel = kernelFiles(pxe, `plumpos.join=other plumpos.hostname=n1 plumpos.join=${CODE} x=y`);
   t.regex(kernel.append, / plumpos\.hostname=n1 x=y$/);
@@ -30,7 +32,7 @@ test('the join code reaches a node in an archive of its own, not on the command 
   t.false(words.join(' ').includes(CODE));
 });
 
-test('without a join code nothing is added, and an error shows none', (t) => {
+test('no archive is added without a join code, and error messages redact the code', (t) => {
   t.is(kernelFiles(tftpRoot(t), 'x=y').initrds.length, 3);
   t.is(shownCommand(['qemu', '-append', `quiet plumpos.join=${CODE} x=y`]), 'qemu -append quiet plumpos.join=… x=y');
 });

@@ -1,3 +1,5 @@
+// Tests the lab's virtual Ethernet switch, its fault injection and its packet capture.
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
@@ -10,7 +12,7 @@ import { Switch } from '#builder/lab/switch/switch.ts';
 import { systemClock } from '#runtime/base/clock.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';
 
-/** A frame between stations called by one number each; 255 is everybody. */
+/** Builds a frame between numbered stations. 255 is the broadcast address. */
 function frame(to: number, from: number, text: string): Buffer {
   const mac = (n: number) => (n === 255 ? Buffer.alloc(6, 255) : Buffer.from([2, 0, 0, 0, 0, n]));
   return Buffer.concat([mac(to), mac(from), Buffer.from([0x88, 0xb5]), Buffer.from(text)]);
@@ -18,7 +20,7 @@ function frame(to: number, from: number, text: string): Buffer {
 
 const textOf = (bytes: Buffer) => bytes.subarray(14).toString();
 
-/** A switch with machines a, b, c (stations 1, 2, 3), each with what it heard. */
+/** Builds a switch with machines a, b and c (stations 1, 2 and 3), which record the frames that they receive. */
 function room(random = () => 0.5) {
   const clock = new VirtualClock();
   const ethernet = new Switch({ clock, random });
@@ -33,7 +35,7 @@ function room(random = () => 0.5) {
   return { clock, ethernet, ...all, say };
 }
 
-test('a frame to everybody reaches all others; once a station has spoken, frames to it reach it alone', (t) => {
+test('broadcasts reach all other ports, and frames to a learned address reach only its port', (t) => {
   const { a, b, c, say, ethernet } = room();
   say('a', 255, 'who is there');
   t.deepEqual([a.heard, b.heard, c.heard], [[], ['who is there'], ['who is there']]);
@@ -43,11 +45,11 @@ test('a frame to everybody reaches all others; once a station has spoken, frames
   t.deepEqual([b.heard.at(-1), c.heard.at(-1)], ['unknown goes everywhere', 'unknown goes everywhere']);
   ethernet.unplug(b.port);
   say('a', 2, 'gone');
-  t.is(c.heard.at(-1), 'gone', 'what was learned of a cable pulled out is forgotten');
+  t.is(c.heard.at(-1), 'gone', 'the addresses learned on an unplugged port are forgotten');
   t.not(b.heard.at(-1), 'gone');
 });
 
-test('a cut cable loses everything both ways and works again when mended', (t) => {
+test('a cut port drops frames in both directions until it is restored', (t) => {
   const { a, b, c, say } = room();
   b.port.faults = { ...b.port.faults, cut: true };
   say('a', 255, 'one');
@@ -70,7 +72,7 @@ test('two machines cut from each other still reach the third', (t) => {
   t.is(b.heard.at(-1), 'again');
 });
 
-test('frames are lost by chance, come late, and a machine that does not read loses them', (t) => {
+test('frames can be dropped at random or delayed, and are dropped for a machine that does not read', (t) => {
   const rolls = [0.1, 0.9];
   const { b, c, say, clock } = room(() => rolls.shift() ?? 1);
   b.port.faults = { cut: false, loss: 0.5, delayMs: 0 };
@@ -85,7 +87,7 @@ test('frames are lost by chance, come late, and a machine that does not read los
   t.deepEqual(b.heard, ['two']);
 });
 
-test('frames are found in a stream however it is cut, and an impossible length is told', (t) => {
+test('frames are decoded regardless of chunk boundaries, and an impossible length is an error', (t) => {
   const all = Buffer.concat([encodeEthernet(frame(1, 2, 'x'.repeat(1500))), encodeEthernet(frame(3, 4, 'y'))]);
   for (const step of [1, 7, 1000, 5000]) {
     const reader = new EthernetReader();
@@ -97,7 +99,7 @@ test('frames are found in a stream however it is cut, and an impossible length i
   t.throws(() => [...new EthernetReader().feed(Buffer.alloc(8, 255))], { message: /a frame of/ });
 });
 
-test('machines plug into sockets, keep their faults over a restart, and a capture shows what was said', async (t) => {
+test('machines connect through sockets, faults survive a restart, and a capture records every frame', async (t) => {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-switch-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const ethernet = new Switch({ clock: systemClock(), random: Math.random });
