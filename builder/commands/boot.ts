@@ -42,7 +42,7 @@ const OPTIONS = {
 type Input = VerbInput<typeof OPTIONS>;
 
 /** Default time limit without --until, so that a forgotten PC does not run forever. */
-const LONGEST_SECONDS = 7200;
+const MAX_SECONDS = 7200;
 
 export const bootVerb = defineVerb({
   name: 'boot',
@@ -63,7 +63,7 @@ export const bootVerb = defineVerb({
   options: OPTIONS,
   async run(input) {
     const { values, io } = input;
-    const event = (one: object) => values.json && io.out(`${JSON.stringify(one)}\n`);
+    const event = (fields: object) => values.json && io.out(`${JSON.stringify(fields)}\n`);
     await using stack = new AsyncDisposableStack();
     let boot: Boot | undefined;
     try {
@@ -119,15 +119,15 @@ async function requestOf({ values, positionals, io }: Input): Promise<BootReques
 }
 
 function seconds(values: Input['values']): number {
-  return values.timeout ?? (values.until === undefined ? LONGEST_SECONDS : 300);
+  return values.timeout ?? (values.until === undefined ? MAX_SECONDS : 300);
 }
 
 /** Waits for the phase given by --until or, without that option, until the PC powers off. */
 async function follow(boot: Boot, { values, io }: Input): Promise<Status | undefined> {
   const limit = seconds(values);
-  const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), limit * 1000);
-  const signal = AbortSignal.any([io.signal, late.signal]);
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), limit * 1000);
+  const signal = AbortSignal.any([io.signal, timeout.signal]);
   try {
     if (values.until !== undefined) return await boot.watch.until(values.until, signal);
     let last: Status | undefined;
@@ -142,10 +142,10 @@ async function follow(boot: Boot, { values, io }: Input): Promise<Status | undef
     if (exit.code !== 0) throw new PlumpError('PLUMP_VM', `QEMU ended: ${exit.stderr || `by ${exit.signal}`}`);
     return last;
   } catch (error) {
-    if (!late.signal.aborted || io.signal.aborted) throw error;
+    if (!timeout.signal.aborted || io.signal.aborted) throw error;
     const message = `not ${values.until ?? 'off'} within ${limit} s: the boot got as far as '${boot.watch.phase}'`;
-    const complaints = await boot.watch.complaints();
-    throw new PlumpError('PLUMP_TIMEOUT', message, complaints === '' ? {} : { hint: complaints });
+    const failedChecks = await boot.watch.failedChecks();
+    throw new PlumpError('PLUMP_TIMEOUT', message, failedChecks === '' ? {} : { hint: failedChecks });
   } finally {
     clearTimeout(timer);
   }
@@ -185,14 +185,14 @@ function explain(boot: Boot, input: Input, io: Io): void {
 
 /** Returns a command line that repeats this boot. Options with default values are left out. */
 function replay({ values, positionals }: Input): string {
-  const words = ['plumpos boot', ...positionals.map(quote)];
+  const args = ['plumpos boot', ...positionals.map(quote)];
   for (const [name, spec] of Object.entries(OPTIONS)) {
     const value = values[name as keyof typeof values];
     if (name === 'json' || value === undefined || value === false || ('default' in spec && value === spec.default))
       continue;
-    words.push(value === true ? `--${name}` : `--${name} ${quote(String(value))}`);
+    args.push(value === true ? `--${name}` : `--${name} ${quote(String(value))}`);
   }
-  return words.join(' ');
+  return args.join(' ');
 }
 
 function quote(word: string): string {

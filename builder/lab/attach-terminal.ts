@@ -13,14 +13,14 @@ export function attachTerminal(vm: Vm, keys: boolean): Disposable {
   stack.use(vm.console.onBytes((chunk) => void process.stdout.write(chunk)));
   const { stdin } = process;
   if (keys && stdin.isTTY) {
-    const typed = (chunk: Buffer) => {
+    const onInput = (chunk: Buffer) => {
       if (chunk.includes(CTRL_C)) process.kill(process.pid, 'SIGINT');
       else vm.console.write(chunk);
     };
     stdin.setRawMode(true);
-    stdin.on('data', typed);
+    stdin.on('data', onInput);
     stack.defer(() => {
-      stdin.off('data', typed);
+      stdin.off('data', onInput);
       stdin.setRawMode(false);
       stdin.pause();
     });

@@ -39,8 +39,8 @@ export async function startAvaPc(
   const accel = await chooseAccelerator(supplies.qemu, supplies.cacheFolder, options.env, kernel);
   // Fetch the toolchain that the tests compile with now, because the PC has no network.
   await openTools('libc', options);
-  const folders = [root, supplies.cacheFolder, ...APT].filter((folder) => existsSync(folder));
-  const vm = await startRootPc({ ...supplies, accel }, folders, LIMIT_SECONDS);
+  const directories = [root, supplies.cacheFolder, ...APT].filter((directory) => existsSync(directory));
+  const vm = await startRootPc({ ...supplies, accel }, directories, LIMIT_SECONDS);
   const environment = {
     PATH: `${avaFolder(root)}:/usr/sbin:/usr/bin:/sbin:/bin`,
     LD_LIBRARY_PATH: options.env['LD_LIBRARY_PATH'] ?? '',
@@ -54,16 +54,16 @@ export async function startAvaPc(
   };
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
   return {
-    start(words) {
-      const said: Buffer[] = [];
-      const argv = ['env', '-C', root, ...variables, 'ava', ...words];
-      const session = vm.channel.start(argv, { onStderr: (chunk) => void said.push(chunk) });
+    start(args) {
+      const stderr: Buffer[] = [];
+      const argv = ['env', '-C', root, ...variables, 'ava', ...args];
+      const session = vm.channel.start(argv, { onStderr: (chunk) => void stderr.push(chunk) });
       session.end();
       const stop = () => session.signal(SIGTERM);
       options.signal.addEventListener('abort', stop, { once: true });
       return {
         lines: createInterface({ input: session }),
-        ended: async () => ({ status: await session.exited, stderr: Buffer.concat(said).toString() }),
+        ended: async () => ({ status: await session.exited, stderr: Buffer.concat(stderr).toString() }),
         stop,
       };
     },

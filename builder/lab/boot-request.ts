@@ -56,11 +56,11 @@ export function checkBootRequest(request: BootRequest): void {
     throw usage('a network boot needs DHCP: --no-dhcp and --medium pxe exclude each other', 'choose another medium');
   if (firmware === 'secureboot' && medium === 'kernel')
     throw usage('Secure Boot needs a signed boot loader, and --medium kernel has none', 'choose --medium cd');
-  const least = medium === 'kernel' ? UEFI_MIN_MB : MIN_RAM_MB.uefi;
-  if (firmware !== 'bios' && request.memoryMB < least)
+  const minMB = medium === 'kernel' ? UEFI_MIN_MB : MIN_RAM_MB.uefi;
+  if (firmware !== 'bios' && request.memoryMB < minMB)
     throw usage(
       `with ${request.memoryMB} MB the virtual PC does not get past its UEFI firmware and menu`,
-      `give it ${least} or more`,
+      `give it ${minMB} or more`,
     );
   if (medium === 'pxe' && request.nics < 1) throw usage('a network boot needs a NIC', 'give --nics 1 or more');
 }
@@ -93,9 +93,9 @@ export function bootSpec(request: BootRequest, files: Partial<ServedFiles> & { k
 
 /** Each NIC is on a separate network, as in a lab with several segments. */
 function bootNic(request: BootRequest, index: number, tftp: string | undefined): Nic {
-  const card = { mac: `52:54:00:77:00:${(index + 1).toString(16).padStart(2, '0')}`, model: request.nicModel };
-  if (request.noDhcp) return { ...card, kind: 'lonely' };
-  const nic = { ...card, kind: 'user', network: `10.77.${index}.0/24` } as const;
+  const device = { mac: `52:54:00:77:00:${(index + 1).toString(16).padStart(2, '0')}`, model: request.nicModel };
+  if (request.noDhcp) return { ...device, kind: 'lonely' };
+  const nic = { ...device, kind: 'user', network: `10.77.${index}.0/24` } as const;
   if (request.medium !== 'pxe' || index > 0 || tftp === undefined) return nic;
   // UEFI has its own virtio driver, and a boot ROM would take over the boot.
   const rom = request.firmware === 'bios' || !request.nicModel.startsWith('virtio');

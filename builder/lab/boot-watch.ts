@@ -34,14 +34,14 @@ export class BootWatch implements Disposable {
     this.vm = vm;
     this.#onPhase = onPhase;
     this.#failure.promise.catch(() => {});
-    this.#pass('firmware', 0);
+    this.#reach('firmware', 0);
     this.#lines = vm.console.onLine((line, whole) => whole && this.#line(line));
     void vm.exited.then((exit) => {
-      const why =
+      const reason =
         exit.signal === 'SIGKILL'
           ? 'it was killed or reached its time limit'
           : exit.stderr || 'the guest switched off or rebooted';
-      this.fail(`the virtual machine ended: ${why}`);
+      this.fail(`the virtual machine ended: ${reason}`);
     });
   }
 
@@ -60,7 +60,7 @@ export class BootWatch implements Disposable {
   }
 
   /** Returns the failed checks of `plumpos status` on one line, or '' if there are none or no agent answers. */
-  async complaints(): Promise<string> {
+  async failedChecks(): Promise<string> {
     if (this.phase !== 'ready') return '';
     const status = await this.#get<Status>('/v1/status').catch(() => undefined);
     return (status?.checks ?? []).flatMap(({ ok, text }) => (ok ? [] : [text])).join('; ');
@@ -91,8 +91,8 @@ export class BootWatch implements Disposable {
     await this.vm.channel.ready(signal);
     for (;;) {
       const health = await this.#get<{ phase: string }>('/healthz');
-      if (health !== undefined) this.#pass('ready');
-      if (health?.phase === 'joined') this.#pass('joined');
+      if (health !== undefined) this.#reach('ready');
+      if (health?.phase === 'joined') this.#reach('joined');
       if (health !== undefined && (phase === 'ready' || health.phase === 'joined')) {
         const status = await this.#get<Status>('/v1/status');
         if (status !== undefined) return status;
@@ -116,19 +116,19 @@ export class BootWatch implements Disposable {
     const [, error] = /plumpos: error (.*)/.exec(line) ?? [];
     if (error !== undefined) return this.fail(error);
     if (/Kernel panic/.test(line)) return this.fail(line.replace(/^\[[^\]]*\]\s*/, ''));
-    if (/Linux version \d/.test(line)) return this.#pass('kernel');
+    if (/Linux version \d/.test(line)) return this.#reach('kernel');
     const [, phase] = /plumpos: (\w+)$/.exec(line) ?? [];
-    if (phase !== undefined && isPhase(phase)) this.#pass(phase);
+    if (phase !== undefined && isPhase(phase)) this.#reach(phase);
   }
 
-  #pass(phase: BootPhase, seconds = (performance.now() - this.vm.poweredOn) / 1000): void {
-    if (this.reached.some((one) => one.phase === phase)) return;
+  #reach(phase: BootPhase, seconds = (performance.now() - this.vm.poweredOn) / 1000): void {
+    if (this.reached.some((entry) => entry.phase === phase)) return;
     const reached = { phase, seconds: Math.round(seconds * 100) / 100 };
     this.reached.push(reached);
     this.#onPhase(reached);
   }
 }
 
-function isPhase(word: string): word is BootPhase {
-  return (BOOT_PHASES as readonly string[]).includes(word);
+function isPhase(text: string): text is BootPhase {
+  return (BOOT_PHASES as readonly string[]).includes(text);
 }

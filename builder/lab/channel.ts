@@ -49,7 +49,7 @@ export class Channel implements Disposable {
   readonly #hello = Promise.withResolvers<void>();
   #greeted = false;
   #nextId = 1;
-  #lost: Error | undefined;
+  #failure: Error | undefined;
 
   constructor(stream: Duplex) {
     this.#stream = stream;
@@ -59,10 +59,10 @@ export class Channel implements Disposable {
       try {
         for (const frame of reader.feed(chunk)) this.#receive(frame.id, frame.type, frame.payload);
       } catch (error) {
-        this.#lose(error as Error);
+        this.#fail(error as Error);
       }
     });
-    const gone = () => this.#lose(new PlumpError('PLUMP_VM', 'command channel: the virtual machine has ended'));
+    const gone = () => this.#fail(new PlumpError('PLUMP_VM', 'command channel: the virtual machine has ended'));
     stream.on('error', gone);
     stream.on('close', gone);
   }
@@ -95,8 +95,8 @@ export class Channel implements Disposable {
   /** Starts a program; the result streams its input and output. */
   start(argv: readonly string[], options: StartOptions = {}): Session {
     const flags = (options.tty ? EXEC_FLAG.tty : 0) | (options.detach ? EXEC_FLAG.detach : 0);
-    const words = Buffer.from(argv.map((word) => `${word}\0`).join(''));
-    return this.#session(FRAME.exec, Buffer.concat([Uint8Array.of(flags), words]), options.onStderr?.bind(options));
+    const args = Buffer.from(argv.map((arg) => `${arg}\0`).join(''));
+    return this.#session(FRAME.exec, Buffer.concat([Uint8Array.of(flags), args]), options.onStderr?.bind(options));
   }
 
   /** Connects, as root, to a Unix socket in the VM. */
@@ -119,8 +119,11 @@ export class Channel implements Disposable {
     stdout.catch(() => {});
     session.end(options.stdin ?? '');
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const late = new PlumpError('PLUMP_TIMEOUT', `'${argv.join(' ')}' did not end within ${timeoutMs / 1000} s`);
-    const status = await this.#limited(session, timeoutMs, late, options.signal);
+    const timeoutError = new PlumpError(
+      'PLUMP_TIMEOUT',
+      `'${argv.join(' ')}' did not end within ${timeoutMs / 1000} s`,
+    );
+    const status = await this.#waitForExit(session, timeoutMs, timeoutError, options.signal);
     return { status, stdout: await stdout, stderr: Buffer.concat(stderr) };
   }
 
@@ -136,12 +139,15 @@ export class Channel implements Disposable {
     const session = this.connect(unixPath);
     const answer = httpOver(session, httpPath, options.method ?? 'GET', options.body);
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const late = new PlumpError('PLUMP_TIMEOUT', `no answer from ${unixPath}${httpPath} within ${timeoutMs / 1000} s`);
-    const timer = setTimeout(() => session.lose(late), timeoutMs);
+    const timeoutError = new PlumpError(
+      'PLUMP_TIMEOUT',
+      `no answer from ${unixPath}${httpPath} within ${timeoutMs / 1000} s`,
+    );
+    const timer = setTimeout(() => session.lose(timeoutError), timeoutMs);
     try {
       return await answer;
     } catch (cause) {
-      if (cause === late || this.#lost !== undefined) throw cause;
+      if (cause === timeoutError || this.#failure !== undefined) throw cause;
       throw new PlumpError('PLUMP_NO_AGENT', `cannot connect to ${unixPath} in the VM`, { cause });
     } finally {
       clearTimeout(timer);
@@ -156,7 +162,7 @@ export class Channel implements Disposable {
   #session(type: number, payload: Buffer, onStderr?: (chunk: Buffer) => void): Session {
     const id = this.#nextId++;
     const session = new Session((kind, body) => void this.#stream.write(encodeFrame(id, kind, body)), onStderr);
-    if (this.#lost) session.lose(this.#lost);
+    if (this.#failure) session.lose(this.#failure);
     else {
       this.#sessions.set(id, session);
       this.#stream.write(encodeFrame(id, type, payload));
@@ -172,20 +178,20 @@ export class Channel implements Disposable {
     } else if (this.#sessions.get(id)?.receive(type, payload)) this.#sessions.delete(id);
   }
 
-  #lose(error: Error): void {
-    this.#lost ??= error;
-    this.#hello.reject(this.#lost);
-    for (const session of this.#sessions.values()) session.lose(this.#lost);
+  #fail(error: Error): void {
+    this.#failure ??= error;
+    this.#hello.reject(this.#failure);
+    for (const session of this.#sessions.values()) session.lose(this.#failure);
     this.#sessions.clear();
   }
 
-  async #limited(session: Session, timeoutMs: number, late: Error, signal?: AbortSignal): Promise<number> {
+  async #waitForExit(session: Session, timeoutMs: number, timeoutError: Error, signal?: AbortSignal): Promise<number> {
     const stop = (reason: Error) => {
       session.signal(SIGKILL);
       session.lose(reason);
     };
     const onAbort = () => stop(signal?.reason as Error);
-    const timer = setTimeout(() => stop(late), timeoutMs);
+    const timer = setTimeout(() => stop(timeoutError), timeoutMs);
     if (signal?.aborted) onAbort();
     signal?.addEventListener('abort', onAbort, { once: true });
     try {

@@ -1,6 +1,6 @@
 // Builds the QEMU command line for a VM specification.
 
-import { deviceWords, type Chipset, driveParts, nicParts } from './devices.ts';
+import { deviceArgs, type Chipset, driveParts, nicParts } from './devices.ts';
 import type { Share, VmSpec, VmTools } from './types.ts';
 
 /** Extra file descriptors that QEMU inherits: two sockets to this process and two unlinked files. */
@@ -13,25 +13,25 @@ export function commandLine(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[
   const chipset: Chipset = spec.firmware === 'bios' ? 'pc' : 'q35';
   return [
     ...basics(spec),
-    ...firmwareWords(spec, tools),
+    ...firmwareArgs(spec, tools),
     ...sockets(),
     ...(spec.drives.some((drive) => drive.kind === 'usb') ? ['-device', 'qemu-xhci,id=xhci'] : []),
-    ...spec.drives.flatMap((drive, index) => deviceWords(driveParts(drive, index, chipset))),
-    ...spec.nics.flatMap((nic, index) => deviceWords(nicParts(nic, index))),
-    ...(spec.shares ?? []).flatMap(shareWords),
-    ...kernelWords(spec),
+    ...spec.drives.flatMap((drive, index) => deviceArgs(driveParts(drive, index, chipset))),
+    ...spec.nics.flatMap((nic, index) => deviceArgs(nicParts(nic, index))),
+    ...(spec.shares ?? []).flatMap(shareArgs),
+    ...kernelArgs(spec),
   ];
 }
 
-const words = (...all: string[]) => all;
+const args = (...all: string[]) => all;
 
 /** With `-nodefaults`, the VM has only a screen, a keyboard, one serial port and the devices in the spec. */
 function basics(spec: VmSpec): string[] {
   return [
-    ...words('-name', spec.name, '-nodefaults', '-no-user-config', '-display', 'none', '-device', 'VGA'),
+    ...args('-name', spec.name, '-nodefaults', '-no-user-config', '-display', 'none', '-device', 'VGA'),
     // V8 needs a large translation cache. With 64 MB its code was retranslated and a migration took ten times longer.
-    ...words('-accel', spec.accel === 'kvm' ? 'kvm' : 'tcg,thread=multi,tb-size=512'),
-    ...words(
+    ...args('-accel', spec.accel === 'kvm' ? 'kvm' : 'tcg,thread=multi,tb-size=512'),
+    ...args(
       '-m',
       String(spec.memoryMB),
       '-cpu',
@@ -41,26 +41,26 @@ function basics(spec: VmSpec): string[] {
       '-rtc',
       'base=utc',
     ),
-    ...words('-device', 'vmgenid,guid=auto'),
+    ...args('-device', 'vmgenid,guid=auto'),
     ...(spec.noReboot === false ? [] : ['-no-reboot']),
   ];
 }
 
 /** This option takes no JSON, so commas in the path are escaped by doubling them. */
-function shareWords({ tag, folder }: Share): string[] {
+function shareArgs({ tag, folder }: Share): string[] {
   const path = folder.replaceAll(',', ',,');
   return [
-    ...words('-fsdev', `local,id=fs-${tag},path=${path},security_model=none,readonly=on`),
-    ...words('-device', `virtio-9p-pci,fsdev=fs-${tag},mount_tag=${tag}`),
+    ...args('-fsdev', `local,id=fs-${tag},path=${path},security_model=none,readonly=on`),
+    ...args('-device', `virtio-9p-pci,fsdev=fs-${tag},mount_tag=${tag}`),
   ];
 }
 
 function sockets(): string[] {
   return [
-    ...words('-chardev', 'stdio,id=console,signal=off', '-serial', 'chardev:console'),
-    ...words('-chardev', `socket,id=qmp,fd=${FD.qmp}`, '-mon', 'chardev=qmp,mode=control'),
-    ...words('-chardev', `socket,id=lab,fd=${FD.channel}`, '-device', 'virtio-serial-pci,id=serial0'),
-    ...words('-device', 'virtserialport,bus=serial0.0,chardev=lab,name=plumpos.lab'),
+    ...args('-chardev', 'stdio,id=console,signal=off', '-serial', 'chardev:console'),
+    ...args('-chardev', `socket,id=qmp,fd=${FD.qmp}`, '-mon', 'chardev=qmp,mode=control'),
+    ...args('-chardev', `socket,id=lab,fd=${FD.channel}`, '-device', 'virtio-serial-pci,id=serial0'),
+    ...args('-device', 'virtserialport,bus=serial0.0,chardev=lab,name=plumpos.lab'),
   ];
 }
 
@@ -71,7 +71,7 @@ export const OVMF = {
 } as const;
 
 /** Secure Boot needs SMM, or the guest could rewrite the variables that hold the keys. */
-function firmwareWords(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[] {
+function firmwareArgs(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[] {
   if (spec.firmware === 'bios') return ['-machine', 'pc'];
   const flash = (node: string, filename: string, readonly: boolean) => [
     '-blockdev',
@@ -81,16 +81,16 @@ function firmwareWords(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[] {
   return [
     ...flash('code', tools.path(OVMF[spec.firmware].code), true),
     ...flash('variables', fdPath(FD.variables), false),
-    ...words('-machine', `q35,pflash0=code,pflash1=variables${secure ? ',smm=on' : ''}`),
+    ...args('-machine', `q35,pflash0=code,pflash1=variables${secure ? ',smm=on' : ''}`),
     ...(secure ? ['-global', 'driver=cfi.pflash01,property=secure,value=on'] : []),
   ];
 }
 
 /** QEMU accepts only one initrd, so qemu.ts concatenates them. */
-function kernelWords(spec: VmSpec): string[] {
+function kernelArgs(spec: VmSpec): string[] {
   if (spec.kernel === undefined) return [];
-  const initrd = spec.kernel.initrds.length === 0 ? [] : words('-initrd', fdPath(FD.initrd));
-  return [...words('-kernel', spec.kernel.vmlinuz, '-append', spec.kernel.append), ...initrd];
+  const initrd = spec.kernel.initrds.length === 0 ? [] : args('-initrd', fdPath(FD.initrd));
+  return [...args('-kernel', spec.kernel.vmlinuz, '-append', spec.kernel.append), ...initrd];
 }
 
 /** Formats a command line for an error message, with any join code redacted. */

@@ -3,11 +3,11 @@
 import type { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 
-const KEPT_LINES = 40;
+const MAX_LINES = 40;
 /** A prompt does not end in a newline, so up to this many characters of an unfinished line are kept for matching. */
-const LONGEST_LINE = 4096;
+const MAX_LINE_LENGTH = 4096;
 const ESC = '\u001b';
-const BEGUN_ESCAPE = new RegExp(`(?:${ESC}[^a-zA-Z]{0,20}|\\r)$`);
+const INCOMPLETE_ESCAPE = new RegExp(`(?:${ESC}[^a-zA-Z]{0,20}|\\r)$`);
 
 export class ConsoleTail {
   readonly #lines: string[] = [];
@@ -50,12 +50,12 @@ export class ConsoleTail {
   async waitFor(pattern: RegExp, signal: AbortSignal): Promise<RegExpMatchArray> {
     signal.throwIfAborted();
     const found = Promise.withResolvers<RegExpMatchArray>();
-    const look = (line: string) => {
+    const check = (line: string) => {
       const match = line.match(pattern);
       if (match) found.resolve(match);
     };
-    this.lines.forEach(look);
-    using _ = this.onLine(look);
+    this.lines.forEach(check);
+    using _ = this.onLine(check);
     const stop = () => found.reject(signal.reason as Error);
     signal.addEventListener('abort', stop, { once: true });
     try {
@@ -69,16 +69,16 @@ export class ConsoleTail {
     for (const listener of this.#raw) listener(chunk);
     const text = this.#escape + this.#decoder.write(chunk);
     // Firmware writes byte by byte, so an incomplete escape sequence is held back until the rest arrives.
-    const [tail = ''] = text.match(BEGUN_ESCAPE) ?? [];
+    const [tail = ''] = text.match(INCOMPLETE_ESCAPE) ?? [];
     this.#escape = tail;
     const parts = (this.#unfinished + plain(text.slice(0, text.length - tail.length))).split('\n');
-    this.#unfinished = (parts.pop() ?? '').slice(-LONGEST_LINE);
+    this.#unfinished = (parts.pop() ?? '').slice(-MAX_LINE_LENGTH);
     for (const part of parts) {
       const line = part.trimEnd();
       if (line !== '') this.#lines.push(line);
       for (const watcher of this.#watchers) watcher(line, true);
     }
-    this.#lines.splice(0, this.#lines.length - KEPT_LINES);
+    this.#lines.splice(0, this.#lines.length - MAX_LINES);
     if (this.#unfinished !== '') for (const watcher of this.#watchers) watcher(this.#unfinished, false);
   }
 }

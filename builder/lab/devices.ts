@@ -16,7 +16,7 @@ export interface DeviceParts {
 export type Chipset = 'pc' | 'q35';
 
 /** Returns the QEMU arguments for one device. */
-export function deviceWords(parts: DeviceParts): string[] {
+export function deviceArgs(parts: DeviceParts): string[] {
   return [
     ...(parts.blockdev ? ['-blockdev', JSON.stringify(parts.blockdev)] : []),
     ...(parts.netdev ? ['-netdev', JSON.stringify(parts.netdev)] : []),
@@ -52,7 +52,7 @@ function driveFront(drive: Drive, index: number, chipset: Chipset): Properties {
  */
 export function nicParts(nic: Nic, index: number): DeviceParts & { readonly netdev: Properties } {
   const id = nic.id ?? `nic${index}`;
-  const card = {
+  const device = {
     driver: nic.model ?? 'virtio-net-pci',
     id,
     netdev: `net-${id}`,
@@ -61,7 +61,7 @@ export function nicParts(nic: Nic, index: number): DeviceParts & { readonly netd
     ...(nic.bootIndex === undefined ? {} : { bootindex: nic.bootIndex }),
     ...((nic.rom ?? nic.bootIndex !== undefined) ? {} : { romfile: '' }),
   };
-  return { netdev: { id: `net-${id}`, ...netdevProperties(nic, index) }, devices: [card] };
+  return { netdev: { id: `net-${id}`, ...netdevProperties(nic, index) }, devices: [device] };
 }
 
 function netdevProperties(nic: Nic, index: number): Properties {

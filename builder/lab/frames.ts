@@ -33,9 +33,9 @@ export const EXEC_FLAG = { tty: 1, detach: 2 } as const;
 /** The maximum unacknowledged stdin per session, which is the size of the guest's buffer. */
 export const STDIN_WINDOW = 64 * 1024;
 
-const HEAD = 9;
+const HEADER_BYTES = 9;
 /** A longer frame means that the stream is out of sync. */
-const LONGEST = 1 << 20;
+const MAX_PAYLOAD_BYTES = 1 << 20;
 
 /** One frame, decoded. */
 export interface Frame {
@@ -46,11 +46,11 @@ export interface Frame {
 
 /** Encodes a frame. The length field counts only the payload. */
 export function encodeFrame(id: number, type: number, payload: Uint8Array = new Uint8Array()): Buffer {
-  const frame = Buffer.allocUnsafe(HEAD + payload.length);
+  const frame = Buffer.allocUnsafe(HEADER_BYTES + payload.length);
   frame.writeUInt32LE(payload.length, 0);
   frame.writeUInt32LE(id, 4);
   frame.writeUInt8(type, 8);
-  frame.set(payload, HEAD);
+  frame.set(payload, HEADER_BYTES);
   return frame;
 }
 
@@ -61,14 +61,14 @@ export class FrameReader {
   /** @throws PlumpError PLUMP_PROTOCOL for a frame that is too long. */
   *feed(chunk: Buffer): Generator<Frame> {
     this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
-    while (this.#rest.length >= HEAD) {
+    while (this.#rest.length >= HEADER_BYTES) {
       const length = this.#rest.readUInt32LE(0);
-      if (length > LONGEST)
+      if (length > MAX_PAYLOAD_BYTES)
         throw new PlumpError('PLUMP_PROTOCOL', `command channel: a frame of ${length} bytes is too long`);
-      if (this.#rest.length < HEAD + length) return;
-      const payload = this.#rest.subarray(HEAD, HEAD + length);
+      if (this.#rest.length < HEADER_BYTES + length) return;
+      const payload = this.#rest.subarray(HEADER_BYTES, HEADER_BYTES + length);
       const frame = { id: this.#rest.readUInt32LE(4), type: this.#rest.readUInt8(8), payload };
-      this.#rest = this.#rest.subarray(HEAD + length);
+      this.#rest = this.#rest.subarray(HEADER_BYTES + length);
       yield frame;
     }
   }

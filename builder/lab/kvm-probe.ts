@@ -9,7 +9,7 @@ import type { VmTools } from './types.ts';
 
 const DEADLINE_MS = 10_000;
 /** The panic message of a kernel that has booted as far as it can without a root. `panic=-1` then ends QEMU. */
-const LAST_WORDS = 'Unable to mount root fs';
+const NO_ROOT_PANIC = 'Unable to mount root fs';
 
 /** Returns a bzImage with serial console support. */
 export type ProbeKernel = () => Promise<Uint8Array>;
@@ -24,15 +24,15 @@ export async function acceleratorWorks(
   kernel: ProbeKernel,
   deadlineMs = DEADLINE_MS,
 ): Promise<boolean> {
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'plumpos-probe-'));
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'plumpos-probe-'));
   try {
-    const file = path.join(folder, 'vmlinuz');
+    const file = path.join(directory, 'vmlinuz');
     await writeFile(file, await kernel());
-    const words = ['-accel', accel, '-nodefaults', '-display', 'none', '-m', '256', '-no-reboot', '-no-user-config'];
+    const args = ['-accel', accel, '-nodefaults', '-display', 'none', '-m', '256', '-no-reboot', '-no-user-config'];
     const linux = ['-serial', 'stdio', '-kernel', file, '-append', 'console=ttyS0 quiet panic=-1'];
-    return (await consoleWithin(tools, [...words, ...linux], deadlineMs)).includes(LAST_WORDS);
+    return (await consoleWithin(tools, [...args, ...linux], deadlineMs)).includes(NO_ROOT_PANIC);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 
@@ -40,12 +40,12 @@ export async function acceleratorWorks(
  * Returns QEMU's console output, or '' on timeout. It does not wait for the process then, because a QEMU that is stuck
  * in the kernel survives even SIGKILL.
  */
-function consoleWithin(tools: VmTools, words: readonly string[], deadlineMs: number): Promise<string> {
-  const [file, ...argv] = endsWithUs([tools.qemu.file, ...tools.qemu.args, ...words], 'KILL');
+function consoleWithin(tools: VmTools, args: readonly string[], deadlineMs: number): Promise<string> {
+  const [file, ...argv] = endsWithUs([tools.qemu.file, ...tools.qemu.args, ...args], 'KILL');
   const env = { ...process.env, ...tools.qemu.env };
   const child = spawn(file, argv, { stdio: ['ignore', 'pipe', 'ignore'], env, detached: true });
-  let said = '';
-  child.stdout.setEncoding('latin1').on('data', (text: string) => void (said += text));
+  let output = '';
+  child.stdout.setEncoding('latin1').on('data', (text: string) => void (output += text));
   return new Promise((resolve) => {
     const timer = setTimeout(() => {
       child.kill('SIGKILL');
@@ -55,7 +55,7 @@ function consoleWithin(tools: VmTools, words: readonly string[], deadlineMs: num
     }, deadlineMs);
     const done = () => {
       clearTimeout(timer);
-      resolve(said);
+      resolve(output);
     };
     child.once('error', done).once('close', done);
   });
@@ -71,12 +71,12 @@ export async function chooseAccelerator(
   env: Readonly<Record<string, string | undefined>>,
   kernel: ProbeKernel,
 ): Promise<'tcg' | 'kvm'> {
-  const wish = env['PLUMPOS_ACCEL'];
-  if (wish === 'tcg' || wish === 'kvm') return wish;
+  const requested = env['PLUMPOS_ACCEL'];
+  if (requested === 'tcg' || requested === 'kvm') return requested;
   const file = path.join(cache, 'linux-accelerator');
   const boot = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => 'unknown')).trim();
-  const [keptBoot, kept] = (await readFile(file, 'utf8').catch(() => '')).split(/\s+/);
-  if (keptBoot === boot && (kept === 'tcg' || kept === 'kvm')) return kept;
+  const [cachedBoot, cached] = (await readFile(file, 'utf8').catch(() => '')).split(/\s+/);
+  if (cachedBoot === boot && (cached === 'tcg' || cached === 'kvm')) return cached;
   const accel = (await acceleratorWorks(tools, 'kvm', kernel)) ? 'kvm' : 'tcg';
   await mkdir(cache, { recursive: true });
   await writeFile(file, `${boot} ${accel}\n`);

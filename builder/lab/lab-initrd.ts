@@ -33,7 +33,7 @@ export async function labInitrd(supplies: LabSupplies, parts: LabInitrdParts): P
     }),
   );
   const entries: CpioEntry[] = [
-    ...['dev', 'etc', 'proc', 'run', 'sys', 'tmp'].map((folder): CpioEntry => ({ path: folder, kind: 'folder' })),
+    ...['dev', 'etc', 'proc', 'run', 'sys', 'tmp'].map((directory): CpioEntry => ({ path: directory, kind: 'folder' })),
     { path: 'dev/console', kind: 'device', major: 5, minor: 1 },
     ...(await applets(programs['bin/busybox'] ?? '')),
     ...(await Promise.all(files)),
@@ -46,10 +46,10 @@ export async function labInitrd(supplies: LabSupplies, parts: LabInitrdParts): P
 async function labPrograms(supplies: LabSupplies): Promise<Record<string, string>> {
   const wanted = await supplies.apt.exact(['busybox-static']);
   const packages = await unpackPackages(supplies.cacheFolder, supplies.apt, wanted);
-  const { folder } = await compileNative(supplies.cache, supplies.image, native);
+  const { folder: directory } = await compileNative(supplies.cache, supplies.image, native);
   return {
     'bin/busybox': findBusybox(packages),
-    'bin/lab-agent': path.join(folder, 'lab-agent'),
+    'bin/lab-agent': path.join(directory, 'lab-agent'),
   };
 }
 

@@ -48,10 +48,12 @@ const NEVER = ['kernel/fs/ocfs2/', 'kernel/fs/xfs/', 'kernel/fs/gfs2/', 'kernel/
 
 /** The stock kernel of the suite, from the cache or fetched. */
 export async function labKernel(supplies: LabSupplies): Promise<LabKernel> {
-  const deb = (await resolveOnce(supplies, ['linux-image-amd64'])).find((one) => /^linux-image-\d/.test(one.name));
+  const deb = (await resolveOnce(supplies, ['linux-image-amd64'])).find((candidate) =>
+    /^linux-image-\d/.test(candidate.name),
+  );
   if (deb === undefined) throw new PlumpError('PLUMP_FETCH', 'the Debian archive has no kernel package');
   const inputs = { deb: deb.hash, patterns: PATTERNS, never: NEVER, recipe: 1 };
-  const { folder } = await supplies.cache.result('lab-kernel', inputs, async (out) => {
+  const { folder: directory } = await supplies.cache.result('lab-kernel', inputs, async (out) => {
     const [file = ''] = await supplies.apt.fetch([deb]);
     const scratch = path.join(out, '.scratch');
     const kernel = await prepareKernel(supplies.image, { form: 'deb', path: file }, scratch);
@@ -61,14 +63,20 @@ export async function labKernel(supplies: LabSupplies): Promise<LabKernel> {
     await writeFile(path.join(out, 'release'), kernel.release);
     await rm(scratch, { recursive: true });
   });
-  const release = await readFile(path.join(folder, 'release'), 'utf8');
-  const read = (name: string) => readText(path.join(folder, 'lib/modules', release, name));
+  const release = await readFile(path.join(directory, 'release'), 'utf8');
+  const read = (name: string) => readText(path.join(directory, 'lib/modules', release, name));
   const index = readModuleIndex({
     dep: read('modules.dep'),
     softdep: read('modules.softdep'),
     builtin: read('modules.builtin'),
   });
-  return { vmlinuz: path.join(folder, 'vmlinuz'), release, root: folder, index, identity: path.basename(folder) };
+  return {
+    vmlinuz: path.join(directory, 'vmlinuz'),
+    release,
+    root: directory,
+    index,
+    identity: path.basename(directory),
+  };
 }
 
 const NONE: ModuleIndex = { paths: new Map(), needs: new Map(), soft: new Map(), builtin: new Set() };

@@ -37,13 +37,13 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
   return { id, kernels: [...menu.matchAll(/^LABEL (\S+)/gm)].map(([, name = '']) => name) };
 }
 
-const LARGEST_KERNEL = 256 * 2 ** 20;
+const MAX_KERNEL_BYTES = 256 * 2 ** 20;
 
 /** Returns the bzImage of the default kernel. @throws PlumpError PLUMP_IMAGE */
 export async function readFirstKernel(iso: string): Promise<Uint8Array> {
   const [name] = (await readOwnImage(iso)).kernels;
   await using file = await open(iso);
-  const kernel = await (await openIso(readAt(file)))?.file(`boot/${name}/vmlinuz`, LARGEST_KERNEL);
+  const kernel = await (await openIso(readAt(file)))?.file(`boot/${name}/vmlinuz`, MAX_KERNEL_BYTES);
   if (kernel === undefined) throw new PlumpError('PLUMP_IMAGE', `${iso} lacks the first kernel of its menu`);
   return kernel;
 }

@@ -29,7 +29,7 @@ export async function serveScratch(
     if (!SCRIPTS.includes(name)) await symlink(path.join(pxe, name), path.join(root, name));
   await mkdir(path.join(root, 'grub'));
   const change = (name: string, edit: (text: string) => string) =>
-    writeFile(path.join(root, name), edit(withWanted(readFileSync(path.join(pxe, name), 'utf8'), append)));
+    writeFile(path.join(root, name), edit(omitRootIfFetched(readFileSync(path.join(pxe, name), 'utf8'), append)));
   const named = (text: string, line: RegExp, choice: string) =>
     kernel === undefined ? text : text.replace(line, () => `${choice}${kernel}`);
   await change('plumpos.ipxe', (text) =>
@@ -45,7 +45,7 @@ export async function serveScratch(
 const FETCHES = /(?:^| )plumpos\.root=/;
 
 /** Removes root.cpio from a boot script if the node fetches its root itself. */
-function withWanted(script: string, append: string): string {
+function omitRootIfFetched(script: string, append: string): string {
   return FETCHES.test(append) ? script.replaceAll(/^initrd root\.cpio\n| \S*root\.cpio/gm, '') : script;
 }
 
@@ -62,12 +62,12 @@ async function sweep(): Promise<void> {
  * Returns the files and arguments for a direct boot of the named kernel, or of the default one.
  * @throws PlumpError PLUMP_IMAGE if `pxe` is not a PlumpOS TFTP root, PLUMP_KERNEL if it has no such kernel.
  */
-export function kernelFiles(pxe: string, append: string, wish?: string): KernelFiles {
+export function kernelFiles(pxe: string, append: string, requested?: string): KernelFiles {
   const script = readScript(pxe);
   const [, first] = /^(?:choose --default|set kernel) (\S+)/m.exec(script) ?? [];
-  const name = wish ?? first;
-  if (wish !== undefined && !existsSync(path.join(pxe, wish, 'vmlinuz')))
-    throw new PlumpError('PLUMP_KERNEL', `${pxe} has no kernel called '${wish}'`, {
+  const name = requested ?? first;
+  if (requested !== undefined && !existsSync(path.join(pxe, requested, 'vmlinuz')))
+    throw new PlumpError('PLUMP_KERNEL', `${pxe} has no kernel called '${requested}'`, {
       hint: `its default kernel is ${first}`,
     });
   if (name === undefined) throw new PlumpError('PLUMP_IMAGE', `${pxe}/plumpos.ipxe names no kernel`);

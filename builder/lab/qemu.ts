@@ -15,8 +15,8 @@ import { Qmp } from './qmp.ts';
 import type { InitrdPart, Vm, VmExit, VmSpec, VmTools } from './types.ts';
 import { largeTmp } from '../host/large-tmp.ts';
 
-const STDERR_KEPT = 4000;
-const LAST_WORDS_MS = 2000;
+const MAX_STDERR_LENGTH = 4000;
+const EXIT_TIMEOUT_MS = 2000;
 
 /**
  * Powers on a virtual PC. QEMU never outlives its owner: it is killed on disposal, at the time limit, and by the kernel
@@ -63,8 +63,9 @@ interface OwnFiles extends AsyncDisposable {
 
 async function ownFiles(spec: VmSpec, tools: VmTools): Promise<OwnFiles> {
   const initrds = spec.kernel?.initrds ?? [];
-  const variables = spec.firmware === 'bios' ? undefined : await joined([tools.path(OVMF[spec.firmware].variables)]);
-  const initrd = initrds.length === 0 ? undefined : await joined(initrds);
+  const variables =
+    spec.firmware === 'bios' ? undefined : await concatenate([tools.path(OVMF[spec.firmware].variables)]);
+  const initrd = initrds.length === 0 ? undefined : await concatenate(initrds);
   const close = async () => {
     await variables?.close();
     await initrd?.close();
@@ -76,10 +77,10 @@ async function ownFiles(spec: VmSpec, tools: VmTools): Promise<OwnFiles> {
  * Concatenates the parts into an unlinked file. Each is aligned to four bytes, because the kernel finds an uncompressed
  * archive after a compressed one only at such an offset.
  */
-async function joined(parts: readonly InitrdPart[]): Promise<FileHandle> {
-  const folder = await mkdtemp(path.join(largeTmp(), 'plumpos-vm-'));
-  const file = await open(path.join(folder, 'file'), 'w+', 0o600);
-  await rm(folder, { recursive: true });
+async function concatenate(parts: readonly InitrdPart[]): Promise<FileHandle> {
+  const directory = await mkdtemp(path.join(largeTmp(), 'plumpos-vm-'));
+  const file = await open(path.join(directory, 'file'), 'w+', 0o600);
+  await rm(directory, { recursive: true });
   let end = 0;
   for (const part of parts) {
     end = Math.ceil(end / 4) * 4;
@@ -108,7 +109,7 @@ function launch(command: readonly string[], tools: VmTools, files: OwnFiles): Ch
 function exitOf(child: ChildProcess): Promise<VmExit> {
   let stderr = '';
   child.stderr?.on('data', (chunk: Buffer) => {
-    stderr = (stderr + chunk.toString()).slice(-STDERR_KEPT);
+    stderr = (stderr + chunk.toString()).slice(-MAX_STDERR_LENGTH);
   });
   return new Promise((resolve) => {
     child.once('error', (error) => resolve({ code: 127, signal: null, stderr: error.message }));
@@ -121,10 +122,10 @@ async function greet(child: ChildProcess, exited: Promise<VmExit>): Promise<Qmp>
     return await Qmp.open(child.stdio[FD.qmp] as Duplex);
   } catch (cause) {
     // If QEMU rejects its command line, its stderr explains why. That output is complete once it has exited.
-    const exit = await Promise.race([exited, wait(LAST_WORDS_MS, undefined, { ref: false })]);
+    const exit = await Promise.race([exited, wait(EXIT_TIMEOUT_MS, undefined, { ref: false })]);
     if (exit === undefined) throw cause;
-    const words = exit.stderr.replaceAll(/^\S*qemu-system-x86_64: (?:-\w+ \{.*\}: )?/gm, '');
-    throw new PlumpError('PLUMP_VM', `QEMU failed to start: ${words || `exit status ${exit.code}`}`, { cause });
+    const reason = exit.stderr.replaceAll(/^\S*qemu-system-x86_64: (?:-\w+ \{.*\}: )?/gm, '');
+    throw new PlumpError('PLUMP_VM', `QEMU failed to start: ${reason || `exit status ${exit.code}`}`, { cause });
   }
 }
 

@@ -21,11 +21,11 @@ const CPUS = 1;
  */
 export async function startRootPc(
   supplies: LabSupplies,
-  folders: readonly string[],
+  directories: readonly string[],
   timeLimitSeconds: number,
 ): Promise<Vm> {
   const debian = await headImage(supplies, await labKernel(supplies));
-  const shares = folders.map((folder, index) => ({ tag: `share${index}`, folder }));
+  const shares = directories.map((folder, index) => ({ tag: `share${index}`, folder }));
   await using stack = new AsyncDisposableStack();
   const vm = stack.use(
     await startVm(
@@ -48,10 +48,10 @@ export async function startRootPc(
   const signal = AbortSignal.any([supplies.signal, AbortSignal.timeout(UP_MS)]);
   await vm.channel.ready(signal);
   const script = await readFile(path.join(import.meta.dirname, 'guest/see-shares'), 'utf8');
-  const words = shares.flatMap(({ tag, folder }) => [tag, folder]);
-  const seen = await vm.channel.exec(['sh', '-c', script, 'sh', ...words], { signal, timeoutMs: UP_MS });
-  if (seen.status !== 0)
-    throw new PlumpError('PLUMP_LAB', `the virtual PC cannot mount ${folders.join(', ')}: ${seen.stderr}`);
+  const args = shares.flatMap(({ tag, folder }) => [tag, folder]);
+  const mounted = await vm.channel.exec(['sh', '-c', script, 'sh', ...args], { signal, timeoutMs: UP_MS });
+  if (mounted.status !== 0)
+    throw new PlumpError('PLUMP_LAB', `the virtual PC cannot mount ${directories.join(', ')}: ${mounted.stderr}`);
   stack.move();
   return vm;
 }

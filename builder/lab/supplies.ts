@@ -35,7 +35,7 @@ export async function openSupplies(
   headSuite?: string,
 ): Promise<LabSupplies> {
   const { signal, env } = options;
-  const folder = cacheFolder(env);
+  const directory = cacheFolder(env);
   const notice = (text: string) => options.notice(text);
   const apt = await openApt(options, headSuite);
   const image = await openTools('image', options);
@@ -43,7 +43,7 @@ export async function openSupplies(
   const qemu = vmToolsOf(vm);
   // A lab starts unattended, so it defaults to the accelerator that works everywhere.
   const accel = env['PLUMPOS_ACCEL'] === 'kvm' ? 'kvm' : 'tcg';
-  return { cacheFolder: folder, cache: new StepCache(folder), apt, image, vm, qemu, accel, signal, notice };
+  return { cacheFolder: directory, cache: new StepCache(directory), apt, image, vm, qemu, accel, signal, notice };
 }
 
 /** Resolves packages and their dependencies. The result is cached until apt's package lists change. */
@@ -52,8 +52,8 @@ export async function resolveOnce(
   packages: readonly string[],
 ): Promise<readonly DebReference[]> {
   const inputs = { lists: await supplies.apt.stamp, packages };
-  const { folder } = await supplies.cache.result('lab-packages', inputs, async (out) => {
+  const { folder: directory } = await supplies.cache.result('lab-packages', inputs, async (out) => {
     await writeFile(path.join(out, 'packages.json'), JSON.stringify(await supplies.apt.closure(packages)));
   });
-  return JSON.parse(await readFile(path.join(folder, 'packages.json'), 'utf8')) as DebReference[];
+  return JSON.parse(await readFile(path.join(directory, 'packages.json'), 'utf8')) as DebReference[];
 }

@@ -6,12 +6,12 @@ import type { Tools } from '../host/tool-tree.ts';
 import type { VmTools } from './types.ts';
 
 /** The directories that hold the ROMs of QEMU's machines and devices. */
-const ROM_FOLDERS = ['usr/share/seabios', 'usr/share/qemu', 'usr/lib/ipxe/qemu'];
+const ROM_DIRECTORIES = ['usr/share/seabios', 'usr/share/qemu', 'usr/lib/ipxe/qemu'];
 
 /** QEMU runs outside /usr here, so it must be given the paths of its ROMs and modules. */
 export function vmToolsOf(tools: Tools): VmTools {
   const command = tools.command('qemu-system-x86_64');
-  const roms = ROM_FOLDERS.flatMap((folder) => ['-L', path.join(tools.root, folder)]);
+  const roms = ROM_DIRECTORIES.flatMap((directory) => ['-L', path.join(tools.root, directory)]);
   const modules = path.join(tools.root, 'usr/lib/x86_64-linux-gnu/qemu');
   // The emulator spends a fifth of its time on lookups of translated code, which are faster with huge pages.
   const env = { QEMU_MODULE_DIR: modules, GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1' };

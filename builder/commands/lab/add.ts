@@ -3,10 +3,10 @@
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import type { MachineView } from '../../lab/control/room-answers.ts';
 import { machineTable } from './machine-table.ts';
-import { count } from './words.ts';
+import { parseCount } from './words.ts';
 
 export const addVerb = defineVerb({
   name: 'add',
@@ -23,10 +23,10 @@ export const addVerb = defineVerb({
     json: { type: 'flag', help: 'print the new machines as a JSON array' },
   },
   async run({ values, positionals, io }) {
-    const nodes = count(positionals[0] ?? '1', 'N');
+    const nodes = parseCount(positionals[0] ?? '1', 'N');
     const { head: heads, append, 'no-join': noJoin } = values;
     const request = { verb: 'add', nodes, heads, append, noJoin } as const;
-    const added = await askLab(labFolder(io.env), request, io.signal, (text) => io.err(text));
+    const added = await askLab(labDirectory(io.env), request, io.signal, (text) => io.err(text));
     const machines = added as readonly MachineView[];
     io.out(values.json ? `${JSON.stringify(machines)}\n` : machineTable(machines));
     return EXIT.done;

@@ -2,9 +2,9 @@
 
 import { defineVerb } from '#runtime/base/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { passThrough } from '../../lab/control/pass-through.ts';
-import { needNames } from './words.ts';
+import { requireNames } from './words.ts';
 
 /** Ctrl-], as in telnet and virsh. */
 const ESCAPE = 0x1d;
@@ -19,8 +19,8 @@ export const consoleVerb = defineVerb({
   examples: ['plumpos lab console n1'],
   options: {},
   async run({ positionals, io }) {
-    const [name = ''] = needNames(positionals, 'console');
-    const session = await attachLab(labFolder(io.env), { verb: 'console', name });
+    const [name = ''] = requireNames(positionals, 'console');
+    const session = await attachLab(labDirectory(io.env), { verb: 'console', name });
     if (process.stdin.isTTY) io.err(`console of ${name}; press Ctrl-] to detach`);
     return await passThrough(session, { raw: true, escape: ESCAPE, signal: io.signal });
   },

@@ -5,7 +5,7 @@ import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb, type Io } from '#runtime/base/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { copyFrom, copyTo, type StartProgram } from '../../lab/control/copy-file.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 
 const LIMIT_SECONDS = 600;
 
@@ -25,22 +25,22 @@ export const copyVerb = defineVerb({
         hint: 'plumpos lab copy ./a.out n1:/tmp; write a local name with a colon as ./a:b',
       });
     const bytes = target
-      ? await copyTo(starterOn(target.name, io), path.resolve(io.cwd, from), target.path)
-      : await copyFrom(starterOn(source?.name ?? '', io), source?.path ?? '', path.resolve(io.cwd, to));
+      ? await copyTo(programStarter(target.name, io), path.resolve(io.cwd, from), target.path)
+      : await copyFrom(programStarter(source?.name ?? '', io), source?.path ?? '', path.resolve(io.cwd, to));
     if (values.json) io.out(`${JSON.stringify({ from, to, bytes })}\n`);
     return EXIT.done;
   },
 });
 
-function remoteOf(word: string): { name: string; path: string } | undefined {
-  const [, name, file] = /^([a-z][a-z0-9]*):(.+)$/s.exec(word) ?? [];
+function remoteOf(arg: string): { name: string; path: string } | undefined {
+  const [, name, file] = /^([a-z][a-z0-9]*):(.+)$/s.exec(arg) ?? [];
   return name === undefined || file === undefined ? undefined : { name, path: file };
 }
 
-function starterOn(name: string, io: Io): StartProgram {
+function programStarter(name: string, io: Io): StartProgram {
   return async (argv, onStderr) => {
     const request = { verb: 'exec', name, argv, tty: false, seconds: LIMIT_SECONDS } as const;
-    const session = await attachLab(labFolder(io.env), request, onStderr);
+    const session = await attachLab(labDirectory(io.env), request, onStderr);
     io.signal.addEventListener('abort', () => session.lose(io.signal.reason as Error), { once: true });
     return session;
   };

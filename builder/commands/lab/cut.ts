@@ -3,9 +3,9 @@
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { MACHINES_AS_JSON } from './machine-table.ts';
-import { needNames } from './words.ts';
+import { requireNames } from './words.ts';
 
 export const cutVerb = defineVerb({
   name: 'cut',
@@ -21,11 +21,11 @@ export const cutVerb = defineVerb({
     json: MACHINES_AS_JSON,
   },
   async run({ values: { carrier, json }, positionals, io }) {
-    const [name = '', other = ''] = needNames(positionals, 'cut');
+    const [name = '', other = ''] = requireNames(positionals, 'cut');
     if (carrier && other !== '')
       throw new PlumpError('PLUMP_USAGE', 'there is no cable between two machines: --carrier takes one name');
     if (name === other) throw new PlumpError('PLUMP_USAGE', `${name} cannot be cut off from itself`);
-    const cut = await askLab(labFolder(io.env), { verb: 'cut', name, other, carrier }, io.signal);
+    const cut = await askLab(labDirectory(io.env), { verb: 'cut', name, other, carrier }, io.signal);
     if (json) io.out(`${JSON.stringify(cut)}\n`);
     return EXIT.done;
   },
@@ -37,7 +37,7 @@ export const mendVerb = defineVerb({
   summary: 'undo every lab cut',
   options: { json: MACHINES_AS_JSON },
   async run({ values, io }) {
-    const all = await askLab(labFolder(io.env), { verb: 'mend' }, io.signal);
+    const all = await askLab(labDirectory(io.env), { verb: 'mend' }, io.signal);
     if (values.json) io.out(`${JSON.stringify(all)}\n`);
     return EXIT.done;
   },

@@ -5,10 +5,10 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 
 const POLL_INTERVAL_MS = 20;
-const MAX_LOOKS = 500;
+const MAX_POLLS = 500;
 
 export const downVerb = defineVerb({
   name: 'down',
@@ -16,16 +16,16 @@ export const downVerb = defineVerb({
   summary: 'stop all machines immediately and remove the lab',
   options: { json: { type: 'flag', help: 'print the result as a JSON object' } },
   async run({ values, io }) {
-    const folder = labFolder(io.env);
-    const { pid } = (await askLab(folder, { verb: 'down' }, io.signal)) as { pid: number };
-    for (let i = 0; i < MAX_LOOKS && (existsSync(folder) || runs(pid)); i++) await wait(POLL_INTERVAL_MS);
+    const directory = labDirectory(io.env);
+    const { pid } = (await askLab(directory, { verb: 'down' }, io.signal)) as { pid: number };
+    for (let i = 0; i < MAX_POLLS && (existsSync(directory) || isRunning(pid)); i++) await wait(POLL_INTERVAL_MS);
     if (values.json) io.out(`${JSON.stringify({ down: true })}\n`);
     return EXIT.done;
   },
 });
 
 /** A zombie process does not count as running. */
-function runs(pid: number): boolean {
+function isRunning(pid: number): boolean {
   try {
     return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
   } catch {

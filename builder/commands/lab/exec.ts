@@ -3,7 +3,7 @@
 import { PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { passThrough } from '../../lab/control/pass-through.ts';
 
 export const execVerb = defineVerb({
@@ -27,10 +27,10 @@ export const execVerb = defineVerb({
         hint: 'plumpos lab exec n1 -- plumpos nodes',
       });
     const seconds = timeout ?? 0;
-    const words = tty ? ['env', `TERM=${io.env['TERM'] || 'linux'}`, ...argv] : argv;
+    const command = tty ? ['env', `TERM=${io.env['TERM'] || 'linux'}`, ...argv] : argv;
     const session = await attachLab(
-      labFolder(io.env),
-      { verb: 'exec', name, argv: words, tty, seconds },
+      labDirectory(io.env),
+      { verb: 'exec', name, argv: command, tty, seconds },
       (chunk) => void process.stderr.write(chunk),
     );
     return await passThrough(session, { raw: tty, signal: io.signal });

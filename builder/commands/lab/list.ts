@@ -3,7 +3,7 @@
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import type { MachineView } from '../../lab/control/room-answers.ts';
 import { machineTable } from './machine-table.ts';
 
@@ -13,7 +13,7 @@ export const listVerb = defineVerb({
   summary: 'list the machines of the lab',
   options: { json: { type: 'flag', help: 'print the machines as a JSON array' } },
   async run({ values, io }) {
-    const machines = (await askLab(labFolder(io.env), { verb: 'list' }, io.signal)) as readonly MachineView[];
+    const machines = (await askLab(labDirectory(io.env), { verb: 'list' }, io.signal)) as readonly MachineView[];
     io.out(values.json ? `${JSON.stringify(machines)}\n` : machineTable(machines));
     return EXIT.done;
   },

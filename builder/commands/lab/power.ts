@@ -3,9 +3,9 @@
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb, type Verb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { MACHINES_AS_JSON } from './machine-table.ts';
-import { needNames } from './words.ts';
+import { requireNames } from './words.ts';
 
 export const killVerb = powerVerb('kill', 'cut the power of machines');
 
@@ -23,8 +23,8 @@ function powerVerb(name: 'kill' | 'off' | 'start', summary: string): Verb {
     examples: [`plumpos lab ${name} n2`],
     options: { json: MACHINES_AS_JSON },
     async run({ values, positionals, io }) {
-      const names = needNames(positionals, name);
-      const machines = await askLab(labFolder(io.env), { verb: name, names }, io.signal, (text) => io.err(text));
+      const names = requireNames(positionals, name);
+      const machines = await askLab(labDirectory(io.env), { verb: name, names }, io.signal, (text) => io.err(text));
       if (values.json) io.out(`${JSON.stringify(machines)}\n`);
       return EXIT.done;
     },

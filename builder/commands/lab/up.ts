@@ -6,15 +6,15 @@ import { execa } from 'execa';
 import { pasteable } from '#runtime/base/called.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb, type Io, type VerbInput } from '#runtime/base/verb.ts';
-import { labAnswers } from '../../lab/control/control-client.ts';
-import { labFolder } from '../../lab/control/lab-folder.ts';
+import { isLabRunning } from '../../lab/control/control-client.ts';
+import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { type LabSettings, perMachine } from '../../lab/control/lab-settings.ts';
-import { startRoom } from '../../lab/control/start-room.ts';
+import { startLabProcess } from '../../lab/control/start-room.ts';
 import { checkChoices, memoryOf } from '../../lab/room/machine-spec.ts';
 import { namesIn } from '../../lab/room/per-name.ts';
 import { allSeats, checkNumber, type Seat } from '../../lab/room/seats.ts';
 import { machineTable } from './machine-table.ts';
-import { count } from './words.ts';
+import { parseCount } from './words.ts';
 
 const OPTIONS = {
   iso: { type: 'string', value: 'FILE', help: 'the image (default: final/plumpos.iso, built if it is missing)' },
@@ -60,9 +60,9 @@ export const upVerb = defineVerb({
     const { values, io } = input;
     const settings = settingsOf(input);
     checkSettings(settings, io);
-    if (await labAnswers(settings.folder)) throw running();
+    if (await isLabRunning(settings.folder)) throw alreadyRunningError();
     if (values.iso === undefined && !existsSync(settings.iso)) await build(io);
-    const machines = await startRoom(settings, io.env, io.signal, (text) => io.err(text));
+    const machines = await startLabProcess(settings, io.env, io.signal, (text) => io.err(text));
     io.out(values.json ? `${JSON.stringify(machines)}\n` : machineTable(machines));
     io.err(pasteable(nextCommand(machines.map(({ name }) => name)), io.env));
     return EXIT.done;
@@ -79,24 +79,24 @@ function checkSettings(settings: LabSettings, io: Io): void {
   checkNumber('node', nodes);
   checkNumber('head', heads);
   const { memory: memoryIn } = perMachine(settings);
-  const places = new Map(allSeats(wiring).map((one) => [one.name, one]));
-  const isTaken = ({ kind, number }: Seat) => number <= (kind === 'node' ? nodes : heads);
+  const seats = new Map(allSeats(wiring).map((seat) => [seat.name, seat]));
+  const isInUse = ({ kind, number }: Seat) => number <= (kind === 'node' ? nodes : heads);
   for (const name of namesIn([...memory, ...cpu, ...cpus, ...speed, ...mtu, ...disk])) {
-    const place = places.get(name);
-    if (place === undefined)
+    const seat = seats.get(name);
+    if (seat === undefined)
       throw new PlumpError('PLUMP_USAGE', `'${name}' is not a valid name for a lab machine`, {
         hint: 'nodes are n1, n2 …; heads head, head2 …',
       });
-    if (!isTaken(place)) io.err(`${name} is not in this lab yet; its options take effect when 'lab add' adds it`);
+    if (!isInUse(seat)) io.err(`${name} is not in this lab yet; its options take effect when 'lab add' adds it`);
   }
-  for (const word of disk) checkDisk(word);
-  for (const place of places.values()) if (isTaken(place)) memoryOf(place, memoryIn(place.name), settings);
+  for (const arg of disk) checkDisk(arg);
+  for (const seat of seats.values()) if (isInUse(seat)) memoryOf(seat, memoryIn(seat.name), settings);
 }
 
-function checkDisk(word: string): void {
-  const [, file] = /^n\d+=(.+)$/.exec(word) ?? [];
+function checkDisk(arg: string): void {
+  const [, file] = /^n\d+=(.+)$/.exec(arg) ?? [];
   if (file === undefined)
-    throw new PlumpError('PLUMP_USAGE', `--disk ${word}: the value must start with the name of a node`, {
+    throw new PlumpError('PLUMP_USAGE', `--disk ${arg}: the value must start with the name of a node`, {
       hint: 'use --disk n1=FILE; heads cannot be given a disk',
     });
   if (!existsSync(file)) throw new PlumpError('PLUMP_INPUT', `disk image ${file} does not exist`);
@@ -107,12 +107,12 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
   if (nodes === undefined)
     throw new PlumpError('PLUMP_USAGE', 'lab up needs the number of nodes', { hint: 'plumpos lab up 2 --head' });
   const { head, memory, cpu, cpus, speed, mtu, disk, firmware, medium, kernel, append, capture } = values;
-  const here = (file: string) => path.resolve(io.cwd, file);
+  const absolute = (file: string) => path.resolve(io.cwd, file);
   return {
-    folder: labFolder(io.env),
-    iso: here(values.iso ?? 'final/plumpos.iso'),
-    keyFile: here('cluster.key'),
-    nodes: count(nodes, 'N'),
+    folder: labDirectory(io.env),
+    iso: absolute(values.iso ?? 'final/plumpos.iso'),
+    keyFile: absolute('cluster.key'),
+    nodes: parseCount(nodes, 'N'),
     heads: head,
     headSuite: values['head-suite'],
     noJoin: values['no-join'],
@@ -122,17 +122,17 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     cpus,
     speed,
     mtu,
-    disk: disk.map((word) => word.replace(/(?<==).+$/, here)),
+    disk: disk.map((arg) => arg.replace(/(?<==).+$/, absolute)),
     firmware,
     medium,
     kernel,
     append,
-    capture: capture === undefined ? undefined : here(capture),
+    capture: capture === undefined ? undefined : absolute(capture),
     lifeSeconds: values.life * 60,
   };
 }
 
-function running(): PlumpError {
+function alreadyRunningError(): PlumpError {
   return new PlumpError('PLUMP_BUSY', 'a lab is already running', {
     hint: 'plumpos lab down stops it; a second lab needs its own directory: PLUMPOS_LAB=DIR',
   });

@@ -18,15 +18,15 @@ const GRACE_MS = 1000;
  * @throws PlumpError PLUMP_TIMEOUT if the program runs longer than `seconds` (0 means no limit).
  */
 export async function attachProgram(session: Session, wire: Wire, seconds: number): Promise<void> {
-  const late = new PlumpError('PLUMP_TIMEOUT', `the program did not end within ${seconds} s, and was killed`);
+  const timeoutError = new PlumpError('PLUMP_TIMEOUT', `the program did not end within ${seconds} s, and was killed`);
   const kill = (reason: Error) => {
     session.signal(SIGKILL);
     session.lose(reason);
   };
-  const timer = seconds > 0 ? setTimeout(() => kill(late), seconds * 1000) : undefined;
+  const timer = seconds > 0 ? setTimeout(() => kill(timeoutError), seconds * 1000) : undefined;
   const hangUp = () => {
     session.signal(SIGHUP);
-    void wait(GRACE_MS).then(() => kill(late));
+    void wait(GRACE_MS).then(() => kill(timeoutError));
   };
   wire.closed.addEventListener('abort', hangUp, { once: true });
   wire.onFrame = (type, payload) => fromClient(session, wire, type, payload);
@@ -49,16 +49,16 @@ export async function attachProgram(session: Session, wire: Wire, seconds: numbe
 export async function attachConsole(vm: Vm, wire: Wire): Promise<void> {
   for (const line of vm.console.lines) wire.send(FRAME.stdout, Buffer.from(`${line}\r\n`));
   using _ = vm.console.onBytes((chunk) => void wire.send(FRAME.stdout, chunk));
-  const over = Promise.withResolvers<void>();
-  wire.closed.addEventListener('abort', () => over.resolve(), { once: true });
-  void vm.exited.then(() => over.resolve());
+  const finished = Promise.withResolvers<void>();
+  wire.closed.addEventListener('abort', () => finished.resolve(), { once: true });
+  void vm.exited.then(() => finished.resolve());
   wire.onFrame = (type, payload) => {
-    if (type === FRAME.stdinEof) over.resolve();
+    if (type === FRAME.stdinEof) finished.resolve();
     if (type !== FRAME.stdin) return;
     vm.console.write(payload);
     wire.send(FRAME.taken, int32(payload.length));
   };
-  await over.promise;
+  await finished.promise;
   wire.send(FRAME.exit, int32(0));
 }
 

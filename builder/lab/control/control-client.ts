@@ -13,12 +13,12 @@ import { CONTROL, Wire } from './wire.ts';
  * @throws PlumpError PLUMP_NO_LAB if no lab runs, PLUMP_LAB if it stops meanwhile, or the error that the lab returns.
  */
 export async function askLab(
-  folder: string,
+  directory: string,
   request: LabRequest,
   signal: AbortSignal,
   notice: (text: string) => void = () => {},
 ): Promise<unknown> {
-  using wire = await connectLab(folder);
+  using wire = await connectLab(directory);
   const answer = Promise.withResolvers<unknown>();
   const stop = () => answer.reject(signal.reason as Error);
   wire.onFrame = (type, payload) => {
@@ -26,7 +26,7 @@ export async function askLab(
     else if (type === CONTROL.result) answer.resolve(JSON.parse(payload.toString()));
     else if (type === CONTROL.error) answer.reject(decodeError(jsonOf(payload)));
   };
-  wire.closed.addEventListener('abort', () => answer.reject(ended()), { once: true });
+  wire.closed.addEventListener('abort', () => answer.reject(labStoppedError()), { once: true });
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
   wire.sendJson(CONTROL.request, request);
@@ -42,40 +42,40 @@ export async function askLab(
  * @throws PlumpError PLUMP_NO_LAB if no lab runs. Other errors reject the session's `exited`.
  */
 export async function attachLab(
-  folder: string,
+  directory: string,
   request: LabRequest,
   onStderr: (chunk: Buffer) => void = () => {},
 ): Promise<Session> {
-  const wire = await connectLab(folder);
+  const wire = await connectLab(directory);
   const session = new Session((type, payload) => void wire.send(type, payload), onStderr);
-  let over = false;
-  const lose = (error: Error) => {
+  let finished = false;
+  const fail = (error: Error) => {
     // After the exit frame the session must not be destroyed, because it may still hold unread output.
-    if (!over) session.lose(error);
-    over = true;
+    if (!finished) session.lose(error);
+    finished = true;
   };
   wire.onFrame = (type, payload) => {
-    if (type === CONTROL.error) lose(decodeError(jsonOf(payload)));
-    else if (type < CONTROL.request) over ||= session.receive(type, payload);
+    if (type === CONTROL.error) fail(decodeError(jsonOf(payload)));
+    else if (type < CONTROL.request) finished ||= session.receive(type, payload);
   };
-  wire.closed.addEventListener('abort', () => lose(ended()), { once: true });
+  wire.closed.addEventListener('abort', () => fail(labStoppedError()), { once: true });
   session.once('close', () => wire[Symbol.dispose]());
   wire.sendJson(CONTROL.request, request);
   return session;
 }
 
 /** Returns whether a lab accepts connections in this directory. */
-export async function labAnswers(folder: string): Promise<boolean> {
+export async function isLabRunning(directory: string): Promise<boolean> {
   try {
-    (await connectLab(folder))[Symbol.dispose]();
+    (await connectLab(directory))[Symbol.dispose]();
     return true;
   } catch {
     return false;
   }
 }
 
-async function connectLab(folder: string): Promise<Wire> {
-  const socket = net.connect(controlSocket(folder));
+async function connectLab(directory: string): Promise<Wire> {
+  const socket = net.connect(controlSocket(directory));
   try {
     await once(socket, 'connect');
   } catch (cause) {
@@ -84,7 +84,7 @@ async function connectLab(folder: string): Promise<Wire> {
   return new Wire(socket);
 }
 
-function ended(): PlumpError {
+function labStoppedError(): PlumpError {
   return new PlumpError('PLUMP_LAB', 'the lab stopped before the request finished');
 }
 

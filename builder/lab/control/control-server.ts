@@ -9,13 +9,13 @@ import { decodeRequest, type LabRequest } from './requests.ts';
 import { CONTROL, Wire } from './wire.ts';
 
 /** Handles one request and returns its result. `wire.closed` aborts when the client disconnects. */
-export type Answer = (request: LabRequest, wire: Wire) => Promise<unknown>;
+export type RequestHandler = (request: LabRequest, wire: Wire) => Promise<unknown>;
 
 /** How long shutdown waits for pending replies, so that a client that does not read cannot keep the lab alive. */
-const LAST_WORDS_MS = 2000;
+const SHUTDOWN_TIMEOUT_MS = 2000;
 
 /** Serves one request per connection on a Unix socket. Disposing the server closes all connections. */
-export async function serveControl(path: string, answer: Answer): Promise<AsyncDisposable> {
+export async function serveControl(path: string, answer: RequestHandler): Promise<AsyncDisposable> {
   const wires = new Set<Wire>();
   const answering = new Set<Promise<void>>();
   const server = net.createServer((socket) => {
@@ -36,16 +36,16 @@ export async function serveControl(path: string, answer: Answer): Promise<AsyncD
     async [Symbol.asyncDispose]() {
       const closed = once(server, 'close');
       server.close();
-      await Promise.race([Promise.all(answering), wait(LAST_WORDS_MS, undefined, { ref: false })]);
+      await Promise.race([Promise.all(answering), wait(SHUTDOWN_TIMEOUT_MS, undefined, { ref: false })]);
       for (const wire of wires) wire.end();
-      await Promise.race([closed, wait(LAST_WORDS_MS, undefined, { ref: false })]);
+      await Promise.race([closed, wait(SHUTDOWN_TIMEOUT_MS, undefined, { ref: false })]);
       for (const wire of wires) wire[Symbol.dispose]();
       await closed;
     },
   };
 }
 
-async function serve(wire: Wire, payload: Buffer, answer: Answer): Promise<void> {
+async function serve(wire: Wire, payload: Buffer, answer: RequestHandler): Promise<void> {
   try {
     wire.sendJson(CONTROL.result, await answer(decodeRequest(payload), wire));
   } catch (error) {

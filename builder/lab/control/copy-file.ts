@@ -26,13 +26,13 @@ exec <"$1"; stat -c %a "$1"; cat`;
  * @throws PlumpError PLUMP_LAB, PLUMP_INPUT
  */
 export async function copyTo(start: StartProgram, local: string, remote: string): Promise<number> {
-  const found = await stat(local).catch((cause: Error) => {
+  const stats = await stat(local).catch((cause: Error) => {
     throw new PlumpError('PLUMP_INPUT', `${local} cannot be read: ${cause.message}`, { cause });
   });
-  if (found.isDirectory()) throw new PlumpError('PLUMP_INPUT', `${local} is a directory; only files can be copied`);
-  const mode = (found.mode & 0o7777).toString(8);
+  if (stats.isDirectory()) throw new PlumpError('PLUMP_INPUT', `${local} is a directory; only files can be copied`);
+  const mode = (stats.mode & 0o7777).toString(8);
   let bytes = 0;
-  await finish(start, ['sh', '-c', PUT, 'sh', remote, path.basename(local), mode], async (session) => {
+  await runTransfer(start, ['sh', '-c', PUT, 'sh', remote, path.basename(local), mode], async (session) => {
     session.resume();
     const file = createReadStream(local);
     await pipeline(file, session);
@@ -47,13 +47,13 @@ export async function copyTo(start: StartProgram, local: string, remote: string)
  * @throws PlumpError PLUMP_LAB
  */
 export async function copyFrom(start: StartProgram, remote: string, local: string): Promise<number> {
-  const folder = (await stat(local).catch(() => undefined))?.isDirectory() ?? false;
-  const target = folder ? path.join(local, path.basename(remote)) : local;
+  const isDirectory = (await stat(local).catch(() => undefined))?.isDirectory() ?? false;
+  const target = isDirectory ? path.join(local, path.basename(remote)) : local;
   const part = `${target}.part${process.pid}`;
   try {
     let mode = '';
     let bytes = 0;
-    await finish(start, ['sh', '-c', GET, 'sh', remote], async (session) => {
+    await runTransfer(start, ['sh', '-c', GET, 'sh', remote], async (session) => {
       session.end();
       const file = createWriteStream(part, { mode: 0o600 });
       await pipeline(
@@ -77,20 +77,20 @@ export async function copyFrom(start: StartProgram, remote: string, local: strin
   }
 }
 
-async function finish(
+async function runTransfer(
   start: StartProgram,
   argv: readonly string[],
   transfer: (session: Session) => Promise<void>,
 ): Promise<void> {
-  const said: Buffer[] = [];
-  const session = await start(argv, (chunk) => void said.push(chunk));
-  const moved = transfer(session);
-  moved.catch(() => {});
+  const stderr: Buffer[] = [];
+  const session = await start(argv, (chunk) => void stderr.push(chunk));
+  const transferred = transfer(session);
+  transferred.catch(() => {});
   const status = await session.exited;
   if (status !== 0)
     throw new PlumpError(
       'PLUMP_LAB',
-      Buffer.concat(said).toString().trim() || `copy failed with exit status ${status}`,
+      Buffer.concat(stderr).toString().trim() || `copy failed with exit status ${status}`,
     );
-  await moved;
+  await transferred;
 }

@@ -5,16 +5,16 @@ import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
-import { privateFolder } from '../room/private-folder.ts';
+import { privateDirectory } from '../room/private-folder.ts';
 import { Lab } from '../room/room.ts';
-import { readRoomImage } from '../room/room-image.ts';
-import { untilTogether } from '../room/settled.ts';
+import { readLabImage } from '../room/room-image.ts';
+import { waitForConvergence } from '../room/settled.ts';
 import { openSupplies } from '../supplies.ts';
-import { labAnswers } from './control-client.ts';
-import { type Answer, serveControl } from './control-server.ts';
+import { isLabRunning } from './control-client.ts';
+import { type RequestHandler, serveControl } from './control-server.ts';
 import { controlSocket } from './lab-folder.ts';
 import { type LabSettings, perMachine } from './lab-settings.ts';
-import { type MachineView, roomAnswers, viewOf } from './room-answers.ts';
+import { type MachineView, labRequestHandler, viewOf } from './room-answers.ts';
 import { CONTROL } from './wire.ts';
 
 /** Receives progress while a lab starts. */
@@ -24,73 +24,76 @@ export interface UpListener {
   ready(machines: readonly MachineView[]): void;
 }
 
-const TOGETHER_MS = 120_000;
+const CONVERGE_TIMEOUT_MS = 120_000;
 
 /** Runs a lab until `lab down`, its time limit or `signal`, and then removes everything that belongs to it. */
-export async function holdRoom(
+export async function runLab(
   settings: LabSettings,
   env: NodeJS.ProcessEnv,
   signal: AbortSignal,
   listener: UpListener,
 ): Promise<void> {
-  const desk = new Desk(AbortSignal.any([signal, AbortSignal.timeout(settings.lifeSeconds * 1000)]), listener);
+  const dispatcher = new Dispatcher(
+    AbortSignal.any([signal, AbortSignal.timeout(settings.lifeSeconds * 1000)]),
+    listener,
+  );
   await using owned = new AsyncDisposableStack();
-  owned.use(await occupy(settings.folder, env, listener, (request, wire) => desk.answer(request, wire)));
-  owned.defer(() => desk.close());
+  owned.use(await claimDirectory(settings.folder, env, listener, (request, wire) => dispatcher.answer(request, wire)));
+  owned.defer(() => dispatcher.close());
   try {
-    const room = owned.use(await openRoom(settings, env, desk));
-    if (settings.capture !== undefined) owned.use(await room.network.capture(settings.capture));
-    desk.open(room);
-    await room.add(settings);
-    await untilTogether(room, TOGETHER_MS, desk.stop);
-    listener.ready(room.machines.map(viewOf));
-    await new Promise((resolve) => desk.stop.addEventListener('abort', resolve, { once: true }));
+    const lab = owned.use(await openLab(settings, env, dispatcher));
+    if (settings.capture !== undefined) owned.use(await lab.network.capture(settings.capture));
+    dispatcher.open(lab);
+    await lab.add(settings);
+    await waitForConvergence(lab, CONVERGE_TIMEOUT_MS, dispatcher.stop);
+    listener.ready(lab.machines.map(viewOf));
+    await new Promise((resolve) => dispatcher.stop.addEventListener('abort', resolve, { once: true }));
   } catch (error) {
-    if (!desk.stop.aborted) throw error;
-    throw signal.aborted ? signal.reason : desk.stop.reason;
+    if (!dispatcher.stop.aborted) throw error;
+    throw signal.aborted ? signal.reason : dispatcher.stop.reason;
   }
 }
 
 /** Dispatches requests, which wait until the lab is open, and sends progress notices to every waiting client. */
-class Desk {
+class Dispatcher {
   readonly stop: AbortSignal;
   readonly #down = new AbortController();
-  readonly #room = Promise.withResolvers<Lab>();
+  readonly #lab = Promise.withResolvers<Lab>();
   readonly #closed = Promise.withResolvers<void>();
   readonly #listeners: Set<(text: string) => void>;
 
   constructor(signal: AbortSignal, listener: UpListener) {
     this.stop = AbortSignal.any([signal, this.#down.signal]);
     this.#listeners = new Set([(text) => listener.notice(text)]);
-    this.#room.promise.catch(() => {});
-    this.stop.addEventListener('abort', () => this.#room.reject(this.stop.reason as Error), { once: true });
+    this.#lab.promise.catch(() => {});
+    this.stop.addEventListener('abort', () => this.#lab.reject(this.stop.reason as Error), { once: true });
   }
 
   notice(text: string): void {
     for (const listener of this.#listeners) listener(text);
   }
 
-  open(room: Lab): void {
-    this.#room.resolve(room);
+  open(lab: Lab): void {
+    this.#lab.resolve(lab);
   }
 
   close(): void {
-    this.#room.reject(new PlumpError('PLUMP_LAB', 'the lab did not come up'));
+    this.#lab.reject(new PlumpError('PLUMP_LAB', 'the lab did not come up'));
     this.#closed.resolve();
   }
 
-  answer: Answer = async (request, wire) => {
+  answer: RequestHandler = async (request, wire) => {
     if (request.verb === 'down') {
       this.#down.abort(new PlumpError('PLUMP_STOPPED', 'the lab was taken down'));
       await this.#closed.promise;
       return { pid: process.pid };
     }
-    const tell = (text: string) => wire.sendJson(CONTROL.notice, text);
-    this.#listeners.add(tell);
+    const sendNotice = (text: string) => wire.sendJson(CONTROL.notice, text);
+    this.#listeners.add(sendNotice);
     try {
-      return await roomAnswers(await this.#room.promise, this.stop)(request, wire);
+      return await labRequestHandler(await this.#lab.promise, this.stop)(request, wire);
     } finally {
-      this.#listeners.delete(tell);
+      this.#listeners.delete(sendNotice);
     }
   };
 }
@@ -99,29 +102,29 @@ class Desk {
  * Creates the lab directory and opens the control socket in it. A lock ensures that only one process succeeds.
  * @throws PlumpError PLUMP_BUSY if a lab already runs there.
  */
-async function occupy(
-  folder: string,
+async function claimDirectory(
+  directory: string,
   env: NodeJS.ProcessEnv,
   listener: UpListener,
-  answer: Answer,
+  answer: RequestHandler,
 ): Promise<AsyncDisposable> {
   const cache = cacheFolder(env);
   await mkdir(cache, { recursive: true });
   await using _lock = await lock(path.join(cache, 'lab.lock'), listener);
-  if (await labAnswers(folder))
+  if (await isLabRunning(directory))
     throw new PlumpError('PLUMP_BUSY', 'a lab is already running', {
       hint: 'plumpos lab down stops it; a second lab needs its own directory: PLUMPOS_LAB=DIR',
     });
   await using stack = new AsyncDisposableStack();
-  stack.use(await privateFolder(folder));
-  stack.use(await serveControl(controlSocket(folder), answer));
+  stack.use(await privateDirectory(directory));
+  stack.use(await serveControl(controlSocket(directory), answer));
   return stack.move();
 }
 
-async function openRoom(settings: LabSettings, env: NodeJS.ProcessEnv, desk: Desk): Promise<Lab> {
-  const image = await readRoomImage(settings.iso, settings.keyFile);
+async function openLab(settings: LabSettings, env: NodeJS.ProcessEnv, dispatcher: Dispatcher): Promise<Lab> {
+  const image = await readLabImage(settings.iso, settings.keyFile);
   const supplies = await openSupplies(
-    { env, signal: desk.stop, notice: (text) => desk.notice(text) },
+    { env, signal: dispatcher.stop, notice: (text) => dispatcher.notice(text) },
     settings.headSuite,
   );
   return await Lab.open({ ...settings, ...perMachine(settings), image, supplies });

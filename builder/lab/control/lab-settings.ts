@@ -1,7 +1,7 @@
 // The settings of a lab, and the parsing of those that can differ per machine.
 
 import type { Medium } from '../boot-request.ts';
-import { type PerName, perName, share, wholeNumber } from '../room/per-name.ts';
+import { type PerName, perName, fraction, wholeNumber } from '../room/per-name.ts';
 import type { Wiring } from '../room/seats.ts';
 import type { Firmware } from '../types.ts';
 
@@ -60,7 +60,7 @@ export function perMachine({ memory, cpu, cpus, speed, mtu, disk }: Pick<LabSett
     memory: perName('memory', memory, wholeNumber(MIN_MB)),
     cpu: perName('cpu', cpu, (text) => (text === '' ? undefined : text)),
     cpus: perName('cpus', cpus, wholeNumber(1, MAX_CPUS)),
-    speed: perName('speed', speed, share),
+    speed: perName('speed', speed, fraction),
     mtu: perName('mtu', mtu, wholeNumber(MTU.least, MTU.most)),
     disk: perName('disk', disk, (text) => (text === '' ? undefined : text)),
   };

@@ -5,7 +5,7 @@ import type { Session } from '../session.ts';
 
 const SIGINT = 2;
 const STOPPED = 130;
-const PATIENCE_MS = 5000;
+const INTERRUPT_GRACE_MS = 5000;
 
 export interface PassOptions {
   /** Put stdin into raw mode if it is a terminal, so that every key is forwarded. */
@@ -23,20 +23,20 @@ export async function passThrough(session: Session, { raw, escape, signal }: Pas
   const ended = Promise.withResolvers<number>();
   const interrupt = () => {
     session.signal(SIGINT);
-    setTimeout(() => ended.resolve(STOPPED), PATIENCE_MS).unref();
+    setTimeout(() => ended.resolve(STOPPED), INTERRUPT_GRACE_MS).unref();
   };
   signal.addEventListener('abort', interrupt, { once: true });
   stack.defer(() => signal.removeEventListener('abort', interrupt));
   if (raw) stack.use(rawTerminal(session));
-  const typed = (chunk: Buffer) => {
+  const onInput = (chunk: Buffer) => {
     if (escape !== undefined && chunk.includes(escape)) ended.resolve(0);
   };
-  if (escape !== undefined && stdin.isTTY) stdin.on('data', typed);
+  if (escape !== undefined && stdin.isTTY) stdin.on('data', onInput);
   stdin.pipe(session);
   session.pipe(stdout);
   stack.defer(() => {
     stdin.unpipe(session);
-    stdin.off('data', typed);
+    stdin.off('data', onInput);
     stdin.pause();
   });
   void endOf(session).then(ended.resolve, ended.reject);

@@ -41,10 +41,11 @@ export function decodeRequest(bytes: Buffer): LabRequest {
   const fields: Readonly<Record<string, keyof Kinds>> | undefined = Object.hasOwn(REQUESTS, String(value['verb']))
     ? REQUESTS[value['verb'] as RequestVerb]
     : undefined;
-  if (fields === undefined) throw refused('an unknown verb');
-  for (const [name, kind] of Object.entries(fields)) if (!fits(value[name], kind)) throw refused(`a bad '${name}'`);
+  if (fields === undefined) throw invalidRequest('an unknown verb');
+  for (const [name, kind] of Object.entries(fields))
+    if (!hasKind(value[name], kind)) throw invalidRequest(`a bad '${name}'`);
   const extra = Object.keys(value).find((name) => name !== 'verb' && !Object.hasOwn(fields, name));
-  if (extra !== undefined) throw refused(`an unknown field '${extra}'`);
+  if (extra !== undefined) throw invalidRequest(`an unknown field '${extra}'`);
   return value as unknown as LabRequest;
 }
 
@@ -55,16 +56,16 @@ function parse(bytes: Buffer): Readonly<Record<string, unknown>> {
   } catch {
     // Reported below.
   }
-  throw refused('a body that is not a JSON object');
+  throw invalidRequest('a body that is not a JSON object');
 }
 
-function fits(value: unknown, kind: keyof Kinds): boolean {
+function hasKind(value: unknown, kind: keyof Kinds): boolean {
   if (kind === 'words') return Array.isArray(value) && value.every((word) => typeof word === 'string');
   if (kind === 'number') return Number.isFinite(value);
   return typeof value === (kind === 'text' ? 'string' : 'boolean');
 }
 
-function refused(what: string): PlumpError {
+function invalidRequest(what: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `the lab received a request with ${what}`, {
     hint: 'if another version of PlumpOS started the lab, run plumpos lab down and start it again',
   });

@@ -2,10 +2,10 @@
 
 import { PlumpError } from '#runtime/base/errors.ts';
 import { FRAME } from '../frames.ts';
-import { cutOff, mendAll } from '../room/faults.ts';
+import { cutOff, clearFaults } from '../room/faults.ts';
 import type { Machine, MachineState } from '../room/machine.ts';
 import type { Lab } from '../room/room.ts';
-import { untilTogether } from '../room/settled.ts';
+import { waitForConvergence } from '../room/settled.ts';
 import type { Vm } from '../types.ts';
 import { attachConsole, attachProgram } from './attach.ts';
 import type { LabRequest, RequestOf, RequestVerb } from './requests.ts';
@@ -28,65 +28,68 @@ export interface MachineView {
   readonly pid?: number;
 }
 
-const TOGETHER_MS = 120_000;
+const CONVERGE_TIMEOUT_MS = 120_000;
 const READY_MS = 60_000;
 
-type Answers = { [V in Exclude<RequestVerb, 'down'>]: (request: RequestOf<V>, wire: Wire) => Promise<unknown> };
+type Handlers = { [V in Exclude<RequestVerb, 'down'>]: (request: RequestOf<V>, wire: Wire) => Promise<unknown> };
 
 /** Returns the handler for every request except `down`. */
-export function roomAnswers(room: Lab, signal: AbortSignal): (request: LabRequest, wire: Wire) => Promise<unknown> {
-  const machines = (names: readonly string[]) => names.map((name) => room.machine(name));
-  const views = (some: readonly Machine[]) => some.map(viewOf);
-  const answers: Answers = {
-    list: async () => views(room.machines),
+export function labRequestHandler(
+  lab: Lab,
+  signal: AbortSignal,
+): (request: LabRequest, wire: Wire) => Promise<unknown> {
+  const machines = (names: readonly string[]) => names.map((name) => lab.machine(name));
+  const views = (selected: readonly Machine[]) => selected.map(viewOf);
+  const handlers: Handlers = {
+    list: async () => views(lab.machines),
     add: async (addition) => {
-      const added = await room.add(addition);
-      await untilTogether(room, TOGETHER_MS, signal);
+      const added = await lab.add(addition);
+      await waitForConvergence(lab, CONVERGE_TIMEOUT_MS, signal);
       return views(added);
     },
     exec: async ({ name, argv, tty, seconds }, wire) => {
-      const { channel } = await vmOf(room, name);
+      const { channel } = await vmOf(lab, name);
       await channel.ready(AbortSignal.any([wire.closed, AbortSignal.timeout(READY_MS)]));
       const onStderr = (chunk: Buffer) => void wire.send(FRAME.stderr, chunk);
       await attachProgram(channel.start(argv, { tty, onStderr }), wire, seconds);
     },
-    console: async ({ name }, wire) => attachConsole(await vmOf(room, name), wire),
+    console: async ({ name }, wire) => attachConsole(await vmOf(lab, name), wire),
     cut: async ({ name, other, carrier }) => {
       const cut = machines(other === '' ? [name] : [name, other]);
-      if (other === '') await Promise.all(cut.map((one) => cutOff(one, carrier)));
-      else room.network.cutBetween(name, other);
+      if (other === '') await Promise.all(cut.map((machine) => cutOff(machine, carrier)));
+      else lab.network.cutBetween(name, other);
       return views(cut);
     },
     mend: async () => {
-      await mendAll(room);
-      return views(room.machines);
+      await clearFaults(lab);
+      return views(lab.machines);
     },
     kill: async ({ names }) => {
-      const some = machines(names);
-      await Promise.all(some.map((one) => one.kill()));
-      return views(some);
+      const selected = machines(names);
+      await Promise.all(selected.map((machine) => machine.kill()));
+      return views(selected);
     },
     off: async ({ names }) => {
-      const some = machines(names);
-      await Promise.all(some.map((one) => one.off()));
-      return views(some);
+      const selected = machines(names);
+      await Promise.all(selected.map((machine) => machine.off()));
+      return views(selected);
     },
     start: async ({ names }) => {
-      const some = machines(names);
-      await room.start(some);
-      await untilTogether(room, TOGETHER_MS, signal);
-      return views(some);
+      const selected = machines(names);
+      await lab.start(selected);
+      await waitForConvergence(lab, CONVERGE_TIMEOUT_MS, signal);
+      return views(selected);
     },
   };
   return (request, wire) => {
     if (request.verb === 'down') throw new PlumpError('PLUMP_LAB', 'only the lab process handles a down request');
-    return (answers[request.verb] as (request: LabRequest, wire: Wire) => Promise<unknown>)(request, wire);
+    return (handlers[request.verb] as (request: LabRequest, wire: Wire) => Promise<unknown>)(request, wire);
   };
 }
 
 /** The name `room` selects the lab's DHCP server, so that it can be inspected like any machine. */
-async function vmOf(room: Lab, name: string): Promise<Vm> {
-  return name === 'room' ? await room.infra : room.machine(name).vm;
+async function vmOf(lab: Lab, name: string): Promise<Vm> {
+  return name === 'room' ? await lab.infra : lab.machine(name).vm;
 }
 
 export function viewOf(machine: Machine): MachineView {

@@ -2,9 +2,9 @@
 // If the parent exits before that, this process stops too.
 
 import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
-import { holdRoom } from './hold-room.ts';
+import { runLab } from './hold-room.ts';
 import type { LabSettings } from './lab-settings.ts';
-import type { RoomMessage } from './start-room.ts';
+import type { LabMessage } from './start-room.ts';
 
 const stop = new AbortController();
 let up = false;
@@ -14,31 +14,31 @@ for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
 process.on('disconnect', () => {
   if (!up) stop.abort(new PlumpError('PLUMP_STOPPED', 'lab up exited before the lab was ready'));
 });
-process.once('message', (settings: LabSettings) => void hold(settings));
+process.once('message', (settings: LabSettings) => void run(settings));
 
-async function hold(settings: LabSettings): Promise<void> {
+async function run(settings: LabSettings): Promise<void> {
   try {
-    await holdRoom(settings, process.env, stop.signal, {
+    await runLab(settings, process.env, stop.signal, {
       notice(text) {
         console.error(`${new Date().toISOString()} ${text}`);
-        tell({ notice: text });
+        sendToParent({ notice: text });
       },
       ready(machines) {
         up = true;
-        tell({ ready: machines });
+        sendToParent({ ready: machines });
       },
     });
   } catch (error) {
     console.error(error);
     const { code, hint } = error instanceof PlumpError ? error : { code: 'PLUMP_LAB', hint: undefined };
     process.exitCode = EXIT.failed;
-    tell({ error: { code, message: messageOf(error), ...(hint === undefined ? {} : { hint }) } });
+    sendToParent({ error: { code, message: messageOf(error), ...(hint === undefined ? {} : { hint }) } });
   } finally {
     if (process.connected) process.disconnect?.();
   }
 }
 
 /** Sends a message to the parent process if it is still connected. */
-function tell(message: RoomMessage): void {
+function sendToParent(message: LabMessage): void {
   if (process.connected) process.send?.(message);
 }

@@ -11,7 +11,7 @@ import type { LabSettings } from './lab-settings.ts';
 import type { MachineView } from './room-answers.ts';
 
 /** A message from the lab process to its parent. */
-export type RoomMessage =
+export type LabMessage =
   | { readonly notice: string }
   | { readonly ready: readonly MachineView[] }
   | { readonly error: { readonly code: string; readonly message: string; readonly hint?: string } };
@@ -21,7 +21,7 @@ export type RoomMessage =
  * @returns the machines, once all of them are members and see each other.
  * @throws PlumpError the error of the lab process, after that process has cleaned up and exited.
  */
-export async function startRoom(
+export async function startLabProcess(
   settings: LabSettings,
   env: NodeJS.ProcessEnv,
   signal: AbortSignal,
@@ -64,7 +64,7 @@ async function untilReady(
   notice: (text: string) => void,
 ): Promise<readonly MachineView[]> {
   const ready = Promise.withResolvers<readonly MachineView[]>();
-  child.on('message', (message: RoomMessage) => {
+  child.on('message', (message: LabMessage) => {
     if ('notice' in message) notice(message.notice);
     else if ('ready' in message) ready.resolve(message.ready);
     else ready.reject(decodeError(message.error));

@@ -27,17 +27,17 @@ export async function configureDebian(
   base: string,
   out: string,
 ): Promise<void> {
-  const folder = path.dirname(out);
-  const archive = path.join(folder, '.changes.tar');
+  const directory = path.dirname(out);
+  const archive = path.join(directory, '.changes.tar');
   await writeFile(archive, '');
   await truncate(archive, ARCHIVE_BYTES);
-  const initrd = path.join(folder, '.configure-initrd');
+  const initrd = path.join(directory, '.configure-initrd');
   const programs = { init: guest('configure-init'), configure: guest('configure'), setup: guest('setup') };
   await writeFile(initrd, await labInitrd(supplies, { kernel, modules: MODULES, programs }));
   await runScripts(supplies, kernel, initrd, [disk(base, true), disk(archive, false)]);
   const { image, signal } = supplies;
-  const make = (more: readonly string[]) =>
-    image.run('mksquashfs', ['-', out, '-tar', ...SQUASHFS, ...more], {
+  const make = (extraArgs: readonly string[]) =>
+    image.run('mksquashfs', ['-', out, '-tar', ...SQUASHFS, ...extraArgs], {
       stdin: { file: archive },
       cancelSignal: signal,
     });
@@ -88,6 +88,6 @@ async function runScripts(
     signal: supplies.signal,
   });
   if (end.status === 0) return;
-  const said = end.stdout.toString().trim().split('\n').slice(-LINES_SHOWN).join('\n');
-  throw new PlumpError('PLUMP_LAB', `failed to configure the head's Debian packages:\n${said}`);
+  const lastLines = end.stdout.toString().trim().split('\n').slice(-LINES_SHOWN).join('\n');
+  throw new PlumpError('PLUMP_LAB', `failed to configure the head's Debian packages:\n${lastLines}`);
 }

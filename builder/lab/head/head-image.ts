@@ -48,16 +48,16 @@ export async function headImage(supplies: LabSupplies, kernel: LabKernel): Promi
 async function configured(supplies: LabSupplies, kernel: LabKernel, base: string, identity: string): Promise<string> {
   const setup = await readFile(recipe('guest/setup'), 'utf8');
   const inputs = { base: identity, setup, configure: await readFile(recipe('guest/configure'), 'utf8') };
-  const { folder } = await supplies.cache.result('head-config', inputs, async (out) => {
+  const { folder: directory } = await supplies.cache.result('head-config', inputs, async (out) => {
     supplies.notice('configuring it in a virtual PC (takes a few minutes; the result is cached)');
     await configureDebian(supplies, kernel, base, path.join(out, 'config.squashfs'));
     for (const name of ['.changes.tar', '.configure-initrd']) await rm(path.join(out, name), { force: true });
   });
-  return path.join(folder, 'config.squashfs');
+  return path.join(directory, 'config.squashfs');
 }
 
 async function modules(supplies: LabSupplies, kernel: LabKernel): Promise<string> {
-  const { folder } = await supplies.cache.result(
+  const { folder: directory } = await supplies.cache.result(
     'head-modules',
     { kernel: kernel.identity, indexes: 'all', squashfs: SQUASHFS_RECIPE.lz4 },
     async (out) => {
@@ -80,14 +80,14 @@ async function modules(supplies: LabSupplies, kernel: LabKernel): Promise<string
       await rename(work, path.join(out, 'modules.squashfs'));
     },
   );
-  return path.join(folder, 'modules.squashfs');
+  return path.join(directory, 'modules.squashfs');
 }
 
 async function starter(supplies: LabSupplies, kernel: LabKernel): Promise<{ vmlinuz: string; initrd: string }> {
   const inputs = { kernel: kernel.identity, guest: await hashFolder(recipe('guest')) };
-  const { folder } = await supplies.cache.result('head-initrd', inputs, async (out) => {
+  const { folder: directory } = await supplies.cache.result('head-initrd', inputs, async (out) => {
     const initrd = await labInitrd(supplies, { kernel, modules: MODULES, programs: { init: recipe('guest/init') } });
     await writeFile(path.join(out, 'initrd'), initrd);
   });
-  return { vmlinuz: kernel.vmlinuz, initrd: path.join(folder, 'initrd') };
+  return { vmlinuz: kernel.vmlinuz, initrd: path.join(directory, 'initrd') };
 }

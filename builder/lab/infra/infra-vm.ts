@@ -64,21 +64,21 @@ function filesDrive(file: string) {
 }
 
 /** Waits for a socket on UDP port 67, which /proc/net/udp shows in hexadecimal. */
-const SERVES = "until grep -q ':0043 ' /proc/net/udp; do sleep 0.2; done";
+const WAIT_FOR_DHCP = "until grep -q ':0043 ' /proc/net/udp; do sleep 0.2; done";
 
 async function untilServing(vm: Vm, signal: AbortSignal): Promise<void> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_MS)]);
   try {
     await vm.channel.ready(limit);
-    const asked = await vm.channel.exec(['sh', '-c', SERVES], {
+    const result = await vm.channel.exec(['sh', '-c', WAIT_FOR_DHCP], {
       signal: limit,
       timeoutMs: READY_MS,
     });
-    if (asked.status === 0) return;
+    if (result.status === 0) return;
   } catch (cause) {
     if (signal.aborted) throw cause;
-    const said = vm.console.lines.slice(-10).join('\n');
-    throw new PlumpError('PLUMP_LAB', `the lab's DHCP server failed to start:\n${said}`, { cause });
+    const lastLines = vm.console.lines.slice(-10).join('\n');
+    throw new PlumpError('PLUMP_LAB', `the lab's DHCP server failed to start:\n${lastLines}`, { cause });
   }
 }
 
@@ -90,11 +90,11 @@ async function infraInitrd(supplies: LabSupplies, kernel: LabKernel): Promise<st
     tools: path.basename(supplies.vm.root),
     init: await readFile(init, 'utf8'),
   };
-  const { folder } = await supplies.cache.result('lab-infra', inputs, async (out) => {
+  const { folder: directory } = await supplies.cache.result('lab-infra', inputs, async (out) => {
     const programs = { init, ...(await withLibraries(supplies.vm, 'dnsmasq')) };
     await writeFile(path.join(out, 'initrd'), await labInitrd(supplies, { kernel, modules: MODULES, programs }));
   });
-  return path.join(folder, 'initrd');
+  return path.join(directory, 'initrd');
 }
 
 /** Maps the standard paths of a program, its loader and its libraries to the files in the tool tree. */

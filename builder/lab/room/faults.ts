@@ -12,9 +12,9 @@ export async function cutOff(machine: Machine, carrier: boolean): Promise<void> 
 }
 
 /** Removes all network faults. */
-export async function mendAll(room: Lab): Promise<void> {
-  room.network.mendPairs();
-  for (const machine of room.machines) {
+export async function clearFaults(lab: Lab): Promise<void> {
+  lab.network.restorePairs();
+  for (const machine of lab.machines) {
     for (const port of machine.ports) port.fault({ cut: false, loss: 0, delayMs: 0 });
     if (machine.state !== 'off') await setLinks(machine, true);
     machine.fault = undefined;

@@ -9,7 +9,7 @@ import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { makeSound } from '../../host/sound-squashfs.ts';
 import type { LabSupplies } from '../supplies.ts';
 import type { Vm } from '../types.ts';
-import type { RoomImage } from './room-image.ts';
+import type { LabImage } from './room-image.ts';
 
 const LIMIT_MS = 600_000;
 
@@ -32,13 +32,13 @@ done
  * instead of unpacking a second copy of them.
  * @throws PlumpError PLUMP_IMAGE
  */
-export async function headPrograms(supplies: LabSupplies, { head }: RoomImage, folder: string): Promise<string> {
-  const archive = path.join(folder, 'head.tar');
+export async function headPrograms(supplies: LabSupplies, { head }: LabImage, directory: string): Promise<string> {
+  const archive = path.join(directory, 'head.tar');
   await pipeline(createReadStream(head), createZstdDecompress(), createWriteStream(archive)).catch((cause: unknown) => {
     const hint = './plumpos build makes it';
     throw new PlumpError('PLUMP_IMAGE', `${head} cannot be unpacked: ${messageOf(cause)}`, { cause, hint });
   });
-  const file = path.join(folder, 'head.squashfs');
+  const file = path.join(directory, 'head.squashfs');
   const { image, signal } = supplies;
   const args = ['-', file, '-tar', '-noappend', '-quiet', '-no-progress', '-root-mode', '755', '-comp', 'lz4'];
   const pack = (extraArgs: readonly string[]) =>
@@ -49,17 +49,17 @@ export async function headPrograms(supplies: LabSupplies, { head }: RoomImage, f
 }
 
 /** Joins a head with `plumpos join`, as its owner would. @throws PlumpError PLUMP_LAB with the command's output. */
-export async function joinHead(vm: Vm, image: RoomImage, signal: AbortSignal): Promise<void> {
+export async function joinHead(vm: Vm, image: LabImage, signal: AbortSignal): Promise<void> {
   await vm.channel.ready(signal);
-  const words = ['sh', '-c', SCRIPT, 'sh', image.join];
-  const joined = await vm.channel.exec(words, { timeoutMs: LIMIT_MS, signal });
+  const argv = ['sh', '-c', SCRIPT, 'sh', image.join];
+  const joined = await vm.channel.exec(argv, { timeoutMs: LIMIT_MS, signal });
   if (joined.status === 0) return;
-  const said = `${joined.stderr}${joined.stdout}`.trim();
-  throw new PlumpError('PLUMP_LAB', `${vm.spec.name} cannot join: ${said}`);
+  const output = `${joined.stderr}${joined.stdout}`.trim();
+  throw new PlumpError('PLUMP_LAB', `${vm.spec.name} cannot join: ${output}`);
 }
 
 /** Waits until systemd on a head has finished starting. */
-export async function headIsUp(vm: Vm, signal: AbortSignal): Promise<void> {
+export async function waitForHead(vm: Vm, signal: AbortSignal): Promise<void> {
   await vm.channel.ready(signal);
   // The exit status is ignored, because a degraded system is good enough for the lab.
   await vm.channel.exec(['systemctl', 'is-system-running', '--wait'], { timeoutMs: LIMIT_MS, signal });

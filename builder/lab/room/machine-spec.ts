@@ -8,12 +8,12 @@ import type { Medium } from '../boot-request.ts';
 import { guestArguments } from '../guest-arguments.ts';
 import { kernelFiles } from '../pxe-root.ts';
 import type { DirectKernel, Drive, Firmware, SwitchNic, VmSpec } from '../types.ts';
-import type { RoomImage } from './room-image.ts';
+import type { LabImage } from './room-image.ts';
 import type { Seat } from './seats.ts';
 
 /** The options of one machine, including those that the whole lab shares. */
 export interface MachineChoices {
-  readonly image: RoomImage;
+  readonly image: LabImage;
   readonly firmware: Firmware;
   readonly medium: Medium;
   /** The kernel to boot. Defaults to the first kernel of the image. */
@@ -50,7 +50,7 @@ export function checkChoices({
 }
 
 /** @throws PlumpError PLUMP_KEY for nodes that would wait for a join code. */
-export function checkJoins({ iso, joinInIso }: RoomImage, medium: Medium): void {
+export function checkJoins({ iso, joinInIso }: LabImage, medium: Medium): void {
   if (joinInIso || medium === 'kernel' || medium === 'pxe') return;
   throw new PlumpError(
     'PLUMP_KEY',
@@ -69,14 +69,17 @@ const DEFAULT_MB = { node: 256, head: 768 } as const;
  */
 export function memoryOf(
   { kind, name }: Pick<Seat, 'kind' | 'name'>,
-  wish: number | undefined,
+  requested: number | undefined,
   { firmware, medium }: Pick<MachineChoices, 'firmware' | 'medium'>,
 ): number {
   const uefi = kind === 'node' && firmware !== 'bios';
-  if (wish === undefined) return uefi ? MIN_RAM_MB.uefi : DEFAULT_MB[kind];
-  if (uefi && medium !== 'kernel' && wish < MIN_RAM_MB.uefi)
-    throw usage(`${name} does not get past its UEFI firmware with ${wish} MB`, `give it ${MIN_RAM_MB.uefi} or more`);
-  return wish;
+  if (requested === undefined) return uefi ? MIN_RAM_MB.uefi : DEFAULT_MB[kind];
+  if (uefi && medium !== 'kernel' && requested < MIN_RAM_MB.uefi)
+    throw usage(
+      `${name} does not get past its UEFI firmware with ${requested} MB`,
+      `give it ${MIN_RAM_MB.uefi} or more`,
+    );
+  return requested;
 }
 
 /** Returns the VM of a node. Reads the TFTP root and this machine's clock source. */

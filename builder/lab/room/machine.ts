@@ -89,7 +89,7 @@ export class Machine implements AsyncDisposable {
     const vm = await this.#powerOn();
     using watch = new BootWatch(vm, () => {});
     try {
-      const limit = AbortSignal.any([signal, this.#within(START_LIMIT_MS)]);
+      const limit = AbortSignal.any([signal, this.#timeout(START_LIMIT_MS)]);
       await this.#parts.arrive(vm, watch, limit);
       this.#state = 'running';
       this.upAfter = Math.round((performance.now() - vm.poweredOn) / 100) / 10;
@@ -102,21 +102,21 @@ export class Machine implements AsyncDisposable {
 
   /** Kills QEMU, which is like cutting the power. */
   async kill(): Promise<void> {
-    if (this.#vm) await this.#ended(this.#vm);
+    if (this.#vm) await this.#release(this.#vm);
   }
 
   /** Presses the power button and waits until the machine is off. @throws PlumpError PLUMP_LAB on timeout. */
   async off(): Promise<void> {
     const vm = this.vm;
     await vm.qmp.execute('system_powerdown');
-    const late = Symbol('late');
-    const timer = this.#within(OFF_LIMIT_MS);
+    const timedOut = Symbol('late');
+    const timer = this.#timeout(OFF_LIMIT_MS);
     const end = await Promise.race([
       vm.exited,
-      new Promise((resolve) => timer.addEventListener('abort', () => resolve(late))),
+      new Promise((resolve) => timer.addEventListener('abort', () => resolve(timedOut))),
     ]);
     await this.kill();
-    if (end === late) throw new PlumpError('PLUMP_LAB', `${this.name} did not power off in time and was killed`);
+    if (end === timedOut) throw new PlumpError('PLUMP_LAB', `${this.name} did not power off in time and was killed`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -125,7 +125,7 @@ export class Machine implements AsyncDisposable {
   }
 
   /** Returns a timeout signal, extended in proportion if the machine is slowed down. */
-  #within(ms: number): AbortSignal {
+  #timeout(ms: number): AbortSignal {
     return AbortSignal.timeout(Math.ceil(ms / this.speed));
   }
 
@@ -134,7 +134,7 @@ export class Machine implements AsyncDisposable {
     try {
       const vm = await startVm(await this.#parts.spec(), this.#parts.tools);
       this.#vm = vm;
-      void vm.exited.then(() => this.#ended(vm));
+      void vm.exited.then(() => this.#release(vm));
       if (this.speed < 1) this.#slow = slowDown(vm.pid, this.speed);
       return vm;
     } finally {
@@ -143,7 +143,7 @@ export class Machine implements AsyncDisposable {
   }
 
   /** Releases a VM. This is also needed after it powered itself off, or its timers would keep the process alive. */
-  async #ended(vm: Vm): Promise<void> {
+  async #release(vm: Vm): Promise<void> {
     if (this.#vm !== vm) return;
     this.#slow?.[Symbol.dispose]();
     this.#slow = undefined;
@@ -154,9 +154,9 @@ export class Machine implements AsyncDisposable {
 }
 
 function explain(name: string, vm: Vm, watch: BootWatch, cause: unknown): PlumpError {
-  const late = cause instanceof Error && cause.name === 'TimeoutError';
-  const why = late ? 'timed out' : messageOf(cause);
+  const timedOut = cause instanceof Error && cause.name === 'TimeoutError';
+  const reason = timedOut ? 'timed out' : messageOf(cause);
   const lines = vm.console.lines.slice(-LINES_SHOWN).map((line) => `  ${line}`);
-  const text = [`${name} failed to start: ${why} (phase '${watch.phase}')`, ...lines].join('\n');
+  const text = [`${name} failed to start: ${reason} (phase '${watch.phase}')`, ...lines].join('\n');
   return new PlumpError('PLUMP_LAB', text, { cause, hint: `to replay: ${shownCommand(vm.command)}` });
 }

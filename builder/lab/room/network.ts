@@ -14,38 +14,38 @@ export interface Cables {
   readonly nics: readonly SwitchNic[];
 }
 
-export class RoomNetwork {
+export class LabNetwork {
   readonly switches: readonly Switch[];
-  readonly #folder: string;
+  readonly #directory: string;
 
-  constructor(segments: number, folder: string) {
+  constructor(segments: number, directory: string) {
     const deps = { clock: systemClock({ unref: true }), random: Math.random };
     this.switches = Array.from({ length: segments }, () => new Switch(deps));
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   /** Opens a switch port for each NIC of a machine. @param mtu the MTU of the NICs, in bytes. */
   async cables({ name, cards }: Pick<Seat, 'name' | 'cards'>, mtu?: number): Promise<Cables> {
     const ports: PortSocket[] = [];
-    for (const [i, card] of cards.entries()) {
-      const ethernet = this.switches[card.segment] as Switch;
-      ports.push(await openPort(ethernet, name, path.join(this.#folder, `${name}-${i}`)));
+    for (const [i, nic] of cards.entries()) {
+      const ethernet = this.switches[nic.segment] as Switch;
+      ports.push(await openPort(ethernet, name, path.join(this.#directory, `${name}-${i}`)));
     }
     const nics = cards.map(({ mac }, i): SwitchNic => ({ kind: 'switch', mac, mtu, socket: ports[i]?.path ?? '' }));
     return { ports, nics };
   }
 
   /** Drops all frames between two machines, on every segment. */
-  cutBetween(one: string, other: string): void {
-    for (const ethernet of this.switches) ethernet.cutBetween(one, other);
+  cutBetween(first: string, second: string): void {
+    for (const ethernet of this.switches) ethernet.cutBetween(first, second);
   }
 
   get hasCutPairs(): boolean {
     return this.switches.some((ethernet) => ethernet.hasCutPairs);
   }
 
-  mendPairs(): void {
-    for (const ethernet of this.switches) ethernet.mendPairs();
+  restorePairs(): void {
+    for (const ethernet of this.switches) ethernet.restorePairs();
   }
 
   /** Captures the frames of all segments in one file, until the result is disposed. */

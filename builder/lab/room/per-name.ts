@@ -9,17 +9,13 @@ export type PerName<T> = (name: string) => T | undefined;
  * the general one, and a later value overrides an earlier one.
  * @throws PlumpError PLUMP_USAGE for a value that `read` rejects.
  */
-export function perName<T>(
-  option: string,
-  words: readonly string[],
-  read: (text: string) => T | undefined,
-): PerName<T> {
+export function perName<T>(option: string, args: readonly string[], read: (text: string) => T | undefined): PerName<T> {
   const values = new Map<string, T>();
-  for (const word of words) {
-    const [, name = '', text = ''] = /^(?:([a-z][a-z0-9]*)=)?(.*)$/s.exec(word) ?? [];
+  for (const arg of args) {
+    const [, name = '', text = ''] = /^(?:([a-z][a-z0-9]*)=)?(.*)$/s.exec(arg) ?? [];
     const value = read(text);
     if (value === undefined)
-      throw new PlumpError('PLUMP_USAGE', `--${option} ${word}: '${text}' is not a valid value`, {
+      throw new PlumpError('PLUMP_USAGE', `--${option} ${arg}: '${text}' is not a valid value`, {
         hint: 'plumpos lab up --help',
       });
     values.set(name, value);
@@ -28,18 +24,18 @@ export function perName<T>(
 }
 
 /** Returns the machine names that occur in `NAME=VALUE` arguments. */
-export function namesIn(words: readonly string[]): string[] {
-  return words.flatMap((word) => /^([a-z][a-z0-9]*)=/.exec(word)?.[1] ?? []);
+export function namesIn(args: readonly string[]): string[] {
+  return args.flatMap((arg) => /^([a-z][a-z0-9]*)=/.exec(arg)?.[1] ?? []);
 }
 
 /** Returns a parser for whole numbers within inclusive bounds. */
-export function wholeNumber(least: number, most = Infinity): (text: string) => number | undefined {
-  const fits = (value: number) => value >= least && value <= most;
+export function wholeNumber(min: number, max = Infinity): (text: string) => number | undefined {
+  const fits = (value: number) => value >= min && value <= max;
   return (text) => (/^\d+$/.test(text) && fits(Number(text)) ? Number(text) : undefined);
 }
 
 /** Parses a fraction in (0, 1]. */
-export function share(text: string): number | undefined {
+export function fraction(text: string): number | undefined {
   const value = Number(text);
   return text !== '' && value > 0 && value <= 1 ? value : undefined;
 }

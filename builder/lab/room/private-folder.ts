@@ -6,40 +6,40 @@ import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 
 /** This file marks a directory as ours, so that one left by a crash can be replaced. */
-const MARK = '.plumpos-lab';
+const MARKER_FILE = '.plumpos-lab';
 
 /**
  * Creates a directory with mode 0700 that is removed on disposal or when this process dies in any way. For that, a
  * shell waits for end of file on a pipe, which the kernel closes when this process exits.
  * @throws PlumpError PLUMP_LAB if the path belongs to another user or holds other files.
  */
-export async function privateFolder(folder: string): Promise<AsyncDisposable> {
-  await refuseStrange(folder);
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder, { mode: 0o700 });
-  await chmod(folder, 0o700);
-  await writeFile(path.join(folder, MARK), '');
+export async function privateDirectory(directory: string): Promise<AsyncDisposable> {
+  await refuseForeign(directory);
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory, { mode: 0o700 });
+  await chmod(directory, 0o700);
+  await writeFile(path.join(directory, MARKER_FILE), '');
   const script = 'read -r _; exec rm -rf -- "$1"';
-  const keeper = spawn('sh', ['-c', script, 'sh', folder], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
-  keeper.unref();
-  (keeper.stdin as unknown as { unref(): void }).unref();
+  const cleaner = spawn('sh', ['-c', script, 'sh', directory], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+  cleaner.unref();
+  (cleaner.stdin as unknown as { unref(): void }).unref();
   return {
     async [Symbol.asyncDispose]() {
-      const ended = new Promise((resolve) => keeper.once('exit', resolve));
-      keeper.stdin.end();
-      if (keeper.exitCode === null) await ended;
-      await rm(folder, { recursive: true, force: true });
+      const ended = new Promise((resolve) => cleaner.once('exit', resolve));
+      cleaner.stdin.end();
+      if (cleaner.exitCode === null) await ended;
+      await rm(directory, { recursive: true, force: true });
     },
   };
 }
 
-async function refuseStrange(folder: string): Promise<void> {
-  const there = await lstat(folder).catch(() => undefined);
-  if (there === undefined) return;
+async function refuseForeign(directory: string): Promise<void> {
+  const stats = await lstat(directory).catch(() => undefined);
+  if (stats === undefined) return;
   const hint = 'choose another directory: PLUMPOS_LAB=DIR';
-  if (!there.isDirectory() || there.uid !== process.getuid?.())
-    throw new PlumpError('PLUMP_LAB', `${folder} is not a directory that you own`, { hint });
-  const names = await readdir(folder);
-  if (names.length > 0 && !names.includes(MARK))
-    throw new PlumpError('PLUMP_LAB', `${folder} is neither empty nor a lab directory`, { hint });
+  if (!stats.isDirectory() || stats.uid !== process.getuid?.())
+    throw new PlumpError('PLUMP_LAB', `${directory} is not a directory that you own`, { hint });
+  const names = await readdir(directory);
+  if (names.length > 0 && !names.includes(MARKER_FILE))
+    throw new PlumpError('PLUMP_LAB', `${directory} is neither empty nor a lab directory`, { hint });
 }

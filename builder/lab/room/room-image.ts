@@ -9,7 +9,7 @@ import { readAt } from '../../host/read-at.ts';
 import { checkPxe, readOwnImage } from '../own-image.ts';
 
 /** The files of one build. */
-export interface RoomImage {
+export interface LabImage {
   readonly iso: string;
   /** The TFTP root beside the ISO. */
   readonly pxe: string;
@@ -25,7 +25,7 @@ export interface RoomImage {
  * Checks the files of a build. The join code comes from the ISO or, if that has none, from `keyFile`.
  * @throws PlumpError PLUMP_IMAGE if files are missing or from different builds, PLUMP_KEY if there is no join code.
  */
-export async function readRoomImage(iso: string, keyFile: string): Promise<RoomImage> {
+export async function readLabImage(iso: string, keyFile: string): Promise<LabImage> {
   const image = await readOwnImage(iso);
   const out = path.dirname(iso);
   const pxe = path.join(out, 'pxe');
@@ -34,7 +34,7 @@ export async function readRoomImage(iso: string, keyFile: string): Promise<RoomI
   return { iso, pxe, head, ...(await joinCode(iso, keyFile)) };
 }
 
-async function joinCode(iso: string, keyFile: string): Promise<Pick<RoomImage, 'join' | 'joinInIso'>> {
+async function joinCode(iso: string, keyFile: string): Promise<Pick<LabImage, 'join' | 'joinInIso'>> {
   await using file = await open(iso);
   const image = await openIso(readAt(file));
   const config = JSON.parse((await image?.file('plumpos/config.json'))?.toString() ?? '{}') as { join?: string };

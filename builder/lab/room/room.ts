@@ -12,7 +12,7 @@ import { type LabKernel, labKernel } from '../lab-kernel.ts';
 import type { LabSupplies } from '../supplies.ts';
 import { kernelFiles } from '../pxe-root.ts';
 import type { Firmware, Vm } from '../types.ts';
-import { headIsUp, headPrograms, joinHead } from './head-join.ts';
+import { waitForHead, headPrograms, joinHead } from './head-join.ts';
 import { Machine } from './machine.ts';
 import {
   checkChoices,
@@ -23,15 +23,15 @@ import {
   memoryOf,
   nodeSpec,
 } from './machine-spec.ts';
-import { RoomNetwork } from './network.ts';
+import { LabNetwork } from './network.ts';
 import type { PerName } from './per-name.ts';
-import type { RoomImage } from './room-image.ts';
+import type { LabImage } from './room-image.ts';
 import { allSeats, checkNumber, type Seat, seat, segmentsOf, type Wiring } from './seats.ts';
 import { packTftpRoot } from './tftp-files.ts';
 
-export interface RoomOptions {
+export interface LabOptions {
   readonly supplies: LabSupplies;
-  readonly image: RoomImage;
+  readonly image: LabImage;
   readonly wiring: Wiring;
   /** A private directory for the lab's sockets. */
   readonly folder: string;
@@ -60,31 +60,31 @@ export interface Addition {
 }
 
 /** Booting is CPU-bound, so starting more machines at once is no faster on a typical workstation. */
-const STARTING_AT_ONCE = 2;
+const MAX_CONCURRENT_STARTS = 2;
 
 /** Disposing a lab kills all its machines immediately. */
 export class Lab implements AsyncDisposable {
-  readonly options: RoomOptions;
-  readonly #network: RoomNetwork;
+  readonly options: LabOptions;
+  readonly #network: LabNetwork;
   readonly #kernel: LabKernel;
   readonly #machines = new Map<string, Machine>();
   readonly #owned = new AsyncDisposableStack();
-  readonly #limitStarts = pLimit(STARTING_AT_ONCE);
+  readonly #limitStarts = pLimit(MAX_CONCURRENT_STARTS);
   readonly #stop = new AbortController();
   /** The DHCP server's VM. Resolves once the server listens. */
   readonly infra: Promise<Vm>;
   #debian: Promise<HeadDisks> | undefined;
 
-  private constructor(options: RoomOptions, kernel: LabKernel) {
+  private constructor(options: LabOptions, kernel: LabKernel) {
     this.options = options;
     this.#kernel = kernel;
-    this.#network = new RoomNetwork(segmentsOf(options.wiring), options.folder);
+    this.#network = new LabNetwork(segmentsOf(options.wiring), options.folder);
     this.infra = this.#limitStarts(() => this.#startInfra());
     this.infra.catch(() => {});
   }
 
   /** Creates a lab without machines and begins to start its DHCP server. */
-  static async open(options: RoomOptions): Promise<Lab> {
+  static async open(options: LabOptions): Promise<Lab> {
     checkChoices({ ...options, append: '' });
     checkJoins(options.image, options.medium);
     if (options.medium === 'kernel') kernelFiles(options.image.pxe, '', options.kernel);
@@ -96,7 +96,7 @@ export class Lab implements AsyncDisposable {
     return [...this.#machines.values()];
   }
 
-  get network(): RoomNetwork {
+  get network(): LabNetwork {
     return this.#network;
   }
 
@@ -113,10 +113,10 @@ export class Lab implements AsyncDisposable {
   async add(addition: Addition): Promise<readonly Machine[]> {
     const { nodes, heads, append = '' } = addition;
     checkChoices({ ...this.options, append });
-    const seats = [...this.#free('head', heads), ...this.#free('node', nodes)];
+    const seats = [...this.#freeSeats('head', heads), ...this.#freeSeats('node', nodes)];
     if (heads > 0) this.#debian ??= this.#headDisks();
     const added: Machine[] = [];
-    for (const one of seats) added.push(await this.#place(one, addition));
+    for (const slot of seats) added.push(await this.#createMachine(slot, addition));
     await this.start(added);
     return added;
   }
@@ -148,43 +148,43 @@ export class Lab implements AsyncDisposable {
     return { ...debian, programs: await headPrograms(supplies, image, folder) };
   }
 
-  #free(kind: Seat['kind'], count: number): Seat[] {
-    const taken = this.machines.filter((one) => one.seat.kind === kind).length;
+  #freeSeats(kind: Seat['kind'], count: number): Seat[] {
+    const taken = this.machines.filter((machine) => machine.seat.kind === kind).length;
     checkNumber(kind, taken + count);
     return Array.from({ length: count }, (_, i) => seat(kind, taken + i + 1, this.options.wiring));
   }
 
-  async #place(one: Seat, { append = '', noJoin = false }: Addition): Promise<Machine> {
-    const { ports, nics } = await this.#network.cables(one, this.options.mtu(one.name));
+  async #createMachine(slot: Seat, { append = '', noJoin = false }: Addition): Promise<Machine> {
+    const { ports, nics } = await this.#network.cables(slot, this.options.mtu(slot.name));
     const { image, supplies } = this.options;
-    const choices = this.#choices(one, append);
-    const debian = one.kind === 'head' ? (this.#debian as Promise<HeadDisks>) : undefined;
+    const choices = this.#choices(slot, append);
+    const debian = slot.kind === 'head' ? (this.#debian as Promise<HeadDisks>) : undefined;
     const machine = new Machine({
-      seat: one,
+      seat: slot,
       ports,
       tools: supplies.qemu,
-      speed: this.options.speed(one.name) ?? 1,
+      speed: this.options.speed(slot.name) ?? 1,
       stranger: /\bplumpos\.join=/.test(append),
-      spec: async () => (debian ? headSpec(one, nics, await debian, choices) : nodeSpec(one, nics, choices)),
+      spec: async () => (debian ? headSpec(slot, nics, await debian, choices) : nodeSpec(slot, nics, choices)),
       arrive: async (vm, watch, signal) => {
-        if (debian && noJoin) return await headIsUp(vm, signal);
+        if (debian && noJoin) return await waitForHead(vm, signal);
         if (debian) await joinHead(vm, image, signal);
         await watch.until('joined', signal);
       },
     });
-    this.#machines.set(one.name, machine);
+    this.#machines.set(slot.name, machine);
     return machine;
   }
 
-  #choices(one: Seat, append: string): MachineChoices {
+  #choices(slot: Seat, append: string): MachineChoices {
     const { image, firmware, medium, kernel, memory, cpu, cpus, disk, supplies, lifeSeconds } = this.options;
-    const { name } = one;
+    const { name } = slot;
     return {
       image,
       firmware,
       medium,
       kernel,
-      memoryMB: memoryOf(one, memory(name), this.options),
+      memoryMB: memoryOf(slot, memory(name), this.options),
       cpu: cpu(name),
       cpus: cpus(name),
       disk: disk(name),

@@ -2,7 +2,7 @@
 
 import { PlumpError } from '#runtime/base/errors.ts';
 
-export interface Card {
+export interface SeatNic {
   readonly mac: string;
   /** The network segment that the NIC is connected to. */
   readonly segment: number;
@@ -15,7 +15,7 @@ export interface Seat {
   readonly kind: 'node' | 'head';
   readonly name: string;
   readonly number: number;
-  readonly cards: readonly Card[];
+  readonly cards: readonly SeatNic[];
 }
 
 export interface Wiring {
@@ -26,11 +26,12 @@ export interface Wiring {
 }
 
 /** The limits follow from the address plan: a machine's number determines the last byte of its address. */
-const MOST = { node: 99, head: 9 } as const;
+const MAX_MACHINES = { node: 99, head: 9 } as const;
 
 /** @throws PlumpError PLUMP_USAGE if a lab cannot have that many machines of this kind. */
 export function checkNumber(kind: Seat['kind'], count: number): void {
-  if (count > MOST[kind]) throw new PlumpError('PLUMP_USAGE', `a lab has at most ${MOST[kind]} ${kind}s, not ${count}`);
+  if (count > MAX_MACHINES[kind])
+    throw new PlumpError('PLUMP_USAGE', `a lab has at most ${MAX_MACHINES[kind]} ${kind}s, not ${count}`);
 }
 
 /** Returns the number of network segments. */
@@ -42,7 +43,7 @@ export function segmentsOf({ nics, oneSegment }: Wiring): number {
 export function seat(kind: Seat['kind'], number: number, wiring: Wiring): Seat {
   const name = kind === 'node' ? `n${number}` : number === 1 ? 'head' : `head${number}`;
   const host = kind === 'node' ? number : 200 + number;
-  const cards = Array.from({ length: wiring.nics }, (_, k): Card => {
+  const cards = Array.from({ length: wiring.nics }, (_, k): SeatNic => {
     const mac = ['52:54:00', kind === 'node' ? '77' : '78', hex(k), hex(number)].join(':');
     if (wiring.oneSegment && k > 0) return { mac, segment: 0 };
     return { mac, segment: k, address: `10.77.${k}.${host}` };
@@ -52,7 +53,8 @@ export function seat(kind: Seat['kind'], number: number, wiring: Wiring): Seat {
 
 /** Returns the identity of every possible machine. */
 export function allSeats(wiring: Wiring): Seat[] {
-  const numbers = (kind: Seat['kind']) => Array.from({ length: MOST[kind] }, (_, i) => seat(kind, i + 1, wiring));
+  const numbers = (kind: Seat['kind']) =>
+    Array.from({ length: MAX_MACHINES[kind] }, (_, i) => seat(kind, i + 1, wiring));
   return [...numbers('node'), ...numbers('head')];
 }
 

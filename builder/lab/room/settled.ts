@@ -13,11 +13,11 @@ const POLL_INTERVAL_MS = 500;
  * Waits until all members see each other as alive. Machines that have left or are cut off are ignored.
  * @throws PlumpError PLUMP_LAB on timeout, naming a member and the peers that it does not see.
  */
-export async function untilTogether(room: Lab, limitMs: number, signal: AbortSignal): Promise<void> {
-  if (room.network.hasCutPairs) return;
-  const end = performance.now() + limitMs;
+export async function waitForConvergence(lab: Lab, timeoutMs: number, signal: AbortSignal): Promise<void> {
+  if (lab.network.hasCutPairs) return;
+  const end = performance.now() + timeoutMs;
   for (;;) {
-    const problem = whoMisses(await viewsOf(room.machines.filter(isReachable)));
+    const problem = findMissingPeers(await viewsOf(lab.machines.filter(isReachable)));
     if (problem === undefined) return;
     if (performance.now() > end)
       throw new PlumpError('PLUMP_LAB', `the lab's machines did not form one cluster: ${problem}`);
@@ -44,7 +44,7 @@ async function seenBy(machine: Machine): Promise<ReadonlySet<string>> {
   return new Set(nodes.filter(({ state }) => state === 'alive').map(({ name }) => name));
 }
 
-function whoMisses(views: ReadonlyMap<string, ReadonlySet<string>>): string | undefined {
+function findMissingPeers(views: ReadonlyMap<string, ReadonlySet<string>>): string | undefined {
   for (const [name, seen] of views) {
     const missing = [...views.keys()].filter((other) => !seen.has(other));
     if (missing.length > 0) return `${name} does not see ${missing.join(', ')}`;

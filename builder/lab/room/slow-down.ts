@@ -1,7 +1,7 @@
 // Simulates a slow CPU by stopping and continuing QEMU.
 
 /** One run-and-stop cycle. It is short for the VM's timers and long enough for ours. */
-const TURN_MS = 20;
+const CYCLE_MS = 20;
 
 /**
  * Stops QEMU for part of the time. The VM's clock keeps running, so it sees a slow CPU. With QMP's `stop` it would see
@@ -21,7 +21,7 @@ export function slowDown(pid: number, fraction: number): Disposable {
   const turn = (running: boolean) => {
     if (ended) return;
     send(running ? 'SIGCONT' : 'SIGSTOP');
-    timer = setTimeout(turn, TURN_MS * (running ? fraction : 1 - fraction), !running);
+    timer = setTimeout(turn, CYCLE_MS * (running ? fraction : 1 - fraction), !running);
     timer.unref();
   };
   turn(true);

@@ -12,16 +12,16 @@ import type { LabSupplies } from '../supplies.ts';
 export async function packTftpRoot(supplies: LabSupplies, pxe: string, append: string, out: string): Promise<void> {
   await using served = await serveScratch(pxe, append);
   const options = { compress: 'lz4', epoch: 0, signal: supplies.signal } as const;
-  await squashTar(supplies.image, (tar) => writeFolder(tar, served.root, ''), out, options);
+  await squashTar(supplies.image, (tar) => writeDirectory(tar, served.root, ''), out, options);
 }
 
 /** Follows symbolic links, because the temporary TFTP root consists of them. */
-async function writeFolder(tar: TarWriter, root: string, below: string): Promise<void> {
-  for (const name of (await readdir(path.join(root, below))).toSorted()) {
-    const file = path.join(below, name);
-    const found = await stat(path.join(root, file));
+async function writeDirectory(tar: TarWriter, root: string, relative: string): Promise<void> {
+  for (const name of (await readdir(path.join(root, relative))).toSorted()) {
+    const file = path.join(relative, name);
+    const stats = await stat(path.join(root, file));
     tar.parents(file, () => ({ mode: 0o755, mtime: 0 }));
-    if (found.isDirectory()) await writeFolder(tar, root, file);
-    else await tar.file(file, { mode: 0o644, mtime: 0 }, found.size, createReadStream(path.join(root, file)));
+    if (stats.isDirectory()) await writeDirectory(tar, root, file);
+    else await tar.file(file, { mode: 0o644, mtime: 0 }, stats.size, createReadStream(path.join(root, file)));
   }
 }

@@ -19,7 +19,7 @@ export async function startCapture(switches: readonly Switch[], file: string): P
   }
   out.on('error', () => {});
   out.write(pcapHeader());
-  const watches = switches.map((one) => one.watch((frame, wall) => void out.write(pcapRecord(frame, wall))));
+  const watches = switches.map((ethernet) => ethernet.watch((frame, wall) => void out.write(pcapRecord(frame, wall))));
   return {
     async [Symbol.asyncDispose]() {
       for (const watch of watches) watch[Symbol.dispose]();

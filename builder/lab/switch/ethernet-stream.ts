@@ -3,8 +3,8 @@
 import { PlumpError } from '#runtime/base/errors.ts';
 
 /** QEMU never sends a longer frame, even with offloads. */
-const LONGEST = 128 * 1024;
-const LEAST = 14;
+const MAX_FRAME_BYTES = 128 * 1024;
+const MIN_FRAME_BYTES = 14;
 
 /** Encodes a frame as a u32be length followed by its bytes. */
 export function encodeEthernet(frame: Buffer): Buffer {
@@ -23,7 +23,7 @@ export class EthernetReader {
     this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     while (this.#rest.length >= 4) {
       const length = this.#rest.readUInt32BE(0);
-      if (length < LEAST || length > LONGEST)
+      if (length < MIN_FRAME_BYTES || length > MAX_FRAME_BYTES)
         throw new PlumpError('PLUMP_PROTOCOL', `virtual switch: a frame of ${length} bytes is invalid`);
       if (this.#rest.length < 4 + length) return;
       const frame = this.#rest.subarray(4, 4 + length);

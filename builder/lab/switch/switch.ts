@@ -61,12 +61,12 @@ export class Switch {
   }
 
   /** Drops all frames between two machines, in both directions. */
-  cutBetween(one: string, other: string): void {
-    this.#cutPairs.add(pairOf(one, other));
+  cutBetween(first: string, second: string): void {
+    this.#cutPairs.add(pairOf(first, second));
   }
 
   /** Undoes every {@link cutBetween}. */
-  mendPairs(): void {
+  restorePairs(): void {
     this.#cutPairs.clear();
   }
 
@@ -96,8 +96,8 @@ export class Switch {
     if (cut || to.sink.waiting > MAX_WAITING || this.#cutPairs.has(pairOf(from.owner, to.owner))) return;
     if (loss > 0 && this.#deps.random() < loss) return;
     if (delayMs === 0) return to.sink.send(frame);
-    const kept = Buffer.from(frame);
-    this.#deps.clock.after(delayMs, () => this.#ports.has(to) && to.sink.send(kept));
+    const copy = Buffer.from(frame);
+    this.#deps.clock.after(delayMs, () => this.#ports.has(to) && to.sink.send(copy));
   }
 }
 
@@ -106,6 +106,6 @@ function isGroup(frame: Buffer, at: number): boolean {
   return ((frame[at] ?? 0) & 1) === 1;
 }
 
-function pairOf(one: string, other: string): string {
-  return one < other ? `${one}|${other}` : `${other}|${one}`;
+function pairOf(first: string, second: string): string {
+  return first < second ? `${first}|${second}` : `${second}|${first}`;
 }

@@ -7,9 +7,9 @@ import { text } from 'node:stream/consumers';
 import { PassThrough } from 'node:stream';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { askLab, attachLab, labAnswers } from '#builder/lab/control/control-client.ts';
-import { type Answer, serveControl } from '#builder/lab/control/control-server.ts';
-import { controlSocket, labFolder } from '#builder/lab/control/lab-folder.ts';
+import { askLab, attachLab, isLabRunning } from '#builder/lab/control/control-client.ts';
+import { type RequestHandler, serveControl } from '#builder/lab/control/control-server.ts';
+import { controlSocket, labDirectory } from '#builder/lab/control/lab-folder.ts';
 import { decodeRequest } from '#builder/lab/control/requests.ts';
 import { CONTROL } from '#builder/lab/control/wire.ts';
 import { attachProgram } from '#builder/lab/control/attach.ts';
@@ -20,14 +20,14 @@ import { PlumpError } from '#runtime/base/errors.ts';
 const never = new AbortController().signal;
 
 /** Returns a lab directory whose control socket is served by `answer`. */
-async function lab(t: ExecutionContext, answer: Answer): Promise<string> {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-control-'));
-  const server = await serveControl(controlSocket(folder), answer);
+async function lab(t: ExecutionContext, answer: RequestHandler): Promise<string> {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-control-'));
+  const server = await serveControl(controlSocket(directory), answer);
   t.teardown(async () => {
     await server[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
-  return folder;
+  return directory;
 }
 
 /** A fake program that echoes its input in upper case and exits with status 3. */
@@ -47,32 +47,32 @@ function shouting(): Session {
 }
 
 test('a request gets its notices and then its result, and an error keeps its code and hint', async (t) => {
-  const folder = await lab(t, async (request, wire) => {
+  const directory = await lab(t, async (request, wire) => {
     if (request.verb !== 'list') throw new PlumpError('PLUMP_BUSY', 'not now', { hint: 'later' });
     wire.sendJson(CONTROL.notice, 'looking');
     return [1, 2];
   });
-  t.true(await labAnswers(folder));
+  t.true(await isLabRunning(directory));
   const notices: string[] = [];
-  t.deepEqual(await askLab(folder, { verb: 'list' }, never, (text_) => void notices.push(text_)), [1, 2]);
+  t.deepEqual(await askLab(directory, { verb: 'list' }, never, (text_) => void notices.push(text_)), [1, 2]);
   t.deepEqual(notices, ['looking']);
-  const error = await t.throwsAsync<PlumpError>(askLab(folder, { verb: 'mend' }, never), { instanceOf: PlumpError });
+  const error = await t.throwsAsync<PlumpError>(askLab(directory, { verb: 'mend' }, never), { instanceOf: PlumpError });
   t.deepEqual([error.code, error.message, error.hint], ['PLUMP_BUSY', 'not now', 'later']);
 });
 
 test('a request fails with a clear error if no lab runs or the lab stops meanwhile', async (t) => {
   const nobody = await t.throwsAsync<PlumpError>(askLab('/no/such/folder', { verb: 'list' }, never));
   t.deepEqual([nobody.code, nobody.exitCode], ['PLUMP_NO_LAB', 69]);
-  const folder = await lab(t, async (_, wire) => wire[Symbol.dispose]());
-  t.is((await t.throwsAsync<PlumpError>(askLab(folder, { verb: 'list' }, never))).code, 'PLUMP_LAB');
+  const directory = await lab(t, async (_, wire) => wire[Symbol.dispose]());
+  t.is((await t.throwsAsync<PlumpError>(askLab(directory, { verb: 'list' }, never))).code, 'PLUMP_LAB');
 });
 
 test('input that arrives before the program starts is buffered', async (t) => {
-  const folder = await lab(t, async (_, wire) => {
+  const directory = await lab(t, async (_, wire) => {
     await wait(100);
     await attachProgram(shouting(), wire, 0);
   });
-  const session = await attachLab(folder, { verb: 'console', name: 'n1' });
+  const session = await attachLab(directory, { verb: 'console', name: 'n1' });
   const output = text(session);
   session.end('hello');
   t.is(await output, 'HELLO');
@@ -80,8 +80,8 @@ test('input that arrives before the program starts is buffered', async (t) => {
 });
 
 test('input and output larger than every buffer pass through intact', async (t) => {
-  const folder = await lab(t, async (_, wire) => attachProgram(shouting(), wire, 0));
-  const session = await attachLab(folder, { verb: 'console', name: 'n1' });
+  const directory = await lab(t, async (_, wire) => attachProgram(shouting(), wire, 0));
+  const session = await attachLab(directory, { verb: 'console', name: 'n1' });
   const output = text(session);
   const long = 'abcdefgh'.repeat(200_000);
   session.end(long);
@@ -94,8 +94,8 @@ test('a program that exceeds its time limit is killed and reported as a timeout'
   const idle = new Session((type, payload) => {
     if (type === FRAME.signal) signals.push(payload?.[0] ?? 0);
   });
-  const folder = await lab(t, async (_, wire) => attachProgram(idle, wire, 0.05));
-  const session = await attachLab(folder, { verb: 'console', name: 'n1' });
+  const directory = await lab(t, async (_, wire) => attachProgram(idle, wire, 0.05));
+  const session = await attachLab(directory, { verb: 'console', name: 'n1' });
   t.is((await t.throwsAsync<PlumpError>(session.exited)).code, 'PLUMP_TIMEOUT');
   t.deepEqual(signals, [9]);
 });
@@ -121,7 +121,7 @@ test('an unknown or malformed request is rejected', (t) => {
 });
 
 test('the lab directory must be short enough for its sockets', (t) => {
-  t.is(labFolder({ PLUMPOS_LAB: '/tmp/x/../y' }), '/tmp/y');
-  t.regex(labFolder({}), /^\/tmp\/plumpos-lab-\d+$/);
-  t.throws(() => labFolder({ PLUMPOS_LAB: `/tmp/${'x'.repeat(100)}` }), { instanceOf: PlumpError });
+  t.is(labDirectory({ PLUMPOS_LAB: '/tmp/x/../y' }), '/tmp/y');
+  t.regex(labDirectory({}), /^\/tmp\/plumpos-lab-\d+$/);
+  t.throws(() => labDirectory({ PLUMPOS_LAB: `/tmp/${'x'.repeat(100)}` }), { instanceOf: PlumpError });
 });

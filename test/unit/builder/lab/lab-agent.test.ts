@@ -14,8 +14,8 @@ import { encodeFrame, FrameReader } from '#builder/lab/frames.ts';
 import { compileC } from '../../../helpers/compile-c.ts';
 
 const native = path.resolve(import.meta.dirname, '../../../../node-runtime/native');
-const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-lab-agent-'));
-const program = path.join(folder, 'lab-agent');
+const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-lab-agent-'));
+const program = path.join(directory, 'lab-agent');
 const within = () => AbortSignal.timeout(20_000);
 
 test.before(async () => {
@@ -24,7 +24,7 @@ test.before(async () => {
   await compileC(program, sources, { cwd: native, flags, sanitize: true });
 });
 
-test.after.always(() => rmSync(folder, { recursive: true }));
+test.after.always(() => rmSync(directory, { recursive: true }));
 
 /** Starts lab-agent on a socket pair. It must exit with 0; a leak or an invalid read gives another status. */
 async function agent(): Promise<{ channel: Channel; stream: Duplex; child: ChildProcess; ended: Promise<unknown> }> {
@@ -40,8 +40,8 @@ test('a command returns its stdout, stderr and exit status separately', async (t
   const { channel, ended } = await agent();
   const result = await channel.exec(['sh', '-c', 'echo out; echo err >&2; exit 7']);
   t.deepEqual([result.status, `${result.stdout}`, `${result.stderr}`], [7, 'out\n', 'err\n']);
-  const words = await channel.exec(['printf', '%s|', 'two words', '', 'ü']);
-  t.is(`${words.stdout}`, 'two words||ü|');
+  const printed = await channel.exec(['printf', '%s|', 'two words', '', 'ü']);
+  t.is(`${printed.stdout}`, 'two words||ü|');
   t.is((await channel.exec(['sh', '-c', 'kill -9 $$'])).status, 137);
   const missing = await channel.exec(['/no/such/program']);
   t.is(missing.status, 127);
@@ -73,7 +73,7 @@ test('a background child that keeps the output open does not hold up the command
   }
   const noisy = await channel.exec(['sh', '-c', 'timeout 20 yes & echo first'], { timeoutMs: 10_000 });
   t.is(noisy.status, 0);
-  const mark = path.join(folder, 'mark');
+  const mark = path.join(directory, 'mark');
   t.is((await channel.exec(['sh', '-c', `sleep 0.2; echo x >${mark}`], { detach: true })).status, 0);
   t.is((await channel.exec(['sh', '-c', `until [ -e ${mark} ]; do sleep 0.1; done`])).status, 0);
   channel[Symbol.dispose]();
@@ -98,7 +98,7 @@ test('a terminal has a size, echoes, and turns ^C into a signal', async (t) => {
 
 test('HTTP reaches a server on a Unix socket, and a missing socket is an error', async (t) => {
   const { channel, ended } = await agent();
-  const socket = path.join(folder, 'http.sock');
+  const socket = path.join(directory, 'http.sock');
   const server = http.createServer((request, response) => {
     request.resume().on('end', () => response.end(`${request.method} ${request.url} ${'x'.repeat(200_000)}`));
   });
@@ -110,7 +110,7 @@ test('HTTP reaches a server on a Unix socket, and a missing socket is an error',
     (await channel.request(socket, '/v1/join', { method: 'POST', body: { code: 'x' } })).body,
     /^POST \/v1\/join /,
   );
-  await t.throwsAsync(channel.request(path.join(folder, 'nobody'), '/'), { message: /cannot connect to/ });
+  await t.throwsAsync(channel.request(path.join(directory, 'nobody'), '/'), { message: /cannot connect to/ });
   server.close();
   channel[Symbol.dispose]();
   t.is(await ended, 0);
@@ -131,14 +131,14 @@ test('a program is killed on timeout, and a new client ends the sessions of the 
 });
 
 test('garbage on the channel makes lab-agent exit without a memory error', async (t) => {
-  for (const nonsense of [
+  for (const garbage of [
     Buffer.alloc(40, 0xff),
     encodeFrame(3, 99, randomBytes(100)),
     encodeFrame(1, 1),
     randomBytes(5000),
   ]) {
     const { stream, ended } = await agent();
-    stream.end(nonsense);
+    stream.end(garbage);
     t.is(await ended, 0);
   }
 });

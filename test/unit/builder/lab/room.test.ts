@@ -3,7 +3,7 @@
 import test from 'ava';
 import { dnsmasqConfig } from '#builder/lab/infra/dnsmasq-config.ts';
 import { checkChoices, checkJoins, memoryOf } from '#builder/lab/room/machine-spec.ts';
-import { perName, share, wholeNumber } from '#builder/lab/room/per-name.ts';
+import { perName, fraction, wholeNumber } from '#builder/lab/room/per-name.ts';
 import { allSeats, seat } from '#builder/lab/room/seats.ts';
 import { makeBootMenu } from '#builder/plan/boot-menu.ts';
 import { renderMenu } from '#builder/render/menus.ts';
@@ -12,18 +12,18 @@ import { PlumpError } from '#runtime/base/errors.ts';
 test('a value for one machine overrides the value for all machines', (t) => {
   const memory = perName('memory', ['300', 'n2=128', 'head=900', 'n2=200'], wholeNumber(64));
   t.deepEqual(['n1', 'n2', 'head'].map(memory), [300, 200, 900]);
-  t.is(perName('speed', ['n1=0.5'], share)('n2'), undefined);
+  t.is(perName('speed', ['n1=0.5'], fraction)('n2'), undefined);
   for (const bad of ['', 'n1=', 'much', '63', '1.5', 'n1=n2=3'])
     t.throws(() => perName('memory', [bad], wholeNumber(64)), { instanceOf: PlumpError }, bad);
-  for (const bad of ['0', '1.1', '-1', '']) t.throws(() => perName('speed', [bad], share), undefined, bad);
+  for (const bad of ['0', '1.1', '-1', '']) t.throws(() => perName('speed', [bad], fraction), undefined, bad);
 });
 
 test('every NIC in a lab has a unique MAC and IP address, which the DHCP server reserves', (t) => {
   const wiring = { nics: 3, oneSegment: false };
   const seats = allSeats(wiring);
-  const cards = seats.flatMap((one) => one.cards);
-  t.is(new Set(cards.map(({ mac }) => mac)).size, cards.length);
-  t.is(new Set(cards.map(({ address }) => address)).size, cards.length);
+  const nics = seats.flatMap((one) => one.cards);
+  t.is(new Set(nics.map(({ mac }) => mac)).size, nics.length);
+  t.is(new Set(nics.map(({ address }) => address)).size, nics.length);
   const config = dnsmasqConfig({ segments: 3, seats }).split('\n');
   t.true(config.includes('dhcp-host=52:54:00:77:02:0b,10.77.2.11,n11'));
   t.true(config.includes('dhcp-host=52:54:00:78:00:02,10.77.0.202,head2'));
@@ -48,9 +48,9 @@ test('a lab boots from the network with the lines that users copy from dnsmasq.c
 });
 
 test('with all NICs on one segment, only the first has a reserved address', (t) => {
-  const { cards } = seat('node', 7, { nics: 2, oneSegment: true });
+  const { cards: nics } = seat('node', 7, { nics: 2, oneSegment: true });
   t.deepEqual(
-    cards.map(({ segment, address }) => [segment, address]),
+    nics.map(({ segment, address }) => [segment, address]),
     [
       [0, '10.77.0.7'],
       [0, undefined],

@@ -11,12 +11,12 @@ const CODE = 'plump-4r7k-secret';
 
 /** Creates the parts of a TFTP root that kernelFiles reads. */
 function tftpRoot(t: { teardown(fn: () => void): void }): string {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  mkdirSync(path.join(folder, 'plumpos'));
-  writeFileSync(path.join(folder, 'plumpos.ipxe'), 'set kernel linux61\n');
-  writeFileSync(path.join(folder, 'plumpos/config.json'), '{"format":1,"image":"0123"}\n');
-  return folder;
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  mkdirSync(path.join(directory, 'plumpos'));
+  writeFileSync(path.join(directory, 'plumpos.ipxe'), 'set kernel linux61\n');
+  writeFileSync(path.join(directory, 'plumpos/config.json'), '{"format":1,"image":"0123"}\n');
+  return directory;
 }
 
 test('the join code reaches a node in a separate archive, not on the command line', (t) => {
@@ -28,8 +28,8 @@ test('the join code reaches a node in a separate archive, not on the command lin
   t.regex(archive, /medium\/plumpos\/config\.json\0/);
   t.true(archive.includes(`{"format":1,"image":"0123","join":"${CODE}"}\n`));
   const base = { name: 'n1', memoryMB: 256, drives: [], nics: [], timeLimitSeconds: 60 } as const;
-  const words = commandLine({ ...base, firmware: 'bios', kernel }, { path: (file) => file });
-  t.false(words.join(' ').includes(CODE));
+  const args = commandLine({ ...base, firmware: 'bios', kernel }, { path: (file) => file });
+  t.false(args.join(' ').includes(CODE));
 });
 
 test('no archive is added without a join code, and error messages redact the code', (t) => {

@@ -21,70 +21,70 @@ function frame(to: number, from: number, text: string): Buffer {
 const textOf = (bytes: Buffer) => bytes.subarray(14).toString();
 
 /** Builds a switch with machines a, b and c (stations 1, 2 and 3), which record the frames that they receive. */
-function room(random = () => 0.5) {
+function network(random = () => 0.5) {
   const clock = new VirtualClock();
   const ethernet = new Switch({ clock, random });
   const machine = (owner: string) => {
-    const heard: string[] = [];
-    const sink = { waiting: 0, send: (bytes: Buffer) => void heard.push(textOf(bytes)) };
-    return { heard, sink, port: ethernet.plug(owner, sink) };
+    const received: string[] = [];
+    const sink = { waiting: 0, send: (bytes: Buffer) => void received.push(textOf(bytes)) };
+    return { received, sink, port: ethernet.plug(owner, sink) };
   };
   const all = { a: machine('a'), b: machine('b'), c: machine('c') };
-  const say = (from: 'a' | 'b' | 'c', to: number, text: string) =>
+  const send = (from: 'a' | 'b' | 'c', to: number, text: string) =>
     ethernet.receive(all[from].port, frame(to, 'abc'.indexOf(from) + 1, text));
-  return { clock, ethernet, ...all, say };
+  return { clock, ethernet, ...all, send };
 }
 
 test('broadcasts reach all other ports, and frames to a learned address reach only its port', (t) => {
-  const { a, b, c, say, ethernet } = room();
-  say('a', 255, 'who is there');
-  t.deepEqual([a.heard, b.heard, c.heard], [[], ['who is there'], ['who is there']]);
-  say('b', 1, 'me');
-  t.deepEqual([a.heard, c.heard], [['me'], ['who is there']]);
-  say('a', 3, 'unknown goes everywhere');
-  t.deepEqual([b.heard.at(-1), c.heard.at(-1)], ['unknown goes everywhere', 'unknown goes everywhere']);
+  const { a, b, c, send, ethernet } = network();
+  send('a', 255, 'who is there');
+  t.deepEqual([a.received, b.received, c.received], [[], ['who is there'], ['who is there']]);
+  send('b', 1, 'me');
+  t.deepEqual([a.received, c.received], [['me'], ['who is there']]);
+  send('a', 3, 'unknown goes everywhere');
+  t.deepEqual([b.received.at(-1), c.received.at(-1)], ['unknown goes everywhere', 'unknown goes everywhere']);
   ethernet.unplug(b.port);
-  say('a', 2, 'gone');
-  t.is(c.heard.at(-1), 'gone', 'the addresses learned on an unplugged port are forgotten');
-  t.not(b.heard.at(-1), 'gone');
+  send('a', 2, 'gone');
+  t.is(c.received.at(-1), 'gone', 'the addresses learned on an unplugged port are forgotten');
+  t.not(b.received.at(-1), 'gone');
 });
 
 test('a cut port drops frames in both directions until it is restored', (t) => {
-  const { a, b, c, say } = room();
+  const { a, b, c, send } = network();
   b.port.faults = { ...b.port.faults, cut: true };
-  say('a', 255, 'one');
-  say('b', 255, 'two');
-  t.deepEqual([a.heard, b.heard, c.heard], [[], [], ['one']]);
+  send('a', 255, 'one');
+  send('b', 255, 'two');
+  t.deepEqual([a.received, b.received, c.received], [[], [], ['one']]);
   b.port.faults = { ...b.port.faults, cut: false };
-  say('b', 255, 'three');
-  t.deepEqual([a.heard, c.heard], [['three'], ['one', 'three']]);
+  send('b', 255, 'three');
+  t.deepEqual([a.received, c.received], [['three'], ['one', 'three']]);
 });
 
 test('two machines cut from each other still reach the third', (t) => {
-  const { a, b, c, say, ethernet } = room();
+  const { a, b, c, send, ethernet } = network();
   ethernet.cutBetween('b', 'a');
-  say('a', 255, 'one');
-  say('b', 255, 'two');
-  say('c', 255, 'three');
-  t.deepEqual([a.heard, b.heard, c.heard], [['three'], ['three'], ['one', 'two']]);
-  ethernet.mendPairs();
-  say('a', 2, 'again');
-  t.is(b.heard.at(-1), 'again');
+  send('a', 255, 'one');
+  send('b', 255, 'two');
+  send('c', 255, 'three');
+  t.deepEqual([a.received, b.received, c.received], [['three'], ['three'], ['one', 'two']]);
+  ethernet.restorePairs();
+  send('a', 2, 'again');
+  t.is(b.received.at(-1), 'again');
 });
 
 test('frames can be dropped at random or delayed, and are dropped for a machine that does not read', (t) => {
   const rolls = [0.1, 0.9];
-  const { b, c, say, clock } = room(() => rolls.shift() ?? 1);
+  const { b, c, send, clock } = network(() => rolls.shift() ?? 1);
   b.port.faults = { cut: false, loss: 0.5, delayMs: 0 };
   c.port.faults = { cut: false, loss: 0, delayMs: 20 };
-  say('a', 255, 'one');
-  say('a', 255, 'two');
-  t.deepEqual([b.heard, c.heard], [['two'], []]);
+  send('a', 255, 'one');
+  send('a', 255, 'two');
+  t.deepEqual([b.received, c.received], [['two'], []]);
   clock.pass(20);
-  t.deepEqual(c.heard, ['one', 'two']);
+  t.deepEqual(c.received, ['one', 'two']);
   Object.assign(b.sink, { waiting: 3e6 });
-  say('a', 255, 'three');
-  t.deepEqual(b.heard, ['two']);
+  send('a', 255, 'three');
+  t.deepEqual(b.received, ['two']);
 });
 
 test('frames are decoded regardless of chunk boundaries, and an impossible length is an error', (t) => {
@@ -100,12 +100,12 @@ test('frames are decoded regardless of chunk boundaries, and an impossible lengt
 });
 
 test('machines connect through sockets, faults survive a restart, and a capture records every frame', async (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-switch-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-switch-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
   const ethernet = new Switch({ clock: systemClock(), random: Math.random });
-  await using one = await openPort(ethernet, 'a', path.join(folder, 'a'));
-  await using two = await openPort(ethernet, 'b', path.join(folder, 'b'));
-  const capture = await startCapture([ethernet], path.join(folder, 'x.pcap'));
+  await using one = await openPort(ethernet, 'a', path.join(directory, 'a'));
+  await using two = await openPort(ethernet, 'b', path.join(directory, 'b'));
+  const capture = await startCapture([ethernet], path.join(directory, 'x.pcap'));
   const plugIn = async (file: string) => {
     const socket = net.connect(file);
     await new Promise((resolve) => socket.once('connect', resolve));
@@ -113,22 +113,22 @@ test('machines connect through sockets, faults survive a restart, and a capture 
   };
   const a = await plugIn(one.path);
   let b = await plugIn(two.path);
-  const heard = () =>
+  const received = () =>
     new Promise<string>((resolve) => b.once('data', (data: Buffer) => resolve(textOf(data.subarray(4)))));
-  const first = heard();
+  const first = received();
   a.write(encodeEthernet(frame(255, 1, 'hello')));
   t.is(await first, 'hello');
   two.fault({ cut: true });
   b.destroy();
   b = await plugIn(two.path);
-  const next = heard();
+  const next = received();
   a.write(encodeEthernet(frame(255, 1, 'lost')));
   await new Promise((resolve) => setTimeout(resolve, 100));
   two.fault({ cut: false });
   a.write(encodeEthernet(frame(255, 1, 'back')));
   t.is(await next, 'back');
   await capture[Symbol.asyncDispose]();
-  const pcap = readFileSync(path.join(folder, 'x.pcap'));
+  const pcap = readFileSync(path.join(directory, 'x.pcap'));
   t.is(pcap.readUInt32LE(0), 0xa1b2c3d4);
   t.deepEqual(
     ['hello', 'lost', 'back'].map((word) => pcap.includes(word)),
