@@ -15,13 +15,13 @@ export async function hashFile(file: string): Promise<string> {
  * Returns a hexadecimal SHA-256 of the names, types, executable bits and contents of the files that match `pattern`.
  * Hidden files are skipped, so this is suitable only for the repository's own directories.
  */
-export async function hashFolder(folder: string, pattern = '**/*'): Promise<string> {
+export async function hashFolder(directory: string, pattern = '**/*'): Promise<string> {
   const sum = createHash('sha256');
-  for (const name of globSync(pattern, { cwd: folder }).toSorted()) {
-    const full = path.join(folder, name);
-    const state = lstatSync(full);
-    if (state.isSymbolicLink()) sum.update(`l ${name} ${readlinkSync(full)}\n`);
-    else if (state.isFile()) sum.update(`f ${name} ${state.mode & 0o100} ${await hashFile(full)}\n`);
+  for (const name of globSync(pattern, { cwd: directory }).toSorted()) {
+    const full = path.join(directory, name);
+    const stats = lstatSync(full);
+    if (stats.isSymbolicLink()) sum.update(`l ${name} ${readlinkSync(full)}\n`);
+    else if (stats.isFile()) sum.update(`f ${name} ${stats.mode & 0o100} ${await hashFile(full)}\n`);
   }
   return sum.digest('hex');
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { open, readFile, rm } from 'node:fs/promises';
 import { systemClock, sleep } from '#runtime/base/clock.ts';
 
-const LOOK_AGAIN_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
 export interface LockOptions {
   readonly signal?: AbortSignal | undefined;
@@ -17,10 +17,10 @@ export interface LockOptions {
  */
 export async function lock(file: string, { signal, notice }: LockOptions = {}): Promise<AsyncDisposable> {
   const clock = systemClock();
-  for (let told = false; ; ) {
+  for (let notified = false; ; ) {
     try {
       const handle = await open(file, 'wx');
-      await handle.writeFile(`${process.pid} ${startOf(process.pid)}`);
+      await handle.writeFile(`${process.pid} ${startTimeOf(process.pid)}`);
       await handle.close();
       return { [Symbol.asyncDispose]: () => rm(file, { force: true }) };
     } catch (error) {
@@ -29,27 +29,27 @@ export async function lock(file: string, { signal, notice }: LockOptions = {}): 
     const owner = await ownerOf(file);
     if (owner === 'gone') await rm(file, { force: true });
     else if (owner !== 'none') {
-      if (!told) notice?.(`waiting for another plumpos (process ${owner}), which holds ${file}`);
-      told = true;
-      await sleep(clock, LOOK_AGAIN_MS, signal);
+      if (!notified) notice?.(`waiting for another plumpos (process ${owner}), which holds ${file}`);
+      notified = true;
+      await sleep(clock, POLL_INTERVAL_MS, signal);
     }
   }
 }
 
 /** Returns the owner's PID, 'gone' if the lock is stale, or 'none' if it has just been released. */
 async function ownerOf(file: string): Promise<number | 'gone' | 'none'> {
-  const text = await textOf(file);
+  const text = await readIfExists(file);
   if (text === undefined) return 'none';
   const [, pid = '', started] = /^(\d+)(?: (\d+))?$/.exec(text) ?? [];
   if (pid === '') {
     // The owner has not written the file yet, or crashed before it could. Wait briefly to find out which.
-    await sleep(systemClock(), LOOK_AGAIN_MS);
-    return (await textOf(file)) === text ? 'gone' : await ownerOf(file);
+    await sleep(systemClock(), POLL_INTERVAL_MS);
+    return (await readIfExists(file)) === text ? 'gone' : await ownerOf(file);
   }
   return isAlive(Number(pid), started) ? Number(pid) : 'gone';
 }
 
-async function textOf(file: string): Promise<string | undefined> {
+async function readIfExists(file: string): Promise<string | undefined> {
   try {
     return await readFile(file, 'utf8');
   } catch (error) {
@@ -60,7 +60,7 @@ async function textOf(file: string): Promise<string | undefined> {
 
 /** Compares start times, so that a reused PID is not mistaken for the owner. */
 function isAlive(pid: number, started: string | undefined): boolean {
-  const now = startOf(pid);
+  const now = startTimeOf(pid);
   if (now !== undefined && started !== undefined) return now === started;
   // /proc may hide the processes of other users.
   try {
@@ -72,7 +72,7 @@ function isAlive(pid: number, started: string | undefined): boolean {
 }
 
 /** Returns field 22 of /proc/PID/stat (proc(5)): the start time of the process in clock ticks since boot. */
-function startOf(pid: number): string | undefined {
+function startTimeOf(pid: number): string | undefined {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
     return text.slice(text.lastIndexOf(')') + 2).split(' ')[19];

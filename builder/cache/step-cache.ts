@@ -18,28 +18,28 @@ export interface StepResult {
 /** Results are built in a temporary directory and then renamed, so the cache never contains a partial one. */
 export class StepCache {
   readonly #root: string;
-  readonly #use: boolean;
+  readonly #enabled: boolean;
 
   constructor(cache: string, { use = true } = {}) {
     this.#root = path.join(cache, 'steps');
-    this.#use = use;
+    this.#enabled = use;
   }
 
   /** Returns the result of a step. On a miss, or if the cache is disabled, `make` fills an empty directory. */
   async result(name: string, inputs: StepInputs, make: (folder: string) => Promise<void>): Promise<StepResult> {
     const folder = path.join(this.#root, `${name}-${hash('sha256', JSON.stringify(inputs)).slice(0, 20)}`);
-    const there = existsSync(folder);
-    if (there && this.#use) {
+    const isCached = existsSync(folder);
+    if (isCached && this.#enabled) {
       await touch([folder]);
       return { folder, why: undefined };
     }
-    const why = there ? '--no-cache' : await this.#whatChanged(name, inputs);
+    const why = isCached ? '--no-cache' : await this.#whatChanged(name, inputs);
     await mkdir(this.#root, { recursive: true });
     const work = await mkdtemp(path.join(this.#root, '.work-'));
     try {
       await make(work);
       // Remove only a result that existed before. A concurrent build may be using one that appeared since.
-      if (there) await rm(folder, { recursive: true, force: true });
+      if (isCached) await rm(folder, { recursive: true, force: true });
       await rename(work, folder).catch(async (error: NodeJS.ErrnoException) => {
         // A concurrent build has stored the same result, which is just as good.
         if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;

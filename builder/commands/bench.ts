@@ -4,7 +4,7 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb, type Verb } from '#runtime/base/verb.ts';
-import { buildHere } from '../host/build-here.ts';
+import { buildCurrentImage } from '../host/build-current-image.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
@@ -18,42 +18,44 @@ export const soakVerb = runnerVerb(
 );
 
 /** With one of these flags, the program only prints information and needs no image. */
-const ASKS = ['--help', '-h', '--list'];
+const INFO_FLAGS = ['--help', '-h', '--list'];
 
 /** A file is a program if it declares its own name like this. The other files in the directory are its modules. */
-const NAMED = /^ *name: '(?:soak )?([a-z]+)'/m;
+const PROGRAM_NAME = /^ *name: '(?:soak )?([a-z]+)'/m;
 
-function programsIn(folder: string): string[] {
-  const files = globSync(`test/${folder}/*.ts`, { cwd: root });
+function programsIn(directory: string): string[] {
+  const files = globSync(`test/${directory}/*.ts`, { cwd: root });
   return files
     .map((file) => path.basename(file, '.ts'))
-    .filter((name) => NAMED.exec(readFileSync(path.join(root, `test/${folder}/${name}.ts`), 'utf8'))?.[1] === name);
+    .filter(
+      (name) => PROGRAM_NAME.exec(readFileSync(path.join(root, `test/${directory}/${name}.ts`), 'utf8'))?.[1] === name,
+    );
 }
 
 /** Defines a command that builds the image, runs one program from test/DIRECTORY and returns its exit status. */
-function runnerVerb(folder: string, summary: string, example: string): Verb {
+function runnerVerb(directory: string, summary: string, example: string): Verb {
   return defineVerb({
-    name: folder,
+    name: directory,
     group: 'On the workstation',
     summary,
     words: 'NAME [OPTIONS OF NAME…]',
     stopAtWord: true,
-    examples: [`plumpos ${folder} ${example}`],
+    examples: [`plumpos ${directory} ${example}`],
     options: {},
-    async run({ positionals: [name, ...words], io }) {
-      const names = programsIn(folder);
-      const file = path.join(root, 'test', folder, `${name}.ts`);
+    async run({ positionals: [name, ...args], io }) {
+      const names = programsIn(directory);
+      const file = path.join(root, 'test', directory, `${name}.ts`);
       if (name === undefined || !names.includes(name) || !existsSync(file))
         throw new PlumpError(
           'PLUMP_USAGE',
-          name === undefined ? `${folder} needs a NAME` : `there is no ${folder} '${name}'`,
+          name === undefined ? `${directory} needs a NAME` : `there is no ${directory} '${name}'`,
           {
             hint: names.length === 0 ? 'none is available' : `choose one of: ${names.toSorted().join(', ')}`,
           },
         );
-      if (!words.some((word) => ASKS.includes(word)) && io.env['PLUMPOS_FINAL'] === undefined)
-        await buildHere(root, io);
-      const run = await execa(process.execPath, ['--disable-warning=ExperimentalWarning', file, ...words], {
+      if (!args.some((arg) => INFO_FLAGS.includes(arg)) && io.env['PLUMPOS_FINAL'] === undefined)
+        await buildCurrentImage(root, io);
+      const run = await execa(process.execPath, ['--disable-warning=ExperimentalWarning', file, ...args], {
         stdio: 'inherit',
         reject: false,
         cancelSignal: io.signal,

@@ -7,10 +7,10 @@ import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { knownError } from '#runtime/base/known-error.ts';
 import { defineVerb, type Io } from '#runtime/base/verb.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
-import { refuseFullDisk } from '../cache/free-space.ts';
+import { checkFreeSpace } from '../cache/free-space.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import { sweepCache } from '../cache/sweep-cache.ts';
-import { refuseForeignOutput } from '../host/own-output.ts';
+import { checkOutputDirectory } from '../host/own-output.ts';
 import { BUILD_OPTIONS } from '../plan/build-options.ts';
 import { type BuildPlan, makeBuildPlan, planSummary } from '../plan/build-plan.ts';
 import { type ProgressStyle, runSteps } from '../progress/build-progress.ts';
@@ -31,7 +31,7 @@ export const buildVerb = defineVerb({
   async run({ values, io }) {
     try {
       const plan = makeBuildPlan(values, root, io.cwd);
-      refuseForeignOutput(plan.out, values.sources);
+      checkOutputDirectory(plan.out, values.sources);
       if (values['dry-run']) io.out(`${JSON.stringify(planSummary(plan), null, values.json ? 0 : 2)}\n`);
       else await build(plan, io);
       return EXIT.done;
@@ -46,7 +46,7 @@ export const buildVerb = defineVerb({
 
 async function build(plan: BuildPlan, io: Io): Promise<void> {
   const cacheDir = cacheFolder(io.env);
-  await refuseFullDisk(cacheDir, plan.out, plan.options);
+  await checkFreeSpace(cacheDir, plan.out, plan.options);
   mkdirSync(cacheDir, { recursive: true });
   const work = mkdtempSync(path.join(cacheDir, '.build-'));
   // Remove the work directory even if a second Ctrl-C calls process.exit.
@@ -55,18 +55,18 @@ async function build(plan: BuildPlan, io: Io): Promise<void> {
   const log = new BuildLog(path.join(work, 'build.log'));
   const cache = new StepCache(cacheDir, { use: !plan.options['no-cache'] });
   const context: BuildContext = { plan, cacheFolder: cacheDir, cache, work, signal: io.signal };
-  const from = performance.now();
+  const startMs = performance.now();
   try {
     await runSteps(buildList(context), styleOf(plan, io), io, (line) => log.write(line));
     await copyFile(log.file, path.join(plan.out, 'build.log'));
     await sweepCache(cacheDir);
   } catch (error) {
-    throw await explained(error, log, cacheDir, io);
+    throw await explainFailure(error, log, cacheDir, io);
   } finally {
     clean();
     process.off('exit', clean);
   }
-  const summary = await buildSummary(context, (performance.now() - from) / 1000);
+  const summary = await buildSummary(context, (performance.now() - startMs) / 1000);
   io.out(
     plan.options.json
       ? `${JSON.stringify({ event: 'result', ok: true, ...summary.data })}\n`
@@ -99,15 +99,15 @@ class BuildLog {
 }
 
 /** Saves the log of a failed build in the cache, and returns the error to show to the user. */
-async function explained(error: unknown, log: BuildLog, cacheDir: string, io: Io): Promise<unknown> {
+async function explainFailure(error: unknown, log: BuildLog, cacheDir: string, io: Io): Promise<unknown> {
   if (io.signal.aborted) return new PlumpError('PLUMP_STOPPED', 'stopped');
   log.write(error instanceof Error ? (error.stack ?? error.message) : String(error));
-  const kept = path.join(cacheDir, 'build.log');
-  const saved = await copyFile(log.file, kept).then(
+  const savedLog = path.join(cacheDir, 'build.log');
+  const saved = await copyFile(log.file, savedLog).then(
     () => true,
     () => false,
   );
-  if (saved) io.err(`the build log is in ${kept}`);
+  if (saved) io.err(`the build log is in ${savedLog}`);
   if (!(error instanceof PlumpError) && /ENOSPC|no space left on device/i.test(messageOf(error)))
     return new PlumpError('PLUMP_DISK', `the disk is full: ${messageOf(error).trim().split('\n').at(-1)}`, {
       cause: error,

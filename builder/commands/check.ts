@@ -49,7 +49,7 @@ export const checkVerb = defineVerb({
     json: { type: 'flag', help: 'print one JSON object per kernel' },
   },
   async run({ values, io }) {
-    const sources = findKernels(values.kernel, io.cwd).filter((one) => one.form !== 'stock');
+    const sources = findKernels(values.kernel, io.cwd).filter((source) => source.form !== 'stock');
     if (sources.length === 0)
       throw new PlumpError('PLUMP_USAGE', 'there is no kernel to check', {
         hint: 'name one: plumpos check --kernel PATH',
@@ -57,19 +57,19 @@ export const checkVerb = defineVerb({
     const options = { env: io.env, signal: io.signal, notice: io.err };
     const tools = await openTools('image', options);
     const criu = await imageCriuVersion(await openApt(options));
-    let fit = true;
+    let allBoot = true;
     for (const source of sources) {
       const checked = await check(tools, source, cacheFolder(io.env), values.compress);
       const report = { ...checked, findings: [...checked.findings, ...checkCriu(checked.release, criu)] };
-      fit &&= report.boots;
-      io.out(values.json ? `${JSON.stringify(report)}\n` : readable(report));
+      allBoot &&= report.boots;
+      io.out(values.json ? `${JSON.stringify(report)}\n` : formatReport(report));
     }
-    return fit ? EXIT.done : EXIT.badConfiguration;
+    return allBoot ? EXIT.done : EXIT.badConfiguration;
   },
 });
 
 async function check(tools: Tools, source: KernelSource, cache: string, compress: RootCompression): Promise<Report> {
-  await using scratch = await scratchFolder(cache);
+  await using scratch = await scratchDirectory(cache);
   const kernel = await inspectKernel(tools, source, path.join(scratch.path, 'kernel'), compress);
   const lists = path.join(root, 'rootfs/modules.json');
   const index = kernel.modules?.index;
@@ -84,24 +84,24 @@ async function check(tools: Tools, source: KernelSource, cache: string, compress
     release: kernel.release,
     modules: index?.paths.size ?? 0,
     taken: taken.size,
-    boots: kernel.findings.every((one) => one.level !== 'error'),
+    boots: kernel.findings.every((finding) => finding.level !== 'error'),
     findings: kernel.findings,
   };
 }
 
 /** Uses the cache, because modules take hundreds of megabytes and /tmp may be small. Builds remove any leftovers. */
-async function scratchFolder(cache: string): Promise<AsyncDisposable & { readonly path: string }> {
+async function scratchDirectory(cache: string): Promise<AsyncDisposable & { readonly path: string }> {
   await mkdir(cache, { recursive: true });
-  const folder = await mkdtemp(path.join(cache, '.build-check-'));
-  return { path: folder, [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }) };
+  const directory = await mkdtemp(path.join(cache, '.build-check-'));
+  return { path: directory, [Symbol.asyncDispose]: () => rm(directory, { recursive: true, force: true }) };
 }
 
-function readable(report: Report): string {
+function formatReport(report: Report): string {
   const taken =
     report.modules === 0 ? 'no modules' : `${report.modules} modules, ${report.taken} of them for the image`;
   const lines = [
     `${report.path}: Linux ${report.release} (${report.form}), ${taken}`,
-    ...report.findings.map((one) => `  ${one.level.padEnd(7)}  ${one.feature}: ${one.text}`),
+    ...report.findings.map((finding) => `  ${finding.level.padEnd(7)}  ${finding.feature}: ${finding.text}`),
   ];
   if (report.findings.length === 0) lines.push('  fit: everything PlumpOS needs is there');
   else if (report.boots && report.findings.some(({ feature }) => feature === 'configuration'))

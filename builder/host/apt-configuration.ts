@@ -5,26 +5,26 @@ import { type AptSource, type ArchiveKind, formatDeb822 } from '../formats/apt-s
 
 /** Writes apt.conf, the sources and an empty package database into the directory of an apt root. */
 export async function writeAptConfiguration(
-  folder: string,
+  directory: string,
   sources: readonly AptSource[],
   kind: ArchiveKind,
 ): Promise<void> {
-  const at = (part: string) => JSON.stringify(path.join(folder, part));
-  await writeFile(path.join(folder, 'status'), '');
+  const quotedPath = (part: string) => JSON.stringify(path.join(directory, part));
+  await writeFile(path.join(directory, 'status'), '');
   const stanzas = sources.map((source) => formatDeb822(source, kind));
-  await writeFile(path.join(folder, 'etc/plumpos.sources'), stanzas.join('\n'));
+  await writeFile(path.join(directory, 'etc/plumpos.sources'), stanzas.join('\n'));
   // Disable the host's hooks, which would act on the host. Its other settings (proxies, certificates) are inherited.
   const lines = [
     '#clear APT::Update::Post-Invoke;',
     '#clear APT::Update::Post-Invoke-Success;',
     '#clear DPkg::Post-Invoke;',
     '#clear APT::Default-Release;',
-    `Dir::State ${at('')};`,
-    `Dir::State::status ${at('status')};`,
-    `Dir::State::lists ${at('lists')};`,
-    `Dir::Cache ${at('')};`,
-    `Dir::Cache::archives ${at('archives')};`,
-    `Dir::Etc::sourcelist ${at('etc/plumpos.sources')};`,
+    `Dir::State ${quotedPath('')};`,
+    `Dir::State::status ${quotedPath('status')};`,
+    `Dir::State::lists ${quotedPath('lists')};`,
+    `Dir::Cache ${quotedPath('')};`,
+    `Dir::Cache::archives ${quotedPath('archives')};`,
+    `Dir::Etc::sourcelist ${quotedPath('etc/plumpos.sources')};`,
     'Dir::Etc::sourceparts "-";',
     'Dir::Etc::preferences "-";',
     'Dir::Etc::preferencesparts "-";',
@@ -38,5 +38,5 @@ export async function writeAptConfiguration(
     'Acquire::Retries "3";',
     'Debug::NoLocking "true";',
   ];
-  await writeFile(path.join(folder, 'etc/apt.conf'), `${lines.join('\n')}\n`);
+  await writeFile(path.join(directory, 'etc/apt.conf'), `${lines.join('\n')}\n`);
 }

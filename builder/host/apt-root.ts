@@ -16,7 +16,7 @@ import {
 } from '../formats/print-uris.ts';
 import { writeAptConfiguration } from './apt-configuration.ts';
 import { run, toolEnvironment } from './exec.ts';
-import { isSoundDeb } from './sound-deb.ts';
+import { verifyDeb } from './verify-deb.ts';
 
 export interface AptRootOptions {
   /** The cache directory. */
@@ -31,9 +31,9 @@ export interface AptRootOptions {
   readonly fresh?: boolean;
 }
 
-const LISTS_LAST_MS = 24 * 3600 * 1000;
+const MAX_LIST_AGE_MS = 24 * 3600 * 1000;
 
-function noPackage(name: string): PlumpError {
+function missingPackageError(name: string): PlumpError {
   return new PlumpError('PLUMP_FETCH', `the Debian archive has no package '${name}'`, {
     hint: "package names can differ between suites; the image's packages are listed in rootfs/packages.json",
   });
@@ -46,18 +46,18 @@ function proxies(): Record<string, string> {
 }
 
 /** Returns apt's error lines, without the details that follow them (such as the hashes of a mismatch). */
-function complaints(error: unknown): string[] {
+function aptErrorLines(error: unknown): string[] {
   const { stderr, cause } = error as { stderr?: unknown; cause?: unknown };
   if (typeof stderr === 'string') return stderr.split('\n').filter((line) => line.startsWith('E: '));
-  return cause === undefined ? [] : complaints(cause);
+  return cause === undefined ? [] : aptErrorLines(cause);
 }
 
-const SHOWN = 3;
+const MAX_ERROR_LINES = 3;
 
-function shortened(lines: readonly string[], otherwise: string): string {
-  if (lines.length === 0) return otherwise;
-  const more = lines.length > SHOWN ? [`… and ${lines.length - SHOWN} more errors`] : [];
-  return [...lines.slice(0, SHOWN).map((line) => line.slice('E: '.length)), ...more].join('\n');
+function summarizeErrors(lines: readonly string[], fallback: string): string {
+  if (lines.length === 0) return fallback;
+  const more = lines.length > MAX_ERROR_LINES ? [`… and ${lines.length - MAX_ERROR_LINES} more errors`] : [];
+  return [...lines.slice(0, MAX_ERROR_LINES).map((line) => line.slice('E: '.length)), ...more].join('\n');
 }
 
 /**
@@ -66,14 +66,14 @@ function shortened(lines: readonly string[], otherwise: string): string {
  */
 export class AptRoot {
   readonly #options: AptRootOptions;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #debs: string;
 
   private constructor(options: AptRootOptions) {
     this.#options = options;
     const stanzas = options.sources.map((source) => formatDeb822(source, options.kind));
     const identity = hash('sha256', stanzas.join('\n')).slice(0, 12);
-    this.#folder = path.join(options.cache, 'apt', identity);
+    this.#directory = path.join(options.cache, 'apt', identity);
     this.#debs = path.join(options.cache, 'debs');
   }
 
@@ -85,10 +85,10 @@ export class AptRoot {
       });
     const root = new AptRoot(options);
     for (const part of ['lists/partial', 'archives/partial', 'etc'])
-      await mkdir(path.join(root.#folder, part), { recursive: true });
+      await mkdir(path.join(root.#directory, part), { recursive: true });
     await mkdir(root.#debs, { recursive: true });
-    await using _held = await lock(path.join(root.#folder, 'lock'), options);
-    await writeAptConfiguration(root.#folder, options.sources, options.kind ?? 'deb');
+    await using _lock = await lock(path.join(root.#directory, 'lock'), options);
+    await writeAptConfiguration(root.#directory, options.sources, options.kind ?? 'deb');
     await root.#refresh();
     return root;
   }
@@ -104,12 +104,12 @@ export class AptRoot {
 
   /** A hash of the package lists. With the same stamp, a request resolves to the same packages. */
   get stamp(): Promise<string> {
-    return readFile(path.join(this.#folder, 'stamp'), 'utf8');
+    return readFile(path.join(this.#directory, 'stamp'), 'utf8');
   }
 
   /** When the package lists were fetched, in milliseconds since 1970. */
-  get asked(): Promise<number> {
-    return stat(path.join(this.#folder, 'stamp')).then(({ mtimeMs }) => Math.floor(mtimeMs));
+  get fetchedAtMs(): Promise<number> {
+    return stat(path.join(this.#directory, 'stamp')).then(({ mtimeMs }) => Math.floor(mtimeMs));
   }
 
   /** Resolves the packages and all their dependencies, as apt would on an empty machine. */
@@ -142,9 +142,9 @@ export class AptRoot {
 
   /** Lists the files of a source package, or none if the archive lacks this version. Needs a root of kind deb-src. */
   async sourceFiles(name: string, version: string): Promise<SourceFile[]> {
-    const words = ['source', '--download-only', '--print-uris', '-qq', `${name}=${version}`];
+    const args = ['source', '--download-only', '--print-uris', '-qq', `${name}=${version}`];
     try {
-      return parseSourceUris(await this.#apt(words));
+      return parseSourceUris(await this.#apt(args));
     } catch (error) {
       if (/Unable to find a source package|Can not find version/.test(messageOf(error))) return [];
       throw error;
@@ -156,15 +156,15 @@ export class AptRoot {
    * @returns the archive's response for each file that it lists but does not have. Empty on success.
    * @throws PlumpError PLUMP_FETCH for any other failure.
    */
-  async downloadSource(name: string, version: string | undefined, folder: string): Promise<string[]> {
+  async downloadSource(name: string, version: string | undefined, directory: string): Promise<string[]> {
     try {
       const wanted = version === undefined ? name : `${name}=${version}`;
-      await this.#apt(['source', '--download-only', '-qq', wanted], folder);
+      await this.#apt(['source', '--download-only', '-qq', wanted], directory);
       return [];
     } catch (error) {
-      const failed = parseFailedFetches(complaints(error));
-      if (failed.length === 0 || !failed.every((one) => one.gone)) throw error;
-      return failed.map((one) => `${one.file}: ${one.answer}`);
+      const failed = parseFailedFetches(aptErrorLines(error));
+      if (failed.length === 0 || !failed.every((failure) => failure.gone)) throw error;
+      return failed.map((failure) => `${failure.file}: ${failure.answer}`);
     }
   }
 
@@ -173,7 +173,7 @@ export class AptRoot {
   }
 
   async #has(deb: DebReference): Promise<boolean> {
-    return await isSoundDeb(this.#pathOf(deb), deb, this.fresh);
+    return await verifyDeb(this.#pathOf(deb), deb, this.fresh);
   }
 
   async #download(missing: readonly DebReference[]): Promise<void> {
@@ -189,9 +189,9 @@ export class AptRoot {
         ],
         work,
       );
-      const got = new Set(await readdir(work));
+      const downloaded = new Set(await readdir(work));
       for (const deb of missing) {
-        if (!got.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${deb.file}`);
+        if (!downloaded.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${deb.file}`);
         // apt gives the file its upload date, which would make sweepCache evict it.
         await touch([path.join(work, deb.file)]);
         await rename(path.join(work, deb.file), this.#pathOf(deb));
@@ -202,36 +202,36 @@ export class AptRoot {
   }
 
   /** apt takes about a second to resolve packages, so the result is cached for as long as the lists are unchanged. */
-  async #resolve(words: readonly string[], packages: readonly string[]): Promise<DebReference[]> {
+  async #resolve(args: readonly string[], packages: readonly string[]): Promise<DebReference[]> {
     const memo = path.join(
-      this.#folder,
-      `resolved-${hash('sha256', `${await this.stamp} ${words.join(' ')}`).slice(0, 16)}.json`,
+      this.#directory,
+      `resolved-${hash('sha256', `${await this.stamp} ${args.join(' ')}`).slice(0, 16)}.json`,
     );
-    const known = await readFile(memo, 'utf8').catch(() => undefined);
-    if (known !== undefined) return JSON.parse(known) as DebReference[];
-    const found = parsePrintUris(await this.#apt(words));
-    const lost = packages.find((name) => !found.some((deb) => deb.name === name.split(/[:=]/)[0]));
-    if (lost !== undefined) throw noPackage(lost);
+    const cached = await readFile(memo, 'utf8').catch(() => undefined);
+    if (cached !== undefined) return JSON.parse(cached) as DebReference[];
+    const found = parsePrintUris(await this.#apt(args));
+    const unknownPackage = packages.find((name) => !found.some((deb) => deb.name === name.split(/[:=]/)[0]));
+    if (unknownPackage !== undefined) throw missingPackageError(unknownPackage);
     await writeFile(`${memo}.${process.pid}`, JSON.stringify(found));
     await rename(`${memo}.${process.pid}`, memo);
     return found;
   }
 
-  async #apt(words: readonly string[], cwd = this.#folder): Promise<string> {
+  async #apt(args: readonly string[], cwd = this.#directory): Promise<string> {
     try {
       const { signal } = this.#options;
       const env = { ...toolEnvironment(), ...proxies() };
       const options = { cwd, env, maxBuffer: 64e6, ...(signal ? { cancelSignal: signal } : {}) };
-      return (await run('apt-get', ['-c', path.join(this.#folder, 'etc/apt.conf'), ...words], options)).stdout;
+      return (await run('apt-get', ['-c', path.join(this.#directory, 'etc/apt.conf'), ...args], options)).stdout;
     } catch (cause) {
       if (cause instanceof PlumpError && cause.code !== 'PLUMP_TOOL') throw cause;
-      const lost = /Unable to locate package (\S+)|Package '(\S+)' has no installation candidate/.exec(
+      const unknownPackage = /Unable to locate package (\S+)|Package '(\S+)' has no installation candidate/.exec(
         messageOf(cause),
       );
-      if (lost) throw noPackage(lost[1] ?? lost[2] ?? '');
+      if (unknownPackage) throw missingPackageError(unknownPackage[1] ?? unknownPackage[2] ?? '');
       throw new PlumpError(
         'PLUMP_FETCH',
-        `apt-get ${words[0]} failed: ${shortened(complaints(cause), messageOf(cause))}`,
+        `apt-get ${args[0]} failed: ${summarizeErrors(aptErrorLines(cause), messageOf(cause))}`,
         {
           hint: "check the network connection, and that 'apt-get update' can reach its archive",
           cause,
@@ -242,14 +242,14 @@ export class AptRoot {
 
   /** Refreshes package lists that are older than a day. If that fails, the old lists are used. */
   async #refresh(): Promise<void> {
-    const stamp = path.join(this.#folder, 'stamp');
-    const made = await stat(stamp).catch(() => undefined);
-    if (made && !this.#options.fresh && Date.now() - made.mtimeMs < LISTS_LAST_MS) return;
+    const stamp = path.join(this.#directory, 'stamp');
+    const stampStats = await stat(stamp).catch(() => undefined);
+    if (stampStats && !this.#options.fresh && Date.now() - stampStats.mtimeMs < MAX_LIST_AGE_MS) return;
     this.#options.notice('fetching the Debian package lists');
     try {
       await this.#apt(['update', '-qq', '--error-on=any']);
     } catch (error) {
-      if (!made) throw error;
+      if (!stampStats) throw error;
       this.#options.notice('the package lists could not be refreshed; using the cached lists');
       return;
     }
@@ -257,7 +257,7 @@ export class AptRoot {
   }
 
   async #listsIdentity(): Promise<string> {
-    const lists = path.join(this.#folder, 'lists');
+    const lists = path.join(this.#directory, 'lists');
     const names = (await readdir(lists)).filter((name) => name.endsWith('Release')).toSorted();
     const texts = await Promise.all(names.map((name) => readFile(path.join(lists, name))));
     return hash('sha256', Buffer.concat(texts)).slice(0, 16);

@@ -14,7 +14,7 @@ export interface RunningAva {
 }
 
 /** Starts ava in the repository with these arguments. */
-export type StartAva = (words: readonly string[]) => RunningAva;
+export type StartAva = (args: readonly string[]) => RunningAva;
 
 /** Which tests ava runs, and how. */
 export interface AvaRun {
@@ -43,22 +43,22 @@ export async function runAva(run: AvaRun): Promise<readonly string[]> {
     run.onResult(result);
   });
   // ava's timeout is longer than ours, because its message does not say what it was waiting for.
-  const words = ['--tap', `--concurrency=${run.concurrency}`, `--timeout=${2 * run.hangMinutes}m`];
-  if (run.match !== undefined) words.push(`--match=*${run.match}*`);
-  const ava = run.start([...words, ...run.files]);
+  const args = ['--tap', `--concurrency=${run.concurrency}`, `--timeout=${2 * run.hangMinutes}m`];
+  if (run.match !== undefined) args.push(`--match=*${run.match}*`);
+  const ava = run.start([...args, ...run.files]);
   let hung = false;
-  const silence = setTimeout(() => {
+  const hangTimer = setTimeout(() => {
     hung = true;
     ava.stop();
   }, run.hangMinutes * 60_000);
   // ava prints a test's output in one burst, so a short pause means that the result is complete.
   const pause = setTimeout(() => reader.pause(), PAUSE_MS);
   for await (const line of ava.lines) {
-    silence.refresh();
+    hangTimer.refresh();
     pause.refresh();
     reader.line(line);
   }
-  clearTimeout(silence);
+  clearTimeout(hangTimer);
   clearTimeout(pause);
   reader.end();
   const { status, stderr } = await ava.ended();
@@ -66,14 +66,14 @@ export async function runAva(run: AvaRun): Promise<readonly string[]> {
   if (hung)
     return [`ava timed out: no output for ${run.hangMinutes} minutes after '${reader.last}'\n${stderr.slice(-2000)}`];
   // ava also exits with 1 if no title matches.
-  const told = failures > 0 || (run.match !== undefined && reader.planned === 0);
-  if (status === 0 || (told && reader.planned !== undefined)) return [];
+  const isExplained = failures > 0 || (run.match !== undefined && reader.planned === 0);
+  if (status === 0 || (isExplained && reader.planned !== undefined)) return [];
   return [`ava exited with ${status}: ${stderr.slice(-2000)}`];
 }
 
 const PAUSE_MS = 200;
 /** The time allowed for reading ava's remaining output after it has exited. */
-const LEFT_MS = 10_000;
+const OUTPUT_GRACE_MS = 10_000;
 
 /** Returns the directory that contains ava and the pinned Node.js. */
 export function avaFolder(root: string): string {
@@ -84,16 +84,16 @@ export function avaFolder(root: string): string {
  * Starts ava on this machine with the pinned Node.js.
  * @param nice the niceness, from 0 to 19.
  */
-export function avaHere(
+export function localAva(
   root: string,
   signal: AbortSignal,
   nice = 0,
   env: Readonly<Record<string, string>> = {},
 ): StartAva {
-  return (avaWords) => {
+  return (avaArgs) => {
     const bin = avaFolder(root);
-    const [file, ...words] = endsWithUs(['nice', '-n', String(nice), path.join(bin, 'ava'), ...avaWords], 'TERM');
-    const child = execa(file, words, {
+    const [file, ...args] = endsWithUs(['nice', '-n', String(nice), path.join(bin, 'ava'), ...avaArgs], 'TERM');
+    const child = execa(file, args, {
       cwd: root,
       reject: false,
       cancelSignal: signal,
@@ -107,7 +107,7 @@ export function avaHere(
       setTimeout(() => {
         child.stdout.destroy();
         child.stderr.destroy();
-      }, LEFT_MS).unref(),
+      }, OUTPUT_GRACE_MS).unref(),
     );
     return {
       lines: child.iterable(),

@@ -14,20 +14,20 @@ export interface ClusterKey {
  * Returns the join code in `file`, and creates the file if it is missing. An existing file is never modified.
  * @throws PlumpError PLUMP_KEY if the file is invalid or cannot be read or created. Messages never contain the code.
  */
-export async function readOrMakeKey(file: string): Promise<ClusterKey> {
+export async function readOrCreateKey(file: string): Promise<ClusterKey> {
   const code = encodeJoinCode(randomBytes(SECRET_BYTES));
   try {
     await writeFile(file, `${code}\n`, { mode: 0o600, flag: 'wx' });
     return { code, isNew: true };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(file, error);
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw unusableKeyError(file, error);
   }
   return { code: await readKey(file), isNew: false };
 }
 
 /**
  * Returns the join code in `file`, or undefined if the file does not exist.
- * @throws PlumpError PLUMP_KEY as {@link readOrMakeKey}
+ * @throws PlumpError PLUMP_KEY as {@link readOrCreateKey}
  */
 export async function readKeyIfThere(file: string): Promise<string | undefined> {
   try {
@@ -43,7 +43,7 @@ async function readKey(file: string): Promise<string> {
   try {
     text = (await readFile(file, 'utf8')).trim().split('\n')[0] ?? '';
   } catch (error) {
-    throw unusable(file, error);
+    throw unusableKeyError(file, error);
   }
   try {
     return encodeJoinCode(decodeJoinCode(text));
@@ -55,7 +55,7 @@ async function readKey(file: string): Promise<string> {
   }
 }
 
-function unusable(file: string, cause: unknown): PlumpError {
+function unusableKeyError(file: string, cause: unknown): PlumpError {
   return new PlumpError('PLUMP_KEY', `the cluster key ${file} cannot be used: ${messageOf(cause)}`, {
     hint: 'the user who runs the build needs access to it; --no-key builds without a key',
     cause,

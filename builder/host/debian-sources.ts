@@ -33,7 +33,7 @@ export function debianSources(options: SourceOptions, root = '/'): readonly AptS
   const host = readHost(root).filter(
     (source) => source.suites.some((suite) => DEBIAN_SUITES.test(suite)) && source.components.includes('main'),
   );
-  const turn = (source: AptSource, suites: readonly string[]): AptSource => ({
+  const withSuites = (source: AptSource, suites: readonly string[]): AptSource => ({
     uri: source.uri,
     suites,
     components: ['main'],
@@ -49,10 +49,12 @@ export function debianSources(options: SourceOptions, root = '/'): readonly AptS
   );
   if (!archive)
     throw new PlumpError('PLUMP_CONFIG', 'the apt configuration of this machine names no Debian archive', {
-      hint: 'set PLUMPOS_MIRROR=URL [PLUMPOS_KEYRING=FILE] for all commands, or build with --mirror URL [--keyring FILE]',
+      hint:
+        'set PLUMPOS_MIRROR=URL [PLUMPOS_KEYRING=FILE] for all commands, ' +
+        'or build with --mirror URL [--keyring FILE]',
     });
-  const sources = [turn(archive, [options.suite, `${options.suite}-updates`])];
-  return security ? [...sources, turn(security, [`${options.suite}-security`])] : sources;
+  const sources = [withSuites(archive, [options.suite, `${options.suite}-updates`])];
+  return security ? [...sources, withSuites(security, [`${options.suite}-security`])] : sources;
 }
 
 /** Returns the sources for commands without such options, from PLUMPOS_SUITE, PLUMPOS_MIRROR and PLUMPOS_KEYRING. */

@@ -7,7 +7,7 @@ export function toolEnvironment(): Record<string, string> {
   return { LC_ALL: 'C', TZ: 'UTC', PATH: process.env['PATH'] ?? '/usr/bin:/bin', HOME: process.env['HOME'] ?? '/' };
 }
 
-const LINES_SHOWN = 6;
+const MAX_ERROR_LINES = 6;
 
 /**
  * Runs a program to completion.
@@ -20,15 +20,15 @@ export async function run(
 ): Promise<{ stdout: string; stderr: string }> {
   const all = { env: toolEnvironment(), extendEnv: false, stdin: 'ignore', ...options, reject: false } as const;
   const input = options.input === undefined && options.inputFile === undefined ? {} : { stdin: 'pipe' as const };
-  const end = await execa(file, args, { ...all, ...input, forceKillAfterDelay: 5000 });
+  const result = await execa(file, args, { ...all, ...input, forceKillAfterDelay: 5000 });
   const text = (value: unknown): string => (typeof value === 'string' ? value : '');
-  if (!end.failed) return { stdout: text(end.stdout), stderr: text(end.stderr) };
-  if (end.isCanceled) throw new PlumpError('PLUMP_STOPPED', 'stopped');
-  const said = text(end.stderr) || text(end.stdout) || end.shortMessage || '';
-  const full = /No space left on device/i.test(said);
-  throw new PlumpError(full ? 'PLUMP_DISK' : 'PLUMP_TOOL', `${nameOf(file, args)} failed: ${lastLines(said)}`, {
-    cause: end,
-    ...(full ? { hint: 'free some space on that disk and run the same command again' } : {}),
+  if (!result.failed) return { stdout: text(result.stdout), stderr: text(result.stderr) };
+  if (result.isCanceled) throw new PlumpError('PLUMP_STOPPED', 'stopped');
+  const output = text(result.stderr) || text(result.stdout) || result.shortMessage || '';
+  const isDiskFull = /No space left on device/i.test(output);
+  throw new PlumpError(isDiskFull ? 'PLUMP_DISK' : 'PLUMP_TOOL', `${nameOf(file, args)} failed: ${lastLines(output)}`, {
+    cause: result,
+    ...(isDiskFull ? { hint: 'free some space on that disk and run the same command again' } : {}),
   });
 }
 
@@ -39,5 +39,5 @@ function nameOf(file: string, args: readonly string[]): string {
 }
 
 function lastLines(text: string): string {
-  return text.trim().split('\n').slice(-LINES_SHOWN).join('\n');
+  return text.trim().split('\n').slice(-MAX_ERROR_LINES).join('\n');
 }

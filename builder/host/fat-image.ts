@@ -21,8 +21,8 @@ export async function writeFatImage(
 ): Promise<void> {
   const cluster = CLUSTER_SECTORS * SECTOR;
   const sizes = await Promise.all(files.map(async (file) => (await stat(file.source)).size));
-  const folders = foldersOf(files);
-  const clusters = sizes.reduce((sum, size) => sum + Math.ceil(size / cluster), folders.length);
+  const directories = parentDirectories(files);
+  const clusters = sizes.reduce((sum, size) => sum + Math.ceil(size / cluster), directories.length);
   // At this size, the boot sector, the two FATs and the root directory take less than 64 sectors.
   const sectors = (Math.ceil((clusters * CLUSTER_SECTORS + 64) / 32) + 1) * 32;
   const env = { SOURCE_DATE_EPOCH: String(epoch), MTOOLS_SKIP_CHECK: '1' };
@@ -49,15 +49,15 @@ export async function writeFatImage(
     ],
     { env },
   );
-  for (const folder of folders) await tools.run('mmd', ['-i', out, `::${folder}`], { env });
+  for (const directory of directories) await tools.run('mmd', ['-i', out, `::${directory}`], { env });
   for (const file of files) {
     await tools.run('mcopy', ['-i', out, file.source, `::${file.path}`], { env });
   }
 }
 
-function foldersOf(files: readonly FatFile[]): string[] {
+function parentDirectories(files: readonly FatFile[]): string[] {
   const all = new Set<string>();
   for (const { path } of files)
-    for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) all.add(path.slice(0, cut));
+    for (let slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) all.add(path.slice(0, slash));
   return [...all].toSorted();
 }

@@ -6,7 +6,7 @@ import type { Tools } from './tool-tree.ts';
  * Duplicate detection in mksquashfs 4.5 to 4.7 reads fragments that another thread has not finished writing. This
  * silently corrupted every second image of the lab's Debian, and it saves only 0.6 % of the size.
  */
-const SOUND = ['-no-duplicates'];
+const SAFE_ARGS = ['-no-duplicates'];
 /** The extra arguments for the retry. */
 const ONE_THREAD = ['-processors', '1'];
 
@@ -18,24 +18,24 @@ const ONE_THREAD = ['-processors', '1'];
 export async function makeSound(
   tools: Pick<Tools, 'run'>,
   out: string,
-  make: (more: readonly string[]) => Promise<unknown>,
+  make: (extraArgs: readonly string[]) => Promise<unknown>,
   signal?: AbortSignal,
 ): Promise<void> {
-  await make(SOUND);
-  if ((await damage(tools, out, signal)) === undefined) return;
-  await make([...SOUND, ...ONE_THREAD]);
-  const left = await damage(tools, out, signal);
-  if (left !== undefined)
-    throw new PlumpError('PLUMP_TOOL', `mksquashfs wrote a damaged ${out} twice: ${left}`, {
+  await make(SAFE_ARGS);
+  if ((await readError(tools, out, signal)) === undefined) return;
+  await make([...SAFE_ARGS, ...ONE_THREAD]);
+  const remaining = await readError(tools, out, signal);
+  if (remaining !== undefined)
+    throw new PlumpError('PLUMP_TOOL', `mksquashfs wrote a damaged ${out} twice: ${remaining}`, {
       hint: 'check whether the disk is full or the RAM of this machine is faulty',
     });
 }
 
 /** Returns the read error, or undefined if the image is intact. Writing a pseudo file (-pf) reads every file. */
-async function damage(tools: Pick<Tools, 'run'>, file: string, signal?: AbortSignal): Promise<string | undefined> {
+async function readError(tools: Pick<Tools, 'run'>, file: string, signal?: AbortSignal): Promise<string | undefined> {
   try {
-    const words = ['-quiet', '-no-progress', '-pf', '/dev/null', file];
-    await tools.run('unsquashfs', words, signal === undefined ? {} : { cancelSignal: signal });
+    const args = ['-quiet', '-no-progress', '-pf', '/dev/null', file];
+    await tools.run('unsquashfs', args, signal === undefined ? {} : { cancelSignal: signal });
     return undefined;
   } catch (error) {
     signal?.throwIfAborted();

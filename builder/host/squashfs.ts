@@ -32,7 +32,7 @@ export async function squashTar(
   out: string,
   options: SquashfsOptions,
 ): Promise<void> {
-  await makeSound(tools, out, (more) => pack(tools, write, out, options, more), options.signal);
+  await makeSound(tools, out, (extraArgs) => pack(tools, write, out, options, extraArgs), options.signal);
 }
 
 async function pack(
@@ -40,10 +40,10 @@ async function pack(
   write: (tar: TarWriter) => Promise<void>,
   out: string,
   options: SquashfsOptions,
-  more: readonly string[],
+  extraArgs: readonly string[],
 ): Promise<void> {
   const tar = new TarWriter();
-  const rest = [
+  const args = [
     '-noappend',
     '-quiet',
     '-no-progress',
@@ -53,9 +53,9 @@ async function pack(
     '-root-mode',
     '755',
     ...SQUASHFS_ARGS[options.compress],
-    ...more,
+    ...extraArgs,
   ];
-  const packing = tools.run('mksquashfs', ['-', out, '-tar', ...rest], {
+  const packing = tools.run('mksquashfs', ['-', out, '-tar', ...args], {
     input: tar.stream,
     env: { SOURCE_DATE_EPOCH: String(options.epoch), ...asRoot(tools) },
     ...(options.signal ? { cancelSignal: options.signal } : {}),
@@ -68,8 +68,10 @@ async function pack(
     },
   );
   const [written, packed] = await Promise.allSettled([writing, packing]);
-  const errors = [written, packed].flatMap((end) => (end.status === 'rejected' ? [end.reason as Error] : []));
-  if (errors.length > 0) throw errors.find(isCause) ?? errors[0];
+  const errors = [written, packed].flatMap((outcome) =>
+    outcome.status === 'rejected' ? [outcome.reason as Error] : [],
+  );
+  if (errors.length > 0) throw errors.find(isOriginalError) ?? errors[0];
 }
 
 /**
@@ -82,7 +84,7 @@ function asRoot(tools: Tools): Record<string, string> {
 }
 
 /** If the writer or mksquashfs fails, so does the other. This tells the original error from the broken stream. */
-function isCause(error: Error): boolean {
+function isOriginalError(error: Error): boolean {
   const { code, syscall } = error as NodeJS.ErrnoException;
   return error instanceof PlumpError || (syscall !== undefined && code !== 'EPIPE');
 }

@@ -52,8 +52,8 @@ export class Tools {
   /** Returns the command line for callers that spawn the program themselves. `name` may be a path in the tree. */
   command(name: string): ToolCommand {
     const file = name.includes('/') ? this.path(name) : this.#find(name);
-    const libraries = LIBRARY_FOLDERS.map((folder) => path.join(this.root, folder)).filter((folder) =>
-      existsSync(folder),
+    const libraries = LIBRARY_DIRECTORIES.map((directory) => path.join(this.root, directory)).filter((directory) =>
+      existsSync(directory),
     );
     const loader = this.library('ld-linux-x86-64.so.2');
     return { file: loader, args: ['--inhibit-cache', '--library-path', libraries.join(':'), '--argv0', file, file] };
@@ -67,7 +67,9 @@ export class Tools {
   }
 
   #find(name: string): string {
-    const file = PROGRAM_FOLDERS.map((folder) => path.join(this.root, folder, name)).find((one) => existsSync(one));
+    const file = PROGRAM_DIRECTORIES.map((directory) => path.join(this.root, directory, name)).find((candidate) =>
+      existsSync(candidate),
+    );
     if (file === undefined)
       throw new PlumpError('PLUMP_TOOL', `the tool tree has no program '${name}' (in ${this.root})`);
     return file;
@@ -76,8 +78,8 @@ export class Tools {
 
 /** All documentation is removed except the licences. */
 const NOT_UNPACKED = ['usr/share/doc/*/!(copyright)', 'usr/share/{man,locale,info}', 'var', 'etc/init.d'];
-const PROGRAM_FOLDERS = ['usr/bin', 'usr/sbin', 'bin', 'sbin'];
-const LIBRARY_FOLDERS = ['lib/x86_64-linux-gnu', 'usr/lib/x86_64-linux-gnu', 'lib', 'usr/lib'];
+const PROGRAM_DIRECTORIES = ['usr/bin', 'usr/sbin', 'bin', 'sbin'];
+const LIBRARY_DIRECTORIES = ['lib/x86_64-linux-gnu', 'usr/lib/x86_64-linux-gnu', 'lib', 'usr/lib'];
 
 /**
  * Returns the tools of a set, and unpacks them below `cache`/trees on first use.
@@ -86,7 +88,7 @@ const LIBRARY_FOLDERS = ['lib/x86_64-linux-gnu', 'usr/lib/x86_64-linux-gnu', 'li
 export async function toolTree(cache: string, apt: AptRoot, set: ToolSet, signal?: AbortSignal): Promise<Tools> {
   const trees = path.join(cache, 'trees');
   await mkdir(trees, { recursive: true });
-  await using _held = await lock(path.join(trees, `${set}.lock`), { signal, notice: (text) => apt.notice(text) });
+  await using _lock = await lock(path.join(trees, `${set}.lock`), { signal, notice: (text) => apt.notice(text) });
   const definition = TOOL_SETS[set];
   const packages = 'exact' in definition ? await apt.exact(definition.exact) : await apt.closure(definition);
   const identity = hash('sha256', ['links', 'copyright', ...packages.map((deb) => deb.hash)].join('\n')).slice(0, 16);

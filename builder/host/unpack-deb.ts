@@ -10,20 +10,24 @@ import { run } from './exec.ts';
  * relative, because they would otherwise point to the host's files or to nothing.
  * @param drop glob patterns of the files to leave out.
  */
-export async function unpackDebs(debs: readonly string[], folder: string, drop: readonly string[] = []): Promise<void> {
-  const work = await mkdtemp(`${folder}.`);
+export async function unpackDebs(
+  debs: readonly string[],
+  directory: string,
+  drop: readonly string[] = [],
+): Promise<void> {
+  const work = await mkdtemp(`${directory}.`);
   // Use a subdirectory: dpkg-deb gives its target the package's date, and a concurrent sweepCache would evict it.
-  const fresh = path.join(work, 'new');
+  const staging = path.join(work, 'new');
   try {
-    await mkdir(fresh);
-    for (const deb of debs) await run('dpkg-deb', ['-x', deb, fresh]);
-    for (const name of drop.flatMap((pattern) => globSync(pattern, { cwd: fresh })))
-      await rm(path.join(fresh, name), { recursive: true, force: true });
-    await makeLinksRelative(fresh);
-    await touch([fresh]);
+    await mkdir(staging);
+    for (const deb of debs) await run('dpkg-deb', ['-x', deb, staging]);
+    for (const name of drop.flatMap((pattern) => globSync(pattern, { cwd: staging })))
+      await rm(path.join(staging, name), { recursive: true, force: true });
+    await makeLinksRelative(staging);
+    await touch([staging]);
     // Another build may be using the existing directory, so swap it with two quick renames.
-    if (existsSync(folder)) await rename(folder, path.join(work, 'old'));
-    await rename(fresh, folder).catch((error: NodeJS.ErrnoException) => {
+    if (existsSync(directory)) await rename(directory, path.join(work, 'old'));
+    await rename(staging, directory).catch((error: NodeJS.ErrnoException) => {
       // A concurrent process has created the same directory, which is just as good.
       if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
     });

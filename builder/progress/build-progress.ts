@@ -26,19 +26,19 @@ export async function runSteps(
   io: Io,
   log: (line: string) => void,
 ): Promise<void> {
-  if (style === 'moving') await runMoving(steps, io, log);
+  if (style === 'moving') await runAnimated(steps, io, log);
   else for (const step of steps) await runPlain(step, style, io, log);
 }
 
 /** Sends a step's message to both the log and the display. */
-type Say = (event: 'step' | 'notice' | 'warning', text: string) => void;
+type Emit = (event: 'step' | 'notice' | 'warning', text: string) => void;
 
 /** Runs a step and reports its outcome and duration. */
-async function runStep(step: Step, io: Io, say: Say): Promise<string> {
-  const from = performance.now();
-  const why = await step.run({ notice: (text) => say('notice', text), warn: (text) => say('warning', text) });
+async function runStep(step: Step, io: Io, emit: Emit): Promise<string> {
+  const startMs = performance.now();
+  const why = await step.run({ notice: (text) => emit('notice', text), warn: (text) => emit('warning', text) });
   io.signal.throwIfAborted();
-  say('step', `${why ?? 'cached'}, ${((performance.now() - from) / 1000).toFixed(1)} s`);
+  emit('step', `${why ?? 'cached'}, ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
   return why ?? 'cached';
 }
 
@@ -50,7 +50,7 @@ async function runPlain(step: Step, style: ProgressStyle, io: Io, log: (line: st
   });
 }
 
-async function runMoving(steps: readonly Step[], io: Io, log: (line: string) => void): Promise<void> {
+async function runAnimated(steps: readonly Step[], io: Io, log: (line: string) => void): Promise<void> {
   const warnings: string[] = [];
   const tasks = steps.map(
     (step): ListrTask => ({

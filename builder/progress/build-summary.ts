@@ -26,19 +26,22 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
     seconds: Math.round(seconds * 10) / 10,
   };
   const shown = shownPath(iso, plan.cwd);
+  const launcher = plan.root === plan.cwd ? './plumpos' : shownPath(path.join(plan.root, 'plumpos'), plan.cwd);
+  const pxe = shownPath(path.join(plan.out, 'pxe'), plan.cwd);
   const lines = [
     '',
     `${shown}  ${megabytes(sizes['iso'] ?? 0)}  (image ${data.image}, ${data.seconds} s)`,
     ...Object.entries(sizes)
       .filter(([name]) => name !== 'iso')
       .map(([name, size]) => `  ${name.padEnd(28)} ${megabytes(size).padStart(9)}`),
-    `Minimum RAM per node: ${MIN_RAM_MB.cd} MB from CD or USB stick, ${MIN_RAM_MB.pxe} MB from the network (BIOS); ${MIN_RAM_MB.uefi} MB with UEFI.`,
+    `Minimum RAM per node: ${MIN_RAM_MB.cd} MB from CD or USB stick, ${MIN_RAM_MB.pxe} MB from the network (BIOS); ` +
+      `${MIN_RAM_MB.uefi} MB with UEFI.`,
     ...secretLines(plan.options, shownPath(plan.keyFile, plan.cwd)),
     ...shellLines(plan.options),
     '',
-    `Try it in a VM:  ${plan.root === plan.cwd ? './plumpos' : shownPath(path.join(plan.root, 'plumpos'), plan.cwd)} boot ${shown}`,
+    `Try it in a VM:  ${launcher} boot ${shown}`,
     `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (see the README for sdX)`,
-    `Network boot:    ${shownPath(path.join(plan.out, 'pxe'), plan.cwd)} is a TFTP root; see its dnsmasq.conf.example for a server`,
+    `Network boot:    ${pxe} is a TFTP root; see its dnsmasq.conf.example for a server`,
     ...(plan.options['pxe-key']
       ? []
       : ["                 These nodes ask for the join code ('plumpos key show'); --pxe-key embeds it."]),
@@ -79,7 +82,7 @@ async function partSizes(context: BuildContext): Promise<Record<string, number>>
     sizes[`initrd ${kernel.name}`] = await size(path.join(media, 'pxe', kernel.name, 'initrd.img'));
     sizes[`modules ${kernel.name}`] = await size(kernel.modules);
   }
-  const parts = Object.entries(sizes).reduce((sum, [name, one]) => (name === 'iso' ? sum : sum + one), 0);
+  const parts = Object.entries(sizes).reduce((sum, [name, bytes]) => (name === 'iso' ? sum : sum + bytes), 0);
   sizes['boot loaders and the rest'] = (sizes['iso'] ?? 0) - parts;
   return sizes;
 }

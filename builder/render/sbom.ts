@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
 
-const UNSAID = 'NOASSERTION';
+const NO_ASSERTION = 'NOASSERTION';
 
 /** Returns an SPDX 2.3 document as JSON. Its ids, namespace and time derive from the image, so it is reproducible. */
 export function renderSbom(manifest: Manifest): string {
@@ -10,19 +10,20 @@ export function renderSbom(manifest: Manifest): string {
   const packages = withIds(manifest.packages);
   const contains = packages.map(({ id }) => relation(image, 'CONTAINS', id));
   const head = describeHeadCriu(manifest);
+  const headHashes = (manifest.headCriu?.packages ?? []).map((pkg) => pkg.hash);
   const document = {
     spdxVersion: 'SPDX-2.3',
     dataLicense: 'CC0-1.0',
     SPDXID: 'SPDXRef-DOCUMENT',
     name: `plumpos-${manifest.image}`,
-    documentNamespace: `urn:uuid:${uuid([manifest.image, ...(manifest.headCriu?.packages ?? []).map((one) => one.hash)].join())}`,
+    documentNamespace: `urn:uuid:${uuid([manifest.image, ...headHashes].join())}`,
     creationInfo: {
       created: new Date(manifest.epoch * 1000).toISOString().replace('.000', ''),
       creators: [`Tool: plumpos-${manifest.version}`],
     },
     packages: [
       imagePackage(manifest, image),
-      ...packages.map(({ id, one }) => describe(one, id, manifest.suite)),
+      ...packages.map(({ id, pkg }) => describe(pkg, id, manifest.suite)),
       ...head.packages,
     ],
     relationships: [relation('SPDXRef-DOCUMENT', 'DESCRIBES', image), ...contains, ...head.relationships],
@@ -35,7 +36,7 @@ function describeHeadCriu(manifest: Manifest) {
   if (manifest.headCriu === undefined) return { packages: [], relationships: [] };
   const { suite, packages } = manifest.headCriu;
   const head = 'SPDXRef-Head';
-  const parts = withIds(packages).map(({ id, one }) => describe(one, `${id}-${suite}`, suite));
+  const parts = withIds(packages).map(({ id, pkg }) => describe(pkg, `${id}-${suite}`, suite));
   const archive = { ...imagePackage(manifest, head), name: 'head.tar.zst', primaryPackagePurpose: 'ARCHIVE' };
   return {
     packages: [archive, ...parts],
@@ -51,28 +52,28 @@ function imagePackage(manifest: Manifest, id: string) {
     SPDXID: id,
     name: 'plumpos.iso',
     versionInfo: `${manifest.version} image ${manifest.image}`,
-    downloadLocation: UNSAID,
+    downloadLocation: NO_ASSERTION,
     filesAnalyzed: false,
-    licenseConcluded: UNSAID,
+    licenseConcluded: NO_ASSERTION,
     licenseDeclared: 'GPL-2.0-or-later',
-    copyrightText: UNSAID,
+    copyrightText: NO_ASSERTION,
     primaryPackagePurpose: 'OPERATING-SYSTEM',
   };
 }
 
-function describe(one: ManifestPackage, id: string, suite: string) {
-  const locator = purl(one, suite);
-  const sum = checksum(one.hash);
+function describe(pkg: ManifestPackage, id: string, suite: string) {
+  const locator = purl(pkg, suite);
+  const sum = checksum(pkg.hash);
   return {
     SPDXID: id,
-    name: one.name,
-    versionInfo: one.version,
-    downloadLocation: UNSAID,
+    name: pkg.name,
+    versionInfo: pkg.version,
+    downloadLocation: NO_ASSERTION,
     filesAnalyzed: false,
-    licenseConcluded: UNSAID,
-    licenseDeclared: one.license === '' ? UNSAID : one.license,
-    copyrightText: UNSAID,
-    ...(one.source === '' ? {} : { sourceInfo: `built from the source package ${sourcesOf(one).join(', ')}` }),
+    licenseConcluded: NO_ASSERTION,
+    licenseDeclared: pkg.license === '' ? NO_ASSERTION : pkg.license,
+    copyrightText: NO_ASSERTION,
+    ...(pkg.source === '' ? {} : { sourceInfo: `built from the source package ${sourcesOf(pkg).join(', ')}` }),
     ...(sum ? { checksums: [sum] } : {}),
     ...(locator === undefined
       ? {}
@@ -87,9 +88,9 @@ function sourcesOf({ source, sourceVersion, builtUsing = [] }: ManifestPackage):
 }
 
 function purl({ kind, name, version, architecture = 'amd64' }: ManifestPackage, suite: string): string | undefined {
-  const at = encodeURIComponent(version);
-  if (kind === 'debian') return `pkg:deb/debian/${name}@${at}?arch=${architecture}&distro=${suite}`;
-  if (kind === 'npm') return `pkg:npm/${name.replace('@', '%40')}@${at}`;
+  const encodedVersion = encodeURIComponent(version);
+  if (kind === 'debian') return `pkg:deb/debian/${name}@${encodedVersion}?arch=${architecture}&distro=${suite}`;
+  if (kind === 'npm') return `pkg:npm/${name.replace('@', '%40')}@${encodedVersion}`;
   return undefined;
 }
 
@@ -102,13 +103,13 @@ function checksum(text: string): { algorithm: string; checksumValue: string } | 
 }
 
 /** Names that map to the same SPDX id, such as a_b and a/b, get a numeric suffix. */
-function withIds(packages: readonly ManifestPackage[]): { id: string; one: ManifestPackage }[] {
+function withIds(packages: readonly ManifestPackage[]): { id: string; pkg: ManifestPackage }[] {
   const seen = new Map<string, number>();
-  return packages.map((one) => {
-    const id = spdxId(one);
+  return packages.map((pkg) => {
+    const id = spdxId(pkg);
     const count = (seen.get(id) ?? 0) + 1;
     seen.set(id, count);
-    return { id: count === 1 ? id : `${id}-${count}`, one };
+    return { id: count === 1 ? id : `${id}-${count}`, pkg };
   });
 }
 

@@ -28,8 +28,8 @@ export interface RootParts {
   readonly oldNames: readonly string[];
 }
 
-const LIBRARY_FOLDER = 'usr/lib/x86_64-linux-gnu';
-const EMPTY_FOLDERS = 'cdrom dev proc sys run root mnt home usr/lib/modules var/empty var/lib var/log'.split(' ');
+const LIBRARY_DIRECTORY = 'usr/lib/x86_64-linux-gnu';
+const EMPTY_DIRECTORIES = 'cdrom dev proc sys run root mnt home usr/lib/modules var/empty var/lib var/log'.split(' ');
 const LINKS = {
   bin: 'usr/bin',
   sbin: 'usr/sbin',
@@ -38,7 +38,7 @@ const LINKS = {
   'etc/mtab': '/proc/self/mounts',
   'var/run': '/run',
   'var/tmp': '/tmp',
-  'usr/lib64/ld-linux-x86-64.so.2': `/${LIBRARY_FOLDER}/ld-linux-x86-64.so.2`,
+  'usr/lib64/ld-linux-x86-64.so.2': `/${LIBRARY_DIRECTORY}/ld-linux-x86-64.so.2`,
 } as const;
 
 const PROGRAM = 'usr/bin/plumpos';
@@ -47,14 +47,15 @@ const SCRIPT = 'usr/lib/plumpos/plumpos-tools';
 /** @throws PlumpError PLUMP_PACKAGE if a package lacks a file or a library is missing. */
 export async function assembleRoot(parts: RootParts): Promise<RootTree> {
   const tree = new RootTree();
-  for (const folder of EMPTY_FOLDERS) tree.add(folder, { kind: 'folder', mode: folder === 'root' ? 0o700 : 0o755 });
+  for (const directory of EMPTY_DIRECTORIES)
+    tree.add(directory, { kind: 'folder', mode: directory === 'root' ? 0o700 : 0o755 });
   tree.add('tmp', { kind: 'folder', mode: 0o1777 });
-  for (const [at, target] of Object.entries(LINKS)) tree.add(at, { kind: 'link', target });
+  for (const [destination, target] of Object.entries(LINKS)) tree.add(destination, { kind: 'link', target });
   const programs = addPrograms(tree, parts);
   addRuntime(tree, parts);
   programs.push(path.join(parts.node, 'node'));
   for (const { soname, file, owner } of await selectLibraries(programs, parts.packages))
-    tree.add(`${LIBRARY_FOLDER}/${soname}`, { kind: 'file', mode: 0o755, source: file, owner });
+    tree.add(`${LIBRARY_DIRECTORY}/${soname}`, { kind: 'file', mode: 0o755, source: file, owner });
   addOwnFiles(tree, parts.files);
   await addApplets(tree, parts);
   addLicences(tree, parts.licensed);
@@ -64,12 +65,12 @@ export async function assembleRoot(parts: RootParts): Promise<RootTree> {
 /** Adds the Debian programs and returns their source paths, from which the needed libraries are determined. */
 function addPrograms(tree: RootTree, { list, packages }: RootParts): string[] {
   return Object.entries(list.programs).flatMap(([name, files]) => {
-    const folder = packages.find((one) => one.name === name)?.folder ?? '';
-    return Object.entries(files).map(([inside, at]) => {
-      const source = path.join(folder, inside);
+    const directory = packages.find((pkg) => pkg.name === name)?.folder ?? '';
+    return Object.entries(files).map(([inside, destination]) => {
+      const source = path.join(directory, inside);
       if (!existsSync(source))
         throw new PlumpError('PLUMP_PACKAGE', `the Debian package ${name} has no file /${inside}`);
-      tree.add(at, { kind: 'file', mode: 0o755, source, owner: name });
+      tree.add(destination, { kind: 'file', mode: 0o755, source, owner: name });
       return source;
     });
   });
@@ -103,10 +104,10 @@ function addRuntime(tree: RootTree, parts: RootParts): void {
 function addOwnFiles(tree: RootTree, files: string): void {
   for (const name of globSync('**/*', { cwd: files }).toSorted()) {
     const source = path.join(files, name);
-    const state = lstatSync(source);
-    if (state.isSymbolicLink()) tree.add(name, { kind: 'link', target: readlinkSync(source) });
-    else if (state.isFile()) {
-      const mode = name === 'etc/shadow' ? 0o640 : (state.mode & 0o100) !== 0 ? 0o755 : 0o644;
+    const stats = lstatSync(source);
+    if (stats.isSymbolicLink()) tree.add(name, { kind: 'link', target: readlinkSync(source) });
+    else if (stats.isFile()) {
+      const mode = name === 'etc/shadow' ? 0o640 : (stats.mode & 0o100) !== 0 ? 0o755 : 0o644;
       tree.add(name, { kind: 'file', mode, source, owner: 'plumpos' });
     }
   }
@@ -120,9 +121,11 @@ async function addApplets(tree: RootTree, parts: RootParts): Promise<void> {
     .split('\n')
     .filter((line) => line !== '')
     .toSorted()) {
-    const at = applet.replace(/^(usr\/)?(s?bin)\//, 'usr/$2/');
-    const twin = at.includes('/sbin/') ? at.replace('/sbin/', '/bin/') : at.replace('/bin/', '/sbin/');
-    if (at.startsWith('usr/') && !tree.has(at) && !tree.has(twin))
-      tree.add(at, { kind: 'link', target: '/usr/bin/busybox' });
+    const destination = applet.replace(/^(usr\/)?(s?bin)\//, 'usr/$2/');
+    const alternative = destination.includes('/sbin/')
+      ? destination.replace('/sbin/', '/bin/')
+      : destination.replace('/bin/', '/sbin/');
+    if (destination.startsWith('usr/') && !tree.has(destination) && !tree.has(alternative))
+      tree.add(destination, { kind: 'link', target: '/usr/bin/busybox' });
   }
 }

@@ -67,7 +67,7 @@ async function makeKernels(context: BuildContext, report: StepReport): Promise<s
     parts.push(part);
   }
   context.kernels = parts;
-  return parts.find((one) => one.why !== undefined)?.why;
+  return parts.find((part) => part.why !== undefined)?.why;
 }
 
 /** Downloads the suite's stock kernel, which the metapackage linux-image-amd64 depends on, and returns its path. */

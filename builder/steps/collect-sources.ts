@@ -31,20 +31,20 @@ export async function collectSources(context: BuildContext, report: StepReport):
     await open(debianSources({ suite: plan.suite, mirror, keyring }), packages),
     ...(headCriu ? [await open(newerCriuSources(plan.options), headCriu.packages)] : []),
   ];
-  const wanted = archives.flatMap(({ apt, sources }) => sources.map((one) => ({ apt, one })));
+  const wanted = archives.flatMap(({ apt, sources }) => sources.map((source) => ({ apt, source })));
   // An archive may get a missing package back, so the step runs again whenever the lists are refreshed.
   const inputs = {
-    wanted: wanted.map(({ one }) => JSON.stringify(one)),
-    archives: await Promise.all(archives.map(async ({ apt }) => `${await apt.stamp} ${await apt.asked}`)),
+    wanted: wanted.map(({ source }) => JSON.stringify(source)),
+    archives: await Promise.all(archives.map(async ({ apt }) => `${await apt.stamp} ${await apt.fetchedAtMs}`)),
   };
   const result = await cache.result('sources', inputs, async (folder) => {
     const lines: string[] = [];
-    for (const [i, { apt, one }] of wanted.entries()) {
-      notice(`${i + 1} of ${wanted.length}: ${one.name} ${one.version}`);
-      const refused = await fetchSource(apt, one, path.join(cacheFolder, 'sources'), folder);
-      const snapshot = `https://snapshot.debian.org/package/${one.name}/${one.version}/`;
-      const end = refused === undefined ? '' : `  ${MISSING} (${refused}); it may be in ${snapshot}`;
-      lines.push(`${one.name} ${one.version}  (${one.of.join(', ')})${end}`);
+    for (const [i, { apt, source }] of wanted.entries()) {
+      notice(`${i + 1} of ${wanted.length}: ${source.name} ${source.version}`);
+      const failure = await fetchSource(apt, source, path.join(cacheFolder, 'sources'), folder);
+      const snapshot = `https://snapshot.debian.org/package/${source.name}/${source.version}/`;
+      const end = failure === undefined ? '' : `  ${MISSING} (${failure}); it may be in ${snapshot}`;
+      lines.push(`${source.name} ${source.version}  (${source.of.join(', ')})${end}`);
       signal.throwIfAborted();
     }
     await writeFile(path.join(folder, SOURCE_LIST), `${lines.join('\n')}\n`);

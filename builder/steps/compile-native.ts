@@ -30,8 +30,8 @@ const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
 export function nativePrograms(native: string): string[] {
   if (!existsSync(native)) return [];
   return readdirSync(native, { withFileTypes: true })
-    .filter((one) => one.isDirectory() && one.name !== 'common')
-    .map((one) => one.name)
+    .filter((entry) => entry.isDirectory() && entry.name !== 'common')
+    .map((entry) => entry.name)
     .filter((name) => globSync(`${name}/*.c`, { cwd: native }).length > 0)
     .toSorted();
 }
@@ -43,24 +43,24 @@ export function nativePrograms(native: string): string[] {
  */
 export async function compileNative(cache: StepCache, tools: Tools, native: string): Promise<StepResult> {
   const versions = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'].map(
-    (name) => tools.packages.find((one) => one.name === name)?.version ?? '',
+    (name) => tools.packages.find((pkg) => pkg.name === name)?.version ?? '',
   );
   const inputs = {
     sources: await hashFolder(native, '**/*.{c,h}'),
     compiler: versions,
     flags: [...CC1_FLAGS, ...LIBRARY_FLAGS],
   };
-  return cache.result('native', inputs, async (folder) => {
-    for (const name of nativePrograms(native)) await compileProgram(tools, native, name, folder);
+  return cache.result('native', inputs, async (directory) => {
+    for (const name of nativePrograms(native)) await compileProgram(tools, native, name, directory);
   });
 }
 
 async function compileProgram(tools: Tools, native: string, name: string, out: string): Promise<void> {
   const library = name.endsWith('.so');
-  const folders = library ? name : `{${name},common}`;
+  const directories = library ? name : `{${name},common}`;
   const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fno-pie']), ...includes(tools), '-I', 'common'];
   const objects: string[] = [];
-  for (const source of globSync(`${folders}/*.c`, { cwd: native }).toSorted()) {
+  for (const source of globSync(`${directories}/*.c`, { cwd: native }).toSorted()) {
     const stem = path.join(out, `.${name}-${source.replaceAll('/', '-')}`);
     // Compile with relative paths, so that no path of this machine ends up in the program.
     await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: native });
@@ -73,13 +73,13 @@ async function compileProgram(tools: Tools, native: string, name: string, out: s
 }
 
 function includes(tools: Tools): string[] {
-  const folders = [
+  const directories = [
     'usr/include/x86_64-linux-musl',
     `${findGcc(tools).directory}/include`,
     'usr/include',
     'usr/include/x86_64-linux-gnu',
   ];
-  return folders.flatMap((folder) => ['-isystem', tools.path(folder)]);
+  return directories.flatMap((directory) => ['-isystem', tools.path(directory)]);
 }
 
 async function link(tools: Tools, objects: readonly string[], out: string): Promise<void> {
@@ -109,6 +109,6 @@ async function linkLibrary(tools: Tools, objects: readonly string[], out: string
   await tools.run('ld', [...flags, '-o', out, ...objects]);
 }
 
-async function removeHidden(folder: string): Promise<void> {
-  for (const name of readdirSync(folder)) if (name.startsWith('.')) await rm(path.join(folder, name));
+async function removeHidden(directory: string): Promise<void> {
+  for (const name of readdirSync(directory)) if (name.startsWith('.')) await rm(path.join(directory, name));
 }

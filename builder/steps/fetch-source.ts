@@ -15,7 +15,7 @@ export async function fetchSource(
   apt: AptRoot,
   { name, version }: WantedSource,
   store: string,
-  folder: string,
+  directory: string,
 ): Promise<string | undefined> {
   const files = await apt.sourceFiles(name, version);
   if (files.length === 0) return "not in the archive's index";
@@ -23,8 +23,8 @@ export async function fetchSource(
   if (!files.every(({ file }) => existsSync(path.join(store, file)))) {
     const work = await mkdtemp(path.join(store, '.fetch-'));
     try {
-      const refused = await apt.downloadSource(name, version, work);
-      if (refused.length > 0) return refused.join(', ');
+      const failures = await apt.downloadSource(name, version, work);
+      if (failures.length > 0) return failures.join(', ');
       const fetched = await readdir(work);
       await touch(fetched.map((file) => path.join(work, file)));
       for (const file of fetched) await rename(path.join(work, file), path.join(store, file));
@@ -33,12 +33,12 @@ export async function fetchSource(
     }
   }
   await touch(files.map(({ file }) => path.join(store, file)));
-  for (const { file } of files) await share(path.join(store, file), path.join(folder, file));
+  for (const { file } of files) await linkOrCopy(path.join(store, file), path.join(directory, file));
   return undefined;
 }
 
 /** The target may already exist, because two source packages can share an upstream tarball. */
-async function share(from: string, to: string): Promise<void> {
+async function linkOrCopy(from: string, to: string): Promise<void> {
   await link(from, to).catch(async (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') await copyFile(from, to);
   });

@@ -19,7 +19,7 @@ import { listModuleFiles } from './unpack-kernel.ts';
 /** The file in a step's result that lists what the step installs on a node, for the manifest. */
 export const FILE_LIST = 'files.json';
 
-interface Facts {
+interface KernelMetadata {
   readonly release: string;
   readonly config: readonly (readonly [string, string])[] | undefined;
   readonly findings: readonly KernelFinding[];
@@ -43,25 +43,33 @@ export async function makeKernelPart(
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
     recipe: 9,
   };
-  const made = await cache.result('kernel', inputs, (folder) => fill(context, source, lists, folder));
-  const facts = JSON.parse(await readFile(path.join(made.folder, 'facts.json'), 'utf8')) as Facts;
-  const name = source.name ?? checkKernelName(nameFromRelease(facts.release, taken), source.path);
+  const made = await cache.result('kernel', inputs, (folder) => writeKernelPart(context, source, lists, folder));
+  const metadata = JSON.parse(await readFile(path.join(made.folder, 'facts.json'), 'utf8')) as KernelMetadata;
+  const name = source.name ?? checkKernelName(nameFromRelease(metadata.release, taken), source.path);
   return {
     name,
-    release: facts.release,
+    release: metadata.release,
     form: source.form,
     source: source.path,
     identity: path.basename(made.folder),
     image: path.join(made.folder, 'vmlinuz'),
     modules: path.join(made.folder, 'modules.squashfs'),
-    initrdModules: facts.initrdModules.map((file) => ({ path: file, source: path.join(made.folder, 'initrd', file) })),
-    config: facts.config && new Map(facts.config),
-    findings: facts.findings,
+    initrdModules: metadata.initrdModules.map((file) => ({
+      path: file,
+      source: path.join(made.folder, 'initrd', file),
+    })),
+    config: metadata.config && new Map(metadata.config),
+    findings: metadata.findings,
     why: made.why,
   };
 }
 
-async function fill(context: BuildContext, source: KernelSource, lists: string, folder: string): Promise<void> {
+async function writeKernelPart(
+  context: BuildContext,
+  source: KernelSource,
+  lists: string,
+  folder: string,
+): Promise<void> {
   const tools = made(context, 'tools');
   const scratch = path.join(folder, '.scratch');
   const { plan, signal } = context;
@@ -74,9 +82,9 @@ async function fill(context: BuildContext, source: KernelSource, lists: string, 
       plan.options['all-modules'],
     );
   const none: ReadonlySet<string> = new Set();
-  const all = await chosenModules(tools, kernel, choice?.node ?? none, path.join(scratch, 'node'));
-  const few = await chosenModules(tools, kernel, choice?.initrd ?? none, path.join(folder, 'initrd'));
-  const shop = {
+  const nodeFiles = await chosenModules(tools, kernel, choice?.node ?? none, path.join(scratch, 'node'));
+  const initrdFiles = await chosenModules(tools, kernel, choice?.initrd ?? none, path.join(folder, 'initrd'));
+  const media = {
     tools,
     signed: made(context, 'signed'),
     signal,
@@ -86,23 +94,23 @@ async function fill(context: BuildContext, source: KernelSource, lists: string, 
   };
   if (kernel.licence) {
     const { of, file } = kernel.licence;
-    all.push({ path: `share/licenses/${of}/copyright`, source: file });
+    nodeFiles.push({ path: `share/licenses/${of}/copyright`, source: file });
   }
-  await squashModules(shop, all, kernel.release, path.join(folder, 'modules.squashfs'));
+  await squashModules(media, nodeFiles, kernel.release, path.join(folder, 'modules.squashfs'));
   await mkdir(folder, { recursive: true });
   await cp(kernel.image, path.join(folder, 'vmlinuz'));
-  const facts: Facts = {
+  const metadata: KernelMetadata = {
     release: kernel.release,
     config: kernel.config && [...kernel.config],
     findings: kernel.findings,
-    initrdModules: few.map((one) => one.path),
+    initrdModules: initrdFiles.map((file) => file.path),
   };
-  await writeFile(path.join(folder, 'facts.json'), JSON.stringify(facts));
-  await writeFile(path.join(folder, FILE_LIST), JSON.stringify(await Promise.all(all.map(listed))));
+  await writeFile(path.join(folder, 'facts.json'), JSON.stringify(metadata));
+  await writeFile(path.join(folder, FILE_LIST), JSON.stringify(await Promise.all(nodeFiles.map(manifestEntry))));
   await rm(scratch, { recursive: true });
 }
 
-async function listed({ path: file, source }: ModuleFile): Promise<Omit<ManifestFile, 'from'>> {
+async function manifestEntry({ path: file, source }: ModuleFile): Promise<Omit<ManifestFile, 'from'>> {
   return { path: `/usr/${file}`, sha256: await hashFile(source), bytes: statSync(source).size };
 }
 

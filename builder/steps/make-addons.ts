@@ -9,7 +9,7 @@ import { type BuildContext, made } from './build-context.ts';
 import { FILE_LIST } from './kernel-part.ts';
 import { packAddons } from './pack-addons.ts';
 import { addonIdentity, overlayIdentity } from './read-addons.ts';
-import { workshop } from './workshop.ts';
+import { createMediaContext } from './create-media-context.ts';
 
 /** The warnings are cached with the result, so that every build repeats them. */
 const WARNINGS_FILE = 'warnings.json';
@@ -33,11 +33,16 @@ export async function makeAddons(context: BuildContext, report: StepReport): Pro
     suite: plan.suite,
     recipe: 5,
   };
-  const result = await cache.result('addons', inputs, async (folder) => {
-    const out = path.join(folder, 'addons.squashfs');
-    const packed = await packAddons(workshop(context, folder), plan.addons, { suite: plan.suite, paths: base }, out);
-    await writeFile(path.join(folder, FILE_LIST), JSON.stringify(packed.files));
-    await writeFile(path.join(folder, WARNINGS_FILE), JSON.stringify(packed.warnings));
+  const result = await cache.result('addons', inputs, async (directory) => {
+    const out = path.join(directory, 'addons.squashfs');
+    const packed = await packAddons(
+      createMediaContext(context, directory),
+      plan.addons,
+      { suite: plan.suite, paths: base },
+      out,
+    );
+    await writeFile(path.join(directory, FILE_LIST), JSON.stringify(packed.files));
+    await writeFile(path.join(directory, WARNINGS_FILE), JSON.stringify(packed.warnings));
   });
   for (const warning of JSON.parse(await readFile(path.join(result.folder, WARNINGS_FILE), 'utf8')) as string[])
     report.warn(warning);

@@ -26,7 +26,7 @@ export interface InitrdParts {
 export async function makeInitrd(parts: InitrdParts): Promise<Buffer> {
   const text = (file: string, content: string): CpioEntry => ({ path: file, kind: 'file', data: Buffer.from(content) });
   const entries: CpioEntry[] = [
-    ...['dev', 'etc', 'proc', 'run', 'sys', 'tmp'].map((folder): CpioEntry => ({ path: folder, kind: 'folder' })),
+    ...['dev', 'etc', 'proc', 'run', 'sys', 'tmp'].map((directory): CpioEntry => ({ path: directory, kind: 'folder' })),
     // The kernel opens the console for /init before /dev can be mounted.
     { path: 'dev/console', kind: 'device', major: 5, minor: 1 },
     { path: 'bin/busybox', kind: 'file', mode: 0o755, data: await readFile(parts.busybox) },
@@ -38,7 +38,7 @@ export async function makeInitrd(parts: InitrdParts): Promise<Buffer> {
     ...(await ownFiles(parts.files, '')),
     ...(await moduleEntries(parts.modules)),
   ];
-  return padded(pack(writeCpio(entries, parts.epoch), parts));
+  return padded(compress(writeCpio(entries, parts.epoch), parts));
 }
 
 /** Debian's busybox selects an applet by the name it is called with, so each applet needs a link. */
@@ -47,17 +47,17 @@ async function applets(busybox: string): Promise<CpioEntry[]> {
   return names.map((name) => ({ path: `bin/${name}`, kind: 'link', target: 'busybox' }));
 }
 
-async function ownFiles(folder: string, below: string): Promise<CpioEntry[]> {
+async function ownFiles(directory: string, below: string): Promise<CpioEntry[]> {
   const found: CpioEntry[] = [];
-  for (const one of await readdir(path.join(folder, below), { withFileTypes: true })) {
-    const file = path.posix.join(below, one.name);
-    const full = path.join(folder, file);
-    if (one.isDirectory()) found.push(...(await ownFiles(folder, file)));
-    else if (one.isSymbolicLink()) found.push({ path: file, kind: 'link', target: await readlink(full) });
+  for (const entry of await readdir(path.join(directory, below), { withFileTypes: true })) {
+    const file = path.posix.join(below, entry.name);
+    const full = path.join(directory, file);
+    if (entry.isDirectory()) found.push(...(await ownFiles(directory, file)));
+    else if (entry.isSymbolicLink()) found.push({ path: file, kind: 'link', target: await readlink(full) });
     else {
       // Keep only the executable bit, because the rest of the mode depends on the umask of the checkout.
-      const runs = ((await stat(full)).mode & 0o100) !== 0;
-      found.push({ path: file, kind: 'file', mode: runs ? 0o755 : 0o644, data: await readFile(full) });
+      const isExecutable = ((await stat(full)).mode & 0o100) !== 0;
+      found.push({ path: file, kind: 'file', mode: isExecutable ? 0o755 : 0o644, data: await readFile(full) });
     }
   }
   return found;
@@ -72,7 +72,7 @@ function padded(initrd: Buffer): Buffer {
 const WINDOW_LOG = 22;
 
 /** Compresses with zstd, or with gzip if the kernel lacks zstd support (before 5.9, or not configured). */
-function pack(cpio: Buffer, kernel: Pick<InitrdParts, 'release' | 'config'>): Buffer {
+function compress(cpio: Buffer, kernel: Pick<InitrdParts, 'release' | 'config'>): Buffer {
   if (!unpacksZstd(kernel)) return gzipSync(cpio, { level: 9 });
   return zstdCompressSync(cpio, {
     params: {

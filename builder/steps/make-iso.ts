@@ -6,7 +6,7 @@ import { writeGrubImage } from '../host/grub-image.ts';
 import { writeIso } from '../host/xorriso.ts';
 import type { BootMenu } from '../plan/boot-menu.ts';
 import { renderMenu } from '../render/menus.ts';
-import type { MediaWorkshop } from './media-workshop.ts';
+import type { MediaContext } from './media-context.ts';
 
 /** `boot` and `lab` recognise a PlumpOS image by this volume id. */
 const VOLUME = 'PLUMPOS';
@@ -47,12 +47,12 @@ export interface MediumParts {
 }
 
 /** Assembles the ISO's directory tree in the step's work directory and writes the image to `out`. */
-export async function makeIso(shop: MediaWorkshop, parts: MediumParts, out: string): Promise<void> {
-  const tree = new TreeWriter(path.join(shop.folder, 'iso'));
-  await addLoaders(shop, tree, parts);
+export async function makeIso(media: MediaContext, parts: MediumParts, out: string): Promise<void> {
+  const tree = new TreeWriter(path.join(media.folder, 'iso'));
+  await addLoaders(media, tree, parts);
   await addKernels(tree, parts.kernels);
   await addSystem(tree, parts);
-  await writeIso(shop.tools, { tree: tree.root, out, volume: VOLUME, epoch: shop.epoch, signal: shop.signal });
+  await writeIso(media.tools, { tree: tree.root, out, volume: VOLUME, epoch: media.epoch, signal: media.signal });
 }
 
 /** Writes files of a medium with modes that do not depend on the umask. */
@@ -83,17 +83,17 @@ class TreeWriter {
   }
 }
 
-async function addLoaders(shop: MediaWorkshop, tree: TreeWriter, parts: MediumParts): Promise<void> {
-  await tree.copy('isolinux/isolinux.bin', shop.tools.path('usr/lib/ISOLINUX/isolinux.bin'));
-  await tree.copy('isolinux/ldlinux.c32', shop.tools.path('usr/lib/syslinux/modules/bios/ldlinux.c32'));
+async function addLoaders(media: MediaContext, tree: TreeWriter, parts: MediumParts): Promise<void> {
+  await tree.copy('isolinux/isolinux.bin', media.tools.path('usr/lib/ISOLINUX/isolinux.bin'));
+  await tree.copy('isolinux/ldlinux.c32', media.tools.path('usr/lib/syslinux/modules/bios/ldlinux.c32'));
   await tree.text('isolinux/isolinux.cfg', renderMenu('isolinux', parts.menu));
   await tree.text('isolinux/boot.msg', renderMenu('isolinuxText', parts.menu));
   await tree.text('boot/grub/grub.cfg', renderMenu('grub', parts.menu));
   // Debian's signed GRUB for CDs searches for this file if there is no configuration next to it.
   await tree.text('.disk/info', `PlumpOS ${parts.menu.version} ${parts.id}\n`);
   await tree.text(idFile(parts.id), '');
-  const efi = path.join(shop.folder, 'efi.img');
-  await writeFatImage(shop.tools, efi, await efiLoaders(shop, parts), shop.epoch);
+  const efi = path.join(media.folder, 'efi.img');
+  await writeFatImage(media.tools, efi, await efiLoaders(media, parts), media.epoch);
   await tree.copy('boot/efi.img', efi);
 }
 
@@ -102,12 +102,12 @@ function idFile(id: string): string {
   return `.disk/${id}`;
 }
 
-async function efiLoaders({ tools, signed, folder }: MediaWorkshop, { id, secureBoot }: MediumParts) {
+async function efiLoaders({ tools, signed, folder }: MediaContext, { id, secureBoot }: MediumParts) {
   const find = [`search --no-floppy --set=root --file /${idFile(id)}`, 'set prefix=($root)/boot/grub'];
   if (secureBoot) {
     const menu = path.join(folder, 'find-medium.cfg');
     await writeFile(menu, [...find, 'source $prefix/grub.cfg', ''].join('\n'));
-    const chain = SECURE_BOOT_CHAIN.map((one) => ({ path: one.path, source: signed.path(one.source) }));
+    const chain = SECURE_BOOT_CHAIN.map((loader) => ({ path: loader.path, source: signed.path(loader.source) }));
     return [...chain, { path: 'boot/grub/grub.cfg', source: menu }];
   }
   const own = path.join(folder, 'bootx64.efi');

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { VERSION } from '#runtime/base/version.ts';
 import type { ImageConfig } from '#runtime/model/node-config.ts';
 import { hashFolder } from '../cache/hash-files.ts';
-import { readOrMakeKey } from '../host/cluster-key.ts';
+import { readOrCreateKey } from '../host/cluster-key.ts';
 import { run } from '../host/exec.ts';
 import { passwordHash } from '../host/password-hash.ts';
 import { makeBootMenu } from '../plan/boot-menu.ts';
@@ -15,16 +15,16 @@ import { findBusybox } from './find-busybox.ts';
 import { makeInitrd } from './make-initrd.ts';
 import { makeIso, type MediumKernel, type MediumParts } from './make-iso.ts';
 import { makePxe } from './make-pxe.ts';
-import { workshop } from './workshop.ts';
+import { createMediaContext } from './create-media-context.ts';
 import { writeRecords } from './write-records.ts';
 
 /** The hash of this step's inputs is the image id. */
 export async function makeMedia(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
-  const key = plan.options['no-key'] && !plan.options['pxe-key'] ? undefined : await readOrMakeKey(plan.keyFile);
+  const key = plan.options['no-key'] && !plan.options['pxe-key'] ? undefined : await readOrCreateKey(plan.keyFile);
   if (key?.isNew) report.notice(`created the cluster secret: ${plan.keyFile}`);
   const inputs = {
-    kernels: made(context, 'kernels').map((one) => `${one.name} ${one.identity}`),
+    kernels: made(context, 'kernels').map((kernel) => `${kernel.name} ${kernel.identity}`),
     root: path.basename(path.dirname(made(context, 'root'))),
     addons: context.addons === undefined ? '' : path.basename(path.dirname(context.addons)),
     initrd: await hashFolder(path.join(plan.root, 'rootfs/initrd')),
@@ -43,16 +43,18 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
   const head = path.basename(path.dirname(made(context, 'head')));
-  const result = await cache.result('media', { ...inputs, head }, (folder) => fill(context, key?.code, folder));
+  const result = await cache.result('media', { ...inputs, head }, (directory) =>
+    writeMedia(context, key?.code, directory),
+  );
   context.media = result.folder;
   return result.why;
 }
 
-async function fill(context: BuildContext, code: string | undefined, folder: string): Promise<void> {
+async function writeMedia(context: BuildContext, code: string | undefined, directory: string): Promise<void> {
   const { plan, work } = context;
   const id = made(context, 'identity').slice(0, 16);
   const shell = await rootShell(context, code);
-  const kernels = await Promise.all(made(context, 'kernels').map((one) => mediumKernel(context, one, id)));
+  const kernels = await Promise.all(made(context, 'kernels').map((kernel) => mediumKernel(context, kernel, id)));
   const parts: MediumParts = {
     id,
     menu: makeBootMenu({
@@ -69,20 +71,20 @@ async function fill(context: BuildContext, code: string | undefined, folder: str
     list: plan.addons.list,
     secureBoot: !plan.options['no-secure-boot'],
   };
-  const shop = workshop(context, path.join(work, 'media'));
-  await mkdir(shop.folder, { recursive: true });
-  await makeIso(shop, parts, path.join(folder, 'plumpos.iso'));
-  await makePxe(shop, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(folder, 'pxe'));
-  await copyFile(made(context, 'head'), path.join(folder, 'head.tar.zst'));
+  const media = createMediaContext(context, path.join(work, 'media'));
+  await mkdir(media.folder, { recursive: true });
+  await makeIso(media, parts, path.join(directory, 'plumpos.iso'));
+  await makePxe(media, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(directory, 'pxe'));
+  await copyFile(made(context, 'head'), path.join(directory, 'head.tar.zst'));
   // A TFTP server reads as an unprivileged user. An ISO that contains the cluster secret must stay private.
-  await run('chmod', ['-R', 'u=rwX,go=rX', path.join(folder, 'pxe')]);
-  await chmod(path.join(folder, 'plumpos.iso'), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);
-  await writeRecords(context, parts, path.join(shop.folder, 'iso'), folder);
+  await run('chmod', ['-R', 'u=rwX,go=rX', path.join(directory, 'pxe')]);
+  await chmod(path.join(directory, 'plumpos.iso'), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);
+  await writeRecords(context, parts, path.join(media.folder, 'iso'), directory);
 }
 
 function imageConfig(image: string, join: string | undefined, rootShell: string | undefined): string {
-  const more = { ...(join === undefined ? {} : { join }), ...(rootShell === undefined ? {} : { rootShell }) };
-  const value: ImageConfig = { format: 1, image, version: VERSION, ...more };
+  const optionalFields = { ...(join === undefined ? {} : { join }), ...(rootShell === undefined ? {} : { rootShell }) };
+  const value: ImageConfig = { format: 1, image, version: VERSION, ...optionalFields };
   return `${JSON.stringify(value)}\n`;
 }
 

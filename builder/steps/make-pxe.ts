@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type CpioEntry, writeCpio } from '../formats/cpio.ts';
 import { renderMenu } from '../render/menus.ts';
 import type { MediumKernel, MediumParts } from './make-iso.ts';
-import type { MediaWorkshop } from './media-workshop.ts';
+import type { MediaContext } from './media-context.ts';
 
 /** Maps the name of each boot loader in the TFTP root to its path in the tool tree. */
 const LOADERS = {
@@ -23,15 +23,15 @@ const SIGNED_LOADERS = {
  * Writes the boot loaders, their configurations, the kernels and the initrds to `out`. The system is written twice: as
  * root.cpio for boot loaders that load everything, and as the files in plumpos/ for plumpos.root=URL.
  */
-export async function makePxe(shop: MediaWorkshop, parts: MediumParts, out: string): Promise<void> {
+export async function makePxe(media: MediaContext, parts: MediumParts, out: string): Promise<void> {
   const place = async (file: string) => {
     const target = path.join(out, file);
     await mkdir(path.dirname(target), { recursive: true });
     return target;
   };
-  for (const [file, source] of Object.entries(LOADERS)) await copyFile(shop.tools.path(source), await place(file));
+  for (const [file, source] of Object.entries(LOADERS)) await copyFile(media.tools.path(source), await place(file));
   for (const [file, source] of Object.entries(SIGNED_LOADERS))
-    await copyFile(shop.signed.path(source), await place(file));
+    await copyFile(media.signed.path(source), await place(file));
   await writeFile(await place('pxelinux.cfg/default'), renderMenu('pxelinux', parts.menu));
   await writeFile(await place('grub/grub.cfg'), renderMenu('grubNet', parts.menu));
   await writeFile(await place('plumpos.ipxe'), renderMenu('ipxe', parts.menu));
@@ -39,19 +39,19 @@ export async function makePxe(shop: MediaWorkshop, parts: MediumParts, out: stri
   for (const kernel of parts.kernels) {
     await copyFile(kernel.image, await place(`${kernel.name}/vmlinuz`));
     await copyFile(kernel.initrd, await place(`${kernel.name}/initrd.img`));
-    await writeFile(await place(`${kernel.name}/modules.cpio`), await modulesCpio(kernel, shop.epoch));
+    await writeFile(await place(`${kernel.name}/modules.cpio`), await modulesCpio(kernel, media.epoch));
   }
   const system = await systemEntries(parts);
   await writeFile(
     await place('root.cpio'),
     writeCpio(
-      system.map((one) => ({ ...one, path: `medium/${one.path}` })),
-      shop.epoch,
+      system.map((entry) => ({ ...entry, path: `medium/${entry.path}` })),
+      media.epoch,
     ),
   );
-  for (const one of system) await writeFile(await place(one.path), one.data);
+  for (const entry of system) await writeFile(await place(entry.path), entry.data);
   // A node that boots with plumpos.root= downloads every file in this list (rootfs/initrd/lib/plumpos/fetch.sh).
-  const names = system.map((one) => path.basename(one.path)).filter((name) => name !== 'id');
+  const names = system.map((entry) => path.basename(entry.path)).filter((name) => name !== 'id');
   await writeFile(await place('plumpos/files'), names.map((name) => `${name}\n`).join(''));
 }
 

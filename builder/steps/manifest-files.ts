@@ -18,10 +18,10 @@ import { kernelPackage } from './manifest-packages.ts';
 export async function nodeFiles(context: BuildContext): Promise<ManifestFile[]> {
   const root = made(context, 'tree').sorted();
   const files = await Promise.all(
-    root.map(async ([at, entry]) => {
+    root.map(async ([destination, entry]) => {
       if (entry.kind !== 'file') return [];
       const [sha256, { size }] = await Promise.all([hashFile(entry.source), stat(entry.source)]);
-      return [{ path: `/${at}`, sha256, bytes: size, from: entry.owner }];
+      return [{ path: `/${destination}`, sha256, bytes: size, from: entry.owner }];
     }),
   );
   const modules = await Promise.all(made(context, 'kernels').map(moduleFiles));
@@ -48,17 +48,17 @@ export async function mediumFiles(tree: string, iso: string, context: BuildConte
   ]);
   for (const kernel of made(context, 'kernels'))
     owners.set(`boot/${kernel.name}/vmlinuz`, (await kernelPackage(kernel)).name);
-  const files = namesBelow(tree).map((name) =>
-    measured(path.join(tree, name), `/cdrom/${name}`, owners.get(name) ?? 'plumpos'),
+  const files = listFiles(tree).map((name) =>
+    manifestEntry(path.join(tree, name), `/cdrom/${name}`, owners.get(name) ?? 'plumpos'),
   );
   return await Promise.all([...files, bootCatalog(iso), ...loadersInside(context)]);
 }
 
 /** Lists all files below a directory, including hidden ones such as `.disk/info`. */
-export function namesBelow(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
+export function listFiles(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => path.relative(folder, path.join(entry.parentPath, entry.name)));
+    .map((entry) => path.relative(directory, path.join(entry.parentPath, entry.name)));
 }
 
 /** xorriso generates the boot catalog, so it has to be read from the ISO. */
@@ -75,11 +75,11 @@ async function bootCatalog(iso: string): Promise<ManifestFile> {
 function loadersInside(context: BuildContext): Promise<ManifestFile>[] {
   if (context.plan.options['no-secure-boot']) return [];
   return SECURE_BOOT_CHAIN.map(({ path: inside, source, from }) =>
-    measured(made(context, 'signed').path(source), `/cdrom/boot/efi.img/${inside}`, from),
+    manifestEntry(made(context, 'signed').path(source), `/cdrom/boot/efi.img/${inside}`, from),
   );
 }
 
-async function measured(file: string, at: string, from: string): Promise<ManifestFile> {
+async function manifestEntry(file: string, destination: string, from: string): Promise<ManifestFile> {
   const [sha256, { size }] = await Promise.all([hashFile(file), stat(file)]);
-  return { path: at, sha256, bytes: size, from };
+  return { path: destination, sha256, bytes: size, from };
 }

@@ -81,7 +81,7 @@ async function unpackCriu(cache: string, apt: AptRoot): Promise<NewerCriu> {
 
 /** A package's documentation directory may be a link to that of another package. */
 function findCopyright(name: string, packages: readonly UnpackedPackage[]): string | undefined {
-  const directory = path.join(packages.find((one) => one.name === name)?.folder ?? '', 'usr/share/doc', name);
+  const directory = path.join(packages.find((pkg) => pkg.name === name)?.folder ?? '', 'usr/share/doc', name);
   const isLink = lstatSync(directory, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   return findFile(packages, `usr/share/doc/${isLink ? readlinkSync(directory) : name}/copyright`);
 }

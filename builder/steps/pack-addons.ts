@@ -7,7 +7,7 @@ import { AddonBudget } from '../plan/addon-limits.ts';
 import { type BaseKind, resolveOwners } from '../plan/addon-owners.ts';
 import type { Addons } from '../plan/addon-sources.ts';
 import { addonWarnings } from '../plan/addon-warnings.ts';
-import type { MediaWorkshop } from './media-workshop.ts';
+import type { MediaContext } from './media-context.ts';
 import { type AddonLayer, readAddon, readOverlay } from './read-addons.ts';
 
 /** The image without add-ons. */
@@ -28,15 +28,15 @@ export interface PackedAddons {
  * @throws PlumpError PLUMP_PACKAGE for an unusable tarball or a conflict.
  */
 export async function packAddons(
-  shop: Pick<MediaWorkshop, 'tools' | 'epoch' | 'compress' | 'signal'>,
+  media: Pick<MediaContext, 'tools' | 'epoch' | 'compress' | 'signal'>,
   addons: Addons,
   base: BaseSystem,
   out: string,
 ): Promise<PackedAddons> {
   const budget = new AddonBudget();
   const layers: AddonLayer[] = [];
-  for (const addon of addons.tarballs) layers.push(await readAddon(shop.tools, addon, budget));
-  if (addons.overlay !== undefined) layers.push(await readOverlay(addons.overlay, shop.epoch, budget));
+  for (const addon of addons.tarballs) layers.push(await readAddon(media.tools, addon, budget));
+  if (addons.overlay !== undefined) layers.push(await readOverlay(addons.overlay, media.epoch, budget));
   const owners = resolveOwners(base.paths, layers);
   const owningEntry = (file: string) => {
     const owner = owners.get(file);
@@ -46,7 +46,7 @@ export async function packAddons(
   const directoryAttributes = (directory: string): TarAttributes =>
     (base.paths.has(directory) ? undefined : owningEntry(directory)) ?? {
       mode: baseMode(directory),
-      mtime: shop.epoch,
+      mtime: media.epoch,
     };
   const files: ManifestFile[] = [];
   const write = async (tar: TarWriter) => {
@@ -71,7 +71,7 @@ export async function packAddons(
       }
     }
   };
-  if (owners.size > 0) await squashTar(shop.tools, write, out, shop);
+  if (owners.size > 0) await squashTar(media.tools, write, out, media);
   return { files, warnings: addonWarnings(base.paths, layers, owners, base.suite) };
 }
 

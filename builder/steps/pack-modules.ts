@@ -10,11 +10,11 @@ import type { TarWriter } from '../formats/tar-writer.ts';
 import { depmod, readText } from '../host/depmod.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import { squashTar } from '../host/squashfs.ts';
-import type { MediaWorkshop } from './media-workshop.ts';
+import type { MediaContext } from './media-context.ts';
 import type { PreparedKernel } from './prepare-kernels.ts';
 
 /** The index files that modprobe reads on a node. The rest of depmod's output is not needed. */
-const TEXTS = ['modules.dep', 'modules.alias', 'modules.softdep', 'modules.builtin'];
+const INDEX_FILES = ['modules.dep', 'modules.alias', 'modules.softdep', 'modules.builtin'];
 
 /** A file that is installed with a kernel: its path relative to `/usr`, and the path of its content. */
 export interface ModuleFile {
@@ -39,19 +39,23 @@ export async function chosenModules(
   if (kernel.modules) {
     const from = path.join(kernel.modules.root, base);
     const files = [...names].map((name) => kernel.modules?.index.paths.get(name) ?? '').toSorted();
-    for (const file of files) await copyOne(path.join(from, file), path.join(root, base, file));
+    for (const file of files) await copyWithParents(path.join(from, file), path.join(root, base, file));
     await unpackXz(
       tools,
       files.filter((file) => file.endsWith('.xz')).map((file) => path.join(root, base, file)),
     );
     // Modules from a build tree still have debug information, which is ten times their size.
     if (kernel.form === 'tree' && files.length > 0)
-      await tools.run('strip', ['--strip-debug', '--', ...files.map((file) => path.join(root, base, plain(file)))]);
-    for (const file of files) await checkModule(path.join(root, base, plain(file)), kernel);
+      await tools.run('strip', [
+        '--strip-debug',
+        '--',
+        ...files.map((file) => path.join(root, base, withoutXzSuffix(file))),
+      ]);
+    for (const file of files) await checkModule(path.join(root, base, withoutXzSuffix(file)), kernel);
     for (const name of ['modules.order', 'modules.builtin', 'modules.builtin.modinfo'])
       await writeFile(path.join(root, base, name), readText(path.join(from, name)));
     await indexModules(tools, root, kernel.release);
-    const all = [...files.map(plain), ...TEXTS].map((file) => path.join(base, file));
+    const all = [...files.map(withoutXzSuffix), ...INDEX_FILES].map((file) => path.join(base, file));
     return all.toSorted().map((file) => ({ path: file, source: path.join(root, file) }));
   }
   return [];
@@ -64,11 +68,11 @@ async function indexModules(tools: Tools, root: string, release: string): Promis
   await writeFile(file, hardenSoftDeps(readText(file), softdep));
 }
 
-function plain(file: string): string {
+function withoutXzSuffix(file: string): string {
   return file.replace(/\.xz$/, '');
 }
 
-async function copyOne(from: string, to: string): Promise<void> {
+async function copyWithParents(from: string, to: string): Promise<void> {
   await mkdir(path.dirname(to), { recursive: true });
   await copyFile(from, to);
 }
@@ -81,7 +85,7 @@ async function unpackXz(tools: Tools, files: readonly string[]): Promise<void> {
 async function checkModule(file: string, kernel: PreparedKernel): Promise<void> {
   const info = readModuleInfo(await readFile(file));
   const name = path.basename(file).replace(MODULE_FILE, '');
-  const wrong =
+  const problem =
     info === undefined
       ? 'is damaged or not a kernel module'
       : !info.is64
@@ -89,10 +93,14 @@ async function checkModule(file: string, kernel: PreparedKernel): Promise<void> 
         : info.release !== kernel.release
           ? `was built for ${info.release} (vermagic '${info.vermagic}')`
           : undefined;
-  if (wrong !== undefined)
-    throw new PlumpError('PLUMP_KERNEL', `${kernel.source}: module ${name} ${wrong}; the kernel is ${kernel.release}`, {
-      hint: 'use the image and the modules of the same build',
-    });
+  if (problem !== undefined)
+    throw new PlumpError(
+      'PLUMP_KERNEL',
+      `${kernel.source}: module ${name} ${problem}; the kernel is ${kernel.release}`,
+      {
+        hint: 'use the image and the modules of the same build',
+      },
+    );
 }
 
 /**
@@ -100,12 +108,12 @@ async function checkModule(file: string, kernel: PreparedKernel): Promise<void> 
  * the same link, because a real `lib` directory would hide all libraries.
  */
 export async function squashModules(
-  shop: MediaWorkshop,
+  media: MediaContext,
   files: readonly ModuleFile[],
   release: string,
   out: string,
 ): Promise<void> {
-  await squashTar(shop.tools, (tar) => writeModules(tar, files, release, shop.epoch), out, shop);
+  await squashTar(media.tools, (tar) => writeModules(tar, files, release, media.epoch), out, media);
 }
 
 async function writeModules(
@@ -114,14 +122,14 @@ async function writeModules(
   release: string,
   mtime: number,
 ): Promise<void> {
-  const folder = () => ({ mode: 0o755, mtime });
+  const directoryAttributes = () => ({ mode: 0o755, mtime });
   // modprobe expects this directory even if the kernel has no modules.
-  tar.parents(`usr/lib/modules/${release}/`, folder);
+  tar.parents(`usr/lib/modules/${release}/`, directoryAttributes);
   tar.link('lib', 'link', 'usr/lib', { mode: 0o777, mtime });
   for (const file of files) {
-    const at = `usr/${file.path}`;
-    tar.parents(at, folder);
-    await tar.file(at, { mode: 0o644, mtime }, (await stat(file.source)).size, createReadStream(file.source));
+    const destination = `usr/${file.path}`;
+    tar.parents(destination, directoryAttributes);
+    await tar.file(destination, { mode: 0o644, mtime }, (await stat(file.source)).size, createReadStream(file.source));
   }
 }
 

@@ -21,9 +21,9 @@ export interface PrepareNodeOptions {
 export async function prepareNode(options: PrepareNodeOptions): Promise<StepResult> {
   const { cache, tools, source, trim, warn } = options;
   const { version } = JSON.parse(await readFile(path.join(source, 'package.json'), 'utf8')) as { version: string };
-  const binutils = tools.packages.find((one) => one.name === 'binutils')?.version ?? '';
-  return cache.result('node', { node: version, binutils, trim, recipe: 2 }, async (folder) => {
-    const target = path.join(folder, 'node');
+  const binutils = tools.packages.find((pkg) => pkg.name === 'binutils')?.version ?? '';
+  return cache.result('node', { node: version, binutils, trim, recipe: 2 }, async (directory) => {
+    const target = path.join(directory, 'node');
     await tools.run('strip', ['-o', target, path.join(source, 'bin/node')]);
     if (!trim) return;
     const program = await readFile(target);

@@ -3,7 +3,7 @@ import { constants, existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { lock } from '../cache/lock.ts';
-import { BESIDE, STAMP } from '../host/own-output.ts';
+import { STAGING_PREFIX, CHECKSUM_FILE } from '../host/own-output.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 
@@ -11,10 +11,10 @@ import { type BuildContext, made } from './build-context.ts';
 export async function publish(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, signal } = context;
   const media = made(context, 'media');
-  const fresh = !existsSync(plan.out);
+  const isNewDirectory = !existsSync(plan.out);
   await mkdir(plan.out, { recursive: true });
   try {
-    await using _held = await lock(path.join(plan.out, '.lock'), { signal, notice: (text) => report.notice(text) });
+    await using _lock = await lock(path.join(plan.out, '.lock'), { signal, notice: (text) => report.notice(text) });
     const changed = !(await isPublished(media, plan.out));
     const parts = [
       ...(changed ? [{ from: media, under: '' }] : []),
@@ -24,7 +24,7 @@ export async function publish(context: BuildContext, report: StepReport): Promis
     return changed ? 'a new image' : undefined;
   } catch (error) {
     // If this build created the output directory, remove it again.
-    if (fresh) await rmdir(plan.out).catch(() => {});
+    if (isNewDirectory) await rmdir(plan.out).catch(() => {});
     throw error;
   }
 }
@@ -37,36 +37,38 @@ interface Part {
 
 async function replaceAll(parts: readonly Part[], out: string, signal: AbortSignal): Promise<void> {
   for (const name of await readdir(out))
-    if (name.startsWith(BESIDE)) await rm(path.join(out, name), { recursive: true });
-  const beside = await mkdtemp(path.join(out, BESIDE));
+    if (name.startsWith(STAGING_PREFIX)) await rm(path.join(out, name), { recursive: true });
+  const staging = await mkdtemp(path.join(out, STAGING_PREFIX));
   try {
     const options = { recursive: true, mode: constants.COPYFILE_FICLONE, preserveTimestamps: true };
-    for (const { from, under } of parts) await cp(from, path.join(beside, under), options);
+    for (const { from, under } of parts) await cp(from, path.join(staging, under), options);
     signal.throwIfAborted();
     // Rename the checksum file last. Until then, the old and the staged one together list every file of a build.
-    const names = (await readdir(beside)).toSorted((a, b) => Number(a === STAMP) - Number(b === STAMP));
+    const names = (await readdir(staging)).toSorted(
+      (a, b) => Number(a === CHECKSUM_FILE) - Number(b === CHECKSUM_FILE),
+    );
     for (const name of names) {
       await rm(path.join(out, name), { recursive: true, force: true });
-      await rename(path.join(beside, name), path.join(out, name));
+      await rename(path.join(staging, name), path.join(out, name));
     }
   } finally {
-    await rm(beside, { recursive: true, force: true });
+    await rm(staging, { recursive: true, force: true });
   }
 }
 
 /** A copy keeps its original's time only to the millisecond, and may be rounded either way. */
-const COPIED_MS = 2;
+const MTIME_TOLERANCE_MS = 2;
 
 /** Checks whether the output is up to date. It compares sizes and times, because hashing would be slow. */
 async function isPublished(media: string, out: string): Promise<boolean> {
   const files = await readdir(media, { recursive: true, withFileTypes: true });
-  for (const file of files.filter((one) => one.isFile())) {
-    const ours = path.join(file.parentPath, file.name);
+  for (const file of files.filter((entry) => entry.isFile())) {
+    const cached = path.join(file.parentPath, file.name);
     const [wanted, found] = await Promise.all([
-      stat(ours),
-      stat(path.join(out, path.relative(media, ours))).catch(() => undefined),
+      stat(cached),
+      stat(path.join(out, path.relative(media, cached))).catch(() => undefined),
     ]);
-    if (found?.size !== wanted.size || Math.abs(found.mtimeMs - wanted.mtimeMs) >= COPIED_MS) return false;
+    if (found?.size !== wanted.size || Math.abs(found.mtimeMs - wanted.mtimeMs) >= MTIME_TOLERANCE_MS) return false;
   }
   return true;
 }

@@ -14,7 +14,7 @@ export interface SelectedLibrary {
 }
 
 /** Matches the libraries in the loader's default search path. */
-const FOLDERS = '{lib,usr/lib}/x86_64-linux-gnu/*.so*';
+const LIBRARY_GLOB = '{lib,usr/lib}/x86_64-linux-gnu/*.so*';
 
 /**
  * Finds the direct and indirect dependencies of `programs` in the given packages.
@@ -50,7 +50,7 @@ export async function selectLibraries(
 function offeredBy(packages: readonly UnpackedPackage[]): Map<string, SelectedLibrary> {
   const offered = new Map<string, SelectedLibrary>();
   for (const { name, folder } of packages) {
-    for (const found of globSync(FOLDERS, { cwd: folder })) {
+    for (const found of globSync(LIBRARY_GLOB, { cwd: folder })) {
       const file = path.join(folder, found);
       // Skip links whose target is in another package, because they dangle here.
       if (existsSync(file)) offered.set(path.basename(found), { soname: path.basename(found), file, owner: name });

@@ -11,25 +11,25 @@ import { type BuildContext, made } from './build-context.ts';
 export async function squashRoot(context: BuildContext): Promise<string | undefined> {
   const { plan, cache, signal } = context;
   const tree = made(context, 'tree');
-  const shape = { epoch: plan.list.epoch, compress: plan.options.compress };
+  const format = { epoch: plan.list.epoch, compress: plan.options.compress };
   const inputs = {
-    ...shape,
+    ...format,
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
     recipe: 2,
     tools: made(context, 'tools').root.slice(-16),
-    ...(await describe(tree)),
+    ...(await hashByOwner(tree)),
   };
-  const result = await cache.result('root', inputs, async (folder) => {
-    const out = path.join(folder, 'root.squashfs');
+  const result = await cache.result('root', inputs, async (directory) => {
+    const out = path.join(directory, 'root.squashfs');
     const write = (tar: TarWriter) => packTree(tar, tree, plan.list.epoch);
-    await squashTar(made(context, 'tools'), write, out, { ...shape, signal });
+    await squashTar(made(context, 'tools'), write, out, { ...format, signal });
   });
   context.root = path.join(result.folder, 'root.squashfs');
   return result.why;
 }
 
 /** Hashes the files of each package separately, so that a rebuild can name the package that changed. */
-async function describe(tree: RootTree): Promise<Record<string, string>> {
+async function hashByOwner(tree: RootTree): Promise<Record<string, string>> {
   const owners = new Map<string, string[]>();
   for (const [at, entry] of tree.sorted()) {
     const owner = entry.kind === 'file' ? entry.owner : 'layout';

@@ -25,12 +25,12 @@ export async function unpackPackages(
   wanted: readonly DebReference[],
 ): Promise<UnpackedPackage[]> {
   const files = await apt.fetch(wanted);
-  const home = path.join(cache, 'unpacked');
-  await mkdir(home, { recursive: true });
+  const parent = path.join(cache, 'unpacked');
+  await mkdir(parent, { recursive: true });
   const unpacked: UnpackedPackage[] = [];
   for (const [i, deb] of wanted.entries()) {
     const file = files[i] as string;
-    const folder = path.join(home, `${deb.name}-${deb.hash.slice(-16)}`);
+    const folder = path.join(parent, `${deb.name}-${deb.hash.slice(-16)}`);
     if (apt.fresh || !existsSync(folder)) await unpackDebs([file], folder);
     await touch([folder]);
     unpacked.push({ name: deb.name, version: deb.version, hash: deb.hash, deb: file, folder });

@@ -17,7 +17,7 @@ export async function writeRecords(
   context: BuildContext,
   parts: MediumParts,
   tree: string,
-  folder: string,
+  directory: string,
 ): Promise<void> {
   const { plan } = context;
   const manifest: Manifest = {
@@ -28,18 +28,18 @@ export async function writeRecords(
     epoch: plan.list.epoch,
     secureBoot: parts.secureBoot,
     kernels: made(context, 'kernels').map(({ name, release, form }) => ({ name, release, form })),
-    sizes: await partSizes(parts, path.join(folder, 'plumpos.iso')),
+    sizes: await partSizes(parts, path.join(directory, 'plumpos.iso')),
     minimumRamMB: MIN_RAM_MB,
     packages: await allPackages(context, parts),
     ...(await headCriuRecord(context)),
     files: [
       ...(await nodeFiles(context)),
-      ...(await mediumFiles(tree, path.join(folder, 'plumpos.iso'), context)),
+      ...(await mediumFiles(tree, path.join(directory, 'plumpos.iso'), context)),
     ].toSorted(byPath),
   };
-  await writeFile(path.join(folder, 'manifest.json'), `${JSON.stringify(manifest, null, 1)}\n`);
-  await writeFile(path.join(folder, 'sbom.spdx.json'), renderSbom(manifest));
-  await writeFile(path.join(folder, 'SHA256SUMS'), await sums(folder));
+  await writeFile(path.join(directory, 'manifest.json'), `${JSON.stringify(manifest, null, 1)}\n`);
+  await writeFile(path.join(directory, 'sbom.spdx.json'), renderSbom(manifest));
+  await writeFile(path.join(directory, 'SHA256SUMS'), await checksums(directory));
 }
 
 async function headCriuRecord({ newerCriu }: BuildContext): Promise<Pick<Manifest, 'headCriu'>> {
@@ -65,11 +65,13 @@ async function partSizes(parts: MediumParts, iso: string): Promise<Record<string
 }
 
 /** Returns the checksums in the format that `sha256sum --check` reads. */
-async function sums(folder: string): Promise<string> {
-  const names = globSync('**/*', { cwd: folder, withFileTypes: true })
+async function checksums(directory: string): Promise<string> {
+  const names = globSync('**/*', { cwd: directory, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name !== 'SHA256SUMS')
-    .map((entry) => path.relative(folder, path.join(entry.parentPath, entry.name)))
+    .map((entry) => path.relative(directory, path.join(entry.parentPath, entry.name)))
     .toSorted();
-  const lines = await Promise.all(names.map(async (name) => `${await hashFile(path.join(folder, name))}  ${name}\n`));
+  const lines = await Promise.all(
+    names.map(async (name) => `${await hashFile(path.join(directory, name))}  ${name}\n`),
+  );
   return lines.join('');
 }

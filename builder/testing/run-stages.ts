@@ -1,7 +1,7 @@
 // Runs the stages of either tier, times them and reports the result.
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/base/verb.ts';
-import { buildHere } from '../host/build-here.ts';
+import { buildCurrentImage } from '../host/build-current-image.ts';
 import type { StageTime, TestOutcome, TestReport } from '../progress/test-report.ts';
 import { IMAGE_BUDGET_MINUTES } from './gate.ts';
 import { KINDS, type Stage } from './kinds.ts';
@@ -34,7 +34,7 @@ export async function runStages(stages: readonly Stage[], run: TestRun): Promise
     times.push({ name, seconds: (performance.now() - start) / 1000, budgetSeconds: 60 * budgetMinutes });
   };
   const needsImage = stages.some(({ lanes }) => lanes.flat().some(({ kind }) => KINDS[kind].needsImage));
-  if (needsImage) await timed('image', IMAGE_BUDGET_MINUTES, () => buildHere(root, io));
+  if (needsImage) await timed('image', IMAGE_BUDGET_MINUTES, () => buildCurrentImage(root, io));
   for (const stage of stages)
     await timed(stage.name, stage.budgetMinutes, () => runLanes(stage, { ...run, onOutcome }));
   report.stages(times);

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { execa } from 'execa';
 import type { Io } from '#runtime/base/verb.ts';
 import type { TapResult } from '../formats/tap.ts';
-import { type AvaRun, avaHere, runAva } from '../host/ava.ts';
+import { type AvaRun, localAva, runAva } from '../host/ava.ts';
 import { startAvaPc } from '../lab/ava-in-pc.ts';
 import type { TestOutcome, TestReport } from '../progress/test-report.ts';
 import { runChecks } from './checks.ts';
@@ -49,7 +49,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
     const problems =
       kind === 'integration' && process.getuid?.() !== 0
         ? await runInPcs(run, context)
-        : await runAva({ ...run, start: avaHere(root, io.signal, nice, env) });
+        : await runAva({ ...run, start: localAva(root, io.signal, nice, env) });
     for (const notes of problems) add({ name: 'every test file loads and ends', passed: false, notes });
   }
   report.kind(kind, (performance.now() - start) / 1000);

@@ -22,15 +22,15 @@ const USB =
   );
 const VIRTUAL = ['virtio_net', 'hv_netvsc', 'xen-netfront'];
 
-const folder = mkdtempSync(path.join(largeTmp(), 'plumpos-drivers-'));
-test.after.always(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(path.join(largeTmp(), 'plumpos-drivers-'));
+test.after.always(() => rmSync(directory, { recursive: true }));
 
 /** Extracts the stock kernel's modules from the ISO under test, and returns their names and depmod's files. */
 async function stockModules() {
   const tools = await openTools('image', { env: process.env, notice: () => {} });
   const { kernels } = JSON.parse(readFileSync(path.join(finalFolder, 'manifest.json'), 'utf8')) as Manifest;
   const { name, release } = kernels.find(({ form }) => form === 'stock') ?? { name: 'none', release: '' };
-  const squashfs = path.join(folder, 'modules.squashfs');
+  const squashfs = path.join(directory, 'modules.squashfs');
   const iso = path.join(finalFolder, 'plumpos.iso');
   await tools.run('xorriso', [
     '-osirrox',
@@ -41,8 +41,8 @@ async function stockModules() {
     `/plumpos/modules-${name}.squashfs`,
     squashfs,
   ]);
-  await tools.run('unsquashfs', ['-quiet', '-no-progress', '-no-xattrs', '-d', path.join(folder, 'tree'), squashfs]);
-  const text = (file: string) => readFileSync(path.join(folder, 'tree/usr/lib/modules', release, file), 'utf8');
+  await tools.run('unsquashfs', ['-quiet', '-no-progress', '-no-xattrs', '-d', path.join(directory, 'tree'), squashfs]);
+  const text = (file: string) => readFileSync(path.join(directory, 'tree/usr/lib/modules', release, file), 'utf8');
   const dep = text('modules.dep');
   const names = new Set([...dep.matchAll(/^\S*\/([^/]+)\.ko:/gm)].map(([, module = '']) => module));
   return { names, dep, alias: text('modules.alias') };

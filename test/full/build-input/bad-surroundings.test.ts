@@ -65,7 +65,7 @@ test.serial('an output or cache directory that is a file or read-only is rejecte
 });
 
 /** Puts a directory on a tmpfs with only MORE free inodes, runs the build, and reports anything that it left behind. */
-const NARROW = `
+const FEW_INODES_SCRIPT = `
   list() { find final; find final -type f -exec sha256sum {} +; }
   folder=FOLDER more=MORE
   cp -a $folder copy
@@ -85,11 +85,11 @@ const FULL = [
   ['while the results are put in place', 'media', 'final', 4],
 ] as const;
 
-for (const [when, missing, folder, more] of FULL) {
+for (const [when, missing, directory, freeInodes] of FULL) {
   test.serial(`the build fails cleanly if the disk fills up ${when}`, async (t) => {
     using place = new Workplace([missing]);
     const full = { status: 1, code: 'PLUMP_DISK', message: /disk is full|No space left/ };
-    const script = NARROW.replace('FOLDER', folder).replace('MORE', String(more));
+    const script = FEW_INODES_SCRIPT.replace('FOLDER', directory).replace('MORE', String(freeInodes));
     await refuses(t, place, (at) => at.runIn('m', script, 'build'), full);
   });
 }
@@ -98,8 +98,8 @@ test.serial('the build fails with a fetch error without a network and a cache', 
   using place = new Workplace();
   rmSync(place.cache, { recursive: true });
   const unreachable = { status: 75, code: 'PLUMP_FETCH', message: /apt-get update failed[^]*check the network/ };
-  const words = ['build', '--mirror', 'http://192.0.2.1/debian'];
-  await refuses(t, place, (at) => at.runIn('n', 'exec "$@"', ...words), unreachable);
+  const args = ['build', '--mirror', 'http://192.0.2.1/debian'];
+  await refuses(t, place, (at) => at.runIn('n', 'exec "$@"', ...args), unreachable);
 });
 
 test.serial('the build succeeds without a network if everything is cached', async (t) => {
@@ -109,7 +109,7 @@ test.serial('the build succeeds without a network if everything is cached', asyn
 });
 
 /** Waits briefly for a process group to exit, and returns whether it did. */
-async function gone(group: number): Promise<boolean> {
+async function hasExited(group: number): Promise<boolean> {
   for (let tries = 0; tries < 100; tries++) {
     try {
       process.kill(group, 0);
@@ -122,9 +122,9 @@ async function gone(group: number): Promise<boolean> {
 }
 
 /** Presses Ctrl-C shortly after the build has printed `after`, and checks that it stops cleanly. */
-async function stops(t: ExecutionContext, place: Workplace, words: readonly string[], after: string): Promise<void> {
+async function stops(t: ExecutionContext, place: Workplace, args: readonly string[], after: string): Promise<void> {
   const before = place.final();
-  const build = place.start(['build', ...words]);
+  const build = place.start(['build', ...args]);
   await build.says(after);
   await wait(700);
   process.kill(build.group, 'SIGINT');
@@ -132,7 +132,7 @@ async function stops(t: ExecutionContext, place: Workplace, words: readonly stri
   t.is(status, 130, stderr);
   t.is(stderr.split('\n').at(-2), 'plumpos: stopped', stderr);
   t.is(stdout, '');
-  t.true(await gone(build.group), 'a program of the build still runs');
+  t.true(await hasExited(build.group), 'a program of the build still runs');
   t.deepEqual(place.final(), before, 'final/ was touched');
   t.deepEqual(place.leftovers(), []);
 }

@@ -150,7 +150,7 @@ test.serial('the manifest names the origin of every file', (t) => {
   t.is(at('/cdrom/plumpos/id')?.from, 'plumpos');
   for (const name of ['.disk/info', 'isolinux/boot.cat', 'plumpos/id']) t.truthy(at(`/cdrom/${name}`), name);
   t.true(manifest.packages.some(({ name }) => name === 'libgcc-14-dev'));
-  const known = new Set([...manifest.packages.map((one) => one.name), 'overlay']);
+  const known = new Set([...manifest.packages.map((pkg) => pkg.name), 'overlay']);
   t.deepEqual(
     [...new Set(manifest.files.map((file) => file.from))].filter((name) => !known.has(name)),
     [],
@@ -211,13 +211,13 @@ async function openShell(vm: Vm): Promise<void> {
 test.serial(
   'a repeated build changes nothing, restores missing outputs and shows check marks on a terminal',
   async (t) => {
-    const words = await ownBuild();
+    const args = await ownBuild();
     const all = () => place.final().filter((line) => !line.startsWith('build.log'));
     const before = all();
-    t.is((await place.run(...words)).status, 0);
+    t.is((await place.run(...args)).status, 0);
     t.deepEqual(all(), before);
     rmSync(place.path('final/pxe/root.cpio'));
-    const shown = await place.runInTerminal(...words);
+    const shown = await place.runInTerminal(...args);
     t.is(shown.status, 0, shown.stdout);
     t.regex(
       stripVTControlCharacters(shown.stdout),

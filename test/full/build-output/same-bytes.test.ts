@@ -12,11 +12,11 @@ import { plumpos, Workplace } from '../../helpers/workplace.ts';
  * The second build runs as another user: a real one if the test is root, or else one in a user namespace. It has no
  * network, because Debian could publish a new version of a package between the two builds.
  */
-const STRANGER = 61234;
-const asStranger =
+const OTHER_UID = 61234;
+const asOtherUser =
   process.getuid?.() === 0
-    ? ['unshare', '--net', 'setpriv', `--reuid=${STRANGER}`, `--regid=${STRANGER}`, '--clear-groups']
-    : ['unshare', '--net', `--map-user=${STRANGER}`, `--map-group=${STRANGER}`];
+    ? ['unshare', '--net', 'setpriv', `--reuid=${OTHER_UID}`, `--regid=${OTHER_UID}`, '--clear-groups']
+    : ['unshare', '--net', `--map-user=${OTHER_UID}`, `--map-group=${OTHER_UID}`];
 
 function inputs(place: Workplace, key: string): void {
   place.write('cluster.key', key, 0o600);
@@ -40,7 +40,7 @@ test.serial(
     ownCache(there);
     const script = 'umask 077; mkdir -p "$2"; cd "$2"; shift 2; exec "$@"';
     const env = { PLUMPOS_CACHE: there.cache, HOME: there.folder, TZ: 'Asia/Kathmandu', LC_ALL: 'de_DE.UTF-8' };
-    const command = [...asStranger, 'sh', '-c', script, 'sh', '', there.folder, plumpos, 'build', '--no-cache'];
+    const command = [...asOtherUser, 'sh', '-c', script, 'sh', '', there.folder, plumpos, 'build', '--no-cache'];
     await run(command[0] ?? '', command.slice(1), { env: { ...process.env, ...env } });
     t.is(there.read('final/SHA256SUMS'), here.read('final/SHA256SUMS'));
   },
@@ -52,7 +52,7 @@ function ownCache(place: Workplace): void {
   rmSync(place.cache, { recursive: true });
   mkdirSync(path.join(place.cache, 'debs'), { recursive: true });
   cpSync(path.join(real, 'apt'), path.join(place.cache, 'apt'), { recursive: true, preserveTimestamps: true });
-  for (const name of readdirSync(path.join(real, 'debs')).filter((one) => one.endsWith('.deb'))) {
+  for (const name of readdirSync(path.join(real, 'debs')).filter((file) => file.endsWith('.deb'))) {
     const [from, to] = [path.join(real, 'debs', name), path.join(place.cache, 'debs', name)];
     try {
       linkSync(from, to);
@@ -62,5 +62,5 @@ function ownCache(place: Workplace): void {
   }
   if (process.getuid?.() !== 0) return;
   for (const name of ['', ...readdirSync(place.folder, { recursive: true, encoding: 'utf8' })])
-    if (!name.endsWith('.deb')) chownSync(place.path(name), STRANGER, STRANGER);
+    if (!name.endsWith('.deb')) chownSync(place.path(name), OTHER_UID, OTHER_UID);
 }

@@ -33,8 +33,8 @@ function clone(t: ExecutionContext, own: Readonly<Record<string, string>>, pinne
   for (const [name, script] of Object.entries(own)) writeFileSync(path.join(pc, 'bin', name), script, { mode: 0o755 });
   writeFileSync(path.join(pc, 'pinned'), pinned);
   const env = { PATH: path.join(pc, 'bin'), LOG: path.join(pc, 'log'), PINNED_NODE: path.join(pc, 'pinned') };
-  const run = (...words: string[]) => {
-    const { status, stdout, stderr } = spawnSync(path.join(pc, 'clone/plumpos'), words, { env, encoding: 'utf8' });
+  const run = (...args: string[]) => {
+    const { status, stdout, stderr } = spawnSync(path.join(pc, 'clone/plumpos'), args, { env, encoding: 'utf8' });
     const ran = stdout.split('\n').flatMap((line) => /^ran \S+ \S*clone\/(.*)$/.exec(line)?.[1] ?? []);
     return { status, ran, errors: stderr.split('\n').filter((line) => line !== '') };
   };
@@ -81,9 +81,9 @@ test('the launcher names the missing library if the pinned Node.js does not star
 test('a fresh clone installs its packages once and dispatches each command to the right program', (t) => {
   const { run, npmRuns } = clone(t, { npm: NPM, node: node('v18.20.4') });
   t.deepEqual(run('build', '--dry-run').ran, ['builder/cli.ts build --dry-run']);
-  const ran = (...words: string[]) => {
-    const { status, ran: all, errors } = run(...words);
-    t.deepEqual([status, errors], [0, []], words.join(' '));
+  const ran = (...args: string[]) => {
+    const { status, ran: all, errors } = run(...args);
+    t.deepEqual([status, errors], [0, []], args.join(' '));
     return all;
   };
   t.deepEqual(ran('install'), ['builder/cli.ts install']);
@@ -91,7 +91,7 @@ test('a fresh clone installs its packages once and dispatches each command to th
   t.deepEqual(ran('help', 'lab'), ['builder/cli.ts help lab']);
   t.deepEqual(ran('help', 'nodes'), ['node-runtime/tools.ts help nodes']);
   const both = (what: string) => [`builder/cli.ts ${what} --head`, `node-runtime/tools.ts ${what} --tail`];
-  for (const words of [[], ['help'], ['--help'], ['-h']]) t.deepEqual(ran(...words), both('help'));
+  for (const args of [[], ['help'], ['--help'], ['-h']]) t.deepEqual(ran(...args), both('help'));
   t.deepEqual(ran('completion', 'bash'), both('completion'));
   t.deepEqual(ran('man'), both('man'));
   t.deepEqual(ran('man', '--help'), ['node-runtime/tools.ts man --help']);

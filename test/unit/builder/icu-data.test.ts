@@ -10,17 +10,17 @@ test('the trimmed Node.js still supports English, normalisation, Unicode classes
   const program = readFileSync(process.execPath);
   const trim = trimIcuData(program);
   t.true(trim !== undefined && trim.zeroed > 20_000_000 && trim.dropped > 1000, JSON.stringify(trim));
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-icu-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  const file = path.join(folder, 'node');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-icu-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'node');
   writeFileSync(`${file}.data`, program, { mode: 0o755 });
   // Let cp write the program. A child forked by another test could inherit our descriptor and cause ETXTBSY.
   execFileSync('cp', [`${file}.data`, file]);
   const script = `const berlin = new Intl.DateTimeFormat('en', { dateStyle: 'long', timeStyle: 'short', timeZone: 'Europe/Berlin' });
     console.log(berlin.format(0), new Intl.NumberFormat('de').format(1234.5), 'é'.normalize('NFD').length, /^\\p{L}$/u.test('ß'),
       new TextDecoder('latin1').decode(Uint8Array.of(0xe9)), new URL('http://münchen.example').hostname, ['b', 'ä'].sort(new Intl.Collator('en').compare)[0])`;
-  const said = execFileSync(file, ['-e', script], { encoding: 'utf8' }).trim();
-  t.is(said, 'January 1, 1970 at 1:00 AM 1,234.5 2 true é xn--mnchen-3ya.example ä');
+  const output = execFileSync(file, ['-e', script], { encoding: 'utf8' }).trim();
+  t.is(output, 'January 1, 1970 at 1:00 AM 1,234.5 2 true é xn--mnchen-3ya.example ä');
 });
 
 test('a program without the expected table is left as it is', (t) => {

@@ -25,13 +25,13 @@ require('node:net').connect(1, '127.0.0.1').on('error', ({ code }) => {
 test('the trimmed Node.js supports every feature that the agent uses', (t) => {
   const program = readFileSync(process.execPath);
   t.true(blankUnusedParts(program) > 8_000_000);
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-node-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  const file = path.join(folder, 'node');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-node-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'node');
   writeFileSync(file, program);
   chmodSync(file, 0o755);
-  const said = execFileSync(file, ['-e', SCRIPT], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
-  t.deepEqual(said.trim().split('\n'), [
+  const output = execFileSync(file, ['-e', SCRIPT], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
+  t.deepEqual(output.trim().split('\n'), [
     'SyntaxError SyntaxError ENOENT',
     'ERR_SQLITE_ERROR true',
     'public',

@@ -18,7 +18,7 @@ test('docs/commands.md matches the option tables', (t) => {
 });
 
 test('every command has a one-line summary, and every option has a help text', (t) => {
-  for (const verb of verbs.flatMap((one) => [one, ...(one.verbs ?? [])])) {
+  for (const verb of verbs.flatMap((parent) => [parent, ...(parent.verbs ?? [])])) {
     t.regex(verb.summary, /^[^\n]{10,80}$/, verb.name);
     for (const [name, spec] of Object.entries(verb.options))
       t.regex(spec.help ?? '', /^[^\n]{4,120}$/, `${verb.name} --${name}`);

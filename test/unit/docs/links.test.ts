@@ -9,7 +9,9 @@ const pages = globSync(['*.md', 'docs/*.md', '{kernels,packages,final,rootfs}/RE
 /** Returns the targets of the links and images outside code, except external URLs. */
 function linksOf(text: string): string[] {
   const prose = text.replace(/^( {4}|\t).*$|^```[^]*?^```$|`[^`\n]*`/gm, '');
-  return [...prose.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target = '']) => target).filter((one) => !one.includes('://'));
+  return [...prose.matchAll(/\]\(([^)\s]+)\)/g)]
+    .map(([, target = '']) => target)
+    .filter((link) => !link.includes('://'));
 }
 
 /** Returns the anchors that GitHub generates from a page's headings. */

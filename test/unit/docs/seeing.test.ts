@@ -14,7 +14,7 @@ function drawn(view: Partial<MonView>, rows: number): string {
 }
 
 /** Checks that a page contains each picture as a block of its own. */
-function holds(page: string, pictures: readonly string[]): boolean {
+function containsPictures(page: string, pictures: readonly string[]): boolean {
   const file = new URL(`../../../${page}`, import.meta.url);
   let text = readFileSync(file, 'utf8');
   if (process.env['PLUMPOS_WRITE_DOCS'] === '1') {
@@ -31,7 +31,7 @@ function blockLike(picture: string): RegExp {
 }
 
 test('the pictures in README.md and docs/seeing.md match what plumpos mon draws', (t) => {
-  const anew = "regenerate them: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/seeing.md'";
-  t.true(holds('README.md', [drawn({}, 11)]), anew);
-  t.true(holds('docs/seeing.md', [drawn({}, 11), drawn({ kind: 'memory', totals: true }, 12)]), anew);
+  const hint = "regenerate them: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/seeing.md'";
+  t.true(containsPictures('README.md', [drawn({}, 11)]), hint);
+  t.true(containsPictures('docs/seeing.md', [drawn({}, 11), drawn({ kind: 'memory', totals: true }, 12)]), hint);
 });

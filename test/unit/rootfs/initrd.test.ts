@@ -18,14 +18,14 @@ async function sh(text: string, fetched = '/nowhere') {
 
 /** Runs fetch_listed against a fake server that lists the files in `listed` and serves those in `served`. */
 async function fetched(t: { teardown(end: () => void): void }, served: readonly string[], listed?: readonly string[]) {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-fetched-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  const list = path.join(folder, 'files');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-fetched-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const list = path.join(directory, 'files');
   if (listed !== undefined) writeFileSync(list, listed.map((name) => `${name}\n`).join(''));
   const has = [...(listed === undefined ? [] : ['files']), ...served].join(' | ') || 'nothing';
   const server = `fetch_file() { case $2 in ${has}) [ -e "/fetched/$2" ] || : >"/fetched/$2" ;; *) return 1 ;; esac; }`;
-  const end = await sh(`${script('fetch.sh')}\n${FAIL}\n${server}\nfetch_listed http://server/plumpos`, folder);
-  return { ...end, got: readdirSync(folder).filter((name) => name !== 'files') };
+  const end = await sh(`${script('fetch.sh')}\n${FAIL}\n${server}\nfetch_listed http://server/plumpos`, directory);
+  return { ...end, got: readdirSync(directory).filter((name) => name !== 'files') };
 }
 
 test('a node that fetches its root downloads every file that the server lists', async (t) => {
@@ -49,11 +49,11 @@ const memory = (log: string, kb: number) =>
   );
 
 test('a machine with too little RAM for a network boot reports that, not a bad medium', async (t) => {
-  for (const words of [
+  for (const message of [
     'Initramfs unpacking failed: write error',
     'rootfs image is not initramfs (write error); looks like an initrd',
   ]) {
-    const { said, exitCode } = await memory(`[    1.2] ${words}`, 200_000);
+    const { said, exitCode } = await memory(`[    1.2] ${message}`, 200_000);
     t.is(exitCode, 9);
     t.regex(said, /too little RAM.*\nPlumpOS needs 240 MB when it starts by network/);
   }
@@ -62,18 +62,18 @@ test('a machine with too little RAM for a network boot reports that, not a bad m
 });
 
 test('a removable drive of size 0 is probed, but a fixed one is not', async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-drives-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-drives-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
   for (const [name, size, removable] of [
     ['sda', '2048', '0'],
     ['sdb', '0', '1'],
     ['sdc', '0', '0'],
   ] as const) {
-    mkdirSync(path.join(folder, name));
-    writeFileSync(path.join(folder, name, 'size'), size);
-    writeFileSync(path.join(folder, name, 'removable'), removable);
+    mkdirSync(path.join(directory, name));
+    writeFileSync(path.join(directory, name, 'size'), size);
+    writeFileSync(path.join(directory, name, 'removable'), removable);
   }
-  const { said } = await sh(`${script('medium.sh').replaceAll('/sys/class/block', folder)}\ndrives`);
+  const { said } = await sh(`${script('medium.sh').replaceAll('/sys/class/block', directory)}\ndrives`);
   t.deepEqual(said.split('\n'), ['/dev/sda', '/dev/sdb']);
 });
 

@@ -15,14 +15,17 @@ const say = readFileSync(path.resolve(import.meta.dirname, '../../../rootfs/init
 
 /** Runs write_node_config, and returns the agent's configuration and the console output. */
 async function booted(t: { teardown(end: () => void): void }, cmdline: string) {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-boot-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  writeFileSync(path.join(folder, 'cmdline'), `${cmdline}\n`);
-  writeFileSync(path.join(folder, 'image.json'), '{"format":1,"image":"abc","version":"7"}\n');
-  const text = `${say}\n${script}\nconsoles() { echo ${folder}/console; }\nwrite_node_config`;
-  const here = text.replaceAll('/proc/cmdline', `${folder}/cmdline`).replaceAll('/run/plumpos', folder);
-  await execa('sh', ['-c', `: >${folder}/console\n${here}`]);
-  return { config: readNodeConfig(path.join(folder, 'config.json')), said: readFileSync(`${folder}/console`, 'utf8') };
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-boot-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  writeFileSync(path.join(directory, 'cmdline'), `${cmdline}\n`);
+  writeFileSync(path.join(directory, 'image.json'), '{"format":1,"image":"abc","version":"7"}\n');
+  const text = `${say}\n${script}\nconsoles() { echo ${directory}/console; }\nwrite_node_config`;
+  const here = text.replaceAll('/proc/cmdline', `${directory}/cmdline`).replaceAll('/run/plumpos', directory);
+  await execa('sh', ['-c', `: >${directory}/console\n${here}`]);
+  return {
+    config: readNodeConfig(path.join(directory, 'config.json')),
+    said: readFileSync(`${directory}/console`, 'utf8'),
+  };
 }
 
 test('an invalid role is reported on the console and in status, and the node boots as single', async (t) => {

@@ -6,37 +6,37 @@ import test, { type ExecutionContext } from 'ava';
 import { lock } from '#builder/cache/lock.ts';
 
 function lockFile(t: ExecutionContext): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  return path.join(folder, 'lock');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+  return path.join(directory, 'lock');
 }
 
 const soon = () => AbortSignal.timeout(10_000);
 
 test('a stale lock is taken over, even if its PID has been reused', async (t) => {
   const file = lockFile(t);
-  for (const left of [`${process.pid} 1`, '1 1', '4194304 17', '4194304', '', 'nonsense']) {
-    writeFileSync(file, left);
+  for (const stale of [`${process.pid} 1`, '1 1', '4194304 17', '4194304', '', 'nonsense']) {
+    writeFileSync(file, stale);
     await using _held = await lock(file, { signal: soon() });
-    t.regex(readFileSync(file, 'utf8'), new RegExp(`^${process.pid} \\d+$`), left);
+    t.regex(readFileSync(file, 'utf8'), new RegExp(`^${process.pid} \\d+$`), stale);
   }
 });
 
 test('a waiter reports the owner once and gets the lock after its release', async (t) => {
   const file = lockFile(t);
-  const told: string[] = [];
+  const notices: string[] = [];
   const first = await lock(file);
-  const waiting = lock(file, { signal: soon(), notice: (text) => void told.push(text) });
+  const waiting = lock(file, { signal: soon(), notice: (text) => void notices.push(text) });
   await t.throwsAsync(lock(file, { signal: AbortSignal.timeout(700) }));
   await first[Symbol.asyncDispose]();
   await (await waiting)[Symbol.asyncDispose]();
-  t.deepEqual(told, [`waiting for another plumpos (process ${process.pid}), which holds ${file}`]);
+  t.deepEqual(notices, [`waiting for another plumpos (process ${process.pid}), which holds ${file}`]);
 });
 
 test('concurrent callers all get the lock, one at a time', async (t) => {
   const file = lockFile(t);
   let inside = 0;
-  const one = async () => {
+  const contend = async () => {
     for (let turn = 0; turn < 20; turn++) {
       await using _held = await lock(file, { signal: soon() });
       t.is(++inside, 1);
@@ -44,5 +44,5 @@ test('concurrent callers all get the lock, one at a time', async (t) => {
       inside--;
     }
   };
-  await Promise.all([one(), one(), one()]);
+  await Promise.all([contend(), contend(), contend()]);
 });

@@ -3,7 +3,7 @@ import test from 'ava';
 import { runAva } from '#builder/host/ava.ts';
 
 /** Runs a fake ava that prints `lines` and exits with `status`, or hangs without one. Returns runAva's failures. */
-async function told(lines: readonly string[], status: number | undefined): Promise<readonly string[]> {
+async function failuresOf(lines: readonly string[], status: number | undefined): Promise<readonly string[]> {
   const stopped = Promise.withResolvers<void>();
   const written = async function* () {
     yield* lines;
@@ -24,13 +24,13 @@ async function told(lines: readonly string[], status: number | undefined): Promi
 }
 
 test('a hung run is stopped, and the failure names the last test that finished', async (t) => {
-  t.deepEqual(await told(['ok 1 - a', 'not ok 2 - b'], undefined), [
+  t.deepEqual(await failuresOf(['ok 1 - a', 'not ok 2 - b'], undefined), [
     "ava timed out: no output for 0.001 minutes after 'b'\ncause",
   ]);
 });
 
 test('an early exit is a separate failure, even after a failed test', async (t) => {
-  t.deepEqual(await told(['not ok 1 - a'], 1), ['ava exited with 1: cause']);
-  t.deepEqual(await told(['not ok 1 - a', '1..1'], 1), []);
-  t.deepEqual(await told(['ok 1 - a', '1..1'], 0), []);
+  t.deepEqual(await failuresOf(['not ok 1 - a'], 1), ['ava exited with 1: cause']);
+  t.deepEqual(await failuresOf(['not ok 1 - a', '1..1'], 1), []);
+  t.deepEqual(await failuresOf(['ok 1 - a', '1..1'], 0), []);
 });

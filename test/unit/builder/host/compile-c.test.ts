@@ -20,13 +20,13 @@ int main(int count, char **words) {
 }`;
 
 test('the pinned compiler builds test programs whose sanitizers detect overflow and use after free', async (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  writeFileSync(path.join(folder, 'mistakes.c'), MISTAKES);
-  const program = path.join(folder, 'mistakes');
-  await compileC(program, ['mistakes.c'], { cwd: folder, sanitize: true });
-  const said = (...words: string[]) => spawnSync(program, words, { encoding: 'utf8' });
-  t.is(said().status, 0);
-  t.regex(said('a').stderr, /signed integer overflow/);
-  t.regex(said('a', 'b').stderr, /AddressSanitizer: heap-use-after-free/);
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  writeFileSync(path.join(directory, 'mistakes.c'), MISTAKES);
+  const program = path.join(directory, 'mistakes');
+  await compileC(program, ['mistakes.c'], { cwd: directory, sanitize: true });
+  const run = (...args: string[]) => spawnSync(program, args, { encoding: 'utf8' });
+  t.is(run().status, 0);
+  t.regex(run('a').stderr, /signed integer overflow/);
+  t.regex(run('a', 'b').stderr, /AddressSanitizer: heap-use-after-free/);
 });

@@ -20,9 +20,9 @@ for (const style of ['moving', 'plain', 'json'] as const)
     const log: string[] = [];
     const err: string[] = [];
     const io = { env: {}, cwd: '/', interactive: false, terminal: false, signal: new AbortController().signal };
-    const deaf = { ...io, out: () => {}, err: (line: string) => void err.push(line) };
+    const recordingIo = { ...io, out: () => {}, err: (line: string) => void err.push(line) };
     await t.throwsAsync(
-      runSteps(STEPS, style, deaf, (line) => void log.push(line)),
+      runSteps(STEPS, style, recordingIo, (line) => void log.push(line)),
       { message: /the disk is gone/ },
     );
     t.deepEqual(

@@ -31,7 +31,7 @@ const BAD = {
 test('the JSON report has one object per test and ends with the result', (t) => {
   const { io, out, err } = recorder();
   const report = jsonReport(io);
-  for (const one of [GOOD, BAD]) report.test(one);
+  for (const outcome of [GOOD, BAD]) report.test(outcome);
   report.notice('in a virtual PC');
   report.kind('boot', 61.2);
   report.result(1, 1, 61.4);
@@ -59,7 +59,7 @@ test('the JSON report has one object per test and ends with the result', (t) => 
 test('the text report lists each test, repeats the failures and ends with the totals', (t) => {
   const { io, out, err } = recorder();
   const report = textReport(io);
-  for (const one of [GOOD, BAD]) report.test(one);
+  for (const outcome of [GOOD, BAD]) report.test(outcome);
   report.result(1, 1, 90);
   t.deepEqual(err, [
     'ok     unit: a lease is renewed',

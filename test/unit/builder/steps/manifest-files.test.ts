@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { namesBelow } from '#builder/steps/manifest-files.ts';
+import { listFiles } from '#builder/steps/manifest-files.ts';
 
 test('the manifest includes the hidden files of the medium', (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
@@ -12,5 +12,5 @@ test('the manifest includes the hidden files of the medium', (t) => {
     mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
     writeFileSync(path.join(folder, file), '');
   }
-  t.deepEqual(namesBelow(folder).toSorted(), ['.disk/info', '.top', 'plumpos/id']);
+  t.deepEqual(listFiles(folder).toSorted(), ['.disk/info', '.top', 'plumpos/id']);
 });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import type { AptRoot } from '#builder/host/apt-root.ts';
 import { openApt } from '#builder/host/open-tools.ts';
-import { isSoundDeb } from '#builder/host/sound-deb.ts';
+import { verifyDeb } from '#builder/host/verify-deb.ts';
 import { unpackPackages } from '#builder/steps/unpack-packages.ts';
 
 test('--no-cache detects a corrupt package file and unpacks packages again', async (t) => {
@@ -18,21 +18,21 @@ test('--no-cache detects a corrupt package file and unpacks packages again', asy
   const copy = path.join(cache, 'copy.deb');
   copyFileSync(files[0] ?? '', copy);
   if (deb === undefined) return t.fail();
-  t.true(await isSoundDeb(copy, deb, true));
+  t.true(await verifyDeb(copy, deb, true));
   const bytes = readFileSync(copy);
   bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
   writeFileSync(copy, bytes);
-  t.true(await isSoundDeb(copy, deb, false));
-  t.false(await isSoundDeb(copy, deb, true));
+  t.true(await verifyDeb(copy, deb, false));
+  t.false(await verifyDeb(copy, deb, true));
 
   const unpack = async (fresh: boolean) => {
-    const one = { fresh, fetch: async () => files } as unknown as AptRoot;
-    const [unpacked] = await unpackPackages(cache, one, wanted);
+    const fakeApt = { fresh, fetch: async () => files } as unknown as AptRoot;
+    const [unpacked] = await unpackPackages(cache, fakeApt, wanted);
     return path.join(unpacked?.folder ?? '', 'usr/share/doc/musl-dev/copyright');
   };
   const file = await unpack(false);
-  const sound = readFileSync(file, 'utf8');
+  const original = readFileSync(file, 'utf8');
   writeFileSync(file, 'damaged');
   t.is(readFileSync(await unpack(false), 'utf8'), 'damaged');
-  t.is(readFileSync(await unpack(true), 'utf8'), sound);
+  t.is(readFileSync(await unpack(true), 'utf8'), original);
 });

@@ -8,7 +8,7 @@ import type { Io } from '#runtime/base/verb.ts';
  * Runs `plumpos build` in the repository, which writes to final/. Its output goes to standard error.
  * @throws PlumpError PLUMP_IMAGE if the build fails.
  */
-export async function buildHere(root: string, io: Pick<Io, 'signal'>): Promise<void> {
+export async function buildCurrentImage(root: string, io: Pick<Io, 'signal'>): Promise<void> {
   const build = await execa(path.join(root, 'plumpos'), ['build'], {
     cwd: root,
     stdin: 'ignore',

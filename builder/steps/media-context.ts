@@ -2,7 +2,7 @@
 import type { SquashfsOptions } from '../host/squashfs.ts';
 import type { Tools } from '../host/tool-tree.ts';
 
-export interface MediaWorkshop {
+export interface MediaContext {
   readonly tools: Tools;
   /** Debian's signed boot loaders. */
   readonly signed: Tools;

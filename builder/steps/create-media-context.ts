@@ -1,8 +1,8 @@
 // Derives the context of a media step from the context of the build.
 import { type BuildContext, made } from './build-context.ts';
-import type { MediaWorkshop } from './media-workshop.ts';
+import type { MediaContext } from './media-context.ts';
 
-export function workshop(context: BuildContext, folder: string): MediaWorkshop {
+export function createMediaContext(context: BuildContext, folder: string): MediaContext {
   const { plan, signal } = context;
   const tools = { tools: made(context, 'tools'), signed: made(context, 'signed') };
   return { ...tools, signal, folder, epoch: plan.list.epoch, compress: plan.options.compress };
