@@ -15,7 +15,7 @@ test('no specification, frame, route, lock, configuration or answer crashes a C 
   const sources = globSync(['common/*.c', 'relay/route.c', 'shim/{spec,tasks,inject}.c', 'plumpos/{config,link}.c'], {
     cwd: native,
   });
-  const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_FOLDER="${folder}"`];
+  const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_DIR="${folder}"`];
   const program = path.join(folder, 'fuzz-native');
   await compileC(program, [harness, ...sources], { cwd: native, flags, sanitize: true });
   const { seed } = startFuzz();

@@ -1,3 +1,4 @@
+/* Monotonic time and sleeping, in milliseconds. */
 #include "clock.h"
 
 #include <time.h>

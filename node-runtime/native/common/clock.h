@@ -1,4 +1,4 @@
-/* Time that only goes on. */
+/* Monotonic time and sleeping, in milliseconds. */
 #ifndef COMMON_CLOCK_H
 #define COMMON_CLOCK_H
 

@@ -1,3 +1,4 @@
+/* Finds and executes a program as a shell does, and explains why an exec failed. */
 #define _GNU_SOURCE
 #include "exec.h"
 
@@ -14,17 +15,17 @@
 
 enum { HEAD = 128, MAX_PATH = 4096 };
 
-static int is_folder(const char *path)
+static int is_directory(const char *path)
 {
 	struct stat state;
 	return stat(path, &state) == 0 && S_ISDIR(state.st_mode);
 }
 
-int find_program(const char *name, const char *search, char *path, size_t room)
+int find_program(const char *name, const char *search, char *path, size_t capacity)
 {
 	int error = ENOENT;
-	char place[MAX_PATH];
-	if (*name == 0 || strlen(name) >= room)
+	char candidate[MAX_PATH];
+	if (*name == 0 || strlen(name) >= capacity)
 		return ENOENT;
 	strcpy(path, name);
 	if (strchr(name, '/') != NULL)
@@ -32,19 +33,19 @@ int find_program(const char *name, const char *search, char *path, size_t room)
 	for (const char *next = search == NULL ? "/usr/local/bin:/usr/bin:/bin" : search; next != NULL; next = strchr(next, ':')) {
 		next += *next == ':';
 		int length = (int)strcspn(next, ":");
-		int written = snprintf(place, sizeof place, length > 0 ? "%.*s/%s" : "%.*s%s", length, next, name);
-		if (written < 0 || (size_t)written >= sizeof place || (size_t)written >= room || access(place, F_OK) < 0 || is_folder(place))
+		int written = snprintf(candidate, sizeof candidate, length > 0 ? "%.*s/%s" : "%.*s%s", length, next, name);
+		if (written < 0 || (size_t)written >= sizeof candidate || (size_t)written >= capacity || access(candidate, F_OK) < 0 || is_directory(candidate))
 			continue;
-		if (error == ENOENT || access(place, X_OK) == 0)
-			strcpy(path, place);
-		if (access(place, X_OK) == 0)
+		if (error == ENOENT || access(candidate, X_OK) == 0)
+			strcpy(path, candidate);
+		if (access(candidate, X_OK) == 0)
 			return 0;
 		error = EACCES;
 	}
 	return error;
 }
 
-/* The first bytes of a file, with a NUL behind them; none when it cannot be read. */
+/* Reads the first bytes of a file and terminates them with NUL. Returns their count, or 0 if it is unreadable. */
 static size_t read_head(const char *path, char head[HEAD + 1])
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -55,7 +56,7 @@ static size_t read_head(const char *path, char head[HEAD + 1])
 	return n < 0 ? 0 : (size_t)n;
 }
 
-/* As bash decides it: a NUL in the first line makes it a binary. */
+/* Uses bash's rule: a file with a NUL in its first line is binary. */
 static int is_text(const char *path)
 {
 	char head[HEAD + 1];
@@ -69,14 +70,14 @@ static void exec_by_shell(char *path, char **argv, char **env)
 	size_t count = 0;
 	while (argv[count] != NULL)
 		count++;
-	char **words = malloc((count + 2) * sizeof *words);
-	if (words == NULL)
+	char **shell_argv = malloc((count + 2) * sizeof *shell_argv);
+	if (shell_argv == NULL)
 		return;
-	words[0] = "sh";
-	words[1] = path;
-	memcpy(words + 2, argv + 1, count * sizeof *words);
-	execve("/bin/sh", words, env);
-	free(words);
+	shell_argv[0] = "sh";
+	shell_argv[1] = path;
+	memcpy(shell_argv + 2, argv + 1, count * sizeof *shell_argv);
+	execve("/bin/sh", shell_argv, env);
+	free(shell_argv);
 }
 
 static const char *machine_of(const char *head, size_t length)
@@ -109,7 +110,7 @@ static void explain(const char *path, struct exec_failure *failure)
 	else if (failure->error == ENOENT && length > 0)
 		snprintf(failure->text, sizeof failure->text, "its ELF loader is missing");
 	else
-		snprintf(failure->text, sizeof failure->text, "%s", strerror(is_folder(path) && failure->error == EACCES ? EISDIR : failure->error));
+		snprintf(failure->text, sizeof failure->text, "%s", strerror(is_directory(path) && failure->error == EACCES ? EISDIR : failure->error));
 }
 
 void exec_program(char **argv, char **env, struct exec_failure *failure)

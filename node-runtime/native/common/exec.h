@@ -1,22 +1,22 @@
-/* Finding and running a program as a shell does. */
+/* Finds and executes a program as a shell does. */
 #ifndef COMMON_EXEC_H
 #define COMMON_EXEC_H
 
 #include <stddef.h>
 
-/* Why a program does not run. */
+/* Why a program could not be executed. */
 struct exec_failure {
 	int error;
 	char text[240];
 };
 
 /*
- * The file a shell would run for this name: 0, or ENOENT, or EACCES when what is there may not be run. `search`: the value of
- * PATH, or NULL. Folders that may not be looked into hold nothing.
+ * Finds the file that a shell would execute for `name`. `search` is the value of PATH, or NULL for the default. Returns
+ * 0, ENOENT, or EACCES if the file is not executable. Directories that cannot be searched are skipped.
  */
-int find_program(const char *name, const char *search, char *path, size_t room);
+int find_program(const char *name, const char *search, char *path, size_t capacity);
 
-/* Becomes the program, a script without #! by /bin/sh; returns only when that failed. */
+/* Executes the program, using /bin/sh for a script without #!. Returns only on failure. */
 void exec_program(char **argv, char **env, struct exec_failure *failure);
 
 #endif

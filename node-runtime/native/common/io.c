@@ -1,3 +1,4 @@
+/* Read and write helpers that handle signals and short counts, and little-endian integers. */
 #include "io.h"
 
 #include <errno.h>
@@ -27,11 +28,11 @@ int write_all(int fd, const void *bytes, size_t length)
 	return 0;
 }
 
-ssize_t read_some(int fd, void *bytes, size_t room)
+ssize_t read_some(int fd, void *bytes, size_t capacity)
 {
 	ssize_t n;
 	do
-		n = read(fd, bytes, room);
+		n = read(fd, bytes, capacity);
 	while (n < 0 && errno == EINTR);
 	return n;
 }
@@ -58,14 +59,14 @@ void put_u64le(unsigned char *bytes, uint64_t value)
 	put_u32le(bytes + 4, (uint32_t)(value >> 32));
 }
 
-char *read_whole(int fd, size_t most, size_t *length)
+char *read_whole(int fd, size_t max, size_t *length)
 {
-	size_t room = 4096;
-	char *bytes = malloc(room);
+	size_t capacity = 4096;
+	char *bytes = malloc(capacity);
 	ssize_t n = 1;
 	for (*length = 0; bytes != NULL && n > 0; *length += n > 0 ? (size_t)n : 0) {
-		if (*length + 1 == room) {
-			char *larger = room > most ? NULL : realloc(bytes, room *= 2);
+		if (*length + 1 == capacity) {
+			char *larger = capacity > max ? NULL : realloc(bytes, capacity *= 2);
 			if (larger == NULL) {
 				free(bytes);
 				errno = E2BIG;
@@ -73,7 +74,7 @@ char *read_whole(int fd, size_t most, size_t *length)
 			}
 			bytes = larger;
 		}
-		n = read_some(fd, bytes + *length, room - 1 - *length);
+		n = read_some(fd, bytes + *length, capacity - 1 - *length);
 	}
 	if (bytes != NULL)
 		bytes[*length] = 0;
@@ -85,10 +86,10 @@ int copy_file(const char *from, const char *to, mode_t mode)
 	struct stat state;
 	int in = open(from, O_RDONLY | O_CLOEXEC);
 	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-	int done = out >= 0 && fstat(in, &state) == 0 && fchmod(out, mode) == 0 && sendfile(out, in, NULL, (size_t)state.st_size) == state.st_size;
+	int copied = out >= 0 && fstat(in, &state) == 0 && fchmod(out, mode) == 0 && sendfile(out, in, NULL, (size_t)state.st_size) == state.st_size;
 	int error = errno;
 	close(in);
 	close(out);
 	errno = error;
-	return done ? 0 : -1;
+	return copied ? 0 : -1;
 }

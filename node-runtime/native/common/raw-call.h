@@ -1,10 +1,10 @@
-/* System calls without a C library, for what is loaded into CRIU: of the one that it is linked with nothing is asked but where errno is. */
+/* Raw system calls for the libraries that are preloaded into CRIU. They use CRIU's C library only for errno. */
 #ifndef COMMON_RAW_CALL_H
 #define COMMON_RAW_CALL_H
 
 #include <errno.h>
 
-/* The result, or -errno. */
+/* Returns the result, or -errno. */
 static inline long call(long number, long a, long b, long c, long d)
 {
 	long result;
@@ -13,7 +13,7 @@ static inline long call(long number, long a, long b, long c, long d)
 	return result;
 }
 
-/* As a C library returns it: -1 with errno. */
+/* Converts a raw result to the C library's convention of -1 with errno. */
 static inline long or_errno(long result)
 {
 	if (result >= 0 || result < -4095)

@@ -1,3 +1,4 @@
+/* Parses NUL-terminated `key=value` records and decimal numbers. */
 #include "records.h"
 
 #include <string.h>
@@ -15,14 +16,14 @@ int records_next(struct records *records, struct record *record)
 	return 1;
 }
 
-long read_number(const char *text, long most)
+long read_number(const char *text, long max)
 {
 	long value = 0;
 	if (*text == 0)
 		return -1;
 	for (; *text != 0; text++) {
 		int digit = *text - '0';
-		if (digit < 0 || digit > 9 || digit > most || value > (most - digit) / 10)
+		if (digit < 0 || digit > 9 || digit > max || value > (max - digit) / 10)
 			return -1;
 		value = value * 10 + digit;
 	}

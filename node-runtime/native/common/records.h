@@ -1,4 +1,4 @@
-/* Records `key=value`, each ended by NUL: the specification of a job and the request for one. */
+/* NUL-terminated `key=value` records, the format of job specifications and run requests. */
 #ifndef PLUMPOS_RECORDS_H
 #define PLUMPOS_RECORDS_H
 
@@ -12,13 +12,13 @@ struct record {
 	char *key, *value;
 };
 
-/* The next record, split in place: 1, 0 at the end, -1 for what is none. */
+/* Splits the next record in place. Returns 1, 0 at the end, or -1 for a malformed record. */
 int records_next(struct records *records, struct record *record);
 
-/* A whole number in [0, most]; -1 for anything else. */
-long read_number(const char *text, long most);
+/* Parses a decimal integer in [0, max]. Returns -1 for anything else. */
+long read_number(const char *text, long max);
 
-/* Cuts `text` at its first `cut` and returns what is behind it; NULL when there is none. */
+/* Terminates `text` at the first `cut` character and returns the rest, or NULL if there is no such character. */
 char *cut_at(char *text, char cut);
 
 #endif

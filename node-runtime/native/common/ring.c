@@ -1,3 +1,4 @@
+/* A ring buffer that is addressed by stream offsets. */
 #define _GNU_SOURCE
 #include "ring.h"
 
@@ -5,41 +6,41 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-static size_t piece(const struct ring *ring, uint64_t offset, size_t length)
+static size_t contiguous_length(const struct ring *ring, uint64_t offset, size_t length)
 {
-	size_t straight = ring->size - (offset & (ring->size - 1));
-	return length < straight ? length : straight;
+	size_t until_wrap = ring->size - (offset & (ring->size - 1));
+	return length < until_wrap ? length : until_wrap;
 }
 
-static unsigned char *place(const struct ring *ring, uint64_t offset)
+static unsigned char *byte_at(const struct ring *ring, uint64_t offset)
 {
 	return ring->bytes + (offset & (ring->size - 1));
 }
 
 ssize_t ring_read(struct ring *ring, int fd)
 {
-	ssize_t n = read(fd, place(ring, ring->end), piece(ring, ring->end, ring_room(ring)));
+	ssize_t n = read(fd, byte_at(ring, ring->end), contiguous_length(ring, ring->end, ring_space(ring)));
 	if (n > 0)
 		ring->end += (uint64_t)n;
 	return n;
 }
 
-/* Of the first bytes those up to the end of a line, if there is one. */
+/* Shortens `length` to end after the last newline in the first `length` bytes, if there is one. */
 static size_t whole_lines(const struct ring *ring, size_t length)
 {
-	size_t first = piece(ring, ring->base, length);
-	const unsigned char *from = place(ring, ring->base), *last = memrchr(ring->bytes, '\n', length - first);
+	size_t first = contiguous_length(ring, ring->base, length);
+	const unsigned char *from = byte_at(ring, ring->base), *last = memrchr(ring->bytes, '\n', length - first);
 	if (last != NULL)
 		return first + (size_t)(last - ring->bytes) + 1;
 	last = memrchr(from, '\n', first);
 	return last == NULL ? length : (size_t)(last - from) + 1;
 }
 
-ssize_t ring_write(struct ring *ring, int fd, size_t most)
+ssize_t ring_write(struct ring *ring, int fd, size_t max)
 {
-	size_t length = ring_used(ring) <= most ? ring_used(ring) : whole_lines(ring, most);
-	size_t first = piece(ring, ring->base, length);
-	struct iovec pieces[2] = { { place(ring, ring->base), first }, { ring->bytes, length - first } };
+	size_t length = ring_used(ring) <= max ? ring_used(ring) : whole_lines(ring, max);
+	size_t first = contiguous_length(ring, ring->base, length);
+	struct iovec pieces[2] = { { byte_at(ring, ring->base), first }, { ring->bytes, length - first } };
 	ssize_t n = writev(fd, pieces, 2);
 	if (n > 0)
 		ring->base += (uint64_t)n;
@@ -55,25 +56,25 @@ int ring_put(struct ring *ring, uint64_t offset, const unsigned char *bytes, siz
 	size_t known = (size_t)(ring->end - offset);
 	bytes += known;
 	length -= known;
-	if (length > ring_room(ring))
+	if (length > ring_space(ring))
 		return -1;
-	size_t first = piece(ring, ring->end, length);
-	memcpy(place(ring, ring->end), bytes, first);
+	size_t first = contiguous_length(ring, ring->end, length);
+	memcpy(byte_at(ring, ring->end), bytes, first);
 	memcpy(ring->bytes, bytes + first, length - first);
 	ring->end += length;
 	return 0;
 }
 
-size_t ring_look(const struct ring *ring, uint64_t offset, const unsigned char **bytes)
+size_t ring_peek(const struct ring *ring, uint64_t offset, const unsigned char **bytes)
 {
-	*bytes = place(ring, offset);
-	return piece(ring, offset, (size_t)(ring->end - offset));
+	*bytes = byte_at(ring, offset);
+	return contiguous_length(ring, offset, (size_t)(ring->end - offset));
 }
 
-size_t ring_copy(const struct ring *ring, uint64_t offset, unsigned char *bytes, size_t most)
+size_t ring_copy(const struct ring *ring, uint64_t offset, unsigned char *bytes, size_t max)
 {
-	size_t left = (size_t)(ring->end - offset), length = left < most ? left : most, first = piece(ring, offset, length);
-	memcpy(bytes, place(ring, offset), first);
+	size_t left = (size_t)(ring->end - offset), length = left < max ? left : max, first = contiguous_length(ring, offset, length);
+	memcpy(bytes, byte_at(ring, offset), first);
 	memcpy(bytes + first, ring->bytes, length - first);
 	return length;
 }

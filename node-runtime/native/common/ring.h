@@ -1,4 +1,4 @@
-/* Bytes of one direction of a stream, by their offset from its start: what has been taken in and not yet given away. */
+/* A ring buffer for one direction of a stream. Bytes are addressed by their offset from the start of the stream. */
 #ifndef PLUMPOS_RING_H
 #define PLUMPOS_RING_H
 
@@ -7,8 +7,8 @@
 #include <sys/types.h>
 
 struct ring {
-	uint64_t base; /* the oldest byte still here */
-	uint64_t end;  /* one behind the newest */
+	uint64_t base; /* offset of the oldest buffered byte */
+	uint64_t end;  /* offset after the newest byte */
 	unsigned char *bytes;
 	size_t size;   /* a power of two */
 };
@@ -18,25 +18,28 @@ static inline size_t ring_used(const struct ring *ring)
 	return (size_t)(ring->end - ring->base);
 }
 
-static inline size_t ring_room(const struct ring *ring)
+static inline size_t ring_space(const struct ring *ring)
 {
 	return ring->size - ring_used(ring);
 }
 
-/* Like read, of as much as lies in one piece, and write, which gives away what it wrote: at once, as others may write to the same file. */
+/*
+ * ring_read reads into the contiguous free space. ring_write drops the bytes that it wrote, and uses a single system
+ * call because other processes may write to the same file.
+ */
 ssize_t ring_read(struct ring *ring, int fd);
-ssize_t ring_write(struct ring *ring, int fd, size_t most);
+ssize_t ring_write(struct ring *ring, int fd, size_t max);
 
-/* Takes in bytes that begin at `offset`, whatever of them is new; -1 when some are missing before them or there is no room. */
+/* Appends the new part of bytes that start at `offset`. Returns -1 if that leaves a gap or they do not fit. */
 int ring_put(struct ring *ring, uint64_t offset, const unsigned char *bytes, size_t length);
 
-/* The bytes from `offset` on that lie in one piece. */
-size_t ring_look(const struct ring *ring, uint64_t offset, const unsigned char **bytes);
+/* Points `bytes` at the contiguous data from `offset` on, and returns its length. */
+size_t ring_peek(const struct ring *ring, uint64_t offset, const unsigned char **bytes);
 
-/* Copies bytes from `offset` on: how many there were. */
-size_t ring_copy(const struct ring *ring, uint64_t offset, unsigned char *bytes, size_t most);
+/* Copies up to `max` bytes from `offset` on, and returns their count. */
+size_t ring_copy(const struct ring *ring, uint64_t offset, unsigned char *bytes, size_t max);
 
-/* Gives away everything before `offset`; -1 when that was never here. */
+/* Drops everything before `offset`. Returns -1 if `offset` is beyond the end. */
 int ring_drop(struct ring *ring, uint64_t offset);
 
 #endif

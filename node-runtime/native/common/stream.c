@@ -1,3 +1,4 @@
+/* Framing, flow control and resumption of the job stream. stream.h describes the format. */
 #define _GNU_SOURCE
 #include "stream.h"
 
@@ -32,7 +33,7 @@ void stream_open(struct stream *stream, int fd)
 	stream->have = stream->sent = stream->queued = 0;
 }
 
-/* Never reads beyond the frame under way, so that nothing has to be kept for the next call. */
+/* Never reads beyond the current frame, so no bytes of the next frame have to be saved. */
 int stream_read(struct stream *stream, struct stream_frame *frame)
 {
 	unsigned char *in = stream->in;
@@ -48,7 +49,7 @@ int stream_read(struct stream *stream, struct stream_frame *frame)
 	if (stream->have < STREAM_HEAD)
 		return 0;
 	uint32_t length = get_u32le(in + 4);
-	if (length > STREAM_LONGEST || in[2] != 0 || in[3] != 0)
+	if (length > STREAM_MAX_PAYLOAD || in[2] != 0 || in[3] != 0)
 		return -1;
 	if (stream->have < STREAM_HEAD + (size_t)length)
 		return 0;
@@ -59,7 +60,7 @@ int stream_read(struct stream *stream, struct stream_frame *frame)
 
 int stream_send(struct stream *stream, uint8_t type, uint8_t arg, uint64_t offset, const void *payload, uint32_t length)
 {
-	if (!stream_waits(stream))
+	if (!stream_has_pending(stream))
 		stream->sent = stream->queued = 0;
 	unsigned char *at = stream->out + stream->queued;
 	if (stream->fd < 0 || stream->queued + STREAM_HEAD + length > sizeof stream->out)
@@ -78,7 +79,7 @@ int stream_send(struct stream *stream, uint8_t type, uint8_t arg, uint64_t offse
 ssize_t stream_flush(struct stream *stream)
 {
 	size_t before = stream->sent;
-	while (stream->fd >= 0 && stream_waits(stream)) {
+	while (stream->fd >= 0 && stream_has_pending(stream)) {
 		ssize_t n = send(stream->fd, stream->out + stream->sent, stream->queued - stream->sent, MSG_NOSIGNAL | MSG_DONTWAIT);
 		if (n < 0 && errno == EAGAIN)
 			break;
@@ -104,12 +105,12 @@ int sink_frame(struct sink *sink, const struct stream_frame *frame)
 	}
 	if (frame->type != STREAM_DATA || ring_put(&sink->ring, frame->offset, frame->payload, frame->length) < 0)
 		return -1;
-	if (sink->fd < 0) /* a reader who is gone takes everything */
+	if (sink->fd < 0) /* the reader is gone, so discard the data and acknowledge it */
 		sink->ring.base = sink->taken = sink->ring.end;
 	return 0;
 }
 
-int source_again(struct source *source, uint64_t wanted)
+int source_resume(struct source *source, uint64_t wanted)
 {
 	if (wanted < source->ring.base || wanted > source->ring.end)
 		return -1;
@@ -118,30 +119,33 @@ int source_again(struct source *source, uint64_t wanted)
 	return 0;
 }
 
-void sink_again(struct sink *sink)
+void sink_resume(struct sink *sink)
 {
-	sink->told = UINT64_MAX;
+	sink->acked = UINT64_MAX;
 	sink->closed_sent = 0;
 }
 
-/* So much goes next: whole lines as long as more is to come, since others may write to the same file between two pieces. */
-static size_t next_piece(const struct source *source, const unsigned char *piece, size_t length)
+/*
+ * Returns how many bytes to send next. While more data follows, only whole lines are sent, because other processes may
+ * write to the same file between two frames.
+ */
+static size_t next_chunk_length(const struct source *source, const unsigned char *chunk, size_t length)
 {
 	int more = source->more || source->sent + length < source->ring.end;
-	const unsigned char *last = more ? memrchr(piece, '\n', length) : NULL;
+	const unsigned char *last = more ? memrchr(chunk, '\n', length) : NULL;
 	if (last != NULL)
-		return (size_t)(last - piece) + 1;
-	/* The rest of this line is read as soon as there is room for it. */
-	return more && length < STREAM_PIECE ? 0 : length;
+		return (size_t)(last - chunk) + 1;
+	/* Hold back a partial line. Its rest is read as soon as the ring has space. */
+	return more && length < STREAM_CHUNK ? 0 : length;
 }
 
 void source_pump(struct source *source, struct stream *stream, uint8_t channel)
 {
-	static unsigned char piece[STREAM_PIECE];
-	if (source->sent < source->ring.end && !stream_waits(stream)) {
-		size_t length = next_piece(source, piece, ring_copy(&source->ring, source->sent, piece, sizeof piece));
+	static unsigned char chunk[STREAM_CHUNK];
+	if (source->sent < source->ring.end && !stream_has_pending(stream)) {
+		size_t length = next_chunk_length(source, chunk, ring_copy(&source->ring, source->sent, chunk, sizeof chunk));
 		if (length > 0)
-			stream_send(stream, STREAM_DATA, channel, source->sent, piece, (uint32_t)length);
+			stream_send(stream, STREAM_DATA, channel, source->sent, chunk, (uint32_t)length);
 		source->sent += length;
 	}
 	if (source->ended && !source->end_sent && source->sent == source->ring.end)
@@ -150,8 +154,8 @@ void source_pump(struct source *source, struct stream *stream, uint8_t channel)
 
 void sink_pump(struct sink *sink, struct stream *stream, uint8_t channel)
 {
-	if (sink->told != sink->taken && stream_send(stream, STREAM_TAKEN, channel, sink->taken, NULL, 0))
-		sink->told = sink->taken;
+	if (sink->acked != sink->taken && stream_send(stream, STREAM_TAKEN, channel, sink->taken, NULL, 0))
+		sink->acked = sink->taken;
 	if (sink->closed && !sink->closed_sent)
 		sink->closed_sent = stream_send(stream, STREAM_CLOSED, channel, 0, NULL, 0);
 }

@@ -1,7 +1,7 @@
 /*
- * The job stream between deputy and shim; the other half is node-runtime/network/job-stream.
- * u8 type, u8 arg, u16le 0, u32le length of the payload, u64le offset, payload. Offsets count the bytes of a channel from
- * its start, so that a new connection goes on exactly where the old one broke.
+ * The job stream between deputy and shim. Its TypeScript counterpart is job/wire/frame.ts.
+ * A frame is u8 type, u8 arg, u16le 0, u32le payload length, u64le offset, payload. Offsets count the bytes of a
+ * channel from its start, so a new connection resumes exactly where the old one broke.
  */
 #ifndef PLUMPOS_STREAM_H
 #define PLUMPOS_STREAM_H
@@ -12,33 +12,42 @@
 #include "ring.h"
 
 enum stream_type {
-	/* Both ways, arg = channel. */
+	/* In both directions; arg is the channel. */
 	STREAM_DATA = 'D',
-	STREAM_END = 'F',    /* no more bytes from offset on */
-	STREAM_TAKEN = 'A',  /* everything before offset has arrived where it belongs */
-	STREAM_CLOSED = 'C', /* the reader is gone: SIGPIPE for whoever writes on */
-	STREAM_HELLO = 'H',  /* 3 x u64le: offsets wanted next of the three channels towards the sender; a deputy's arg: one of stream_ask */
+	STREAM_END = 'F',    /* end of the channel at this offset */
+	STREAM_TAKEN = 'A',  /* acknowledges that all bytes before offset were delivered */
+	STREAM_CLOSED = 'C', /* the reader is gone, so further writes raise SIGPIPE */
+	/*
+	 * 3 x u64le: the next offsets that the sender expects on its three incoming channels. A deputy's arg is a
+	 * stream_ask.
+	 */
+	STREAM_HELLO = 'H',
 	/* Deputy to shim. */
 	STREAM_WINDOW = 'W', /* u16le rows, columns, x pixels, y pixels */
-	STREAM_BYE = 'B',    /* everything has arrived: shim may end */
-	STREAM_QUIET = 'Q',  /* from root on the host: shim closes all its connections */
-	STREAM_UNSAVED = 'U', /* from root on the host: arg = error with which home refused to save something; EXITED tells it */
+	STREAM_BYE = 'B',    /* everything has arrived, so the shim may exit */
+	STREAM_QUIET = 'Q',  /* from root on the host: the shim closes all its connections */
+	/* from root on the host: arg is the errno of a write that home refused, which EXITED then reports */
+	STREAM_UNSAVED = 'U',
 	/* Shim to deputy. */
-	STREAM_STOPPED = 'T', /* arg = the signal that stopped the program, 0 continued */
-	STREAM_MODE = 'R',    /* arg: how the program reads its terminal, bits of stream_mode */
-	STREAM_EXITED = 'X',  /* arg = error with which home refused to save something, or 0; offset = wait status; 3 x i64le: offsets of regular files on 0, 1, 2, -1 none */
+	STREAM_STOPPED = 'T', /* arg is the signal that stopped the program, or 0 if it continued */
+	STREAM_MODE = 'R',    /* arg is the terminal mode, as stream_mode bits */
+	/*
+	 * arg is the errno of a write that home refused, or 0. offset is the wait status. The payload is 3 x i64le: the
+	 * file offsets of descriptors 0, 1 and 2, or -1 if they are not regular files.
+	 */
+	STREAM_EXITED = 'X',
 };
 
 enum stream_ask {
-	ASK_MODE = 1, /* tell MODE, */
-	ASK_READERS,  /* and in it who waits for keys */
+	ASK_MODE = 1, /* send MODE frames */
+	ASK_READERS,  /* also report in them whether a task is waiting for input */
 };
 
 enum stream_mode {
-	MODE_READ = 1,   /* it waits for keys, or did so just now */
-	MODE_KEYS = 2,   /* it takes them as they come, not by lines */
-	MODE_HIDDEN = 4, /* what is typed is not shown */
-	MODE_PLAIN = 8,  /* ^C is a key as any other */
+	MODE_READ = 1,   /* the program is waiting for input, or did so recently */
+	MODE_KEYS = 2,   /* ICANON is off: it reads single keys, not lines */
+	MODE_HIDDEN = 4, /* ECHO is off */
+	MODE_PLAIN = 8,  /* ISIG is off: ^C is an ordinary key */
 };
 
 enum channel {
@@ -47,14 +56,14 @@ enum channel {
 	CHANNEL_ERR,
 	CHANNEL_SCREEN,  /* output of its terminal */
 	CHANNEL_KEYS,    /* input of its terminal */
-	CHANNEL_SIGNALS, /* one byte each: the number, +128 for the whole foreground group */
+	CHANNEL_SIGNALS, /* one byte each: the signal number, +128 for the foreground process group */
 	CHANNELS,
 };
 
 enum {
 	STREAM_HEAD = 16,
-	STREAM_LONGEST = 65536,
-	STREAM_PIECE = 61440, /* we send no longer ones: a relay passes it on in one go */
+	STREAM_MAX_PAYLOAD = 65536,
+	STREAM_CHUNK = 61440, /* the largest payload that we send; a relay forwards it in one write */
 };
 
 struct stream_frame {
@@ -65,62 +74,64 @@ struct stream_frame {
 	const unsigned char *payload;
 };
 
-/* The empty ring of a channel; as large at both ends, so that what has not been taken always fits at the other. */
+/* Returns a channel's empty ring. Both ends use the same size, so unacknowledged data always fits at the receiver. */
 struct ring channel_ring(enum channel channel);
 
-/* A connection; fd -1: none. */
+/* A connection. fd is -1 while there is none. */
 struct stream {
 	int fd;
 	size_t have, sent, queued;
-	unsigned char in[STREAM_HEAD + STREAM_LONGEST];
-	unsigned char out[STREAM_HEAD + STREAM_PIECE + 1024];
+	unsigned char in[STREAM_HEAD + STREAM_MAX_PAYLOAD];
+	unsigned char out[STREAM_HEAD + STREAM_CHUNK + 1024];
 };
 
-/* Takes over a descriptor, or none (-1); the one before is closed. */
+/* Closes the previous descriptor and takes ownership of `fd`, which may be -1. */
 void stream_open(struct stream *stream, int fd);
 
-/* Reads what there is: 1 a frame is complete, 0 not yet, -1 the other side is gone or talks nonsense. */
+/* Reads available bytes. Returns 1 for a complete frame, 0 if more is needed, -1 on disconnect or an invalid frame. */
 int stream_read(struct stream *stream, struct stream_frame *frame);
 
-/* Queues a frame: 1, or 0 when there is no room for it now. */
+/* Queues a frame. Returns 1, or 0 if it cannot be queued now. */
 int stream_send(struct stream *stream, uint8_t type, uint8_t arg, uint64_t offset, const void *payload, uint32_t length);
 
-/* Writes what is queued as far as that goes: bytes written, -1 when the other side is gone. */
+/* Writes queued bytes without blocking. Returns their count, or -1 if the other side is gone. */
 ssize_t stream_flush(struct stream *stream);
 
-static inline int stream_waits(const struct stream *stream)
+static inline int stream_has_pending(const struct stream *stream)
 {
 	return stream->queued > stream->sent;
 }
 
-/* One channel at the end its bytes come from. */
+/* The sending end of a channel. */
 struct source {
 	struct ring ring;
-	int fd; /* -1: nothing more is read */
+	int fd; /* -1 once reading has ended */
 	uint64_t sent;
 	int ended, end_sent;
-	int more; /* there was no room for all: the rest of the last line is still to be read */
-	int dry; /* read empty after the end of the program */
+	int more; /* the ring filled up, so the rest of the last line is still unread */
+	int drained; /* the descriptor was drained after the program exited */
 };
 
-/* One channel at the end its bytes go to. */
+/* The receiving end of a channel. */
 struct sink {
 	struct ring ring;
-	int fd; /* -1: nobody reads any more */
-	uint64_t taken, told;
+	int fd; /* -1 once the reader is gone */
+	uint64_t taken, acked;
 	int ended;
 	int closed, closed_sent;
 };
 
-/* What the other side says about one of our channels: 0, or -1 for nonsense. */
+/* Handles the peer's frame for one of our channels. Returns 0, or -1 for a protocol violation. */
 int source_frame(struct source *source, const struct stream_frame *frame);
 int sink_frame(struct sink *sink, const struct stream_frame *frame);
 
-/* A new connection: from `wanted` on again. */
-int source_again(struct source *source, uint64_t wanted);
-void sink_again(struct sink *sink);
+/* Resumes a channel on a new connection. A source resends from `wanted` on. */
+int source_resume(struct source *source, uint64_t wanted);
+void sink_resume(struct sink *sink);
 
-/* Queue what is due; data only into an empty queue, so that small frames never wait behind much of it. */
+/*
+ * Queues the frames that are due. Data goes only into an empty queue, so control frames never wait behind much of it.
+ */
 void source_pump(struct source *source, struct stream *stream, uint8_t channel);
 void sink_pump(struct sink *sink, struct stream *stream, uint8_t channel);
 

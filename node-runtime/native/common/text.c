@@ -1,3 +1,4 @@
+/* A growable text buffer. */
 #include "text.h"
 
 #include <stdarg.h>
@@ -7,15 +8,15 @@
 
 void text_add(struct text *text, const char *bytes, size_t length)
 {
-	if (text->length + length > text->room) {
-		size_t room = 2 * (text->length + length) + 256;
-		char *larger = realloc(text->bytes, room);
+	if (text->length + length > text->capacity) {
+		size_t capacity = 2 * (text->length + length) + 256;
+		char *larger = realloc(text->bytes, capacity);
 		if (larger == NULL) {
 			text->failed = 1;
 			return;
 		}
 		text->bytes = larger;
-		text->room = room;
+		text->capacity = capacity;
 	}
 	memcpy(text->bytes + text->length, bytes, length);
 	text->length += length;

@@ -1,4 +1,4 @@
-/* Text that grows: requests are put together in it. */
+/* A growable text buffer, used to build requests. */
 #ifndef PLUMPOS_TEXT_H
 #define PLUMPOS_TEXT_H
 
@@ -6,13 +6,13 @@
 
 struct text {
 	char *bytes;
-	size_t length, room;
-	int failed; /* out of memory: nothing of it may be used */
+	size_t length, capacity;
+	int failed; /* an append failed, so the contents must not be used */
 };
 
 void text_add(struct text *text, const char *bytes, size_t length);
 
-/* `key=value` as printf makes it, and the NUL of a record. */
+/* Appends a printf-formatted `key=value` record and its terminating NUL. */
 void text_record(struct text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

@@ -1,3 +1,4 @@
+/* Connects to and listens on Unix sockets by path. */
 #define _GNU_SOURCE
 #include "unix.h"
 
@@ -19,7 +20,7 @@ static int open_at(const char *path, struct sockaddr_un *at, int flags)
 	return socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0);
 }
 
-static int given_up(int fd)
+static int close_and_fail(int fd)
 {
 	int error = errno;
 	if (fd >= 0)
@@ -32,7 +33,7 @@ int unix_connect(const char *path, int flags)
 {
 	struct sockaddr_un at;
 	int fd = open_at(path, &at, flags);
-	return fd < 0 || connect(fd, (struct sockaddr *)&at, sizeof at) < 0 ? given_up(fd) : fd;
+	return fd < 0 || connect(fd, (struct sockaddr *)&at, sizeof at) < 0 ? close_and_fail(fd) : fd;
 }
 
 int unix_listen(const char *path, unsigned mode)
@@ -43,5 +44,5 @@ int unix_listen(const char *path, unsigned mode)
 	mode_t before = umask((mode_t)(~mode & 0777));
 	int result = fd < 0 ? -1 : bind(fd, (struct sockaddr *)&at, sizeof at);
 	umask(before);
-	return result < 0 || listen(fd, 128) < 0 ? given_up(fd) : fd;
+	return result < 0 || listen(fd, 128) < 0 ? close_and_fail(fd) : fd;
 }

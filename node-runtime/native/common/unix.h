@@ -1,15 +1,15 @@
-/* Unix sockets by their path, and where the agent's and the relay's lie. */
+/* Unix socket helpers, and the paths of the agent's and the relay's sockets. */
 #ifndef PLUMPOS_UNIX_H
 #define PLUMPOS_UNIX_H
 
-#define RUN_FOLDER "/run/plumpos"
-#define RUN_SOCKET RUN_FOLDER "/run.sock"
-#define RELAY_SOCKET RUN_FOLDER "/relay.sock"
+#define RUN_DIR "/run/plumpos"
+#define RUN_SOCKET RUN_DIR "/run.sock"
+#define RELAY_SOCKET RUN_DIR "/relay.sock"
 
-/* -1 with errno. */
+/* Returns the connected socket, or -1 with errno. */
 int unix_connect(const char *path, int flags);
 
-/* Takes the place of an older socket of that name; -1 with errno. */
+/* Replaces any existing socket at `path`. Returns the listening socket, or -1 with errno. */
 int unix_listen(const char *path, unsigned mode);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * Loaded into CRIU for a dump. A task writes its own memory into pipes that CRIU hands to it (criu/pie/parasite.c). When CRIU
- * is killed just then, such a pipe has no reader: the task gets SIGPIPE, and dies of it as soon as it goes on (pipe(7)). So
- * it is handed the pipe open for both reading and writing, and is a reader itself for as long as it has it.
+ * Preloaded into CRIU for a dump. A task writes its own memory into pipes that CRIU passes to it (criu/pie/parasite.c).
+ * If CRIU is killed at that moment, the pipe has no reader, so the task gets SIGPIPE and dies when it resumes
+ * (pipe(7)). This library passes the pipe opened for reading and writing instead, which makes the task itself a reader
+ * for as long as it holds the pipe.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -15,8 +16,8 @@
 #define OWN_FDS "/proc/self/fd/"
 enum { MAX_DIGITS = 10 };
 
-/* The descriptor that a message carries; NULL where it has none, or several. */
-static int *carried(const struct msghdr *message)
+/* Returns the descriptor that a message carries, or NULL if it carries none or several. */
+static int *carried_fd(const struct msghdr *message)
 {
 	struct cmsghdr *control = CMSG_FIRSTHDR(message);
 	if (control == NULL || control->cmsg_level != SOL_SOCKET || control->cmsg_type != SCM_RIGHTS)
@@ -32,8 +33,8 @@ static int writes_to_pipe(int fd)
 	return (call(SYS_fcntl, fd, F_GETFL, 0, 0) & O_ACCMODE) == O_WRONLY;
 }
 
-/* A new descriptor of the same pipe; negative where there is none. */
-static int both_ways(int fd)
+/* Opens the same pipe again for reading and writing. The result is negative on failure. */
+static int reopen_read_write(int fd)
 {
 	char path[sizeof OWN_FDS + MAX_DIGITS] = OWN_FDS;
 	char *end = path + sizeof OWN_FDS;
@@ -44,11 +45,11 @@ static int both_ways(int fd)
 	return (int)call(SYS_openat, AT_FDCWD, (long)path, O_RDWR | O_CLOEXEC, 0);
 }
 
-/* Where the pipe cannot be opened anew, CRIU goes on as it would without us. */
+/* If the pipe cannot be reopened, the message is sent unchanged. */
 ssize_t sendmsg(int socket, const struct msghdr *message, int flags)
 {
-	int *fd = carried(message);
-	int both = fd != NULL && writes_to_pipe(*fd) ? both_ways(*fd) : -1;
+	int *fd = carried_fd(message);
+	int both = fd != NULL && writes_to_pipe(*fd) ? reopen_read_write(*fd) : -1;
 	if (both < 0)
 		return or_errno(call(SYS_sendmsg, socket, (long)message, flags, 0));
 	int given = *fd;

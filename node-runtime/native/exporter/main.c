@@ -1,8 +1,8 @@
 /*
- * exporter: what only C can do for exporting files to one user.
- *   exporter listen PORT ADDR UIDMAP GIDMAP PORTLIST   an nfsd listener whose credential maps only these ids
- *   exporter answer                                    "no" to whatever the kernel asks about exports
- * Both in the network namespace they are started in.
+ * exporter: the parts of exporting files to one user that Node.js cannot do. Both commands work in the network
+ * namespace in which they are started.
+ * - exporter listen PORT ADDR UIDMAP GIDMAP PORTLIST: adds an nfsd listener whose credential maps only these ids.
+ * - exporter answer: gives a negative answer to each of the kernel's export upcalls.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -23,7 +23,7 @@
 #include "../common/io.h"
 #include "../common/records.h"
 
-enum { CHANNELS_ASKED = 3, NO_FOR_SECONDS = 60 };
+enum { UPCALL_CHANNELS = 3, NEGATIVE_TTL_S = 60 };
 
 static void fail(const char *what)
 {
@@ -40,8 +40,9 @@ static void write_file(const char *path, const char *text)
 }
 
 /*
- * A host that is cut off gives its connection up, and makes another. nfsd would keep the old one for ten minutes, and it counts against
- * what a member may have (overlay/linux/overlay-filter.ts): so it is reset after half a minute of silence. Connections inherit this.
+ * A host that is cut off abandons its connection and opens another. nfsd would keep the old one for ten minutes, and it
+ * counts against the member's connection limit (overlay/linux/overlay-filter.ts). Keepalive resets it after 30 s of
+ * silence instead. Accepted connections inherit these options.
  */
 static int keep_alive(int fd)
 {
@@ -66,8 +67,9 @@ static int open_socket(const char *port, const char *address)
 }
 
 /*
- * nfsd takes the credential of whoever opens its portlist for all connections of the socket, and reads every id a client sends through the
- * user namespace of it. So a child in a new one, mapped from outside, hands the socket over.
+ * For all connections of a socket, nfsd uses the credential of the process that opened its portlist file, and it maps
+ * client ids through that credential's user namespace. A child in a new user namespace, whose maps the parent writes,
+ * therefore hands the socket over.
  */
 static void hand_over(int fd, const char *portlist, int ready, int mapped)
 {
@@ -82,7 +84,7 @@ static void hand_over(int fd, const char *portlist, int ready, int mapped)
 	exit(0);
 }
 
-/* `IN OUT COUNT;IN OUT COUNT…`, as uid_map has it in lines. */
+/* `map` is `IN OUT COUNT;IN OUT COUNT…`, the lines of uid_map joined by semicolons. */
 static void write_map(pid_t pid, const char *name, char *map)
 {
 	char path[64];
@@ -93,27 +95,27 @@ static void write_map(pid_t pid, const char *name, char *map)
 	write_file(path, map);
 }
 
-static int add_listener(char **words)
+static int add_listener(char **args)
 {
 	int ready[2], mapped[2], status = 0;
 	char byte;
-	int fd = open_socket(words[0], words[1]);
+	int fd = open_socket(args[0], args[1]);
 	if (pipe2(ready, O_CLOEXEC) < 0 || pipe2(mapped, O_CLOEXEC) < 0)
 		fail("pipe");
 	pid_t pid = fork();
 	if (pid == 0)
-		hand_over(fd, words[4], ready[1], mapped[0]);
+		hand_over(fd, args[4], ready[1], mapped[0]);
 	close(ready[1]);
 	if (pid < 0 || read_some(ready[0], &byte, 1) != 1)
 		return 1;
-	write_map(pid, "uid_map", words[2]);
-	write_map(pid, "gid_map", words[3]);
+	write_map(pid, "uid_map", args[2]);
+	write_map(pid, "gid_map", args[3]);
 	write_all(mapped[1], "", 1);
 	return waitpid(pid, &status, 0) == pid && status == 0 ? 0 : 1;
 }
 
-/* Each line of a request comes back with a time until which it means no. */
-static void answer_one(int fd)
+/* Writes each request line back with only an expiry time appended, which makes it a negative cache entry. */
+static void answer_upcall(int fd)
 {
 	char request[8192], reply[8192 + 32];
 	ssize_t n = read_some(fd, request, sizeof request - 1);
@@ -124,28 +126,28 @@ static void answer_one(int fd)
 		next = cut_at(line, '\n');
 		if (next == NULL)
 			next = line + strlen(line);
-		int length = snprintf(reply, sizeof reply, "%s%s%ld\n", line, line[strlen(line) - 1] == ' ' ? "" : " ", (long)time(NULL) + NO_FOR_SECONDS);
+		int length = snprintf(reply, sizeof reply, "%s%s%ld\n", line, line[strlen(line) - 1] == ' ' ? "" : " ", (long)time(NULL) + NEGATIVE_TTL_S);
 		if (write(fd, reply, (size_t)length) < 0)
 			fprintf(stderr, "exporter: %s: %s\n", line, strerror(errno));
 	}
 }
 
-/* Never auth.unix.gid: to open that one makes every unknown user wait. */
+/* Never opens auth.unix.gid: with a listener on that channel, every request of an unknown user would wait. */
 static int answer(void)
 {
-	static const char *const names[CHANNELS_ASKED] = { "nfsd.export", "nfsd.fh", "auth.unix.ip" };
-	struct pollfd fds[CHANNELS_ASKED];
+	static const char *const names[UPCALL_CHANNELS] = { "nfsd.export", "nfsd.fh", "auth.unix.ip" };
+	struct pollfd fds[UPCALL_CHANNELS];
 	char path[64];
-	for (int i = 0; i < CHANNELS_ASKED; i++) {
+	for (int i = 0; i < UPCALL_CHANNELS; i++) {
 		snprintf(path, sizeof path, "/proc/net/rpc/%s/channel", names[i]);
 		fds[i] = (struct pollfd){ .fd = open(path, O_RDWR | O_CLOEXEC), .events = POLLIN };
 		if (fds[i].fd < 0)
 			fail(path);
 	}
-	while (poll(fds, CHANNELS_ASKED, -1) >= 0 || errno == EINTR)
-		for (int i = 0; i < CHANNELS_ASKED; i++)
+	while (poll(fds, UPCALL_CHANNELS, -1) >= 0 || errno == EINTR)
+		for (int i = 0; i < UPCALL_CHANNELS; i++)
 			if (fds[i].revents)
-				answer_one(fds[i].fd);
+				answer_upcall(fds[i].fd);
 	return 1;
 }
 

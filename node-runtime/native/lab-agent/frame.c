@@ -1,3 +1,4 @@
+/* Reads and writes the frames of the lab's command channel. */
 #include "frame.h"
 
 #include <errno.h>
@@ -5,13 +6,13 @@
 
 #include "../common/io.h"
 
-/* Never reads beyond the frame under way, so that nothing has to be kept for the next call. */
+/* Never reads beyond the current frame, so no bytes of the next frame have to be saved. */
 int frame_read(struct frame_reader *reader, int fd, struct frame *frame)
 {
 	size_t want = FRAME_HEAD;
 	if (reader->have >= FRAME_HEAD) {
 		uint32_t length = get_u32le(reader->bytes);
-		if (length > FRAME_LONGEST)
+		if (length > FRAME_MAX_PAYLOAD)
 			return -1;
 		want += length;
 	}

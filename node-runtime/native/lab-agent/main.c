@@ -1,7 +1,7 @@
 /*
- * lab-agent PORT: the guest's side of the lab's command channel, on a virtio-serial port. Runs programs as root for
- * whoever owns the virtual machine; started only where a port of that name exists, which is never on a real PC.
- * PORT `-` is descriptor 3, a socket, served once (for tests).
+ * lab-agent PORT: the VM's side of the lab's command channel, on a virtio-serial port. It runs programs as root for the
+ * owner of the VM. It is started only if that port exists, which is never the case on a real PC.
+ * For tests, PORT `-` serves one connection on the socket at descriptor 3.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -36,13 +36,13 @@ static void drop_all(void)
 		drop(&sessions);
 }
 
-static void tell_over(int port, const struct session *session)
+static void send_exit(int port, const struct session *session)
 {
 	unsigned char bytes[4] = { (unsigned char)session->status, (unsigned char)(session->status >> 8) };
 	frame_send(port, session->id, FRAME_EXIT, bytes, sizeof bytes);
 }
 
-static void collect(void)
+static void reap_children(void)
 {
 	int status;
 	pid_t pid;
@@ -52,8 +52,8 @@ static void collect(void)
 				session_ended(session, status);
 }
 
-/* The first word of every host. One we do not know means that the one before is gone, and its programs with it. */
-static void hello(int port, const struct frame *frame)
+/* Every host starts with a hello. A new host id means that the previous host is gone, so its programs are killed. */
+static void handle_hello(int port, const struct frame *frame)
 {
 	if (frame->length != sizeof host_name)
 		return;
@@ -63,7 +63,7 @@ static void hello(int port, const struct frame *frame)
 	frame_send(port, 0, FRAME_HELLO, host_name, sizeof host_name);
 }
 
-static void begin(int port, const struct frame *frame)
+static void start_session(int port, const struct frame *frame)
 {
 	struct session *session = NULL;
 	if (session_count < MAX_SESSIONS && frame->length > 0)
@@ -80,22 +80,22 @@ static void begin(int port, const struct frame *frame)
 static void receive(int port, const struct frame *frame)
 {
 	if (frame->type == FRAME_HELLO)
-		hello(port, frame);
+		handle_hello(port, frame);
 	else if (frame->type == FRAME_EXEC || frame->type == FRAME_CONNECT)
-		begin(port, frame);
+		start_session(port, frame);
 	else
 		for (struct session *session = sessions; session != NULL; session = session->next)
 			if (session->id == frame->id)
 				session_frame(session, frame);
 }
 
-static int move_all(int port)
+static int forward_all(int port)
 {
 	for (struct session **link = &sessions; *link != NULL;) {
-		if (session_move(*link, port) < 0)
+		if (session_forward(*link, port) < 0)
 			return -1;
-		if (session_over(*link)) {
-			tell_over(port, *link);
+		if (session_is_finished(*link)) {
+			send_exit(port, *link);
 			drop(link);
 		} else {
 			link = &(*link)->next;
@@ -104,7 +104,7 @@ static int move_all(int port)
 	return 0;
 }
 
-/* Waits for anything to do; 1 when the port has something, -1 when its host is gone. */
+/* Waits for any event. Returns 1 if the port is readable, -1 if its host is gone, and 0 otherwise. */
 static int wait_for_work(int port, int child_signal)
 {
 	static struct pollfd fds[2 + 3 * MAX_SESSIONS];
@@ -118,13 +118,13 @@ static int wait_for_work(int port, int child_signal)
 	}
 	poll(fds, (nfds_t)count, lingering ? TICK_MS : 1000);
 	if (fds[1].revents & POLLIN && read(child_signal, &info, sizeof info) > 0)
-		collect();
+		reap_children();
 	if (fds[0].revents & POLLIN)
 		return 1;
 	return fds[0].revents & (POLLHUP | POLLERR | POLLNVAL) ? -1 : 0;
 }
 
-/* Serves one host until it goes away. */
+/* Serves one host until it disconnects. */
 static void serve(int port, int child_signal)
 {
 	static struct frame_reader reader;
@@ -135,7 +135,7 @@ static void serve(int port, int child_signal)
 		int got = work > 0 ? frame_read(&reader, port, &frame) : work;
 		if (got > 0)
 			receive(port, &frame);
-		if (got < 0 || move_all(port) < 0)
+		if (got < 0 || forward_all(port) < 0)
 			return;
 	}
 }
@@ -157,7 +157,7 @@ int main(int argc, char **argv)
 	int port = argc == 2 ? open_port(argv[1]) : -1;
 	if (port < 0) {
 		fprintf(stderr, "usage: lab-agent PORT\n");
-		sleep(1); /* started again by init: not too fast */
+		sleep(1); /* init restarts this program, so avoid a tight loop */
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
@@ -168,7 +168,7 @@ int main(int argc, char **argv)
 	do {
 		serve(port, child_signal);
 		drop_all();
-		collect();
+		reap_children();
 		pause_ms(HOST_ABSENT_MS);
 	} while (strcmp(argv[1], "-") != 0);
 	return 0;

@@ -1,3 +1,4 @@
+/* Starts a session's program or connection, and forwards its input and output. */
 #define _GNU_SOURCE
 #include "session.h"
 
@@ -16,22 +17,22 @@
 #include "../common/io.h"
 #include "spawn.h"
 
-enum { MAX_WORDS = 1024, TERMINAL_GRACE_MS = 100, PIPE_HOLDS = 128 * 1024 };
+enum { MAX_ARGS = 1024, TERMINAL_GRACE_MS = 100, MAX_LATE_BYTES = 128 * 1024 };
 
-static void tell_exit(int port, uint32_t id, int status)
+static void send_exit(int port, uint32_t id, int status)
 {
 	unsigned char bytes[4];
 	put_u32le(bytes, (uint32_t)status);
 	frame_send(port, id, FRAME_EXIT, bytes, sizeof bytes);
 }
 
-/* The shell's own figures: 127 not found, 126 found but not to be run. */
+/* Reports the error with a shell's exit status: 127 for not found, 126 for not executable. */
 static struct session *refuse(int port, struct session *session, const char *what, int error)
 {
 	char text[512];
 	int n = snprintf(text, sizeof text, "lab-agent: %.400s: %s\n", what, strerror(error));
 	frame_send(port, session->id, FRAME_STDERR, text, (uint32_t)n);
-	tell_exit(port, session->id, error == ENOENT ? 127 : 126);
+	send_exit(port, session->id, error == ENOENT ? 127 : 126);
 	free(session);
 	return NULL;
 }
@@ -48,18 +49,18 @@ static struct session *session_new(uint32_t id)
 
 struct session *session_exec(int port, const struct frame *frame)
 {
-	char *argv[MAX_WORDS + 1];
+	char *argv[MAX_ARGS + 1];
 	int count = 0;
 	struct session *session = session_new(frame->id);
 	if (session == NULL) {
-		tell_exit(port, frame->id, 126);
+		send_exit(port, frame->id, 126);
 		return NULL;
 	}
 	char *end = (char *)frame->payload + frame->length;
-	for (char *word = (char *)frame->payload + 1; word < end && count < MAX_WORDS; word += strlen(word) + 1)
-		argv[count++] = word;
+	for (char *arg = (char *)frame->payload + 1; arg < end && count < MAX_ARGS; arg += strlen(arg) + 1)
+		argv[count++] = arg;
 	argv[count] = NULL;
-	if (count == 0 || count == MAX_WORDS)
+	if (count == 0 || count == MAX_ARGS)
 		return refuse(port, session, "exec", E2BIG);
 	int flags = frame->payload[0];
 	int error = spawn_program(session, argv, flags);
@@ -67,7 +68,7 @@ struct session *session_exec(int port, const struct frame *frame)
 		return refuse(port, session, argv[0], error);
 	session->tty = flags & EXEC_TTY;
 	if (flags & EXEC_DETACH) {
-		session->pid = 0; /* collected like any stray child, and never killed with the host */
+		session->pid = 0; /* reaped like any stray child, and not killed when the host disconnects */
 		session->ended = 1;
 	}
 	return session;
@@ -78,7 +79,7 @@ struct session *session_connect(int port, const struct frame *frame)
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	struct session *session = session_new(frame->id);
 	if (session == NULL) {
-		tell_exit(port, frame->id, 126);
+		send_exit(port, frame->id, 126);
 		return NULL;
 	}
 	snprintf(to.sun_path, sizeof to.sun_path, "%s", (char *)frame->payload);
@@ -103,14 +104,14 @@ static void close_in(struct session *session)
 	else if (!session->tty)
 		shutdown(session->in, SHUT_WR);
 	else
-		write_all(session->in, "\004", 1); /* ^D: a terminal has no other end of input */
+		write_all(session->in, "\004", 1); /* ^D is the only way to end a terminal's input */
 	session->in = -1;
 }
 
-static void keep_stdin(struct session *session, const struct frame *frame)
+static void buffer_stdin(struct session *session, const struct frame *frame)
 {
-	size_t room = sizeof session->stdin_bytes - session->waiting;
-	size_t n = frame->length < room ? frame->length : room;
+	size_t capacity = sizeof session->stdin_bytes - session->waiting;
+	size_t n = frame->length < capacity ? frame->length : capacity;
 	memcpy(session->stdin_bytes + session->waiting, frame->payload, n);
 	session->waiting += n;
 }
@@ -119,7 +120,7 @@ void session_frame(struct session *session, const struct frame *frame)
 {
 	const unsigned char *bytes = frame->payload;
 	if (frame->type == FRAME_STDIN)
-		keep_stdin(session, frame);
+		buffer_stdin(session, frame);
 	else if (frame->type == FRAME_STDIN_EOF)
 		session->eof = 1;
 	else if (frame->type == FRAME_SIGNAL && frame->length == 1 && session->pid > 0)
@@ -143,8 +144,8 @@ int session_poll(const struct session *session, struct pollfd *fds)
 	return count;
 }
 
-/* What the program does not take is thrown away but still acknowledged: the host must not wait for it. */
-static int move_in(struct session *session, int port)
+/* Input that the program no longer reads is discarded but still acknowledged, so that the host does not wait. */
+static int forward_input(struct session *session, int port)
 {
 	unsigned char bytes[4];
 	ssize_t n = 0;
@@ -167,20 +168,21 @@ static int move_in(struct session *session, int port)
 	return n == 0 ? 0 : frame_send(port, session->id, FRAME_TAKEN, bytes, sizeof bytes);
 }
 
-/* One piece of output; -1 when the port is gone. `*fd` becomes -1 at the end of the output. */
-static int move_out(struct session *session, int port, int *fd, uint8_t type)
+/* Forwards one chunk of output, and sets `*fd` to -1 at its end. Returns -1 if the port is gone. */
+static int forward_output(struct session *session, int port, int *fd, uint8_t type)
 {
 	unsigned char bytes[32 * 1024];
 	if (*fd < 0)
 		return 0;
 	ssize_t n = read_some(*fd, bytes, sizeof bytes);
 	/*
-	 * A child of the program in the background may hold the pipe for ever. What the program itself wrote was in
-	 * the pipe when it ended, so an empty pipe after that is the end; a terminal hands it on a little later.
+	 * A background child of the program may hold the pipe open forever. The program's own output was already in the
+	 * pipe when it exited, so an empty pipe after the exit counts as the end. A terminal delivers it a little
+	 * later.
 	 */
 	if (n > 0 && session->grace != 0)
 		session->late += (size_t)n;
-	if (n > 0 && session->late <= PIPE_HOLDS)
+	if (n > 0 && session->late <= MAX_LATE_BYTES)
 		return frame_send(port, session->id, type, bytes, (uint32_t)n);
 	if (n < 0 && errno == EAGAIN && (session->grace == 0 || (session->tty && monotonic_ms() < session->grace)))
 		return 0;
@@ -191,16 +193,16 @@ static int move_out(struct session *session, int port, int *fd, uint8_t type)
 	return 0;
 }
 
-int session_move(struct session *session, int port)
+int session_forward(struct session *session, int port)
 {
-	if (move_in(session, port) < 0)
+	if (forward_input(session, port) < 0)
 		return -1;
-	if (move_out(session, port, &session->out, FRAME_STDOUT) < 0)
+	if (forward_output(session, port, &session->out, FRAME_STDOUT) < 0)
 		return -1;
-	return move_out(session, port, &session->err, FRAME_STDERR);
+	return forward_output(session, port, &session->err, FRAME_STDERR);
 }
 
-int session_over(const struct session *session)
+int session_is_finished(const struct session *session)
 {
 	return session->ended && session->out < 0 && session->err < 0;
 }

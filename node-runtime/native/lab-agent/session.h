@@ -1,4 +1,4 @@
-/* One program or connection that the host asked for. */
+/* A session is one program or socket connection that the host requested. */
 #ifndef LAB_SESSION_H
 #define LAB_SESSION_H
 
@@ -11,40 +11,40 @@
 struct session {
 	struct session *next;
 	uint32_t id;
-	pid_t pid;   /* 0: a connection, or a program that was collected */
+	pid_t pid;   /* 0 for a connection, or once the program is reaped */
 	int in;      /* stdin of the program, terminal or socket; -1 when closed */
-	int out;     /* -1 when at its end; the same descriptor as `in` for terminal and socket */
+	int out;     /* -1 after its end; equal to `in` for a terminal or socket */
 	int err;
-	int status;  /* what FRAME_EXIT will say */
+	int status;  /* the status for FRAME_EXIT */
 	int tty;
-	int ended;   /* the program is gone, or there is none */
-	long grace;  /* 0, or the program has ended: monotonic ms until which a terminal's output is waited for */
-	size_t late; /* bytes that came after its end */
-	int eof;     /* the host closes stdin once what waits is written */
+	int ended;   /* the program has exited, or there is none */
+	long grace;  /* 0 until the exit, then the deadline for terminal output (monotonic ms) */
+	size_t late; /* bytes of output since the exit */
+	int eof;     /* close stdin once the buffered input is written */
 	size_t waiting;
 	unsigned char stdin_bytes[STDIN_WINDOW];
 };
 
-/* Starts what an exec or connect frame asks for. NULL: refused, and the host has been told why. */
+/* Starts what an exec or connect frame requests. Returns NULL after reporting a failure to the host. */
 struct session *session_exec(int port, const struct frame *frame);
 struct session *session_connect(int port, const struct frame *frame);
 
-/* Anything else the host says to a session. */
+/* Handles any other frame for a session. */
 void session_frame(struct session *session, const struct frame *frame);
 
-/* Adds what the session waits for; returns how many entries it took (at most 3). */
+/* Fills in the session's poll entries and returns their count, which is at most 3. */
 int session_poll(const struct session *session, struct pollfd *fds);
 
-/* Moves bytes both ways as far as that goes now; -1 when the port is gone. */
-int session_move(struct session *session, int port);
+/* Forwards bytes in both directions without blocking. Returns -1 if the port is gone. */
+int session_forward(struct session *session, int port);
 
-/* Nothing more will come: the exit status can be told. */
-int session_over(const struct session *session);
+/* True once no more output can come, so the exit status can be sent. */
+int session_is_finished(const struct session *session);
 
-/* Its program was collected with this wait status. */
+/* Records the wait status of the session's reaped program. */
 void session_ended(struct session *session, int wait_status);
 
-/* Kills the program if there still is one, closes everything, frees. */
+/* Kills the program if it still runs, closes all descriptors and frees the session. */
 void session_free(struct session *session);
 
 #endif

@@ -1,3 +1,4 @@
+/* Starts a session's program with pipes, a terminal or /dev/null as its stdio. */
 #define _GNU_SOURCE
 #include "spawn.h"
 
@@ -11,7 +12,7 @@
 
 #include "../common/io.h"
 
-/* Descriptors of a program about to start: the child's ends and ours. */
+/* The child's and our ends of a new program's stdio. */
 struct ends {
 	int child[3];
 	int ours[3];
@@ -46,7 +47,7 @@ static int open_terminal(struct ends *ends)
 	return 0;
 }
 
-static int open_nothing(struct ends *ends)
+static int open_null(struct ends *ends)
 {
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (null < 0)
@@ -67,8 +68,11 @@ static void close_once(int fds[3])
 	}
 }
 
-/* In the child. A new session, so that a signal for its group reaches all it starts; exec's errno goes to `report`. */
-static void become(char **argv, const struct ends *ends, int flags, int report)
+/*
+ * Runs in the child. It starts a new session, so that a signal to its process group reaches all its descendants. If the
+ * exec fails, errno is written to `report`.
+ */
+static void exec_child(char **argv, const struct ends *ends, int flags, int report)
 {
 	sigset_t none;
 	sigemptyset(&none);
@@ -94,7 +98,7 @@ static int start(struct session *session, char **argv, const struct ends *ends, 
 		return errno;
 	pid_t pid = fork();
 	if (pid == 0)
-		become(argv, ends, flags, report[1]);
+		exec_child(argv, ends, flags, report[1]);
 	int error = pid < 0 ? errno : 0;
 	close(report[1]);
 	if (pid > 0 && read_some(report[0], &error, sizeof error) <= 0)
@@ -108,7 +112,7 @@ static int start(struct session *session, char **argv, const struct ends *ends, 
 int spawn_program(struct session *session, char **argv, int flags)
 {
 	struct ends ends = { { -1, -1, -1 }, { -1, -1, -1 } };
-	int error = flags & EXEC_DETACH ? open_nothing(&ends) : flags & EXEC_TTY ? open_terminal(&ends) : open_pipes(&ends);
+	int error = flags & EXEC_DETACH ? open_null(&ends) : flags & EXEC_TTY ? open_terminal(&ends) : open_pipes(&ends);
 	if (error == 0)
 		error = start(session, argv, &ends, flags);
 	close_once(ends.child);

@@ -1,12 +1,12 @@
-/* Starting a program of a session. */
+/* Starts a session's program. */
 #ifndef LAB_SPAWN_H
 #define LAB_SPAWN_H
 
 #include "session.h"
 
 /*
- * Starts argv with pipes, with a terminal (EXEC_TTY), or on its own (EXEC_DETACH: no descriptors, not waited for).
- * Fills pid, in, out, err. 0, or the errno of what failed: exec's own too.
+ * Starts argv with pipes, with a terminal (EXEC_TTY), or detached with /dev/null as its stdio (EXEC_DETACH). Sets the
+ * session's pid, in, out and err. Returns 0, or the errno of the failed step, including the exec.
  */
 int spawn_program(struct session *session, char **argv, int flags);
 

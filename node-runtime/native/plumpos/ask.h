@@ -1,4 +1,4 @@
-/* Asking the agent for a job, and telling it how that ended. */
+/* Requests a job from the agent, and reports how it ended. */
 #ifndef PLUMPOS_ASK_H
 #define PLUMPOS_ASK_H
 
@@ -7,21 +7,21 @@
 struct job {
 	char id[16];
 	char token[72];
-	int pumped; /* bit N: the agent wants descriptor N, a file here, handed on like a pipe */
+	int pumped; /* bit N: forward descriptor N like a pipe, although it is a file */
 };
 
-enum { ASK_NOBODY = -2 };
+enum { ASK_NO_AGENT = -2 };
 
 /*
- * 0 and the job, or the status to end with (everything to be said to the user has been said), or ASK_NOBODY when no agent
- * was ever reached: after a minute, or, not `patient`, after two seconds.
+ * Returns 0 and the job, or an exit status after printing the reason. Returns ASK_NO_AGENT if no agent was reached
+ * within a minute, or within two seconds without `keep_trying`.
  */
-int ask_run(const struct text *request, struct job *job, int patient);
+int ask_run(const struct text *request, struct job *job, int keep_trying);
 
-/* Says that there is no agent; the status to end with. */
+/* Prints that there is no agent, and returns the exit status. */
 int no_agent(void);
 
-/* Tells the agent the raw wait status; `patient`: again and again until it hears. */
-void ask_ended(const struct job *job, int wait_status, int patient);
+/* Reports the raw wait status to the agent. With `keep_trying`, retries for up to five minutes. */
+void ask_ended(const struct job *job, int wait_status, int keep_trying);
 
 #endif

@@ -1,3 +1,4 @@
+/* A small JSON parser that reads the defaults of `run` from plumpos.config.json, like base/config-file.ts. */
 #define _GNU_SOURCE
 #include "config.h"
 
@@ -13,9 +14,9 @@
 
 #define FILE_NAME "plumpos.config.json"
 
-enum { MAX_FILE = 1 << 20, DEEPEST = 64, MAX_OPTIONS = 64, BAD_CONFIGURATION = 78 };
+enum { MAX_FILE = 1 << 20, MAX_DEPTH = 64, MAX_OPTIONS = 64, BAD_CONFIGURATION = 78 };
 
-static void (*taker)(const char *name, const char *value);
+static void (*on_option)(const char *name, const char *value);
 static int line;
 static char problem[160];
 static int problem_is_syntax;
@@ -50,7 +51,7 @@ static char peek(char **next)
 	return **next;
 }
 
-static int at(char **next, char wanted)
+static int accept_char(char **next, char wanted)
 {
 	if (peek(next) != wanted)
 		return 0;
@@ -74,7 +75,7 @@ static char *put_utf8(char *to, unsigned code)
 	return to;
 }
 
-/* What stands behind a backslash; NULL when it is none of JSON's. */
+/* Decodes the escape after a backslash. Returns its last character, or NULL if it is not valid JSON. */
 static char *unescape(char *from, char **to)
 {
 	static const char names[] = "\"\\/bfnrt", bytes[] = "\"\\/\b\f\n\r\t";
@@ -93,7 +94,7 @@ static char *unescape(char *from, char **to)
 	return from + 4;
 }
 
-/* Decoded where it stands: it only becomes shorter. NULL when it is no string. */
+/* Decodes a string in place, which works because it only gets shorter. Returns NULL if it is invalid. */
 static char *read_string(char **next)
 {
 	char *text = *next, *to = text;
@@ -112,8 +113,11 @@ static char *read_string(char **next)
 	return NULL;
 }
 
-/* A number or a word, moved one to the left, where its end does not cover what follows. NULL when it is neither. */
-static char *read_word(char **next)
+/*
+ * Reads a number, true, false or null, or returns NULL. The token is moved one byte to the left, so that its NUL does
+ * not overwrite the next character.
+ */
+static char *read_literal(char **next)
 {
 	size_t length = strspn(*next, "+-.0123456789abcdefghijklmnopqrstuvwxyzE");
 	char *word = memmove(*next - 1, *next, length), *end;
@@ -127,17 +131,19 @@ static char *read_word(char **next)
 
 static char *read_scalar(char **next)
 {
-	char *value = at(next, '"') ? read_string(next) : read_word(next);
+	char *value = accept_char(next, '"') ? read_string(next) : read_literal(next);
 	if (value == NULL)
 		expected("a value (text needs double quotes)", *next);
 	return value;
 }
 
-/* Members of an object, or the items of a list (without a name), each consumed by `item`; the bracket has been. */
+/*
+ * Calls `item` for each member of an object or list, whose opening bracket was already read. List items have no name.
+ */
 static int read_members(char **next, int depth, char end, int (*item)(const char *name, char **next, int depth))
 {
 	char *name = NULL;
-	if (at(next, end))
+	if (accept_char(next, end))
 		return 0;
 	do {
 		int comma_line = line;
@@ -145,33 +151,33 @@ static int read_members(char **next, int depth, char end, int (*item)(const char
 			line = comma_line;
 			return fail(1, "a comma is not allowed before '%c'", end);
 		}
-		if (end == '}' && (!at(next, '"') || (name = read_string(next)) == NULL))
+		if (end == '}' && (!accept_char(next, '"') || (name = read_string(next)) == NULL))
 			return expected("a name in double quotes", *next);
-		if (end == '}' && !at(next, ':'))
+		if (end == '}' && !accept_char(next, ':'))
 			return expected("':'", *next);
 		if (item(name, next, depth + 1) < 0)
 			return -1;
-	} while (at(next, ','));
-	return at(next, end) ? 0 : expected(end == '}' ? "',' or '}'" : "',' or ']'", *next);
+	} while (accept_char(next, ','));
+	return accept_char(next, end) ? 0 : expected(end == '}' ? "',' or '}'" : "',' or ']'", *next);
 }
 
 static int skip(const char *name, char **next, int depth)
 {
 	(void)name;
-	if (depth > DEEPEST)
-		return fail(1, "values are nested more than %d levels deep", DEEPEST);
-	if (at(next, '{'))
+	if (depth > MAX_DEPTH)
+		return fail(1, "values are nested more than %d levels deep", MAX_DEPTH);
+	if (accept_char(next, '{'))
 		return read_members(next, depth, '}', skip);
-	if (at(next, '['))
+	if (accept_char(next, '['))
 		return read_members(next, depth, ']', skip);
 	return read_scalar(next) == NULL ? -1 : 0;
 }
 
-/* Items go together where the list stood. */
+/* Joins the items of a list with commas, in place. */
 static char *read_list(char **next)
 {
 	char *list = *next - 1, *to = list, *item;
-	if (at(next, ']'))
+	if (accept_char(next, ']'))
 		return "";
 	do {
 		if ((item = read_scalar(next)) == NULL)
@@ -181,8 +187,8 @@ static char *read_list(char **next)
 			*to++ = ',';
 		memmove(to, item, length);
 		to += length;
-	} while (at(next, ','));
-	if (!at(next, ']')) {
+	} while (accept_char(next, ','));
+	if (!accept_char(next, ']')) {
 		expected("',' or ']'", *next);
 		return NULL;
 	}
@@ -198,17 +204,17 @@ static int take_option(const char *name, char **next, int depth)
 			return fail(0, "'%s' is set twice", name);
 	if (seen_count < MAX_OPTIONS)
 		seen_options[seen_count++] = name;
-	if (at(next, '{'))
+	if (accept_char(next, '{'))
 		return fail(0, "'%s' must not be an object", name);
-	char *value = at(next, '[') ? read_list(next) : read_scalar(next);
+	char *value = accept_char(next, '[') ? read_list(next) : read_scalar(next);
 	if (value == NULL)
 		return -1;
 	if (strcmp(value, "null") != 0)
-		taker(name, value);
+		on_option(name, value);
 	return 0;
 }
 
-static int take_verb(const char *name, char **next, int depth)
+static int take_command(const char *name, char **next, int depth)
 {
 	if (strcmp(name, "run") != 0) {
 		/* An option outside of any command, as in {"mem":"2G"}, would otherwise be ignored. */
@@ -220,7 +226,7 @@ static int take_verb(const char *name, char **next, int depth)
 	}
 	if (seen_run++)
 		return fail(0, "'run' is set twice");
-	if (!at(next, '{'))
+	if (!accept_char(next, '{'))
 		return fail(0, "'run' must be an object of option values");
 	return read_members(next, depth, '}', take_option);
 }
@@ -228,13 +234,13 @@ static int take_verb(const char *name, char **next, int depth)
 int config_parse(char *text, void (*take)(const char *name, const char *value))
 {
 	char *next = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
-	taker = take;
+	on_option = take;
 	line = 1;
 	*problem = 0;
 	seen_count = seen_run = 0;
-	if (!at(&next, '{'))
+	if (!accept_char(&next, '{'))
 		return peek(&next) == '[' ? fail(0, "the file must be an object of commands") : expected("'{'", next);
-	if (read_members(&next, 0, '}', take_verb) < 0)
+	if (read_members(&next, 0, '}', take_command) < 0)
 		return -1;
 	return peek(&next) == 0 ? 0 : expected("the end of the file", next);
 }

@@ -1,14 +1,14 @@
-/* plumpos.config.json in the working directory: what the user wants by default. */
+/* Reads the user's default options from plumpos.config.json in the working directory. */
 #ifndef PLUMPOS_CONFIG_H
 #define PLUMPOS_CONFIG_H
 
 /*
- * Takes the members of the object "run" as text (lists joined by commas), which stays valid as long as `text`, of which it is
- * made. Returns 0, or -1 if the text is invalid.
+ * Passes each member of the object "run" to `take` as a string, with lists joined by commas. The strings point into
+ * `text`. Returns 0, or -1 if the text is invalid.
  */
 int config_parse(char *text, void (*take)(const char *name, const char *value));
 
-/* The same for the file, where there is one. A bad file is said and ends us with 78. */
+/* Parses the file if it exists. If it is invalid, prints the reason and exits with status 78. */
 void config_read(void (*take)(const char *name, const char *value));
 
 /* Starts an error message on stderr with "plumpos: FILE:LINE: " for the option that is being passed to `take`. */

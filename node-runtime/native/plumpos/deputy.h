@@ -1,4 +1,4 @@
-/* The job's stand-in at home: stdio, signals, window size and job control, until the job ends. */
+/* The deputy stands in for a job at home. It handles stdio, signals, window size and job control until the job ends. */
 #ifndef PLUMPOS_DEPUTY_H
 #define PLUMPOS_DEPUTY_H
 
@@ -6,7 +6,8 @@
 #include "local.h"
 
 /*
- * Returns 1 and the wait status of the job, or 0 and the exit status of what went wrong. All signals are blocked after it.
+ * Returns 1 with the job's wait status in `status`, or 0 with the exit status of a failure. Signals stay blocked after
+ * the call.
  */
 int deputy(const struct job *job, struct local *local, int *status);
 

@@ -1,3 +1,4 @@
+/* Lists the executable and the script interpreters that a program needs. */
 #define _GNU_SOURCE
 #include "files.h"
 
@@ -10,9 +11,9 @@
 #include "../common/exec.h"
 #include "../common/io.h"
 
-enum { LINE = 256, DEPTH = 5 }; /* as far as the kernel reads, and goes */
+enum { LINE = 256, DEPTH = 5 }; /* the kernel's limits for the #! line and for nested interpreters */
 
-/* The words behind #!, or NULL. */
+/* Returns the text after #!, or NULL if the file is not a script. */
 static char *script_line(const char *path, char line[LINE])
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
@@ -26,36 +27,36 @@ static char *script_line(const char *path, char line[LINE])
 	return line + 2;
 }
 
-/* `#!/usr/bin/env -S NAME=x python3 -u`: the first word that env looks for in PATH. */
-static const char *word_of_env(char **rest)
+/* Returns the program that env looks up in PATH, such as python3 in `#!/usr/bin/env -S NAME=x python3 -u`. */
+static const char *env_program(char **rest)
 {
-	const char *word = strtok_r(NULL, " \t", rest);
-	while (word != NULL && (*word == '-' || strchr(word, '=') != NULL))
-		word = strtok_r(NULL, " \t", rest);
-	return word;
+	const char *arg = strtok_r(NULL, " \t", rest);
+	while (arg != NULL && (*arg == '-' || strchr(arg, '=') != NULL))
+		arg = strtok_r(NULL, " \t", rest);
+	return arg;
 }
 
-/* The file of this name is told, and what runs it comes next; NULL when that is the kernel. */
-static const char *describe_one(const char *name, char line[LINE], struct text *request)
+/* Adds the file for `name` to the request. Returns its interpreter, or NULL if it has none. */
+static const char *describe_file(const char *name, char line[LINE], struct text *request)
 {
 	char path[PATH_MAX], real[PATH_MAX];
 	char *rest = NULL;
 	if (find_program(name, getenv("PATH"), path, sizeof path) != 0 || realpath(path, real) == NULL)
 		return NULL;
 	text_record(request, "file=%s", real);
-	char *words = script_line(real, line);
-	const char *next = words == NULL ? NULL : strtok_r(words, " \t", &rest);
+	char *shebang = script_line(real, line);
+	const char *next = shebang == NULL ? NULL : strtok_r(shebang, " \t", &rest);
 	const char *slash = next == NULL ? NULL : strrchr(next, '/');
 	if (next == NULL || strcmp(slash == NULL ? next : slash + 1, "env") != 0)
 		return next;
 	if (realpath(next, real) != NULL)
 		text_record(request, "file=%s", real);
-	return word_of_env(&rest);
+	return env_program(&rest);
 }
 
 void files_describe(const char *name, struct text *request)
 {
 	char lines[2][LINE];
 	for (int i = 0; i < DEPTH && name != NULL; i++)
-		name = describe_one(name, lines[i % 2], request);
+		name = describe_file(name, lines[i % 2], request);
 }

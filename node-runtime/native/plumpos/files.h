@@ -1,10 +1,10 @@
-/* Which files a program is made of: what of them no other member has keeps its job here. */
+/* Lists the files that make up a program. If other members lack one of them, the job stays at home. */
 #ifndef PLUMPOS_FILES_H
 #define PLUMPOS_FILES_H
 
 #include "../common/text.h"
 
-/* `file=` for the program as a shell finds it, then for each interpreter of a script, all without links. */
+/* Adds a `file=` record for the program as a shell finds it, and one for each interpreter, with links resolved. */
 void files_describe(const char *name, struct text *request);
 
 #endif

@@ -1,3 +1,4 @@
+/* Connects the deputy to the relay, and reconnects with exponential backoff. */
 #define _GNU_SOURCE
 #include "link.h"
 
@@ -12,22 +13,22 @@
 #include "../common/records.h"
 #include "../common/unix.h"
 
-enum { PAUSE_MS = 50, MAX_PAUSE_MS = 1000 };
+enum { INITIAL_RETRY_MS = 50, MAX_RETRY_MS = 1000 };
 
 void link_drop(struct link *link)
 {
 	stream_open(&link->stream, -1);
-	if (link->answered || link->pause == 0)
-		link->pause = PAUSE_MS;
-	link->again = monotonic_ms() + link->pause;
-	link->pause = 2 * link->pause < MAX_PAUSE_MS ? 2 * link->pause : MAX_PAUSE_MS;
+	if (link->answered || link->delay_ms == 0)
+		link->delay_ms = INITIAL_RETRY_MS;
+	link->retry_at = monotonic_ms() + link->delay_ms;
+	link->delay_ms = 2 * link->delay_ms < MAX_RETRY_MS ? 2 * link->delay_ms : MAX_RETRY_MS;
 	link->answered = 0;
 }
 
 void link_connect(struct link *link, const struct job *job)
 {
 	char line[128];
-	if (link->stream.fd >= 0 || monotonic_ms() < link->again)
+	if (link->stream.fd >= 0 || monotonic_ms() < link->retry_at)
 		return;
 	int length = snprintf(line, sizeof line, "%s %s\n", job->id, job->token);
 	int fd = unix_connect(RELAY_SOCKET, 0);
@@ -37,7 +38,7 @@ void link_connect(struct link *link, const struct job *job)
 		link_drop(link);
 }
 
-static int over(struct link *link)
+static int report_job_over(struct link *link)
 {
 	link->line[strcspn(link->line, "\n")] = 0;
 	char *text = cut_at(link->line, ' ');
@@ -62,7 +63,7 @@ int link_answer(struct link *link)
 		return 1;
 	}
 	if (link->line[0] == '-' && strchr(link->line, '\n') != NULL)
-		return over(link);
+		return report_job_over(link);
 	link_drop(link);
 	return 0;
 }

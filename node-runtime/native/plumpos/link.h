@@ -1,4 +1,4 @@
-/* The deputy's way to the job: the relay, asked again until it leads there. */
+/* The deputy's connection to its job through the relay, which is retried until it reaches the job. */
 #ifndef PLUMPOS_LINK_H
 #define PLUMPOS_LINK_H
 
@@ -6,23 +6,23 @@
 #include "ask.h"
 
 struct link {
-	struct stream stream; /* fd -1: no connection now */
-	int answered;         /* the relay has said yes: from here on it is the job stream */
-	long again;           /* monotonic ms of the next attempt */
-	long pause;
+	struct stream stream; /* fd is -1 while disconnected */
+	int answered;         /* the relay has accepted; the job stream follows */
+	long retry_at;           /* monotonic ms of the next attempt */
+	long delay_ms;
 	size_t length;
 	char line[512];
 };
 
-/* Tries to connect when it is time. */
+/* Connects if there is no connection and the retry time has come. */
 void link_connect(struct link *link, const struct job *job);
 
-/* Breaks the connection off; tried again after a pause that grows. */
+/* Closes the connection and schedules a retry with exponential backoff. */
 void link_drop(struct link *link);
 
 /*
- * Reads the relay's answer: 1 it is the job stream now, 0 not yet. When the relay says that it is over, prints why and
- * returns the status to end with, negative.
+ * Reads the relay's answer. Returns 1 once the job stream begins, and 0 before that. If the relay reports that the job
+ * is over, prints the reason and returns the negated exit status.
  */
 int link_answer(struct link *link);
 

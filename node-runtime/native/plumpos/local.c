@@ -1,3 +1,4 @@
+/* Classifies the caller's stdin, stdout and stderr, and describes to the agent what the job gets in their place. */
 #define _GNU_SOURCE
 #include "local.h"
 
@@ -15,14 +16,14 @@
 
 #include "terminal.h"
 
-/* As many of the programs beside us are looked at. */
-#define NEIGHBOURS 16
+/* The maximum number of sibling processes that are inspected. */
+#define MAX_SIBLINGS 16
 
-/* Files of these exist anew in every job, or nowhere else, or (FUSE) for nobody but their owner. */
+/* Whether a file is on a file system that differs in each job, exists only here, or (FUSE) admits only its owner. */
 static int is_private(const char *path)
 {
 	struct statfs fs;
-	if (strncmp(path, "/dev/", 5) == 0) /* /dev/shm: the job has its own */
+	if (strncmp(path, "/dev/", 5) == 0) /* the job has its own /dev/shm */
 		return 1;
 	static const long private[] = { PROC_SUPER_MAGIC, SYSFS_MAGIC, CGROUP2_SUPER_MAGIC, FUSE_SUPER_MAGIC };
 	if (statfs(path, &fs) < 0)
@@ -39,16 +40,16 @@ static int is_job_device(const struct stat *state)
 	return S_ISCHR(state->st_mode) && major(state->st_rdev) == 1 && (number == 5 || number == 7 || number == 8 || number == 9);
 }
 
-/* The name under which the job can open the very same file, with the rights of its user; 0 when there is none. */
-static int find_path(int fd, const struct stat *state, char *path, size_t room)
+/* Finds a path by which the job can open the same file with its user's permissions. Returns 0 if there is none. */
+static int find_path(int fd, const struct stat *state, char *path, size_t capacity)
 {
 	char link[32];
 	struct stat there;
 	int mode = fcntl(fd, F_GETFL) & O_ACCMODE;
 	int needed = mode == O_RDONLY ? R_OK : mode == O_WRONLY ? W_OK : R_OK | W_OK;
 	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-	ssize_t length = readlink(link, path, room - 1);
-	if (length <= 0 || (size_t)length == room - 1)
+	ssize_t length = readlink(link, path, capacity - 1);
+	if (length <= 0 || (size_t)length == capacity - 1)
 		return 0;
 	path[length] = 0;
 	if (*path != '/' || stat(path, &there) < 0 || there.st_dev != state->st_dev || there.st_ino != state->st_ino)
@@ -61,7 +62,7 @@ static int is_null(const struct stat *state)
 	return S_ISCHR(state->st_mode) && state->st_rdev == makedev(1, 3);
 }
 
-/* 2>&1: one pipe for both keeps the order of what is written, one open file its offset. */
+/* Finds an earlier descriptor for the same file, as after 2>&1. Sharing it preserves write order and the offset. */
 static int same_as(int fd, const struct stat *state)
 {
 	struct stat other;
@@ -76,50 +77,52 @@ static int same_as(int fd, const struct stat *state)
 	return -1;
 }
 
-/* Has that process the file open? By its name: to look at the file itself might wait for another one of that process. */
-static int holds(long pid, const char *file)
+/* Whether a process has the file open. Compares names, because a stat of its files could block on one of them. */
+static int has_open(long pid, const char *file)
 {
 	char path[64], link[4096];
 	struct dirent *entry;
 	int found = 0;
 	snprintf(path, sizeof path, "/proc/%ld/fd", pid);
-	DIR *folder = opendir(path);
-	while (!found && folder != NULL && (entry = readdir(folder)) != NULL) {
-		ssize_t length = readlinkat(dirfd(folder), entry->d_name, link, sizeof link - 1);
+	DIR *directory = opendir(path);
+	while (!found && directory != NULL && (entry = readdir(directory)) != NULL) {
+		ssize_t length = readlinkat(dirfd(directory), entry->d_name, link, sizeof link - 1);
 		link[length < 0 ? 0 : length] = 0;
 		found = strcmp(link, file) == 0;
 	}
-	if (folder != NULL)
-		closedir(folder);
+	if (directory != NULL)
+		closedir(directory);
 	return found;
 }
 
 /*
- * Our caller, or what it has started last beside us: a shell gives its loop's output back before the last `… &` has begun. Not all: of
- * thousands of jobs each would look at each.
+ * Whether our parent or one of its newest children has the file open. The children matter because a shell closes a
+ * loop's redirection before the last `… &` has started. Checking all of them would take quadratic time with thousands
+ * of jobs.
  */
 static int others_hold(const char *file)
 {
-	long parent = getppid(), child, last[NEIGHBOURS] = { 0 };
+	long parent = getppid(), child, last[MAX_SIBLINGS] = { 0 };
 	unsigned count = 0;
 	char path[64];
-	int found = holds(parent, file);
+	int found = has_open(parent, file);
 	snprintf(path, sizeof path, "/proc/%ld/task/%ld/children", parent, parent);
 	FILE *children = found ? NULL : fopen(path, "re");
 	while (children != NULL && fscanf(children, "%ld", &child) == 1)
 		if (child != getpid())
-			last[count++ % NEIGHBOURS] = child;
-	for (int i = 0; !found && i < NEIGHBOURS; i++)
-		found = last[i] != 0 && holds(last[i], file);
+			last[count++ % MAX_SIBLINGS] = child;
+	for (int i = 0; !found && i < MAX_SIBLINGS; i++)
+		found = last[i] != 0 && has_open(last[i], file);
 	if (children != NULL)
 		fclose(children);
 	return found;
 }
 
 /*
- * Do others write there, too? A file that is appended to, or that somebody around us has open (a script, `{ … & … & } >log`, make), has
- * one offset for all. Opened by name elsewhere it would have another, and NFS cannot append: we write what the job says. (dash has the
- * output of every command itself for as long as that runs.)
+ * Whether other processes may write to the same file. That is so if it is opened for appending, or if a process around
+ * us holds it open (a script, `{ … & … & } >log`, make). All writers then share one offset. A job that opened the file
+ * by name would get its own offset, and NFS cannot append atomically, so the deputy does the writing. This always
+ * applies under dash, which holds each command's redirection while the command runs.
  */
 static int is_shared(int fd, const struct stat *state)
 {
@@ -132,7 +135,7 @@ static int is_shared(int fd, const struct stat *state)
 	return fcntl(fd, F_GETFL) & O_APPEND || (length > 0 && others_hold(file));
 }
 
-/* Another terminal, or a serial line, is a device as any other: /dev/tty leads to ours. */
+/* Only the controlling terminal counts, if there is one. Another terminal or a serial line is an ordinary device. */
 static int is_our_terminal(int fd)
 {
 	if (!isatty(fd) || tcgetsid(fd) >= 0)
@@ -143,7 +146,7 @@ static int is_our_terminal(int fd)
 	return own < 0;
 }
 
-static enum kind look(int fd, int tty)
+static enum kind classify(int fd, int tty)
 {
 	struct stat state;
 	char path[4096];
@@ -166,8 +169,11 @@ static long long offset_of(int fd)
 	return offset < 0 ? 0 : offset;
 }
 
-/* How it is where nobody has it just now: another deputy, of the same pipeline or the same make, or the shell that has put us into the background. */
-static int look_at_terminal(const struct local *local, struct termios *settings)
+/*
+ * Reads the terminal's settings as they are in cooked mode. It may be raw just now because of another deputy of the
+ * same pipeline or make, or because of the shell that put us in the background.
+ */
+static int read_cooked_settings(const struct local *local, struct termios *settings)
 {
 	int taken = terminal_is_taken(local) || !terminal_is_ours(local);
 	int status = tcgetattr(local->terminal, settings);
@@ -179,40 +185,40 @@ static int look_at_terminal(const struct local *local, struct termios *settings)
 	return status;
 }
 
-/* /dev/tty: one file for the terminals of everybody. */
-static int is_own_terminal(int fd)
+/* Whether `fd` is /dev/tty, which is a single file for everyone's terminals. */
+static int is_dev_tty(int fd)
 {
 	struct stat state;
 	return fstat(fd, &state) == 0 && state.st_rdev == makedev(5, 0);
 }
 
-int local_look(struct local *local, int tty, int shell)
+int local_inspect(struct local *local, int tty, int shell)
 {
 	int any = 0;
 	*local = (struct local){ .terminal = -1, .device = -1 };
 	for (int i = 0; i < 3; i++) {
-		local->kind[i] = look(i, tty);
+		local->kind[i] = classify(i, tty);
 		local->offset[i] = offset_of(i);
 		any |= local->kind[i] == KIND_TTY ? 1 << i : 0;
-		if (local->kind[i] == KIND_TTY && isatty(i) && !is_own_terminal(i))
+		if (local->kind[i] == KIND_TTY && isatty(i) && !is_dev_tty(i))
 			local->device = i;
 	}
 	if (any == 0)
 		return 0;
-	/* Behind a pipe there may be a pager. */
+	/* A pager may be reading our output, and it needs the terminal. */
 	local->owner = tty > 0 || !(local_is_kind(1, S_IFIFO) || local_is_kind(1, S_IFSOCK));
 	local->terminal = open("/dev/tty", O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	for (int i = 0; i < 3 && local->terminal < 0; i++)
 		if (any & 1 << i)
 			local->terminal = fcntl(i, F_DUPFD_CLOEXEC, 3);
-	/* A script, a make or another program around us has it, unless we lead the group that a shell gave it to. */
-	local->shy = local->kind[0] != KIND_TTY || shell || getpid() != getpgrp() || tcgetpgrp(local->terminal) < 0;
-	int status = look_at_terminal(local, &local->first);
+	/* A script, make or another surrounding program has the terminal, unless we lead our own process group. */
+	local->on_demand = local->kind[0] != KIND_TTY || shell || getpid() != getpgrp() || tcgetpgrp(local->terminal) < 0;
+	int status = read_cooked_settings(local, &local->first);
 	local->cooked = local->first;
 	return status;
 }
 
-/* Where the terminal here stays as it is, it also echoes, edits lines and makes signals: the one in the job must not. */
+/* If the local terminal stays unchanged, it echoes, edits lines and raises signals, so the job's terminal must not. */
 static void describe_terminal(const struct local *local, struct text *request)
 {
 	struct winsize size = { 0 };
@@ -255,7 +261,7 @@ int local_is_kind(int fd, unsigned kind)
 	return fstat(fd, &state) == 0 && (state.st_mode & S_IFMT) == kind;
 }
 
-void local_cover(int fd)
+void local_replace_with_null(int fd)
 {
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (null < 0) {
@@ -266,18 +272,21 @@ void local_cover(int fd)
 	close(null);
 }
 
-void local_let_go(struct local *local, int now)
+void local_release_pipes(struct local *local, int now)
 {
 	for (int i = 1; i < 3; i++) {
 		if (!local_is_kind(i, S_IFIFO) && !local_is_kind(i, S_IFSOCK))
 			continue;
 		local->kind[i] = KIND_NULL;
 		if (now)
-			local_cover(i);
+			local_replace_with_null(i);
 	}
 }
 
-/* A description of our own: O_NONBLOCK on the old one would be everybody's who shares it. A file never waits, and its offset is shared. */
+/*
+ * Reopens the descriptor, because O_NONBLOCK on the shared open file description would affect other processes. A
+ * regular file is left alone: it never blocks, and its offset must stay shared.
+ */
 void local_unblock(int fd)
 {
 	char name[32];

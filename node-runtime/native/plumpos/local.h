@@ -1,4 +1,4 @@
-/* The caller's stdin, stdout and stderr: what they are, and what the job gets in their place. */
+/* The caller's stdin, stdout and stderr, and what the job gets in their place. */
 #ifndef PLUMPOS_LOCAL_H
 #define PLUMPOS_LOCAL_H
 
@@ -10,38 +10,41 @@ enum kind { KIND_PIPE, KIND_NULL, KIND_TTY, KIND_CLOSED, KIND_FILE, KIND_SAME };
 
 struct local {
 	enum kind kind[3];
-	int terminal;           /* descriptor, or -1: the job has none */
-	int device;             /* the one of 0, 1, 2 that is it, or -1 */
-	int owner;              /* we hand on every key as it is; otherwise the terminal here stays as it is */
-	int shy;                /* that only while the program reads from it, as a pager behind a pipe does, or who asks for a password */
-	int wanted;             /* it does so now */
-	int plain;              /* ^C is no interrupt to it, but a key */
-	int interrupt;          /* the signal of the last key handed on, when it was one that interrupts, */
-	int interrupted;        /* and of the last that did so, whatever was typed since */
-	struct termios first;   /* its settings as the job was told, */
-	struct termios cooked;  /* and before we took it over */
-	long long offset[3];    /* of regular files, as the job was told */
+	int terminal;           /* descriptor, or -1 if the job has no terminal */
+	int device;             /* which of 0, 1 and 2 is the terminal's device, or -1 */
+	int owner;              /* we forward every key in raw mode; otherwise the terminal stays unchanged */
+	int on_demand;                /* use raw mode only while the program reads, as a pager or password prompt does */
+	int wanted;             /* the program is reading the terminal now */
+	int plain;              /* the program treats ^C as an ordinary key */
+	int interrupt;          /* the signal of the last forwarded key, or 0 if it has none */
+	int interrupted;        /* the signal of the last interrupt key, whatever was typed since */
+	struct termios first;   /* the settings that were sent to the job */
+	struct termios cooked;  /* the settings before we switched to raw mode */
+	long long offset[3];    /* the offsets of regular files that were sent to the job */
 };
 
-/* Looks at them; `tty`: 1 a terminal in any case, -1 none, 0 as it is; `shell`: for a make or a script, which has the terminal itself. -1: there is no terminal. */
-int local_look(struct local *local, int tty, int shell);
+/*
+ * Inspects descriptors 0 to 2. `tty` is 1 to force a terminal, -1 to forbid one, and 0 to detect it. `shell` is set
+ * when make or a script calls us and uses the terminal itself. Returns -1 if a required terminal is missing.
+ */
+int local_inspect(struct local *local, int tty, int shell);
 
 /* Adds the records fd= and tty=. */
 void local_describe(const struct local *local, struct text *request);
 
-/* Is it one of the S_IF… ? */
+/* Whether the descriptor has the given S_IF… file type. */
 int local_is_kind(int fd, unsigned kind);
 
-/* Puts /dev/null in the place of a descriptor: its number stays taken, or the next connection would be our stdin or stderr. */
-void local_cover(int fd);
+/* Replaces a descriptor with /dev/null. Closing it would let the next connection become our stdin or stderr. */
+void local_replace_with_null(int fd);
 
 /*
- * For a detached job: outputs that are pipes are /dev/null to it, and `now` to us. They are for whoever waits for the pid; held
- * open by the job they would never end for her.
+ * For a detached job, replaces outputs that are pipes or sockets with /dev/null, and with `now` also our own. Their
+ * reader waits for the pid, and would never see the end of the output if the job held them open.
  */
-void local_let_go(struct local *local, int now);
+void local_release_pipes(struct local *local, int now);
 
-/* fd 0..2 of our own to read or write without waiting, where that can be had. */
+/* Makes one of descriptors 0 to 2 non-blocking for this process only, if that is possible. */
 void local_unblock(int fd);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * plumpos: the command on the PATH. `run`, `sh` and the old names for them it does itself and then becomes the deputy of
- * the job; every other verb is Node.js's.
+ * plumpos: the command on the PATH. It implements `run`, `sh` and their openMosix aliases itself, and then becomes the
+ * job's deputy. It passes every other command to the Node.js tools.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -22,13 +22,16 @@
 #include "files.h"
 #include "options.h"
 
-/* Records of the request, each ended by a newline: handed over the exec that gives the deputy its program's own words. */
+/* Carries the request's records, one per line, across the exec that gives the deputy the program's own argv. */
 #define ENVIRONMENT "PLUMPOS_DEPUTY"
 
 extern char **environ;
 
-/* Called by one of the old names, that name is the verb. The tools lie beside us, on a node in /usr/lib/plumpos. */
-static int other_verb(const char *name, char **argv)
+/*
+ * Executes the Node.js tools, which are next to this program or, on a node, in /usr/lib/plumpos. If we were called by
+ * an openMosix name, that name is the command.
+ */
+static int exec_tools(const char *name, char **argv)
 {
 	char path[4096];
 	ssize_t length = readlink("/proc/self/exe", path, sizeof path - 32);
@@ -42,11 +45,11 @@ static int other_verb(const char *name, char **argv)
 	size_t count = 1;
 	while (argv[count - 1] != NULL)
 		count++;
-	char *words[count + 1];
-	words[0] = path;
-	memcpy(words + 1, argv, count * sizeof *argv);
-	execv(path, words);
-	execv("/usr/lib/plumpos/plumpos-tools", words);
+	char *args[count + 1];
+	args[0] = path;
+	memcpy(args + 1, argv, count * sizeof *argv);
+	execv(path, args);
+	execv("/usr/lib/plumpos/plumpos-tools", args);
 	fprintf(stderr, "plumpos: plumpos-tools: %s\n", strerror(errno));
 	return 1;
 }
@@ -70,15 +73,15 @@ static void describe_process(struct text *request)
 		text_record(request, "ignore=%llx", (unsigned long long)ignored);
 }
 
-static void add_words(struct text *request, const char *key, char **words)
+static void add_args(struct text *request, const char *key, char **args)
 {
-	for (; *words != NULL; words++) {
+	for (; *args != NULL; args++) {
 		text_add(request, key, strlen(key));
-		text_add(request, *words, strlen(*words) + 1);
+		text_add(request, *args, strlen(*args) + 1);
 	}
 }
 
-/* Takes our own variable out of the environment again. */
+/* Removes our variable from the environment and returns its value. */
 static char *take_options(void)
 {
 	const char *set = getenv(ENVIRONMENT);
@@ -88,15 +91,15 @@ static char *take_options(void)
 }
 
 /*
- * Ends as the job ended, so that the shell sees a signal where there was one. One by a key of the terminal would have reached the script
- * around us, too.
+ * Exits as the job did, so that the shell sees the same signal. A signal from a terminal key goes to the whole process
+ * group, because it would have reached a surrounding script too.
  */
-static int end_as(int wait_status, const struct local *local)
+static int exit_like_job(int wait_status, const struct local *local)
 {
 	struct rlimit none = { 0, 0 };
 	sigset_t set;
 	if (!WIFSIGNALED(wait_status)) {
-		if (local->interrupt != 0) /* it took it, or had just ended; the script around it does not go on */
+		if (local->interrupt != 0) /* the job caught it or had just exited; the script must still stop */
 			kill(0, local->interrupt);
 		return WEXITSTATUS(wait_status);
 	}
@@ -110,8 +113,8 @@ static int end_as(int wait_status, const struct local *local)
 	return 128 + number;
 }
 
-/* The starter of a detached job waits for this byte, to print the pid or end with our status. */
-static void tell_starter(int fd, int status)
+/* The starter of a detached job waits for this byte, and then prints the pid or exits with this status. */
+static void notify_starter(int fd, int status)
 {
 	unsigned char byte = (unsigned char)status;
 	if (fd >= 0) {
@@ -120,7 +123,7 @@ static void tell_starter(int fd, int status)
 	}
 }
 
-static int complain(char **program, struct exec_failure failure)
+static int report_exec_failure(char **program, struct exec_failure failure)
 {
 	fprintf(stderr, "plumpos run: %s: %s\n", program[0], failure.text);
 	return failure.error == ENOENT || failure.error == ENOTDIR ? 127 : 126;
@@ -130,26 +133,29 @@ static int run_here(char **program)
 {
 	struct exec_failure failure;
 	exec_program(program, environ, &failure);
-	return complain(program, failure);
+	return report_exec_failure(program, failure);
 }
 
-/* make 4.4 and later hand out their -j by a FIFO, which has no other end on another PC: who opens it there waits for ever. */
+/*
+ * Adds the environment without make's jobserver FIFO (make 4.4 and later). On another PC the FIFO has no other end, so
+ * opening it would block forever.
+ */
 static void add_environment(struct text *request)
 {
 	static const char fifo[] = "--jobserver-auth=fifo:", none[] = "--jobserver-auth=-2,-2";
-	for (char **word = environ; *word != NULL; word++) {
-		char *auth = strncmp(*word, "MAKEFLAGS=", 10) == 0 ? strstr(*word, fifo) : NULL;
+	for (char **entry = environ; *entry != NULL; entry++) {
+		char *auth = strncmp(*entry, "MAKEFLAGS=", 10) == 0 ? strstr(*entry, fifo) : NULL;
 		text_add(request, "env=", 4);
 		if (auth != NULL) {
-			text_add(request, *word, (size_t)(auth - *word));
+			text_add(request, *entry, (size_t)(auth - *entry));
 			text_add(request, none, strlen(none));
 		}
-		const char *rest = auth == NULL ? *word : strchrnul(auth, ' ');
+		const char *rest = auth == NULL ? *entry : strchrnul(auth, ' ');
 		text_add(request, rest, strlen(rest) + 1);
 	}
 }
 
-static int be_deputy(char *options, char **program)
+static int run_deputy(char *options, char **program)
 {
 	struct text request = { 0 };
 	struct local local;
@@ -162,37 +168,40 @@ static int be_deputy(char *options, char **program)
 	text_record(&request, "verb=run");
 	for (options += *options == '\n'; (next = cut_at(options, '\n')) != NULL; options = next)
 		text_record(&request, "%s", options);
-	if (local_look(&local, tty, shell) < 0) {
+	if (local_inspect(&local, tty, shell) < 0) {
 		fprintf(stderr, "plumpos: --tty: there is no terminal here (PLUMP_USAGE)\n");
 		return 2;
 	}
 	if (starter >= 0)
-		local_let_go(&local, 0);
+		local_release_pipes(&local, 0);
 	local_describe(&local, &request);
 	describe_process(&request);
 	files_describe(program[0], &request);
-	add_words(&request, "arg=", program);
+	add_args(&request, "arg=", program);
 	add_environment(&request);
 	status = request.failed ? 125 : ask_run(&request, &job, !shell);
 	free(request.bytes);
-	if (status == ASK_NOBODY && shell)
+	if (status == ASK_NO_AGENT && shell)
 		return run_here(program);
-	if (status == ASK_NOBODY)
+	if (status == ASK_NO_AGENT)
 		status = no_agent();
 	if (starter >= 0 && status == 0)
-		local_let_go(&local, 1);
-	tell_starter(starter, status);
+		local_release_pipes(&local, 1);
+	notify_starter(starter, status);
 	if (status != 0 || !deputy(&job, &local, &status))
 		return status;
 	ask_ended(&job, status, starter >= 0);
-	return end_as(status, &local);
+	return exit_like_job(status, &local);
 }
 
-/* --detach: the pid to print is the daemon's, which is made first. `silent`: the status where it says none. */
-static int detach(unsigned char silent)
+/*
+ * Forks the daemon for --detach, because its pid is the one to print. Returns only in the daemon. The parent exits with
+ * `default_status` if the daemon reports none.
+ */
+static int detach(unsigned char default_status)
 {
 	int ends[2], null = open("/dev/null", O_RDWR);
-	unsigned char status = silent;
+	unsigned char status = default_status;
 	if (null < 0 || pipe(ends) < 0)
 		return -1;
 	pid_t pid = fork();
@@ -203,7 +212,8 @@ static int detach(unsigned char silent)
 		return ends[1];
 	}
 	close(ends[1]);
-	FILE *out = local_is_kind(STDOUT_FILENO, S_IFREG) ? stderr : stdout; /* a file is the job's */
+	/* a regular file is reserved for the job's output */
+	FILE *out = local_is_kind(STDOUT_FILENO, S_IFREG) ? stderr : stdout;
 	if (pid < 0 || read_some(ends[0], &status, 1) < 0)
 		exit(125);
 	if (status != 0)
@@ -214,25 +224,25 @@ static int detach(unsigned char silent)
 	exit(1);
 }
 
-/* Inside a job there is no agent, and a job is already where it is to be: what it starts is started right here. */
+/* A job has no agent and is already placed, so programs that it starts run directly inside it. */
 static int is_job(void)
 {
 	return access("/dev/.plumpos/init", F_OK) == 0;
 }
 
-/* `diff <(sort a) <(sort b)`: what the shell made for it is behind descriptors of ours, which no job has. */
-static const char *own_descriptor(char **words)
+/* Finds an argument that names one of our descriptors, as in `diff <(sort a) <(sort b)`. A job would not have it. */
+static const char *find_fd_argument(char **args)
 {
-	static const char folder[] = "/dev/fd/";
-	for (; *words != NULL; words++) {
-		long number = strncmp(*words, folder, strlen(folder)) == 0 ? read_number(*words + strlen(folder), 1 << 20) : -1;
+	static const char directory[] = "/dev/fd/";
+	for (; *args != NULL; args++) {
+		long number = strncmp(*args, directory, strlen(directory)) == 0 ? read_number(*args + strlen(directory), 1 << 20) : -1;
 		if (number > 2 && fcntl((int)number, F_GETFD) >= 0)
-			return *words;
+			return *args;
 	}
 	return NULL;
 }
 
-/* Only one that does not run has something to say. */
+/* Detaches a program that runs locally. The daemon reports a status only if the exec fails. */
 static int detach_here(char **program)
 {
 	struct local local = { .terminal = -1 };
@@ -240,35 +250,36 @@ static int detach_here(char **program)
 	int starter = detach(0), err = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
 	if (starter < 0 || fcntl(starter, F_SETFD, FD_CLOEXEC) < 0)
 		return 125;
-	local_let_go(&local, 1);
+	local_release_pipes(&local, 1);
 	exec_program(program, environ, &failure);
 	dup2(err, STDERR_FILENO);
-	int status = complain(program, failure);
-	tell_starter(starter, status);
+	int status = report_exec_failure(program, failure);
+	notify_starter(starter, status);
 	return status;
 }
 
-static int start(const char *verb, char **words)
+static int start(const char *command, char **args)
 {
 	struct options options;
 	struct text line = { 0 };
-	options_parse(&options, verb, words);
+	options_parse(&options, command, args);
 	if (options.help)
-		return other_verb("help", (char *[]){ "help", strcmp(verb, "sh") == 0 ? "sh" : "run", NULL });
-	const char *own = own_descriptor(options.program);
+		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
+	const char *own = find_fd_argument(options.program);
 	if (own != NULL)
 		fprintf(stderr, "plumpos run: %s is visible only on this machine, so %s runs here\n", own, options.program[0]);
 	if (own != NULL || is_job())
 		return options.detach ? detach_here(options.program) : run_here(options.program);
 	int starter = options.detach ? detach(125) : -1;
-	text_record(&line, "%d %d %d", starter, options.tty, strcmp(verb, "sh") == 0);
+	text_record(&line, "%d %d %d", starter, options.tty, strcmp(command, "sh") == 0);
 	line.bytes[--line.length] = '\n';
 	for (size_t i = 0; i < options.request.length; i++)
 		text_add(&line, options.request.bytes[i] == 0 ? "\n" : &options.request.bytes[i], 1);
 	text_add(&line, "", 1);
 	setenv(ENVIRONMENT, line.bytes, 1);
 	execv("/proc/self/exe", options.program);
-	return be_deputy(take_options(), options.program); /* the words are too many for one exec: they stay as they are */
+	/* the exec failed (too many arguments), so keep the current argv */
+	return run_deputy(take_options(), options.program);
 }
 
 int main(int argc, char **argv)
@@ -277,10 +288,10 @@ int main(int argc, char **argv)
 	const char *name = strrchr(argv[0], '/');
 	name = name == NULL ? argv[0] : name + 1;
 	if (options != NULL && argc > 0)
-		return be_deputy(options, argv);
+		return run_deputy(options, argv);
 	if (options_is_ours(name) && strcmp(name, "sh") != 0 && strcmp(name, "run") != 0)
 		return start(name, argv + 1);
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && options_is_ours(argv[1]))
 		return start(argv[1], argv + 2);
-	return other_verb(name, argv);
+	return exec_tools(name, argv);
 }

@@ -1,3 +1,6 @@
+/*
+ * Parses the options of `run`, `sh` and their openMosix aliases from the arguments, environment and configuration file.
+ */
 #define _GNU_SOURCE
 #include "options.h"
 
@@ -9,15 +12,15 @@
 #include "../common/records.h"
 #include "config.h"
 
-static void usage(const char *verb, const char *format, const char *what, const char *value)
+static void usage(const char *command, const char *format, const char *what, const char *value)
 {
 	fprintf(stderr, "plumpos: ");
 	fprintf(stderr, format, what, value);
-	fprintf(stderr, " (PLUMP_USAGE)\n  plumpos %s --help\n", verb);
+	fprintf(stderr, " (PLUMP_USAGE)\n  plumpos %s --help\n", command);
 	exit(2);
 }
 
-/* 512M, 2G, 1.5G is too clever; bare: bytes. */
+/* Parses a positive integer with an optional unit, such as 512M or 2G. Fractions such as 1.5G are not supported. */
 static long long read_scaled(const char *text, const char *units, const long *factors)
 {
 	char number[32];
@@ -43,7 +46,7 @@ static long long read_time(const char *text)
 	return read_scaled(text, "smhd", factors);
 }
 
-/* [ADDR:]PORT; what ADDR is, the agent knows better. */
+/* Checks the port of [ADDR:]PORT. The agent checks the address. */
 static long long check_publish(const char *text)
 {
 	const char *colon = strrchr(text, ':');
@@ -74,7 +77,8 @@ static long long check_decay(const char *text)
 
 static const struct option {
 	const char *name, *key, *takes;
-	long long (*check)(const char *text); /* NULL: a flag. 0: the text itself is sent, else the number */
+	/* NULL for a flag. Returns the number to send, 0 to send the text itself, or -1 if it is invalid. */
+	long long (*check)(const char *text);
 } table[] = {
 	{ "on", "on", "one or more NODEs, as n1 or n1,n3", check_any },
 	{ "home", "home", NULL, NULL },
@@ -100,18 +104,18 @@ enum { ON, HOME, BEST, NOMIG = 5, TTY, NO_TTY, DETACH, PUBLISH = 10, CPUJOB = 12
 
 static const char *given[OPTIONS];
 
-static long long check(const char *verb, const struct option *option, const char *value)
+static long long check(const char *command, const struct option *option, const char *value)
 {
 	long long number = option->check == NULL ? 1 : option->check(value);
 	if (number >= 0)
 		return number;
-	fprintf(stderr, "plumpos: --%s takes %s, not '%s' (PLUMP_USAGE)\n  plumpos %s --help\n", option->name, option->takes, value, verb);
+	fprintf(stderr, "plumpos: --%s takes %s, not '%s' (PLUMP_USAGE)\n  plumpos %s --help\n", option->name, option->takes, value, command);
 	exit(2);
 }
 
-static void tell(struct options *options, const char *verb, const struct option *option, const char *value)
+static void add_to_request(struct options *options, const char *command, const struct option *option, const char *value)
 {
-	long long number = check(verb, option, value);
+	long long number = check(command, option, value);
 	if (number == 0)
 		text_record(&options->request, "%s=%s", option->key, value);
 	else if (option->key != NULL)
@@ -126,41 +130,41 @@ static const struct option *find(const char *name, size_t length)
 	return NULL;
 }
 
-/* Options up to the first word that is none. */
-static char **parse_words(struct options *options, const char *verb, char **words)
+/* Parses options up to the first argument that is not one. */
+static char **parse_args(struct options *options, const char *command, char **args)
 {
-	for (; *words != NULL && (*words)[0] == '-' && (*words)[1] != 0; words++) {
-		char *word = *words;
-		if (strcmp(word, "--") == 0)
-			return words + 1;
-		if (strcmp(word, "-h") == 0 || strcmp(word, "--help") == 0)
+	for (; *args != NULL && (*args)[0] == '-' && (*args)[1] != 0; args++) {
+		char *arg = *args;
+		if (strcmp(arg, "--") == 0)
+			return args + 1;
+		if (strcmp(arg, "-h") == 0 || strcmp(arg, "--help") == 0)
 			options->help = 1;
-		if (options->help || strcmp(word, "--debug") == 0)
+		if (options->help || strcmp(arg, "--debug") == 0)
 			continue;
-		size_t length = strcspn(word, "=");
-		const struct option *option = word[1] == '-' ? find(word + 2, length - 2) : NULL;
+		size_t length = strcspn(arg, "=");
+		const struct option *option = arg[1] == '-' ? find(arg + 2, length - 2) : NULL;
 		if (option == NULL)
-			usage(verb, "unknown option '%s'%s", word, "");
-		char *value = word[length] == '=' ? word + length + 1 : NULL;
+			usage(command, "unknown option '%s'%s", arg, "");
+		char *value = arg[length] == '=' ? arg + length + 1 : NULL;
 		if (option->check == NULL && value != NULL)
-			usage(verb, "--%s takes no value%s", option->name, "");
-		if (option->check != NULL && value == NULL && (value = *++words) == NULL)
-			usage(verb, "--%s needs a value%s", option->name, "");
-		check(verb, option, value);
+			usage(command, "--%s takes no value%s", option->name, "");
+		if (option->check != NULL && value == NULL && (value = *++args) == NULL)
+			usage(command, "--%s needs a value%s", option->name, "");
+		check(command, option, value);
 		given[option - table] = value == NULL ? "1" : value;
 		if (option == &table[PUBLISH])
-			tell(options, verb, option, value);
+			add_to_request(options, command, option, value);
 	}
-	return words;
+	return args;
 }
 
-static int placed(void)
+static int has_placement(void)
 {
 	return given[ON] != NULL || given[HOME] != NULL || given[BEST] != NULL;
 }
 
-/* A value from elsewhere, where the command line says nothing. */
-static void offer(size_t i, const char *value)
+/* Sets an option from a source of lower precedence, unless it is already set. */
+static void set_default(size_t i, const char *value)
 {
 	int no_flag = table[i].check == NULL && (strcmp(value, "0") == 0 || strcmp(value, "false") == 0);
 	int other = (i == CPUJOB && given[IOJOB] != NULL) || (i == IOJOB && given[CPUJOB] != NULL);
@@ -168,23 +172,23 @@ static void offer(size_t i, const char *value)
 		given[i] = value;
 }
 
-/* As the other verbs have it: PLUMPOS_MEM=2G stands for --mem 2G where that is not given. */
+/* As with the other commands, PLUMPOS_MEM=2G stands for --mem 2G unless that option is given. */
 static void take_environment(void)
 {
 	char name[32] = "PLUMPOS_";
-	for (size_t i = placed() ? BEST + 1 : ON; i < OPTIONS; i++) {
+	for (size_t i = has_placement() ? BEST + 1 : ON; i < OPTIONS; i++) {
 		size_t k = 0;
 		for (; table[i].name[k] != 0; k++)
 			name[8 + k] = table[i].name[k] == '-' ? '_' : (char)(table[i].name[k] - 32);
 		name[8 + k] = 0;
 		if (getenv(name) != NULL)
-			offer(i, getenv(name));
+			set_default(i, getenv(name));
 	}
 }
 
 enum { BAD_CONFIGURATION = 78 };
 
-static int skip_placing;
+static int skip_placement;
 
 static int is_boolean(const char *value)
 {
@@ -218,44 +222,44 @@ static void take_configured(const char *name, const char *value)
 		fprintf(stderr, "'%s' must be true or false (PLUMP_CONFIG)\n", name);
 		exit(BAD_CONFIGURATION);
 	}
-	if (skip_placing && option <= &table[BEST])
+	if (skip_placement && option <= &table[BEST])
 		return;
-	offer((size_t)(option - table), value);
+	set_default((size_t)(option - table), value);
 	if (given[option - table] == value && option->check != NULL)
 		check_configured(option, value);
 }
 
-/* Ports that are not from the command line come as one list. */
-static void tell_ports(struct options *options, const char *verb, const char *list)
+/* Ports from the environment or the configuration file come as one comma-separated list. */
+static void add_ports(struct options *options, const char *command, const char *list)
 {
 	char port[64];
 	for (; list != NULL; list = strchr(list, ',')) {
 		list += *list == ',';
 		snprintf(port, sizeof port, "%.*s", (int)strcspn(list, ","), list);
-		tell(options, verb, &table[PUBLISH], port);
+		add_to_request(options, command, &table[PUBLISH], port);
 	}
 }
 
-static void finish(struct options *options, const char *verb)
+static void finish(struct options *options, const char *command)
 {
-	int ports_told = given[PUBLISH] != NULL;
+	int ports_added = given[PUBLISH] != NULL;
 	take_environment();
-	skip_placing = placed();
+	skip_placement = has_placement();
 	config_read(take_configured);
 	if ((given[ON] != NULL) + (given[HOME] != NULL) + (given[BEST] != NULL) > 1)
-		usage(verb, "--on, --home and --best exclude each other%s%s", "", "");
+		usage(command, "--on, --home and --best exclude each other%s%s", "", "");
 	if (given[CPUJOB] != NULL && given[IOJOB] != NULL)
-		usage(verb, "--cpujob and --iojob exclude each other%s%s", "", "");
+		usage(command, "--cpujob and --iojob exclude each other%s%s", "", "");
 	for (size_t i = 0; i < OPTIONS; i++)
 		if (given[i] != NULL && i != PUBLISH)
-			tell(options, verb, &table[i], given[i]);
-	if (!ports_told)
-		tell_ports(options, verb, given[PUBLISH]);
+			add_to_request(options, command, &table[i], given[i]);
+	if (!ports_added)
+		add_ports(options, command, given[PUBLISH]);
 	options->tty = given[NO_TTY] != NULL || given[DETACH] != NULL ? -1 : given[TTY] != NULL;
 	options->detach = given[DETACH] != NULL;
 }
 
-/* What the old names tell the balancer of a program. */
+/* The openMosix commands that give the balancer a hint about a program. */
 static const char *const hints[] = { "cpujob", "iojob", "nodecay", "slowdecay", "fastdecay", NULL };
 
 static void take_hint(const char *name)
@@ -268,59 +272,59 @@ static void take_hint(const char *name)
 		given[DECAY] = *name == 'n' ? "no" : *name == 's' ? "slow" : "fast";
 }
 
-static int is_one_of(const char *verb, const char *const *names)
+static int is_one_of(const char *command, const char *const *names)
 {
-	while (*names != NULL && strcmp(verb, *names) != 0)
+	while (*names != NULL && strcmp(command, *names) != 0)
 		names++;
 	return *names != NULL;
 }
 
-/* mosrun [-h|NODE|list] PROGRAM: numbers are always nodes, a name is one when no program of that name is there. */
-static char **parse_old(struct options *options, const char *verb, char **words)
+/* In `mosrun [-h|NODE|LIST] PROGRAM`, a number is always a node, and a name is one unless a program has that name. */
+static char **parse_alias(struct options *options, const char *command, char **args)
 {
-	int runon = strcmp(verb, "runon") == 0, mosrun = strcmp(verb, "mosrun") == 0;
-	if (mosrun && *words != NULL && strcmp(*words, "-l") == 0) /* unlocked, as every job is unless told otherwise */
-		words++;
-	const char *first = *words == NULL ? "" : *words;
+	int runon = strcmp(command, "runon") == 0, mosrun = strcmp(command, "mosrun") == 0;
+	if (mosrun && *args != NULL && strcmp(*args, "-l") == 0) /* -l means unlocked, which is the default */
+		args++;
+	const char *first = *args == NULL ? "" : *args;
 	char path[4096];
 	if (strcmp(first, "--help") == 0 || (mosrun && first[0] == '-' && strcmp(first, "-h") != 0))
-		return parse_words(options, "run", words);
-	if (is_one_of(verb, hints)) {
-		take_hint(verb);
-		return words;
+		return parse_args(options, "run", args);
+	if (is_one_of(command, hints)) {
+		take_hint(command);
+		return args;
 	}
 	int home = !runon && (!mosrun || strcmp(first, "-h") == 0);
 	int node = runon || (mosrun && !home && (first[strspn(first, "0123456789,.-")] == 0 || find_program(first, getenv("PATH"), path, sizeof path) != 0));
 	if (home) {
 		given[HOME] = "1";
-		words += mosrun;
-	} else if (node && *first != 0 && words[1] != NULL) {
+		args += mosrun;
+	} else if (node && *first != 0 && args[1] != NULL) {
 		given[ON] = first;
-		words++;
+		args++;
 	} else if (runon) {
 		usage("run", "runon takes a NODE and a PROGRAM%s%s", "", "");
 	}
 	if (home || runon)
 		given[NOMIG] = "1";
-	return words;
+	return args;
 }
 
-int options_is_ours(const char *verb)
+int options_is_ours(const char *command)
 {
 	static const char *const ours[] = { "run", "sh", "mosrun", "runon", "runhome", "nomig", NULL };
-	return is_one_of(verb, ours) || is_one_of(verb, hints);
+	return is_one_of(command, ours) || is_one_of(command, hints);
 }
 
-void options_parse(struct options *options, const char *verb, char **words)
+void options_parse(struct options *options, const char *command, char **args)
 {
 	*options = (struct options){ .tty = 0 };
-	int run = strcmp(verb, "run") == 0, sh = strcmp(verb, "sh") == 0;
-	if (sh && *words != NULL && strcmp(*words, "--help") == 0)
-		parse_words(options, verb, words);
+	int run = strcmp(command, "run") == 0, sh = strcmp(command, "sh") == 0;
+	if (sh && *args != NULL && strcmp(*args, "--help") == 0)
+		parse_args(options, command, args);
 	if (sh)
-		words[-1] = "sh"; /* `plumpos sh -c X` is `plumpos run sh -c X` */
-	options->program = sh ? words - 1 : run ? parse_words(options, verb, words) : parse_old(options, verb, words);
+		args[-1] = "sh"; /* `plumpos sh -c X` is `plumpos run sh -c X` */
+	options->program = sh ? args - 1 : run ? parse_args(options, command, args) : parse_alias(options, command, args);
 	if (options->program[0] == NULL && !options->help)
-		usage("run", "plumpos %s: a program is required%s", verb, "");
-	finish(options, sh ? verb : "run");
+		usage("run", "plumpos %s: a program is required%s", command, "");
+	finish(options, sh ? command : "run");
 }

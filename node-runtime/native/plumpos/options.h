@@ -1,4 +1,4 @@
-/* The command line of `run`, `sh` and the old names. */
+/* The command line of `run`, `sh` and their openMosix aliases. */
 #ifndef PLUMPOS_OPTIONS_H
 #define PLUMPOS_OPTIONS_H
 
@@ -9,13 +9,13 @@ struct options {
 	int tty;             /* 1 --tty, -1 --no-tty */
 	int detach;
 	int help;
-	char **program;      /* and its arguments */
+	char **program;      /* the program and its arguments */
 };
 
-/* Is this verb, or old name, ours? */
-int options_is_ours(const char *verb);
+/* Whether this program implements the command itself. */
+int options_is_ours(const char *command);
 
-/* Parses the words behind the verb; what is wrong with them is printed, and ends us with 2. */
-void options_parse(struct options *options, const char *verb, char **words);
+/* Parses the arguments after the command. On an error, prints it and exits with status 2. */
+void options_parse(struct options *options, const char *command, char **args);
 
 #endif

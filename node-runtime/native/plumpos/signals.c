@@ -1,3 +1,4 @@
+/* Forwards the deputy's signals to the job, and mirrors the job's stops for the shell's job control. */
 #define _GNU_SOURCE
 #include "signals.h"
 
@@ -8,12 +9,12 @@
 
 #include "terminal.h"
 
-static uint64_t continued; /* offset behind the last SIGCONT handed on */
+static uint64_t continued; /* the offset after the last forwarded SIGCONT */
 
-static void pass(struct source *to, int number, int to_group)
+static void forward(struct source *to, int number, int to_group)
 {
 	unsigned char byte = (unsigned char)(number | (to_group ? 128 : 0));
-	if (number >= 128 || ring_room(&to->ring) == 0)
+	if (number >= 128 || ring_space(&to->ring) == 0)
 		return;
 	ring_put(&to->ring, to->ring.end, &byte, 1);
 	if (number == SIGCONT)
@@ -29,7 +30,7 @@ int signals_open(void)
 {
 	sigset_t set;
 	struct sigaction action;
-	memset(&set, 0xff, sizeof set); /* musl's sigfillset leaves out three that others use: RTMIN is one of them */
+	memset(&set, 0xff, sizeof set); /* musl's sigfillset omits three signals, including glibc's SIGRTMIN */
 	for (int number = 1; number < NSIG; number++)
 		if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
 			sigdelset(&set, number);
@@ -46,17 +47,21 @@ int signals_take(int fd, struct source *to, const struct local *local)
 		int number = (int)info.ssi_signo;
 		if (number == SIGCONT) {
 			terminal_continued(local);
-			resized = 1; /* nobody told us while we were stopped */
+			resized = 1; /* size changes were not reported while we were stopped */
 		}
 		if (number == SIGWINCH && local->terminal >= 0)
 			resized = 1;
 		else if (!is_own_pipe(&info))
-			pass(to, number, info.ssi_code > 0 || number == SIGCONT); /* > 0: from the kernel, a key of the terminal */
+			/* ssi_code > 0 means that the kernel sent it, for a terminal key */
+			forward(to, number, info.ssi_code > 0 || number == SIGCONT);
 	}
 	return resized;
 }
 
-/* While we stop ourselves SIGCHLD is not blocked, which the agent sees: a stop of ours is that of the job, and it need not stop it. */
+/*
+ * SIGCHLD is unblocked while we stop ourselves. The agent sees from this that our stop mirrors the job's, so it need
+ * not stop the job.
+ */
 static void mark_own_stop(int how)
 {
 	sigset_t mark;
@@ -66,15 +71,16 @@ static void mark_own_stop(int how)
 }
 
 /*
- * Where nobody could continue us the kernel refuses, and the job goes on as it would have here. A stop the job told of before
- * it took our SIGCONT is over: we were stopped ourselves then, and heard of it late.
+ * If nobody could continue us (an orphaned process group), the kernel ignores the stop, and the job resumes as a local
+ * process would. A stop that the job reported before it received our last SIGCONT is stale: we read the report late
+ * because we were stopped ourselves.
  */
 void signals_stop(int number, struct source *to, struct local *local)
 {
 	sigset_t set;
 	if (to->ring.base < continued)
 		return;
-	int raw = terminal_leave(local);
+	int raw = terminal_restore(local);
 	sigemptyset(&set);
 	sigaddset(&set, number);
 	mark_own_stop(SIG_UNBLOCK);
@@ -84,5 +90,5 @@ void signals_stop(int number, struct source *to, struct local *local)
 	mark_own_stop(SIG_BLOCK);
 	sigpending(&set);
 	if (!sigismember(&set, SIGCONT))
-		pass(to, SIGCONT, 1);
+		forward(to, SIGCONT, 1);
 }

@@ -1,17 +1,17 @@
-/* Signals on their way to the job, and job control. */
+/* Signal forwarding and job control for the deputy. */
 #ifndef PLUMPOS_SIGNALS_H
 #define PLUMPOS_SIGNALS_H
 
 #include "../common/stream.h"
 #include "local.h"
 
-/* A descriptor for all signals but those that the caller ignores, as nohup does: those are ignored in the job as well. */
+/* Returns a signalfd for all signals except those that the caller ignores (nohup), which the job ignores too. */
 int signals_open(void);
 
-/* Hands on what has come; 1 when the window has another size. */
+/* Forwards pending signals. Returns 1 if the window size may have changed. */
 int signals_take(int fd, struct source *to, const struct local *local);
 
-/* Stops as the job has been stopped, until somebody continues us. */
+/* Stops this process with the signal that stopped the job, and returns when it is continued. */
 void signals_stop(int number, struct source *to, struct local *local);
 
 #endif

@@ -1,3 +1,4 @@
+/* Reads the caller's stdin for the job, and avoids consuming input that the job does not read. */
 #define _GNU_SOURCE
 #include "stdin.h"
 
@@ -9,12 +10,12 @@
 #include "../common/io.h"
 #include "local.h"
 
-enum { FRUGAL = 256 * 1024 };
+enum { EXACT_STDIN_BYTES = 256 * 1024 };
 
-static int copy[2] = { -1, -1 }; /* a pipe to look at what is in stdin without taking it */
-static uint64_t gone;            /* read from stdin for good */
-static off_t start = -1;         /* of a file, -1 for others */
-static int own = -1;             /* a file opened once more: whoever shares ours goes on in it as if nobody read ahead */
+static int copy[2] = { -1, -1 }; /* receives tee(2) copies, to peek at stdin without consuming it */
+static uint64_t consumed;            /* the number of bytes really removed from stdin */
+static off_t start = -1;         /* the initial offset of a file, or -1 */
+static int own = -1;             /* the reopened file, so that reading ahead does not move the shared offset */
 
 void stdin_open(struct source *source, int fd)
 {
@@ -29,21 +30,23 @@ void stdin_open(struct source *source, int fd)
 		copy[0] = -1;
 }
 
-/* To the end of what was looked at: the rest of that is still in the pipe, and would be read once more. */
-static int is_frugal(const struct source *source)
+/*
+ * Peeking continues until all peeked bytes are consumed. They are still in the pipe and would otherwise be read twice.
+ */
+static int is_exact(const struct source *source)
 {
-	return copy[0] >= 0 && (gone < FRUGAL || gone < source->ring.end) && !source->ended;
+	return copy[0] >= 0 && (consumed < EXACT_STDIN_BYTES || consumed < source->ring.end) && !source->ended;
 }
 
 int stdin_wanted(const struct source *source)
 {
-	return is_frugal(source) ? gone == source->ring.end : ring_room(&source->ring) > 0;
+	return is_exact(source) ? consumed == source->ring.end : ring_space(&source->ring) > 0;
 }
 
-/* What is in the pipe stays there until the job has taken it. */
-static ssize_t look(struct source *source)
+/* Copies the pipe's contents, which stay in the pipe until the job has read them. */
+static ssize_t peek(struct source *source)
 {
-	ssize_t all = tee(source->fd, copy[1], ring_room(&source->ring), SPLICE_F_NONBLOCK);
+	ssize_t all = tee(source->fd, copy[1], ring_space(&source->ring), SPLICE_F_NONBLOCK);
 	for (ssize_t left = all; left > 0;) {
 		ssize_t n = ring_read(&source->ring, copy[0]);
 		if (n <= 0)
@@ -55,10 +58,10 @@ static ssize_t look(struct source *source)
 
 void stdin_read(struct source *source)
 {
-	int frugal = is_frugal(source);
-	ssize_t n = frugal ? look(source) : ring_read(&source->ring, source->fd);
-	if (n > 0 && !frugal)
-		gone = source->ring.end;
+	int exact = is_exact(source);
+	ssize_t n = exact ? peek(source) : ring_read(&source->ring, source->fd);
+	if (n > 0 && !exact)
+		consumed = source->ring.end;
 	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
 		return;
 	source->ended = 1;
@@ -68,12 +71,12 @@ void stdin_read(struct source *source)
 void stdin_taken(struct source *source)
 {
 	char bytes[4096];
-	while (source->fd >= 0 && copy[0] >= 0 && gone < source->ring.base) {
-		uint64_t left = source->ring.base - gone;
+	while (source->fd >= 0 && copy[0] >= 0 && consumed < source->ring.base) {
+		uint64_t left = source->ring.base - consumed;
 		ssize_t n = read_some(source->fd, bytes, left < sizeof bytes ? left : sizeof bytes);
 		if (n <= 0)
 			break;
-		gone += (uint64_t)n;
+		consumed += (uint64_t)n;
 	}
 }
 

@@ -1,21 +1,24 @@
-/* The caller's stdin on its way to the job. */
+/* Forwards the caller's stdin to the job. */
 #ifndef PLUMPOS_STDIN_H
 #define PLUMPOS_STDIN_H
 
 #include "../common/stream.h"
 
-/* `fd` is read from now on; a pipe first only as the job takes it, so that a loop's list is not eaten by its first job. */
+/*
+ * Starts reading `fd`. At first a pipe is consumed only as far as the job reads it, so that the first job of a shell
+ * loop does not swallow the loop's input.
+ */
 void stdin_open(struct source *source, int fd);
 
-/* Is there a point in reading now? */
+/* Whether stdin should be polled now. */
 int stdin_wanted(const struct source *source);
 
 void stdin_read(struct source *source);
 
-/* After the job has taken something: that much is gone from the pipe. */
+/* Removes from the pipe what the job has acknowledged. */
 void stdin_taken(struct source *source);
 
-/* After the job, or when it has closed it: a file goes on where the job left it. Once. */
+/* Moves a file's offset to where the job stopped reading, after it exits or closes stdin. Only the first call acts. */
 void stdin_finish(const struct source *source, int fd);
 
 #endif

@@ -1,3 +1,4 @@
+/* Switches the caller's terminal to raw mode while the job needs it, and shares it with other deputies. */
 #define _GNU_SOURCE
 #include "terminal.h"
 
@@ -11,7 +12,7 @@
 #include "../common/io.h"
 #include "../common/stream.h"
 
-static int entered;
+static int is_raw;
 
 int terminal_window(const struct local *local, unsigned char bytes[8])
 {
@@ -26,10 +27,10 @@ int terminal_window(const struct local *local, unsigned char bytes[8])
 int terminal_is_ours(const struct local *local)
 {
 	pid_t group = tcgetpgrp(local->terminal);
-	return group < 0 || group == getpgrp(); /* no job control on a terminal that is not our own */
+	return group < 0 || group == getpgrp(); /* job control applies only to the controlling terminal */
 }
 
-/* Deputies tell each other by a lock which of them has it. It ends with its owner, however that ends. */
+/* Deputies use a lock to agree on which one has the terminal. The kernel releases it however its owner exits. */
 static int lock(const struct local *local, short type)
 {
 	struct flock whole = { .l_type = type, .l_whence = SEEK_SET };
@@ -42,55 +43,59 @@ int terminal_is_taken(const struct local *local)
 	pid_t group = tcgetpgrp(local->terminal);
 	if (fcntl(local->device, F_GETLK, &whole) < 0 || whole.l_type == F_UNLCK)
 		return 0;
-	return group < 0 || getpgid(whole.l_pid) == group; /* one that was stopped from outside has it no longer */
+	/* a holder that was stopped from outside has lost the terminal */
+	return group < 0 || getpgid(whole.l_pid) == group;
 }
 
-/* Whoever feeds the program may ask for lines, a script around it wants its ^C, a prompt beside it has every key: while it reads none, it gets none. */
-void terminal_enter(struct local *local)
+/*
+ * With `on_demand`, the program gets keys only while it reads. A process that feeds it may want lines, a surrounding
+ * script needs its ^C, and a prompt next to it needs every key.
+ */
+void terminal_make_raw(struct local *local)
 {
 	struct termios raw;
-	if (!local->owner || local->terminal < 0 || entered || (local->shy && !local->wanted) || !terminal_is_ours(local))
+	if (!local->owner || local->terminal < 0 || is_raw || (local->on_demand && !local->wanted) || !terminal_is_ours(local))
 		return;
 	if (!lock(local, F_WRLCK) && terminal_is_taken(local))
 		return;
 	if (tcgetattr(local->terminal, &local->cooked) == 0 && (local->cooked.c_lflag & ICANON || local->wanted)) {
 		raw = local->cooked;
 		cfmakeraw(&raw);
-		entered = tcsetattr(local->terminal, TCSADRAIN, &raw) == 0;
+		is_raw = tcsetattr(local->terminal, TCSADRAIN, &raw) == 0;
 	}
-	if (!entered)
+	if (!is_raw)
 		lock(local, F_UNLCK);
 }
 
 void terminal_continued(const struct local *local)
 {
 	struct termios now;
-	if (!entered || tcgetattr(local->terminal, &now) < 0 || !(now.c_lflag & ICANON))
+	if (!is_raw || tcgetattr(local->terminal, &now) < 0 || !(now.c_lflag & ICANON))
 		return;
-	entered = 0;
+	is_raw = 0;
 	lock(local, F_UNLCK);
 }
 
-int terminal_leave(struct local *local)
+int terminal_restore(struct local *local)
 {
-	int was = entered;
-	if (entered && terminal_is_ours(local))
+	int was = is_raw;
+	if (is_raw && terminal_is_ours(local))
 		tcsetattr(local->terminal, TCSADRAIN, &local->cooked);
-	if (entered)
+	if (is_raw)
 		lock(local, F_UNLCK);
-	entered = 0;
+	is_raw = 0;
 	return was;
 }
 
-/* What was so before it began says nothing: some terminals never show what is typed (a shell inside Emacs). */
+/* Only changes from the initial mode count, because some terminals never echo (a shell inside Emacs). */
 void terminal_mode(struct local *local, int mode)
 {
 	int before = (local->first.c_lflag & ICANON ? 0 : MODE_KEYS) | (local->first.c_lflag & ECHO ? 0 : MODE_HIDDEN) |
 	             (local->first.c_lflag & ISIG ? 0 : MODE_PLAIN);
 	local->wanted = (mode & ~before) != 0;
 	local->plain = mode & MODE_PLAIN;
-	if (!local->wanted && local->shy)
-		terminal_leave(local);
+	if (!local->wanted && local->on_demand)
+		terminal_restore(local);
 }
 
 int terminal_readable(const struct local *local)
@@ -99,13 +104,14 @@ int terminal_readable(const struct local *local)
 	if (local->terminal < 0 || (!local->owner && local->kind[0] != KIND_TTY))
 		return 0;
 	if (local->owner)
-		return entered && terminal_is_ours(local);
+		return is_raw && terminal_is_ours(local);
 	return terminal_is_ours(local) && tcgetattr(local->terminal, &now) == 0 && (now.c_lflag & ICANON) &&
-	       (now.c_lflag & ECHO) == (local->first.c_lflag & ECHO); /* a neighbour asks for a password */
+	       /* if not, another process is asking for a password */
+	       (now.c_lflag & ECHO) == (local->first.c_lflag & ECHO);
 }
 
-/* Was the last of these keys that interrupts? */
-static void handed_on(struct local *local, const unsigned char *bytes, size_t length)
+/* Records whether the forwarded keys contained an interrupt key, and whether it was the last one. */
+static void note_interrupt_keys(struct local *local, const unsigned char *bytes, size_t length)
 {
 	const cc_t *keys = local->cooked.c_cc;
 	for (size_t i = 0; i < length; i++) {
@@ -117,16 +123,16 @@ static void handed_on(struct local *local, const unsigned char *bytes, size_t le
 
 void terminal_read(struct local *local, struct source *keys, short events)
 {
-	if (!terminal_readable(local)) /* since we began to wait a neighbour has begun to read */
+	if (!terminal_readable(local)) /* another process may have started reading since the poll began */
 		return;
 	const unsigned char *bytes;
 	uint64_t before = keys->ring.end;
 	ssize_t n = ring_read(&keys->ring, keys->fd);
 	if (n > 0 && local->owner) {
-		ring_look(&keys->ring, before, &bytes);
-		handed_on(local, bytes, (size_t)n);
+		ring_peek(&keys->ring, before, &bytes);
+		note_interrupt_keys(local, bytes, (size_t)n);
 	}
-	/* ^D in a terminal that stays as it is comes as an end of file, and more may follow. */
+	/* In cooked mode, ^D arrives as an end of file, and more input may follow. */
 	if (n == 0 && !(events & POLLHUP) && !local->owner)
 		ring_put(&keys->ring, keys->ring.end, &local->cooked.c_cc[VEOF], 1);
 	else if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))

@@ -1,35 +1,35 @@
-/* The caller's terminal while the job has one of its own. */
+/* Manages the caller's terminal while the job has one of its own. */
 #ifndef PLUMPOS_TERMINAL_H
 #define PLUMPOS_TERMINAL_H
 
 #include "../common/stream.h"
 #include "local.h"
 
-/* Takes it over where it is ours to use now: in the foreground, and not while others may read from it. */
-void terminal_enter(struct local *local);
+/* Switches the terminal to raw mode, if we are in the foreground and no other process may be reading it. */
+void terminal_make_raw(struct local *local);
 
-/* Gives it back as it was; 1 when it had been taken. */
-int terminal_leave(struct local *local);
+/* Restores the terminal's settings. Returns 1 if it was in raw mode. */
+int terminal_restore(struct local *local);
 
-/* We were stopped, maybe from outside: then our shell has set it as it likes it. */
+/* Call after SIGCONT. If we were stopped from outside, the shell has reset the terminal's settings. */
 void terminal_continued(const struct local *local);
 
-/* Its size as STREAM_WINDOW has it; 0 where there is none. */
+/* Encodes the window size for STREAM_WINDOW. Returns 0 if there is no terminal. */
 int terminal_window(const struct local *local, unsigned char bytes[8]);
 
-/* Are we in its foreground? */
+/* Whether we are in the terminal's foreground process group. */
 int terminal_is_ours(const struct local *local);
 
-/* Does another deputy have it, which will give it back as it was? */
+/* Whether another deputy has put the terminal in raw mode, and will restore it. */
 int terminal_is_taken(const struct local *local);
 
-/* How the program reads its terminal now, bits of stream_mode. */
+/* Records how the program now reads its terminal, as stream_mode bits. */
 void terminal_mode(struct local *local, int mode);
 
-/* May keys be read from it now? Not in the background, and not while a neighbour in the pipeline (a pager) has it. */
+/* Whether keys may be read now. That is not so in the background, or while a pager in the pipeline has the terminal. */
 int terminal_readable(const struct local *local);
 
-/* Takes what was typed, if it may still be read. @param events of poll(2) */
+/* Reads typed input if that is still allowed. `events` are those of poll(2). */
 void terminal_read(struct local *local, struct source *keys, short events);
 
 #endif

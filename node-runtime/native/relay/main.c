@@ -1,6 +1,6 @@
 /*
- * relay: one per member, under init. Leads deputies and the relays of other members to the shims of jobs, and is in the way of every byte
- * so that the agent need not be. It keeps nothing: what may go where is in RELAY_FOLDER.
+ * relay: runs once per member, under init. It connects deputies and other members' relays to the shims of jobs, and
+ * forwards every byte so that the agent is not in the data path. It is stateless: the routes are in RELAY_DIR.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -23,7 +23,7 @@
 enum { POLL_LOCAL, POLL_CONTROL, POLL_OVERLAY, POLL_PAIRS, TICK_MS = 1000 };
 
 static struct pair *pairs;
-static int pair_count, stranger_count;
+static int pair_count;
 
 static struct pair *accept_one(int listener)
 {
@@ -35,7 +35,7 @@ static struct pair *accept_one(int listener)
 	if (pair == NULL)
 		return NULL;
 	if (from.sin6_family == AF_INET6)
-		overlay_watch(fd);
+		overlay_set_keepalive(fd);
 	else
 		pair->from_deputy = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0;
 	pair->user = peer.uid;
@@ -43,11 +43,10 @@ static struct pair *accept_one(int listener)
 	pair->next = pairs;
 	pairs = pair;
 	pair_count++;
-	stranger_count++;
 	return pair;
 }
 
-/* `close ID`: none of its connections is left when that is answered. */
+/* Handles `close ID`. No connection of that job forwards data after the answer. */
 static void control(int fd)
 {
 	char line[MAX_LINE];
@@ -63,12 +62,12 @@ static void control(int fd)
 	close(fd);
 }
 
-/* Frees what is over, and the oldest of too many who have not said yet what they want. */
+/* Frees finished and timed-out pairs. If too many have not sent their greeting, also frees the oldest of those. */
 static void sweep(void)
 {
 	long now = monotonic_ms();
 	struct pair **oldest = NULL;
-	int strangers = 0;
+	int ungreeted = 0;
 	for (struct pair **link = &pairs; *link != NULL;) {
 		struct pair *pair = *link;
 		if (pair->state == PAIR_OVER || (pair->state != PAIR_OPEN && now > pair->deadline)) {
@@ -78,12 +77,12 @@ static void sweep(void)
 			continue;
 		}
 		if (pair->state == PAIR_GREETING) {
-			strangers++;
+			ungreeted++;
 			oldest = link;
 		}
 		link = &pair->next;
 	}
-	if (strangers > MAX_STRANGERS) {
+	if (ungreeted > MAX_UNGREETED) {
 		struct pair *pair = *oldest;
 		*oldest = pair->next;
 		pair_free(pair);
@@ -94,26 +93,26 @@ static void sweep(void)
 static void serve(int local, int ctl)
 {
 	struct pollfd *fds = NULL;
-	int asks = -1; /* of the agent, who connects and says what it wants when it has time */
+	int control_client = -1; /* the agent's connection, whose request may arrive later */
 	for (;;) {
 		struct pollfd *larger = realloc(fds, (POLL_PAIRS + 2 * (size_t)pair_count) * sizeof *fds);
 		if (larger != NULL)
 			fds = larger;
 		nfds_t count = POLL_PAIRS;
 		fds[POLL_LOCAL] = (struct pollfd){ .fd = local, .events = POLLIN };
-		fds[POLL_CONTROL] = (struct pollfd){ .fd = asks < 0 ? ctl : asks, .events = POLLIN };
+		fds[POLL_CONTROL] = (struct pollfd){ .fd = control_client < 0 ? ctl : control_client, .events = POLLIN };
 		fds[POLL_OVERLAY] = (struct pollfd){ .fd = overlay_listener(), .events = POLLIN };
 		for (struct pair *pair = pairs; pair != NULL; pair = pair->next, count += 2)
 			pair_poll(pair, fds + count);
 		poll(fds, count, TICK_MS);
 		count = POLL_PAIRS;
 		for (struct pair *pair = pairs; pair != NULL; pair = pair->next, count += 2)
-			pair_move(pair, fds + count);
-		if (fds[POLL_CONTROL].revents && asks >= 0) {
-			control(asks);
-			asks = -1;
+			pair_handle_events(pair, fds + count);
+		if (fds[POLL_CONTROL].revents && control_client >= 0) {
+			control(control_client);
+			control_client = -1;
 		} else if (fds[POLL_CONTROL].revents)
-			asks = accept4(ctl, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+			control_client = accept4(ctl, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 		sweep();
 		if (fds[POLL_LOCAL].revents)
 			accept_one(local);
@@ -131,11 +130,11 @@ int main(void)
 		setrlimit(RLIMIT_NOFILE, &files);
 	}
 	umask(022);
-	if ((mkdir(RUN_FOLDER, 0755) < 0 && errno != EEXIST) || (mkdir(RELAY_FOLDER, 0700) < 0 && errno != EEXIST)) {
-		perror("relay: " RELAY_FOLDER);
+	if ((mkdir(RUN_DIR, 0755) < 0 && errno != EEXIST) || (mkdir(RELAY_DIR, 0700) < 0 && errno != EEXIST)) {
+		perror("relay: " RELAY_DIR);
 		return 1;
 	}
-	int local = unix_listen(RELAY_SOCKET, 0666), ctl = unix_listen(RUN_FOLDER "/relay.ctl", 0600);
+	int local = unix_listen(RELAY_SOCKET, 0666), ctl = unix_listen(RUN_DIR "/relay.ctl", 0600);
 	if (local < 0 || ctl < 0) {
 		perror("relay: " RELAY_SOCKET);
 		return 1;

@@ -1,3 +1,4 @@
+/* The relay's TCP listener and outgoing connections on the overlay network. */
 #define _GNU_SOURCE
 #include "overlay.h"
 
@@ -17,8 +18,8 @@
 #include "relay.h"
 
 static int listener = -1;
-static struct sockaddr_in6 own; /* where we listen, and come from */
-static struct timespec written; /* when the agent wrote what we follow */
+static struct sockaddr_in6 own; /* our listening and source address */
+static struct timespec config_mtime; /* modification time of the listen file that is in effect */
 
 static int open_listener(struct sockaddr_in6 at)
 {
@@ -39,8 +40,8 @@ static int enter(const char *path)
 	return result;
 }
 
-/* `ADDR PORT`, perhaps `NAMESPACE` behind it. */
-static int follow(char *line)
+/* Applies a line of the form `ADDR PORT [NAMESPACE]`. */
+static int listen_as_configured(char *line)
 {
 	char *number = cut_at(line, ' ');
 	char *path = number == NULL ? NULL : cut_at(number, ' ');
@@ -55,11 +56,11 @@ int overlay_listener(void)
 {
 	char line[MAX_LINE];
 	struct stat state;
-	if (stat(RELAY_FOLDER "/listen", &state) < 0)
+	if (stat(RELAY_DIR "/listen", &state) < 0)
 		return listener;
-	if (listener >= 0 && memcmp(&state.st_mtim, &written, sizeof written) == 0)
+	if (listener >= 0 && memcmp(&state.st_mtim, &config_mtime, sizeof config_mtime) == 0)
 		return listener;
-	int fd = open(RELAY_FOLDER "/listen", O_RDONLY | O_CLOEXEC);
+	int fd = open(RELAY_DIR "/listen", O_RDONLY | O_CLOEXEC);
 	ssize_t n = fd < 0 ? -1 : read_some(fd, line, sizeof line - 1);
 	close(fd);
 	if (n <= 0)
@@ -67,8 +68,8 @@ int overlay_listener(void)
 	line[n] = 0;
 	line[strcspn(line, "\n")] = 0;
 	close(listener);
-	listener = follow(line);
-	written = state.st_mtim;
+	listener = listen_as_configured(line);
+	config_mtime = state.st_mtim;
 	return listener;
 }
 
@@ -82,16 +83,16 @@ int overlay_connect(struct sockaddr_in6 to)
 		close(fd);
 		return -1;
 	}
-	overlay_watch(fd);
+	overlay_set_keepalive(fd);
 	return fd;
 }
 
-void overlay_watch(int fd)
+void overlay_set_keepalive(int fd)
 {
-	int on = 1, idle = 5, between = 3, count = 3, timeout_ms = 15000;
+	int on = 1, idle = 5, interval = 3, count = 3, timeout_ms = 15000;
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &between, sizeof between);
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);

@@ -1,19 +1,19 @@
-/* The relay's port on the overlay, in the network namespace the agent made for it. */
+/* The relay's port on the overlay, in the network namespace that the agent created for it. */
 #ifndef RELAY_OVERLAY_H
 #define RELAY_OVERLAY_H
 
 #include <netinet/in.h>
 
 /*
- * Looks whether the agent has (newly) said where to listen; enters the namespace then. Unix sockets with a path are the same in every
- * namespace. Returns the listening socket, or -1 while there is none.
+ * Returns the listening socket, or -1 while there is none. If the agent has written a new address, enters its namespace
+ * and listens there. Unix sockets with a path keep working, because they belong to no network namespace.
  */
 int overlay_listener(void);
 
-/* A connection under way to the relay of a peer; -1 with errno. */
+/* Starts a non-blocking connection to a peer's relay. Returns -1 on failure. */
 int overlay_connect(struct sockaddr_in6 to);
 
-/* A peer that is gone without a word is noticed in about 15 s. */
-void overlay_watch(int fd);
+/* Sets keepalive options, so that a peer that vanishes is detected in about 15 s. */
+void overlay_set_keepalive(int fd);
 
 #endif

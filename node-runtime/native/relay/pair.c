@@ -1,3 +1,4 @@
+/* The state machine of one relayed connection: greeting, routing, and then forwarding in both directions. */
 #define _GNU_SOURCE
 #include "pair.h"
 
@@ -48,12 +49,12 @@ void pair_poll(const struct pair *pair, struct pollfd fds[2])
 		return;
 	fds[0].events = (near->length == 0 ? POLLIN : 0) | (far->length > 0 ? POLLOUT : 0);
 	fds[1].events = (far->length == 0 ? POLLIN : 0) | (near->length > 0 ? POLLOUT : 0);
-	for (int i = 0; i < 2; i++) /* one that hung up is told of again and again, whatever is asked */
+	for (int i = 0; i < 2; i++) /* poll reports a hangup even with no events set, which would spin */
 		if (fds[i].events == 0)
 			fds[i].fd = -1;
 }
 
-/* A short answer into an empty socket; whoever does not take it is not worth waiting for. */
+/* A short answer always fits into the empty socket, so a client that cannot take it is dropped. */
 static void answer(struct pair *pair, const char *text)
 {
 	if (send(pair->near.fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT) < 0 || *text != '+')
@@ -67,7 +68,7 @@ static void refuse(struct pair *pair)
 	answer(pair, pair->from_deputy ? "-125 the job is not known here any more\n" : "-\n");
 }
 
-static void not_now(struct pair *pair)
+static void answer_retry(struct pair *pair)
 {
 	answer(pair, pair->from_deputy ? "w\n" : "-\n");
 }
@@ -77,20 +78,20 @@ static void begin(struct pair *pair, const struct route *route)
 	char text[MAX_LINE + 8];
 	memcpy(pair->id, route->id, sizeof pair->id);
 	if (route->kind == ROUTE_LOCAL) {
-		/* The job's user can stop who should accept: with a full backlog nobody here waits for him. */
+		/* The job's user can stop the shim, so never block on its full backlog. */
 		pair->far.fd = unix_connect(route->text, SOCK_NONBLOCK);
 		if (pair->far.fd >= 0)
 			answer(pair, "+\n");
 		else
-			not_now(pair);
+			answer_retry(pair);
 	} else if (route->kind == ROUTE_PEER) {
 		memcpy(pair->greeting, route->greeting, sizeof pair->greeting);
 		pair->far.fd = overlay_connect(route->address);
 		pair->state = PAIR_CONNECTING;
 		if (pair->far.fd < 0)
-			not_now(pair);
+			answer_retry(pair);
 	} else if (route->kind == ROUTE_WAIT) {
-		not_now(pair);
+		answer_retry(pair);
 	} else if (route->kind == ROUTE_OVER) {
 		snprintf(text, sizeof text, "-%s\n", route->text);
 		answer(pair, text);
@@ -99,7 +100,10 @@ static void begin(struct pair *pair, const struct route *route)
 	}
 }
 
-/* Byte by byte: what follows the line is not ours. 1 a whole line, 0 not yet, -1 gone or too long. */
+/*
+ * Reads byte by byte, because the data after the line must be forwarded. Returns 1 for a complete line, 0 if more is
+ * needed, and -1 on disconnect or if the line is too long.
+ */
 static int read_line(struct pair *pair, int fd)
 {
 	while (pair->length + 1 < sizeof pair->line) {
@@ -117,7 +121,7 @@ static int read_line(struct pair *pair, int fd)
 	return -1;
 }
 
-static void hear_greeting(struct pair *pair)
+static void read_greeting(struct pair *pair)
 {
 	int got = read_line(pair, pair->near.fd);
 	if (got < 0)
@@ -135,22 +139,22 @@ static void connected(struct pair *pair)
 	getsockopt(pair->far.fd, SOL_SOCKET, SO_ERROR, &error, &size);
 	size_t length = strlen(pair->greeting);
 	if (error != 0 || send(pair->far.fd, pair->greeting, length, MSG_NOSIGNAL) != (ssize_t)length)
-		not_now(pair);
+		answer_retry(pair);
 	else
 		pair->state = PAIR_ASKING;
 }
 
-static void hear_answer(struct pair *pair)
+static void read_peer_answer(struct pair *pair)
 {
 	int got = read_line(pair, pair->far.fd);
 	if (got > 0 && strcmp(pair->line, "+") == 0)
 		answer(pair, "+\n");
 	else if (got != 0)
-		not_now(pair);
+		answer_retry(pair);
 }
 
-/* Gives what is left to the other half: -1 when that is gone. */
-static int give_rest(struct half *from, const struct half *to)
+/* Sends buffered bytes to the other half. Returns -1 if it is gone. */
+static int flush_buffered(struct half *from, const struct half *to)
 {
 	ssize_t n = send(to->fd, from->rest, from->length, MSG_NOSIGNAL | MSG_DONTWAIT);
 	if (n < 0)
@@ -164,7 +168,7 @@ static int give_rest(struct half *from, const struct half *to)
 	return 0;
 }
 
-static int take(struct half *from, const struct half *to)
+static int forward(struct half *from, const struct half *to)
 {
 	static unsigned char bytes[PIECE];
 	ssize_t n = read_some(from->fd, bytes, sizeof bytes);
@@ -191,24 +195,24 @@ static void splice_bytes(struct pair *pair, const struct pollfd fds[2])
 		struct half *from = halves[i], *to = halves[1 - i];
 		int result = 0;
 		if (from->length > 0 && fds[1 - i].revents)
-			result = give_rest(from, to);
+			result = flush_buffered(from, to);
 		else if (from->length == 0 && fds[i].revents)
-			result = take(from, to);
+			result = forward(from, to);
 		if (result < 0)
 			pair->state = PAIR_OVER;
 	}
 }
 
-void pair_move(struct pair *pair, const struct pollfd fds[2])
+void pair_handle_events(struct pair *pair, const struct pollfd fds[2])
 {
 	if (pair->state == PAIR_OPEN)
 		splice_bytes(pair, fds);
 	else if (pair->state == PAIR_GREETING && fds[0].revents)
-		hear_greeting(pair);
+		read_greeting(pair);
 	else if (pair->state != PAIR_GREETING && fds[0].revents & (POLLHUP | POLLERR))
 		pair->state = PAIR_OVER;
 	else if (pair->state == PAIR_CONNECTING && fds[1].revents)
 		connected(pair);
 	else if (pair->state == PAIR_ASKING && fds[1].revents)
-		hear_answer(pair);
+		read_peer_answer(pair);
 }

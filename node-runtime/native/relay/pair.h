@@ -1,4 +1,4 @@
-/* One connection through the relay: who came, where it leads, and what lies between. */
+/* One connection through the relay: the client's socket, the destination's socket and their buffers. */
 #ifndef RELAY_PAIR_H
 #define RELAY_PAIR_H
 
@@ -9,30 +9,30 @@
 
 struct half {
 	int fd;
-	unsigned char *rest; /* what came from here and did not fit into the other half yet; nothing more is read meanwhile */
+	unsigned char *rest; /* bytes from this half that the other could not take yet; reading pauses meanwhile */
 	size_t length;
 };
 
 struct pair {
 	struct pair *next;
 	enum { PAIR_GREETING, PAIR_CONNECTING, PAIR_ASKING, PAIR_OPEN, PAIR_OVER } state;
-	struct half near, far; /* who came; where it leads */
+	struct half near, far; /* the client and the destination */
 	int from_deputy;
-	uid_t user;            /* of a deputy */
-	struct in6_addr home;  /* of a relay: where it came from */
-	long deadline;         /* monotonic ms, until it is open */
+	uid_t user;            /* the uid, if the client is a deputy */
+	struct in6_addr home;  /* the source address, if the client is a relay */
+	long deadline;         /* for reaching PAIR_OPEN, in monotonic ms */
 	char id[16];
-	char line[MAX_LINE];  /* the greeting, then the answer of the relay over there */
+	char line[MAX_LINE];  /* the greeting, and later the answer of the peer's relay */
 	size_t length;
 	char greeting[MAX_LINE];
 };
 
-/* NULL when there is no memory for it; the descriptor is closed then. */
+/* If memory is exhausted, closes the descriptor and returns NULL. */
 struct pair *pair_new(int fd, long now);
 
-/* What it waits for, and what that brought. */
+/* pair_poll fills in the two poll entries, and pair_handle_events acts on their results. */
 void pair_poll(const struct pair *pair, struct pollfd fds[2]);
-void pair_move(struct pair *pair, const struct pollfd fds[2]);
+void pair_handle_events(struct pair *pair, const struct pollfd fds[2]);
 
 void pair_free(struct pair *pair);
 

@@ -1,4 +1,4 @@
-/* Where a connection may go: what the agent wrote into RELAY_FOLDER. */
+/* The routing table that the agent writes to RELAY_DIR. */
 #ifndef RELAY_ROUTE_H
 #define RELAY_ROUTE_H
 
@@ -10,15 +10,15 @@
 struct route {
 	enum { ROUTE_REFUSED, ROUTE_LOCAL, ROUTE_PEER, ROUTE_WAIT, ROUTE_OVER } kind;
 	char id[16];
-	char text[MAX_LINE];        /* local: path of the shim's socket; over: `STATUS TEXT` */
-	char greeting[MAX_LINE];    /* peer: what to say to its relay */
-	struct sockaddr_in6 address; /* peer: where that is, without its port */
+	char text[MAX_LINE];        /* local: the path of the shim's socket; over: `STATUS TEXT` */
+	char greeting[MAX_LINE];    /* peer: the greeting for its relay */
+	struct sockaddr_in6 address; /* peer: its address, without the port */
 };
 
-/* A deputy's `ID TOKEN`; `user` is who it is. */
+/* Routes the greeting `ID TOKEN` of a deputy that runs as `user`. */
 struct route route_out(char *line, uid_t user);
 
-/* A relay's `ID G TOKEN`, from the home with this address. */
+/* Routes the greeting `ID GENERATION TOKEN` of the relay on the home with this address. */
 struct route route_in(char *line, const struct in6_addr *from);
 
 #endif

@@ -1,13 +1,12 @@
 /*
- * Loaded into CRIU for the restore of a job with a terminal. A task has its controlling terminal from its parent, since it
- * was forked, unless it leads its session; CRIU hands it to the leader alone, and when all have been forked (criu/tty.c), so a
- * shell below pid 1 could no longer tell the terminal whose turn it is: ^C would reach nobody but the shell. Pid 1 takes
- * it earlier here: when CRIU opens its transport socket in it, all mounts are there, and none was forked. So the terminal,
- * which CRIU opens later, is opened here, too, and handed to CRIU when it asks for it.
- *
- * It is also loaded for every restore away from home, because it works around an NFS problem with FIFOs (see open_file).
- *
- * For the C library that CRIU is linked with, whichever that is: nothing is asked of it but where errno and the environment are.
+ * Preloaded into CRIU for the restore of a job with a terminal. A task inherits its controlling terminal when it is
+ * forked, unless it leads its session. CRIU assigns the terminal only to the leader, and only after all tasks are
+ * forked (criu/tty.c). A shell below pid 1 could then no longer set the foreground group, and ^C would reach only the
+ * shell.
+ * This library makes pid 1 acquire the terminal earlier, when CRIU opens its transport socket there: all mounts exist
+ * by then, and no task has been forked. The terminal is opened at that point, and handed to CRIU when it asks for it
+ * later.
+ * It works with any C library, from which it needs only errno and the environment.
  */
 #define _GNU_SOURCE
 #include <asm/ioctls.h>
@@ -22,51 +21,51 @@
 #include "../common/raw-call.h"
 #include "../shim/launch.h"
 
-/* Out of the way of all descriptors that pid 1 has, and of CRIU's own. */
+/* Above all descriptors of pid 1 and of CRIU. */
 enum { FD_HIGH = 500 };
 
-/* A job's own terminal is the first of its devpts. */
+/* A job's own terminal is the first one of its devpts. */
 #define PTMX "/dev/ptmx"
 enum { NUMBER = 0 };
 
 char *getenv(const char *name);
 
-/* Both ends, while CRIU has not opened them. */
+/* Both ends of the terminal, until CRIU opens them. */
 static int master = -1, slave = -1;
 
-static int is_first(void)
+static int is_pid_1(void)
 {
 	return call(SYS_getpid, 0, 0, 0, 0) == 1;
 }
 
-static void drop(int *fd)
+static void close_fd(int *fd)
 {
 	if (*fd >= 0)
 		call(SYS_close, *fd, 0, 0, 0);
 	*fd = -1;
 }
 
-static int high(long fd)
+static int move_to_high_fd(long fd)
 {
 	int copy = (int)call(SYS_fcntl, fd, F_DUPFD_CLOEXEC, FD_HIGH, 0), low = (int)fd;
-	drop(&low);
+	close_fd(&low);
 	return copy;
 }
 
-/* Where it does not succeed, CRIU goes on as it would without us. */
-static void take(const char *terminal)
+/* On failure, CRIU continues as it would without this library. */
+static void acquire_terminal(const char *terminal)
 {
 	int number = -1, unlocked = 0;
-	/* Not among the job's files yet? That would be a terminal of this machine. */
+	/* Outside the job's root, this would open a terminal of the host. */
 	if (call(SYS_access, (long)SHIM_INSIDE, F_OK, 0, 0) != 0)
 		return;
-	master = high(call(SYS_openat, AT_FDCWD, (long)PTMX, O_RDWR | O_NOCTTY | O_CLOEXEC, 0));
+	master = move_to_high_fd(call(SYS_openat, AT_FDCWD, (long)PTMX, O_RDWR | O_NOCTTY | O_CLOEXEC, 0));
 	call(SYS_ioctl, master, TIOCGPTN, (long)&number, 0);
 	call(SYS_ioctl, master, TIOCSPTLCK, (long)&unlocked, 0);
-	slave = number != NUMBER ? -1 : high(call(SYS_openat, AT_FDCWD, (long)terminal, O_RDWR | O_NOCTTY | O_CLOEXEC, 0));
+	slave = number != NUMBER ? -1 : move_to_high_fd(call(SYS_openat, AT_FDCWD, (long)terminal, O_RDWR | O_NOCTTY | O_CLOEXEC, 0));
 	if (slave < 0 || call(SYS_ioctl, slave, TIOCSCTTY, 0, 0) < 0) {
-		drop(&slave);
-		drop(&master);
+		close_fd(&slave);
+		close_fd(&master);
 	}
 }
 
@@ -74,11 +73,11 @@ int socket(int domain, int type, int protocol)
 {
 	static int done;
 	const char *terminal = getenv("PLUMPOS_TERMINAL");
-	if (!is_first()) {
-		drop(&master);
-		drop(&slave);
+	if (!is_pid_1()) {
+		close_fd(&master);
+		close_fd(&slave);
 	} else if (domain == AF_UNIX && terminal != NULL && !done) {
-		take(terminal);
+		acquire_terminal(terminal);
 		done = slave >= 0;
 	}
 	return (int)or_errno(call(SYS_socket, domain, type, protocol, 0));
@@ -110,30 +109,30 @@ static long open_file(int directory, const char *path, int flags, long mode)
 	return result;
 }
 
-/* What the headers of our own C library call it is not the name in CRIU's. */
+/* Our C library's headers may redefine this name, but CRIU's library calls it openat64. */
 #undef openat64
-int openat64(int folder, const char *path, int flags, ...)
+int openat64(int directory, const char *path, int flags, ...)
 {
 	va_list rest;
 	va_start(rest, flags);
 	long mode = (flags & (O_CREAT | O_TMPFILE)) != 0 ? va_arg(rest, int) : 0;
 	va_end(rest);
-	if (master < 0 || !is_first() || !ends_with(path, "/ptmx"))
-		return (int)or_errno(open_file(folder, path, flags | O_LARGEFILE, mode));
+	if (master < 0 || !is_pid_1() || !ends_with(path, "/ptmx"))
+		return (int)or_errno(open_file(directory, path, flags | O_LARGEFILE, mode));
 	int opened = master;
 	master = -1;
 	call(SYS_fcntl, opened, F_SETFL, flags, 0);
 	return opened;
 }
 
-/* CRIU makes it the controlling one when it has opened it; from then on it does not hang up without us. */
+/* Once CRIU has made the terminal the controlling one, it no longer hangs up when we close our end. */
 int ioctl(int fd, unsigned long request, ...)
 {
 	va_list rest;
 	va_start(rest, request);
 	long result = call(SYS_ioctl, fd, (long)request, (long)va_arg(rest, void *), 0);
 	va_end(rest);
-	if (request == TIOCSCTTY && is_first())
-		drop(&slave);
+	if (request == TIOCSCTTY && is_pid_1())
+		close_fd(&slave);
 	return (int)or_errno(result);
 }

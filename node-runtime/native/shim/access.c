@@ -1,3 +1,4 @@
+/* Implements `shim access`, which checks file permissions as the job's user. */
 #define _GNU_SOURCE
 #include "access.h"
 
@@ -15,14 +16,14 @@ static int fail(const char *stage)
 	return 1;
 }
 
-static void tell_size(size_t number, const char *path)
+static void print_size(size_t number, const char *path)
 {
 	struct stat state;
 	if (stat(path, &state) == 0)
 		printf("%zu size %lld %lu\n", number, (long long)state.st_blocks * 512, (unsigned long)state.st_nlink);
 }
 
-static void tell_refusal(size_t number, const char *modes, const char *path)
+static void print_if_denied(size_t number, const char *modes, const char *path)
 {
 	int mode = F_OK;
 	for (; *modes != ':'; modes++)
@@ -31,27 +32,27 @@ static void tell_refusal(size_t number, const char *modes, const char *path)
 		printf("%zu %d\n", number, errno);
 }
 
-static void each(const struct words *asked, int sizes)
+static void check_all(const struct string_list *requests, int sizes)
 {
-	for (size_t i = 0; i < asked->count; i++) {
-		const char *colon = strchr(asked->at[i], ':');
-		if (colon == NULL || (*asked->at[i] == 's') != sizes)
+	for (size_t i = 0; i < requests->count; i++) {
+		const char *colon = strchr(requests->at[i], ':');
+		if (colon == NULL || (*requests->at[i] == 's') != sizes)
 			continue;
 		if (sizes)
-			tell_size(i, colon + 1);
+			print_size(i, colon + 1);
 		else
-			tell_refusal(i, asked->at[i], colon + 1);
+			print_if_denied(i, requests->at[i], colon + 1);
 	}
 }
 
-int access_check(struct spec *spec, char **words)
+int access_check(struct spec *spec, char **args)
 {
-	(void)words;
-	each(&spec->args, 1);
+	(void)args;
+	check_all(&spec->args, 1);
 	if (spec->root == NULL || chroot(spec->root) < 0 || chdir("/") < 0)
 		return fail("root");
-	if (drop_rights(spec) < 0)
+	if (drop_privileges(spec) < 0)
 		return fail("rights");
-	each(&spec->args, 0);
+	check_all(&spec->args, 0);
 	return 0;
 }

@@ -1,14 +1,19 @@
-/* `shim access`: what a job's user could not open again; CRIU opens on the target with her rights and no others. */
+/*
+ * `shim access` finds files that a job's user could not reopen. CRIU reopens them on the target with that user's
+ * permissions only.
+ */
 #ifndef SHIM_ACCESS_H
 #define SHIM_ACCESS_H
 
 #include "spec.h"
 
 /*
- * As uid, gid and groups of the specification, below its root, for each `arg=MODES:PATH`, MODES of `r`, `w`, or `-` for the
- * way there only. Prints `NUMBER ERRNO` for each that is refused, NUMBER counting from 0. `arg=s:PATH` is asked as root and
- * outside: prints `NUMBER size BYTES NAMES`, what the file occupies and how many names it has.
+ * Checks each `arg=MODES:PATH` with the specification's uid, gid and groups, below its root. MODES consists of `r` and
+ * `w`, or is `-` to check only that the path can be reached. Prints `INDEX ERRNO` for each refused path, counting from
+ * 0.
+ * `arg=s:PATH` is examined as root and outside the job's root. It prints `INDEX size BYTES LINKS`: the space that the
+ * file occupies and its link count.
  */
-int access_check(struct spec *spec, char **words);
+int access_check(struct spec *spec, char **args);
 
 #endif

@@ -1,3 +1,4 @@
+/* Moves data between the program's descriptors and the channels of the job stream. */
 #define _GNU_SOURCE
 #include "channels.h"
 
@@ -14,11 +15,11 @@
 #include "others.h"
 
 enum {
-	FRUGAL = 256 * 1024, /* so much of stdin is counted as taken only when the program has read it */
+	EXACT_STDIN_BYTES = 256 * 1024, /* this much of stdin is acknowledged only once the program has read it */
 	SMALL_PIPE = 4096,
 	LARGE_PIPE = 65536,
 	MODE_LASTS_MS = 2000,
-	MODE_POLL_MS = 200, /* through /proc */
+	MODE_POLL_MS = 200, /* the check reads /proc, so limit its rate */
 };
 
 struct source sources[CHANNELS];
@@ -43,9 +44,9 @@ void channels_open(void)
 		fcntl(FD_IN, F_SETPIPE_SZ, SMALL_PIPE);
 }
 
-static int is_frugal(const struct sink *sink)
+static int is_exact(const struct sink *sink)
 {
-	return sink == &sinks[CHANNEL_IN] && sink->ring.base < FRUGAL;
+	return sink == &sinks[CHANNEL_IN] && sink->ring.base < EXACT_STDIN_BYTES;
 }
 
 void channels_poll(struct pollfd fds[CHANNELS])
@@ -54,7 +55,7 @@ void channels_poll(struct pollfd fds[CHANNELS])
 		struct source *source = &sources[i];
 		struct sink *sink = &sinks[i];
 		fds[i] = (struct pollfd){ .fd = -1 };
-		if (is_source(i) && ring_room(&source->ring) > 0)
+		if (is_source(i) && ring_space(&source->ring) > 0)
 			fds[i] = (struct pollfd){ .fd = source->fd, .events = POLLIN };
 		else if (i == CHANNEL_IN || (i == CHANNEL_KEYS && ring_used(&sink->ring) > 0))
 			fds[i] = (struct pollfd){ .fd = sink->fd };
@@ -63,7 +64,7 @@ void channels_poll(struct pollfd fds[CHANNELS])
 	}
 }
 
-/* What the program has read of its stdin, although more may lie in the pipe. */
+/* Acknowledges only what the program has really read, not what is still in the pipe. */
 static void count_taken(struct sink *in)
 {
 	int unread = 0;
@@ -82,11 +83,11 @@ static void reader_gone(struct sink *sink)
 	sink->ring.base = sink->ring.end;
 }
 
-/* A pipe of one page can be written to only while it is empty: that is how we know that the program took what was in it. */
-static void feed(struct sink *sink, short events)
+/* A one-page pipe is writable only while it is empty, so POLLOUT shows that the program has read its contents. */
+static void write_input(struct sink *sink, short events)
 {
 	struct ring *ring = &sink->ring;
-	int frugal = is_frugal(sink);
+	int exact = is_exact(sink);
 	if (events & POLLERR) {
 		reader_gone(sink);
 		return;
@@ -94,11 +95,11 @@ static void feed(struct sink *sink, short events)
 	if (!(events & POLLOUT))
 		return;
 	sink->taken = ring->base;
-	if (ring_used(ring) > 0 && ring_write(ring, sink->fd, frugal ? SMALL_PIPE : ring->size) < 0 && errno != EAGAIN)
+	if (ring_used(ring) > 0 && ring_write(ring, sink->fd, exact ? SMALL_PIPE : ring->size) < 0 && errno != EAGAIN)
 		reader_gone(sink);
-	if (frugal && !is_frugal(sink))
+	if (exact && !is_exact(sink))
 		fcntl(sink->fd, F_SETPIPE_SZ, LARGE_PIPE);
-	if (!is_frugal(sink))
+	if (!is_exact(sink))
 		sink->taken = ring->base;
 }
 
@@ -121,43 +122,44 @@ static void end_output(struct source *source)
 void channel_close(struct source *source)
 {
 	end_output(source);
-	source->ring.end = source->sent; /* of what is under way the other side will tell */
+	source->ring.end = source->sent; /* the peer will acknowledge what was already sent */
 }
 
-static void draw(struct source *source)
+static void read_output(struct source *source)
 {
 	ssize_t n = ring_read(&source->ring, source->fd);
-	if (n > 0 && (source->ring.end & (source->ring.size - 1)) == 0 && ring_room(&source->ring) > 0)
-		ring_read(&source->ring, source->fd); /* the rest of it, from the beginning of the ring on */
-	source->more = n > 0 && ring_room(&source->ring) == 0;
+	if (n > 0 && (source->ring.end & (source->ring.size - 1)) == 0 && ring_space(&source->ring) > 0)
+		ring_read(&source->ring, source->fd); /* the ring wrapped around, so read the rest */
+	source->more = n > 0 && ring_space(&source->ring) == 0;
 	if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
 		end_output(source);
 }
 
-static void pass_signals(struct sink *sink, const struct program *program)
+static void deliver_signals(struct sink *sink, const struct program *program)
 {
 	const unsigned char *bytes;
 	while (ring_used(&sink->ring) > 0) {
-		ring_look(&sink->ring, sink->ring.base, &bytes);
+		ring_peek(&sink->ring, sink->ring.base, &bytes);
 		pid_t group = sinks[CHANNEL_KEYS].fd < 0 ? -1 : tcgetpgrp(FD_MASTER);
 		if (!program->exited)
 			kill(*bytes < 128 ? program->pid : group > 0 ? -group : -program->pid, *bytes & 127);
-		if (!program->exited && (*bytes & 127) == SIGCONT) /* a shell that was stopped while another had its terminal */
+		/* a shell that was stopped while another group had its terminal */
+		if (!program->exited && (*bytes & 127) == SIGCONT)
 			kill(program->pid, SIGCONT);
 		sink->ring.base++;
 	}
 	sink->taken = sink->ring.base;
 }
 
-/* After the end of all tasks: what they wrote is there, and an empty pipe is the end of it. */
-static void draw_last(struct source *source)
+/* Call after all tasks have exited. Their output is then in the pipe, so an empty pipe is its end. */
+static void drain_output(struct source *source)
 {
-	while (source->fd >= 0 && ring_room(&source->ring) > 0) {
+	while (source->fd >= 0 && ring_space(&source->ring) > 0) {
 		if (ring_read(&source->ring, source->fd) > 0) {
-			source->more = ring_room(&source->ring) == 0;
+			source->more = ring_space(&source->ring) == 0;
 			continue;
 		}
-		source->dry = 1;
+		source->drained = 1;
 		source->more = 0;
 		if (source->fd == FD_MASTER || errno != EAGAIN)
 			end_output(source);
@@ -169,37 +171,37 @@ void channels_move(const struct pollfd fds[CHANNELS], const struct program *prog
 {
 	for (int i = 0; i < CHANNELS; i++) {
 		if (i == CHANNEL_SIGNALS)
-			pass_signals(&sinks[i], program);
-		else if (is_source(i) && program->exited && program->alone && !sources[i].dry)
-			draw_last(&sources[i]);
-		else if (is_source(i) && (fds[i].revents || (sources[i].more && ring_room(&sources[i].ring) > 0)))
-			draw(&sources[i]);
+			deliver_signals(&sinks[i], program);
+		else if (is_source(i) && program->exited && program->alone && !sources[i].drained)
+			drain_output(&sources[i]);
+		else if (is_source(i) && (fds[i].revents || (sources[i].more && ring_space(&sources[i].ring) > 0)))
+			read_output(&sources[i]);
 		else if (!is_source(i) && fds[i].revents)
-			feed(&sinks[i], fds[i].revents);
+			write_input(&sinks[i], fds[i].revents);
 	}
 	end_input(&sinks[CHANNEL_IN]);
-	if (program->exited && is_frugal(&sinks[CHANNEL_IN]))
+	if (program->exited && is_exact(&sinks[CHANNEL_IN]))
 		count_taken(&sinks[CHANNEL_IN]);
 }
 
 int channels_drained(void)
 {
 	for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
-		if (!(sources[i].ended || sources[i].dry) || sources[i].sent < sources[i].ring.end)
+		if (!(sources[i].ended || sources[i].drained) || sources[i].sent < sources[i].ring.end)
 			return 0;
 	return 1;
 }
 
 int channels_mode(int ask)
 {
-	static long read_at = -MODE_LASTS_MS; /* who has a line writes something, and waits for the next */
-	static long looked;
+	static long read_at = -MODE_LASTS_MS; /* MODE_READ lasts a while, since a program pauses between reads */
+	static long checked_at;
 	long now = monotonic_ms();
 	struct termios state;
 	if (sinks[CHANNEL_KEYS].fd < 0 || tcgetattr(FD_MASTER, &state) < 0)
 		return 0;
-	if (ask == ASK_READERS && (now < looked || now - looked >= MODE_POLL_MS)) {
-		looked = now;
+	if (ask == ASK_READERS && (now < checked_at || now - checked_at >= MODE_POLL_MS)) {
+		checked_at = now;
 		if (others_read(FD_MASTER))
 			read_at = now;
 	}

@@ -1,4 +1,4 @@
-/* The program of a job and what it reads and writes, as channels of the job stream. */
+/* A job's program, and its stdio as channels of the job stream. */
 #ifndef SHIM_CHANNELS_H
 #define SHIM_CHANNELS_H
 
@@ -15,7 +15,7 @@ struct program {
 	int exited, wait_status;
 	int alone;          /* no task of the job is left */
 	int stopped;        /* the signal that stopped it, or 0 */
-	long changed;       /* when that changed, monotonic ms */
+	long changed;       /* when `stopped` changed, in monotonic ms */
 };
 
 static inline int is_source(int channel)
@@ -25,20 +25,20 @@ static inline int is_source(int channel)
 
 void channels_open(void);
 
-/* One entry a channel, then what they say is done. */
+/* channels_poll fills in one poll entry per channel, and channels_move acts on the results. */
 void channels_poll(struct pollfd fds[CHANNELS]);
 void channels_move(const struct pollfd fds[CHANNELS], const struct program *program);
 
-/* Whoever read this channel at home is gone. */
+/* Closes a channel whose reader at home is gone. */
 void channel_close(struct source *source);
 
-/* After the end of the program: everything it wrote has been read and sent. */
+/* Whether all output has been read and sent, after the program's exit. */
 int channels_drained(void);
 
-/* How the terminal is read: bits of stream_mode. `ask`: one of stream_ask. */
+/* Returns the terminal's mode as stream_mode bits. `ask` is a stream_ask. */
 int channels_mode(int ask);
 
-/* Collects whatever has ended, stopped or gone on. */
+/* Reaps children, and records whether the program has exited, stopped or continued. */
 void program_collect(struct program *program);
 
 #endif

@@ -1,3 +1,4 @@
+/* Flushes a job's writes on NFS to its home. */
 #define _GNU_SOURCE
 #include "flush.h"
 
@@ -9,9 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FIRST_PORT = 20000, LAST_PORT = 29999 }; /* NFS_PORTS of model/ports.ts: other servers' files are home's affair */
+/* NFS_PORTS in model/ports.ts. Mounts of other NFS servers are home's responsibility. */
+enum { FIRST_PORT = 20000, LAST_PORT = 29999 };
 
-static int is_of_home(const struct mntent *mount)
+static int is_home_mount(const struct mntent *mount)
 {
 	const char *port = strstr(mount->mnt_opts, ",port=");
 	int number = port == NULL ? 0 : atoi(port + strlen(",port="));
@@ -25,11 +27,11 @@ int flush_files(void)
 	FILE *mounts = setmntent("/proc/self/mounts", "re");
 	struct mntent *mount;
 	while (mounts != NULL && (mount = getmntent(mounts)) != NULL) {
-		if (!is_of_home(mount))
+		if (!is_home_mount(mount))
 			continue;
 		int top = open(mount->mnt_dir, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 		if (top < 0)
-			sync(); /* a folder its user may pass, but not read */
+			sync(); /* the user may search this directory but not read it */
 		else if (syncfs(top) < 0)
 			error = errno;
 		close(top);
@@ -39,11 +41,11 @@ int flush_files(void)
 	return error;
 }
 
-int flush_folders(char **folders)
+int flush_directories(char **directories)
 {
 	int failed = 0;
-	for (; *folders != NULL; folders++) {
-		int top = open(*folders, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	for (; *directories != NULL; directories++) {
+		int top = open(*directories, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 		if (top < 0 || syncfs(top) < 0) {
 			printf("%d %s\n", errno, strerror(errno));
 			failed = 1;

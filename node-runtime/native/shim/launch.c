@@ -1,3 +1,6 @@
+/*
+ * Implements `shim launch`, which creates a job's namespaces and pid 1, and `shim criu`, which prepares CRIU's process.
+ */
 #define _GNU_SOURCE
 #include "launch.h"
 
@@ -22,7 +25,7 @@
 #include "program.h"
 #include "seal.h"
 
-enum { FD_RESTORE_NET = 9 }; /* as criu is told */
+enum { FD_RESTORE_NET = 9 }; /* must match criu/criu-args.ts */
 
 static int report_to;
 
@@ -45,8 +48,8 @@ static void join_cgroup(const struct spec *spec)
 	close(procs);
 }
 
-/* The agent's own is that of one who must live. */
-static void forget_score(void)
+/* Do not let the job inherit the agent's protection from the OOM killer. */
+static void reset_oom_score_adj(void)
 {
 	int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	if (score < 0 || write_all(score, "0", 1) < 0)
@@ -73,19 +76,19 @@ static void open_as_user(const struct spec *spec, struct stdio *stdio)
 		fail("user");
 }
 
-/* What pid 1 keeps goes to the numbers its copy looks for; everything else is closed with the exec. */
-static void keep(const struct stdio *stdio, int listener)
+/* Moves the descriptors that pid 1 keeps to the numbers in fds.h. The exec closes all others. */
+static void install_fds(const struct stdio *stdio, int listener)
 {
-	const int kept[] = { listener, stdio->in, stdio->out, stdio->err, stdio->master, stdio->slave,
+	const int fds[] = { listener, stdio->in, stdio->out, stdio->err, stdio->master, stdio->slave,
 		             stdio->files[0], stdio->files[1], stdio->files[2] };
 	int null = open("/dev/null", O_RDWR);
 	for (int i = 0; i < 3; i++)
 		if (dup2(null, i) < 0)
 			fail("/dev/null");
-	for (int i = 0; i < (int)(sizeof kept / sizeof kept[0]); i++)
-		if (kept[i] < 0)
+	for (int i = 0; i < (int)(sizeof fds / sizeof fds[0]); i++)
+		if (fds[i] < 0)
 			close(FD_LISTEN + i);
-		else if (dup2(kept[i], FD_LISTEN + i) < 0)
+		else if (dup2(fds[i], FD_LISTEN + i) < 0)
 			fail("descriptors");
 }
 
@@ -94,7 +97,7 @@ static void set_up(const struct spec *spec)
 	const char *what;
 	if (setsid() < 0 || (spec->host != NULL && sethostname(spec->host, strlen(spec->host)) < 0))
 		fail("host name");
-	/* Home lets its files be reached as she may reach them there, by her groups, too. */
+	/* Home checks access with the user's own permissions, which include the supplementary groups. */
 	if (setgroups(spec->group_count, spec->groups) < 0)
 		fail("groups");
 	if (mounts_make(spec, &what) < 0)
@@ -118,13 +121,13 @@ static void await_exec(int report)
 	_exit(1);
 }
 
-static void first_process(const struct spec *spec)
+static void run_init(const struct spec *spec)
 {
 	struct stdio stdio;
 	char number[16];
 	int report;
 	set_up(spec);
-	/* Only root connects: the job's user must not read what she did not get yet. */
+	/* Only root may connect, so that the job's user cannot read output that has not been delivered yet. */
 	int listener = fcntl(unix_listen(spec->socket, 0600), F_DUPFD_CLOEXEC, FD_FREE + 1);
 	if (listener < 0)
 		fail("socket");
@@ -134,9 +137,9 @@ static void first_process(const struct spec *spec)
 		fail("pid");
 	await_exec(report);
 	report_to = fcntl(report_to, F_DUPFD_CLOEXEC, FD_FREE + 1);
-	keep(&stdio, listener);
-	/* Whatever the agent may: no task of a job comes before the owner's programs. */
-	if (setrlimit(RLIMIT_RTPRIO, &(struct rlimit){ 0, 0 }) < 0 || drop_rights(spec) < 0)
+	install_fds(&stdio, listener);
+	/* Whatever the agent's limit is, a job must not get real-time priority over the programs of the PC's owner. */
+	if (setrlimit(RLIMIT_RTPRIO, &(struct rlimit){ 0, 0 }) < 0 || drop_privileges(spec) < 0)
 		fail("rights");
 	snprintf(number, sizeof number, "%d", program);
 	char *argv[] = { "init", number, NULL }, *env[] = { NULL };
@@ -144,9 +147,9 @@ static void first_process(const struct spec *spec)
 	fail(SHIM_INSIDE);
 }
 
-int launch(struct spec *spec, char **words)
+int launch(struct spec *spec, char **args)
 {
-	(void)words;
+	(void)args;
 	int ends[2];
 	char line[1024];
 	size_t length = 0;
@@ -157,7 +160,7 @@ int launch(struct spec *spec, char **words)
 		fail("specification");
 	}
 	join_cgroup(spec);
-	forget_score();
+	reset_oom_score_adj();
 	int net = open_netns(spec);
 	if (net >= 0 && setns(net, CLONE_NEWNET) < 0)
 		fail("netns");
@@ -166,7 +169,7 @@ int launch(struct spec *spec, char **words)
 	pid_t first = fork();
 	if (first == 0) {
 		report_to = ends[1];
-		first_process(spec);
+		run_init(spec);
 	}
 	close(ends[1]);
 	while (first > 0 && (n = read_some(ends[0], line + length, sizeof line - length)) > 0)
@@ -178,7 +181,7 @@ int launch(struct spec *spec, char **words)
 	return printf("started %d\n", first) < 0;
 }
 
-/* CRIU has a library of ours loaded, which lies beside this program. */
+/* Preloads one of our libraries into CRIU. They are next to this program. */
 static void preload(const char *library)
 {
 	char path[4096];
@@ -191,7 +194,7 @@ static void preload(const char *library)
 		fail(library);
 }
 
-/* Home's files, and of this machine what a restore needs. */
+/* Confines CRIU to home's files and to what a restore needs of this machine. */
 static void enter_seal(const struct spec *spec)
 {
 	const char *what;
@@ -203,22 +206,27 @@ static void enter_seal(const struct spec *spec)
 		fail("files of this machine");
 }
 
-/* What CRIU loses unless its own process has it: the cgroup, the groups, no_new_privs and the flags of the root's mount. */
-int restore(struct spec *spec, char **words)
+/*
+ * Sets what the tasks lose unless CRIU's own process has it: the cgroup, the groups, no_new_privs and the root's mount
+ * flags.
+ */
+int run_criu(struct spec *spec, char **args)
 {
 	report_to = STDERR_FILENO;
-	/* Of a dump. Asked before anything is opened, which would get that number. */
+	/* An open FD_PAGES means a dump. Check it before opening anything, which would get that number. */
 	if (fcntl(FD_PAGES, F_GETFD) >= 0)
 		preload("dump-pipes.so");
-	/* Of a restore: whoever stays outside is not the job's, and is not in its cgroup. */
+	/*
+	 * Mounts mean a restore. Fork before joining the cgroup, so that the processes outside the job stay out of it.
+	 */
 	if (spec->mounts.count > 0 && (spec->root == NULL || seal_pids() < 0))
 		fail("pid namespace");
 	join_cgroup(spec);
 	int net = open_netns(spec), null = open("/dev/null", O_RDONLY);
-	/* Of a restore: its tasks keep what they are born with, unless the image says something else. */
+	/* Restored tasks inherit this value unless the image sets another one. */
 	if (net >= 0)
-		forget_score();
-	/* Images come from another host, and CRIU would make any device that they name. */
+		reset_oom_score_adj();
+	/* Images come from another host, and CRIU would create any device node that they name. */
 	if (prctl(PR_CAPBSET_DROP, CAP_MKNOD, 0, 0, 0) < 0)
 		fail("capabilities");
 	if (setgroups(spec->group_count, spec->groups) < 0)
@@ -234,9 +242,9 @@ int restore(struct spec *spec, char **words)
 		fail("descriptors");
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		fail("rights");
-	/* A dump whose memory nobody takes is to fail, and to let go of the tasks. */
+	/* If the receiver of the memory is gone, the dump must fail cleanly and release the tasks. */
 	signal(SIGPIPE, SIG_IGN);
-	execvp(words[0], words);
-	fail(words[0]);
+	execvp(args[0], args);
+	fail(args[0]);
 	return 1;
 }

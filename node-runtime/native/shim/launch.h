@@ -1,18 +1,18 @@
-/* `shim launch`: a job from its specification on stdin; one line of answer on stdout. */
+/* `shim launch` starts a job from the specification on stdin, and prints a one-line result. */
 #ifndef SHIM_LAUNCH_H
 #define SHIM_LAUNCH_H
 
 #include "spec.h"
 
-/* Where pid 1's program lies inside the job: it must be in the job's own root, or nothing could be restored. */
+/* The path of pid 1's executable inside the job. CRIU can restore it only if it is below the job's own root. */
 #define SHIM_INSIDE "/dev/.plumpos/init"
 
-/* What a dump writes the memory to, where it is open. */
+/* The descriptor to which a dump writes the job's memory, if it is open. */
 enum { FD_PAGES = 3 };
 
-int launch(struct spec *spec, char **words);
+int launch(struct spec *spec, char **args);
 
-/* `shim criu -- PROGRAM…`: CRIU with what it does not restore itself. */
-int restore(struct spec *spec, char **words);
+/* `shim criu -- PROGRAM…` runs CRIU for a dump or a restore, with the state that CRIU does not restore itself. */
+int run_criu(struct spec *spec, char **args);
 
 #endif

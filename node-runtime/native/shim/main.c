@@ -1,14 +1,15 @@
 /*
- * shim: pid 1 of a job (inside, as `init`), and what starts it. Only the agent calls it.
- *   shim launch <specification             answers `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`
- *   shim criu -- PROGRAM… <specification     CRIU in the job's cgroup, groups and mounts, its network namespace as descriptor 9,
- *                                          `tty=` its terminal, by its name inside; descriptor 3 is left to it
- *   shim access <specification             which files of `arg=` its user could not open (again)
- *   shim locks|unlock PID…                 what stopped tasks hold, one JSON object a line; unlock: and lets it go
- *   shim relock PID… <lines of locks       takes them again; prints those that somebody else has now
- *   shim unrepair PID…                     TCP sockets that CRIU left in repair mode go on
- *   shim flush DIRECTORY…                     what was written below them is at home, or a line says why not
- *   shim cpuid                             prints the results of CPUID and XGETBV
+ * shim: starts a job and is its pid 1 (inside the job, under the name `init`). Only the agent calls it.
+ * - launch <SPEC: prints `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`.
+ * - criu -- PROGRAM… <SPEC: runs CRIU in the job's cgroup, groups and mounts, with the job's network namespace as
+ *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
+ * - access <SPEC: prints which `arg=` files the job's user could not reopen.
+ * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
+ * - unlock PID…: prints the locks and releases them.
+ * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
+ * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
+ * - flush DIRECTORY…: flushes the writes below the directories to home, and prints a line for each failure.
+ * - cpuid: prints the results of CPUID and XGETBV.
  */
 #define _GNU_SOURCE
 #include <stdio.h>
@@ -25,40 +26,40 @@
 #include "serve.h"
 #include "tasks.h"
 
-/* @param kept the last descriptor that stays open: one that the agent forgot to keep for itself is never a job's. */
-static int with_spec(int (*run)(struct spec *spec, char **words), char **words, unsigned kept)
+/* Closes all descriptors above `last_fd` first, so that one that the agent leaked never reaches a job. */
+static int with_spec(int (*run)(struct spec *spec, char **args), char **args, unsigned last_fd)
 {
 	static struct spec spec;
 	size_t length;
-	syscall(SYS_close_range, kept + 1, ~0U, 0);
+	syscall(SYS_close_range, last_fd + 1, ~0U, 0);
 	char *text = read_whole(STDIN_FILENO, MAX_SPEC, &length);
-	const char *wrong = text == NULL ? "(too long)" : spec_parse(&spec, text, length);
-	if (wrong == NULL)
-		return run(&spec, words);
-	printf("failed specification:%.100s 22 Invalid argument\n", wrong);
+	const char *invalid_key = text == NULL ? "(too long)" : spec_parse(&spec, text, length);
+	if (invalid_key == NULL)
+		return run(&spec, args);
+	printf("failed specification:%.100s 22 Invalid argument\n", invalid_key);
 	return 1;
 }
 
 int main(int argc, char **argv)
 {
-	const char *verb = argc > 1 ? argv[1] : "";
+	const char *command = argc > 1 ? argv[1] : "";
 	if (argc == 2 && strcmp(argv[0], "init") == 0)
-		return serve(atoi(verb));
-	if (argc == 2 && strcmp(verb, "launch") == 0)
+		return serve(atoi(command));
+	if (argc == 2 && strcmp(command, "launch") == 0)
 		return with_spec(launch, NULL, STDERR_FILENO);
-	if (argc == 2 && strcmp(verb, "access") == 0)
+	if (argc == 2 && strcmp(command, "access") == 0)
 		return with_spec(access_check, NULL, STDERR_FILENO);
-	if (argc > 3 && strcmp(verb, "criu") == 0 && strcmp(argv[2], "--") == 0)
-		return with_spec(restore, argv + 3, FD_PAGES);
-	if (argc > 2 && (strcmp(verb, "locks") == 0 || strcmp(verb, "unlock") == 0))
-		return locks_list(argv + 2, *verb == 'u');
-	if (argc > 2 && strcmp(verb, "relock") == 0)
+	if (argc > 3 && strcmp(command, "criu") == 0 && strcmp(argv[2], "--") == 0)
+		return with_spec(run_criu, argv + 3, FD_PAGES);
+	if (argc > 2 && (strcmp(command, "locks") == 0 || strcmp(command, "unlock") == 0))
+		return locks_list(argv + 2, *command == 'u');
+	if (argc > 2 && strcmp(command, "relock") == 0)
 		return locks_take(argv + 2);
-	if (argc > 2 && strcmp(verb, "unrepair") == 0)
+	if (argc > 2 && strcmp(command, "unrepair") == 0)
 		return sockets_unrepair(argv + 2);
-	if (argc > 2 && strcmp(verb, "flush") == 0)
-		return flush_folders(argv + 2);
-	if (argc == 2 && strcmp(verb, "cpuid") == 0)
+	if (argc > 2 && strcmp(command, "flush") == 0)
+		return flush_directories(argv + 2);
+	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
 	fprintf(stderr, "usage: shim launch | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | cpuid\n");
 	return 2;

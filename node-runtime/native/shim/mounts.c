@@ -1,3 +1,4 @@
+/* Builds a job's mount tree from the `mount=` records of its specification. */
 #define _GNU_SOURCE
 #include "mounts.h"
 
@@ -37,7 +38,7 @@ static long flags_of(char *text)
 	return flags;
 }
 
-/* Home's files may hold any link: none of them leads out of the job's root. */
+/* Resolves the target inside the job's root, because home's files may contain any symbolic link. */
 static int open_target(const char *root, const char *target)
 {
 	struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS };
@@ -56,13 +57,13 @@ static int with_flags(const char *at, unsigned long flags)
 	return mount(NULL, at, NULL, MS_BIND | MS_REMOUNT | flags, NULL);
 }
 
-/* mount_setattr(2), which not every C library knows; for these four flags its numbers are those of mount(2). */
+/* For mount_setattr(2), which not every C library has. Its values for our four flags equal those of mount(2). */
 struct attributes {
 	uint64_t set, clear, propagation, user;
 };
 enum { SETATTR = 442, RECURSIVE = 0x8000 };
 
-/* Those below it, too. */
+/* Sets the flags on a mount and on all mounts below it. */
 static int tree_with_flags(int top, unsigned long flags)
 {
 	struct attributes attributes = { .set = flags };
@@ -88,12 +89,12 @@ static int mount_nfs(const struct spec *spec, const char *source, const char *at
 	return result;
 }
 
-static int cover(const char *at)
+static int cover_with_empty(const char *at)
 {
 	return mount("tmpfs", at, "tmpfs", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=4k,mode=555");
 }
 
-/* What is open there, which it closes; -1 with errno, that of the open where it failed. */
+/* Bind-mounts the open descriptor and closes it. Returns -1 with errno, which is that of the open if `fd` is -1. */
 static int bind_open(int fd, const char *at, unsigned long more)
 {
 	char from[32];
@@ -106,26 +107,31 @@ static int bind_open(int fd, const char *at, unsigned long more)
 	return result;
 }
 
-/* A folder is covered by an empty one, a file by the job's own /dev/null: that is restored without options. */
+/*
+ * Covers a directory with an empty one, and a file with the job's own /dev/null, which CRIU restores without options.
+ */
 static int mask(const struct spec *spec, const char *at)
 {
 	struct stat state;
 	if (stat(at, &state) < 0)
 		return errno == ENOENT ? 0 : -1;
 	if (S_ISDIR(state.st_mode))
-		return cover(at);
-	/* Home may have any link there. */
+		return cover_with_empty(at);
+	/* Home may have any symbolic link at this path. */
 	return bind_open(open_target(spec->root, "/dev/null"), at, 0);
 }
 
-/* The kernel tells of mounts by paths without links: who finds one there was led elsewhere by somebody who may change a folder above it. */
+/*
+ * The kernel reports mount points without symbolic links. A link in `source` therefore means that someone with write
+ * access to a parent directory has redirected it, so links are refused.
+ */
 static int bind_exactly(const char *source, const char *at, unsigned long more)
 {
 	struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS };
 	return bind_open((int)syscall(SYS_openat2, AT_FDCWD, source, &how, sizeof how), at, more);
 }
 
-static int make(const struct spec *spec, const char *kind, const char *source, const char *at, unsigned long flags, const char *data)
+static int mount_by_kind(const struct spec *spec, const char *kind, const char *source, const char *at, unsigned long flags, const char *data)
 {
 	struct stat state;
 	if (strcmp(kind, "bind") == 0)
@@ -137,7 +143,7 @@ static int make(const struct spec *spec, const char *kind, const char *source, c
 	if (strcmp(kind, "mask") == 0)
 		return mask(spec, at);
 	if (strcmp(kind, "empty") == 0)
-		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0 : cover(at);
+		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0 : cover_with_empty(at);
 	if (strcmp(kind, "nfs4") == 0)
 		return mount_nfs(spec, source, at, flags, data);
 	if (strcmp(kind, "proc") == 0 || strcmp(kind, "sysfs") == 0 || strcmp(kind, "devpts") == 0 || strcmp(kind, "tmpfs") == 0)
@@ -146,7 +152,7 @@ static int make(const struct spec *spec, const char *kind, const char *source, c
 	return -1;
 }
 
-/* Whatever home has mounted there: the kernel mounts no /sys over the same one. */
+/* Unmounts everything that home has mounted at the target, because the kernel refuses to mount /sys over itself. */
 static int detach(const struct spec *spec, const char *target)
 {
 	char at[32];
@@ -162,7 +168,7 @@ static int detach(const struct spec *spec, const char *target)
 	}
 }
 
-/* A tab of its own stands in a field as \\t, a backslash twice. */
+/* Inside a field, a tab is escaped as \t and a backslash is doubled. */
 static void unescape(char *text)
 {
 	char *to = text;
@@ -174,8 +180,8 @@ static void unescape(char *text)
 	*to = 0;
 }
 
-/* KIND, SOURCE, TARGET, FLAGS, DATA between tabs. */
-static int one(const struct spec *spec, char *line)
+/* Applies one record with the tab-separated fields KIND, SOURCE, TARGET, FLAGS and DATA. */
+static int apply_mount(const struct spec *spec, char *line)
 {
 	char *fields[5] = { line };
 	char at[32];
@@ -194,9 +200,9 @@ static int one(const struct spec *spec, char *line)
 	if (target < 0)
 		return strcmp(fields[0], "empty") == 0 || (strcmp(fields[0], "mask") == 0 && errno == ENOENT) ? 0 : -1;
 	snprintf(at, sizeof at, "/proc/self/fd/%d", target);
-	int result = make(spec, fields[0], fields[1], at, (unsigned long)flags, fields[4]);
+	int result = mount_by_kind(spec, fields[0], fields[1], at, (unsigned long)flags, fields[4]);
 	close(target);
-	if (result > 0) { /* the bind is on top of it now */
+	if (result > 0) { /* reopen the target to reach the new bind mount, and set its flags */
 		target = open_target(spec->root, fields[2]);
 		snprintf(at, sizeof at, "/proc/self/fd/%d", target);
 		int tree = strcmp(fields[0], "tree") == 0;
@@ -206,7 +212,7 @@ static int one(const struct spec *spec, char *line)
 	return result;
 }
 
-/* Home's whole tree goes on as home's: what is mounted or taken away there later is so in the job. */
+/* A job that has home's whole tree also follows home's later mounts and unmounts. */
 static unsigned long propagation(const struct spec *spec)
 {
 	for (size_t i = 0; i < spec->mounts.count; i++)
@@ -222,7 +228,7 @@ int mounts_make(const struct spec *spec, const char **what)
 		return -1;
 	for (size_t i = 0; i < spec->mounts.count; i++) {
 		*what = spec->mounts.at[i];
-		if (one(spec, spec->mounts.at[i]) < 0)
+		if (apply_mount(spec, spec->mounts.at[i]) < 0)
 			return -1;
 	}
 	return 0;

@@ -1,13 +1,13 @@
-/* The mounts of a job, in a mount namespace of its own. */
+/* Sets up a job's mounts in its own mount namespace. */
 #ifndef SHIM_MOUNTS_H
 #define SHIM_MOUNTS_H
 
 #include "spec.h"
 
-/* Makes them below spec->root, in their order; -1 with errno and `*what` naming the one that failed. */
+/* Creates the mounts below spec->root, in order. Returns -1 with errno, and `*what` names the one that failed. */
 int mounts_make(const struct spec *spec, const char **what);
 
-/* This mount point becomes `/`, and what was above it is gone. */
+/* Makes this mount point the root, and detaches the old root. */
 int mounts_enter(const char *root);
 
 #endif

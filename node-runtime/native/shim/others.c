@@ -1,3 +1,4 @@
+/* Inspects the job's other tasks through /proc. */
 #define _GNU_SOURCE
 #include "others.h"
 
@@ -10,12 +11,12 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* Is there a task in this folder of /proc, other than us, for which `is` holds? */
-static int any(const char *folder, int (*is)(pid_t pid, int argument), int argument)
+/* Whether `is` holds for any task in this directory of /proc, other than pid 1. */
+static int any_task(const char *directory, int (*is)(pid_t pid, int argument), int argument)
 {
 	struct dirent *entry;
 	int found = 0;
-	DIR *tasks = opendir(folder);
+	DIR *tasks = opendir(directory);
 	while (tasks != NULL && !found && (entry = readdir(tasks)) != NULL) {
 		pid_t pid = atoi(entry->d_name);
 		found = pid > 1 && is(pid, argument);
@@ -32,16 +33,16 @@ static int is_in_session(pid_t pid, int session)
 
 int others_in_session(void)
 {
-	return any("/proc", is_in_session, getsid(0));
+	return any_task("/proc", is_in_session, getsid(0));
 }
 
-/* Those that wait for several descriptors at once do not show for which: stdin is taken to be one of them. */
+/* These calls do not show which descriptors they wait for, so stdin is assumed to be one of them. */
 static int waits_for_any(long call)
 {
 	return call == SYS_select || call == SYS_pselect6 || call == SYS_poll || call == SYS_ppoll || call == SYS_epoll_wait || call == SYS_epoll_pwait;
 }
 
-/* `0 0x3 0x7ffd… …`: the number of the call it is in, and its arguments. */
+/* The task's `syscall` file has the number of its current call and the arguments, as in `0 0x3 0x7ffd… …`. */
 static int reads_terminal(pid_t task, int pid)
 {
 	char path[64];
@@ -54,7 +55,7 @@ static int reads_terminal(pid_t task, int pid)
 	if (state != NULL)
 		fclose(state);
 	snprintf(path, sizeof path, "/proc/%d/fd/%lu", pid, call == SYS_read ? fd : 0);
-	/* 136 and up: pseudo terminals; 5, 0: /dev/tty */
+	/* Majors 136 to 143 are pseudo-terminals, and 5:0 is /dev/tty. */
 	return known && (call == SYS_read || waits_for_any(call)) && stat(path, &file) == 0 && S_ISCHR(file.st_mode) &&
 	       ((major(file.st_rdev) >= 136 && major(file.st_rdev) < 144) || file.st_rdev == makedev(5, 0));
 }
@@ -63,10 +64,10 @@ static int waits_for_keys(pid_t pid, int group)
 {
 	char tasks[32];
 	snprintf(tasks, sizeof tasks, "/proc/%d/task", (int)pid);
-	return getpgid(pid) == group && any(tasks, reads_terminal, pid);
+	return getpgid(pid) == group && any_task(tasks, reads_terminal, pid);
 }
 
 int others_read(int terminal)
 {
-	return any("/proc", waits_for_keys, tcgetpgrp(terminal));
+	return any_task("/proc", waits_for_keys, tcgetpgrp(terminal));
 }

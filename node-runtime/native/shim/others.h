@@ -1,11 +1,11 @@
-/* What else runs in the job, as /proc shows it to pid 1. */
+/* Inspects the job's other tasks, as /proc shows them to pid 1. */
 #ifndef SHIM_OTHERS_H
 #define SHIM_OTHERS_H
 
-/* Are there tasks in the session of the program? Daemons have one of their own. */
+/* Whether tasks remain in the program's session. Daemons have a session of their own. */
 int others_in_session(void);
 
-/* Does a program in the foreground of this terminal wait for something to be typed? */
+/* Whether a task in this terminal's foreground process group is waiting for input. */
 int others_read(int terminal);
 
 #endif

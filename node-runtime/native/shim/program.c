@@ -1,3 +1,4 @@
+/* Starts a job's program with its requested pid, its user's credentials, its limits and the seccomp filter. */
 #define _GNU_SOURCE
 #include "program.h"
 
@@ -22,9 +23,9 @@
 #include "../common/io.h"
 #include "fds.h"
 
-/* For statx(2), which the C library does not know: ask the server, for what stat(2) tells. */
+/* For statx(2), which the C library lacks: fetch the attributes of stat(2) from the server. */
 enum { FORCE_SYNC = 0x2000, BASIC_STATS = 0x7ff, STATX_BYTES = 256 };
-enum { MAX_LOOKED = 256, FIRST_WORDS = 5 };
+enum { MAX_REFRESHED_ARGS = 256, LEADING_ARGS = 5 };
 
 int files_as_user(const struct spec *spec)
 {
@@ -42,9 +43,9 @@ int files_as_root(void)
 	return setfsuid((uid_t)-1) == 0 ? 0 : -1;
 }
 
-/* Of programs of 32 bits: add_key(2) and keyctl(2). */
+/* The numbers of add_key(2) and keyctl(2) in 32-bit programs. */
 enum { ADD_KEY_386 = 286, KEYCTL_386 = 288 };
-/* Each call once more, by another number, where the kernel has the x32 ABI. */
+/* A kernel with the x32 ABI offers each call a second time, with this bit set in its number. */
 enum { X32 = 0x40000000 };
 
 /* From <linux/mman.h> of Linux 6.11 and 6.13. */
@@ -59,7 +60,7 @@ enum { MAPPING_TYPE_MASK = 0x0f, MAPPING_DROPPABLE = 0x08, ADVICE_GUARD_INSTALL 
  *   in the middle of the call on another kernel would not notice and return zeros. glibc falls back to the system call.
  * - MADV_GUARD_INSTALL regions cannot be restored before Linux 6.13. glibc falls back to PROT_NONE guard pages.
  */
-static int refuse_calls(void)
+static int install_seccomp_filter(void)
 {
 	enum { NEXT = 0, NUMBER_386 = 8, IO_URING = 11, MMAP = 13, MADVISE = 16, INVALID = 18, REFUSE = 19, ALLOW = 20 };
 #define GO(from, to) ((to) == NEXT ? 0 : (to) - (from) - 1)
@@ -92,7 +93,7 @@ static int refuse_calls(void)
 	return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter);
 }
 
-int drop_rights(const struct spec *spec)
+int drop_privileges(const struct spec *spec)
 {
 	for (int capability = 0; prctl(PR_CAPBSET_READ, capability) >= 0; capability++)
 		if (spec->uid != 0 && prctl(PR_CAPBSET_DROP, capability) < 0)
@@ -102,8 +103,8 @@ int drop_rights(const struct spec *spec)
 		return -1;
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		return -1;
-	/* Pid 1, too: her programs may trace it. */
-	return spec->uid == 0 ? 0 : refuse_calls();
+	/* The filter also covers pid 1, because the user's programs may trace it. */
+	return spec->uid == 0 ? 0 : install_seccomp_filter();
 }
 
 static int reset_signals(uint64_t ignored)
@@ -125,8 +126,8 @@ static int set_limits(const struct spec *spec)
 }
 
 /*
- * In the child. A process group of its own in pid 1's session: a session of its own would be an orphaned group, which
- * ^Z does not stop. The working directory is entered as the user and nobody else: FUSE lets in only its owner.
+ * Runs in the child. It gets its own process group in pid 1's session: in a new session the group would be orphaned,
+ * and ^Z would not stop it. The working directory is entered as the user, because FUSE admits only its owner.
  */
 static enum start_stage prepare(const struct spec *spec, const struct stdio *stdio)
 {
@@ -139,53 +140,53 @@ static enum start_stage prepare(const struct spec *spec, const struct stdio *std
 	for (int i = 0; i < 3; i++)
 		if ((stdio->child[i] < 0 ? close(i) : dup2(stdio->child[i], i)) < 0 && stdio->child[i] >= 0)
 			return START_STDIO;
-	if (set_limits(spec) < 0 || drop_rights(spec) < 0 || reset_signals(spec->ignored) < 0)
+	if (set_limits(spec) < 0 || drop_privileges(spec) < 0 || reset_signals(spec->ignored) < 0)
 		return START_RIGHTS;
-	return chdir(spec->cwd == NULL ? "/" : spec->cwd) < 0 ? START_FOLDER : START_EXEC;
+	return chdir(spec->cwd == NULL ? "/" : spec->cwd) < 0 ? START_CWD : START_EXEC;
 }
 
-static void look_at(const char *path)
+static void refresh_attributes(const char *path)
 {
 	uint64_t state[STATX_BYTES / sizeof(uint64_t)];
 	syscall(SYS_statx, AT_FDCWD, path, FORCE_SYNC, BASIC_STATS, state);
 }
 
 /*
- * Attributes that another job of this user had here lately are good for a second (actimeo): a file that was made elsewhere
- * meanwhile would be missing from a listing. The folders the command line names are looked at anew.
+ * Refreshes the NFS attributes of the directories that the command line names. Those cached by an earlier job of this
+ * user stay valid for a second (actimeo), so a file created elsewhere meanwhile would be missing from a listing.
  */
-static void look_anew(char *const *words)
+static void refresh_named_directories(char *const *args)
 {
-	char folder[4096] = "";
-	look_at(".");
-	for (int i = 0; words[i] != NULL && i < MAX_LOOKED; i++) {
-		const char *slash = strrchr(words[i], '/');
-		size_t length = slash == NULL ? 0 : (size_t)(slash - words[i]);
-		if (*words[i] == '-')
+	char directory[4096] = "";
+	refresh_attributes(".");
+	for (int i = 0; args[i] != NULL && i < MAX_REFRESHED_ARGS; i++) {
+		const char *slash = strrchr(args[i], '/');
+		size_t length = slash == NULL ? 0 : (size_t)(slash - args[i]);
+		if (*args[i] == '-')
 			continue;
-		/* The one before was in the same folder, mostly. */
-		if (length > 0 && length < sizeof folder && (strncmp(folder, words[i], length) != 0 || folder[length] != 0)) {
-			memcpy(folder, words[i], length);
-			folder[length] = 0;
-			look_at(folder);
+		/* Consecutive arguments are usually in the same directory, so skip repeats. */
+		if (length > 0 && length < sizeof directory && (strncmp(directory, args[i], length) != 0 || directory[length] != 0)) {
+			memcpy(directory, args[i], length);
+			directory[length] = 0;
+			refresh_attributes(directory);
 		}
-		if (i > 0 && i < FIRST_WORDS) /* `ls results` */
-			look_at(words[i]);
+		if (i > 0 && i < LEADING_ARGS) /* as in `ls results` */
+			refresh_attributes(args[i]);
 	}
 }
 
-static int is_away(const struct spec *spec)
+static int is_remote(const struct spec *spec)
 {
 	return spec->mounts.count > 0 && strcmp(spec->mounts.at[0], "nfs4") == 0;
 }
 
-static void become(const struct spec *spec, const struct stdio *stdio, int report)
+static void exec_child(const struct spec *spec, const struct stdio *stdio, int report)
 {
 	static char *nothing[] = { NULL };
 	struct start_failure failure = { .stage = prepare(spec, stdio) };
 	failure.reason.error = errno;
-	if (failure.stage == START_EXEC && is_away(spec))
-		look_anew(spec->args.at);
+	if (failure.stage == START_EXEC && is_remote(spec))
+		refresh_named_directories(spec->args.at);
 	if (failure.stage == START_EXEC)
 		exec_program(spec->args.at, spec->env.at == NULL ? nothing : spec->env.at, &failure.reason);
 	write_all(report, &failure, sizeof failure);
@@ -195,13 +196,13 @@ static void become(const struct spec *spec, const struct stdio *stdio, int repor
 pid_t program_start(const struct spec *spec, const struct stdio *stdio, int *report)
 {
 	int ends[2];
-	pid_t wished = (pid_t)spec->pid;
-	struct clone_args args = { .exit_signal = SIGCHLD, .set_tid = (uintptr_t)&wished, .set_tid_size = wished > 1 };
+	pid_t requested = (pid_t)spec->pid;
+	struct clone_args args = { .exit_signal = SIGCHLD, .set_tid = (uintptr_t)&requested, .set_tid_size = requested > 1 };
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -1;
 	pid_t pid = (pid_t)syscall(SYS_clone3, &args, sizeof args);
 	if (pid == 0)
-		become(spec, stdio, ends[1]);
+		exec_child(spec, stdio, ends[1]);
 	int error = errno;
 	close(ends[1]);
 	*report = ends[0];

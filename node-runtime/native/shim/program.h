@@ -1,35 +1,35 @@
-/* The program of a job: its descriptors, its start, and who it is. */
+/* The stdio, start and credentials of a job's program. */
 #ifndef SHIM_PROGRAM_H
 #define SHIM_PROGRAM_H
 
 #include "../common/exec.h"
 #include "spec.h"
 
-/* Ends of the program's descriptors; -1 where there is none. */
+/* The ends of the program's descriptors. Unused ones are -1. */
 struct stdio {
 	int child[3];
 	int in, out, err, master, slave; /* ours */
 	int files[3];
 };
 
-/* Opens what fd= and tty= ask for, with the rights of the user. NULL, or what failed (errno). */
+/* Opens what fd= and tty= request, with the user's permissions. Returns NULL, or the name of what failed with errno. */
 const char *stdio_open(struct stdio *stdio, const struct spec *spec);
 
-/* How far the program's process came. */
-enum start_stage { START_STDIO, START_RIGHTS, START_FOLDER, START_EXEC };
+/* The stage that the program's process reached. */
+enum start_stage { START_STDIO, START_RIGHTS, START_CWD, START_EXEC };
 
 struct start_failure {
 	enum start_stage stage;
-	struct exec_failure reason; /* its text only where the program could not be run */
+	struct exec_failure reason; /* has a text only if the exec failed */
 };
 
-/* In pid 1: the program with the wished pid. A start_failure comes out of `report`, nothing when it runs. */
+/* Called in pid 1 to start the program with its requested pid. `report` yields a start_failure, or EOF on success. */
 pid_t program_start(const struct spec *spec, const struct stdio *stdio, int *report);
 
-/* Becomes the user for good, with no way to more rights. */
-int drop_rights(const struct spec *spec);
+/* Switches to the job's user permanently, with no way to regain privileges. */
+int drop_privileges(const struct spec *spec);
 
-/* Acts on files as the user for a while, and as root again. */
+/* Switch the file system credentials to the job's user, and back to root. */
 int files_as_user(const struct spec *spec);
 int files_as_root(void);
 

@@ -1,3 +1,4 @@
+/* Builds the pid and mount namespaces that confine CRIU during a restore. */
 #define _GNU_SOURCE
 #include "seal.h"
 
@@ -17,25 +18,28 @@
 #include "../common/io.h"
 #include "mounts.h"
 
-/* What is built there takes the place of everything. */
-#define WORLD "/tmp"
+/* The new root is assembled at this path. */
+#define NEW_ROOT "/tmp"
 
 enum { FD_LIFE = 0 };
 
-static int new_world(const char *data)
+static int mount_new_root(const char *data)
 {
-	return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ? -1 : mount("criu", WORLD, "tmpfs", MS_NOSUID | MS_NODEV, data);
+	return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ? -1 : mount("criu", NEW_ROOT, "tmpfs", MS_NOSUID | MS_NODEV, data);
 }
 
-/* Holds nothing of the machine, and ends when nobody is left in the namespace: with it everybody else would. */
-static void first_process(int life, int ready)
+/*
+ * Pid 1 of the sandbox. It holds nothing of this machine, and exits only when the namespace is empty, because its exit
+ * kills all other processes in it.
+ */
+static void run_sandbox_init(int life, int ready)
 {
 	char byte;
 	prctl(PR_SET_NAME, "above-a-job");
-	if (unshare(CLONE_NEWNS) < 0 || new_world("mode=555,size=4k") < 0 || mounts_enter(WORLD) < 0 || write_all(ready, "", 1) < 0 ||
+	if (unshare(CLONE_NEWNS) < 0 || mount_new_root("mode=555,size=4k") < 0 || mounts_enter(NEW_ROOT) < 0 || write_all(ready, "", 1) < 0 ||
 	    dup2(life, FD_LIFE) < 0 || syscall(SYS_close_range, FD_LIFE + 1, ~0U, 0) < 0)
 		_exit(1);
-	/* Whoever is restored is its child when CRIU has ended. */
+	/* The restored job becomes its child once CRIU has exited. */
 	while (read_some(FD_LIFE, &byte, 1) > 0)
 		;
 	while (wait(NULL) > 0 || errno == EINTR)
@@ -61,7 +65,7 @@ int seal_pids(void)
 	pid_t first = fork();
 	if (first == 0) {
 		close(life[1]);
-		first_process(life[0], ready[1]);
+		run_sandbox_init(life[0], ready[1]);
 	}
 	close(life[0]);
 	close(ready[1]);
@@ -75,8 +79,8 @@ int seal_pids(void)
 	return self;
 }
 
-/* Folders on the way to this path. */
-static int make_way(char *path)
+/* Creates the parent directories of a path. */
+static int make_parents(char *path)
 {
 	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
@@ -88,55 +92,58 @@ static int make_way(char *path)
 	return 0;
 }
 
-/* An empty one of its kind. */
-static int make_place(const char *place, int is_folder)
+/* Creates an empty directory or file as a mount point. */
+static int make_mount_point(const char *destination, int is_directory)
 {
-	if (is_folder)
-		return mkdir(place, 0755) < 0 && errno != EEXIST ? -1 : 0;
-	int file = open(place, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (is_directory)
+		return mkdir(destination, 0755) < 0 && errno != EEXIST ? -1 : 0;
+	int file = open(destination, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	return file < 0 ? -1 : close(file);
 }
 
-/* Something of this machine, at its own path; nothing where there is none. Links are links there, too, and files are copies. */
-static int bring(const char *path, unsigned long how, unsigned long flags)
+/*
+ * Makes a path of this machine available at the same path in the sandbox, if it exists. Symbolic links are recreated,
+ * regular files are copied, and everything else is bind-mounted read-only.
+ */
+static int expose(const char *path, unsigned long how, unsigned long flags)
 {
-	char place[PATH_MAX], target[PATH_MAX];
+	char destination[PATH_MAX], target[PATH_MAX];
 	struct stat state;
 	if (lstat(path, &state) < 0)
 		return errno == ENOENT ? 0 : -1;
-	if (snprintf(place, sizeof place, "%s%s", WORLD, path) >= (int)sizeof place) {
+	if (snprintf(destination, sizeof destination, "%s%s", NEW_ROOT, path) >= (int)sizeof destination) {
 		errno = ENAMETOOLONG;
 		return -1;
 	}
 	if (S_ISLNK(state.st_mode)) {
 		ssize_t length = readlink(path, target, sizeof target - 1);
 		target[length < 0 ? 0 : length] = 0;
-		return length < 0 ? -1 : symlink(target, place);
+		return length < 0 ? -1 : symlink(target, destination);
 	}
-	if (make_way(place) < 0)
+	if (make_parents(destination) < 0)
 		return -1;
 	if (S_ISREG(state.st_mode))
-		return copy_file(path, place, 0600);
-	if (make_place(place, S_ISDIR(state.st_mode)) < 0 || mount(path, place, NULL, MS_BIND | how, NULL) < 0)
+		return copy_file(path, destination, 0600);
+	if (make_mount_point(destination, S_ISDIR(state.st_mode)) < 0 || mount(path, destination, NULL, MS_BIND | how, NULL) < 0)
 		return -1;
-	return mount(NULL, place, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | MS_NOSUID | flags, NULL);
+	return mount(NULL, destination, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | MS_NOSUID | flags, NULL);
 }
 
 int seal_files(const struct spec *spec)
 {
-	/* CRIU with its libraries, what it knows of the kernel, and what it asks for its security modules. */
+	/* CRIU with its libraries, its cache of kernel features, and what it reads to detect security modules. */
 	static const char *const needed[] = { "/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/etc/ld.so.cache",
 		                              "/run/criu.kdat", "/sys", "/sys/kernel/security" };
-	if (new_world("mode=755,size=16m") < 0)
+	if (mount_new_root("mode=755,size=16m") < 0)
 		return -1;
 	for (size_t i = 0; i < sizeof needed / sizeof needed[0]; i++)
-		if (bring(needed[i], 0, MS_NODEV) < 0)
+		if (expose(needed[i], 0, MS_NODEV) < 0)
 			return -1;
-	if (bring("/dev/null", 0, MS_NOEXEC) < 0 || bring(spec->root, MS_REC, MS_NODEV) < 0)
+	if (expose("/dev/null", 0, MS_NOEXEC) < 0 || expose(spec->root, MS_REC, MS_NODEV) < 0)
 		return -1;
-	if (mkdir(WORLD "/tmp", 0700) < 0 || mkdir(WORLD "/proc", 0555) < 0)
+	if (mkdir(NEW_ROOT "/tmp", 0700) < 0 || mkdir(NEW_ROOT "/proc", 0555) < 0)
 		return -1;
-	if (mount("proc", WORLD "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
+	if (mount("proc", NEW_ROOT "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
 		return -1;
-	return mounts_enter(WORLD);
+	return mounts_enter(NEW_ROOT);
 }

@@ -1,3 +1,4 @@
+/* The event loop of a job's pid 1, which serves the job stream to the deputy until the job has ended. */
 #define _GNU_SOURCE
 #include "serve.h"
 
@@ -17,8 +18,8 @@
 #include "others.h"
 
 enum {
-	SETTLE_MS = 60,   /* a stop shorter than this is only somebody who moves the job */
-	MODE_MS = 250,    /* between looks at the terminal, whose mode nobody tells */
+	SETTLE_MS = 60,   /* a shorter stop comes from a migration, and is not reported */
+	MODE_MS = 250,    /* the terminal's mode is polled, because changes raise no event */
 	LINGER_MS = 1000, /* for filters that write at the end of their input: `make 2> >(grep -v warning >&2)` */
 };
 
@@ -26,7 +27,7 @@ enum { POLL_CHILD = CHANNELS, POLL_LISTEN, POLL_NEWCOMER, POLL_CLIENT, POLL_COUN
 
 static struct stream client = { .fd = -1 }, newcomer = { .fd = -1 };
 static struct program program;
-static int stop_told, mode_asked, mode_told, exit_told, bye, refused;
+static int sent_stop, mode_asked, sent_mode, exit_sent, bye, write_error;
 
 static int get_u16le(const unsigned char *bytes)
 {
@@ -40,10 +41,10 @@ static void resize(const unsigned char *bytes)
 	ioctl(FD_MASTER, TIOCSWINSZ, &size);
 }
 
-/* -1 for nonsense: who talks so is not served any more. */
+/* Returns -1 for a protocol violation, after which the client is disconnected. */
 static int receive(const struct stream_frame *frame)
 {
-	if (frame->type == STREAM_BYE && exit_told) {
+	if (frame->type == STREAM_BYE && exit_sent) {
 		bye = 1;
 		return 0;
 	}
@@ -61,29 +62,29 @@ static int receive(const struct stream_frame *frame)
 	return 0;
 }
 
-/* A hello says what its sender wants next, and hears the same from us; everything goes on from there. */
-static int greet(const struct stream_frame *frame)
+/* Both sides' hello frames name the offsets that they expect next, and the channels resume there. */
+static int handle_hello(const struct stream_frame *frame)
 {
 	static const int ours[] = { CHANNEL_IN, CHANNEL_KEYS, CHANNEL_SIGNALS };
 	unsigned char answer[24];
 	if (frame->type != STREAM_HELLO || frame->length != sizeof answer)
 		return -1;
 	for (int i = 0; i < 3; i++) {
-		if (source_again(&sources[CHANNEL_OUT + i], get_u64le(frame->payload + 8 * i)) < 0)
+		if (source_resume(&sources[CHANNEL_OUT + i], get_u64le(frame->payload + 8 * i)) < 0)
 			return -1;
-		sink_again(&sinks[ours[i]]);
+		sink_resume(&sinks[ours[i]]);
 		put_u64le(answer + 8 * i, sinks[ours[i]].ring.end);
 	}
 	stream_open(&client, newcomer.fd);
 	newcomer.fd = -1;
-	stop_told = exit_told = 0;
+	sent_stop = exit_sent = 0;
 	mode_asked = frame->arg;
-	mode_told = -1;
+	sent_mode = -1;
 	stream_send(&client, STREAM_HELLO, 0, 0, answer, sizeof answer);
 	return 0;
 }
 
-/* Only one who says hello properly takes the place of the one before. */
+/* A new connection replaces the current client only after a valid hello. */
 static void serve_newcomer(void)
 {
 	struct stream_frame frame;
@@ -91,20 +92,20 @@ static void serve_newcomer(void)
 	if (got > 0 && frame.type == STREAM_QUIET)
 		stream_open(&client, -1);
 	if (got > 0 && frame.type == STREAM_UNSAVED)
-		refused = frame.arg;
-	if (got != 0 && (got < 0 || greet(&frame) < 0))
+		write_error = frame.arg;
+	if (got != 0 && (got < 0 || handle_hello(&frame) < 0))
 		stream_open(&newcomer, -1);
 }
 
-static void tell_exit(void)
+static void send_exit(void)
 {
 	unsigned char offsets[24];
 	for (int i = 0; i < 3; i++)
 		put_u64le(offsets + 8 * i, (uint64_t)lseek(FD_FILE + i, 0, SEEK_CUR));
-	exit_told = stream_send(&client, STREAM_EXITED, (uint8_t)refused, (uint32_t)program.wait_status, offsets, sizeof offsets);
+	exit_sent = stream_send(&client, STREAM_EXITED, (uint8_t)write_error, (uint32_t)program.wait_status, offsets, sizeof offsets);
 }
 
-/* Can nothing be written, because nobody at home takes it? */
+/* Whether output is blocked because the deputy is not taking it. */
 static int is_stuck(void)
 {
 	static uint64_t before;
@@ -112,22 +113,26 @@ static int is_stuck(void)
 	int full = client.fd < 0;
 	for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++) {
 		taken += sources[i].ring.base;
-		full |= ring_room(&sources[i].ring) == 0;
+		full |= ring_space(&sources[i].ring) == 0;
 	}
 	int moves = taken != before;
 	before = taken;
 	return full && !moves;
 }
 
-/* What a program leaves behind may go on for a moment. Returns how long (ms), or -1: there is nothing to wait for. */
-static int end_rest(void)
+/*
+ * Gives processes that outlive the program a grace period, and then kills them. Returns the remaining time in ms, or -1
+ * if there is nothing to wait for.
+ */
+static int end_leftover_tasks(void)
 {
-	static long left = LINGER_MS, looked;
+	static long left = LINGER_MS, checked_at;
 	if (!program.exited || program.alone)
 		return -1;
-	long now = monotonic_ms(), passed = now - looked;
-	int counts = !is_stuck() && looked != 0 && passed > 0 && passed <= 2 * LINGER_MS; /* moved meanwhile: another clock */
-	looked = now;
+	long now = monotonic_ms(), passed = now - checked_at;
+	/* a jump means that the job migrated to a host with another clock */
+	int counts = !is_stuck() && checked_at != 0 && passed > 0 && passed <= 2 * LINGER_MS;
+	checked_at = now;
 	left -= counts ? passed : 0;
 	if (left > 0 && others_in_session())
 		return (int)left;
@@ -135,34 +140,34 @@ static int end_rest(void)
 	return -1;
 }
 
-/* Nothing of a job outlives its program for long, and what any of it wrote is at home before anybody hears of the end. */
-static int is_over(void)
+/* A job has ended once all its tasks are gone and their writes have reached home. Only then is the exit reported. */
+static int has_job_ended(void)
 {
 	static int flushed;
 	if (!program.exited || !program.alone || !channels_drained())
 		return 0;
 	int error = flushed ? 0 : flush_files();
 	if (error != 0)
-		refused = error;
+		write_error = error;
 	return flushed = 1;
 }
 
 static void queue_due(void)
 {
-	/* Before what the program shows next: that is meant for it. */
-	int mode = mode_asked ? channels_mode(mode_asked) : mode_told;
-	if (mode != mode_told && stream_send(&client, STREAM_MODE, (uint8_t)mode, 0, NULL, 0))
-		mode_told = mode;
+	/* Send the mode before the program's next output, which relies on it. */
+	int mode = mode_asked ? channels_mode(mode_asked) : sent_mode;
+	if (mode != sent_mode && stream_send(&client, STREAM_MODE, (uint8_t)mode, 0, NULL, 0))
+		sent_mode = mode;
 	for (int i = 0; i < CHANNELS; i++)
 		if (is_source(i))
 			source_pump(&sources[i], &client, (uint8_t)i);
 		else
 			sink_pump(&sinks[i], &client, (uint8_t)i);
-	if (program.stopped != stop_told && monotonic_ms() - program.changed >= SETTLE_MS &&
+	if (program.stopped != sent_stop && monotonic_ms() - program.changed >= SETTLE_MS &&
 	    stream_send(&client, STREAM_STOPPED, (uint8_t)program.stopped, 0, NULL, 0))
-		stop_told = program.stopped;
-	if (!exit_told && is_over())
-		tell_exit();
+		sent_stop = program.stopped;
+	if (!exit_sent && has_job_ended())
+		send_exit();
 }
 
 static void pump(void)
@@ -173,7 +178,7 @@ static void pump(void)
 		n = stream_flush(&client);
 		if (n < 0)
 			stream_open(&client, -1);
-	} while (n > 0 && !stream_waits(&client));
+	} while (n > 0 && !stream_has_pending(&client));
 }
 
 static void wait_for_work(struct pollfd fds[POLL_COUNT], int child_signal)
@@ -182,11 +187,11 @@ static void wait_for_work(struct pollfd fds[POLL_COUNT], int child_signal)
 	fds[POLL_CHILD] = (struct pollfd){ .fd = child_signal, .events = POLLIN };
 	fds[POLL_LISTEN] = (struct pollfd){ .fd = FD_LISTEN, .events = POLLIN };
 	fds[POLL_NEWCOMER] = (struct pollfd){ .fd = newcomer.fd, .events = POLLIN };
-	fds[POLL_CLIENT] = (struct pollfd){ .fd = client.fd, .events = POLLIN | (stream_waits(&client) ? POLLOUT : 0) };
-	int timeout = end_rest();
+	fds[POLL_CLIENT] = (struct pollfd){ .fd = client.fd, .events = POLLIN | (stream_has_pending(&client) ? POLLOUT : 0) };
+	int timeout = end_leftover_tasks();
 	if (timeout < 0 && mode_asked && client.fd >= 0)
 		timeout = MODE_MS;
-	if (program.stopped != stop_told && client.fd >= 0)
+	if (program.stopped != sent_stop && client.fd >= 0)
 		timeout = SETTLE_MS;
 	poll(fds, POLL_COUNT, timeout);
 }
@@ -203,7 +208,7 @@ int serve(pid_t pid)
 	sigemptyset(&child);
 	sigaddset(&child, SIGCHLD);
 	sigprocmask(SIG_SETMASK, &child, NULL);
-	channels_open(); /* first: a new descriptor takes the number of a channel that is not there */
+	channels_open(); /* must come first, or a new descriptor could take the number of an absent channel */
 	int child_signal = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
 	program_collect(&program);
 	while (!bye) {

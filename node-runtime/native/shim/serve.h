@@ -1,10 +1,10 @@
-/* Pid 1 of a job after everything is set up: owns its stdio and serves it to the deputy. */
+/* A job's pid 1 after the setup. It owns the job's stdio and serves it to the deputy. */
 #ifndef SHIM_SERVE_H
 #define SHIM_SERVE_H
 
 #include <sys/types.h>
 
-/* Until the deputy has said that everything arrived. Returns the exit status of the job. */
+/* Runs until the deputy confirms that everything has arrived. Returns the job's exit status. */
 int serve(pid_t program);
 
 #endif

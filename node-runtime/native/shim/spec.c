@@ -1,3 +1,4 @@
+/* Parses a job specification. */
 #define _GNU_SOURCE
 #include "spec.h"
 
@@ -6,16 +7,16 @@
 
 #include "../common/records.h"
 
-static int add(struct words *words, char *word)
+static int add(struct string_list *list, char *item)
 {
-	if ((words->count & (words->count + 1)) == 0) { /* 0, 1, 3, 7 ... */
-		char **larger = realloc(words->at, (2 * words->count + 2) * sizeof *larger);
+	if ((list->count & (list->count + 1)) == 0) { /* 0, 1, 3, 7 ... */
+		char **larger = realloc(list->at, (2 * list->count + 2) * sizeof *larger);
 		if (larger == NULL)
 			return -1;
-		words->at = larger;
+		list->at = larger;
 	}
-	words->at[words->count++] = word;
-	words->at[words->count] = NULL;
+	list->at[list->count++] = item;
+	list->at[list->count] = NULL;
 	return 0;
 }
 
@@ -28,7 +29,7 @@ static int add_group(struct spec *spec, const char *text)
 	return 0;
 }
 
-/* RESOURCE:SOFT:HARD; what does not fit into a signed number means without limit. */
+/* Parses RESOURCE:SOFT:HARD. A value that does not fit into a signed 64-bit integer means unlimited. */
 static int add_limit(struct spec *spec, char *text)
 {
 	char *soft = cut_at(text, ':');
@@ -36,8 +37,8 @@ static int add_limit(struct spec *spec, char *text)
 	long resource = read_number(text, RLIM_NLIMITS - 1);
 	if (hard == NULL || resource < 0 || spec->limit_count == MAX_LIMITS)
 		return -1;
-	long most = read_number(hard, INT64_MAX), least = read_number(soft, INT64_MAX);
-	struct rlimit value = { least < 0 ? RLIM_INFINITY : (rlim_t)least, most < 0 ? RLIM_INFINITY : (rlim_t)most };
+	long hard_limit = read_number(hard, INT64_MAX), soft_limit = read_number(soft, INT64_MAX);
+	struct rlimit value = { soft_limit < 0 ? RLIM_INFINITY : (rlim_t)soft_limit, hard_limit < 0 ? RLIM_INFINITY : (rlim_t)hard_limit };
 	spec->limits[spec->limit_count++] = (struct limit){ (int)resource, value };
 	return 0;
 }
@@ -52,9 +53,9 @@ static int set_fd(struct spec *spec, char *text)
 	return 0;
 }
 
-static int set_number(long *number, const char *text, long most)
+static int set_number(long *number, const char *text, long max)
 {
-	*number = read_number(text, most);
+	*number = read_number(text, max);
 	return *number < 0 ? -1 : 0;
 }
 
@@ -86,7 +87,7 @@ static int set_mask(uint64_t *mask, const char *text)
 	return *text == 0 || *end != 0 ? -1 : 0;
 }
 
-static int take(struct spec *spec, char *key, char *value)
+static int apply_record(struct spec *spec, char *key, char *value)
 {
 	const struct {
 		const char *key;
@@ -121,7 +122,7 @@ const char *spec_parse(struct spec *spec, char *text, size_t length)
 	int got;
 	*spec = (struct spec){ .uid = (uid_t)-1, .gid = (gid_t)-1, .umask = 022 };
 	while ((got = records_next(&records, &record)) > 0)
-		if (take(spec, record.key, record.value) < 0)
+		if (apply_record(spec, record.key, record.value) < 0)
 			return record.key;
 	return got < 0 ? "(not a record)" : NULL;
 }

@@ -1,4 +1,4 @@
-/* What a job is to be, as the agent says it on stdin; see records.h. */
+/* The specification of a job, which the agent sends on stdin in the format of records.h. */
 #ifndef SHIM_SPEC_H
 #define SHIM_SPEC_H
 
@@ -8,8 +8,8 @@
 
 enum { MAX_GROUPS = 1024, MAX_LIMITS = 16, MAX_SPEC = 16 * 1024 * 1024 };
 
-struct words {
-	char **at; /* NULL behind the last */
+struct string_list {
+	char **at; /* NULL-terminated */
 	size_t count;
 };
 
@@ -27,12 +27,12 @@ struct spec {
 	size_t limit_count;
 	long pid, umask;
 	int nice;
-	uint64_t ignored; /* bit n-1: signal n is ignored, as nohup does */
+	uint64_t ignored; /* bit n-1 is set if signal n is ignored, as under nohup */
 	char *fds[3];
-	struct words mounts, args, env;
+	struct string_list mounts, args, env;
 };
 
-/* Fills `spec` with pointers into `text`. NULL, or the record that is wrong. */
+/* Fills `spec` with pointers into `text`. Returns NULL, or the key of the invalid record. */
 const char *spec_parse(struct spec *spec, char *text, size_t length);
 
 #endif

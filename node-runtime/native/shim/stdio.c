@@ -1,3 +1,4 @@
+/* Opens the pipes, files and terminal that become the program's stdio. */
 #define _GNU_SOURCE
 #include "program.h"
 
@@ -13,8 +14,8 @@
 #include "../common/records.h"
 #include "fds.h"
 
-/* Out of the way of 0 to FD_FREE, which are filled at the end. */
-static int high(int fd)
+/* Moves a descriptor above FD_FREE, because the lower numbers are assigned at the end of the setup. */
+static int move_to_high_fd(int fd)
 {
 	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, FD_FREE + 1);
 	int error = errno;
@@ -30,12 +31,12 @@ static int open_pipe(struct stdio *stdio, int i)
 	int *ours[] = { &stdio->in, &stdio->out, &stdio->err };
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -1;
-	stdio->child[i] = high(ends[i == 0 ? 0 : 1]);
-	*ours[i] = high(ends[i == 0 ? 1 : 0]);
+	stdio->child[i] = move_to_high_fd(ends[i == 0 ? 0 : 1]);
+	*ours[i] = move_to_high_fd(ends[i == 0 ? 1 : 0]);
 	return stdio->child[i] < 0 || *ours[i] < 0 ? -1 : 0;
 }
 
-/* OFLAGS:OFFSET:PATH. The flags are the kernel's own, as fcntl told them at home. */
+/* `text` is OFLAGS:OFFSET:PATH. The flags are the kernel's values, as fcntl reported them at home. */
 static int open_file(struct stdio *stdio, int i, char *text)
 {
 	char *offset = cut_at(text, ':');
@@ -46,7 +47,7 @@ static int open_file(struct stdio *stdio, int i, char *text)
 		return -1;
 	}
 	flags &= O_ACCMODE | O_APPEND | O_NONBLOCK | O_DSYNC | O_SYNC | O_DIRECT | O_NOATIME;
-	int fd = high(open(path, (int)flags | O_NOCTTY | O_CLOEXEC));
+	int fd = move_to_high_fd(open(path, (int)flags | O_NOCTTY | O_CLOEXEC));
 	stdio->child[i] = stdio->files[i] = fd;
 	return fd < 0 || (lseek(fd, at, SEEK_SET) < 0 && errno != ESPIPE) ? -1 : 0;
 }
@@ -69,7 +70,7 @@ static int read_hex(unsigned char *bytes, size_t length, const char *text)
 	return 0;
 }
 
-/* ROWS:COLS:TERMIOSHEX. */
+/* `text` is ROWS:COLS:TERMIOSHEX. */
 static int set_terminal(int fd, char *text)
 {
 	struct termios settings;
@@ -84,25 +85,25 @@ static int set_terminal(int fd, char *text)
 	return ioctl(fd, TIOCSWINSZ, &size) < 0 || tcsetattr(fd, TCSANOW, &settings) < 0 ? -1 : 0;
 }
 
-/* Pid 1 is the leader of the session, so that the end of the program hangs up nobody else. */
+/* Pid 1 is the session leader, so that the program's exit does not hang up other processes. */
 static int open_terminal(struct stdio *stdio, const struct spec *spec)
 {
 	int zero = 0, number;
 	char name[32];
-	stdio->master = high(open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC));
+	stdio->master = move_to_high_fd(open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC));
 	if (stdio->master < 0 || ioctl(stdio->master, TIOCSPTLCK, &zero) < 0 || ioctl(stdio->master, TIOCGPTN, &number) < 0)
 		return -1;
 	snprintf(name, sizeof name, "/dev/pts/%d", number);
-	stdio->slave = high(open(name, O_RDWR | O_NOCTTY | O_CLOEXEC));
+	stdio->slave = move_to_high_fd(open(name, O_RDWR | O_NOCTTY | O_CLOEXEC));
 	if (stdio->slave < 0 || ioctl(stdio->slave, TIOCSCTTY, 0) < 0)
 		return -1;
 	return set_terminal(stdio->slave, spec->tty);
 }
 
-static int open_one(struct stdio *stdio, int i, char *kind)
+static int open_descriptor(struct stdio *stdio, int i, char *kind)
 {
 	if (kind == NULL || strcmp(kind, "null") == 0)
-		return (stdio->child[i] = high(open("/dev/null", O_RDWR | O_CLOEXEC))) < 0 ? -1 : 0;
+		return (stdio->child[i] = move_to_high_fd(open("/dev/null", O_RDWR | O_CLOEXEC))) < 0 ? -1 : 0;
 	if (strcmp(kind, "closed") == 0)
 		return 0;
 	if (strcmp(kind, "pipe") == 0)
@@ -124,7 +125,7 @@ const char *stdio_open(struct stdio *stdio, const struct spec *spec)
 	if (spec->tty != NULL && open_terminal(stdio, spec) < 0)
 		return "terminal";
 	for (int i = 0; i < 3; i++)
-		if (open_one(stdio, i, spec->fds[i]) < 0)
+		if (open_descriptor(stdio, i, spec->fds[i]) < 0)
 			return names[i];
 	return NULL;
 }

@@ -1,3 +1,4 @@
+/* Lists, releases and retakes the file locks of stopped tasks, and takes their TCP sockets out of repair mode. */
 #define _GNU_SOURCE
 #include "tasks.h"
 
@@ -17,7 +18,7 @@
 #define SYS_pidfd_getfd 438
 #endif
 
-int steal_fd(pid_t pid, int fd)
+int dup_task_fd(pid_t pid, int fd)
 {
 	int task = (int)syscall(SYS_pidfd_open, pid, 0);
 	int own = task < 0 ? -1 : (int)syscall(SYS_pidfd_getfd, task, fd, 0);
@@ -27,7 +28,7 @@ int steal_fd(pid_t pid, int fd)
 	return own;
 }
 
-/* `lock: 1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF` */
+/* Parses a line such as `lock: 1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF`. */
 int lock_parse(const char *line, struct lock *lock)
 {
 	static const char *const kinds[][2] = { { "FLOCK", "flock" }, { "POSIX", "fcntl" }, { "OFDLCK", "ofd" }, { "LEASE", "lease" } };
@@ -52,13 +53,13 @@ int lock_read(const char *line, int *inside, struct lock *lock)
 	return n == 6 && lock->fd >= 0;
 }
 
-/* 0, or -errno. `take` 0: let go. */
+/* Takes the lock, or releases it if `take` is 0. Returns 0 or -errno. */
 static long change(pid_t pid, const struct lock *lock, int take)
 {
 	int write = strcmp(lock->mode, "write") == 0;
 	if (strcmp(lock->kind, "fcntl") == 0)
-		return fcntl_in(pid, lock->fd, !take ? F_UNLCK : write ? F_WRLCK : F_RDLCK, lock->start, lock->end);
-	int fd = steal_fd(pid, lock->fd);
+		return fcntl_in_task(pid, lock->fd, !take ? F_UNLCK : write ? F_WRLCK : F_RDLCK, lock->start, lock->end);
+	int fd = dup_task_fd(pid, lock->fd);
 	long result = fd < 0 ? -errno : 0;
 	if (strcmp(lock->kind, "flock") == 0) {
 		result = fd < 0 || flock(fd, !take ? LOCK_UN : (write ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0 ? result : -errno;
@@ -82,7 +83,7 @@ static int print(int inside, const struct lock *lock, long result)
 	return result != 0;
 }
 
-/* The pid of a task in the innermost namespace; -1 when it is gone. */
+/* Returns a task's pid in its innermost namespace, or -1 if it is gone. */
 static int pid_inside(const char *pid)
 {
 	char path[64], line[256];
@@ -97,7 +98,7 @@ static int pid_inside(const char *pid)
 	return inside;
 }
 
-/* Every lock that shows at one descriptor. */
+/* Prints, and optionally releases, each lock of one descriptor. */
 static int at_descriptor(const char *pid, const char *fd, int inside, int unlock)
 {
 	char path[64], line[256];
@@ -119,12 +120,12 @@ static int each_descriptor(const char *pid, int (*visit)(const char *pid, const 
 	struct dirent *entry;
 	int failed = 0, inside = pid_inside(pid);
 	snprintf(path, sizeof path, "/proc/%.20s/fd", pid);
-	DIR *folder = opendir(path);
-	while (folder != NULL && (entry = readdir(folder)) != NULL)
+	DIR *directory = opendir(path);
+	while (directory != NULL && (entry = readdir(directory)) != NULL)
 		if (entry->d_name[0] != '.')
 			failed |= visit(pid, entry->d_name, inside, flag);
-	if (folder != NULL)
-		closedir(folder);
+	if (directory != NULL)
+		closedir(directory);
 	return failed;
 }
 
@@ -156,7 +157,7 @@ int locks_take(char **pids)
 
 static int unrepair(const char *pid, const char *fd, int inside, int flag)
 {
-	int on = 0, protocol = 0, own = steal_fd(atoi(pid), atoi(fd));
+	int on = 0, protocol = 0, own = dup_task_fd(atoi(pid), atoi(fd));
 	socklen_t size = sizeof on, protocol_size = sizeof protocol;
 	(void)inside;
 	(void)flag;
@@ -165,7 +166,7 @@ static int unrepair(const char *pid, const char *fd, int inside, int flag)
 	int failed = 0;
 	if (getsockopt(own, SOL_SOCKET, SO_PROTOCOL, &protocol, &protocol_size) == 0 && protocol == IPPROTO_TCP &&
 	    getsockopt(own, IPPROTO_TCP, TCP_REPAIR, &on, &size) == 0 && on != 0) {
-		int off = -1; /* without a window probe, which would be answered by a copy that may live */
+		int off = -1; /* no window probe, which a surviving copy of the job could answer */
 		failed = setsockopt(own, IPPROTO_TCP, TCP_REPAIR, &off, sizeof off) < 0;
 		printf("{\"inside\":%d,\"fd\":%s,\"unrepaired\":%s}\n", inside, fd, failed ? "false" : "true");
 	}
