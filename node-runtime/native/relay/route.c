@@ -53,8 +53,10 @@ static int read_entry(const char *direction, const char *id, char *line)
 static int matches_secret(const char *given, const char *secret)
 {
 	size_t length = strlen(secret);
-	unsigned char different = strlen(given) != length || length == 0;
-	for (size_t i = 0; !different && i < length; i++)
+	unsigned char different = 0;
+	if (strlen(given) != length || length == 0)
+		return 0;
+	for (size_t i = 0; i < length; i++)
 		different |= (unsigned char)(given[i] ^ secret[i]);
 	return !different;
 }
