@@ -24,7 +24,8 @@ const LEFT_TO_HOST = ['busybox-static', 'tar'];
 const LAUNCHER = `#!/bin/sh
 # Starts the command-line tools of PlumpOS. ./plumpos calls this with the command and its arguments.
 here=$(dirname "$(dirname "$(readlink -f "$0")")")
-[ "$here" = ${INSTALL_DIRECTORY} ] || exec "$here/lib/ld-linux-x86-64.so.2" --library-path "$here/lib" "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"
+# A tree that is not installed must ignore its RPATH, where the libraries of another release may be.
+[ "$here" = ${INSTALL_DIRECTORY} ] || exec "$here/lib/ld-linux-x86-64.so.2" --inhibit-rpath '' --library-path "$here/lib" "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"
 exec "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"
 `;
 

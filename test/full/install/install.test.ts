@@ -2,6 +2,7 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { zstdDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { execa } from 'execa';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
@@ -64,6 +65,15 @@ test.serial('a read-only install from an npm pack tarball builds an ISO in an em
   const tests = await plumpos('test');
   t.is(tests.exitCode, 78);
   t.regex(tests.stderr, /needs a clone of the repository/);
+});
+
+test.serial('an unpacked head tree loads no library of the installed release that it is to upgrade', async (t) => {
+  const cwd = directory('head');
+  const archive = readFileSync(path.join(work, 'tarball-empty/final/head.tar.zst'));
+  await execa('tar', ['-x'], { cwd, input: zstdDecompressSync(archive) });
+  const { stderr } = await execa('plumpos/bin/plumpos', ['join', '--help'], { cwd, env: { LD_DEBUG: 'libs' } });
+  t.regex(stderr, /trying file=\S*\/head\/plumpos\/lib\/libc\.so\.6/);
+  t.notRegex(stderr, /trying file=\/usr\/lib\/plumpos\//);
 });
 
 test.serial('a read-only install from a git+file URL builds an ISO in an empty directory', async (t) => {
