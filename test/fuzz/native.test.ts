@@ -1,3 +1,5 @@
+// Fuzzes the parsers of the C programs under ASan and UBSan. The harness is test/fixtures/fuzz-native.c.
+
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -9,7 +11,7 @@ const INPUTS = 100_000;
 const native = path.resolve(import.meta.dirname, '../../node-runtime/native');
 const harness = path.resolve(import.meta.dirname, '../fixtures/fuzz-native.c');
 
-test('no specification, frame, route, lock, configuration or answer crashes a C program, under ASan and UBSan', async (t) => {
+test('no specification, frame, route, lock, configuration or relay reply crashes a C parser', async (t) => {
   const folder = mkdtempSync('/dev/shm/plumpos-fuzz-');
   t.teardown(() => rmSync(folder, { recursive: true }));
   const sources = globSync(['common/*.c', 'relay/route.c', 'shim/{spec,tasks,inject}.c', 'plumpos/{config,link}.c'], {

@@ -1,15 +1,17 @@
+// Sends API requests to the agents of a lab's heads through long-running Perl proxies. The tools would need seconds to
+// start Node.js on a busy emulated PC, and would take that CPU time from the code under test.
+
 import { createInterface } from 'node:readline';
 import { attachLab } from '#builder/lab/control/control-client.ts';
 import type { Session } from '#builder/lab/session.ts';
 
-/** What an agent answered to one request. */
 export interface AgentAnswer {
-  /** Of HTTP; 0 when it ended before it answered. */
+  /** The HTTP status, or 0 if the agent exited before it answered. */
   readonly status: number;
   readonly body: unknown;
 }
 
-/** A question of a user to the agent of a head. */
+/** A request that a user sends to the agent of a head. */
 export interface AgentRequest {
   readonly machine: string;
   readonly user: string;
@@ -18,7 +20,7 @@ export interface AgentRequest {
   readonly body?: unknown;
 }
 
-/** Passes requests on, a line each, and prints a line for each answer. An agent that was killed comes back. */
+/** Forwards one request per input line and prints one line per response. It retries while the agent restarts. */
 const PASS_ON = [
   'use IO::Socket::UNIX; $| = 1',
   'while (<STDIN>) { chomp; my ($method, $path, $body) = split / /, $_, 3; my $agent; my $tries = 0',
@@ -28,22 +30,19 @@ const PASS_ON = [
   'my ($status, $text) = $answer =~ /^\\S+ (\\d+).*?\\r\\n\\r\\n(.*)/s; $text =~ tr/\\n//d; print $status || 0, " $text\\n" }',
 ].join('; ');
 
-/** Longer than any room of a test. */
+/** Longer than any test's lab runs. */
 const LIFE_SECONDS = 36_000;
 
-/** A program on a head that passes requests on. */
+/** One proxy process on a head. */
 interface Line {
   /** Machine and user. */
   readonly key: string;
   readonly session: Session;
-  /** Takes the answer that is waited for (undefined: none will come); missing: nobody waits, the line is free. */
+  /** Receives the pending response, or undefined if the proxy has exited. It is unset while the proxy is idle. */
   take?: ((text: string | undefined) => void) | undefined;
 }
 
-/**
- * Lines to the agents of a room's heads, by which tests look and ask as the tools do. Those are Node.js programs, which take seconds
- * to start on a busy emulated PC, and take them from what is looked at.
- */
+/** A pool of proxies, started on demand per machine and user. */
 export class AgentLines implements Disposable {
   readonly #folder: string;
   readonly #lines = new Set<Line>();
@@ -64,7 +63,7 @@ export class AgentLines implements Disposable {
     );
     const answer = await answered.promise;
     line.take = undefined;
-    if (answer === undefined) throw new Error(`${machine} does not answer`);
+    if (answer === undefined) throw new Error(`the API proxy on ${machine} exited without a response`);
     const [status = ''] = answer.split(' ', 1);
     const text = answer.slice(status.length + 1);
     return { status: Number(status), body: text === '' ? undefined : JSON.parse(text) };
@@ -83,7 +82,7 @@ export class AgentLines implements Disposable {
     const line: Line = { key, session };
     const lines = createInterface({ input: session });
     lines.on('line', (text) => line.take?.(text));
-    // The machine lost its power, or the room has ended: nobody is to ask on this one again.
+    // The machine lost power or the lab has stopped, so this proxy must not be reused.
     const lose = () => {
       this.#lines.delete(line);
       line.take?.(undefined);

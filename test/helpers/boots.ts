@@ -1,3 +1,5 @@
+// Boots the image under test in a single VM, and checks that it leaves the PC's disk untouched.
+
 import path from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
@@ -11,7 +13,7 @@ import type { NodeView } from '#runtime/model/member.ts';
 import { makePcDisk, type PcDisk, writesTo } from './pc-disk.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
-/** Where the image under test lies: what `./plumpos build` made. */
+/** The output directory of `./plumpos build`, which holds the image under test. */
 export const finalFolder = process.env['PLUMPOS_FINAL'] ?? path.join(root, 'final');
 
 /** The bzImage of the image under test. */
@@ -22,7 +24,7 @@ const MAX_AT_ONCE = 2;
 let running = 0;
 const waiting: (() => void)[] = [];
 
-/** No more virtual machines at once than a small machine has CPUs: more only makes all of them late. */
+/** Limits concurrent VMs to the CPU count of a small machine. More would only slow all of them down. */
 export async function turn(): Promise<Disposable> {
   if (running >= MAX_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
   running++;
@@ -33,7 +35,7 @@ export async function turn(): Promise<Disposable> {
   return { [Symbol.dispose]: done };
 }
 
-/** A boot with the disk of somebody's PC beside it. */
+/** A booted node and the data disk that is attached to it. */
 export interface BootUnderTest {
   readonly boot: Boot;
   readonly disk: PcDisk;
@@ -43,8 +45,8 @@ export interface BootUnderTest {
 }
 
 /**
- * Boots the image under test, runs `check`, and proves that the PC's disk was neither written nor flushed. A failure
- * prints the phase reached and the last lines of the console.
+ * Boots the image, runs `check`, and asserts that the disk was neither written nor flushed. On failure it logs the boot
+ * phase and the last console lines.
  */
 export async function withBoot(
   t: ExecutionContext,
@@ -85,7 +87,7 @@ const DEFAULTS = {
   timeLimitSeconds: 400,
 } as const;
 
-/** A PC's own controller, so that the disk is found by the driver that finds the CD. */
+/** Attaches the disk to the chipset's controller, so that the driver that finds the CD also finds the disk. */
 function driveOf(disk: PcDisk) {
   return { kind: 'disk', id: 'pcdisk', file: disk.file, readonly: false } as const;
 }

@@ -1,9 +1,10 @@
+// Provides the busybox binary that the image contains.
+
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { openApt } from '#builder/host/open-tools.ts';
 import { findBusybox } from '#builder/steps/find-busybox.ts';
 import { unpackPackages } from '#builder/steps/unpack-packages.ts';
 
-/** The busybox that is in the image. */
 export async function busybox(): Promise<string> {
   const apt = await openApt({ env: process.env, notice: () => {} });
   const packages = await unpackPackages(cacheFolder(process.env), apt, await apt.exact(['busybox-static']));

@@ -1,7 +1,9 @@
+// Reads a lab's packet capture and classifies its frames.
+
 import { readFileSync } from 'node:fs';
 import { isSignedWith } from '#runtime/discovery/wire/signature.ts';
 
-/** Frames of a pcap file as builder/lab/switch writes them; the last one may still be under way. */
+/** Yields the frames of a pcap file from builder/lab/switch. An incomplete last frame is skipped. */
 export function* framesOf(file: string): Generator<Buffer> {
   const bytes = readFileSync(file);
   for (let at = 24; at + 16 <= bytes.length; ) {
@@ -13,8 +15,8 @@ export function* framesOf(file: string): Generator<Buffer> {
 }
 
 /**
- * What a frame is, to somebody who listens on the wire; whatever is none of the known kinds is told byte by byte.
- * @param ssdpKeys of the clusters whose announcements may be there.
+ * Names the protocol of a frame as an eavesdropper would see it. An unknown UDP payload is returned in full.
+ * @param ssdpKeys the keys of the clusters whose announcements may appear.
  */
 export function kindOf(frame: Buffer, ssdpKeys: readonly Buffer[]): string {
   const type = frame.readUInt16BE(12);
@@ -36,14 +38,14 @@ export function kindOf(frame: Buffer, ssdpKeys: readonly Buffer[]): string {
   return isWireGuard(payload) ? 'WireGuard' : `UDP ${from} > ${to}: ${payload.toString('latin1')}`;
 }
 
-/** What every Linux says on its own when a card comes up; ours has no part in it. */
+/** Linux sends ICMPv6 whenever a NIC comes up, without PlumpOS being involved. */
 function ipv6(frame: Buffer): string {
   const hopByHop = frame.readUInt8(20) === 0;
   const next = hopByHop ? frame.readUInt8(54) : frame.readUInt8(20);
   return next === 58 ? 'ICMPv6' : `IPv6 header ${next}`;
 }
 
-/** Message types 1 to 3 have one length each, data has at least a header and a tag (the WireGuard paper, 5.4). */
+/** Types 1 to 3 have fixed lengths, and data has at least a header and a tag (WireGuard paper, section 5.4). */
 function isWireGuard(payload: Buffer): boolean {
   if (payload.length < 32 || payload.readUIntBE(1, 3) !== 0) return false;
   const fixed = { 1: 148, 2: 92, 3: 64 }[payload.readUInt8(0)];

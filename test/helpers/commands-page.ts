@@ -1,21 +1,23 @@
+// Generates docs/commands.md from the option tables of the commands.
+
 import { isSetInColumns, optionName, optionText, otherNames, usageOf } from '#runtime/base/help.ts';
 import { COMMON_OPTIONS } from '#runtime/base/options.ts';
 import type { Verb } from '#runtime/base/verb.ts';
 
 const HEAD = `# Commands
 
-This page is made from the option tables of the verbs; \`plumpos VERB --help\` says the same. Flags win over \`PLUMPOS_OPTION\` in the environment
-(\`PLUMPOS_NO_KEY=1\`), that over \`plumpos.config.json\` in the working directory (\`{"build":{"compress":"xz"}}\`), that over the default.
-A switch in the environment is \`1\` or \`0\`, in the file \`true\` or \`false\`; a name in the file that is none is an error.
+This page is generated from the commands' option tables, like \`plumpos VERB --help\`. A flag overrides \`PLUMPOS_OPTION\` in the environment
+(\`PLUMPOS_NO_KEY=1\`), which overrides \`plumpos.config.json\` in the working directory (\`{"build":{"compress":"xz"}}\`), which overrides the default.
+A switch is \`1\` or \`0\` in the environment, and \`true\` or \`false\` in the file. An unknown name in the file is an error.
 Data goes to standard output, progress and errors to standard error. Exit statuses: [errors.md](errors.md).
 
-\`source <(plumpos completion bash)\` makes bash complete verbs, options and members; \`plumpos man | man -l -\` is this page on a terminal. A PC that
-joined has both by itself: TAB (with Debian's package bash-completion), and \`man plumpos\`.
+\`source <(plumpos completion bash)\` makes bash complete commands, options and members, and \`plumpos man | man -l -\` shows this page on a terminal.
+\`plumpos join\` installs both: completion (with Debian's package bash-completion) and \`man plumpos\`.
 
-Every verb also takes \`--help\` (\`-h\`) and \`--debug\`: ${COMMON_OPTIONS.debug.help}.
+Every command also takes \`--help\` (\`-h\`) and \`--debug\`: ${COMMON_OPTIONS.debug.help}.
 `;
 
-/** docs/commands.md: every verb under its group, with its options. */
+/** Lists every command under its group, with its options. */
 export function commandsPage(verbs: readonly Verb[]): string {
   const groups = [...Map.groupBy(verbs, (verb) => verb.group)];
   const chapters = groups.map(([group, members]) =>
@@ -44,12 +46,12 @@ function section(verb: Verb, within = ''): string {
   return `${parts.join('\n\n')}\n${inner.join('')}`;
 }
 
-/** Lines that are set in columns stay so. */
+/** Text that is aligned in columns goes into a code block. */
 function details(text: string): string {
   return isSetInColumns(text) ? `\`\`\`text\n${text.trim()}\n\`\`\`` : plain(text);
 }
 
-/** Text of a table as Markdown: nothing in it is meant as markup. */
+/** Escapes Markdown's special characters. */
 function plain(text: string): string {
   return text.trim().replace(/[<*_|]/g, (sign) => `\\${sign}`);
 }

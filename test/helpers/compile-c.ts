@@ -1,3 +1,5 @@
+// Compiles C programs for tests with the pinned toolchain, so that running the tests needs no installed compiler.
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -6,19 +8,15 @@ import { openTools } from '#builder/host/open-tools.ts';
 import type { ToolSet } from '#builder/host/tool-sets.ts';
 import type { Tools } from '#builder/host/tool-tree.ts';
 
-/** How a C program is made. */
 export interface CompileOptions {
-  /** The sources' names are relative to it. */
+  /** The directory that source paths are relative to. */
   readonly cwd: string;
   readonly flags?: readonly string[];
-  /** With ASan and UBSan, which end it at the first mistake. */
+  /** Build with ASan and UBSan, which abort the program on the first error. */
   readonly sanitize?: boolean;
 }
 
-/**
- * Makes a C program that runs on this machine (with the C library of any Debian since 12), by the pinned compiler of the image: nobody
- * who runs tests needs one of her own. The sanitizers are linked in statically.
- */
+/** The program runs with the C library of Debian 12 or later. The sanitizers are linked statically. */
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
   const { cwd, flags = [], sanitize = false } = options;
   const open = (set: ToolSet) => openTools(set, { env: process.env, notice: () => {} });

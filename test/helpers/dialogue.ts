@@ -1,6 +1,8 @@
+// Scripts an interaction with the serial console of a VM.
+
 import type { Vm } from '#builder/lab/types.ts';
 
-/** At a machine's serial line: types each piece once the answer to the one before is there; only what comes after it counts as its answer. */
+/** Types each text and waits for its pattern. Only output that arrives after the typing can match. */
 export async function dialogue(vm: Vm, pieces: readonly (readonly [string, RegExp])[]): Promise<void> {
   for (const [typed, answer] of pieces) {
     const answered = Promise.withResolvers<void>();

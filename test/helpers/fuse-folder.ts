@@ -1,9 +1,11 @@
+// A minimal FUSE server with one file, for tests of jobs that use a FUSE mount.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { close, open, read, writeSync } from 'node:fs';
 import { promisify } from 'node:util';
 
-/** Requests of the kernel (linux/fuse.h). */
+/** Request opcodes from linux/fuse.h. */
 const OP = {
   lookup: 1,
   forget: 2,
@@ -22,14 +24,14 @@ const HEADER = 40;
 const FOLDER = { node: 1, mode: 0o040_755 };
 const FILE = { node: 2, mode: 0o100_755 };
 
-/** Serves one FUSE file system with one file in it, until the last user of its descriptor is gone. */
+/** A mounted FUSE file system. It is served until the last user of its descriptor is gone. */
 export interface FuseFolder extends AsyncDisposable {
   readonly requests: number;
 }
 
 /**
- * Mounts a FUSE file system of this user, which nobody else may look into, root neither.
- * @param inside words that run a command where it is to be mounted
+ * Mounts a FUSE file system that only `uid` can access; even root cannot.
+ * @param inside wraps a command so that it runs in the mount namespace.
  */
 export async function mountFuse(
   inside: (...words: string[]) => string[],
@@ -44,7 +46,7 @@ export async function mountFuse(
   const state = { requests: 0 };
   const [status] = (await once(mounting, 'exit')) as [number];
   if (status !== 0) throw new Error(`mount: ${status}`);
-  // Before it is mounted there is nothing to read, not even later.
+  // Start reading only now. A read before the mount would never succeed.
   void serve(fd, uid, file, state);
   return {
     get requests() {
@@ -99,7 +101,7 @@ function attributes({ node, mode }: { node: number; mode: number }, size: number
   return words([node, 0, size, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, mode, 1, uid, uid], 88);
 }
 
-/** Little-endian words of 32 bits, zeros behind them. */
+/** Encodes 32-bit little-endian values and pads them with zeros to `length`. */
 function words(values: readonly number[], length: number): Buffer {
   const bytes = Buffer.alloc(length);
   values.forEach((value, index) => void bytes.writeUInt32LE(value, 4 * index));

@@ -1,13 +1,15 @@
+// Seeded random data and mutations for fuzz tests.
+
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 
-/** Randomness of one fuzz run. Print `seed`; PLUMPOS_SEED=… repeats the run. */
+/** The random source of one run. Print `seed`, so that PLUMPOS_SEED=… can repeat the run. */
 export interface Fuzz {
   readonly seed: number;
   readonly random: () => number;
-  /** A whole number in [0, most). */
+  /** Returns a whole number from 0 up to, but excluding, the argument. */
   below(most: number): number;
   bytes(length: number): Buffer;
-  /** A copy with a few bytes changed, cut off, doubled or inserted. */
+  /** Returns a copy with a few bytes changed, truncated, duplicated or inserted. */
   mutate(bytes: Buffer): Buffer;
 }
 

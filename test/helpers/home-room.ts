@@ -1,3 +1,6 @@
+// A single member for integration tests: the real `plumpos`, relay and shim and the agent's job services, in a mount
+// namespace with a private /run/plumpos and /usr/lib/plumpos.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,14 +13,10 @@ import { asUser, type Ended, endOf } from './room-command.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** Who runs programs, unless it is said. */
+/** The default UID of commands. */
 const USER = 1234;
 
-/**
- * A member without a cluster as its users see it: the real `plumpos` with all its verbs, relay, shim and the agent's own
- * code for jobs, in a mount namespace where /run/plumpos and /usr/lib/plumpos are the room's. Jobs use the network of the
- * machine (PLUMPOS_NET=host): this machine's kernel may have none for them.
- */
+/** Jobs use this machine's network (PLUMPOS_NET=host), because its kernel may not support job networks. */
 export class HomeRoom implements AsyncDisposable {
   readonly folder: string;
   readonly cgroups: string;
@@ -33,7 +32,7 @@ export class HomeRoom implements AsyncDisposable {
     this.state = this.path('state');
   }
 
-  /** @param settings what `plumpos ctl` would have set */
+  /** @param settings the initial settings, as `plumpos ctl` would store them. */
   static async open(settings: Readonly<Record<string, unknown>> = {}): Promise<HomeRoom> {
     const room = new HomeRoom();
     for (const name of ['run', 'upper/plumpos', 'work', 'state', 'work-here'])
@@ -51,19 +50,19 @@ export class HomeRoom implements AsyncDisposable {
     return path.join(this.folder, name);
   }
 
-  /** Words that run a command in the room. */
+  /** Wraps a command so that it runs in the member's mount namespace. */
   inside(...words: string[]): string[] {
-    // Not nsenter's --wd: that is the folder as it is outside.
+    // nsenter's --wd is not used, because it resolves the directory outside the namespace.
     const enter = ['nsenter', '-t', String(this.#holder?.pid), '-m'];
     return [...enter, 'sh', '-c', 'cd "$0" && exec "$@"', this.path('work-here'), ...words];
   }
 
-  /** Runs a shell command in the room, as an ordinary user, in a folder of hers. */
+  /** Runs a shell command on the member as an unprivileged user, in a writable directory. */
   async sh(command: string, { input = '' as string | Buffer, uid = USER } = {}): Promise<Ended> {
     return await endOf(this.start(command, uid), input);
   }
 
-  /** As {@link sh}, and goes on; its pid is that of the shell, or of what it became by `exec`. */
+  /** Like {@link sh}, but does not wait. The PID is that of the shell, or of the program that it `exec`s. */
   start(command: string, uid = USER): ChildProcess {
     const [file, ...args] = this.inside(...asUser(uid, command));
     const PATH = '/usr/lib/plumpos:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -86,7 +85,7 @@ export class HomeRoom implements AsyncDisposable {
     await end(this.#agent, 'SIGKILL');
   }
 
-  /** The programs as on a member, and the tools in one file, as there: from their sources they take seconds more on an emulated PC. */
+  /** Installs the programs as on a member. The tools are bundled, because sources load slowly on an emulated PC. */
   async #install(): Promise<void> {
     const programs = this.path('upper/plumpos');
     cpSync(await nativePrograms(), programs, { recursive: true });
@@ -110,7 +109,7 @@ export class HomeRoom implements AsyncDisposable {
     mkdirSync('/run/plumpos', { recursive: true });
     this.#holder = mortal(['unshare', '--mount', 'sh', '-ec', script, this.folder], 'pipe');
     const [text] = (await once(this.#holder.stdout as NonNullable<ChildProcess['stdout']>, 'data')) as [Buffer];
-    if (`${text}` !== 'ready\n') throw new Error(`the room is not there: ${text}`);
+    if (`${text}` !== 'ready\n') throw new Error(`failed to set up the mount namespace: ${text}`);
   }
 
   async #startRelay(): Promise<void> {
@@ -126,7 +125,7 @@ export class HomeRoom implements AsyncDisposable {
   }
 }
 
-/** A process that ends with us, whatever ends us. */
+/** Spawns a process that the kernel kills when this one exits. */
 function mortal(command: readonly string[], stdout: 'inherit' | 'pipe' = 'inherit'): ChildProcess {
   const [file, ...args] = endsWithUs(command, 'KILL');
   return spawn(file, args, { stdio: ['ignore', stdout, 'inherit'] });
@@ -138,7 +137,7 @@ async function end(child: ChildProcess | undefined, signal: NodeJS.Signals): Pro
   await once(child, 'exit');
 }
 
-/** Where this machine has its cgroups of the second kind. */
+/** Returns the mount point of cgroup v2. */
 function cgroup2(): string {
   const found = readMounts().find(({ type }) => type === 'cgroup2')?.path;
   if (!found) throw new Error('this machine has no cgroup2');

@@ -1,3 +1,6 @@
+// A test rig for the C programs: the real `plumpos`, `relay` and `shim`, with a fake agent that starts every job on
+// this machine's own root.
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -24,27 +27,24 @@ import { type PeerCredentials, peerCredentials } from '#runtime/linux/peer-crede
 import { FOUND_FOLDER, nativePrograms, sanitizedPrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
 
-/** A request of a deputy: values by key, in their order. */
+/** A deputy's request: the values of each key, in order. */
 export type Request = ReadonlyMap<string, readonly string[]>;
 
-/** A descriptor that an agent forgot to keep for itself. */
+/** Simulates a descriptor that the agent leaks to the shim. */
 const FORGOTTEN = openSync('/', 'r');
 
-/** Keys of a request that the shim's specification has too. */
+/** The request keys that are copied into the shim's specification. */
 const SHARED = ['umask', 'nice', 'rlimit', 'fd', 'tty', 'ignore', 'arg', 'env'];
 
-/**
- * One member without a cluster: the real `plumpos`, `relay` and `shim`, and a small agent that starts every job right here, on this
- * machine's own root. /run/plumpos is a folder of the room's own.
- */
+/** Commands run in a mount namespace in which the rig's directory is /run/plumpos. */
 export class JobRoom implements AsyncDisposable {
   readonly programs: string;
   readonly folder: string;
-  /** Requests as they came. */
+  /** The requests received, in order. */
   readonly requests: Request[] = [];
-  /** Wait statuses the deputies told at the end, by job. */
+  /** The wait status that each job's deputy reported, by job ID. */
   readonly ended = new Map<string, number>();
-  /** What to answer instead of starting anything. */
+  /** If set, the agent sends this reply and starts nothing. */
   refusal: string | undefined;
   /** The advice with which the agent answers the report of a job's end. */
   advice = '';
@@ -65,7 +65,7 @@ export class JobRoom implements AsyncDisposable {
     rmSync(FOUND_FOLDER, { recursive: true, force: true });
     mkdirSync(FOUND_FOLDER);
     chmodSync(FOUND_FOLDER, 0o777);
-    // Whoever is to run them may not get into root's cache.
+    // Copy the programs, because the test users may not be able to read root's cache.
     cpSync(await (sanitized ? sanitizedPrograms() : nativePrograms()), room.programs, { recursive: true });
     chmodSync(room.programs, 0o755);
     await room.listen();
@@ -73,25 +73,25 @@ export class JobRoom implements AsyncDisposable {
     return room;
   }
 
-  /** Words that run a command where the room's sockets are. */
+  /** Wraps a command so that it sees the rig's sockets in /run/plumpos. */
   inside(...words: string[]): string[] {
     const enter = 'mount --bind "$0" /run/plumpos && exec "$@"';
     return ['unshare', '--mount', 'sh', '-c', enter, this.folder, ...words];
   }
 
-  /** Words for `plumpos …` in the room. */
+  /** Returns the command line for `plumpos …` in the rig. */
   plumpos(...words: string[]): string[] {
     return this.inside(path.join(this.programs, 'plumpos'), ...words);
   }
 
-  /** Runs a shell command in the room, where `plumpos` is on the PATH. */
+  /** Runs a shell command in the rig, with `plumpos` on the PATH. */
   async sh(command: string, { input = '' as string | Buffer, uid = 0, cwd = '/' } = {}): Promise<Ended> {
     const [file, ...args] = this.inside(...asUser(uid, command));
     const env = { PATH: `${this.programs}:/usr/sbin:/usr/bin:/sbin:/bin`, LANG: 'C.UTF-8' };
     return await endOf(spawn(file as string, args, { cwd, env }), input);
   }
 
-  /** The relay, (again) from the start. */
+  /** Starts or restarts the relay. */
   async startRelay(): Promise<void> {
     const [file, ...args] = this.inside(path.join(this.programs, 'relay'));
     rmSync(path.join(this.folder, 'relay.sock'), { force: true });
@@ -99,7 +99,7 @@ export class JobRoom implements AsyncDisposable {
     while (!existsSync(path.join(this.folder, 'relay.sock'))) await wait(5);
   }
 
-  /** Ends this one with the room: what a failed test leaves would hold its whole file. */
+  /** Kills the child on disposal. Otherwise a process left by a failed test would keep the test file from exiting. */
   endsWith(child: ChildProcess): void {
     this.#children.push(child);
   }
@@ -113,7 +113,7 @@ export class JobRoom implements AsyncDisposable {
     if (this.#relay) await once(this.#relay, 'exit');
   }
 
-  /** The agent's socket, open or gone. */
+  /** Opens the agent's socket, or reopens it. */
   async listen(): Promise<void> {
     const socket = path.join(this.folder, 'run.sock');
     rmSync(socket, { force: true });
@@ -128,27 +128,27 @@ export class JobRoom implements AsyncDisposable {
     await wait(0);
   }
 
-  /** What the sanitizers found. */
+  /** The names of the sanitizers' report files. */
   get found(): string[] {
     return readdirSync(FOUND_FOLDER);
   }
 
-  /** Host's folder of a job. */
+  /** Returns the host's directory for a job. */
   guest(id: string): string {
     return path.join(this.folder, 'guests', id);
   }
 
-  /** Pid of the job's pid 1 here. */
+  /** Returns the PID of the job's init process as this machine sees it. */
   firstPid(id: string): number {
     return this.#jobs.get(id) ?? 0;
   }
 
-  /** Ids of the jobs started, in their order. */
+  /** The IDs of the started jobs, in order. */
   get jobs(): string[] {
     return [...this.#jobs.keys()];
   }
 
-  /** Breaks every connection of a job, as a move does, by word to the shim. */
+  /** Tells the shim to close all connections of a job, as a migration does. */
   async quiet(id: string): Promise<void> {
     for (let left = 100; ; left--) {
       const socket = connect(this.shimSocket(id));
@@ -157,7 +157,7 @@ export class JobRoom implements AsyncDisposable {
         await once(socket, 'close');
         return;
       } catch (error) {
-        // The relay came at the same moment: one of the two is let go before it is heard.
+        // The relay connected at the same time, and the shim dropped one of the two before reading from it.
         if ((error as NodeJS.ErrnoException).code !== 'EPIPE' || left === 0) throw error;
         await wait(20);
       }
@@ -168,7 +168,7 @@ export class JobRoom implements AsyncDisposable {
     return path.join(this.guest(id), 'dev/.plumpos/shim');
   }
 
-  /** What the relay is told about a job. */
+  /** Writes the relay's route for a job. */
   route(id: string, words: string): void {
     const request = this.#tokens.get(id);
     writeFileSync(path.join(this.folder, 'relay', `out-${id}`), `${request?.uid} ${request?.token} ${words}\n`);
@@ -187,7 +187,7 @@ export class JobRoom implements AsyncDisposable {
       return;
     }
     const peer = peerCredentials(connection);
-    if (peer === undefined) throw new Error('who is it?');
+    if (peer === undefined) throw new Error('cannot read the credentials of the peer');
     connection.end(this.refusal ?? (await this.#start(request, peer)));
   }
 
@@ -210,7 +210,7 @@ export class JobRoom implements AsyncDisposable {
     return `note started\nok ${id} ${token}\n`;
   }
 
-  /** Starts a job from its own records and those every job here has; the shim's answer. */
+  /** Starts a job from `records` and the common ones, and returns its ID and the shim's reply. */
   async launch(records: readonly string[]): Promise<{ id: string; line: string }> {
     const id = randomBytes(4).toString('hex');
     this.#makeDev(id);
@@ -219,7 +219,7 @@ export class JobRoom implements AsyncDisposable {
     return { id, line };
   }
 
-  /** Runs `shim` with a specification; its answer. */
+  /** Runs `shim` with a specification and returns its reply. */
   async shim(words: readonly string[], records: readonly string[]): Promise<string> {
     const child = spawn(path.join(this.programs, 'shim'), words, { stdio: ['pipe', 'pipe', 'inherit', FORGOTTEN] });
     child.stdin?.end(Buffer.from(records.map((one) => `${one}\0`).join(''), 'latin1'));
@@ -230,7 +230,7 @@ export class JobRoom implements AsyncDisposable {
     const guest = this.guest(id);
     const mounts = [
       'bind\t/\t/\tnosuid,nodev\t',
-      // A file system of its own on many PCs: what is mounted below a folder does not come with it.
+      // On many PCs this is a separate file system, and a bind mount does not include submounts.
       `bind\t${tmpdir()}\t${tmpdir()}\tnosuid,nodev\t`,
       'proc\t\t/proc\tnosuid,nodev,noexec\t',
       `bind\t${guest}/dev\t/dev\tnosuid\t`,
@@ -259,7 +259,7 @@ export class JobRoom implements AsyncDisposable {
       try {
         process.kill(pid, 'SIGKILL');
       } catch {
-        // It has ended.
+        // It has already exited.
       }
     }
     for (const child of this.#children) child.kill('SIGKILL');
@@ -268,7 +268,7 @@ export class JobRoom implements AsyncDisposable {
   }
 }
 
-/** One request: its length, then records. */
+/** Reads one request: a length followed by NUL-terminated records. */
 async function readRequest(connection: Socket): Promise<Request> {
   let bytes = Buffer.alloc(0);
   const whole = Promise.withResolvers<void>();

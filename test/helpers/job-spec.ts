@@ -1,6 +1,7 @@
+// The job specification of an unprivileged user, as a default for tests.
+
 import type { JobSpec } from '#runtime/model/job-spec.ts';
 
-/** A job of an ordinary user, for tests. */
 export function jobSpec(patch: Partial<JobSpec> = {}): JobSpec {
   return {
     user: { uid: 1000, gid: 1000, groups: [1000, 44] },

@@ -1,18 +1,20 @@
+// Starts labs for tests that run and migrate jobs, and provides shortcuts for those tests.
+
 import { messageOf } from '#runtime/base/errors.ts';
 import type { JobView } from '#runtime/model/job.ts';
 import type { Ended, LabUnderTest } from './lab.ts';
 import { script } from './job-scripts.ts';
 import { jobsOf } from './loops.ts';
 
-/** A node holds its image in RAM; what is left is for guests. */
+/** A node keeps its image in RAM. The rest is available to guests. */
 const NODE_MB = 448;
 
-/** Options of `lab up`. An emulated PC pays by the packet, and no cable limits the size of those of a lab. */
+/** Options for `lab up`. Emulation costs time per packet, and a virtual network does not limit the packet size. */
 export const JUMBO_FRAMES = ['--mtu', '64000'];
 
 /**
- * A head, where jobs are at home, and nodes with room for them. Its jobs move when a test moves them, and not by themselves.
- * @param more options of `lab up`
+ * Starts a head as the jobs' home and nodes with enough RAM to host them. Automatic migration is disabled.
+ * @param more additional options for `lab up`.
  */
 export async function upForJobs(lab: LabUnderTest, nodes: readonly string[], ...more: string[]): Promise<void> {
   const memory = nodes.flatMap((name) => ['--memory', `${name}=${NODE_MB}`]);
@@ -21,12 +23,12 @@ export async function upForJobs(lab: LabUnderTest, nodes: readonly string[], ...
   await equallyFast(lab, ['head', ...nodes]);
 }
 
-/** What emulated PCs measure of themselves on a busy machine differs by half. */
+/** Sets the same speed on all members. On a busy machine, the speeds that emulated PCs measure differ by half. */
 export async function equallyFast(lab: LabUnderTest, names: readonly string[]): Promise<void> {
   await Promise.all(names.map((name) => lab.on(name, 'plumpos', 'ctl', 'setspeed', '1000')));
 }
 
-/** Until this is disposed programs that start at the head lie at random addresses, as on real PCs (builder/lab/guest-arguments.ts). */
+/** Enables address randomisation on the head until disposal. See builder/lab/guest-arguments.ts. */
 export async function randomAddresses(lab: LabUnderTest): Promise<AsyncDisposable> {
   const file = '/proc/sys/kernel/randomize_va_space';
   const before = await lab.on('head', 'cat', file);
@@ -46,7 +48,7 @@ export function onlyJob(lab: LabUnderTest, seconds: number): Promise<JobView | u
   return lab.until(look, (job) => job !== undefined, seconds);
 }
 
-/** `plumpos migrate PID TO` of alice's at the head, without a Node.js that starts there. */
+/** Does what alice's `plumpos migrate PID TO` does on the head, without starting Node.js there. */
 export async function migrate(lab: LabUnderTest, pid: number, to: string): Promise<Omit<Ended, 'stdout'>> {
   try {
     await lab.answer('head', '/v1/jobs/migrate', { user: 'alice', body: { pid, to } });
@@ -56,7 +58,7 @@ export async function migrate(lab: LabUnderTest, pid: number, to: string): Promi
   }
 }
 
-/** Alice has other disks below her folder at the head, `disk` with ext4 and `tree` with btrfs and a subvolume in it; once. */
+/** Mounts ext4 at ~alice/disk and btrfs with a subvolume at ~alice/tree on the head, unless that has been done. */
 export async function disksForHome(lab: LabUnderTest): Promise<void> {
   if ((await lab.exec('head', ['test', '-e', '/home/alice/disk'])).status !== 0)
     await lab.on('head', 'sh', '-c', script('disks.sh'));

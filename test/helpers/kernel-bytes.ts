@@ -1,6 +1,8 @@
+// Builds minimal kernel images and modules for tests of their parsers.
+
 import { gzipSync } from 'node:zlib';
 
-/** A small bzImage: setup header, version line and a packed payload, as readBzImage looks at them. */
+/** Returns a bzImage with only what readBzImage reads: a setup header, a version line and a compressed payload. */
 export function bzImage(
   options: { readonly version?: string; readonly is64?: boolean; readonly kernel?: Buffer } = {},
 ): Buffer {
@@ -19,12 +21,12 @@ export function bzImage(
   return Buffer.concat([head, payload]);
 }
 
-/** What CONFIG_IKCONFIG puts into a kernel. */
+/** Embeds a configuration as CONFIG_IKCONFIG does. */
 export function withConfig(config: string): Buffer {
   return Buffer.concat([Buffer.from('code IKCFG_ST'), gzipSync(config), Buffer.from('IKCFG_ED data')]);
 }
 
-/** A 64-bit ELF object with one section of interest: what readModuleInfo looks at. */
+/** Returns an ELF object with only the .modinfo section that readModuleInfo reads. */
 export function kernelModule(vermagic: string, is64 = true): Buffer {
   const modinfo = Buffer.from(`license=GPL\0vermagic=${vermagic}\0`);
   const names = Buffer.from('\0.modinfo\0.names\0');

@@ -1,17 +1,19 @@
+// Runs a program on a lab machine as `plumpos lab exec` does, but from this process. Starting Node.js takes longer than
+// most test commands and uses CPU time that the machines need.
+
 import { text } from 'node:stream/consumers';
 import { attachLab } from '#builder/lab/control/control-client.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 
-/** How a program ended. */
+/** The exit status and output of a program. */
 export interface Ended {
   readonly status: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** What is run, and where. */
 export interface LabProgram {
-  /** Of the room. */
+  /** The lab directory. */
   readonly folder: string;
   readonly machine: string;
   readonly argv: readonly string[];
@@ -19,10 +21,6 @@ export interface LabProgram {
   readonly signal?: AbortSignal | undefined;
 }
 
-/**
- * `plumpos lab exec MACHINE -- ARGV…` without starting Node.js for it, which takes longer than most of what tests run, and takes
- * it from the machines.
- */
 export async function labExec({ folder, machine, argv, seconds, signal }: LabProgram): Promise<Ended> {
   signal?.throwIfAborted();
   const errors: Buffer[] = [];

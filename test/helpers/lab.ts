@@ -1,3 +1,5 @@
+// Drives a lab from a test through the same `plumpos lab` commands that users run.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import os from 'node:os';
@@ -18,12 +20,12 @@ import { type Ended, labExec } from './lab-exec.ts';
 export type { Ended } from './lab-exec.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
-/** No test takes this long on any machine, and no part of a soak; it only ends what would never end. */
+/** A safety net for commands that hang. No test or part of a soak takes this long on any machine. */
 const LIMIT_SECONDS = 14_400;
 const POLL_INTERVAL_MS = 1000;
 const WAIT_SECONDS = 180;
 
-/** Verbs of `plumpos lab` that only ask the room. */
+/** The `plumpos lab` commands that only send a request to the lab process. */
 const QUICK = new Set(['list', 'add', 'copy', 'cut', 'mend', 'kill', 'off', 'start']);
 
 interface AskOptions {
@@ -31,19 +33,19 @@ interface AskOptions {
   readonly body?: unknown;
 }
 
-/** A room for tests, beside any other one, used as its users do: by `./plumpos lab`. Disposing it takes it down. */
+/** A lab in a private directory, so that it can run beside others. Disposing it stops the lab. */
 export class LabUnderTest implements AsyncDisposable {
   readonly #scratch = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
   readonly folder: string;
-  /** Somebody else's room, which stays up. */
+  /** True for an existing lab, which is left running. */
   readonly kept: boolean;
   readonly #keeper: ChildProcess;
   readonly #signal: AbortSignal | undefined;
   readonly #agents: AgentLines;
 
   /**
-   * @param kept folder of a room that is up already
-   * @param signal ends whatever is asked of the room
+   * @param kept the directory of a lab that is already running.
+   * @param signal aborts every operation on the lab.
    */
   constructor(kept?: string, signal?: AbortSignal) {
     this.#signal = signal;
@@ -53,12 +55,12 @@ export class LabUnderTest implements AsyncDisposable {
     this.#keeper = keepInOrder(this.#scratch, path.join(this.#scratch, 'lab'));
   }
 
-  /** A path for a file of this test. */
+  /** Returns a path in the test's temporary directory. */
   file(name: string): string {
     return path.join(this.#scratch, name);
   }
 
-  /** Starts `plumpos lab WORDS…`; its environment names this room. */
+  /** Starts `plumpos lab` with these arguments, for this lab. */
   start(words: readonly string[], options: { input?: string | Uint8Array; cancelSignal?: AbortSignal } = {}) {
     return execa(path.join(root, 'plumpos'), ['lab', ...words], {
       cwd: root,
@@ -73,7 +75,7 @@ export class LabUnderTest implements AsyncDisposable {
     });
   }
 
-  /** Runs it to its end. */
+  /** Runs `plumpos lab` and waits for it to exit. */
   async run(words: readonly string[], input?: string | Uint8Array): Promise<Ended> {
     if (input === undefined && QUICK.has(words[0] ?? '')) return await this.#runHere(words);
     const end = await this.start(words, input === undefined ? {} : { input });
@@ -81,7 +83,7 @@ export class LabUnderTest implements AsyncDisposable {
     return { status: end.exitCode ?? -1, stdout: end.stdout, stderr: end.stderr };
   }
 
-  /** The same program, in this process: on a busy machine each start of it takes seconds, and takes them from the room. */
+  /** Runs the command in this process. On a busy machine, starting Node.js takes seconds of CPU time from the lab. */
   async #runHere(words: readonly string[]): Promise<Ended> {
     const said = { stdout: '', stderr: '' };
     const status = await runProgram({ verbs: [labVerb], examples: [], version: VERSION }, ['lab', ...words], {
@@ -97,7 +99,7 @@ export class LabUnderTest implements AsyncDisposable {
     return { status, ...said };
   }
 
-  /** What it prints; fails the test when it fails. */
+  /** Runs `plumpos lab` and returns its stdout. @throws if it fails */
   async ok(...words: string[]): Promise<string> {
     const { status, stdout, stderr } = await this.run(words);
     if (status !== 0) throw new Error(`plumpos lab ${words.join(' ')} ended with ${status}: ${stderr}${stdout}`);
@@ -110,19 +112,19 @@ export class LabUnderTest implements AsyncDisposable {
     return JSON.parse(await this.ok('up', ...words, '--iso', iso, '--json')) as MachineView[];
   }
 
-  /** What a command prints on a machine. */
+  /** Runs a command on a machine and returns its trimmed stdout. @throws if it fails */
   async on(name: string, ...command: string[]): Promise<string> {
     const { status, stdout, stderr } = await this.exec(name, command);
     if (status !== 0) throw new Error(`${command.join(' ')} on ${name} ended with ${status}: ${stderr}${stdout}`);
     return stdout.trim();
   }
 
-  /** Runs a program on a machine to its end, or until the signal aborts. */
+  /** Runs a program on a machine until it exits or the signal aborts. */
   exec(machine: string, argv: readonly string[], signal = this.#signal): Promise<Ended> {
     return labExec({ folder: this.folder, machine, argv, seconds: LIMIT_SECONDS, signal });
   }
 
-  /** Runs a shell's script on a machine as one of its users, in her home folder; a session of systemd's would take longer than most of them. */
+  /** Runs a shell script as a user, in that user's home directory. It opens no systemd session, which is slow. */
   as(name: string, user: string, script: string): Promise<Ended> {
     const become = name.startsWith('head')
       ? ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--init-groups', 'env', `HOME=/home/${user}`, `USER=${user}`]
@@ -134,15 +136,15 @@ export class LabUnderTest implements AsyncDisposable {
     return JSON.parse(await this.ok('list', '--json')) as MachineView[];
   }
 
-  /** What the agent of a head answers to one of its users: to GET, or with a body to POST. */
+  /** Queries the agent of a head as a user. The request is a POST if it has a body. */
   async answer(machine: string, path: string, { user = 'root', body }: AskOptions = {}): Promise<unknown> {
     const { status, body: answer } = await this.#agents.ask({ machine, user, path, body });
     if (status !== 200)
-      throw new Error(`the agent of ${machine} answers to ${path}: ${status} ${JSON.stringify(answer)}`);
+      throw new Error(`the agent of ${machine} answered ${path} with ${status} ${JSON.stringify(answer)}`);
     return answer;
   }
 
-  /** Ends the program on the heads by which {@link answer} asks; the next question starts another one. */
+  /** Stops the proxies that {@link answer} uses on the heads. The next request starts a new one. */
   hangUp(): void {
     this.#agents[Symbol.dispose]();
   }
@@ -168,7 +170,7 @@ export class LabUnderTest implements AsyncDisposable {
     );
   }
 
-  /** What a member saw, after the event `seq`. */
+  /** Returns the events of a member after the sequence number `seq`. */
   async events(name: string, seq = 0): Promise<readonly ClusterEvent[]> {
     if (name.startsWith('head')) return (await this.answer(name, `/v1/events?after=${seq}`)) as ClusterEvent[];
     const lines = (await this.on(name, 'plumpos', 'events', '--json')).split('\n').filter((line) => line !== '');
@@ -200,7 +202,7 @@ export class LabUnderTest implements AsyncDisposable {
     await wait(ms, undefined, this.#signal === undefined ? {} : { signal: this.#signal });
   }
 
-  /** What is left of the room on this machine: processes that name its folder, and the folder. */
+  /** Returns what remains of the lab on this machine: its directory and the processes that name it. */
   leftovers(): readonly string[] {
     const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
     const own = pids.filter((pid) => commandOf(pid).includes(this.folder)).map((pid) => `${pid} ${commandOf(pid)}`);
@@ -215,7 +217,7 @@ export class LabUnderTest implements AsyncDisposable {
   }
 }
 
-/** A room lives on without whoever started it. This process sees how the test ends, however that is, and takes the room down then. */
+/** Starts a watchdog that stops the lab when this process exits in any way, because a lab outlives its starter. */
 function keepInOrder(scratch: string, folder: string): ChildProcess {
   const script = 'read -r line; [ ! -e "$PLUMPOS_LAB" ] || "$1" lab down; rm -rf "$2"';
   const words = ['-c', script, 'sh', path.join(root, 'plumpos'), scratch];

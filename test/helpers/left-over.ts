@@ -1,8 +1,10 @@
+// Finds resources that ended jobs have leaked on the members of a lab.
+
 import type { LabUnderTest } from './lab.ts';
 
 /**
- * On every member: of guests, of jobs of its own, and of what it lets others do with its files. `ip` by its path: the shell of
- * a node would take its own, which knows no namespaces.
+ * Checks every member for guests, its own jobs and exports. `ip` is called by path, because a node's shell would use
+ * the busybox applet, which does not support namespaces.
  */
 const LOOK = [
   'ls /run/plumpos/guests | sed "s/^/guest /"',
@@ -17,13 +19,13 @@ const LOOK = [
   'ls /run/plumpos/jobs /var/lib/plumpos/jobs 2>/dev/null | sed -n "s/[.]json.*/ in the journal/p"',
   'grep -o "\\"state\\":\\"[a-z]*\\"" /run/plumpos/exports.json 2>/dev/null | grep -v closed | sed "s/^/export with /"',
 ];
-/** Alice's, who is no user of a node. */
+/** Finds processes of alice, who has no account on a node. */
 const LOOK_AT_NODE = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
-/** CRIU's names for open files without one. */
+/** Finds the links that CRIU creates for deleted open files. */
 const LOOK_AT_HOME = 'find /home/alice -maxdepth 2 -name "link_remap.*" | sed "s/^/file /"';
 const WAIT_SECONDS = 180;
 
-/** What is still on the members when every job is over, at once or after much too long. */
+/** Waits until the members have cleaned up, and returns what is still there at the timeout. */
 export async function leftOver(
   lab: LabUnderTest,
   { home, nodes }: { readonly home?: string; readonly nodes: readonly string[] },

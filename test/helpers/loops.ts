@@ -1,10 +1,12 @@
+// Starts CPU-bound jobs in a lab and reports where they run, for tests of the balancer.
+
 import type { JobView } from '#runtime/model/job.ts';
 import { lastSeq } from './lab-events.ts';
 import type { LabUnderTest } from './lab.ts';
 
 const USER = 'alice';
 
-/** Endless loops of alice's, which the balancer of a room has to find places for. */
+/** Endless loops that alice runs as jobs. */
 export class Loops implements AsyncDisposable {
   readonly #lab: LabUnderTest;
   #pids: readonly string[] = [];
@@ -13,17 +15,17 @@ export class Loops implements AsyncDisposable {
     this.#lab = lab;
   }
 
-  /** Starts so many at the head, all at home. @param options more of `plumpos run` */
+  /** Starts `count` loops at home on the head. @param options additional options for `plumpos run`. */
   static async start(lab: LabUnderTest, count: number, options = ''): Promise<Loops> {
     const loops = new Loops(lab);
     const one = `plumpos run --home --detach ${options} -- awk 'BEGIN { for (;;) n++ }' </dev/null`;
     const { status, stdout, stderr } = await lab.as('head', USER, `for i in $(seq ${count}); do ${one} || exit; done`);
     loops.#pids = stdout.trim().split('\n');
-    if (status !== 0) throw new Error(`a loop does not start: ${stderr}`);
+    if (status !== 0) throw new Error(`failed to start a loop: ${stderr}`);
     return loops;
   }
 
-  /** How many are on each member. */
+  /** Returns the number of loops on each member. */
   counts(): Promise<Counts> {
     return countsOf(this.#lab);
   }
@@ -55,7 +57,10 @@ export class Loops implements AsyncDisposable {
   }
 }
 
-/** Starts so many of loop.awk, which compute until {@link endLoops}; tells what all of them printed. @param options of `plumpos run` */
+/**
+ * Runs `count` copies of loop.awk until {@link endLoops}, and returns their combined output.
+ * @param options options for `plumpos run`.
+ */
 export function startLoops(lab: LabUnderTest, count: number, options: string): Promise<string> {
   const run = `plumpos run ${options} -- awk -f loop.awk </dev/null >out.$i`;
   const script = `rm -f go out.*; for i in $(seq ${count}); do ${run} & done; wait; cat out.*`;
@@ -73,10 +78,10 @@ export async function jobsOf(lab: LabUnderTest, home = 'head'): Promise<readonly
   return (await lab.answer(home, '/v1/jobs', { user: USER })) as JobView[];
 }
 
-/** Jobs by the name of their member; 0 of those that have none. One that is moving is where it comes from. */
+/** Returns the number of jobs on a member. A migrating job counts for its source. */
 export type Counts = (member: string) => number;
 
-/** How many of alice's jobs are on each member. */
+/** Counts alice's jobs per member. */
 export async function countsOf(lab: LabUnderTest, home = 'head'): Promise<Counts> {
   const jobs = await jobsOf(lab, home);
   return (member) => jobs.filter(({ host }) => host === member).length;

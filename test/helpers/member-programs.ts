@@ -1,3 +1,5 @@
+// Builds and caches a member's programs for tests: the C programs, their sanitized builds and the bundled runtime.
+
 import { globSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { hashFolder } from '#builder/cache/hash-files.ts';
@@ -11,21 +13,21 @@ import { compileC } from './compile-c.ts';
 const root = path.resolve(import.meta.dirname, '../..');
 const sources = path.join(root, 'node-runtime/native');
 
-/** Folder with the C programs as the image has them. */
+/** Returns the directory of the C programs, built as for the image. */
 export async function nativePrograms(): Promise<string> {
   const tools = await openTools('image', { env: process.env, notice: () => {} });
   return (await compileNative(new StepCache(cacheFolder(process.env)), tools, sources)).folder;
 }
 
-/** Folder with agent.cjs and tools.cjs as the image has them. */
+/** Returns the directory of agent.cjs and tools.cjs, built as for the image. */
 export async function bundledRuntime(): Promise<string> {
   return (await bundleRuntime(new StepCache(cacheFolder(process.env)), root)).folder;
 }
 
-/** What a sanitizer has to say goes to files `found.PID` there: stderr of these programs is somebody else's. */
+/** The sanitizers write their reports to `found.PID` here, because the programs' stderr belongs to the job. */
 export const FOUND_FOLDER = '/tmp/plumpos-sanitizers';
 
-/** Pid 1 of a job cannot look for leaks. */
+/** Leak detection is off, because it does not work in PID 1 of a job. */
 const OPTIONS = `
 const char *__asan_default_options(void);
 const char *__asan_default_options(void) { return "detect_leaks=0:log_path=${FOUND_FOLDER}/found"; }
@@ -33,7 +35,7 @@ const char *__ubsan_default_options(void);
 const char *__ubsan_default_options(void) { return "log_path=${FOUND_FOLDER}/found"; }
 `;
 
-/** Folder with the C programs made with ASan and UBSan. */
+/** Returns the directory of the C programs built with ASan and UBSan. */
 export async function sanitizedPrograms(): Promise<string> {
   const inputs = { sources: await hashFolder(sources, '**/*.{c,h}'), options: OPTIONS };
   const { folder } = await new StepCache(cacheFolder(process.env)).result('sanitized', inputs, async (work) => {

@@ -13,7 +13,7 @@ export interface MigrationRow {
 }
 
 export const PINNED = 'the reasons that pin a job are determined at its start';
-export const TOLD = 'what is told of a program with';
+export const REASON_TEST = 'the cantmove reason for a program with';
 export const KINDS = 'memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job';
 
 export const FILES: readonly MigrationRow[] = [
@@ -44,14 +44,14 @@ export const FILES: readonly MigrationRow[] = [
     moves: 'no',
     how: '`PATH was deleted and holds more than 128 MB`',
     openMosix: '',
-    test: `${TOLD} a large file that has no name any more`,
+    test: `${REASON_TEST} a large deleted file`,
   },
   {
     what: 'an open file whose name was deleted but which has another hard link, before the first migration',
     moves: 'no',
     how: '`PATH was deleted, but the file has another name`',
     openMosix: '',
-    test: `${TOLD.replace(' with', '')} at home with a file of which one name was deleted`,
+    test: `${REASON_TEST.replace(' with', '')} at home with a deleted file that has another link`,
   },
   { what: 'inotify', moves: 'yes', how: '', openMosix: '', test: KINDS },
   {
@@ -59,14 +59,14 @@ export const FILES: readonly MigrationRow[] = [
     moves: 'no',
     how: '`its directory PATH was deleted`',
     openMosix: '',
-    test: `${TOLD} a deleted directory`,
+    test: `${REASON_TEST} a deleted directory`,
   },
   {
     what: 'a file or directory that the user cannot reopen (changed mode, execute-only program)',
     moves: 'no',
     how: '`PATH could not be opened again by its user`',
     openMosix: '',
-    test: `${TOLD} files its user could not open again`,
+    test: `${REASON_TEST} files that its user could not reopen`,
   },
   {
     what: 'a program that [depends on](run.md#which-files-it-has) FUSE, autofs, a foreign NFS mount or /run',
@@ -80,6 +80,6 @@ export const FILES: readonly MigrationRow[] = [
     moves: 'no',
     how: '`device /dev/NAME`; null, zero, full, random, urandom, tty and ptmx move',
     openMosix: 'special files are not in oMFS',
-    test: `${TOLD} a device`,
+    test: `${REASON_TEST} a device`,
   },
 ];

@@ -1,5 +1,5 @@
 // The rows of docs/migration.md: what can migrate, what cannot, and the test that proves each claim.
-import { FILES, KINDS, type MigrationRow, PINNED, TOLD } from './migration-files.ts';
+import { FILES, KINDS, type MigrationRow, PINNED, REASON_TEST } from './migration-files.ts';
 
 /** One section of the page. */
 export interface MigrationChapter {
@@ -55,14 +55,14 @@ const PROGRAMS: readonly MigrationRow[] = [
     moves: 'no',
     how: '`ptrace: strace traces it`',
     openMosix: '',
-    test: `${TOLD} a debugger`,
+    test: `${REASON_TEST} a debugger`,
   },
   {
     what: 'a nested user namespace (rootless containers, browsers)',
     moves: 'no',
     how: '`nested user namespace`',
     openMosix: '',
-    test: `${TOLD} a nested user namespace`,
+    test: `${REASON_TEST} a nested user namespace`,
   },
   {
     what: "root's programs",
@@ -107,17 +107,17 @@ const MEMORY: readonly MigrationRow[] = [
     moves: 'no',
     how: '`POSIX mqueue /name`',
     openMosix: '',
-    test: `${TOLD} a POSIX message queue`,
+    test: `${REASON_TEST} a POSIX message queue`,
   },
   {
     what: 'huge pages (MAP_HUGETLB)',
     moves: 'no',
     how: '`huge pages`: members do not reserve any',
     openMosix: '',
-    test: `${TOLD} huge pages`,
+    test: `${REASON_TEST} huge pages`,
   },
   { what: 'memfd_secret', moves: 'no', how: '`secret memory (memfd_secret)`', openMosix: '', test: NAMED },
-  { what: 'userfaultfd', moves: 'no', how: '`userfaultfd`', openMosix: '', test: `${TOLD} a userfaultfd` },
+  { what: 'userfaultfd', moves: 'no', how: '`userfaultfd`', openMosix: '', test: `${REASON_TEST} a userfaultfd` },
 ];
 
 const OTHERS: readonly MigrationRow[] = [
@@ -154,7 +154,7 @@ const OTHERS: readonly MigrationRow[] = [
     moves: 'no',
     how: '`unix socket connected to PATH outside the job`',
     openMosix: 'the process moves, the socket stays',
-    test: `${TOLD} a unix socket that leads out of the job`,
+    test: `${REASON_TEST} a unix socket connected outside the job`,
   },
   {
     what: 'external TCP connections, both incoming (`--publish`) and outgoing',
@@ -175,7 +175,7 @@ const OTHERS: readonly MigrationRow[] = [
     moves: 'no',
     how: '`MPTCP socket`',
     openMosix: '',
-    test: `${TOLD} an MPTCP socket`,
+    test: `${REASON_TEST} an MPTCP socket`,
   },
   {
     what: "`--net host`: home's own network",
@@ -196,15 +196,15 @@ const OTHERS: readonly MigrationRow[] = [
     moves: 'no',
     how: '`io_uring`; jobs get ENOSYS when they ask for one, so programs fall back to other calls',
     openMosix: '',
-    test: `${TOLD} an io_uring`,
+    test: `${REASON_TEST} an io_uring`,
   },
-  { what: 'pidfd', moves: 'no', how: '`pidfd`', openMosix: '', test: `${TOLD} a pidfd` },
+  { what: 'pidfd', moves: 'no', how: '`pidfd`', openMosix: '', test: `${REASON_TEST} a pidfd` },
   {
     what: 'performance counters, BPF, virtual machines',
     moves: 'no',
     how: '`perf_event`, `bpf-map`, `kvm-vm`',
     openMosix: 'VMware: no',
-    test: `${TOLD} a performance counter`,
+    test: `${REASON_TEST} a performance counter`,
   },
 ];
 

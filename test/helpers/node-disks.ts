@@ -1,7 +1,8 @@
+// Attaches data disks to the nodes of a lab, and detects any write to them.
+
 import { openTools } from '#builder/host/open-tools.ts';
 import { makePcDisk, type PcDisk } from './pc-disk.ts';
 
-/** Disks of the PCs that are nodes of a room: whatever runs there, none of them may be written to. */
 export class NodeDisks implements AsyncDisposable {
   readonly #disks: ReadonlyMap<string, { readonly disk: PcDisk; readonly hash: string }>;
 
@@ -9,7 +10,7 @@ export class NodeDisks implements AsyncDisposable {
     this.#disks = disks;
   }
 
-  /** One for each of these nodes. */
+  /** Creates one disk per node. */
   static async make(names: readonly string[]): Promise<NodeDisks> {
     const tools = await openTools('vm', { env: process.env, notice: () => {} });
     const disks = new Map<string, { readonly disk: PcDisk; readonly hash: string }>();
@@ -20,12 +21,12 @@ export class NodeDisks implements AsyncDisposable {
     return new NodeDisks(disks);
   }
 
-  /** Of `lab up`. */
+  /** The options for `lab up`. */
   get options(): readonly string[] {
     return [...this.#disks].flatMap(([name, { disk }]) => ['--disk', `${name}=${disk.file}`]);
   }
 
-  /** Nodes on whose disk any byte is not as it was. */
+  /** Returns the nodes whose disk has changed. */
   async changed(): Promise<readonly string[]> {
     const found: string[] = [];
     for (const [name, { disk, hash }] of this.#disks) if ((await disk.hash()) !== hash) found.push(name);

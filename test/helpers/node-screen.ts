@@ -1,10 +1,12 @@
+// Waits for text on the screen of a VM.
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { readTextScreen } from '#builder/lab/text-screen.ts';
 import type { Vm } from '#builder/lab/types.ts';
 
 const LONGEST_MS = 120_000;
 
-/** The text on a PC's screen once it holds what is waited for. @throws Error with the screen's text when it does not */
+/** Returns the screen's text once it matches. @throws on timeout, with the screen's text */
 export async function screenWith(vm: Vm, pattern: RegExp): Promise<string> {
   const limit = AbortSignal.timeout(LONGEST_MS);
   for (;;) {

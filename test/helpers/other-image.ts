@@ -1,3 +1,5 @@
+// Builds a second image for tests: it has two kernels, no cluster secret and a root shell behind a password.
+
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
@@ -7,7 +9,6 @@ import { largeTmp } from '#builder/host/large-tmp.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** An image beside the one under test: two kernels in its menu, no cluster secret, a root shell behind a password. */
 export interface OtherImage extends Disposable {
   readonly iso: string;
   readonly pxe: string;
@@ -15,7 +16,7 @@ export interface OtherImage extends Disposable {
 
 export const OTHER = { kernel: 'second', password: 'tea4two' } as const;
 
-/** Builds it from the parts the first one was made of: only the medium is written anew. */
+/** The build reuses the cached parts of the image under test, so only the medium is written again. */
 export async function buildOtherImage(): Promise<OtherImage> {
   const folder = mkdtempSync(path.join(largeTmp(), 'plumpos-other-'));
   const kernel = await stockKernel();
@@ -36,7 +37,7 @@ export async function buildOtherImage(): Promise<OtherImage> {
   };
 }
 
-/** The .deb the stock kernel comes from. */
+/** Returns the .deb of the stock kernel. */
 async function stockKernel(): Promise<string> {
   const signal = new AbortController().signal;
   const supplies = await openSupplies({ env: process.env, signal, notice: () => {} });

@@ -1,3 +1,5 @@
+// Provides a non-default kernel for tests of `--kernel`, as a package, a kernel directory or a build tree.
+
 import {
   copyFileSync,
   existsSync,
@@ -13,29 +15,29 @@ import path from 'node:path';
 import { openApt, openTools } from '#builder/host/open-tools.ts';
 import { run } from '#builder/host/exec.ts';
 
-/** A kernel that is not the stock one: Debian's for virtual machines, small and with everything a node needs. */
+/** Debian's cloud kernel, which is small and has everything that a node needs. */
 export interface OwnKernel {
   readonly deb: string;
   readonly release: string;
-  /** The package unpacked: boot/vmlinuz-RELEASE, boot/config-RELEASE, lib/modules/RELEASE. */
+  /** The unpacked package: boot/vmlinuz-RELEASE, boot/config-RELEASE and lib/modules/RELEASE. */
   readonly unpacked: string;
 }
 
-/** The .deb of one of Debian's kernels, through the cache: what its package without a version stands for. */
+/** Returns the cached .deb of the kernel that a Debian metapackage depends on. */
 export async function kernelDeb(name: 'linux-image-amd64' | 'linux-image-cloud-amd64'): Promise<string> {
   const apt = await openApt({ env: process.env, notice: () => {} });
   const image = (await apt.closure([name])).filter((one) => /^linux-image-\d/.test(one.name));
   return (await apt.fetch(image))[0] ?? '';
 }
 
-/** Half of the modules, which no image takes: packing them again and again takes time. */
+/** Half of the modules. No image uses them, and packing them repeatedly is slow. */
 const UNUSED = [
   'drivers/{md,infiniband,target,comedi,hid}',
   'fs/{xfs,smb,btrfs,ocfs2,gfs2,f2fs,ceph,jfs,ubifs}',
   'net/sched',
 ];
 
-/** Fetches that kernel, and unpacks it below `folder`. */
+/** Downloads the cloud kernel and unpacks it in a subdirectory. */
 export async function ownKernel(folder: string): Promise<OwnKernel> {
   const deb = await kernelDeb('linux-image-cloud-amd64');
   const unpacked = mkdtempSync(path.join(folder, 'kernel-'));
@@ -52,10 +54,10 @@ export async function ownKernel(folder: string): Promise<OwnKernel> {
   return { deb, release, unpacked };
 }
 
-/** What becomes of the modules before they are packed. */
+/** Modifies the modules before they are packed. */
 export type Spoil = (modules: string) => void;
 
-/** Writes a kernel folder in the PlumpOS form: bzImage, modules.tgz, config. */
+/** Writes a kernel directory in the PlumpOS form: bzImage, modules.tgz and config. */
 export async function writeKernelFolder(kernel: OwnKernel, folder: string, spoil: Spoil = () => {}): Promise<void> {
   mkdirSync(folder, { recursive: true });
   copyFileSync(path.join(kernel.unpacked, 'boot', `vmlinuz-${kernel.release}`), path.join(folder, 'bzImage'));
@@ -67,7 +69,7 @@ export async function writeKernelFolder(kernel: OwnKernel, folder: string, spoil
   renameSync(path.join(work, 'modules.tgz'), path.join(folder, 'modules.tgz'));
 }
 
-/** Writes what `make bzImage modules` leaves behind, as far as a build looks at it. */
+/** Writes the parts of a tree after `make bzImage modules` that the builder reads. */
 export function writeBuildTree(kernel: OwnKernel, tree: string): void {
   const modules = path.join(kernel.unpacked, 'lib/modules', kernel.release);
   const put = (from: string, to: string) => {

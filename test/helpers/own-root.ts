@@ -1,3 +1,5 @@
+// Runs a script as root in a throwaway overlay of this machine's root, for tests that install PlumpOS.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -5,10 +7,10 @@ import { execa } from 'execa';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** Emulated, a start of Node.js takes seconds. */
+/** Generous, because each start of Node.js takes seconds under emulation. */
 const HANGS_MS = 900_000;
 
-/** This machine's root with a writable layer on top, a /proc and a /run of its own; $1 is the room, $2 the checkout, $3 what to do. */
+/** Enters the overlay with a private /proc and /run. $1 is a temporary directory, $2 the checkout, $3 the script. */
 const ENTER = `set -e
 mount -t tmpfs none "$1"
 mkdir "$1/upper" "$1/work" "$1/root"
@@ -22,8 +24,8 @@ mount --rbind "$2" "$1/root/$2"
 exec chroot "$1/root" sh -c "$3"`;
 
 /**
- * Runs a shell script as root where it may change what it likes of this machine's root: nobody else sees it, and with the
- * script everything it started ends. Its own folder is /tmp; $checkout names this checkout.
+ * The script's changes are invisible outside, and its processes end with it. It has a private /tmp, and $checkout is
+ * the path of this checkout.
  */
 export async function inOwnRoot(script: string): Promise<{ code: number | undefined; out: string; err: string }> {
   const room = mkdtempSync(path.join(tmpdir(), 'plumpos-root-'));

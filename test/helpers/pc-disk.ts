@@ -1,3 +1,5 @@
+// Builds a disk image like that of a user's PC, to prove that a node never writes to local disks.
+
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdtemp, open, rm, truncate, writeFile } from 'node:fs/promises';
@@ -9,14 +11,14 @@ import { largeTmp } from '#builder/host/large-tmp.ts';
 
 const MB = 1024 * 1024;
 
-/** The disk of somebody's PC: a GPT with a file system, swap and an LVM volume. No node may write one byte to it. */
+/** A GPT disk with a file system, swap and an LVM physical volume. */
 export interface PcDisk extends AsyncDisposable {
   readonly file: string;
-  /** Hash of all its bytes as they are now. */
+  /** Hashes the current contents of the whole disk. */
   hash(): Promise<string>;
 }
 
-/** Makes the image with the tools that come with the lab. */
+/** Creates the image with the lab's tools. */
 export async function makePcDisk(tools: Tools): Promise<PcDisk> {
   const folder = await mkdtemp(path.join(largeTmp(), 'plumpos-disk-'));
   const file = path.join(folder, 'disk.img');
@@ -38,7 +40,7 @@ export async function makePcDisk(tools: Tools): Promise<PcDisk> {
   return { file, hash: () => hashOf(file), [Symbol.asyncDispose]: () => rm(folder, { recursive: true }) };
 }
 
-/** Copies a partition's content to its place, counted in MB from the disk's start. */
+/** Copies the contents of a partition into the disk at an offset in MB. */
 async function insert(disk: string, part: string, atMB: number): Promise<void> {
   await using file = await open(disk, 'r+');
   let at = atMB * MB;
@@ -48,7 +50,7 @@ async function insert(disk: string, part: string, atMB: number): Promise<void> {
   }
 }
 
-/** Label and header of an LVM2 physical volume, by hand: lvm itself wants root. Source: LVM2, lib/format_text/layout.h. */
+/** Builds an LVM2 physical volume label (lib/format_text/layout.h in LVM2), because lvm itself needs root. */
 function lvmLabel(size: number): Buffer {
   const sector = Buffer.alloc(512);
   sector.write('LABELONE', 0);
@@ -73,7 +75,7 @@ interface BlockStats {
   readonly stats: { readonly wr_operations: number; readonly flush_operations: number; readonly rd_operations: number };
 }
 
-/** What a guest has done to one of its drives: [writes, flushes]. */
+/** Returns the number of writes and flushes that a VM has issued to a drive. */
 export async function writesTo(qmp: Qmp, drive: string): Promise<readonly [number, number]> {
   const all = (await qmp.execute('query-blockstats')) as readonly BlockStats[];
   const one = all.find(({ qdev }) => qdev?.split('/').includes(drive));

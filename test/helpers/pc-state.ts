@@ -1,11 +1,13 @@
+// Takes and compares snapshots of a PC, to prove that `plumpos leave` removes everything.
+
 /**
- * A shell script that prints everything about a PC that a program could leave behind: /etc byte by byte, the names of all
- * files, units, mounts, networking, processes. What differs from minute to minute by itself is left out, and what a kernel
- * module makes when it is loaded (ip6tnl0, kernel threads): those stay until the next boot.
+ * A shell script that prints everything that a program could leave behind: the contents of /etc, all file names, units,
+ * mounts, network settings and processes. It omits what changes by itself, and what loading a kernel module creates
+ * until the next boot (ip6tnl0, kernel threads).
  */
 export const PC_STATE = `
 export LC_ALL=C
-# systemd answers late, or not at all, while it takes up changed units on a busy machine.
+# On a busy machine, systemd answers late or not at all while it reloads units.
 asked() { until said=$(systemctl "$@" --no-legend --no-pager --plain) && [ -n "$said" ]; do sleep 1; done; echo "$said"; }
 echo '== /etc'
 find /etc -xdev -printf '%p %y %m %U:%G %l\\n' | sort
@@ -33,7 +35,7 @@ ps --ppid 2 -p 2 --deselect -o user,comm --no-headers |
   grep -vE ' (ps|sort|uniq|grep|sh|\\(sd-pam\\)|\\(udev-worker\\)|systemd|systemd-(hostnam|tmpfile).*)$' | sort | uniq
 `;
 
-/** What is in only one of two states: `+` in the later, `-` in the earlier one. */
+/** Returns the lines that were removed (`-`) or added (`+`). */
 export function differences(before: string, after: string): readonly string[] {
   const old = new Set(before.split('\n'));
   const now = new Set(after.split('\n'));

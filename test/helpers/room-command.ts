@@ -1,20 +1,21 @@
+// Runs shell commands as a given user and collects their output, for the integration test rigs.
+
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { buffer } from 'node:stream/consumers';
 
-/** How a command ended, and what it wrote. */
 export interface Ended {
   readonly status: number | string;
   readonly stdout: Buffer;
   readonly stderr: string;
 }
 
-/** Words that run a shell command as an ordinary user (or root, 0), whose only group is her own. */
+/** Returns a command line that runs a shell command as `uid`, without supplementary groups. */
 export function asUser(uid: number, command: string): string[] {
   return ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups', 'sh', '-c', command];
 }
 
-/** Gives a command its input and hears it to its end. */
+/** Writes the input to a child process, and collects its output until it exits. */
 export async function endOf(child: ChildProcess, input: string | Buffer): Promise<Ended> {
   child.stdin?.on('error', () => {}).end(input);
   const [stdout, stderr, [code, signal]] = await Promise.all([

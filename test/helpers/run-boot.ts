@@ -1,3 +1,5 @@
+// Runs `plumpos boot` as a user would, and observes its output and its VMs.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
@@ -12,7 +14,7 @@ const root = path.resolve(import.meta.dirname, '../..');
 /** One line of `plumpos boot --json`. */
 export type BootEvent = Readonly<Record<string, unknown>> & { readonly event: string };
 
-/** `plumpos boot` as a user calls it, in a folder that holds the image under test as final/ and no cluster.key. */
+/** The command runs in a directory that has the image under test as final/ and no cluster.key. */
 export class BootCommand implements Disposable {
   readonly folder: string;
   output = '';
@@ -21,7 +23,7 @@ export class BootCommand implements Disposable {
   readonly ended: Promise<number | null>;
   readonly #child: ChildProcess;
 
-  /** @param inside what runs the command line it is given, e.g. on a terminal of its own */
+  /** @param inside wraps the command line, for example to run it on a terminal. */
   constructor(words: readonly string[], inside?: (command: string) => readonly string[]) {
     this.folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-verb-'));
     symlinkSync(finalFolder, path.join(this.folder, 'final'));
@@ -52,12 +54,12 @@ export class BootCommand implements Disposable {
     return lines.map((line) => JSON.parse(line) as BootEvent);
   }
 
-  /** Pids of the virtual machines this command has started. */
+  /** Returns the PIDs of the VMs that this command has started. */
   vms(): readonly number[] {
     return descendants(this.pid).filter((pid) => isQemu(pid));
   }
 
-  /** Ends when the condition holds. @throws Error with the output when the command ends first */
+  /** Waits for the condition. @throws with the command's output if it exits first */
   async until(condition: () => boolean): Promise<void> {
     let ended = false;
     void this.ended.then(() => (ended = true));
@@ -73,7 +75,7 @@ export class BootCommand implements Disposable {
   }
 }
 
-/** Is that process still there (a zombie is not)? */
+/** Returns whether a process exists and is not a zombie. */
 export function running(pid: number): boolean {
   try {
     return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));

@@ -1,6 +1,7 @@
+// Connects a standalone script that is written as a command to this process's stdio.
+
 import type { Io } from '#runtime/base/verb.ts';
 
-/** What a script that is a verb of its own prints to and is ended by. */
 export function scriptIo(signal: AbortSignal): Io {
   return {
     out: (text) => void process.stdout.write(text),

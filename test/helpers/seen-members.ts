@@ -1,9 +1,11 @@
+// Sample members and migrations for the monitoring examples in the docs and their tests.
+
 import type { NodeView } from '#runtime/model/member.ts';
 
 const member = (name: string, number: number, more: Partial<NodeView>) =>
   ({ name, number, state: 'alive', self: false, cpus: 1, memoryMB: 1024, silentMs: 0, ...more }) as NodeView;
 
-/** A room as the pages about seeing show it: a head, three nodes that work, one whose plug was pulled. */
+/** A head, three working nodes and one node that has lost power. */
 export const SEEN_MEMBERS: readonly NodeView[] = [
   member('desk', 0x4d10, {
     self: true,

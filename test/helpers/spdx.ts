@@ -1,7 +1,9 @@
+// Validates the SPDX document (the software bill of materials) of a build.
+
 import type { ExecutionContext } from 'ava';
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
 
-/** What of an SPDX 2.3 document is looked at. */
+/** The fields of an SPDX 2.3 document that the tests read. */
 export interface Spdx {
   readonly spdxVersion: string;
   readonly dataLicense: string;
@@ -22,7 +24,7 @@ export interface Spdx {
   readonly relationships: readonly { readonly relationshipType: string; readonly relatedSpdxElement: string }[];
 }
 
-/** Is it a whole SPDX 2.3 document (clauses 6, 7, 11) that has exactly these packages? */
+/** Asserts that the document is valid SPDX 2.3 (clauses 6, 7 and 11) and lists exactly these packages. */
 export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly ManifestPackage[]): void {
   t.is(sbom.spdxVersion, 'SPDX-2.3');
   t.is(sbom.dataLicense, 'CC0-1.0');
@@ -31,7 +33,7 @@ export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly Ma
   t.regex(sbom.creationInfo.created, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
   t.regex(sbom.creationInfo.creators[0] ?? '', /^Tool: plumpos-/);
   const ids = new Set(sbom.packages.map((one) => one.SPDXID));
-  t.is(ids.size, sbom.packages.length, 'an id stands twice');
+  t.is(ids.size, sbom.packages.length, 'package IDs are unique');
   for (const one of sbom.packages) {
     t.regex(one.SPDXID, /^SPDXRef-[A-Za-z0-9.-]+$/);
     for (const field of ['name', 'downloadLocation', 'licenseConcluded', 'licenseDeclared', 'copyrightText'] as const)

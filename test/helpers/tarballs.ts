@@ -1,10 +1,12 @@
+// Builds tar archives for tests, including malformed ones.
+
 import { buffer } from 'node:stream/consumers';
 import { type Header, pack } from 'tar-stream';
 
-/** One entry of a tarball made for a test: a header, and a text where it is a file. */
+/** A tar header, with the text of a regular file. */
 export type Entry = Partial<Header> & { readonly name: string; readonly text?: string };
 
-/** An unpacked tarball holding exactly these entries, be they good or bad. */
+/** Returns an uncompressed archive of exactly these entries, without validating them. */
 export async function makeTar(entries: readonly Entry[]): Promise<Buffer> {
   const tar = pack();
   for (const { text, ...header } of entries) tar.entry({ mtime: new Date(0), ...header } as Header, text ?? '');

@@ -1,4 +1,6 @@
-/** One line of a terminal: what was typed at a prompt, or what was printed. */
+// Renders lines of terminal output as an SVG picture for the docs.
+
+/** A command typed at a prompt, or a line of output. */
 export interface ScreenLine {
   readonly prompt?: string;
   readonly text: string;
@@ -8,7 +10,7 @@ const CHARACTER = { width: 8.4, height: 18 } as const;
 const MARGIN = 16;
 const BAR = 32;
 
-/** A terminal window with these lines in it, as an SVG. Letters are text: they can be searched, copied and read aloud. */
+/** The characters are SVG text, so they can be searched, copied and read by a screen reader. */
 export function terminalSvg(title: string, lines: readonly ScreenLine[]): string {
   const columns = Math.max(60, ...lines.map(({ prompt = '', text }) => prompt.length + text.length));
   const width = Math.ceil(columns * CHARACTER.width + 2 * MARGIN);

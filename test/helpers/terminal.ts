@@ -1,10 +1,12 @@
+// Runs a command on a pseudo-terminal, types into it and waits for its output.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { JobRoom } from './job-room.ts';
 
-/** A terminal 24 by 80 with a command in it. */
+/** The terminal has 80 columns and, by default, 24 rows. */
 export class Terminal {
   text = '';
   /** Its exit status, or null. */
@@ -27,7 +29,7 @@ export class Terminal {
     this.#keys.write(keys);
   }
 
-  /** Until the screen has shown this; what it had shown is forgotten then. */
+  /** Waits for output that matches, and discards everything up to the end of the match. */
   async shows(what: RegExp): Promise<string> {
     for (let waited = 0; waited < 10_000; waited += 10) {
       const found = what.exec(this.text);

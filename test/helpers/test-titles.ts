@@ -1,10 +1,12 @@
+// Finds a test by its title, so that the docs can link to the test that proves a claim.
+
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const CALL = /\btest(?:\.serial)?\(\s*(['"`])((?:\\.|(?!\1)[^\\])*)\1/g;
 
-/** Finds the file, seen from the repository's root, whose test has this title; a title made in a loop counts, too. */
+/** Returns a function that maps a title to the path of its file in the repository. Template titles match too. */
 export function testFinder(): (title: string) => string | undefined {
   const files = globSync('test/**/*.test.ts', { cwd: root })
     .toSorted()
@@ -19,7 +21,7 @@ function has(text: string, title: string): boolean {
   });
 }
 
-/** `${name}` of a title stands for a text that is written in the same file. */
+/** A placeholder in a template title matches any string literal of the same file. */
 function isMade(text: string, template: string, title: string): boolean {
   const pattern = template
     .split(/\$\{[^}]*\}/)

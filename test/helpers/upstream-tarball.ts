@@ -1,10 +1,11 @@
+// Downloads the upstream tarball of a Debian source package from the user's apt sources, and caches it.
+
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { AptRoot } from '#builder/host/apt-root.ts';
 import { environmentSources } from '#builder/host/debian-sources.ts';
 
-/** The upstream tarball of one of Debian's source packages, from where the user's own apt has it; fetched once. */
 export async function upstreamTarball(name: string): Promise<string> {
   const cache = cacheFolder(process.env);
   const store = path.join(cache, 'test-sources');

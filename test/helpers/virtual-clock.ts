@@ -1,8 +1,9 @@
+// A simulated clock for tests of asynchronous code.
+
 import { VirtualClock as SimulatedClock } from '#runtime/balance/simulator/virtual-clock.ts';
 
-/** The simulator's clock for code that waits for promises, too. */
 export class VirtualClock extends SimulatedClock {
-  /** As {@link pass}, letting promises settle after every timer. */
+  /** Like {@link pass}, but lets promises settle after every timer. */
   async passGently(ms: number): Promise<void> {
     const end = this.now() + ms;
     await settled();
@@ -14,7 +15,7 @@ export class VirtualClock extends SimulatedClock {
   }
 }
 
-/** Everything that only waits for promises is done. */
+/** Resolves once all pending promise callbacks have run. */
 function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -1,3 +1,5 @@
+// A temporary working directory in which tests run `plumpos build` and inspect what it leaves behind.
+
 import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
@@ -24,16 +26,14 @@ const realCache = cacheFolder(process.env);
 /** The launcher of this checkout. */
 export const plumpos = path.join(root, 'plumpos');
 
-/** A command that runs. */
 export interface Running {
-  /** For process.kill: its process group. */
+  /** The negated process group ID, for process.kill. */
   readonly group: number;
   readonly ended: Promise<Ended>;
-  /** Waits until it has said so. */
+  /** Waits until the output contains the text. */
   says(text: string): Promise<void>;
 }
 
-/** How a command ended. */
 export interface Ended {
   /** Exit status; null when a signal ended it. */
   readonly status: number | null;
@@ -41,7 +41,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** What a refused build must say. */
+/** The expected error of a build that is rejected. */
 export interface Refusal {
   readonly status: number;
   readonly code: string;
@@ -49,14 +49,14 @@ export interface Refusal {
 }
 
 /**
- * Somebody's working directory: with an image of before in final/, and a cache that shares packages and tools with the real one,
- * so that what a test leaves there can be counted.
+ * The directory has an earlier image in final/. Its cache is private, so that leaked files can be counted, but shares
+ * packages and tools with the real one.
  */
 export class Workplace implements Disposable {
   readonly folder: string;
   readonly cache: string;
 
-  /** @param missing steps whose results are not in the cache (`root`, `media` …): the build has to make them. */
+  /** @param missing the steps (`root`, `media` …) to leave out of the cache, so that the build must run them. */
   constructor(missing: readonly string[] = []) {
     this.folder = mkdtempSync(path.join(largeTmp(), 'plumpos-build-'));
     this.cache = path.join(this.folder, '.cache');
@@ -84,7 +84,7 @@ export class Workplace implements Disposable {
     return readFileSync(this.path(file), 'utf8');
   }
 
-  /** A `plumpos` that runs, in a process group of its own as a shell would give it one. */
+  /** Starts `plumpos` in a new process group, as a shell would. */
   start(words: readonly string[], env: Readonly<Record<string, string>> = {}): Running {
     return this.#start(plumpos, words, env);
   }
@@ -93,13 +93,15 @@ export class Workplace implements Disposable {
     return await this.start(words).ended;
   }
 
-  /** Runs a shell script in namespaces of its own (letters of unshare's options), as root there; `$@` is the `plumpos` command line. */
+  /**
+   * Runs a shell script as root in new namespaces, given as unshare's option letters. `$@` is the `plumpos` command.
+   */
   async runIn(namespaces: string, script: string, ...words: readonly string[]): Promise<Ended> {
     const args = [`-r${namespaces}`, 'sh', '-e', '-c', script, 'sh', plumpos, ...words];
     return await this.#start('unshare', args, {}).ended;
   }
 
-  /** Runs it on a terminal of its own; all that it shows is the output. */
+  /** Runs `plumpos` on a pseudo-terminal. Everything that it shows is returned as stdout. */
   async runInTerminal(...words: readonly string[]): Promise<Ended> {
     const line = `stty cols 120; ${[plumpos, ...words].map((word) => `'${word}'`).join(' ')}`;
     const env = { CI: undefined, NO_COLOR: undefined, TERM: 'xterm' };
@@ -125,7 +127,7 @@ export class Workplace implements Disposable {
     return { group: -(child.pid as number), ended, says };
   }
 
-  /** Everything in final/, with times and contents. */
+  /** Lists everything in final/ with its modification time and hash. */
   final(): string[] {
     const names = readdirSync(this.path('final'), { recursive: true, encoding: 'utf8' }).toSorted();
     return names.map((name) => {
@@ -135,7 +137,7 @@ export class Workplace implements Disposable {
     });
   }
 
-  /** Work folders a build has left in the cache. */
+  /** Lists the temporary directories that a build has left in the cache. */
   leftovers(): string[] {
     const work = /^\.(build|work|fetch)-/;
     const folders = [this.cache, path.join(this.cache, 'steps')].filter((folder) => existsSync(folder));
@@ -147,7 +149,7 @@ export class Workplace implements Disposable {
   }
 }
 
-/** A `plumpos` that must refuse: one clear error with its exit status, final/ untouched, nothing left in the cache. */
+/** Asserts that `plumpos` fails with exactly one error and this status, and leaves final/ and the cache clean. */
 export async function refuses(
   t: ExecutionContext,
   place: Workplace,

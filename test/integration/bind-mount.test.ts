@@ -1,3 +1,5 @@
+// Tests that the bind mounts of exports do not propagate back into home's own directories.
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -5,10 +7,10 @@ import test from 'ava';
 import { readMounts } from '#runtime/linux/mount-table.ts';
 import { bindMount, mount, unmount } from '#runtime/linux/mounts.ts';
 
-/** Of mount(2): as systemd makes everything. */
+/** MS_SHARED of mount(2). systemd makes every mount shared. */
 const SHARED = 1 << 20;
 
-test("what is exported is not mounted over home's own folders, where mounts are shared as systemd has them", (t) => {
+test("an export's mounts do not propagate to home's directories when mounts are shared, as under systemd", (t) => {
   const room = mkdtempSync(path.join(tmpdir(), 'plumpos-bind-'));
   const [root, tree] = [path.join(room, 'root'), path.join(room, 'tree')];
   const mounted = (at: string) => readMounts().filter((one) => one.path === at).length;

@@ -1,3 +1,5 @@
+// Tests the cantmove reasons against real processes that hold one resource each (test/fixtures/holders.c).
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +23,7 @@ test.after.always(() => rmSync(folder, { recursive: true }));
 const alice = { uid: 61_000, gid: 61_000, groups: [61_000, 61_042] };
 const own = (name: string) => path.join(folder, name);
 
-/** A program that holds what `words` say, as this user; it ends with the scope. */
+/** Starts a program that holds the resource named by the arguments. Disposing the result kills it. */
 async function holding(words: readonly string[], by: { uid?: number; gid?: number; under?: string[] } = {}) {
   const { under = [], ...ids } = by;
   const [program = '', ...args] = [...under, ...(words[0]?.startsWith('/') ? words : [holders, ...words])];
@@ -38,7 +40,7 @@ async function holding(words: readonly string[], by: { uid?: number; gid?: numbe
 const why = (pid: number, more: Partial<JobTasks> = {}) =>
   findMigrationBlockers({ pids: [pid], user: alice, shim, ...more });
 
-test('a program that holds everything that moves has no reason to stay', async (t) => {
+test('a program that holds only migratable resources has no cantmove reason', async (t) => {
   using held = await holding(['ordinary', own('ordinary')], alice);
   t.deepEqual(await why(held.pid), []);
 });
@@ -57,30 +59,30 @@ const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>>
 };
 
 for (const [name, [words, reason]] of Object.entries(HELD))
-  test(`what is told of a program with ${name}`, async (t) => {
+  test(`the cantmove reason for a program with ${name}`, async (t) => {
     using held = await holding(words);
     t.deepEqual(await why(held.pid), [`${reason} (holders, pid ${held.pid})`]);
   });
 
-test('what is told of a program with a deleted directory', async (t) => {
+test('the cantmove reason for a program with a deleted directory', async (t) => {
   using held = await holding(['homeless', own('gone')], alice);
   t.deepEqual(await why(held.pid), [`its directory ${own('gone')} was deleted (holders, pid ${held.pid})`]);
 });
 
-test('what is told of a program with a large file that has no name any more', async (t) => {
+test('the cantmove reason for a program with a large deleted file', async (t) => {
   using held = await holding(['nameless', own('large')], alice);
   const text = `${own('large')} was deleted and holds more than 128 MB (holders, pid ${held.pid})`;
   t.deepEqual(await why(held.pid), [text]);
 });
 
-test('what is told of a program at home with a file of which one name was deleted', async (t) => {
+test('the cantmove reason for a program at home with a deleted file that has another link', async (t) => {
   using held = await holding(['renamed', own('linked')], alice);
   const text = `${own('linked')} was deleted, but the file has another name (holders, pid ${held.pid})`;
   t.deepEqual(await why(held.pid, { atHome: true }), [text]);
-  t.deepEqual(await why(held.pid), [], 'elsewhere it gets a name for the move, with the rights of its user');
+  t.deepEqual(await why(held.pid), [], 'on a host, the file is linked for the migration with the permissions of its user');
 });
 
-test('what is told of a program with a unix socket that leads out of the job', async (t) => {
+test('the cantmove reason for a program with a unix socket connected outside the job', async (t) => {
   await using server = createServer().listen(own('server'));
   await once(server, 'listening');
   const called = once(server, 'connection');
@@ -94,7 +96,7 @@ test('what is told of a program with a unix socket that leads out of the job', a
   connection.destroy();
 });
 
-/** A file or folder of root, made before the program and changed after it. */
+/** Creates a file that root owns. Tests change its mode after the program has opened it. */
 function given(name: string, mode: number, group = 0): string {
   const file = own(name);
   writeFileSync(file, 'x');
@@ -103,19 +105,19 @@ function given(name: string, mode: number, group = 0): string {
   return file;
 }
 
-test('what is told of a program with files its user could not open again', async (t) => {
+test('the cantmove reason for a program with files that its user could not reopen', async (t) => {
   const refused = (file: string, pid: number, name = 'holders') =>
     `${file} could not be opened again by its user (${name}, pid ${pid})`;
 
   const read = given('read', 0o644);
   using reader = await holding(['reads', read], alice);
-  t.deepEqual(await why(reader.pid), [], 'as long as she may');
+  t.deepEqual(await why(reader.pid), [], 'the user can still open the file');
   chmodSync(read, 0o600);
   t.deepEqual(await why(reader.pid), [refused(read, reader.pid)]);
 
   using writer = await holding(['writes', own('written')], alice);
   chmodSync(own('written'), 0o400);
-  t.deepEqual(await why(writer.pid), [refused(own('written'), writer.pid)], 'open for writing, its mode forbids it');
+  t.deepEqual(await why(writer.pid), [refused(own('written'), writer.pid)], 'the file is open for writing, but its mode forbids that');
 
   using mapper = await holding(['maps', own('mapped')], alice);
   chmodSync(own('mapped'), 0o400);
@@ -127,16 +129,16 @@ test('what is told of a program with files its user could not open again', async
   using deep = await holding(['reads', below], alice);
   using inside = await holding(['within', own('folder')], alice);
   chmodSync(own('folder'), 0o700);
-  t.deepEqual(await why(deep.pid), [refused(below, deep.pid)], 'a directory above it was closed');
-  t.deepEqual(await why(inside.pid), [refused(own('folder'), inside.pid)], 'the directory it is in');
+  t.deepEqual(await why(deep.pid), [refused(below, deep.pid)], 'a parent directory is inaccessible');
+  t.deepEqual(await why(inside.pid), [refused(own('folder'), inside.pid)], 'the working directory is inaccessible');
 
   copyFileSync(holders, own('closed'));
   chmodSync(own('closed'), 0o711);
   using program = await holding([own('closed'), 'reads', '/etc/passwd'], alice);
-  t.deepEqual(await why(program.pid), [refused(own('closed'), program.pid, 'closed')], 'a program nobody may read');
+  t.deepEqual(await why(program.pid), [refused(own('closed'), program.pid, 'closed')], 'the executable is unreadable');
 });
 
-test('a file that only her groups let her open is none that holds a program', async (t) => {
+test('a file that the user can open only through a supplementary group does not block migration', async (t) => {
   const file = given('shared', 0o640, 61_042);
   using held = await holding(['reads', file]);
   t.deepEqual(await why(held.pid), []);
@@ -144,7 +146,7 @@ test('a file that only her groups let her open is none that holds a program', as
   t.is((await why(held.pid, { user: others })).length, 1);
 });
 
-test('a file of the kernel that is open to a program and not to its user is found: an image may have asked for it', async (t) => {
+test('an open kernel file that the user could not open is detected, since a forged image may request it', async (t) => {
   using ordinary = await holding(['reads', '/proc/self/maps'], alice);
   t.deepEqual(await openedByRoot([ordinary.pid], alice, shim), []);
   using forged = await holding(['reads', '/proc/kmsg']);

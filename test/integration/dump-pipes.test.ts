@@ -1,9 +1,11 @@
+// Tests dump-pipes.so, which protects a job from SIGPIPE when CRIU dies during a dump.
+
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
-/** CRIU and a task in one: the pipe is handed over, CRIU's ends are gone, and the task writes. */
+/** Plays both CRIU and a task: passes a pipe to the task, closes CRIU's ends and then writes to it. */
 const KILLED_CRIU = `
 import os, signal, socket
 signal.signal(signal.SIGPIPE, signal.SIG_DFL)
@@ -17,7 +19,7 @@ for end in reading, writing, 120: os.close(end)
 os.write(pipe, b'more')
 `;
 
-test('a task that writes its memory for a CRIU that was killed gets no SIGPIPE', async (t) => {
+test('a task that writes its memory to a killed CRIU gets no SIGPIPE', async (t) => {
   const run = (env: Record<string, string>) => execa('python3', ['-c', KILLED_CRIU], { env, reject: false });
   t.like(await run({}), { stdout: 'memory', signal: 'SIGPIPE' });
   const library = path.join(await nativePrograms(), 'dump-pipes.so');

@@ -1,3 +1,5 @@
+// Tests that files, pipes, devices and signals behave for a job as they do for a local program.
+
 import { spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -6,7 +8,7 @@ import path from 'node:path';
 import test from 'ava';
 import { JobRoom } from '../helpers/job-room.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let room: JobRoom;
 test.before(async () => {
   room = await JobRoom.open();
@@ -16,41 +18,41 @@ test.after.always(() => room[Symbol.asyncDispose]());
 const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
 const lastJob = () => room.jobs.at(-1) ?? '';
 const file = (name: string) => path.join(room.folder, name);
-/** What a process has in RAM, kB; 0 for one that has ended and is not reaped yet: it has no such line. */
+/** Returns the RSS in kB, or 0 for a zombie, which has no VmRSS line. */
 const residentKb = (pid: number | string) =>
   Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
 
-/** What the last job was told of its descriptors. */
+/** Returns the descriptor records of the last job's request. */
 const lastStdio = () =>
   room.requests
     .findLast((one) => one.has('fd'))
     ?.get('fd')
     ?.join(' ') ?? '';
 
-test.serial('files are opened in the job where the shell has them, and go on where the job left them', async (t) => {
+test.serial("a job opens files at the shell's offset, and the shell continues at the job's offset", async (t) => {
   writeFileSync(file('list'), 'one\ntwo\nthree\n');
   const command = `{ read a; plumpos run sh -c 'read b; echo "got $b"'; read c; echo "$a $c"; } <${file('list')} >${file('out')}; cat ${file('out')}`;
-  // A read of a shell takes byte by byte from a file it can seek in, as dash and bash do.
+  // On a seekable file, the `read` of dash and bash consumes exactly one line.
   t.is(`${(await room.sh(command)).stdout}`, 'got two\none three\n');
-  t.regex(lastStdio(), /0:file:\d+:4:\S+list 1:pipe 2:pipe/, 'the shell has the output, too');
+  t.regex(lastStdio(), /0:file:\d+:4:\S+list 1:pipe 2:pipe/, 'stdout is a pipe, because the shell also has the file open');
   t.is(
     `${(await room.sh(`plumpos run sh -c 'echo out; echo err >&2' >${file('both')} 2>&1; cat ${file('both')}`)).stdout}`,
     'out\nerr\n',
   );
   await room.sh(`bash -c 'plumpos run true >${file('alone')} 2>&1; :'`);
-  t.regex(lastStdio(), /1:file:\d+:0:\S+alone 2:same:1/, 'nobody else has it');
+  t.regex(lastStdio(), /1:file:\d+:0:\S+alone 2:same:1/, 'no other process has the file open');
   t.is(
     `${(await room.sh(`echo old >${file('log')}; plumpos run echo new >>${file('log')}; cat ${file('log')}`)).stdout}`,
     'old\nnew\n',
   );
 });
 
-test.serial('jobs that write to one file overwrite nothing, whoever has it open', async (t) => {
+test.serial('jobs that share an output file with another process overwrite nothing', async (t) => {
   const job = (i: number) => `plumpos run sh -c "sleep 0.5; echo job ${i}"`;
   const all = (to: string) => [1, 2, 3].map((i) => `${job(i)} ${to} &`).join(' ');
   const lines = async (text: string) => `${(await room.sh(`${text}; wc -l <${file('held')}`)).stdout}`.trim();
-  t.is(await lines(`exec 3>${file('held')}; ${all('>&3')} wait`), '3', 'a script has it by another number');
-  t.is(await lines(`for i in 1; do ${all('')} done >${file('held')}; wait`), '3', 'a loop gives its output back');
+  t.is(await lines(`exec 3>${file('held')}; ${all('>&3')} wait`), '3', 'the script holds the file on another descriptor');
+  t.is(await lines(`for i in 1; do ${all('')} done >${file('held')}; wait`), '3', 'the loop has already restored its stdout');
 });
 
 test.serial('jobs that write to one file at once overwrite nothing', async (t) => {
@@ -64,12 +66,12 @@ test.serial('jobs that write to one file at once overwrite nothing', async (t) =
   t.is(`${(await room.sh(`${nameless}; cat /proc/$$/fd/3`)).stdout}`, 'header\njob\nfooter\n');
 });
 
-test.serial('a job has its three descriptors and no other, whatever the agent forgot to close', async (t) => {
+test.serial('a job has only its three standard descriptors, even if the agent leaks others', async (t) => {
   const look = 'for fd in $(seq 3 300); do [ ! -e /proc/self/fd/$fd ] || echo $fd; done; echo no other';
   t.is(`${(await room.sh(`plumpos run sh -c '${look}'`)).stdout}`, 'no other\n');
 });
 
-test.serial('null, closed and devices are in the job what they are outside', async (t) => {
+test.serial('/dev/null, closed descriptors and devices are the same inside the job', async (t) => {
   const look =
     'plumpos run sh -c "readlink /proc/self/fd/0 /proc/self/fd/2; [ -e /proc/self/fd/2 ] && echo open || echo closed"';
   t.is(`${(await room.sh(`${look} </dev/null 2>/dev/null`)).stdout}`, '/dev/null\n/dev/null\nopen\n');
@@ -78,7 +80,7 @@ test.serial('null, closed and devices are in the job what they are outside', asy
   t.is((await room.sh('plumpos run sh -c "echo x" >/dev/full')).status, 2 - 1);
 });
 
-test.serial('a loop over a pipe keeps its list: a job takes what it reads, and no more', async (t) => {
+test.serial('a job in a loop over a pipe consumes only the input that it reads', async (t) => {
   const loop = 'printf "a\\nb\\nc\\n" | while read x; do plumpos run echo "job $x" 2>/dev/null; done';
   t.is(`${(await room.sh(loop)).stdout}`, 'job a\njob b\njob c\n');
   const shared = 'printf "one\\ntwo\\nthree\\n" | { plumpos run sh -c "read x; echo got \\$x"; cat; } 2>/dev/null';
@@ -86,7 +88,7 @@ test.serial('a loop over a pipe keeps its list: a job takes what it reads, and n
 });
 
 test.serial(
-  'a loop over a file runs each line once, whether its jobs read it or not, one by one or all at once',
+  'a loop over a file handles each line once, whether its jobs read stdin or not and run serially or not',
   async (t) => {
     writeFileSync(file('lines'), 'a\nb\nc\nd\n');
     const all = ['job a', 'job b', 'job c', 'job d'];
@@ -95,7 +97,7 @@ test.serial(
     t.deepEqual(await lines('while read x; do plumpos run echo "job $x"; done'), all);
     t.deepEqual(await lines('while read x; do plumpos run echo "job $x" & done; wait'), all);
     t.deepEqual(await lines('while read x; do plumpos run sh -c "read y; echo job $x; echo job \\$y"; done'), all);
-    // Without a name it is handed on like a pipe, as a long here-document is.
+    // A deleted file, such as a long here-document, is forwarded like a pipe.
     const nameless = (loop: string) =>
       `cp /dev/stdin ${file('gone')}; exec <${file('gone')}; rm ${file('gone')}; ${loop}`;
     t.deepEqual(await lines(nameless('while read x; do plumpos run echo "job $x"; done')), all);
@@ -103,10 +105,10 @@ test.serial(
   },
 );
 
-test.serial('a program that has closed its input goes on over a new connection', async (t) => {
+test.serial('a program that has closed its stdin continues after a reconnect', async (t) => {
   const program = `exec </dev/null; echo closed; : >${file('shut')}; until [ -e ${file('on')} ]; do sleep 0.1; done; echo end`;
   const running = room.sh(`sleep 4 | plumpos run sh -c '${program}'`);
-  // It would wait for ever, and with it whoever waits for the output.
+  // If the test fails, the job would otherwise wait forever and block the reader of its output.
   t.teardown(() => writeFileSync(file('on'), ''));
   const jobs = room.jobs.length;
   while (room.jobs.length === jobs) await pause(5);
@@ -117,13 +119,13 @@ test.serial('a program that has closed its input goes on over a new connection',
   t.deepEqual([`${stdout}`, status], ['closed\nend\n', 0]);
 });
 
-test.serial('filters of the shell finish their work after the program has ended', async (t) => {
+test.serial("the shell's filters finish their work after the program has exited", async (t) => {
   const filter = 'exec 2> >(sleep 0.1; grep -v warning); echo "warning: one" >&2; echo "error: two" >&2';
   t.is(`${(await room.sh(`plumpos run bash -c '${filter}'`)).stdout}`, 'error: two\n');
   t.is(`${(await room.sh("plumpos run sh -c 'yes & sleep 0.1' | { sleep 2; head -1; }")).stdout}`, 'y\n');
 });
 
-test.serial("what only the shell's own programs have keeps a program here, and is said", async (t) => {
+test.serial('a path that only local processes can see keeps the program at home, with a notice', async (t) => {
   const { stdout, stderr, status } = await room.sh("bash -c 'plumpos run diff <(echo a) <(echo b)'");
   t.deepEqual([`${stdout}`, status], ['1c1\n< a\n---\n> b\n', 1]);
   t.regex(stderr, /\/dev\/fd\/\d+ is visible only on this machine, so diff runs here/);
@@ -131,14 +133,14 @@ test.serial("what only the shell's own programs have keeps a program here, and i
   t.is(`${(await room.sh(`plumpos run echo here >${memory}; cat ${memory}; rm ${memory}`)).stdout}`, 'here\n');
 });
 
-test.serial('what is written in large pieces and read in small ones comes through once', async (t) => {
+test.serial('input that is written in large blocks and read in small ones arrives exactly once', async (t) => {
   const bytes = randomBytes(1_000_000);
   writeFileSync(file('pieces'), bytes);
   const command = `dd bs=250000 status=none if=${file('pieces')} | plumpos run dd bs=1000 status=none | sha256sum`;
   t.is(`${(await room.sh(command)).stdout}`.slice(0, 64), createHash('sha256').update(bytes).digest('hex'));
 });
 
-test.serial('a reader that leaves stops the writer, both ways', async (t) => {
+test.serial('a reader that exits stops the writer, in both directions', async (t) => {
   t.is(`${(await room.sh('plumpos run yes | head -1')).stdout}`, 'y\n');
   t.is(`${(await room.sh('{ yes; echo "yes $?" >&2; } 2>&1 | plumpos run head -1')).stdout}`, 'y\n');
   const status = await room.sh('{ plumpos run yes; echo $? >&2; } | head -1');
@@ -149,13 +151,13 @@ test.serial('a reader that leaves stops the writer, both ways', async (t) => {
   );
 });
 
-/** Hundredths of a second of the CPU that a process has had, in user and system mode. */
+/** Returns the user and system CPU time of a process, in hundredths of a second. */
 function cpuUsed(pid = 0): number {
   const [user = 0, system = 0] = readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ').slice(13, 15).map(Number);
   return user + system;
 }
 
-test.serial('a reader of a socket that leaves is noticed once, not again and again', async (t) => {
+test.serial('the deputy does not spin after the reader of its socket has closed', async (t) => {
   const [command, ...words] = room.plumpos('run', 'sh', '-c', 'echo here; sleep 2; echo late; echo later');
   const child = spawn(command as string, words, {
     env: { PATH: process.env['PATH'] },
@@ -165,11 +167,11 @@ test.serial('a reader of a socket that leaves is noticed once, not again and aga
   const before = cpuUsed(child.pid);
   child.stdout.destroy();
   await pause(1000);
-  t.true(cpuUsed(child.pid) - before < 20, 'it waits');
+  t.true(cpuUsed(child.pid) - before < 20, 'the deputy is idle');
   t.deepEqual(await once(child, 'exit'), [null, 'SIGPIPE']);
 });
 
-test.serial('256 MB go through whole, nothing grows, and a broken connection every moment loses nothing', async (t) => {
+test.serial('256 MB pass through intact in bounded memory while connections keep breaking', async (t) => {
   const bytes = randomBytes(256 << 20);
   const running = room.sh('exec plumpos run --home cat', { input: bytes });
   const peaks = { shim: 0, relay: 0 };
@@ -193,7 +195,7 @@ test.serial('256 MB go through whole, nothing grows, and a broken connection eve
   for (const [name, most] of Object.entries(peaks)) t.true(most > 0 && most < 1024, `${name}: ${most} kB`);
 });
 
-test.serial('every signal that can be caught reaches the program, and it ends as it would', async (t) => {
+test.serial('every catchable signal reaches the program, and its exit status is preserved', async (t) => {
   const names = 'HUP INT QUIT USR1 USR2 PIPE ALRM TERM TTIN TTOU TSTP URG XCPU WINCH IO PWR SYS RTMIN RTMAX';
   const program = `for s in ${names}; do trap "echo $s" $s; done; trap "exit 5" CONT; echo ready; while :; do sleep 0.05; done`;
   const [words, env] = [room.plumpos('run', 'bash', '-c', program), { PATH: process.env['PATH'] }];
@@ -214,7 +216,7 @@ test.serial('every signal that can be caught reaches the program, and it ends as
   t.deepEqual(seen.trim().split('\n'), ['ready', ...names.split(' ')]);
 });
 
-test.serial('the deputy looks like the program in ps, with its words', async (t) => {
+test.serial('ps shows the deputy with the name and arguments of the program', async (t) => {
   const words = room.plumpos('run', '--on', 'n1', '--', 'sleep', '77');
   const child = spawn(words[0] as string, words.slice(1), { stdio: 'ignore' });
   const jobs = room.jobs.length;
@@ -234,7 +236,7 @@ test.serial('the deputy looks like the program in ps, with its words', async (t)
   t.deepEqual(await once(child, 'exit'), [null, 'SIGINT']);
 });
 
-test.serial('an environment and arguments of nearly 2 MB reach the program whole', async (t) => {
+test.serial('an environment and arguments of nearly 2 MB reach the program intact', async (t) => {
   const big = 'x'.repeat(100_000);
   const names = Array.from({ length: 9 }, (_, i) => `BIG${i}`);
   const set = `${names.map((name) => `export ${name}=$b`).join('; ')}`;
@@ -243,7 +245,7 @@ test.serial('an environment and arguments of nearly 2 MB reach the program whole
   t.is(`${stdout}`, '100005\n9\n100001\n', stderr);
 });
 
-test.serial('--detach prints a pid, which goes on without its starter and tells how it ended', async (t) => {
+test.serial('--detach prints a PID, and the job outlives its caller and reports its exit status', async (t) => {
   const { stdout, status } = await room.sh('plumpos run --detach sh -c "read x; sleep 0.3; exit 9"', { input: 'x\n' });
   t.is(status, 0);
   t.regex(`${stdout}`, /^\d+\n$/);
@@ -253,7 +255,7 @@ test.serial('--detach prints a pid, which goes on without its starter and tells 
   t.is((await room.sh('plumpos run --detach no-such-program')).status, 127);
 });
 
-test.serial('an agent that is away for a moment is waited for; one that is nowhere is said', async (t) => {
+test.serial('plumpos run waits for an agent that is briefly unavailable', async (t) => {
   await room.deaf();
   const running = room.sh('plumpos run echo hello');
   await pause(300);

@@ -1,3 +1,5 @@
+// Tests how the deputy, relay and shim start a program and stream its I/O. They are built with ASan and UBSan.
+
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -15,7 +17,7 @@ import {
 } from '#runtime/job/wire/frame.ts';
 import { JobRoom } from '../helpers/job-room.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let room: JobRoom;
 test.before(async () => {
   room = await JobRoom.open({ sanitized: true });
@@ -32,7 +34,7 @@ test.serial('a program runs as if it had been started directly: stdin, output, e
   t.is(room.ended.get(lastJob()), 7 << 8);
 });
 
-test.serial('it has the user, folder, limits, environment, pid and host name it would have had', async (t) => {
+test.serial('a job has the user, directory, limits, environment, PID and host name of a local program', async (t) => {
   const lines = [
     'id -u; id -g; pwd; umask; ulimit -n; ulimit -Hn; nice; echo "$WORD|$PLUMPOS_DEPUTY"; hostname; echo $$',
     'grep -E "^(NoNewPrivs|CapBnd|CapEff)" /proc/self/status',
@@ -57,7 +59,7 @@ test.serial('it has the user, folder, limits, environment, pid and host name it 
 });
 
 test.serial(
-  'a missing program ends with 127, one that may not be run with 126, a signal with its number',
+  'the exit status is 127 for a missing program, 126 for a non-executable one, and reflects a signal',
   async (t) => {
     const plain = path.join(room.folder, 'plain');
     writeFileSync(plain, 'no program\n');
@@ -69,7 +71,7 @@ test.serial(
   },
 );
 
-test.serial('inside a job run and sh start their program right there: a make within a make', async (t) => {
+test.serial('inside a job, plumpos run and plumpos sh start the program directly, as recursive make needs', async (t) => {
   const before = room.jobs.length;
   const command =
     'plumpos sh -c \'echo $$; plumpos sh -c "hostname; exit 4"; echo $?; plumpos run no-such-program; echo $?\'';
@@ -78,7 +80,7 @@ test.serial('inside a job run and sh start their program right there: a make wit
   t.is(room.jobs.length, before + 1);
 });
 
-/** A client of a shim's socket: what a deputy is, in a few lines. */
+/** A minimal deputy: a client of the shim's socket. */
 class Client {
   readonly frames: JobFrame[] = [];
   readonly socket: Socket;
@@ -96,7 +98,7 @@ class Client {
       });
   }
 
-  /** The first frame that fits, once it is there. */
+  /** Waits for the first frame that matches. */
   async frame(fits: (frame: JobFrame) => boolean): Promise<JobFrame> {
     for (;;) {
       const found = this.frames.find(fits);
@@ -110,7 +112,7 @@ class Client {
   }
 }
 
-test.serial('frames of the TypeScript side and of the shim are the same, over a broken connection too', async (t) => {
+test.serial('TypeScript and the shim agree on the frame format, also across a reconnect', async (t) => {
   const program = ['sh', '-c', 'read x; echo "got $x"; read y; echo "and $y" >&2; exit 3'];
   const records = ['pid=4711', 'uid=0', 'gid=0', 'fd=0:pipe', 'fd=1:pipe', 'fd=2:pipe', 'env=PATH=/usr/bin:/bin'];
   const { id, line } = await room.launch([...records, ...program.map((word) => `arg=${word}`)]);
@@ -142,13 +144,13 @@ test.serial('frames of the TypeScript side and of the shim are the same, over a 
   await second.closed;
 });
 
-test.serial('a connection that breaks when the reader has just left is made again', async (t) => {
+test.serial('a connection that breaks just after the reader has closed can be reestablished', async (t) => {
   const records = ['pid=4712', 'uid=0', 'gid=0', 'fd=0:pipe', 'fd=1:pipe', 'fd=2:pipe', 'env=PATH=/usr/bin:/bin'];
   const { id } = await room.launch([...records, 'arg=yes']);
   const first = new Client(room.shimSocket(id));
   first.socket.write(encodeHello([0, 0, 0]));
   const { payload } = await first.frame((one) => one.type === 'data');
-  // More is under way, and nothing was said of what has come.
+  // More data is in flight, and none of the received data has been acknowledged.
   first.socket.pause();
   await pause(200);
   first.say('closed', { arg: CHANNELS.out });
@@ -163,6 +165,6 @@ test.serial('a connection that breaks when the reader has just left is made agai
   await second.closed;
 });
 
-test.serial('no program did what ASan or UBSan forbid', (t) => {
+test.serial('ASan and UBSan reported no errors', (t) => {
   t.deepEqual(room.found, []);
 });

@@ -1,3 +1,5 @@
+// Tests jobs on a terminal: keyboard input, job control, echo and terminal modes.
+
 import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import test from 'ava';
@@ -5,7 +7,7 @@ import { terminalReadAt } from '#runtime/balance/linux/terminal-use.ts';
 import { JobRoom } from '../helpers/job-room.ts';
 import { Terminal } from '../helpers/terminal.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let room: JobRoom;
 test.before(async () => {
   room = await JobRoom.open();
@@ -14,7 +16,7 @@ test.after.always(() => room[Symbol.asyncDispose]());
 
 const lastJob = () => room.jobs.at(-1) ?? '';
 
-/** Pid of a job's program as this machine has it. */
+/** Returns the PID of a job's program as this machine sees it. */
 const program = (id: string) =>
   readFileSync(`/proc/${room.firstPid(id)}/task/${room.firstPid(id)}/children`, 'utf8').trim();
 
@@ -28,7 +30,7 @@ test.serial('a program has the terminal: its size, echo, keys, ^C, ^D', async (t
   utimesSync(`/proc/${shell}/fd/0`, 1000, 1000);
   terminal.type('hello\r');
   await terminal.shows(/hello\r\n\[hello\]\r+\n/);
-  t.true((terminalReadAt(shell) ?? 0) > Date.now() - 3_600_000, 'the balancer sees that somebody types');
+  t.true((terminalReadAt(shell) ?? 0) > Date.now() - 3_600_000, 'the balancer can see that the user is typing');
   terminal.type('\u0003');
   await terminal.shows(/caught\r\n/);
   terminal.type('line\r');
@@ -37,10 +39,10 @@ test.serial('a program has the terminal: its size, echo, keys, ^C, ^D', async (t
   t.deepEqual(await terminal.ended, 3);
 });
 
-test.serial('^Z stops the job and gives the shell back; bg, fg and ^C do what they do', async (t) => {
+test.serial('^Z stops the job and returns to the shell, and bg, fg and ^C work as usual', async (t) => {
   const terminal = new Terminal(room, 'exec bash --norc --noediting -i');
   await terminal.shows(/[#$] /);
-  // In its place: between vfork() and exec() of a child no shell can be stopped, which a slow machine shows.
+  // Use exec: a shell cannot be stopped between vfork() and its child's exec(), which happens on a slow machine.
   terminal.type('plumpos run sh -c "echo up; exec sleep 100"\r');
   await terminal.shows(/\nup\r\n/);
   terminal.type('\u001a');
@@ -65,7 +67,7 @@ test.serial('^Z stops the job and gives the shell back; bg, fg and ^C do what th
   t.pass();
 });
 
-test.serial('what goes to another terminal does not come to this one', async (t) => {
+test.serial('output redirected to another terminal does not appear on this one', async (t) => {
   const other = new Terminal(room, 'tty; read x');
   const name = /\/dev\/pts\/\d+/.exec(await other.shows(/\/dev\/pts\/\d+\s/))?.[0];
   const terminal = new Terminal(room, `plumpos run echo far >${name}; echo near`);
@@ -76,7 +78,7 @@ test.serial('what goes to another terminal does not come to this one', async (t)
   await other.ended;
 });
 
-test.serial('a job in the background has the keys again after fg', async (t) => {
+test.serial('a background job receives keyboard input after fg', async (t) => {
   const terminal = new Terminal(room, 'exec bash --norc -i');
   await terminal.shows(/[#$] /);
   terminal.type('plumpos run sed "s/^/got /;q" &\r');
@@ -93,7 +95,7 @@ test.serial('a job in the background has the keys again after fg', async (t) => 
   t.pass();
 });
 
-test.serial('^C ends the script around a job, too', async (t) => {
+test.serial('^C also ends the script that runs a job', async (t) => {
   const terminal = new Terminal(
     room,
     'sh -c \'for i in 1 2; do plumpos run sh -c "echo up $i; sleep 20"; done; echo all\'',
@@ -106,7 +108,7 @@ test.serial('^C ends the script around a job, too', async (t) => {
 });
 
 test.serial(
-  '^C ends the script around a job that takes it and ends by itself, and around none that has it for a key',
+  '^C ends the calling script if the job catches it and exits, but not if the job reads it as a key',
   async (t) => {
     const twice = (job: string) => `sh -c 'for i in 1 2; do plumpos run ${job}; done; echo all'`;
     const caught = new Terminal(room, twice(`sh -c "trap \\"exit 4\\" INT; echo up $i; while :; do sleep 0.1; done"`));
@@ -125,7 +127,7 @@ test.serial(
   },
 );
 
-test.serial('a password for a job whose output is a file is not shown', async (t) => {
+test.serial('a password is not echoed when the output of the job is a file', async (t) => {
   const secret = 'stty -echo </dev/tty; echo ready >/dev/tty; read x </dev/tty; stty echo </dev/tty; echo "got $x"';
   const terminal = new Terminal(room, `plumpos run sh -c '${secret}' >${room.folder}/got; cat ${room.folder}/got`);
   await terminal.shows(/ready\r*\n/);
@@ -134,13 +136,13 @@ test.serial('a password for a job whose output is a file is not shown', async (t
   t.is(await terminal.ended, 0);
 });
 
-test.serial('--tty gives a program the terminal where its input and output are others', async (t) => {
+test.serial('--tty gives a program the terminal even if stdin and stdout are redirected', async (t) => {
   const terminal = new Terminal(room, 'echo | plumpos run --tty sh -c "test -t 0 && test -t 1 && echo both" | cat');
   t.regex(await terminal.shows(/both/), /both/);
   t.is(await terminal.ended, 0);
 });
 
-test.serial('several jobs at one terminal leave it as it was; without one of its own a job writes to it', async (t) => {
+test.serial("concurrent jobs restore the terminal's mode, and a job with --no-tty still writes to it", async (t) => {
   const both = 'plumpos run sleep 0.6 <&3 & plumpos run sleep 0.3 <&3 & wait';
   const terminal = new Terminal(
     room,
@@ -159,7 +161,7 @@ test.serial('a detached job outlives the terminal it writes to', async (t) => {
   t.is(room.ended.get(lastJob()), 0);
 });
 
-test.serial('behind a pipe a job leaves the keys to those before it, until it wants them one by one', async (t) => {
+test.serial('a job after a pipe leaves the keyboard to earlier commands until it asks for single keys', async (t) => {
   const lines = new Terminal(room, 'head -n 1 | plumpos run cat; echo "end $?"');
   await lines.shows(/started\r+\n/);
   lines.type('words\r');
@@ -176,7 +178,7 @@ test.serial('behind a pipe a job leaves the keys to those before it, until it wa
   t.is(await pager.ended, 0);
 });
 
-test.serial('a job that asks for a password or for a line gets it from the keys, whatever its input is', async (t) => {
+test.serial('a job that prompts on /dev/tty reads from the keyboard, whatever its stdin is', async (t) => {
   const secret = 'stty -echo </dev/tty; echo ready; read x </dev/tty; stty echo </dev/tty; echo "got $x"';
   for (const [before, after] of [
     ['sleep 4 | ', ''],
@@ -198,7 +200,7 @@ test.serial('a job that asks for a password or for a line gets it from the keys,
   await asked.ended;
 });
 
-test.serial('a job that reads nothing leaves the keys to the program that started it', async (t) => {
+test.serial('a job that reads nothing leaves the keyboard to the program that started it', async (t) => {
   const script = `import subprocess, time
 one = subprocess.Popen(["plumpos", "run", "sleep", "3"], stdin=subprocess.DEVNULL)
 time.sleep(1)
@@ -213,7 +215,7 @@ one.wait()`;
   t.is(await terminal.ended, 0);
 });
 
-test.serial('a terminal that somebody left raw serves a job, and stays as it was', async (t) => {
+test.serial('a job works on a terminal in raw mode and leaves it in that mode', async (t) => {
   const terminal = new Terminal(
     room,
     'stty -icanon -echo min 1; plumpos run head -c 3; stty -a | grep -ow -- "-*icanon"',
@@ -224,7 +226,7 @@ test.serial('a terminal that somebody left raw serves a job, and stays as it was
   t.is(await terminal.ended, 0);
 });
 
-test.serial('in a pipeline the neighbours keep the terminal: cooked lines, ^C for all', async (t) => {
+test.serial('in a pipeline the terminal stays in line mode for the other commands', async (t) => {
   const terminal = new Terminal(
     room,
     'plumpos run sh -c \'test -t 0 && test ! -t 1 && test -t 2 && echo right; cat\' | cat; echo "end $?"',

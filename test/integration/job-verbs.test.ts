@@ -1,3 +1,5 @@
+// Tests the commands that act on jobs (ps, kill, stop, cont, renice, wait, ctl, prove) on a single member.
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, readFileSync } from 'node:fs';
@@ -10,19 +12,19 @@ import type { JobView } from '#runtime/model/job.ts';
 import { HomeRoom } from '../helpers/home-room.ts';
 import { bundledRuntime } from '../helpers/member-programs.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let room: HomeRoom;
 test.before(async () => {
   room = await HomeRoom.open({ jobs: 50 });
 });
 test.after.always(() => room[Symbol.asyncDispose]());
-// What a test that failed has left would have others fail, too.
+// Kill the jobs that a failed test has left, so that they cannot fail later tests.
 test.afterEach.always(async () => {
   const left = (await listed(0)).map(({ pid }) => pid);
   if (left.length > 0) await room.sh(`plumpos kill -9 ${left.join(' ')}`, { uid: 0 });
 });
 
-/** Exit status and everything that was printed. */
+/** Returns the exit status and the combined output. */
 async function tried(command: string, uid = 1234): Promise<[number | string, string]> {
   const { status, stdout, stderr } = await room.sh(command, { uid });
   return [status, `${stdout}${stderr}`];
@@ -34,7 +36,7 @@ async function listed(uid = 1234): Promise<readonly JobView[]> {
   return JSON.parse(said) as JobView[];
 }
 
-/** A job that runs; its pid is that of the deputy. */
+/** Starts a job and waits until it runs. `pid` is that of its deputy. */
 async function running(command: string): Promise<{ pid: number; ended: Promise<unknown> }> {
   const child = room.start(`exec plumpos run ${command}`);
   const ended = once(child, 'exit');
@@ -44,17 +46,17 @@ async function running(command: string): Promise<{ pid: number; ended: Promise<u
 
 const stateOf = (pid = 0) => /^State:\s+(\w)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
 
-/** How nice each job is to the others, and all jobs to everything else, where this machine's cgroups of the second kind can tell. */
+/** Returns the cgroup nice values of each job and of all jobs together, if cgroup v2 has the cpu controller. */
 const niceToOthers = () =>
   globSync(`${room.cgroups}/{*/,}cpu.weight.nice`).map((file) => readFileSync(file, 'utf8').trim());
 const hasCpuCgroups = () => /\bcpu\b/.test(readFileSync(`${room.cgroups}/cgroup.controllers`, 'utf8'));
 
 async function until(wanted: () => boolean): Promise<void> {
   for (let i = 0; i < 500 && !wanted(); i++) await wait(20);
-  if (!wanted()) throw new Error('it does not come');
+  if (!wanted()) throw new Error('timed out waiting for the condition');
 }
 
-test.serial('stop, cont, renice and kill do to a job what they say, and wait tells how it ended', async (t) => {
+test.serial('stop, cont, renice and kill act on a job, and wait returns its exit status', async (t) => {
   const job = await running('sleep 4321');
   const { pid } = job;
   const nice = () => execFileSync('ps', ['-eo', 'ni,args'], { encoding: 'utf8' }).match(/\d+(?= sleep 4321$)/gm);
@@ -84,7 +86,7 @@ test.serial('stop, cont, renice and kill do to a job what they say, and wait tel
 });
 
 test.serial(
-  'kill -9 ends a job as kill(1) would; how one ended whose deputy was killed is nobody left to tell',
+  'kill -9 ends a job like kill(1), and the status is unknown if the deputy itself is killed',
   async (t) => {
     const job = await running('sleep 4323');
     const waiting = tried(`plumpos wait ${job.pid}`);
@@ -102,7 +104,7 @@ test.serial(
   },
 );
 
-test.serial('what is no job of mine is said, by every verb', async (t) => {
+test.serial("every command rejects a PID that is not one of the user's jobs", async (t) => {
   const job = await running('sleep 4322');
   const said = async (verb: string, pid: number, uid = 1234) =>
     (await tried(`plumpos ${verb.replace('PID', `${pid}`)}`, uid)).join(' ');
@@ -137,7 +139,7 @@ test.serial('what is no job of mine is said, by every verb', async (t) => {
   t.deepEqual(await job.ended, [null, 'SIGTERM']);
 });
 
-test.serial('--detach prints the pid and lets go of the pipe it is read from; a file is the job\u2019s', async (t) => {
+test.serial('--detach prints the PID and releases the pipe that reads it, but keeps writing to a file', async (t) => {
   const kept = 'pid=$(plumpos run --detach sh -c "while [ ! -e go ]; do sleep 0.1; done; echo heard >said; exit 9")';
   const [status, text] = await tried(`${kept}; touch go; plumpos wait $pid; echo "ended $? $(cat said)"`);
   t.deepEqual([status, text], [0, 'ended 9 heard\n']);
@@ -149,11 +151,11 @@ test.serial('--detach prints the pid and lets go of the pipe it is read from; a 
   t.deepEqual(await tried('plumpos run --detach no-such'), [127, 'plumpos run: no-such: No such file or directory\n']);
 });
 
-test.serial('plumpos all, where nobody else is, runs here alone', async (t) => {
+test.serial('plumpos all runs only here on a member that is alone', async (t) => {
   t.deepEqual(await tried('plumpos all -- echo hi'), [0, 'here: hi\n']);
 });
 
-test.serial('plumpos sh is sh, with its words, scripts and status', async (t) => {
+test.serial('plumpos sh handles arguments, scripts and exit statuses like sh', async (t) => {
   await room.sh('printf \'echo "got $1"; read x; echo $x; exit 6\' >words');
   const commands = [
     `SHELL_ -c 'echo "$0 $1 $#"; exit 3' "a  b" 'c "d'`,
@@ -174,9 +176,9 @@ test.serial('plumpos sh is sh, with its words, scripts and status', async (t) =>
 });
 
 test.serial(
-  '200 programs at once with room for 50: of one user 44, the others wait, are seen waiting, and all run',
+  'of 200 programs with a limit of 50 jobs, one user runs 44 at a time and the rest are queued',
   async (t) => {
-    // Emulated this is minutes of work: nobody looks again and again whether it is time.
+    // The jobs block on a lock instead of polling, which would take minutes under emulation.
     const gate = room.start("exec flock -F gate sh -c 'echo closed; exec sleep 100000'");
     await once(gate.stdout as NodeJS.ReadableStream, 'data');
     const all = room.start('for i in $(seq 200); do plumpos run flock -s gate echo $i & done; wait');
@@ -206,7 +208,7 @@ test.serial(
   },
 );
 
-test.serial('the bounds are shown and set by root, within bounds of their own', async (t) => {
+test.serial('anyone can read the limits, and only root can set them, within their ranges', async (t) => {
   t.regex((await tried('plumpos ctl'))[1], /^lost-ttl 120\norphan-ttl 900\njobs 50\nqueue 4000\nmoves 2$/m);
   t.deepEqual(await tried('plumpos ctl set jobs 9'), [
     1,
@@ -218,7 +220,7 @@ test.serial('the bounds are shown and set by root, within bounds of their own', 
   ]);
 });
 
-test.serial('a knob that is not known, or has a word too many, changes nothing', async (t) => {
+test.serial('an unknown ctl setting or an extra argument changes nothing', async (t) => {
   const ctl = async (words: string) => (await tried(`plumpos ctl ${words}`, 0)).join(' ');
   const before = await ctl('');
   t.regex(await ctl('volume'), /^2 plumpos: plumpos ctl: 'volume' is not known /);
@@ -227,14 +229,14 @@ test.serial('a knob that is not known, or has a word too many, changes nothing',
   t.is(await ctl(''), before);
 });
 
-test.serial('what was brought home stays there until nolstay', async (t) => {
+test.serial('jobs that were brought home stay there until nolstay', async (t) => {
   t.deepEqual(await tried('plumpos ctl bring', 0), [0, '0 moved\n']);
   t.regex((await tried('plumpos ctl'))[1], /^brought home: own jobs stay until nolstay$/m);
   t.deepEqual(await tried('plumpos mosctl nolstay', 0), [0, '']);
   t.notRegex((await tried('plumpos ctl'))[1], /brought home/);
 });
 
-test('an agent of the image cannot be made to fail as tests make theirs', async (t) => {
+test('the agent of the image contains no fault injection', async (t) => {
   const agent = readFileSync(path.join(await bundledRuntime(), 'agent.cjs'), 'utf8');
   t.false(agent.includes('/run/plumpos/fault'));
 });
@@ -247,11 +249,11 @@ test.serial('prove says that there is nothing to compare on a member that is alo
   ]);
 });
 
-/** Words that run two loops as prove does. Root's stay at home anyway, and root may read the sources. */
+/** Returns a command that runs two loops as prove does. It runs as root, who can read the sources. */
 const heldLoops = (seconds: number) =>
   `exec ${process.execPath} ${path.resolve(import.meta.dirname, '../fixtures/held-loops.ts')} ${seconds}`;
 
-test.serial('loops that prove holds at home are seen there, and what they print is what was reckoned', async (t) => {
+test.serial('the loops that prove holds at home run there and print the expected result', async (t) => {
   const { status, stdout, stderr } = await room.sh(heldLoops(3), { uid: 0 });
   t.is(status, 0, stderr);
   const { moves, jobs } = JSON.parse(`${stdout}`) as PhaseRun;
@@ -259,7 +261,7 @@ test.serial('loops that prove holds at home are seen there, and what they print 
   for (const { ran, right, wrong } of jobs) t.deepEqual([ran.length, right], [1, true], wrong);
 });
 
-test.serial('who stops prove ends its loops', async (t) => {
+test.serial('stopping prove ends its loops', async (t) => {
   const prove = room.start(heldLoops(4325), 0);
   const ended = once(prove, 'exit');
   while ((await listed(0)).filter(({ state }) => state === 'running').length < 2) await wait(20);
@@ -268,7 +270,7 @@ test.serial('who stops prove ends its loops', async (t) => {
   t.deepEqual(await listed(0), []);
 });
 
-test.serial('what is too much for the queue is refused in words', async (t) => {
+test.serial('jobs beyond the length of the queue are refused with a clear message', async (t) => {
   await room.sh('plumpos ctl set queue 2; plumpos ctl set jobs 1', { uid: 0 });
   const all = 'rm -f free; for i in 1 2 3 4 5; do plumpos run sh -c "while [ ! -e free ]; do sleep 0.1; done" & done; ';
   const { stderr } = await room.sh(
@@ -277,7 +279,7 @@ test.serial('what is too much for the queue is refused in words', async (t) => {
   t.is(stderr.match(/^plumpos run: the queue is full: 2 jobs are waiting \(try again later\)$/gm)?.length, 2);
 });
 
-test.serial('without an agent plumpos sh is a plain shell, at once, and run says what is missing', async (t) => {
+test.serial('without an agent, plumpos sh is immediately a plain shell and plumpos run says that it is waiting', async (t) => {
   await room.killAgent();
   t.deepEqual(await tried(`plumpos sh -c 'echo "$0 $1"; exit 3' a b`), [3, 'a b\n']);
   const impatient = await tried('timeout 4 plumpos run true');

@@ -1,9 +1,11 @@
+// Tests `plumpos join` and `plumpos leave` in a throwaway overlay of this machine's root.
+
 import test from 'ava';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
 import { HEAD_BUILD, labelled } from '../helpers/head-build.ts';
 import { inOwnRoot } from '../helpers/own-root.ts';
 
-/** A folder as a build leaves it, with the programs of a head; and what is on the PC before it joins. */
+/** Prepares a build directory with the programs of a head, and records the state of the PC before it joins. */
 const BUILT = `${HEAD_BUILD}
 build /tmp/built
 mkdir -p /usr/local/bin
@@ -13,7 +15,7 @@ cd /tmp/built
 pc >/tmp/before
 `;
 
-test('a PC joins from a checkout with --key, under any umask, for all its users, and takes no name from its owner', async (t) => {
+test('a PC joins from a checkout with --key, for all users under any umask, and overwrites no existing command', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}
 completions=/usr/local/share/bash-completion/completions
 mkdir -p $completions && echo mine >$completions/mps
@@ -51,7 +53,7 @@ pc | diff /tmp/before - && echo 'left nothing'`);
     'of mps is mine',
   ]);
   t.regex(labelled(out, 'man')[0] ?? '', /^\.TH PLUMPOS 1 /);
-  t.deepEqual(labelled(out, 'again'), ['75'], 'a member is one already');
+  t.deepEqual(labelled(out, 'again'), ['75'], 'joining a second time is refused');
   t.regex(out, /^\{"left":true,"kind":"head"\}$/m);
   t.regex(out, /^left nothing$/m);
 });
@@ -65,7 +67,7 @@ cmp other.key /var/lib/plumpos/secret && echo 'same yes'
   t.deepEqual(labelled(out, 'same'), ['yes']);
 });
 
-test('a PC without systemd that was switched off is a member again by joining once more, with the key it has', async (t) => {
+test('a PC without systemd rejoins after a power cycle with the key that it already has', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}
 "$checkout/plumpos" join --key other.key
 for pid in $(cat /run/plumpos/*.pid); do kill -s KILL -- -$pid; done
@@ -85,7 +87,7 @@ pc | diff /tmp/before - && echo 'left nothing'`);
   t.regex(out, /^left nothing$/m);
 });
 
-/** A systemd that starts and stops the agent, and does not where /tmp/broken is. */
+/** A fake systemctl that starts and stops the agent. Stopping fails while /tmp/broken exists. */
 const SYSTEMD = `mkdir -p /run/systemd/system
 cat >/usr/bin/systemctl <<'END'
 #!/bin/sh
@@ -99,7 +101,7 @@ END
 chmod 755 /usr/bin/systemctl
 `;
 
-test('leaving that failed half-way says so, keeps what it needs, and is done when it is called again', async (t) => {
+test('a leave that fails halfway reports it, keeps its state and completes when it is run again', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}${SYSTEMD}
 "$checkout/plumpos" join --key other.key
 touch /tmp/broken

@@ -1,3 +1,5 @@
+// Tests `plumpos mon` and the query commands of `plumpos ctl` on a single member.
+
 import test from 'ava';
 import type { NodeView } from '#runtime/model/member.ts';
 import { HomeRoom } from '../helpers/home-room.ts';
@@ -13,7 +15,7 @@ async function say(command: string): Promise<[number | string, string]> {
   return [status, `${stdout}${stderr}`];
 }
 
-/** How it is ended once the picture is there: by what is typed, or by a signal to the process of this number. */
+/** Ways to quit once the screen is drawn: a key, or a signal to the process. */
 const ENDS: Readonly<Record<string, (type: (keys: string) => void, pid: number) => unknown>> = {
   q: (type) => type('q'),
   'Ctrl-C': (type) => type('\u0003'),
@@ -21,7 +23,7 @@ const ENDS: Readonly<Record<string, (type: (keys: string) => void, pid: number) 
 };
 
 for (const [name, end] of Object.entries(ENDS))
-  test.serial(`the picture obeys keys, and leaves the terminal as it was: ${name}`, async (t) => {
+  test.serial(`mon responds to keys and restores the terminal when it is ended by ${name}`, async (t) => {
     const picture = String.raw`sh -c "echo pid \$\$; exec plumpos mon"`;
     const child = room.start(`script -qefc 'stty rows 12 cols 60; ${picture}; echo left $?; stty -a' /dev/null`);
     let said = '';
@@ -46,7 +48,7 @@ for (const [name, end] of Object.entries(ENDS))
   });
 
 test.serial(
-  'where there is no terminal it is one picture; with --json a line each second until it is stopped',
+  'without a terminal mon prints once, and with --json it prints a line per second until stopped',
   async (t) => {
     const [status, once] = await say('plumpos mon');
     t.is(status, 0, once);
@@ -69,12 +71,12 @@ test.serial(
   },
 );
 
-test.serial('mosctl tells of a member by name, number and address, and says what is wrong', async (t) => {
+test.serial('ctl describes a member given by name or number, and reports invalid queries', async (t) => {
   t.deepEqual(await say('plumpos ctl isup here'), [0, 'yes\n']);
   t.regex((await say('plumpos ctl whois 1')).join(' '), /^0 0x0001 here$/m);
   t.regex((await say('plumpos ctl status')).join(' '), /^0 here: up/);
   t.regex((await say('plumpos ctl isup nobody')).join(' '), /^2 .*no member is called 'nobody'/);
   t.regex((await say('plumpos ctl getload here more')).join(' '), /^2 .*unexpected argument 'more'/);
-  // The agent of this room has no balancer.
+  // The test agent has no balancer.
   t.regex((await say('plumpos ctl getload')).join(' '), /^1 .*here does not report this value/);
 });

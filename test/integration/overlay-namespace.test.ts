@@ -1,3 +1,5 @@
+// Tests the overlay's network namespace and its nftables firewall against the real kernel.
+
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { once } from 'node:events';
@@ -18,10 +20,10 @@ import { type RunCommand, runCommand } from '#runtime/linux/run-command.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
 
 const PREFIX = 'fd00:1:2:0';
-/** Not this cluster's. */
+/** The prefix of another cluster. */
 const STRANGE = 'fd77:1:2:0';
 
-/** Two overlay namespaces joined by an ordinary cable named as the overlay's interface: this kernel has no WireGuard. */
+/** Connects two overlay namespaces by an Ethernet link named plump0, because this kernel may have no WireGuard. */
 async function pair(lan: Lan): Promise<[LanHost, LanHost]> {
   const hosts = [lan.host('one'), lan.host('two')] as [LanHost, LanHost];
   for (const [i, host] of hosts.entries()) {
@@ -30,7 +32,7 @@ async function pair(lan: Lan): Promise<[LanHost, LanHost]> {
     await host.run('ip', ['-batch', '-'], { input: addresses.join('') });
     await setFilter(await withNft(host), PREFIX);
   }
-  // WireGuard needs no neighbour discovery, and the filter lets none in; a cable wants to know MAC addresses.
+  // Ethernet needs MAC addresses, and the filter blocks neighbour discovery, which WireGuard does not use.
   for (const [i, host] of hosts.entries()) {
     const mac = /link\/ether (\S+)/.exec(await host.run('ip', ['-o', 'link', 'show', 'plump0']))?.[1] ?? '';
     for (const prefix of [PREFIX, STRANGE])
@@ -39,7 +41,7 @@ async function pair(lan: Lan): Promise<[LanHost, LanHost]> {
   return hosts;
 }
 
-/** This machine need not have nft; the tools that virtual PCs need bring it along. */
+/** Uses nft from the VM tool tree, because it may not be installed on this machine. */
 async function withNft(host: LanHost): Promise<RunCommand> {
   const tools = await openTools('vm', { env: process.env, notice: () => {} });
   return (program, args, options) => {
@@ -48,7 +50,7 @@ async function withNft(host: LanHost): Promise<RunCommand> {
   };
 }
 
-/** What becomes of a connection within a moment. */
+/** Returns whether a connection succeeds within a short timeout. */
 async function connects(host: LanHost, address: string, port: number): Promise<boolean> {
   const socket = connectInside(host.namespace, address, port);
   const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -81,11 +83,11 @@ test('sockets opened in the namespace stay in it, and the agent stays out', asyn
   t.throws(() => listenInside(namespace, createServer(), '::1', PORTS.api), { message: /taken/ });
   t.is(await runCommand('readlink', ['/proc/thread-self/ns/net']), before);
   t.throws(() => namespace.run(() => JSON.parse('no')));
-  t.is(await runCommand('readlink', ['/proc/thread-self/ns/net']), before, 'back after an error too');
+  t.is(await runCommand('readlink', ['/proc/thread-self/ns/net']), before, 'the namespace is restored after an error too');
   udp.close();
   server.close();
   using again = openNamespace(file);
-  t.regex(await again.run(() => runCommand('ip', ['-o', 'link', 'show', 'lo'])), /UP/, 'the same one, not a new one');
+  t.regex(await again.run(() => runCommand('ip', ['-o', 'link', 'show', 'lo'])), /UP/, 'the existing namespace is reopened');
 });
 
 test('a removed namespace leaves neither mount nor file, and removing it twice is no error', async (t) => {
@@ -99,7 +101,7 @@ test('a removed namespace leaves neither mount nor file, and removing it twice i
   t.false((await runCommand('cat', ['/proc/self/mountinfo'])).includes(folder));
 });
 
-test("members reach gossip, load and API through the filter, nothing else; others' addresses reach nothing", async (t) => {
+test('the filter admits only gossip, load and API traffic, and only for addresses of the cluster', async (t) => {
   await using lan = await Lan.make();
   const [one, two] = await pair(lan);
   const servers = [PORTS.api, NFS_PORTS.first, 8080].map((port) => {
@@ -123,10 +125,10 @@ test("members reach gossip, load and API through the filter, nothing else; other
   t.false(await connects(one, `${STRANGE}::2`, PORTS.api), 'not an address of this cluster');
 });
 
-test('NFS is open to the member it was opened to, a few connections at a time; closing it cuts those that stand', async (t) => {
+test('NFS is reachable only for the member that it was opened to, and closing it resets connections', async (t) => {
   await using lan = await Lan.make();
   const [one, two] = await pair(lan);
-  // Connections that the gate cut are never closed by the other side.
+  // The client never closes a connection that the firewall has reset.
   const accepted = new Set<Socket>();
   const server = createServer((socket) => accepted.add(socket) && socket.on('error', () => {}).write('x'));
   listenInside(two.namespace, server, '::', NFS_PORTS.last);
@@ -136,13 +138,13 @@ test('NFS is open to the member it was opened to, a few connections at a time; c
   });
   const gate = new OverlayFirewall(nftProgram(await withNft(two)));
   await gate.openNfs(`${PREFIX}::7`, NFS_PORTS.last);
-  t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), "another member's gate");
+  t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'the port is open to another member only');
   for (const _ of [1, 2]) await gate.openNfs(`${PREFIX}::1`, NFS_PORTS.last);
   t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last));
   const standing = connectInside(one.namespace, `${PREFIX}::2`, NFS_PORTS.last);
   await once(standing, 'data');
   await setFilter(await withNft(two), PREFIX);
-  t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'an agent that starts again leaves the gate as it is');
+  t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'a restarted agent keeps the open ports');
   for (const _ of [1, 2]) await gate.closeNfs(`${PREFIX}::1`, NFS_PORTS.last);
   const cut = new Promise((resolve) => standing.on('error', resolve));
   standing.write('y');
@@ -150,7 +152,7 @@ test('NFS is open to the member it was opened to, a few connections at a time; c
   t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last));
 });
 
-test("a job's address belongs to the interfaces it was placed at", async (t) => {
+test("a job's address is tied to the interfaces that it was last placed on", async (t) => {
   await using lan = await Lan.make();
   const [one] = await pair(lan);
   const gate = new OverlayFirewall(nftProgram(await withNft(one)));

@@ -1,3 +1,5 @@
+// Tests how the real relay routes and authenticates a deputy's connection to the shim of its job.
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +20,7 @@ const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
 const closed = (socket: Socket) => new Promise((done) => socket.once('close', done));
 
-/** Two members' relays on one overlay: a network namespace with two addresses. */
+/** Two members' relays on one overlay, which is simulated by a network namespace with both addresses. */
 const members = ['fd00::1', 'fd00::2'].map((address, i) => ({ address, run: path.join(folder, `member${i + 1}`) }));
 const [home, host] = members as [(typeof members)[0], (typeof members)[0]];
 const stop: (() => unknown)[] = [];
@@ -53,7 +55,7 @@ test.after.always(() => {
 const write = (member: typeof home, name: string, line: string) =>
   writeFileSync(path.join(member.run, 'relay', `${name}-${ID}`), `${line}\n`);
 
-/** What a deputy gets that says this and sends `more`: everything until the end. */
+/** Sends a request line and `more` as a deputy, and returns everything received until the connection closes. */
 async function say(line: string, more: Buffer = Buffer.alloc(0)): Promise<Buffer> {
   const socket = connect(path.join(home.run, 'relay.sock'));
   socket.write(Buffer.concat([Buffer.from(line), more]));
@@ -67,7 +69,7 @@ async function say(line: string, more: Buffer = Buffer.alloc(0)): Promise<Buffer
   return got;
 }
 
-test.serial('a deputy is led to the shim of its job here, told to wait, or that it is over', async (t) => {
+test.serial('the relay connects a deputy to a local shim, or tells it to wait or that the job is over', async (t) => {
   write(home, 'out', `0 ${DEPUTY} local ${folder}/shim`);
   t.is(`${await say(`${ID} ${DEPUTY}\n`, Buffer.from('hello'))}`, '+\nhello');
   write(home, 'out', `0 ${DEPUTY} wait`);
@@ -78,10 +80,10 @@ test.serial('a deputy is led to the shim of its job here, told to wait, or that 
   t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, '-125 n2 is lost\n');
   t.regex(`${await say(`${ID} ${TOKEN}\n`)}`, /^-125 /, 'another token');
   t.regex(`${await say(`11 ${DEPUTY}\n`)}`, /^-125 /, 'another job');
-  t.regex(`${await say(`../x ${DEPUTY}\n`)}`, /^-125 /, 'a name that is no id');
+  t.regex(`${await say(`../x ${DEPUTY}\n`)}`, /^-125 /, 'an invalid job ID');
 });
 
-test.serial('an agent that is busy between two words keeps no job waiting', async (t) => {
+test.serial('an idle control connection from the agent does not block jobs', async (t) => {
   write(home, 'out', `0 ${DEPUTY} local ${folder}/shim`);
   const busy = connect(path.join(home.run, 'relay.ctl'));
   await once(busy, 'connect');
@@ -91,7 +93,7 @@ test.serial('an agent that is busy between two words keeps no job waiting', asyn
   t.is(`${await buffer(busy)}`, 'ok\n');
 });
 
-test.serial('another user does not get to a job, whatever token is known', async (t) => {
+test.serial('another user cannot reach a job, even with its token', async (t) => {
   write(home, 'out', `4242 ${DEPUTY} local ${folder}/shim`);
   const script = `$s = IO::Socket::UNIX->new(Peer => "${home.run}/relay.sock"); print $s "${ID} ${DEPUTY}\\n"; print scalar <$s>`;
   const as = (uid: number) => {
@@ -106,7 +108,7 @@ test.serial('another user does not get to a job, whatever token is known', async
 });
 
 test.serial(
-  'over the overlay a job is reached at its host, by the right home, generation and token only',
+  'a remote job is reachable only with the right home, generation and token',
   async (t) => {
     write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
     t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'the host does not know it yet');
@@ -119,11 +121,11 @@ test.serial(
       t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', wrong);
     }
     write(home, 'out', `0 ${DEPUTY} peer fd00::9 3 ${TOKEN}`);
-    t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'nobody there');
+    t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'the host is unreachable');
   },
 );
 
-test.serial('a reader that does not read stops the writer, and a word closes all of a job', async (t) => {
+test.serial('a stalled reader blocks the writer, and a close command ends all connections of a job', async (t) => {
   write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
   const deaf: Server = createServer((socket) => socket.on('error', () => {}).pause()).listen(path.join(folder, 'deaf'));
   await once(deaf, 'listening');
@@ -135,7 +137,7 @@ test.serial('a reader that does not read stops the writer, and a word closes all
   await once(socket, 'data');
   socket.write(Buffer.alloc(64 << 20));
   await pause(500);
-  t.true(socket.writableLength > 32 << 20, 'most of it waits here');
+  t.true(socket.writableLength > 32 << 20, 'most of the data is still buffered in the writer');
   const over = closed(socket);
   const control = connect(path.join(home.run, 'relay.ctl'));
   control.write(`close ${ID}\n`);

@@ -1,3 +1,5 @@
+// Tests that `plumpos leave` never deletes files through a leftover mount.
+
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,9 +1,11 @@
+// Tests that restore-tty.so exports the functions that it must intercept in CRIU.
+
 import path from 'node:path';
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
-test("what stands before CRIU's calls has the names by which CRIU calls them", async (t) => {
+test('restore-tty.so exports exactly the symbols by which CRIU calls the intercepted functions', async (t) => {
   const tools = await openTools('image', { env: process.env, notice: () => {} });
   const library = path.join(await nativePrograms(), 'restore-tty.so');
   const { stdout } = await tools.run('nm', ['-D', '--defined-only', library]);

@@ -1,3 +1,5 @@
+// Tests `plumpos run` on a single member: unusual programs and directories, full disks and agent crashes.
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { dlopen } from 'node:ffi';
@@ -12,14 +14,14 @@ import { readLimits } from '#runtime/job/linux/process-limits.ts';
 import { mountFuse } from '../helpers/fuse-folder.ts';
 import { HomeRoom } from '../helpers/home-room.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let room: HomeRoom;
 test.before(async () => {
   room = await HomeRoom.open();
 });
 test.after.always(() => room[Symbol.asyncDispose]());
 
-/** Exit status and everything that was printed. */
+/** Returns the exit status and the combined output. */
 async function tried(command: string): Promise<[number | string, string]> {
   const { status, stdout, stderr } = await room.sh(command);
   return [status, `${stdout}${stderr}`];
@@ -38,7 +40,7 @@ function giveCapabilities(file: string, numbers: readonly number[]): void {
   if (libc.setxattr(file, 'security.capability', value, BigInt(value.length), 0) !== 0) throw new Error('setxattr');
 }
 
-/** By root, who sees what jobs see. */
+/** Runs a command as root in the member's mount namespace. */
 function inRoom(command: string): void {
   const [file, ...args] = room.inside('sh', '-ec', command);
   execFileSync(file as string, args, { stdio: ['ignore', 'inherit', 'ignore'] });
@@ -48,7 +50,7 @@ function change(file: string, how: (kept: Record<string, unknown>) => object): v
   writeFileSync(file, JSON.stringify(how(JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>)));
 }
 
-test.serial('a program that cannot be run is said in one line, with the status of a shell', async (t) => {
+test.serial('a program that cannot be run gets a one-line error and the exit status that a shell would give', async (t) => {
   program('nothing-said', '#!/no/such/interpreter\n');
   program('bytes', '\0\u0001\u0002');
   program('closed', 'echo no\n', 0o644);
@@ -68,7 +70,7 @@ test.serial('a program that cannot be run is said in one line, with the status o
   t.deepEqual(await tried("plumpos run ''"), [127, 'plumpos run: : No such file or directory\n']);
 });
 
-test.serial('a script without #! is run as a shell does, an empty one too', async (t) => {
+test.serial('a script without #! runs as it would in a shell, even if it is empty', async (t) => {
   program('script', 'echo "$# $1"\nexit 5\n');
   program('empty', '');
   t.deepEqual(await tried('plumpos run ./script "a b" c'), [5, '2 a b\n']);
@@ -76,7 +78,7 @@ test.serial('a script without #! is run as a shell does, an empty one too', asyn
   t.deepEqual(await tried('plumpos run ./empty'), [0, '']);
 });
 
-test.serial('folders of PATH that are closed, and files there that may not be run, hide nothing', async (t) => {
+test.serial('inaccessible directories and non-executable files on PATH do not hide a later match', async (t) => {
   program('tool', 'echo wrong\n', 0o644);
   const search =
     'mkdir -p -m 0 shut; mkdir -p good; printf "echo right\\n" >good/tool; chmod 755 good/tool; PATH=$PWD/shut';
@@ -88,7 +90,7 @@ test.serial('folders of PATH that are closed, and files there that may not be ru
   ]);
 });
 
-test.serial('a working directory that was deleted is said; one that is only called so is not', async (t) => {
+test.serial('a deleted working directory is an error, but one that is named "(deleted)" is not', async (t) => {
   t.deepEqual(await tried('mkdir gone; cd gone; rmdir ../gone; plumpos run true'), [
     125,
     'plumpos run: the working directory was deleted\n',
@@ -99,7 +101,7 @@ test.serial('a working directory that was deleted is said; one that is only call
   ]);
 });
 
-test.serial('a setuid program runs without that right, which is said once', async (t) => {
+test.serial('a setuid program runs without that privilege, with one notice', async (t) => {
   program('who', readFileSync('/usr/bin/id'));
   execFileSync('chown', ['root', path.join(room.path('work-here'), 'who')]);
   execFileSync('chmod', ['4755', path.join(room.path('work-here'), 'who')]);
@@ -111,15 +113,15 @@ test.serial('a setuid program runs without that right, which is said once', asyn
   inRoom(`umount ${disk}`);
 });
 
-test.serial('a program with file capabilities runs without them, which is said once', async (t) => {
+test.serial('a program with file capabilities runs without them, with one notice', async (t) => {
   program('caps', readFileSync('/usr/bin/id'));
-  // Version 2, effective; CAP_NET_RAW permitted: as ping has it on Debian.
+  // Version 2 with the effective bit and CAP_NET_RAW permitted, like ping on Debian.
   giveCapabilities(path.join(room.path('work-here'), 'caps'), [0x0200_0001, 1 << 13, 0, 0, 0]);
   const said = 'plumpos run: ./caps has file capabilities: in a job it runs without that privilege\n';
   t.deepEqual(await tried('plumpos run ./caps -u'), [0, `1234\n${said}`]);
 });
 
-test.serial('arguments of 2 MB and an environment of 2 MB arrive whole', async (t) => {
+test.serial('arguments of 2 MB and an environment of 2 MB arrive intact', async (t) => {
   const words = 'ulimit -s 65536; big=$(head -c 100000 /dev/zero | tr "\\0" x); ';
   const list = Array.from({ length: 21 }, () => '$big').join(' ');
   t.deepEqual(await tried(`${words} plumpos run sh -c 'echo $#; echo "$*" | wc -c' x ${list}`), [0, '21\n2100021\n']);
@@ -127,7 +129,7 @@ test.serial('arguments of 2 MB and an environment of 2 MB arrive whole', async (
   t.deepEqual(await tried(`${words} env ${set} plumpos run env | grep -c ^V.*xxxx`), [0, '21\n']);
 });
 
-test.serial('on FUSE, where its owner alone may look, a program has its folder and its stdin', async (t) => {
+test.serial('a job can have its working directory and stdin on a FUSE mount that only its owner can access', async (t) => {
   await room.sh('mkdir -p fuse');
   const folder = path.join(room.path('work-here'), 'fuse');
   await using mounted = await mountFuse((...words) => room.inside(...words), folder, 1234, {
@@ -141,7 +143,7 @@ test.serial('on FUSE, where its owner alone may look, a program has its folder a
 });
 
 test.serial(
-  'a program that is on FUSE, however it is called, and one that is told of a file there, has it and stays home',
+  'a job whose program, interpreter or argument is on FUSE can use it and stays at home',
   async (t) => {
     await room.sh('mkdir -p drive; ln -sf drive/tool link');
     const folder = path.join(room.path('work-here'), 'drive');
@@ -159,7 +161,7 @@ test.serial(
   },
 );
 
-test.serial("in a folder below /run a program stays home, where it is home's own", async (t) => {
+test.serial('a job in a directory below /run stays at home, because /run is local', async (t) => {
   t.deepEqual(await tried('cd /run/plumpos && plumpos run sh -c "pwd; test -e run.sock"'), [0, '/run/plumpos\n']);
   const there = 'cd /run/plumpos; pid=$(plumpos run --detach sleep 60); plumpos ps --why; plumpos kill $pid';
   const [, why] = await tried(there);
@@ -179,7 +181,7 @@ test.serial('--detach inside a job prints a pid, too, and does not wait', async 
   ]);
 });
 
-test.serial('who asks for the agent itself gets no more than the kernel lets her have', async (t) => {
+test.serial('a raw request to the agent cannot raise limits or priority beyond what the kernel allows', async (t) => {
   const out = path.join(room.folder, 'limits');
   const script = 'ulimit -Hr; ulimit -Hn; awk "{print \\$19}" /proc/self/stat';
   const records = [
@@ -204,7 +206,7 @@ test.serial('who asks for the agent itself gets no more than the kernel lets her
   t.is(readFileSync(out, 'utf8'), `0\n${most}\n${os.getPriority()}\n`);
 });
 
-test.serial('a disk of any name is in a job, and its devices are not', async (t) => {
+test.serial('a mount with an unusual name is visible in a job, with nosuid and nodev', async (t) => {
   const folder = String.raw`"$(printf '/var/tmp/plumpos-odd\tmnt\tro\\t')"`;
   inRoom(`mkdir -p ${folder}; mount -t tmpfs odd ${folder}`);
   const [status, said] = await tried('plumpos run grep plumpos-odd /proc/self/mountinfo');
@@ -213,13 +215,13 @@ test.serial('a disk of any name is in a job, and its devices are not', async (t)
   t.regex(said, /^\S+ \S+ \S+ \/ \/var\/tmp\/plumpos-odd\\011mnt\\011ro\\134t rw,nosuid,nodev\S* [^\n]*\n$/);
 });
 
-test.serial('lines of programs that write to one pipe at once are whole', async (t) => {
+test.serial('lines that several jobs write to one pipe are not torn', async (t) => {
   const lines = `awk -v who=$i 'BEGIN { for (n = 0; n < 4000; n++) { printf "%d%098d\\n", who, n; fflush() } }'`;
   const all = `(for i in 1 2 3; do plumpos run ${lines} & done; wait)`;
   t.deepEqual(await tried(`${all} | awk 'length != 99 { torn++ } END { print NR, torn + 0 }'`), [0, '12000 0\n']);
 });
 
-test.serial('a full disk at home keeps programs from starting, in words, and only as long as it is full', async (t) => {
+test.serial('a full disk at home prevents starts with a clear error, only until space is freed', async (t) => {
   const cases = {
     [path.join(room.state, 'jobs')]:
       /^plumpos run: not enough space for the journal of jobs in \S+ \(free some space there\)\n$/,
@@ -238,7 +240,7 @@ test.serial('a full disk at home keeps programs from starting, in words, and onl
   t.deepEqual(await tried('plumpos ps --json'), [0, '[]\n']);
 });
 
-test.serial('an agent that is killed in mid-job is not missed, and its successor has the job', async (t) => {
+test.serial('a job survives a killed agent, and the restarted agent adopts it', async (t) => {
   const running = room.start("exec plumpos run sh -c 'read x; echo $x; exit 7'");
   let seen = '';
   running.stdout?.on('data', (chunk: Buffer) => (seen += chunk.toString()));
@@ -253,7 +255,7 @@ test.serial('an agent that is killed in mid-job is not missed, and its successor
 });
 
 test.serial(
-  'an agent that is killed while it starts a program: its successor finds it and starts none beside it',
+  'if the agent is killed while it starts a program, the restarted agent adopts it and starts no copy',
   async (t) => {
     const running = room.start("exec plumpos run sh -c 'echo begun >>begun; read x; echo $x; exit 7'");
     const [seen, ended] = [text(running.stdout as NodeJS.ReadableStream), once(running, 'exit')];
@@ -262,7 +264,7 @@ test.serial(
     while ((await job())?.state !== 'running') await wait(20);
     const id = (await job())?.id;
     await room.killAgent();
-    // As it stands in the records of an agent that did not live to hear that it was begun.
+    // Rewrite the records as an agent would have left them if it had died before the start was confirmed.
     const unheard = { started: undefined, pid: undefined, state: 'starting' };
     change(room.path(`run/guests/${id}-1/record.json`), (guest) => ({ ...guest, ...unheard }));
     change(path.join(room.state, 'jobs', `${id}.json`), (kept) => ({
@@ -279,7 +281,7 @@ test.serial(
   },
 );
 
-test.serial('a deputy that is killed while no agent is there: its job ends when there is one again', async (t) => {
+test.serial('a job whose deputy is killed while the agent is down ends when the agent restarts', async (t) => {
   const running = room.start('exec plumpos run sleep 12346');
   const count = () => execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' }).match(/^sleep 12346$/gm)?.length ?? 0;
   while (count() < 2) await wait(20);
@@ -292,7 +294,7 @@ test.serial('a deputy that is killed while no agent is there: its job ends when 
   t.deepEqual(await tried('plumpos ps --json'), [0, '[]\n']);
 });
 
-test.serial('kill -STOP and -CONT of the deputy stop the job and let it go on; kill -KILL ends it', async (t) => {
+test.serial('SIGSTOP, SIGCONT and SIGKILL to the deputy stop, continue and end the job', async (t) => {
   const running = room.start('exec plumpos run sleep 12345');
   const states = () => {
     const [, ...lines] = execFileSync('ps', ['-eo', 'stat,args'], { encoding: 'utf8' }).split('\n');

@@ -1,17 +1,19 @@
+// Tests how `plumpos run` and its openMosix aliases turn arguments, environment and configuration into a request.
+
 import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { JobRoom, type Request } from '../helpers/job-room.ts';
 
-// Not before it is known that a test of this file is wanted: whoever asks for one of another file would wait for this.
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let room: JobRoom;
 test.before(async () => {
   room = await JobRoom.open();
 });
 test.after.always(() => room[Symbol.asyncDispose]());
 
-/** What the agent is asked by a command line; nothing is started. */
+/** Returns the request that a command line sends to the agent. No job is started. */
 async function asked(command: string): Promise<Record<string, readonly string[]>> {
   room.refusal = 'fail 99 not today\n';
   const before = room.requests.length;
@@ -68,7 +70,7 @@ test.serial('the options of run reach the agent, and the rest is the program', a
   t.deepEqual(await asked("plumpos sh -c 'a b'"), { arg: ['sh', '-c', 'a b'] });
 });
 
-test.serial('plumpos.config.json says what holds where nothing else does', async (t) => {
+test.serial('plumpos.config.json supplies defaults that flags and the environment override', async (t) => {
   const here = (config: string, command: string) => {
     writeFileSync(path.join(room.folder, 'plumpos.config.json'), config);
     return `cd ${room.folder} && ${command}`;
@@ -122,7 +124,7 @@ test.serial('plumpos.config.json says what holds where nothing else does', async
   }
 });
 
-test.serial('the old names take their old arguments', async (t) => {
+test.serial('the openMosix command names accept their original arguments', async (t) => {
   for (const name of ['mosrun', 'runon', 'runhome', 'nomig', 'cpujob', 'iojob', 'nodecay', 'slowdecay', 'fastdecay'])
     symlinkSync('plumpos', path.join(room.programs, name));
   t.deepEqual(await asked('mosrun ls -l'), { arg: ['ls', '-l'] });
@@ -143,7 +145,7 @@ test.serial('the old names take their old arguments', async (t) => {
   t.deepEqual(await asked('nomig ls -h'), { home: ['1'], nomig: ['1'], arg: ['ls', '-h'] });
 });
 
-test.serial('a program for another machine is named as such', async (t) => {
+test.serial('a program for another architecture gets an error that names it', async (t) => {
   const program = path.join(room.programs, 'pi');
   const elf = Buffer.alloc(64);
   elf.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1]);
@@ -154,7 +156,7 @@ test.serial('a program for another machine is named as such', async (t) => {
   t.is(stderr, 'plumpos run: pi: it is a program for 64-bit ARM; members are PCs (x86-64)\n');
 });
 
-test.serial('what is wrong on the command line is said, with status 2, and nobody is asked', async (t) => {
+test.serial('a usage error exits with status 2 and sends no request to the agent', async (t) => {
   const before = room.requests.length;
   const cases = {
     'plumpos run': 'plumpos run: a program is required',
@@ -182,8 +184,8 @@ test.serial('what is wrong on the command line is said, with status 2, and nobod
   t.is(room.requests.length, before);
 });
 
-test.serial('what an agent may have begun that went away is not begun again, by plumpos sh neither', async (t) => {
-  // It is asked, and then none can be reached any more.
+test.serial('a program is not started again if the agent disconnects during the start, not even by plumpos sh', async (t) => {
+  // The agent receives the request and then becomes unreachable.
   room.refusal = 'note so far, so good\n';
   const socket = path.join(room.folder, 'run.sock');
   const gone = room.sh("plumpos sh -c 'echo begun'", { uid: 1234 });

@@ -1,3 +1,5 @@
+// Tests the download of source packages for `build --sources` against a local Debian archive.
+
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -9,13 +11,13 @@ import test, { type ExecutionContext } from 'ava';
 import { AptRoot } from '#builder/host/apt-root.ts';
 import { fetchSource } from '#builder/steps/fetch-source.ts';
 
-/** What the archive's list names: by package, its files with their contents. */
+/** The files and contents that the archive's index lists for each package. */
 const LISTED = {
   whole: { 'whole_1.dsc': 'description', 'whole_1.orig.tar.xz': 'upstream' },
   holed: { 'holed_1.dsc': 'description of it', 'holed_1.orig.tar.xz': 'lost' },
 } as const;
 
-/** An archive of source packages: its lists, and of the files those that are in `pool`. */
+/** An archive of source packages. It serves its index, but only those files that are in `pool`. */
 class Archive {
   readonly pool = new Map<string, string>();
   readonly #server: Server;
@@ -61,7 +63,7 @@ function release(files: ReadonlyMap<string, string>): string {
   return `Suite: here\nCodename: here\nComponents: main\nArchitectures: amd64\nSHA256:\n${lines.join('')}`;
 }
 
-/** Fetches package `name` of the archive, as `build --sources` does; the files that came, or why none did. */
+/** Returns a function that fetches a package as `build --sources` does, and returns its files or why it failed. */
 async function fetched(t: ExecutionContext, archive: Archive) {
   const cache = mkdtempSync(path.join(tmpdir(), 'plumpos-sources-'));
   t.teardown(() => rmSync(cache, { recursive: true }));
@@ -76,7 +78,7 @@ async function fetched(t: ExecutionContext, archive: Archive) {
   };
 }
 
-test('a source whose archive lacks a file is told with the reason, the others come; once it is there it comes too', async (t) => {
+test('a source with a missing file is reported with the reason, does not block others and can be retried', async (t) => {
   const archive = await Archive.open(t);
   const fetch = await fetched(t, archive);
   for (const files of Object.values(LISTED))
@@ -88,7 +90,7 @@ test('a source whose archive lacks a file is told with the reason, the others co
   t.deepEqual(await fetch('holed'), LISTED.holed);
 });
 
-test('an archive that sends other bytes, or is gone, is an error', async (t) => {
+test('an archive that sends corrupt files or is unreachable is an error', async (t) => {
   const archive = await Archive.open(t);
   const fetch = await fetched(t, archive);
   for (const file of Object.keys(LISTED.whole)) archive.pool.set(file, 'forged');

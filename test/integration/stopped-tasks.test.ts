@@ -1,3 +1,5 @@
+// Tests the shim's commands for stopped tasks (file locks, TCP repair mode) and the sandbox in which it runs CRIU.
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -13,7 +15,7 @@ test.after.always(() => rmSync(folder, { recursive: true }));
 /** struct flock of bytes 5 to 14. */
 const RANGE = 'pack("s s x4 q q i x4", F_WRLCK, 0, 5, 10, 0)';
 
-/** Runs `shim` with words; what it printed, and its status. */
+/** Runs `shim` and returns its output and exit status. */
 function run(words: readonly string[], input = ''): { lines: Record<string, unknown>[]; text: string; status: number } {
   try {
     const text = execFileSync(shim, words, { input, encoding: 'utf8' });
@@ -31,7 +33,7 @@ function parse(text: string): Record<string, unknown>[] {
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 }
 
-/** Perl that does `work` with the lock files a and b in the folder. */
+/** Starts a Perl program that has the lock files a and b open. */
 function perl(work: string): ChildProcess {
   const open = 'open(A, "+>>", "a"); open(B, "+>>", "b"); $| = 1;';
   const range = `$range = ${RANGE};`;
@@ -41,7 +43,7 @@ function perl(work: string): ChildProcess {
   });
 }
 
-/** Which of the two locks a stranger could take now. */
+/** Returns which of the two locks another process can take now. */
 async function free(): Promise<string> {
   const child = perl(`print fcntl(A, F_SETLK, $range) ? "fcntl " : "", flock(B, 6) ? "flock" : "";`);
   const [output] = (await Promise.all([child.stdout?.setEncoding('utf8').toArray(), once(child, 'close')])) as [
@@ -53,7 +55,7 @@ async function free(): Promise<string> {
 
 const state = (pid: number) => /^State:\s+(\w)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
 
-test.serial('locks of a stopped program are listed, let go, and taken again', async (t) => {
+test.serial('the locks of a stopped program can be listed, released and reacquired', async (t) => {
   const holder = perl(
     `fcntl(A, F_SETLK, $range) && flock(B, 2) or die; while (1) { print ++$n, "\\n"; select(undef, undef, undef, 0.005) }`,
   );
@@ -93,11 +95,11 @@ test.serial('locks of a stopped program are listed, let go, and taken again', as
   t.deepEqual(
     numbers,
     numbers.map((_, i) => i + 1),
-    'the program goes on as if nothing had been',
+    'the program continues without a gap',
   );
 });
 
-test.serial('a TCP connection left in repair mode goes on', async (t) => {
+test.serial('a TCP connection that was left in repair mode is resumed', async (t) => {
   const server =
     'use IO::Socket::INET; $l = IO::Socket::INET->new(Listen => 1, LocalAddr => "127.0.0.1") or die; print $l->sockport, "\\n"; $c = $l->accept;';
   const repair =
@@ -123,9 +125,9 @@ test.serial('a TCP connection left in repair mode goes on', async (t) => {
 });
 
 test.serial(
-  'shim criu gives a program groups, mounts of its own, no way to more rights, and of this machine its images and programs only',
+  'shim criu sets groups, private mounts and no_new_privs, and exposes only images and programs',
   (t) => {
-    // As guests are, not below /tmp: that is its own then.
+    // Like a real guest, it must be outside /tmp, because the sandbox has a private /tmp.
     const root = mkdtempSync('/run/plumpos-seal-');
     t.teardown(() => rmSync(root, { recursive: true }));
     const records = [
@@ -141,7 +143,7 @@ test.serial(
       'readlink /proc/self/fd/9',
       `for at in /usr /sys ${folder} ${root} ${root}/img ${root}/m /tmp; do touch $at/made 2>/dev/null && echo "$at"; done`,
       'ls /run /etc | grep -vE "^(/|$|plumpos-seal-|criu.kdat$|ld.so.cache$)"',
-      // What has no way to any other process has none to its files.
+      // Other processes must not be reachable, or their roots would expose this machine's files.
       `for one in /proc/[0-9]*; do test -e $one/root/etc/passwd && echo "$one"; done; :`,
     ];
     const around = `for one in img dev m; do mkdir -p ${root}/$one; mount -t tmpfs own ${root}/$one; done; exec "$@"`;

@@ -1,17 +1,19 @@
+// Injects faults into a lab from outside its machines, and recovers from them.
+
 import { faultyAgents, killAgent } from '../agents.ts';
 import type { LabUnderTest } from '../lab.ts';
 import { type Blow, MACHINES, type Store } from './trial.ts';
 
 const ALIVE = MACHINES.map((name) => `${name} alive`);
-/** Nothing takes as long; a machine that was emulated slowly is late. */
+/** A generous limit, because emulated machines can be very slow. */
 const SETTLE_SECONDS = 300;
 
-/** Shell scripts that leave no room. What is left of all memory is what a host keeps for itself (host/core/host-rules.ts). */
+/** Shell scripts that fill each store. Memory is filled down to the host's reserve (host/core/host-rules.ts). */
 const FILL: Readonly<Record<Store, string>> = {
   run: 'dd if=/dev/zero of=/run/full bs=64k',
   images: 'for folder in /run/plumpos/guests/*/img; do dd if=/dev/zero of=$folder/full bs=64k; done',
   memory: [
-    // Of a tmpfs the kernel would swap out more and more, and kill the shell in the end.
+    // Use ramfs: with tmpfs the kernel would keep swapping and finally kill the shell.
     'mkdir -p /tmp/full && mount -t ramfs full /tmp/full; i=0',
     "while [ $(awk '/^MemAvailable/ { print $2 }' /proc/meminfo) -gt 50000 ] && [ $((i += 1)) -lt 600 ]",
     'do dd if=/dev/zero of=/tmp/full/$i bs=1M count=2; done',
@@ -19,13 +21,12 @@ const FILL: Readonly<Record<Store, string>> = {
 };
 const EMPTY = 'rm -f /run/full /run/plumpos/guests/*/img/full; umount /tmp/full; true';
 
-/** Gives all machines of a room agents that fail where they are told to; returns when all members see each other again. */
+/** Installs agents with fault injection on all machines, and waits until the members see each other again. */
 export async function agentsThatFail(lab: LabUnderTest): Promise<void> {
   await faultyAgents(lab, MACHINES);
   await settled(lab);
 }
 
-/** Does it, from outside of the machines. */
 export async function strike(lab: LabUnderTest, blow: Blow): Promise<void> {
   if (blow.kind === 'agent') await lab.on(blow.machine, 'sh', '-c', killAgent(blow.machine === 'head'));
   else if (blow.kind === 'relay') await lab.on(blow.machine, 'sh', '-c', 'kill -9 $(pidof relay)');
@@ -34,10 +35,10 @@ export async function strike(lab: LabUnderTest, blow: Blow): Promise<void> {
   else if (blow.kind === 'cut') await lab.ok('cut', ...blow.of.filter((name) => name !== undefined));
   else if (blow.kind === 'full')
     await lab.on(blow.machine, 'sh', '-c', `{ ${FILL[blow.store]}; } >/dev/null 2>&1; true`);
-  else throw new Error(`${blow.kind} is no blow from outside`);
+  else throw new Error(`${blow.kind} cannot be injected from outside the machine`);
 }
 
-/** When this returns the blow is over, and all members see each other. */
+/** Ends a fault and waits until all members see each other. */
 export async function overcome(lab: LabUnderTest, blow: Blow): Promise<void> {
   if (blow.kind === 'power' || blow.kind === 'reboot') {
     await lab.until(
@@ -56,10 +57,10 @@ export async function overcome(lab: LabUnderTest, blow: Blow): Promise<void> {
   await settled(lab);
 }
 
-/** All members see each other. @throws when they do not, after much too long */
+/** Waits until the head sees all members as alive. @throws on timeout */
 export async function settled(lab: LabUnderTest): Promise<void> {
   // An agent that was just killed does not answer yet.
   const look = () => lab.states('head').catch(() => ['nobody answers']);
   const states = await lab.poll(look, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
-  if (states.join() !== ALIVE.join()) throw new Error(`the members do not find each other: ${states.join(', ')}`);
+  if (states.join() !== ALIVE.join()) throw new Error(`the members did not all become alive: ${states.join(', ')}`);
 }

@@ -1,10 +1,12 @@
+// A job that counts to its stdout and to a file, so that lost or duplicated work is visible after a fault.
+
 import { migrate } from '../jobs-room.ts';
 import type { Ended, LabUnderTest } from '../lab.ts';
 import { jobsOf } from '../loops.ts';
 import type { Trial } from './trial.ts';
 import type { Outcome } from './verdict.ts';
 
-/** Each counts to its output and to a file until it is told to end; the second has a lock on that file. */
+/** Both programs count until the file `go` exists. The second also holds a lock on its output file. */
 const SHELL = `sh -c 'i=0; until [ -e go ]; do i=$((i+1)); echo $i; echo $i >>count; sleep 1; done; exit 7'`;
 const WITH_LOCK = `use Fcntl;
 open my $file, '>>', 'count' or die $!;
@@ -16,12 +18,12 @@ for (my $number = 1; !-e 'go'; $number++) {
 exit 7;
 `;
 const START_SECONDS = 180;
-/** Longer than a host may be silent. */
+/** Longer than the time for which a host may be silent. */
 const FATE_SECONDS = 300;
-/** Enough to see that it counts. */
+/** This many further numbers show that the job is still counting. */
 const COUNTS_ON = 2;
 
-/** A job of alice's at the head that counts, in a folder of its own. */
+/** A counting job that alice starts on the head, in a separate directory. */
 export class Counter {
   readonly trial: Trial;
   readonly pid: number;
@@ -42,34 +44,37 @@ export class Counter {
     this.#end.catch(() => {});
   }
 
-  /** Starts it on n1; every second one comes there by a move, as what was restored has more around it. @param index among those of its round */
+  /**
+   * Starts the job on n1. Every second job gets there by migration, because a restored job has more state.
+   * @param index the position of the job in its round.
+   */
   static async start(lab: LabUnderTest, trial: Trial, index: number): Promise<Counter> {
     const name = `trial${index}`;
     const where = index % 2 === 0 ? '--on n1' : '--home';
     const program = trial.locks ? 'perl counts.pl' : SHELL;
     const folder = `rm -rf ${name}; mkdir ${name}; cd ${name}; cat >counts.pl <<'END'\n${WITH_LOCK}END\n`;
     const end = lab.as('head', 'alice', `${folder} plumpos run ${where} ${trial.options ?? ''} -- ${program} ${name}`);
-    // Nobody may be waiting for it when the room is taken away.
+    // Avoid an unhandled rejection if the lab stops while nothing awaits the job.
     end.catch(() => {});
     const look = async () => (await jobsOf(lab)).find(({ argv, state }) => state === 'running' && argv.includes(name));
     const job = await lab.poll(look, (seen) => seen !== undefined, START_SECONDS);
-    if (job === undefined) throw new Error('the job does not start');
-    // A program that is only being loaded has no lock yet.
+    if (job === undefined) throw new Error('the job did not start');
+    // Wait for output, because a program that is still loading has no lock yet.
     const counts = () => lab.as('head', 'alice', `cat ${name}/count`);
     await lab.until(counts, ({ stdout }) => stdout !== '', START_SECONDS);
     if (job.host !== 'n1') {
       const { status, stderr } = await migrate(lab, job.pid, 'n1');
-      if (status !== 0) throw new Error(`the job does not come to n1: ${stderr}`);
+      if (status !== 0) throw new Error(`migration of the job to n1 failed: ${stderr}`);
     }
     return new Counter(lab, trial, { name, pid: job.pid, end });
   }
 
-  /** The numbers in its file. */
+  /** Returns the numbers in the job's file. */
   async written(): Promise<readonly number[]> {
     return numbers((await this.#sh('cat count')).stdout);
   }
 
-  /** Lets it count on, where it may, and tells it to end. */
+  /** Waits for the job to count further if it is expected to survive, and then tells it to exit. */
   async toItsEnd(): Promise<Omit<Outcome, 'late' | 'moved' | 'leftOver'>> {
     const { fate } = this.trial;
     const before = (await this.written()).length;

@@ -1,3 +1,5 @@
+// Runs fault scenarios in a lab: starts counting jobs, injects a fault around their migration and collects the outcome.
+
 import { failAt, type FaultPoint, goOn, hasFailedAt } from '../agents.ts';
 import { migrate } from '../jobs-room.ts';
 import type { LabUnderTest } from '../lab.ts';
@@ -23,12 +25,12 @@ const POLL_INTERVAL_MS = 300;
 const LOOKS_AFTER = 20;
 
 type Move = Awaited<ReturnType<typeof migrate>>;
-/** Whether the move of each job succeeded, where somebody knows. */
+/** Whether each job's migration succeeded, or undefined if that is unknown. */
 type Moved = readonly (boolean | undefined)[];
 
 /**
- * Starts a job of alice's at the head, brings it to n1, and has go wrong what shall, in its move to n2, before it or without
- * one; tells it to end when all is good again, and looks how it fared and what is left.
+ * Runs one trial. It starts a job on n1 and injects the fault during its migration to n2, before it, or without a
+ * migration. After recovery it ends the job, and returns the outcome and any leaked resources.
  */
 export async function play(lab: LabUnderTest, trial: Trial): Promise<Outcome> {
   const outcomes = await playThrough(lab, [trial], async ([counter]) => [counter && (await goWrong(lab, counter))]);
@@ -36,24 +38,24 @@ export async function play(lab: LabUnderTest, trial: Trial): Promise<Outcome> {
   return outcomes[0];
 }
 
-/** Where the move of a job holds, and what may become of it. */
+/** The step at which a migration pauses, and the expected result for its job. */
 export interface Moment {
   readonly when: Place;
   readonly fate: Fate;
 }
 
-/** What goes wrong for several jobs at once, each of which is at another moment of its move from n1 to n2. */
+/** One fault that hits several jobs, each at a different step of its migration from n1 to n2. */
 export interface Disaster {
   readonly blow: Blow;
-  /** Of `plumpos run`. */
+  /** Options for `plumpos run`. */
   readonly options: string;
-  /** Has each job a lock on its file? */
+  /** Whether each job holds a lock on its file. */
   readonly locks?: true;
-  /** The earliest one first: the moves are begun one after the other, and home asks again when a late step takes long. */
+  /** Earliest step first: the migrations start in this order, and home retries a late step that takes too long. */
   readonly moments: readonly Moment[];
 }
 
-/** {@link play} for the jobs of a disaster. */
+/** Like {@link play}, for all jobs of a {@link Disaster}. */
 export function playTogether(lab: LabUnderTest, disaster: Disaster): Promise<readonly Outcome[]> {
   const { blow, options, locks = false, moments } = disaster;
   return playHeld(
@@ -63,7 +65,7 @@ export function playTogether(lab: LabUnderTest, disaster: Disaster): Promise<rea
   );
 }
 
-/** {@link play} for several jobs: the blow comes for all of them when each of their moves holds at its moment. */
+/** Like {@link play}, for several jobs. The fault is injected once every migration has paused at its step. */
 export async function playHeld(
   lab: LabUnderTest,
   blow: Blow,
@@ -90,7 +92,7 @@ export async function playHeld(
   });
 }
 
-/** Those whose agents do something in its move. */
+/** Returns the machines that have a fault point in this trial. */
 function machinesOf({ when, fails }: HeldTrial): readonly Machine[] {
   return [...new Set([when.machine, ...(fails === undefined ? [] : [fails.machine])])];
 }
@@ -109,7 +111,7 @@ async function playThrough(
     }
     return await outcomesOf(lab, counters, moved);
   } catch (error) {
-    // They would go on writing to the files of the next ones, and what holds would keep its place among the moves.
+    // Clean up: the jobs would write to the next trial's files, and a paused migration would keep its slot.
     await Promise.all(MACHINES.map((machine) => goOn(lab, machine).catch(() => {})));
     const left = await jobsOf(lab).catch(() => []);
     if (left.length > 0) await lab.as('head', 'alice', `plumpos kill -9 ${left.map(({ pid }) => pid).join(' ')}`);
@@ -142,7 +144,7 @@ async function outcomesOf(lab: LabUnderTest, counters: readonly Counter[], moved
   );
 }
 
-/** Returns when the blow is overcome and the move has ended. @returns whether it succeeded, where somebody knows */
+/** Injects the fault and waits for recovery. @returns whether the migration succeeded, if that is known. */
 async function goWrong(lab: LabUnderTest, { trial, pid }: Counter): Promise<boolean | undefined> {
   const { when, blow } = trial;
   await Promise.all(
@@ -160,7 +162,7 @@ async function goWrong(lab: LabUnderTest, { trial, pid }: Counter): Promise<bool
   return takesHomeAway(blow) ? undefined : (await moving).status === 0;
 }
 
-/** What a machine's agent is told before the move. @param action what it does at the moment of the trial */
+/** Returns the fault points for one machine. @param action what its agent does at the trial's step. */
 function pointsOf({ when, fails }: Trial, machine: string, action: string): FaultPoint[] {
   const points: FaultPoint[] = [];
   if (fails?.machine === machine) points.push({ place: fails.operation, action: 'fail' });
@@ -177,7 +179,7 @@ async function strikeAt(lab: LabUnderTest, trial: Trial, place: Place, moving: P
   await goOn(lab, place.machine);
 }
 
-/** @throws when the move ends without coming there */
+/** @throws if the migration ends without reaching the fault point. */
 async function untilThere(
   lab: LabUnderTest,
   isThere: () => Promise<boolean>,
@@ -186,7 +188,7 @@ async function untilThere(
 ): Promise<void> {
   let end: Move | undefined;
   void moving.then((value) => (end = value)).catch(() => {});
-  // The agent may have struck in the last moment, and a machine takes a while to be off.
+  // Keep polling briefly after the migration ends: the fault may have hit last, and a machine takes time to stop.
   for (let looks = 0; looks < LOOKS_AFTER; looks += end === undefined ? 0 : 1) {
     if (await isThere()) return;
     await lab.pause(POLL_INTERVAL_MS);
@@ -194,7 +196,7 @@ async function untilThere(
   throw new Error(`the move ended before ${place.operation}: ${end?.stderr.trim() || 'it succeeded'}`);
 }
 
-/** Nobody may be waiting for it when the room is taken away. */
+/** Avoids an unhandled rejection if the lab stops while nothing awaits the promise. */
 function background<T>(work: Promise<T>): Promise<T> {
   work.catch(() => {});
   return work;

@@ -1,50 +1,52 @@
-/** Machines of `lab up 2 --head`. The job is the head's, and moves from n1 to n2. */
+// Types that describe a fault scenario: the fault, the migration step at which it hits, and the expected result.
+
+/** The machines of `lab up 2 --head`. The head is the job's home, and the job migrates from n1 to n2. */
 export const MACHINES = ['head', 'n1', 'n2'] as const;
 export type Machine = (typeof MACHINES)[number];
 
-/** Memory that is full: where the machine keeps its state, what a guest's images have, or all of it. */
+/** The storage to fill: /run, the directory of a guest's images, or all of RAM. */
 export type Store = 'run' | 'images' | 'memory';
 
-/** What goes wrong. */
+/** A fault to inject. */
 export type Blow =
   | { readonly kind: 'agent' | 'relay' | 'power'; readonly machine: Machine }
-  /** In order, by its owner. */
+  /** A clean reboot. */
   | { readonly kind: 'reboot'; readonly machine: 'head' }
-  /** Killed so long after it began. */
+  /** CRIU is killed `after` seconds from its start. */
   | { readonly kind: 'criu'; readonly machine: Machine; readonly after: number }
-  /** In silence: all of a machine's, or what is between two. */
+  /** A silent partition, either of one machine from all others or between two machines. */
   | { readonly kind: 'cut'; readonly of: readonly [Machine, Machine?]; readonly seconds: number }
   | { readonly kind: 'full'; readonly machine: Machine; readonly store: Store; readonly seconds: number };
 
-/** An operation of a host as home's agent asks for it (`home.dump`) or as the host's does it (`host.dump`); with `.done`, after it. */
+/** A host operation on the calling side (`home.dump`) or on the host (`host.dump`). With `.done`, just after it. */
 export interface Place {
   readonly machine: Machine;
   readonly operation: string;
 }
 
-/** What may become of the job; `lost` names the host that its deputy must name. */
+/** The expected result for the job. `lost` is the host that the deputy's error must name. */
 export type Fate = 'whole' | 'ends with home' | { readonly lost: Machine } | { readonly mayBeLost: Machine };
 
-/** A job on n1, what goes wrong, and what may become of it. */
+/** A job on n1, a fault and the expected result. */
 export interface Trial {
-  /** When the move comes there, before a move, or with none. */
+  /** When the fault hits: at a migration step, `before` the migration, or while the job is `away` without one. */
   readonly when: Place | 'before' | 'away';
-  /** There the move fails, so that it is aborted, and `when` is in that. */
+  /** The migration is made to fail at this step, and `when` is a step of the resulting abort. */
   readonly fails?: Place;
   readonly blow: Blow;
   readonly fate: Fate;
   /** The move must not succeed. */
   readonly stays?: true;
-  /** Has the job a lock on its file? Then there are more steps. */
+  /** Whether the job holds a file lock, which adds steps to the migration. */
   readonly locks: boolean;
-  /** Of `plumpos run`. */
+  /** Options for `plumpos run`. */
   readonly options?: string;
 }
 
-/** One whose move can hold at its moment until others are at theirs. */
+/** A trial whose migration can pause at its step until other migrations have reached theirs. */
 export type HeldTrial = Trial & { readonly when: Place };
 
-/** What the agent at the place does itself, at that very moment; missing: it holds, and the blow comes from outside. */
+/** Returns the action if the agent injects the fault itself, or undefined if the fault comes from outside. */
 export function ownBlow({ when, blow }: Pick<Trial, 'when' | 'blow'>): string | undefined {
   if (typeof when === 'string' || !('machine' in blow) || blow.machine !== when.machine) return undefined;
   if (blow.kind === 'agent') return 'kill';
@@ -52,7 +54,7 @@ export function ownBlow({ when, blow }: Pick<Trial, 'when' | 'blow'>): string | 
   return blow.kind === 'criu' ? `criu ${blow.after}` : undefined;
 }
 
-/** Is everything of home's gone with this? */
+/** Returns whether the fault ends all of home's jobs. */
 export function takesHomeAway(blow: Blow): boolean {
   return blow.kind === 'reboot' || (blow.kind === 'power' && blow.machine === 'head');
 }

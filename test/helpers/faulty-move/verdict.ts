@@ -1,33 +1,35 @@
+// Judges the outcome of a fault scenario: the job must not be lost or run twice, and nothing may leak.
+
 import type { Trial } from './trial.ts';
 
-/** What was seen of a job, from outside. */
+/** What a test observed of a job. */
 export interface Outcome {
-  /** Of its deputy; missing: gone with its home. */
+  /** The deputy's exit status, or undefined if it ended together with its home. */
   readonly status: number | undefined;
   readonly stderr: string;
-  /** Numbers that it counted, as they came to its output and its file. */
+  /** The numbers that appeared on the job's stdout and in its file. */
   readonly printed: readonly number[];
   readonly written: readonly number[];
-  /** Did it count on when all was good again? */
+  /** Whether the job kept counting after the recovery. */
   readonly ranOn: boolean;
-  /** Numbers that came to its file when its deputy had ended. */
+  /** How many numbers were appended to its file after its deputy had exited. */
   readonly late: number;
-  /** Did the move succeed? Missing: there was none, or nobody knows. */
+  /** Whether the migration succeeded. Undefined if there was none or the result is unknown. */
   readonly moved: boolean | undefined;
   readonly leftOver: readonly string[];
 }
 
-/** One thing that is wrong. */
+/** One violated expectation. */
 export interface Wrong {
   readonly kind: 'lost' | 'doubled' | 'left over' | 'moved' | 'hangs' | 'trouble';
   readonly text: string;
 }
 
-/** As the job ends when it is told to, and when PlumpOS ends it. */
+/** The exit status when the job ends normally, and when PlumpOS reports it as lost. */
 const OWN_STATUS = 7;
 export const LOST_STATUS = 125;
 
-/** Everything that is wrong with how a job fared. */
+/** Returns every violated expectation. */
 export function judge({ fate, stays }: Pick<Trial, 'fate' | 'stays'>, outcome: Outcome): readonly Wrong[] {
   const left = outcome.leftOver.map((text): Wrong => ({ kind: 'left over', text }));
   if (fate === 'ends with home') return left;
@@ -63,7 +65,7 @@ function twice(numbers: readonly number[]): number[] {
   return [...new Set(numbers.filter((number, at) => numbers.indexOf(number) < at))];
 }
 
-/** The first number that is not the next one. */
+/** Reports the first number that is out of sequence. */
 function gap(did: string, numbers: readonly number[]): string[] {
   const rest = [...new Set(numbers)];
   const at = rest.findIndex((number, index) => number !== index + 1);

@@ -1,9 +1,11 @@
+// The most dangerous fault scenarios, which the full test tier runs.
+
 import type { Disaster, Moment } from './play.ts';
 import type { Fate, Machine } from './trial.ts';
 
-/** Home does not wait long for a host that is lost. */
+/** Home soon gives up on a lost host. */
 const USUAL = '--lost-ttl 20s';
-/** An agent is back some time, however busy its PC is. */
+/** Long enough for an agent to restart, however busy its PC is. */
 const PATIENT = '--lost-ttl 20m';
 
 function at(machine: Machine, operation: string, fate: Fate = 'whole'): Moment {
@@ -41,7 +43,7 @@ export const WORST = {
     options: USUAL,
     moments: [at('n1', 'host.dump'), at('n1', 'host.send'), at('n2', 'host.restore')],
   },
-  // The server takes the locks of all of them from the source, as the target wants one.
+  // When the target asks for one lock, the NFS server revokes the source's locks for all of these jobs.
   sourceIsolated: {
     title: 'the source is cut off before the dump or before it releases its locks',
     blow: { kind: 'cut', of: ['n1'], seconds: 20 },

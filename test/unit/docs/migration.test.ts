@@ -20,5 +20,5 @@ test('every claim in docs/migration.md names an existing test', (t) => {
     if (row.test !== undefined) t.not(fileOf(row.test), undefined, `there is no test '${row.test}'`);
     if (row.moves === 'no') t.not(row.test, undefined, `no test shows that this cannot migrate: ${row.what}`);
   }
-  t.is(fileOf('what is told of a program with an elephant'), undefined);
+  t.is(fileOf('the cantmove reason for a program with an elephant'), undefined);
 });
