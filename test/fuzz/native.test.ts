@@ -12,13 +12,13 @@ const native = path.resolve(import.meta.dirname, '../../node-runtime/native');
 const harness = path.resolve(import.meta.dirname, '../fixtures/fuzz-native.c');
 
 test('no specification, frame, route, lock, configuration or relay reply crashes a C parser', async (t) => {
-  const folder = mkdtempSync('/dev/shm/plumpos-fuzz-');
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');
+  t.teardown(() => rmSync(directory, { recursive: true }));
   const sources = globSync(['common/*.c', 'relay/route.c', 'shim/{spec,tasks,inject}.c', 'plumpos/{config,link}.c'], {
     cwd: native,
   });
-  const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_DIR="${folder}"`];
-  const program = path.join(folder, 'fuzz-native');
+  const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_DIR="${directory}"`];
+  const program = path.join(directory, 'fuzz-native');
   await compileC(program, [harness, ...sources], { cwd: native, flags, sanitize: true });
   const { seed } = startFuzz();
   const end = spawnSync(program, [`${seed}`, `${INPUTS}`], { encoding: 'utf8', maxBuffer: 1 << 26 });

@@ -21,7 +21,7 @@ export interface AgentRequest {
 }
 
 /** Forwards one request per input line and prints one line per response. It retries while the agent restarts. */
-const PASS_ON = [
+const PROXY_SCRIPT = [
   'use IO::Socket::UNIX; $| = 1',
   'while (<STDIN>) { chomp; my ($method, $path, $body) = split / /, $_, 3; my $agent; my $tries = 0',
   'until ($agent = IO::Socket::UNIX->new("/run/plumpos/agent.sock") or $tries++ > 100) { select undef, undef, undef, 0.2 }',
@@ -34,7 +34,7 @@ const PASS_ON = [
 const LIFE_SECONDS = 36_000;
 
 /** One proxy process on a head. */
-interface Line {
+interface ApiProxy {
   /** Machine and user. */
   readonly key: string;
   readonly session: Session;
@@ -44,16 +44,16 @@ interface Line {
 
 /** A pool of proxies, started on demand per machine and user. */
 export class AgentLines implements Disposable {
-  readonly #folder: string;
-  readonly #lines = new Set<Line>();
+  readonly #directory: string;
+  readonly #lines = new Set<ApiProxy>();
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   async ask({ machine, user, path, body }: AgentRequest): Promise<AgentAnswer> {
     const key = `${machine} ${user}`;
-    const free = [...this.#lines].find((one) => one.key === key && one.take === undefined);
+    const free = [...this.#lines].find((proxy) => proxy.key === key && proxy.take === undefined);
     const line = free ?? (await this.#open(key, machine, user));
     const answered = Promise.withResolvers<string | undefined>();
     line.take = answered.resolve;
@@ -69,17 +69,17 @@ export class AgentLines implements Disposable {
     return { status: Number(status), body: text === '' ? undefined : JSON.parse(text) };
   }
 
-  async #open(key: string, machine: string, user: string): Promise<Line> {
+  async #open(key: string, machine: string, user: string): Promise<ApiProxy> {
     const become = ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--init-groups'];
     const request = {
       verb: 'exec',
       name: machine,
-      argv: [...become, 'perl', '-e', PASS_ON],
+      argv: [...become, 'perl', '-e', PROXY_SCRIPT],
       tty: false,
       seconds: LIFE_SECONDS,
     } as const;
-    const session = await attachLab(this.#folder, request);
-    const line: Line = { key, session };
+    const session = await attachLab(this.#directory, request);
+    const line: ApiProxy = { key, session };
     const lines = createInterface({ input: session });
     lines.on('line', (text) => line.take?.(text));
     // The machine lost power or the lab has stopped, so this proxy must not be reused.

@@ -20,13 +20,13 @@ export const finalFolder = process.env['PLUMPOS_FINAL'] ?? path.join(root, 'fina
 export const imageKernel = () => readFirstKernel(path.join(finalFolder, 'plumpos.iso'));
 
 const options = { env: process.env, notice: () => {} };
-const MAX_AT_ONCE = 2;
+const MAX_CONCURRENT_VMS = 2;
 let running = 0;
 const waiting: (() => void)[] = [];
 
 /** Limits concurrent VMs to the CPU count of a small machine. More would only slow all of them down. */
 export async function turn(): Promise<Disposable> {
-  if (running >= MAX_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
+  if (running >= MAX_CONCURRENT_VMS) await new Promise<void>((resolve) => waiting.push(resolve));
   running++;
   const done = () => {
     running--;
@@ -50,7 +50,7 @@ export interface BootUnderTest {
  */
 export async function withBoot(
   t: ExecutionContext,
-  wish: Partial<BootRequest>,
+  overrides: Partial<BootRequest>,
   check: (under: BootUnderTest) => Promise<void>,
 ): Promise<void> {
   using _turn = await turn();
@@ -58,13 +58,13 @@ export async function withBoot(
   const vmTools = vmToolsOf(tools);
   await using disk = await makePcDisk(tools);
   const before = await disk.hash();
-  const request: BootRequest = { ...DEFAULTS, accel: await accelerator(), disks: [driveOf(disk)], ...wish };
+  const request: BootRequest = { ...DEFAULTS, accel: await accelerator(), disks: [driveOf(disk)], ...overrides };
   await using boot = await bootImage(request, vmTools, () => {});
   try {
     await check({ boot, disk, sh: shellOf(boot), nodes: nodesOf(boot) });
     if (alive(boot)) t.deepEqual(await writesTo(boot.vm.qmp, 'pcdisk'), [0, 0], 'the disk was written to');
   } catch (error) {
-    t.log(`${JSON.stringify(wish)} got as far as '${boot.watch.phase}' (${JSON.stringify(boot.watch.reached)})`);
+    t.log(`${JSON.stringify(overrides)} got as far as '${boot.watch.phase}' (${JSON.stringify(boot.watch.reached)})`);
     for (const line of boot.vm.console.lines) t.log(line);
     throw error;
   } finally {

@@ -42,7 +42,7 @@ function section(verb: Verb, within = ''): string {
         .join(', ')}.`,
     );
   if (verb.examples?.length) parts.push(verb.examples.map((example) => `    ${example}`).join('\n'));
-  const inner = (verb.verbs ?? []).map((one) => `\n${section(one, `${name} `)}`);
+  const inner = (verb.verbs ?? []).map((subcommand) => `\n${section(subcommand, `${name} `)}`);
   return `${parts.join('\n\n')}\n${inner.join('')}`;
 }
 

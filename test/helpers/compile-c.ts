@@ -56,14 +56,14 @@ interface Trees {
 }
 
 function includes({ tools, libc }: Trees): string[] {
-  const folders = [
+  const directories = [
     tools.path(`${findGcc(tools).directory}/include`),
     libc.path('usr/include/x86_64-linux-gnu'),
     libc.path('usr/include'),
     tools.path('usr/include/x86_64-linux-gnu'),
     tools.path('usr/include'),
   ];
-  return ['-nostdinc', ...folders.flatMap((folder) => ['-isystem', folder])];
+  return ['-nostdinc', ...directories.flatMap((directory) => ['-isystem', directory])];
 }
 
 async function link({ tools, libc }: Trees, objects: readonly string[], out: string, sanitize: boolean): Promise<void> {

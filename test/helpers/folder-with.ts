@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 export function folderWith(t: { teardown(fn: () => void): void }, files: readonly string[]): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
+  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   for (const file of files) {
-    mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
-    writeFileSync(path.join(folder, file), '');
+    mkdirSync(path.dirname(path.join(directory, file)), { recursive: true });
+    writeFileSync(path.join(directory, file), '');
   }
-  return folder;
+  return directory;
 }

@@ -21,7 +21,7 @@ const OP = {
 };
 const [ENOENT, ENOSYS] = [2, 38];
 const HEADER = 40;
-const FOLDER = { node: 1, mode: 0o040_755 };
+const DIRECTORY = { node: 1, mode: 0o040_755 };
 const FILE = { node: 2, mode: 0o100_755 };
 
 /** A mounted FUSE file system. It is served until the last user of its descriptor is gone. */
@@ -35,13 +35,13 @@ export interface FuseFolder extends AsyncDisposable {
  */
 export async function mountFuse(
   inside: (...words: string[]) => string[],
-  folder: string,
+  directory: string,
   uid: number,
   file: { readonly name: string; readonly text: string },
 ): Promise<FuseFolder> {
   const fd = await promisify(open)('/dev/fuse', 'r+');
   const options = `fd=3,rootmode=40000,user_id=${uid},group_id=${uid}`;
-  const [command, ...words] = inside('mount', '-i', '-t', 'fuse', '-o', options, 'test', folder);
+  const [command, ...words] = inside('mount', '-i', '-t', 'fuse', '-o', options, 'test', directory);
   const mounting = spawn(command as string, words, { stdio: ['ignore', 'inherit', 'inherit', fd] });
   const state = { requests: 0 };
   const [status] = (await once(mounting, 'exit')) as [number];
@@ -53,7 +53,7 @@ export async function mountFuse(
       return state.requests;
     },
     async [Symbol.asyncDispose]() {
-      const [umount, ...args] = inside('umount', '-l', folder);
+      const [umount, ...args] = inside('umount', '-l', directory);
       await once(spawn(umount as string, args), 'exit');
       await promisify(close)(fd);
     },
@@ -79,7 +79,7 @@ async function serve(fd: number, uid: number, file: { name: string; text: string
 }
 
 function answerTo(opcode: number, request: Buffer, uid: number, file: { name: string; text: string }): Buffer | number {
-  const node = Number(request.readBigUInt64LE(16)) === FOLDER.node ? FOLDER : FILE;
+  const node = Number(request.readBigUInt64LE(16)) === DIRECTORY.node ? DIRECTORY : FILE;
   const size = Buffer.byteLength(file.text);
   if (opcode === OP.init) return words([7, 31, 65_536, 0, 0, 131_072, 1, 0, 0], 64);
   if (opcode === OP.getattr) return Buffer.concat([words([1], 16), attributes(node, size, uid)]);

@@ -7,7 +7,7 @@ export interface Fuzz {
   readonly seed: number;
   readonly random: () => number;
   /** Returns a whole number from 0 up to, but excluding, the argument. */
-  below(most: number): number;
+  below(limit: number): number;
   bytes(length: number): Buffer;
   /** Returns a copy with a few bytes changed, truncated, duplicated or inserted. */
   mutate(bytes: Buffer): Buffer;
@@ -20,7 +20,7 @@ const GATE_SEED = 20_030_611;
 export function startFuzz(): Fuzz {
   const seed = Number(process.env['PLUMPOS_SEED'] ?? GATE_SEED);
   const random = seededRandom(seed);
-  const below = (most: number) => Math.floor(random() * most);
+  const below = (limit: number) => Math.floor(random() * limit);
   const bytes = (length: number) => Buffer.from(Array.from({ length }, () => below(256)));
   const mutate = (input: Buffer) => {
     let out = Buffer.from(input);

@@ -17,7 +17,7 @@ const root = path.resolve(import.meta.dirname, '../..');
 const USER = 1234;
 
 /** Jobs use this machine's network (PLUMPOS_NET=host), because its kernel may not support job networks. */
-export class HomeRoom implements AsyncDisposable {
+export class HomeRig implements AsyncDisposable {
   readonly folder: string;
   readonly cgroups: string;
   readonly state: string;
@@ -33,17 +33,17 @@ export class HomeRoom implements AsyncDisposable {
   }
 
   /** @param settings the initial settings, as `plumpos ctl` would store them. */
-  static async open(settings: Readonly<Record<string, unknown>> = {}): Promise<HomeRoom> {
-    const room = new HomeRoom();
+  static async open(settings: Readonly<Record<string, unknown>> = {}): Promise<HomeRig> {
+    const rig = new HomeRig();
     for (const name of ['run', 'upper/plumpos', 'work', 'state', 'work-here'])
-      mkdirSync(room.path(name), { recursive: true });
-    chmodSync(room.path('work-here'), 0o777);
-    await room.#install();
-    writeFileSync(path.join(room.state, 'settings.json'), JSON.stringify(settings));
-    await room.#hold();
-    await room.#startRelay();
-    await room.startAgent();
-    return room;
+      mkdirSync(rig.path(name), { recursive: true });
+    chmodSync(rig.path('work-here'), 0o777);
+    await rig.#install();
+    writeFileSync(path.join(rig.state, 'settings.json'), JSON.stringify(settings));
+    await rig.#hold();
+    await rig.#startRelay();
+    await rig.startAgent();
+    return rig;
   }
 
   path(name: string): string {
@@ -51,10 +51,10 @@ export class HomeRoom implements AsyncDisposable {
   }
 
   /** Wraps a command so that it runs in the member's mount namespace. */
-  inside(...words: string[]): string[] {
+  inside(...argv: string[]): string[] {
     // nsenter's --wd is not used, because it resolves the directory outside the namespace.
     const enter = ['nsenter', '-t', String(this.#holder?.pid), '-m'];
-    return [...enter, 'sh', '-c', 'cd "$0" && exec "$@"', this.path('work-here'), ...words];
+    return [...enter, 'sh', '-c', 'cd "$0" && exec "$@"', this.path('work-here'), ...argv];
   }
 
   /** Runs a shell command on the member as an unprivileged user, in a writable directory. */
@@ -73,8 +73,8 @@ export class HomeRoom implements AsyncDisposable {
     for (const name of ['agent.sock', 'run.sock']) rmSync(this.path(`run/${name}`), { force: true });
     const script = path.join(root, 'test/fixtures/lone-agent.ts');
     const options = JSON.stringify({ state: this.state, cgroups: this.cgroups });
-    const words = [process.execPath, '--disable-warning=ExperimentalWarning', script, options];
-    this.#agent = mortal(this.inside(...words));
+    const argv = [process.execPath, '--disable-warning=ExperimentalWarning', script, options];
+    this.#agent = spawnTied(this.inside(...argv));
     while (!existsSync(this.path('run/run.sock'))) {
       if (this.#agent.exitCode !== null) throw new Error('the agent ended');
       await wait(20);
@@ -107,13 +107,13 @@ export class HomeRoom implements AsyncDisposable {
       'exec sleep infinity',
     ].join('\n');
     mkdirSync('/run/plumpos', { recursive: true });
-    this.#holder = mortal(['unshare', '--mount', 'sh', '-ec', script, this.folder], 'pipe');
+    this.#holder = spawnTied(['unshare', '--mount', 'sh', '-ec', script, this.folder], 'pipe');
     const [text] = (await once(this.#holder.stdout as NonNullable<ChildProcess['stdout']>, 'data')) as [Buffer];
     if (`${text}` !== 'ready\n') throw new Error(`failed to set up the mount namespace: ${text}`);
   }
 
   async #startRelay(): Promise<void> {
-    this.#relay = mortal(this.inside('/usr/lib/plumpos/relay'));
+    this.#relay = spawnTied(this.inside('/usr/lib/plumpos/relay'));
     while (!existsSync(this.path('run/relay.sock'))) await wait(5);
   }
 
@@ -126,7 +126,7 @@ export class HomeRoom implements AsyncDisposable {
 }
 
 /** Spawns a process that the kernel kills when this one exits. */
-function mortal(command: readonly string[], stdout: 'inherit' | 'pipe' = 'inherit'): ChildProcess {
+function spawnTied(command: readonly string[], stdout: 'inherit' | 'pipe' = 'inherit'): ChildProcess {
   const [file, ...args] = endsWithUs(command, 'KILL');
   return spawn(file, args, { stdio: ['ignore', stdout, 'inherit'] });
 }

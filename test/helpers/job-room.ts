@@ -31,13 +31,13 @@ import { asUser, type Ended, endOf } from './room-command.ts';
 export type Request = ReadonlyMap<string, readonly string[]>;
 
 /** Simulates a descriptor that the agent leaks to the shim. */
-const FORGOTTEN = openSync('/', 'r');
+const LEAKED_FD = openSync('/', 'r');
 
 /** The request keys that are copied into the shim's specification. */
 const SHARED = ['umask', 'nice', 'rlimit', 'fd', 'tty', 'ignore', 'arg', 'env'];
 
 /** Commands run in a mount namespace in which the rig's directory is /run/plumpos. */
-export class JobRoom implements AsyncDisposable {
+export class JobRig implements AsyncDisposable {
   readonly programs: string;
   readonly folder: string;
   /** The requests received, in order. */
@@ -60,17 +60,17 @@ export class JobRoom implements AsyncDisposable {
     mkdirSync('/run/plumpos', { recursive: true });
   }
 
-  static async open({ sanitized = false } = {}): Promise<JobRoom> {
-    const room = new JobRoom();
+  static async open({ sanitized = false } = {}): Promise<JobRig> {
+    const rig = new JobRig();
     rmSync(FOUND_FOLDER, { recursive: true, force: true });
     mkdirSync(FOUND_FOLDER);
     chmodSync(FOUND_FOLDER, 0o777);
     // Copy the programs, because the test users may not be able to read root's cache.
-    cpSync(await (sanitized ? sanitizedPrograms() : nativePrograms()), room.programs, { recursive: true });
-    chmodSync(room.programs, 0o755);
-    await room.listen();
-    await room.startRelay();
-    return room;
+    cpSync(await (sanitized ? sanitizedPrograms() : nativePrograms()), rig.programs, { recursive: true });
+    chmodSync(rig.programs, 0o755);
+    await rig.listen();
+    await rig.startRelay();
+    return rig;
   }
 
   /** Wraps a command so that it sees the rig's sockets in /run/plumpos. */
@@ -100,7 +100,7 @@ export class JobRoom implements AsyncDisposable {
   }
 
   /** Kills the child on disposal. Otherwise a process left by a failed test would keep the test file from exiting. */
-  endsWith(child: ChildProcess): void {
+  killOnDispose(child: ChildProcess): void {
     this.#children.push(child);
   }
 
@@ -123,7 +123,7 @@ export class JobRoom implements AsyncDisposable {
     chmodSync(socket, 0o666);
   }
 
-  async deaf(): Promise<void> {
+  async stopListening(): Promise<void> {
     this.#server?.close();
     await wait(0);
   }
@@ -221,7 +221,7 @@ export class JobRoom implements AsyncDisposable {
 
   /** Runs `shim` with a specification and returns its reply. */
   async shim(words: readonly string[], records: readonly string[]): Promise<string> {
-    const child = spawn(path.join(this.programs, 'shim'), words, { stdio: ['pipe', 'pipe', 'inherit', FORGOTTEN] });
+    const child = spawn(path.join(this.programs, 'shim'), words, { stdio: ['pipe', 'pipe', 'inherit', LEAKED_FD] });
     child.stdin?.end(Buffer.from(records.map((one) => `${one}\0`).join(''), 'latin1'));
     return (await buffer(child.stdout as Readable)).toString('latin1').trimEnd();
   }

@@ -16,6 +16,6 @@ export function script(name: string): string {
 }
 
 /** Returns a shell command that runs a fixture with python3 and these arguments. */
-export function inPython(name: string, ...words: number[]): string {
-  return `python3 - ${words.join(' ')} <<'END'\n${script(name)}END`;
+export function inPython(name: string, ...args: number[]): string {
+  return `python3 - ${args.join(' ')} <<'END'\n${script(name)}END`;
 }

@@ -41,11 +41,11 @@ export async function randomAddresses(lab: LabUnderTest): Promise<AsyncDisposabl
 
 /** Alice's only job at the head, once it runs. @throws on timeout */
 export function onlyJob(lab: LabUnderTest, seconds: number): Promise<JobView | undefined> {
-  const look = async () => {
+  const findJob = async () => {
     const [job] = await jobsOf(lab);
     return job?.state === 'running' ? job : undefined;
   };
-  return lab.until(look, (job) => job !== undefined, seconds);
+  return lab.until(findJob, (job) => job !== undefined, seconds);
 }
 
 /** Does what alice's `plumpos migrate PID TO` does on the head, without starting Node.js there. */

@@ -26,7 +26,7 @@ const POLL_INTERVAL_MS = 1000;
 const WAIT_SECONDS = 180;
 
 /** The `plumpos lab` commands that only send a request to the lab process. */
-const QUICK = new Set(['list', 'add', 'copy', 'cut', 'mend', 'kill', 'off', 'start']);
+const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'kill', 'off', 'start']);
 
 interface AskOptions {
   readonly user?: string;
@@ -39,7 +39,7 @@ export class LabUnderTest implements AsyncDisposable {
   readonly folder: string;
   /** True for an existing lab, which is left running. */
   readonly kept: boolean;
-  readonly #keeper: ChildProcess;
+  readonly #watchdog: ChildProcess;
   readonly #signal: AbortSignal | undefined;
   readonly #agents: AgentLines;
 
@@ -52,7 +52,7 @@ export class LabUnderTest implements AsyncDisposable {
     this.kept = kept !== undefined;
     this.folder = kept ?? path.join(this.#scratch, 'lab');
     this.#agents = new AgentLines(this.folder);
-    this.#keeper = keepInOrder(this.#scratch, path.join(this.#scratch, 'lab'));
+    this.#watchdog = startWatchdog(this.#scratch, path.join(this.#scratch, 'lab'));
   }
 
   /** Returns a path in the test's temporary directory. */
@@ -61,8 +61,8 @@ export class LabUnderTest implements AsyncDisposable {
   }
 
   /** Starts `plumpos lab` with these arguments, for this lab. */
-  start(words: readonly string[], options: { input?: string | Uint8Array; cancelSignal?: AbortSignal } = {}) {
-    return execa(path.join(root, 'plumpos'), ['lab', ...words], {
+  start(args: readonly string[], options: { input?: string | Uint8Array; cancelSignal?: AbortSignal } = {}) {
+    return execa(path.join(root, 'plumpos'), ['lab', ...args], {
       cwd: root,
       env: { PLUMPOS_LAB: this.folder },
       reject: false,
@@ -76,19 +76,19 @@ export class LabUnderTest implements AsyncDisposable {
   }
 
   /** Runs `plumpos lab` and waits for it to exit. */
-  async run(words: readonly string[], input?: string | Uint8Array): Promise<Ended> {
-    if (input === undefined && QUICK.has(words[0] ?? '')) return await this.#runHere(words);
-    const end = await this.start(words, input === undefined ? {} : { input });
+  async run(args: readonly string[], input?: string | Uint8Array): Promise<Ended> {
+    if (input === undefined && IN_PROCESS_COMMANDS.has(args[0] ?? '')) return await this.#runHere(args);
+    const end = await this.start(args, input === undefined ? {} : { input });
     this.#signal?.throwIfAborted();
     return { status: end.exitCode ?? -1, stdout: end.stdout, stderr: end.stderr };
   }
 
   /** Runs the command in this process. On a busy machine, starting Node.js takes seconds of CPU time from the lab. */
-  async #runHere(words: readonly string[]): Promise<Ended> {
-    const said = { stdout: '', stderr: '' };
-    const status = await runProgram({ verbs: [labVerb], examples: [], version: VERSION }, ['lab', ...words], {
-      out: (text) => void (said.stdout += text),
-      err: (line) => void (said.stderr += `${line}\n`),
+  async #runHere(args: readonly string[]): Promise<Ended> {
+    const output = { stdout: '', stderr: '' };
+    const status = await runProgram({ verbs: [labVerb], examples: [], version: VERSION }, ['lab', ...args], {
+      out: (text) => void (output.stdout += text),
+      err: (line) => void (output.stderr += `${line}\n`),
       env: { ...process.env, PLUMPOS_LAB: this.folder },
       cwd: root,
       interactive: false,
@@ -96,20 +96,20 @@ export class LabUnderTest implements AsyncDisposable {
       signal: this.#signal ?? new AbortController().signal,
     });
     this.#signal?.throwIfAborted();
-    return { status, ...said };
+    return { status, ...output };
   }
 
   /** Runs `plumpos lab` and returns its stdout. @throws if it fails */
-  async ok(...words: string[]): Promise<string> {
-    const { status, stdout, stderr } = await this.run(words);
-    if (status !== 0) throw new Error(`plumpos lab ${words.join(' ')} ended with ${status}: ${stderr}${stdout}`);
+  async ok(...args: string[]): Promise<string> {
+    const { status, stdout, stderr } = await this.run(args);
+    if (status !== 0) throw new Error(`plumpos lab ${args.join(' ')} ended with ${status}: ${stderr}${stdout}`);
     return stdout;
   }
 
   /** `lab up` with the image under test. */
-  async up(...words: string[]): Promise<readonly MachineView[]> {
+  async up(...args: string[]): Promise<readonly MachineView[]> {
     const iso = path.join(finalFolder, 'plumpos.iso');
-    return JSON.parse(await this.ok('up', ...words, '--iso', iso, '--json')) as MachineView[];
+    return JSON.parse(await this.ok('up', ...args, '--iso', iso, '--json')) as MachineView[];
   }
 
   /** Runs a command on a machine and returns its trimmed stdout. @throws if it fails */
@@ -213,18 +213,18 @@ export class LabUnderTest implements AsyncDisposable {
     this.hangUp();
     if (!this.kept && existsSync(this.folder)) await this.run(['down']);
     rmSync(this.#scratch, { recursive: true, force: true });
-    this.#keeper.stdin?.end();
+    this.#watchdog.stdin?.end();
   }
 }
 
 /** Starts a watchdog that stops the lab when this process exits in any way, because a lab outlives its starter. */
-function keepInOrder(scratch: string, folder: string): ChildProcess {
+function startWatchdog(scratch: string, folder: string): ChildProcess {
   const script = 'read -r line; [ ! -e "$PLUMPOS_LAB" ] || "$1" lab down; rm -rf "$2"';
-  const words = ['-c', script, 'sh', path.join(root, 'plumpos'), scratch];
+  const args = ['-c', script, 'sh', path.join(root, 'plumpos'), scratch];
   const env = { ...process.env, PLUMPOS_LAB: folder };
-  const keeper = spawn('sh', words, { detached: true, stdio: ['pipe', 'ignore', 'ignore'], env });
-  keeper.unref();
-  return keeper;
+  const watchdog = spawn('sh', args, { detached: true, stdio: ['pipe', 'ignore', 'ignore'], env });
+  watchdog.unref();
+  return watchdog;
 }
 
 function commandOf(pid: string): string {

@@ -6,7 +6,7 @@ import type { LabUnderTest } from './lab.ts';
  * Checks every member for guests, its own jobs and exports. `ip` is called by path, because a node's shell would use
  * the busybox applet, which does not support namespaces.
  */
-const LOOK = [
+const CHECKS = [
   'ls /run/plumpos/guests | sed "s/^/guest /"',
   'ls /run/netns | sed -n "s/^j/network namespace j/p"',
   'ls -d /sys/fs/cgroup/plumpos-jobs/*/ 2>/dev/null | sed "s/^/cgroup /"',
@@ -20,9 +20,9 @@ const LOOK = [
   'grep -o "\\"state\\":\\"[a-z]*\\"" /run/plumpos/exports.json 2>/dev/null | grep -v closed | sed "s/^/export with /"',
 ];
 /** Finds processes of alice, who has no account on a node. */
-const LOOK_AT_NODE = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
+const NODE_CHECK = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
 /** Finds the links that CRIU creates for deleted open files. */
-const LOOK_AT_HOME = 'find /home/alice -maxdepth 2 -name "link_remap.*" | sed "s/^/file /"';
+const HOME_CHECK = 'find /home/alice -maxdepth 2 -name "link_remap.*" | sed "s/^/file /"';
 const WAIT_SECONDS = 180;
 
 /** Waits until the members have cleaned up, and returns what is still there at the timeout. */
@@ -31,9 +31,9 @@ export async function leftOver(
   { home, nodes }: { readonly home?: string; readonly nodes: readonly string[] },
 ): Promise<string[]> {
   const ofMember = async (member: string): Promise<string[]> => {
-    const script = [...LOOK, member === home ? LOOK_AT_HOME : LOOK_AT_NODE, 'true'].join('; ');
-    const look = () => lab.on(member, 'sh', '-c', script);
-    const text = await lab.poll(look, (found) => found === '', WAIT_SECONDS);
+    const script = [...CHECKS, member === home ? HOME_CHECK : NODE_CHECK, 'true'].join('; ');
+    const check = () => lab.on(member, 'sh', '-c', script);
+    const text = await lab.poll(check, (found) => found === '', WAIT_SECONDS);
     return text.split('\n').flatMap((line) => (line === '' ? [] : [`${line} on ${member}`]));
   };
   return (await Promise.all([home ?? [], nodes].flat().map(ofMember))).flat();

@@ -18,8 +18,8 @@ export class Loops implements AsyncDisposable {
   /** Starts `count` loops at home on the head. @param options additional options for `plumpos run`. */
   static async start(lab: LabUnderTest, count: number, options = ''): Promise<Loops> {
     const loops = new Loops(lab);
-    const one = `plumpos run --home --detach ${options} -- awk 'BEGIN { for (;;) n++ }' </dev/null`;
-    const { status, stdout, stderr } = await lab.as('head', USER, `for i in $(seq ${count}); do ${one} || exit; done`);
+    const run = `plumpos run --home --detach ${options} -- awk 'BEGIN { for (;;) n++ }' </dev/null`;
+    const { status, stdout, stderr } = await lab.as('head', USER, `for i in $(seq ${count}); do ${run} || exit; done`);
     loops.#pids = stdout.trim().split('\n');
     if (status !== 0) throw new Error(`failed to start a loop: ${stderr}`);
     return loops;

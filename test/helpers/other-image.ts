@@ -18,22 +18,22 @@ export const OTHER = { kernel: 'second', password: 'tea4two' } as const;
 
 /** The build reuses the cached parts of the image under test, so only the medium is written again. */
 export async function buildOtherImage(): Promise<OtherImage> {
-  const folder = mkdtempSync(path.join(largeTmp(), 'plumpos-other-'));
+  const directory = mkdtempSync(path.join(largeTmp(), 'plumpos-other-'));
   const kernel = await stockKernel();
-  const twin = path.join(folder, 'kernel.deb');
+  const twin = path.join(directory, 'kernel.deb');
   symlinkSync(kernel, twin);
   const kernels = ['--kernel', kernel, '--kernel', `${OTHER.kernel}=${twin}`];
-  const [program, ...words] = endsWithUs([path.join(root, 'plumpos'), 'build', '--no-key', ...kernels], 'TERM');
-  const build = await execa(program, words, {
-    cwd: folder,
+  const [program, ...args] = endsWithUs([path.join(root, 'plumpos'), 'build', '--no-key', ...kernels], 'TERM');
+  const build = await execa(program, args, {
+    cwd: directory,
     env: { PLUMPOS_CONSOLE_PASSWORD: OTHER.password },
     reject: false,
   });
   if (build.exitCode !== 0) throw new Error(`the other image cannot be built: ${build.stderr}`);
   return {
-    iso: path.join(folder, 'final/plumpos.iso'),
-    pxe: path.join(folder, 'final/pxe'),
-    [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }),
+    iso: path.join(directory, 'final/plumpos.iso'),
+    pxe: path.join(directory, 'final/pxe'),
+    [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }),
   };
 }
 

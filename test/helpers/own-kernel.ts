@@ -26,7 +26,7 @@ export interface OwnKernel {
 /** Returns the cached .deb of the kernel that a Debian metapackage depends on. */
 export async function kernelDeb(name: 'linux-image-amd64' | 'linux-image-cloud-amd64'): Promise<string> {
   const apt = await openApt({ env: process.env, notice: () => {} });
-  const image = (await apt.closure([name])).filter((one) => /^linux-image-\d/.test(one.name));
+  const image = (await apt.closure([name])).filter((deb) => /^linux-image-\d/.test(deb.name));
   return (await apt.fetch(image))[0] ?? '';
 }
 
@@ -38,16 +38,16 @@ const UNUSED = [
 ];
 
 /** Downloads the cloud kernel and unpacks it in a subdirectory. */
-export async function ownKernel(folder: string): Promise<OwnKernel> {
+export async function ownKernel(directory: string): Promise<OwnKernel> {
   const deb = await kernelDeb('linux-image-cloud-amd64');
-  const unpacked = mkdtempSync(path.join(folder, 'kernel-'));
+  const unpacked = mkdtempSync(path.join(directory, 'kernel-'));
   await run('dpkg-deb', ['-x', deb, unpacked]);
   // Debian 13 keeps the modules below usr/ and compresses them. The tests edit them, so they need plain files.
   if (existsSync(path.join(unpacked, 'usr/lib/modules')))
     renameSync(path.join(unpacked, 'usr/lib'), path.join(unpacked, 'lib'));
   const release = readdirSync(path.join(unpacked, 'lib/modules'))[0] ?? '';
-  for (const folder of globSync(UNUSED, { cwd: path.join(unpacked, 'lib/modules', release, 'kernel') }))
-    rmSync(path.join(unpacked, 'lib/modules', release, 'kernel', folder), { recursive: true });
+  for (const directory of globSync(UNUSED, { cwd: path.join(unpacked, 'lib/modules', release, 'kernel') }))
+    rmSync(path.join(unpacked, 'lib/modules', release, 'kernel', directory), { recursive: true });
   const compressed = globSync('lib/modules/**/*.ko.xz', { cwd: unpacked });
   const tools = await openTools('image', { env: process.env, notice: () => {} });
   if (compressed.length > 0) await tools.run('xz', ['-d', '--', ...compressed], { cwd: unpacked });
@@ -58,15 +58,15 @@ export async function ownKernel(folder: string): Promise<OwnKernel> {
 export type Spoil = (modules: string) => void;
 
 /** Writes a kernel directory in the PlumpOS form: bzImage, modules.tgz and config. */
-export async function writeKernelFolder(kernel: OwnKernel, folder: string, spoil: Spoil = () => {}): Promise<void> {
-  mkdirSync(folder, { recursive: true });
-  copyFileSync(path.join(kernel.unpacked, 'boot', `vmlinuz-${kernel.release}`), path.join(folder, 'bzImage'));
-  copyFileSync(path.join(kernel.unpacked, 'boot', `config-${kernel.release}`), path.join(folder, 'config'));
-  const work = mkdtempSync(`${folder}-`);
+export async function writeKernelFolder(kernel: OwnKernel, directory: string, spoil: Spoil = () => {}): Promise<void> {
+  mkdirSync(directory, { recursive: true });
+  copyFileSync(path.join(kernel.unpacked, 'boot', `vmlinuz-${kernel.release}`), path.join(directory, 'bzImage'));
+  copyFileSync(path.join(kernel.unpacked, 'boot', `config-${kernel.release}`), path.join(directory, 'config'));
+  const work = mkdtempSync(`${directory}-`);
   await run('cp', ['-a', path.join(kernel.unpacked, 'lib'), work]);
   spoil(path.join(work, 'lib/modules'));
   await run('tar', ['-C', work, '-I', 'gzip -1', '-cf', path.join(work, 'modules.tgz'), 'lib']);
-  renameSync(path.join(work, 'modules.tgz'), path.join(folder, 'modules.tgz'));
+  renameSync(path.join(work, 'modules.tgz'), path.join(directory, 'modules.tgz'));
 }
 
 /** Writes the parts of a tree after `make bzImage modules` that the builder reads. */

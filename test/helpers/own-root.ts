@@ -8,7 +8,7 @@ import { execa } from 'execa';
 const root = path.resolve(import.meta.dirname, '../..');
 
 /** Generous, because each start of Node.js takes seconds under emulation. */
-const HANGS_MS = 900_000;
+const TIMEOUT_MS = 900_000;
 
 /** Enters the overlay with a private /proc and /run. $1 is a temporary directory, $2 the checkout, $3 the script. */
 const ENTER = `set -e
@@ -28,13 +28,13 @@ exec chroot "$1/root" sh -c "$3"`;
  * the path of this checkout.
  */
 export async function inOwnRoot(script: string): Promise<{ code: number | undefined; out: string; err: string }> {
-  const room = mkdtempSync(path.join(tmpdir(), 'plumpos-root-'));
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-root-'));
   try {
-    const words = ['-m', '-p', '-f', '--kill-child', 'sh', '-c', ENTER, 'sh', room, root, script];
+    const args = ['-m', '-p', '-f', '--kill-child', 'sh', '-c', ENTER, 'sh', directory, root, script];
     const env = { checkout: root, node: process.execPath };
-    const { exitCode, stdout, stderr } = await execa('unshare', words, { reject: false, env, timeout: HANGS_MS });
+    const { exitCode, stdout, stderr } = await execa('unshare', args, { reject: false, env, timeout: TIMEOUT_MS });
     return { code: exitCode, out: stdout, err: stderr };
   } finally {
-    rmSync(room, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }

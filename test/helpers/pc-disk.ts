@@ -20,9 +20,9 @@ export interface PcDisk extends AsyncDisposable {
 
 /** Creates the image with the lab's tools. */
 export async function makePcDisk(tools: Tools): Promise<PcDisk> {
-  const folder = await mkdtemp(path.join(largeTmp(), 'plumpos-disk-'));
-  const file = path.join(folder, 'disk.img');
-  const part = path.join(folder, 'part');
+  const directory = await mkdtemp(path.join(largeTmp(), 'plumpos-disk-'));
+  const file = path.join(directory, 'disk.img');
+  const part = path.join(directory, 'part');
   await writeFile(file, '');
   await truncate(file, 48 * MB);
   const partitions = ['--new=1:2048:+16M', '--typecode=1:8300', '--new=2:0:+8M', '--typecode=2:8200'];
@@ -37,7 +37,7 @@ export async function makePcDisk(tools: Tools): Promise<PcDisk> {
   await insert(file, part, 17);
   await writeFile(part, lvmLabel(16 * MB));
   await insert(file, part, 25);
-  return { file, hash: () => hashOf(file), [Symbol.asyncDispose]: () => rm(folder, { recursive: true }) };
+  return { file, hash: () => hashOf(file), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) };
 }
 
 /** Copies the contents of a partition into the disk at an offset in MB. */
@@ -78,7 +78,7 @@ interface BlockStats {
 /** Returns the number of writes and flushes that a VM has issued to a drive. */
 export async function writesTo(qmp: Qmp, drive: string): Promise<readonly [number, number]> {
   const all = (await qmp.execute('query-blockstats')) as readonly BlockStats[];
-  const one = all.find(({ qdev }) => qdev?.split('/').includes(drive));
-  if (one === undefined) throw new Error(`no drive ${drive} among ${all.map(({ qdev }) => qdev).join(', ')}`);
-  return [one.stats.wr_operations, one.stats.flush_operations];
+  const device = all.find(({ qdev }) => qdev?.split('/').includes(drive));
+  if (device === undefined) throw new Error(`no drive ${drive} among ${all.map(({ qdev }) => qdev).join(', ')}`);
+  return [device.stats.wr_operations, device.stats.flush_operations];
 }

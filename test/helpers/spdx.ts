@@ -32,17 +32,17 @@ export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly Ma
   t.regex(sbom.documentNamespace, /^urn:uuid:[0-9a-f-]{36}$/);
   t.regex(sbom.creationInfo.created, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
   t.regex(sbom.creationInfo.creators[0] ?? '', /^Tool: plumpos-/);
-  const ids = new Set(sbom.packages.map((one) => one.SPDXID));
+  const ids = new Set(sbom.packages.map((entry) => entry.SPDXID));
   t.is(ids.size, sbom.packages.length, 'package IDs are unique');
-  for (const one of sbom.packages) {
-    t.regex(one.SPDXID, /^SPDXRef-[A-Za-z0-9.-]+$/);
+  for (const entry of sbom.packages) {
+    t.regex(entry.SPDXID, /^SPDXRef-[A-Za-z0-9.-]+$/);
     for (const field of ['name', 'downloadLocation', 'licenseConcluded', 'licenseDeclared', 'copyrightText'] as const)
-      t.is(typeof one[field], 'string', `${one.name}: ${field}`);
-    for (const { algorithm, checksumValue } of one.checksums ?? [])
-      t.is(checksumValue.length, algorithm === 'SHA512' ? 128 : 64, one.name);
+      t.is(typeof entry[field], 'string', `${entry.name}: ${field}`);
+    for (const { algorithm, checksumValue } of entry.checksums ?? [])
+      t.is(checksumValue.length, algorithm === 'SHA512' ? 128 : 64, entry.name);
   }
   for (const { name, version, kind } of packages) {
-    const found = sbom.packages.filter((one) => one.name === name && one.versionInfo === version);
+    const found = sbom.packages.filter((entry) => entry.name === name && entry.versionInfo === version);
     t.is(found.length, 1, `${name} ${version}`);
     const locator = found[0]?.externalRefs?.[0]?.referenceLocator;
     if (kind === 'debian') t.regex(locator ?? '', /^pkg:deb\/debian\/.+@.+\?arch=(amd64|all)&distro=trixie$/);
@@ -50,7 +50,9 @@ export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly Ma
   }
   t.deepEqual(
     new Set(
-      sbom.relationships.filter((one) => one.relationshipType === 'CONTAINS').map((one) => one.relatedSpdxElement),
+      sbom.relationships
+        .filter((entry) => entry.relationshipType === 'CONTAINS')
+        .map((entry) => entry.relatedSpdxElement),
     ),
     new Set([...ids].filter((id) => id !== 'SPDXRef-Image' && id !== 'SPDXRef-Head')),
   );

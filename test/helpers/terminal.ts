@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { JobRoom } from './job-room.ts';
+import type { JobRig } from './job-room.ts';
 
 /** The terminal has 80 columns and, by default, 24 rows. */
 export class Terminal {
@@ -13,12 +13,12 @@ export class Terminal {
   readonly ended: Promise<number | null>;
   readonly #keys: Writable;
 
-  /** @param room where `plumpos run` works */
-  constructor(room: JobRoom, command: string, rows = 24) {
-    const [name, ...words] = room.inside('script', '-qec', `stty rows ${rows} cols 80; ${command}`, '/dev/null');
-    const env = { PATH: `${room.programs}:/usr/bin:/bin`, TERM: 'xterm', PS1: '$ ', SHELL: '/bin/bash' };
-    const child = spawn(name as string, words, { env, stdio: ['pipe', 'pipe', 'inherit'] });
-    room.endsWith(child);
+  /** @param rig where `plumpos run` works */
+  constructor(rig: JobRig, command: string, rows = 24) {
+    const [name, ...args] = rig.inside('script', '-qec', `stty rows ${rows} cols 80; ${command}`, '/dev/null');
+    const env = { PATH: `${rig.programs}:/usr/bin:/bin`, TERM: 'xterm', PS1: '$ ', SHELL: '/bin/bash' };
+    const child = spawn(name as string, args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
+    rig.killOnDispose(child);
     this.ended = once(child, 'exit').then(([status]) => status as number | null);
     this.#keys = child.stdin;
     const screen: Readable = child.stdout;

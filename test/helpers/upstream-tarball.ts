@@ -10,8 +10,8 @@ export async function upstreamTarball(name: string): Promise<string> {
   const cache = cacheFolder(process.env);
   const store = path.join(cache, 'test-sources');
   mkdirSync(store, { recursive: true });
-  const folder = path.join(store, name);
-  if (!existsSync(folder)) {
+  const directory = path.join(store, name);
+  if (!existsSync(directory)) {
     const apt = await AptRoot.open({
       cache,
       sources: environmentSources(process.env, 'bookworm'),
@@ -22,12 +22,12 @@ export async function upstreamTarball(name: string): Promise<string> {
     try {
       const missing = await apt.downloadSource(name, undefined, work);
       if (missing.length > 0) throw new Error(`the archive lacks sources of ${name}: ${missing.join(', ')}`);
-      renameSync(work, folder);
+      renameSync(work, directory);
     } finally {
       rmSync(work, { recursive: true, force: true });
     }
   }
-  const tarball = readdirSync(folder).find((file) => file.includes('.orig.tar.'));
+  const tarball = readdirSync(directory).find((file) => file.includes('.orig.tar.'));
   if (tarball === undefined) throw new Error(`source package ${name} has no upstream tarball`);
-  return path.join(folder, tarball);
+  return path.join(directory, tarball);
 }

@@ -140,8 +140,8 @@ export class Workplace implements Disposable {
   /** Lists the temporary directories that a build has left in the cache. */
   leftovers(): string[] {
     const work = /^\.(build|work|fetch)-/;
-    const folders = [this.cache, path.join(this.cache, 'steps')].filter((folder) => existsSync(folder));
-    return folders.flatMap((folder) => readdirSync(folder)).filter((name) => work.test(name));
+    const directories = [this.cache, path.join(this.cache, 'steps')].filter((folder) => existsSync(folder));
+    return directories.flatMap((folder) => readdirSync(folder)).filter((name) => work.test(name));
   }
 
   [Symbol.dispose](): void {

@@ -11,14 +11,14 @@ import { bindMount, mount, unmount } from '#runtime/linux/mounts.ts';
 const SHARED = 1 << 20;
 
 test("an export's mounts do not propagate to home's directories when mounts are shared, as under systemd", (t) => {
-  const room = mkdtempSync(path.join(tmpdir(), 'plumpos-bind-'));
-  const [root, tree] = [path.join(room, 'root'), path.join(room, 'tree')];
-  const mounted = (at: string) => readMounts().filter((one) => one.path === at).length;
+  const base = mkdtempSync(path.join(tmpdir(), 'plumpos-bind-'));
+  const [root, tree] = [path.join(base, 'root'), path.join(base, 'tree')];
+  const mounted = (at: string) => readMounts().filter((entry) => entry.path === at).length;
   t.teardown(() => {
     for (const at of [`${tree}/home`, tree, `${root}/home`, root]) while (mounted(at) > 0) unmount(at);
-    rmSync(room, { recursive: true });
+    rmSync(base, { recursive: true });
   });
-  for (const folder of [root, tree]) mkdirSync(folder);
+  for (const directory of [root, tree]) mkdirSync(directory);
   mount({ source: 'none', target: root, type: 'tmpfs' });
   mount({ source: 'none', target: root, flags: SHARED });
   mkdirSync(`${root}/home`);

@@ -13,36 +13,36 @@ import { compileC } from '../helpers/compile-c.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
 const shim = path.join(await nativePrograms(), 'shim');
-const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-holders-'));
-chmodSync(folder, 0o777);
-const holders = path.join(folder, 'holders');
+const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-holders-'));
+chmodSync(directory, 0o777);
+const holders = path.join(directory, 'holders');
 await compileC(holders, ['holders.c'], { cwd: path.resolve(import.meta.dirname, '../fixtures') });
 chmodSync(holders, 0o755);
-test.after.always(() => rmSync(folder, { recursive: true }));
+test.after.always(() => rmSync(directory, { recursive: true }));
 
 const alice = { uid: 61_000, gid: 61_000, groups: [61_000, 61_042] };
-const own = (name: string) => path.join(folder, name);
+const own = (name: string) => path.join(directory, name);
 
 /** Starts a program that holds the resource named by the arguments. Disposing the result kills it. */
-async function holding(words: readonly string[], by: { uid?: number; gid?: number; under?: string[] } = {}) {
+async function holding(argv: readonly string[], by: { uid?: number; gid?: number; under?: string[] } = {}) {
   const { under = [], ...ids } = by;
-  const [program = '', ...args] = [...under, ...(words[0]?.startsWith('/') ? words : [holders, ...words])];
-  const child: ChildProcess = spawn(program, args, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], ...ids });
-  let complaint = '';
-  child.stderr?.on('data', (text: Buffer) => (complaint += String(text)));
-  const said = once(child.stdout as NodeJS.ReadableStream, 'data');
-  const [line] = (await Promise.race([said, once(child, 'close')])) as unknown[];
+  const [program = '', ...args] = [...under, ...(argv[0]?.startsWith('/') ? argv : [holders, ...argv])];
+  const child: ChildProcess = spawn(program, args, { cwd: directory, stdio: ['ignore', 'pipe', 'pipe'], ...ids });
+  let stderr = '';
+  child.stderr?.on('data', (text: Buffer) => (stderr += String(text)));
+  const ready = once(child.stdout as NodeJS.ReadableStream, 'data');
+  const [line] = (await Promise.race([ready, once(child, 'close')])) as unknown[];
   const pid = Number(/^ready (\d+)$/m.exec(String(line))?.[1]);
-  if (Number.isNaN(pid)) throw new Error(`${words.join(' ')}: ${complaint}`);
+  if (Number.isNaN(pid)) throw new Error(`${argv.join(' ')}: ${stderr}`);
   return { pid, [Symbol.dispose]: () => void child.kill('SIGKILL') };
 }
 
-const why = (pid: number, more: Partial<JobTasks> = {}) =>
+const reasonsOf = (pid: number, more: Partial<JobTasks> = {}) =>
   findMigrationBlockers({ pids: [pid], user: alice, shim, ...more });
 
 test('a program that holds only migratable resources has no cantmove reason', async (t) => {
   using held = await holding(['ordinary', own('ordinary')], alice);
-  t.deepEqual(await why(held.pid), []);
+  t.deepEqual(await reasonsOf(held.pid), []);
 });
 
 const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>> = {
@@ -58,28 +58,32 @@ const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>>
   'a debugger': [['traced'], 'ptrace: holders traces it'],
 };
 
-for (const [name, [words, reason]] of Object.entries(HELD))
+for (const [name, [argv, reason]] of Object.entries(HELD))
   test(`the cantmove reason for a program with ${name}`, async (t) => {
-    using held = await holding(words);
-    t.deepEqual(await why(held.pid), [`${reason} (holders, pid ${held.pid})`]);
+    using held = await holding(argv);
+    t.deepEqual(await reasonsOf(held.pid), [`${reason} (holders, pid ${held.pid})`]);
   });
 
 test('the cantmove reason for a program with a deleted directory', async (t) => {
   using held = await holding(['homeless', own('gone')], alice);
-  t.deepEqual(await why(held.pid), [`its directory ${own('gone')} was deleted (holders, pid ${held.pid})`]);
+  t.deepEqual(await reasonsOf(held.pid), [`its directory ${own('gone')} was deleted (holders, pid ${held.pid})`]);
 });
 
 test('the cantmove reason for a program with a large deleted file', async (t) => {
   using held = await holding(['nameless', own('large')], alice);
   const text = `${own('large')} was deleted and holds more than 128 MB (holders, pid ${held.pid})`;
-  t.deepEqual(await why(held.pid), [text]);
+  t.deepEqual(await reasonsOf(held.pid), [text]);
 });
 
 test('the cantmove reason for a program at home with a deleted file that has another link', async (t) => {
   using held = await holding(['renamed', own('linked')], alice);
   const text = `${own('linked')} was deleted, but the file has another name (holders, pid ${held.pid})`;
-  t.deepEqual(await why(held.pid, { atHome: true }), [text]);
-  t.deepEqual(await why(held.pid), [], 'on a host, the file is linked for the migration with the permissions of its user');
+  t.deepEqual(await reasonsOf(held.pid, { atHome: true }), [text]);
+  t.deepEqual(
+    await reasonsOf(held.pid),
+    [],
+    'on a host, the file is linked for the migration with the permissions of its user',
+  );
 });
 
 test('the cantmove reason for a program with a unix socket connected outside the job', async (t) => {
@@ -88,11 +92,11 @@ test('the cantmove reason for a program with a unix socket connected outside the
   const called = once(server, 'connection');
   using held = await holding(['calls', own('server')], { under: ['unshare', '-n'] });
   const [connection] = (await called) as [Socket];
-  const reasons = await why(held.pid, { namespaceFile: `/proc/${held.pid}/ns/net` });
+  const reasons = await reasonsOf(held.pid, { namespaceFile: `/proc/${held.pid}/ns/net` });
   t.deepEqual(reasons, [`unix socket connected to ${own('server')} outside the job (holders, pid ${held.pid})`]);
   using inside = await holding(['ordinary', own('sockets')], { under: ['unshare', '-n'] });
   const root = { uid: 0, gid: 0, groups: [] };
-  t.deepEqual(await why(inside.pid, { user: root, namespaceFile: `/proc/${inside.pid}/ns/net` }), []);
+  t.deepEqual(await reasonsOf(inside.pid, { user: root, namespaceFile: `/proc/${inside.pid}/ns/net` }), []);
   connection.destroy();
 });
 
@@ -111,17 +115,21 @@ test('the cantmove reason for a program with files that its user could not reope
 
   const read = given('read', 0o644);
   using reader = await holding(['reads', read], alice);
-  t.deepEqual(await why(reader.pid), [], 'the user can still open the file');
+  t.deepEqual(await reasonsOf(reader.pid), [], 'the user can still open the file');
   chmodSync(read, 0o600);
-  t.deepEqual(await why(reader.pid), [refused(read, reader.pid)]);
+  t.deepEqual(await reasonsOf(reader.pid), [refused(read, reader.pid)]);
 
   using writer = await holding(['writes', own('written')], alice);
   chmodSync(own('written'), 0o400);
-  t.deepEqual(await why(writer.pid), [refused(own('written'), writer.pid)], 'the file is open for writing, but its mode forbids that');
+  t.deepEqual(
+    await reasonsOf(writer.pid),
+    [refused(own('written'), writer.pid)],
+    'the file is open for writing, but its mode forbids that',
+  );
 
   using mapper = await holding(['maps', own('mapped')], alice);
   chmodSync(own('mapped'), 0o400);
-  t.deepEqual(await why(mapper.pid), [refused(own('mapped'), mapper.pid)], 'mapped for writing');
+  t.deepEqual(await reasonsOf(mapper.pid), [refused(own('mapped'), mapper.pid)], 'mapped for writing');
 
   mkdirSync(own('folder'));
   chmodSync(own('folder'), 0o755);
@@ -129,21 +137,29 @@ test('the cantmove reason for a program with files that its user could not reope
   using deep = await holding(['reads', below], alice);
   using inside = await holding(['within', own('folder')], alice);
   chmodSync(own('folder'), 0o700);
-  t.deepEqual(await why(deep.pid), [refused(below, deep.pid)], 'a parent directory is inaccessible');
-  t.deepEqual(await why(inside.pid), [refused(own('folder'), inside.pid)], 'the working directory is inaccessible');
+  t.deepEqual(await reasonsOf(deep.pid), [refused(below, deep.pid)], 'a parent directory is inaccessible');
+  t.deepEqual(
+    await reasonsOf(inside.pid),
+    [refused(own('folder'), inside.pid)],
+    'the working directory is inaccessible',
+  );
 
   copyFileSync(holders, own('closed'));
   chmodSync(own('closed'), 0o711);
   using program = await holding([own('closed'), 'reads', '/etc/passwd'], alice);
-  t.deepEqual(await why(program.pid), [refused(own('closed'), program.pid, 'closed')], 'the executable is unreadable');
+  t.deepEqual(
+    await reasonsOf(program.pid),
+    [refused(own('closed'), program.pid, 'closed')],
+    'the executable is unreadable',
+  );
 });
 
 test('a file that the user can open only through a supplementary group does not block migration', async (t) => {
   const file = given('shared', 0o640, 61_042);
   using held = await holding(['reads', file]);
-  t.deepEqual(await why(held.pid), []);
+  t.deepEqual(await reasonsOf(held.pid), []);
   const others = { ...alice, groups: [alice.gid] };
-  t.is((await why(held.pid, { user: others })).length, 1);
+  t.is((await reasonsOf(held.pid, { user: others })).length, 1);
 });
 
 test('an open kernel file that the user could not open is detected, since a forged image may request it', async (t) => {

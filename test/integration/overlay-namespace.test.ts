@@ -21,21 +21,21 @@ import { Lan, type LanHost } from '../helpers/lan.ts';
 
 const PREFIX = 'fd00:1:2:0';
 /** The prefix of another cluster. */
-const STRANGE = 'fd77:1:2:0';
+const FOREIGN = 'fd77:1:2:0';
 
 /** Connects two overlay namespaces by an Ethernet link named plump0, because this kernel may have no WireGuard. */
 async function pair(lan: Lan): Promise<[LanHost, LanHost]> {
   const hosts = [lan.host('one'), lan.host('two')] as [LanHost, LanHost];
   for (const [i, host] of hosts.entries()) {
     await host.plug('plump0', 0, '10.0.0.1/32');
-    const addresses = [PREFIX, STRANGE].map((prefix) => `addr add ${prefix}::${i + 1}/64 dev plump0 nodad\n`);
+    const addresses = [PREFIX, FOREIGN].map((prefix) => `addr add ${prefix}::${i + 1}/64 dev plump0 nodad\n`);
     await host.run('ip', ['-batch', '-'], { input: addresses.join('') });
     await setFilter(await withNft(host), PREFIX);
   }
   // Ethernet needs MAC addresses, and the filter blocks neighbour discovery, which WireGuard does not use.
   for (const [i, host] of hosts.entries()) {
     const mac = /link\/ether (\S+)/.exec(await host.run('ip', ['-o', 'link', 'show', 'plump0']))?.[1] ?? '';
-    for (const prefix of [PREFIX, STRANGE])
+    for (const prefix of [PREFIX, FOREIGN])
       await hosts[1 - i]?.run('ip', ['neigh', 'replace', `${prefix}::${i + 1}`, 'lladdr', mac, 'dev', 'plump0']);
   }
   return hosts;
@@ -63,11 +63,11 @@ async function connects(host: LanHost, address: string, port: number): Promise<b
 }
 
 test('sockets opened in the namespace stay in it, and the agent stays out', async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-ns-'));
-  const file = path.join(folder, 'plumpos');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-ns-'));
+  const file = path.join(directory, 'plumpos');
   t.teardown(() => {
     removeNamespace(file);
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
   const before = await runCommand('readlink', ['/proc/thread-self/ns/net']);
   using namespace = openNamespace(file);
@@ -83,22 +83,30 @@ test('sockets opened in the namespace stay in it, and the agent stays out', asyn
   t.throws(() => listenInside(namespace, createServer(), '::1', PORTS.api), { message: /taken/ });
   t.is(await runCommand('readlink', ['/proc/thread-self/ns/net']), before);
   t.throws(() => namespace.run(() => JSON.parse('no')));
-  t.is(await runCommand('readlink', ['/proc/thread-self/ns/net']), before, 'the namespace is restored after an error too');
+  t.is(
+    await runCommand('readlink', ['/proc/thread-self/ns/net']),
+    before,
+    'the namespace is restored after an error too',
+  );
   udp.close();
   server.close();
   using again = openNamespace(file);
-  t.regex(await again.run(() => runCommand('ip', ['-o', 'link', 'show', 'lo'])), /UP/, 'the existing namespace is reopened');
+  t.regex(
+    await again.run(() => runCommand('ip', ['-o', 'link', 'show', 'lo'])),
+    /UP/,
+    'the existing namespace is reopened',
+  );
 });
 
 test('a removed namespace leaves neither mount nor file, and removing it twice is no error', async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-ns-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const file = path.join(folder, 'deep', 'plumpos');
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-ns-'));
+  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+  const file = path.join(directory, 'deep', 'plumpos');
   openNamespace(file)[Symbol.dispose]();
   removeNamespace(file);
   removeNamespace(file);
   t.throws(() => statSync(file));
-  t.false((await runCommand('cat', ['/proc/self/mountinfo'])).includes(folder));
+  t.false((await runCommand('cat', ['/proc/self/mountinfo'])).includes(directory));
 });
 
 test('the filter admits only gossip, load and API traffic, and only for addresses of the cluster', async (t) => {
@@ -122,7 +130,7 @@ test('the filter admits only gossip, load and API traffic, and only for addresse
   t.is(String((await once(load, 'message'))[0]), 'busy');
   for (const socket of [gossip, load]) socket.close();
   speaker.close();
-  t.false(await connects(one, `${STRANGE}::2`, PORTS.api), 'not an address of this cluster');
+  t.false(await connects(one, `${FOREIGN}::2`, PORTS.api), 'not an address of this cluster');
 });
 
 test('NFS is reachable only for the member that it was opened to, and closing it resets connections', async (t) => {
@@ -136,16 +144,16 @@ test('NFS is reachable only for the member that it was opened to, and closing it
     for (const socket of accepted) socket.destroy();
     server.close();
   });
-  const gate = new OverlayFirewall(nftProgram(await withNft(two)));
-  await gate.openNfs(`${PREFIX}::7`, NFS_PORTS.last);
+  const firewall = new OverlayFirewall(nftProgram(await withNft(two)));
+  await firewall.openNfs(`${PREFIX}::7`, NFS_PORTS.last);
   t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'the port is open to another member only');
-  for (const _ of [1, 2]) await gate.openNfs(`${PREFIX}::1`, NFS_PORTS.last);
+  for (const _ of [1, 2]) await firewall.openNfs(`${PREFIX}::1`, NFS_PORTS.last);
   t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last));
   const standing = connectInside(one.namespace, `${PREFIX}::2`, NFS_PORTS.last);
   await once(standing, 'data');
   await setFilter(await withNft(two), PREFIX);
   t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'a restarted agent keeps the open ports');
-  for (const _ of [1, 2]) await gate.closeNfs(`${PREFIX}::1`, NFS_PORTS.last);
+  for (const _ of [1, 2]) await firewall.closeNfs(`${PREFIX}::1`, NFS_PORTS.last);
   const cut = new Promise((resolve) => standing.on('error', resolve));
   standing.write('y');
   t.like(await cut, { code: 'ECONNRESET' });
@@ -155,33 +163,35 @@ test('NFS is reachable only for the member that it was opened to, and closing it
 test("a job's address is tied to the interfaces that it was last placed on", async (t) => {
   await using lan = await Lan.make();
   const [one] = await pair(lan);
-  const gate = new OverlayFirewall(nftProgram(await withNft(one)));
-  await gate.placeJob('198.18.1.5', ['v0a0b0c0d-1']);
-  await gate.placeJob('198.18.1.6', ['v0a0b0c0e-1', 'pj000100020003']);
-  await gate.placeJob('198.18.1.5', ['pj000100020003']);
-  t.deepEqual(await gate.jobInterfaces('198.18.1.5'), ['pj000100020003']);
-  t.deepEqual((await gate.jobInterfaces('198.18.1.6')).toSorted(), ['pj000100020003', 'v0a0b0c0e-1']);
-  await gate.placeJob('198.18.1.6', []);
-  t.deepEqual(await gate.jobInterfaces('198.18.1.6'), []);
+  const firewall = new OverlayFirewall(nftProgram(await withNft(one)));
+  await firewall.placeJob('198.18.1.5', ['v0a0b0c0d-1']);
+  await firewall.placeJob('198.18.1.6', ['v0a0b0c0e-1', 'pj000100020003']);
+  await firewall.placeJob('198.18.1.5', ['pj000100020003']);
+  t.deepEqual(await firewall.jobInterfaces('198.18.1.5'), ['pj000100020003']);
+  t.deepEqual((await firewall.jobInterfaces('198.18.1.6')).toSorted(), ['pj000100020003', 'v0a0b0c0e-1']);
+  await firewall.placeJob('198.18.1.6', []);
+  t.deepEqual(await firewall.jobInterfaces('198.18.1.6'), []);
 });
 
 test.serial('on a kernel without WireGuard the overlay says so and leaves nothing behind', async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-ov-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-ov-'));
+  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   // This `ip` answers as the real one does on such a kernel, so the test runs where WireGuard exists, too.
   const searchPath = process.env['PATH'];
   const refuse = 'case "$*" in *"type wireguard"*) echo "Error: Unknown device type." >&2; exit 2 ;; esac';
-  writeFileSync(path.join(folder, 'ip'), `#!/bin/sh\n${refuse}\nPATH='${searchPath}' exec ip "$@"\n`, { mode: 0o755 });
-  process.env['PATH'] = `${folder}:${searchPath}`;
+  writeFileSync(path.join(directory, 'ip'), `#!/bin/sh\n${refuse}\nPATH='${searchPath}' exec ip "$@"\n`, {
+    mode: 0o755,
+  });
+  process.env['PATH'] = `${directory}:${searchPath}`;
   t.teardown(() => void (process.env['PATH'] = searchPath));
-  const file = path.join(folder, 'plumpos');
+  const file = path.join(directory, 'plumpos');
   const overlay = await startOverlay(
     {
       secret: Buffer.alloc(32, 1),
       nics: { list: () => [], onChange: () => ({ [Symbol.dispose]() {} }) },
       clock: systemClock(),
       log: makeLog({ write: () => {}, wall: () => 0 }),
-      system: { namespaceFile: file, keyFile: path.join(folder, 'key') },
+      system: { namespaceFile: file, keyFile: path.join(directory, 'key') },
     },
     new AbortController().signal,
   );

@@ -11,22 +11,22 @@ import { buffer } from 'node:stream/consumers';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
 const programs = await nativePrograms();
-const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-relay-'));
+const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-relay-'));
 const ID = '00c0ffee';
 const TOKEN = 'a'.repeat(32);
 const DEPUTY = 'b'.repeat(32);
-chmodSync(folder, 0o755);
+chmodSync(directory, 0o755);
 const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
 const closed = (socket: Socket) => new Promise((done) => socket.once('close', done));
 
 /** Two members' relays on one overlay, which is simulated by a network namespace with both addresses. */
-const members = ['fd00::1', 'fd00::2'].map((address, i) => ({ address, run: path.join(folder, `member${i + 1}`) }));
+const members = ['fd00::1', 'fd00::2'].map((address, i) => ({ address, run: path.join(directory, `member${i + 1}`) }));
 const [home, host] = members as [(typeof members)[0], (typeof members)[0]];
 const stop: (() => unknown)[] = [];
 
 test.before(async () => {
-  const netns = path.join(folder, 'overlay');
+  const netns = path.join(directory, 'overlay');
   writeFileSync(netns, '');
   const setUp = 'ip link set lo up; for a in fd00::1 fd00::2 fd00::3; do ip addr add $a/64 dev lo nodad; done';
   execFileSync('unshare', [`--net=${netns}`, 'sh', '-ec', setUp]);
@@ -42,21 +42,21 @@ test.before(async () => {
     stop.push(() => relay.kill('SIGKILL'));
   }
   for (const { run } of members) while (!existsSync(path.join(run, 'relay.sock'))) await pause(10);
-  const echo = createServer((socket) => socket.on('error', () => {}).pipe(socket)).listen(path.join(folder, 'shim'));
+  const echo = createServer((socket) => socket.on('error', () => {}).pipe(socket)).listen(path.join(directory, 'shim'));
   await once(echo, 'listening');
   stop.push(() => echo.close());
 });
 
 test.after.always(() => {
-  for (const one of stop.toReversed()) one();
-  rmSync(folder, { recursive: true });
+  for (const cleanup of stop.toReversed()) cleanup();
+  rmSync(directory, { recursive: true });
 });
 
 const write = (member: typeof home, name: string, line: string) =>
   writeFileSync(path.join(member.run, 'relay', `${name}-${ID}`), `${line}\n`);
 
 /** Sends a request line and `more` as a deputy, and returns everything received until the connection closes. */
-async function say(line: string, more: Buffer = Buffer.alloc(0)): Promise<Buffer> {
+async function request(line: string, more: Buffer = Buffer.alloc(0)): Promise<Buffer> {
   const socket = connect(path.join(home.run, 'relay.sock'));
   socket.write(Buffer.concat([Buffer.from(line), more]));
   let got = Buffer.alloc(0);
@@ -70,31 +70,31 @@ async function say(line: string, more: Buffer = Buffer.alloc(0)): Promise<Buffer
 }
 
 test.serial('the relay connects a deputy to a local shim, or tells it to wait or that the job is over', async (t) => {
-  write(home, 'out', `0 ${DEPUTY} local ${folder}/shim`);
-  t.is(`${await say(`${ID} ${DEPUTY}\n`, Buffer.from('hello'))}`, '+\nhello');
+  write(home, 'out', `0 ${DEPUTY} local ${directory}/shim`);
+  t.is(`${await request(`${ID} ${DEPUTY}\n`, Buffer.from('hello'))}`, '+\nhello');
   write(home, 'out', `0 ${DEPUTY} wait`);
-  t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n');
-  write(home, 'out', `0 ${DEPUTY} local ${folder}/no-such-socket`);
-  t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n');
+  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n');
+  write(home, 'out', `0 ${DEPUTY} local ${directory}/no-such-socket`);
+  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n');
   write(home, 'out', `0 ${DEPUTY} over 125 n2 is lost`);
-  t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, '-125 n2 is lost\n');
-  t.regex(`${await say(`${ID} ${TOKEN}\n`)}`, /^-125 /, 'another token');
-  t.regex(`${await say(`11 ${DEPUTY}\n`)}`, /^-125 /, 'another job');
-  t.regex(`${await say(`../x ${DEPUTY}\n`)}`, /^-125 /, 'an invalid job ID');
+  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, '-125 n2 is lost\n');
+  t.regex(`${await request(`${ID} ${TOKEN}\n`)}`, /^-125 /, 'another token');
+  t.regex(`${await request(`11 ${DEPUTY}\n`)}`, /^-125 /, 'another job');
+  t.regex(`${await request(`../x ${DEPUTY}\n`)}`, /^-125 /, 'an invalid job ID');
 });
 
 test.serial('an idle control connection from the agent does not block jobs', async (t) => {
-  write(home, 'out', `0 ${DEPUTY} local ${folder}/shim`);
+  write(home, 'out', `0 ${DEPUTY} local ${directory}/shim`);
   const busy = connect(path.join(home.run, 'relay.ctl'));
   await once(busy, 'connect');
   await pause(200);
-  t.is(`${await say(`${ID} ${DEPUTY}\n`, Buffer.from('hello'))}`, '+\nhello');
+  t.is(`${await request(`${ID} ${DEPUTY}\n`, Buffer.from('hello'))}`, '+\nhello');
   busy.write('close 00000000\n');
   t.is(`${await buffer(busy)}`, 'ok\n');
 });
 
 test.serial('another user cannot reach a job, even with its token', async (t) => {
-  write(home, 'out', `4242 ${DEPUTY} local ${folder}/shim`);
+  write(home, 'out', `4242 ${DEPUTY} local ${directory}/shim`);
   const script = `$s = IO::Socket::UNIX->new(Peer => "${home.run}/relay.sock"); print $s "${ID} ${DEPUTY}\\n"; print scalar <$s>`;
   const as = (uid: number) => {
     return execFileSync(
@@ -107,30 +107,29 @@ test.serial('another user cannot reach a job, even with its token', async (t) =>
   t.regex(as(4243), /^-125 /);
 });
 
-test.serial(
-  'a remote job is reachable only with the right home, generation and token',
-  async (t) => {
-    write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
-    t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'the host does not know it yet');
-    write(host, 'in', `${home.address} 3 ${TOKEN} ${folder}/shim`);
-    const bytes = Buffer.alloc(8 << 20, 'some bytes ');
-    const got = await say(`${ID} ${DEPUTY}\n`, bytes);
-    t.true(got.equals(Buffer.concat([Buffer.from('+\n'), bytes])));
-    for (const wrong of [`fd00::3 3 ${TOKEN}`, `${home.address} 4 ${TOKEN}`, `${home.address} 3 ${DEPUTY}`]) {
-      write(host, 'in', `${wrong} ${folder}/shim`);
-      t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', wrong);
-    }
-    write(home, 'out', `0 ${DEPUTY} peer fd00::9 3 ${TOKEN}`);
-    t.is(`${await say(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'the host is unreachable');
-  },
-);
+test.serial('a remote job is reachable only with the right home, generation and token', async (t) => {
+  write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
+  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'the host does not know it yet');
+  write(host, 'in', `${home.address} 3 ${TOKEN} ${directory}/shim`);
+  const bytes = Buffer.alloc(8 << 20, 'some bytes ');
+  const got = await request(`${ID} ${DEPUTY}\n`, bytes);
+  t.true(got.equals(Buffer.concat([Buffer.from('+\n'), bytes])));
+  for (const wrong of [`fd00::3 3 ${TOKEN}`, `${home.address} 4 ${TOKEN}`, `${home.address} 3 ${DEPUTY}`]) {
+    write(host, 'in', `${wrong} ${directory}/shim`);
+    t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n', wrong);
+  }
+  write(home, 'out', `0 ${DEPUTY} peer fd00::9 3 ${TOKEN}`);
+  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'the host is unreachable');
+});
 
 test.serial('a stalled reader blocks the writer, and a close command ends all connections of a job', async (t) => {
   write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
-  const deaf: Server = createServer((socket) => socket.on('error', () => {}).pause()).listen(path.join(folder, 'deaf'));
+  const deaf: Server = createServer((socket) => socket.on('error', () => {}).pause()).listen(
+    path.join(directory, 'deaf'),
+  );
   await once(deaf, 'listening');
   stop.push(() => deaf.close());
-  write(host, 'in', `${home.address} 3 ${TOKEN} ${folder}/deaf`);
+  write(host, 'in', `${home.address} 3 ${TOKEN} ${directory}/deaf`);
   const socket = connect(path.join(home.run, 'relay.sock'));
   socket.on('error', () => {});
   socket.write(`${ID} ${DEPUTY}\n`);
@@ -143,7 +142,7 @@ test.serial('a stalled reader blocks the writer, and a close command ends all co
   control.write(`close ${ID}\n`);
   t.is(`${await buffer(control)}`, 'ok\n');
   await over;
-  const most = execFileSync('pgrep', ['-x', 'relay'], { encoding: 'utf8' })
+  const sizes = execFileSync('pgrep', ['-x', 'relay'], { encoding: 'utf8' })
     .trim()
     .split('\n')
     .map((pid) => {
@@ -153,5 +152,5 @@ test.serial('a stalled reader blocks the writer, and a close command ends all co
         return 0;
       }
     });
-  t.true(Math.max(...most) < 1024, `${most}`);
+  t.true(Math.max(...sizes) < 1024, `${sizes}`);
 });

@@ -8,9 +8,9 @@ import { removeDirectory } from '#runtime/head/remove-directory.ts';
 import { bindMount } from '#runtime/linux/mounts.ts';
 
 test('leaving deletes nothing through a mount that a killed agent left', (t) => {
-  const room = mkdtempSync(path.join(tmpdir(), 'plumpos-leave-'));
-  t.teardown(() => rmSync(room, { recursive: true, force: true }));
-  const [kept, ours] = [path.join(room, 'root'), path.join(room, 'run')];
+  const base = mkdtempSync(path.join(tmpdir(), 'plumpos-leave-'));
+  t.teardown(() => rmSync(base, { recursive: true, force: true }));
+  const [kept, ours] = [path.join(base, 'root'), path.join(base, 'run')];
   mkdirSync(kept);
   writeFileSync(path.join(kept, 'precious'), 'yes');
   mkdirSync(path.join(ours, 'export/1000'), { recursive: true });

@@ -4,23 +4,23 @@ import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { JobRoom, type Request } from '../helpers/job-room.ts';
+import { JobRig, type Request } from '../helpers/job-room.ts';
 
 // Set up in a hook, so that a run that matches no test of this file does not pay for it.
-let room: JobRoom;
+let rig: JobRig;
 test.before(async () => {
-  room = await JobRoom.open();
+  rig = await JobRig.open();
 });
-test.after.always(() => room[Symbol.asyncDispose]());
+test.after.always(() => rig[Symbol.asyncDispose]());
 
 /** Returns the request that a command line sends to the agent. No job is started. */
-async function asked(command: string): Promise<Record<string, readonly string[]>> {
-  room.refusal = 'fail 99 not today\n';
-  const before = room.requests.length;
-  const { status, stderr } = await room.sh(command);
-  room.refusal = undefined;
+async function requestOf(command: string): Promise<Record<string, readonly string[]>> {
+  rig.refusal = 'fail 99 not today\n';
+  const before = rig.requests.length;
+  const { status, stderr } = await rig.sh(command);
+  rig.refusal = undefined;
   if (status !== 99) throw new Error(`${status}: ${stderr}`);
-  const request = room.requests[before] as Request;
+  const request = rig.requests[before] as Request;
   const placing = [
     'on',
     'home',
@@ -44,42 +44,45 @@ async function asked(command: string): Promise<Record<string, readonly string[]>
 }
 
 test.serial('the options of run reach the agent, and the rest is the program', async (t) => {
-  t.deepEqual(await asked('plumpos run true'), { arg: ['true'] });
-  t.deepEqual(await asked('plumpos run --cpu-baseline true'), { cpubaseline: ['1'], arg: ['true'] });
-  t.deepEqual(await asked('plumpos run --on n1,n3 --mem 2G --cpu=2 --nomig -- ls --on -l'), {
+  t.deepEqual(await requestOf('plumpos run true'), { arg: ['true'] });
+  t.deepEqual(await requestOf('plumpos run --cpu-baseline true'), { cpubaseline: ['1'], arg: ['true'] });
+  t.deepEqual(await requestOf('plumpos run --on n1,n3 --mem 2G --cpu=2 --nomig -- ls --on -l'), {
     on: ['n1,n3'],
     mem: [`${2 ** 31}`],
     cpu: ['2'],
     nomig: ['1'],
     arg: ['ls', '--on', '-l'],
   });
-  t.deepEqual(await asked('plumpos run --home --net host --publish 8080 --publish 10.0.0.1:81 --lost-ttl 10m cat'), {
-    home: ['1'],
-    net: ['host'],
-    publish: ['8080', '10.0.0.1:81'],
-    lostttl: ['600'],
-    arg: ['cat'],
-  });
-  t.deepEqual(await asked('PLUMPOS_MEM=1M PLUMPOS_NOMIG=1 PLUMPOS_HOME=0 plumpos run --mem 5 true'), {
+  t.deepEqual(
+    await requestOf('plumpos run --home --net host --publish 8080 --publish 10.0.0.1:81 --lost-ttl 10m cat'),
+    {
+      home: ['1'],
+      net: ['host'],
+      publish: ['8080', '10.0.0.1:81'],
+      lostttl: ['600'],
+      arg: ['cat'],
+    },
+  );
+  t.deepEqual(await requestOf('PLUMPOS_MEM=1M PLUMPOS_NOMIG=1 PLUMPOS_HOME=0 plumpos run --mem 5 true'), {
     mem: ['5'],
     nomig: ['1'],
     arg: ['true'],
   });
-  t.deepEqual(await asked('PLUMPOS_ON=n1 plumpos run --home true'), { home: ['1'], arg: ['true'] });
-  t.deepEqual(await asked('plumpos run --only n1,n2 --not n2 ls'), { only: ['n1,n2'], not: ['n2'], arg: ['ls'] });
-  t.deepEqual(await asked("plumpos sh -c 'a b'"), { arg: ['sh', '-c', 'a b'] });
+  t.deepEqual(await requestOf('PLUMPOS_ON=n1 plumpos run --home true'), { home: ['1'], arg: ['true'] });
+  t.deepEqual(await requestOf('plumpos run --only n1,n2 --not n2 ls'), { only: ['n1,n2'], not: ['n2'], arg: ['ls'] });
+  t.deepEqual(await requestOf("plumpos sh -c 'a b'"), { arg: ['sh', '-c', 'a b'] });
 });
 
 test.serial('plumpos.config.json supplies defaults that flags and the environment override', async (t) => {
   const here = (config: string, command: string) => {
-    writeFileSync(path.join(room.folder, 'plumpos.config.json'), config);
-    return `cd ${room.folder} && ${command}`;
+    writeFileSync(path.join(rig.folder, 'plumpos.config.json'), config);
+    return `cd ${rig.folder} && ${command}`;
   };
   const config = JSON.stringify({
     build: { compress: ['xz', { a: null }] },
     run: { on: ['n1', 'n2'], mem: '2\u0047', cpu: 3, nomig: true, detach: false, publish: [80, '81'] },
   });
-  t.deepEqual(await asked(here(config, 'plumpos run true')), {
+  t.deepEqual(await requestOf(here(config, 'plumpos run true')), {
     on: ['n1,n2'],
     mem: [`${2 ** 31}`],
     cpu: ['3'],
@@ -87,10 +90,10 @@ test.serial('plumpos.config.json supplies defaults that flags and the environmen
     publish: ['80', '81'],
     arg: ['true'],
   });
-  await t.throwsAsync(asked(here('{"run": {"memm": "2G"}}', 'plumpos run true')), {
+  await t.throwsAsync(requestOf(here('{"run": {"memm": "2G"}}', 'plumpos run true')), {
     message: /^78: .*'run' has no option 'memm'/,
   });
-  t.deepEqual(await asked(here(config, 'PLUMPOS_CPU=2 PLUMPOS_PUBLISH=90,91 plumpos run --home --mem 1 true')), {
+  t.deepEqual(await requestOf(here(config, 'PLUMPOS_CPU=2 PLUMPOS_PUBLISH=90,91 plumpos run --home --mem 1 true')), {
     home: ['1'],
     mem: ['1'],
     cpu: ['2'],
@@ -98,11 +101,14 @@ test.serial('plumpos.config.json supplies defaults that flags and the environmen
     publish: ['90', '91'],
     arg: ['true'],
   });
-  t.deepEqual(await asked(here('{"run":{"home":true}}', 'plumpos sh -c x')), { home: ['1'], arg: ['sh', '-c', 'x'] });
-  const file = path.join(room.folder, 'plumpos.config.json');
+  t.deepEqual(await requestOf(here('{"run":{"home":true}}', 'plumpos sh -c x')), {
+    home: ['1'],
+    arg: ['sh', '-c', 'x'],
+  });
+  const file = path.join(rig.folder, 'plumpos.config.json');
   const syntax = (cause: string) => [78, `plumpos: ${file} is not valid JSON: ${cause} (PLUMP_CONFIG)\n`];
   const invalid = (line: number, cause: string) => [78, `plumpos: ${file}:${line}: ${cause} (PLUMP_CONFIG)\n`];
-  t.deepEqual(await asked(here('\ufeff{"run":\r\n{"home":true}}', 'plumpos run x')), { home: ['1'], arg: ['x'] });
+  t.deepEqual(await requestOf(here('\ufeff{"run":\r\n{"home":true}}', 'plumpos run x')), { home: ['1'], arg: ['x'] });
   const wrong = {
     '{"run":{"mem":"2G"}': syntax("line 1: expected ',' or '}', found the end of the file"),
     '{"run":{"mem":2G}}': syntax("line 1: expected ',' or '}'"),
@@ -118,46 +124,46 @@ test.serial('plumpos.config.json supplies defaults that flags and the environmen
       `plumpos: ${file}:2: --mem takes a size, as 512M or 2G, not 'true' (PLUMP_USAGE)\n  plumpos run --help\n`,
     ],
   };
-  for (const [text, [status, words]] of Object.entries(wrong)) {
-    const end = await room.sh(here(text, 'plumpos run true'));
-    t.deepEqual([end.status, end.stderr], [status, words], text);
+  for (const [text, [status, message]] of Object.entries(wrong)) {
+    const end = await rig.sh(here(text, 'plumpos run true'));
+    t.deepEqual([end.status, end.stderr], [status, message], text);
   }
 });
 
 test.serial('the openMosix command names accept their original arguments', async (t) => {
   for (const name of ['mosrun', 'runon', 'runhome', 'nomig', 'cpujob', 'iojob', 'nodecay', 'slowdecay', 'fastdecay'])
-    symlinkSync('plumpos', path.join(room.programs, name));
-  t.deepEqual(await asked('mosrun ls -l'), { arg: ['ls', '-l'] });
-  t.deepEqual(await asked('mosrun -h ls -l'), { home: ['1'], nomig: ['1'], arg: ['ls', '-l'] });
-  t.deepEqual(await asked('mosrun 258 ls'), { on: ['258'], arg: ['ls'] });
-  t.deepEqual(await asked('mosrun 258,300 ls'), { on: ['258,300'], arg: ['ls'] });
-  t.deepEqual(await asked('mosrun n2 ls'), { on: ['n2'], arg: ['ls'] });
-  t.deepEqual(await asked('mosrun --mem 1K ls'), { mem: ['1024'], arg: ['ls'] });
-  t.deepEqual(await asked('runon n2 ls'), { on: ['n2'], nomig: ['1'], arg: ['ls'] });
-  t.deepEqual(await asked('runhome ls'), { home: ['1'], nomig: ['1'], arg: ['ls'] });
-  t.deepEqual(await asked('cpujob ls -l'), { cpujob: ['1'], arg: ['ls', '-l'] });
-  t.deepEqual(await asked('iojob ls'), { iojob: ['1'], arg: ['ls'] });
-  t.deepEqual(await asked('nodecay ls'), { decay: ['no'], arg: ['ls'] });
-  t.deepEqual(await asked('slowdecay ls'), { decay: ['slow'], arg: ['ls'] });
-  t.deepEqual(await asked('fastdecay ls'), { decay: ['fast'], arg: ['ls'] });
-  t.deepEqual(await asked('PLUMPOS_IOJOB=1 cpujob ls'), { cpujob: ['1'], arg: ['ls'] });
-  t.deepEqual(await asked('plumpos run --cpujob --decay slow ls'), { cpujob: ['1'], decay: ['slow'], arg: ['ls'] });
-  t.deepEqual(await asked('nomig ls -h'), { home: ['1'], nomig: ['1'], arg: ['ls', '-h'] });
+    symlinkSync('plumpos', path.join(rig.programs, name));
+  t.deepEqual(await requestOf('mosrun ls -l'), { arg: ['ls', '-l'] });
+  t.deepEqual(await requestOf('mosrun -h ls -l'), { home: ['1'], nomig: ['1'], arg: ['ls', '-l'] });
+  t.deepEqual(await requestOf('mosrun 258 ls'), { on: ['258'], arg: ['ls'] });
+  t.deepEqual(await requestOf('mosrun 258,300 ls'), { on: ['258,300'], arg: ['ls'] });
+  t.deepEqual(await requestOf('mosrun n2 ls'), { on: ['n2'], arg: ['ls'] });
+  t.deepEqual(await requestOf('mosrun --mem 1K ls'), { mem: ['1024'], arg: ['ls'] });
+  t.deepEqual(await requestOf('runon n2 ls'), { on: ['n2'], nomig: ['1'], arg: ['ls'] });
+  t.deepEqual(await requestOf('runhome ls'), { home: ['1'], nomig: ['1'], arg: ['ls'] });
+  t.deepEqual(await requestOf('cpujob ls -l'), { cpujob: ['1'], arg: ['ls', '-l'] });
+  t.deepEqual(await requestOf('iojob ls'), { iojob: ['1'], arg: ['ls'] });
+  t.deepEqual(await requestOf('nodecay ls'), { decay: ['no'], arg: ['ls'] });
+  t.deepEqual(await requestOf('slowdecay ls'), { decay: ['slow'], arg: ['ls'] });
+  t.deepEqual(await requestOf('fastdecay ls'), { decay: ['fast'], arg: ['ls'] });
+  t.deepEqual(await requestOf('PLUMPOS_IOJOB=1 cpujob ls'), { cpujob: ['1'], arg: ['ls'] });
+  t.deepEqual(await requestOf('plumpos run --cpujob --decay slow ls'), { cpujob: ['1'], decay: ['slow'], arg: ['ls'] });
+  t.deepEqual(await requestOf('nomig ls -h'), { home: ['1'], nomig: ['1'], arg: ['ls', '-h'] });
 });
 
 test.serial('a program for another architecture gets an error that names it', async (t) => {
-  const program = path.join(room.programs, 'pi');
+  const program = path.join(rig.programs, 'pi');
   const elf = Buffer.alloc(64);
   elf.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1]);
   elf.set([2, 0, 183, 0], 16);
   writeFileSync(program, elf, { mode: 0o755 });
-  const { status, stderr } = await room.sh('plumpos run pi');
+  const { status, stderr } = await rig.sh('plumpos run pi');
   t.is(status, 126);
   t.is(stderr, 'plumpos run: pi: it is a program for 64-bit ARM; members are PCs (x86-64)\n');
 });
 
 test.serial('a usage error exits with status 2 and sends no request to the agent', async (t) => {
-  const before = room.requests.length;
+  const before = rig.requests.length;
   const cases = {
     'plumpos run': 'plumpos run: a program is required',
     'plumpos run --od x': "unknown option '--od'",
@@ -176,37 +182,40 @@ test.serial('a usage error exits with status 2 and sends no request to the agent
     'plumpos run --decay never x': "--decay takes 'no', 'slow' or 'fast', not 'never'",
     'runon n1': 'runon takes a NODE and a PROGRAM',
   };
-  for (const [command, words] of Object.entries(cases)) {
-    const { status, stderr } = await room.sh(command);
-    t.deepEqual([status, stderr], [2, `plumpos: ${words} (PLUMP_USAGE)\n  plumpos run --help\n`], command);
+  for (const [command, message] of Object.entries(cases)) {
+    const { status, stderr } = await rig.sh(command);
+    t.deepEqual([status, stderr], [2, `plumpos: ${message} (PLUMP_USAGE)\n  plumpos run --help\n`], command);
   }
-  t.regex((await room.sh('setsid plumpos run --tty true')).stderr, /there is no terminal here/);
-  t.is(room.requests.length, before);
+  t.regex((await rig.sh('setsid plumpos run --tty true')).stderr, /there is no terminal here/);
+  t.is(rig.requests.length, before);
 });
 
-test.serial('a program is not started again if the agent disconnects during the start, not even by plumpos sh', async (t) => {
-  // The agent receives the request and then becomes unreachable.
-  room.refusal = 'note so far, so good\n';
-  const socket = path.join(room.folder, 'run.sock');
-  const gone = room.sh("plumpos sh -c 'echo begun'", { uid: 1234 });
-  const before = room.requests.length;
-  while (room.requests.length === before) await wait(5);
-  chmodSync(socket, 0);
-  const { status, stdout, stderr } = await gone;
-  chmodSync(socket, 0o666);
-  room.refusal = undefined;
-  t.deepEqual([status, `${stdout}`], [125, '']);
-  t.regex(
-    `${stderr}`,
-    /^plumpos run: the agent disconnected during the start: the program may or may not have started$/m,
-  );
-});
+test.serial(
+  'a program is not started again if the agent disconnects during the start, not even by plumpos sh',
+  async (t) => {
+    // The agent receives the request and then becomes unreachable.
+    rig.refusal = 'note so far, so good\n';
+    const socket = path.join(rig.folder, 'run.sock');
+    const gone = rig.sh("plumpos sh -c 'echo begun'", { uid: 1234 });
+    const before = rig.requests.length;
+    while (rig.requests.length === before) await wait(5);
+    chmodSync(socket, 0);
+    const { status, stdout, stderr } = await gone;
+    chmodSync(socket, 0o666);
+    rig.refusal = undefined;
+    t.deepEqual([status, `${stdout}`], [125, '']);
+    t.regex(
+      `${stderr}`,
+      /^plumpos run: the agent disconnected during the start: the program may or may not have started$/m,
+    );
+  },
+);
 
 test.serial("the agent's advice after SIGILL reaches a piped stderr, after the program's own output", async (t) => {
-  room.advice = 'use --not n1';
-  t.teardown(() => void (room.advice = ''));
+  rig.advice = 'use --not n1';
+  t.teardown(() => void (rig.advice = ''));
   for (const script of ['kill -ILL $$', 'exit 132']) {
-    const { stdout } = await room.sh(`{ plumpos run sh -c 'echo own >&2; ${script}'; echo "status $?"; } 2>&1 | cat`);
+    const { stdout } = await rig.sh(`{ plumpos run sh -c 'echo own >&2; ${script}'; echo "status $?"; } 2>&1 | cat`);
     t.regex(`${stdout}`, /own\nplumpos run: use --not n1\n(.*\n)?status 132\n$/);
   }
 });

@@ -70,11 +70,11 @@ async function fetched(t: ExecutionContext, archive: Archive) {
   const source = { uri: archive.address, suites: ['here'], components: ['main'], fields: { Trusted: 'yes' } };
   const apt = await AptRoot.open({ cache, sources: [source], kind: 'deb-src', notice: () => {} });
   return async (name: string, version = '1') => {
-    const folder = path.join(cache, 'out');
-    mkdirSync(folder, { recursive: true });
-    const why = await fetchSource(apt, { name, version, of: [] }, path.join(cache, 'sources'), folder);
-    const files = readdirSync(folder).filter((file) => file.startsWith(name));
-    return why ?? Object.fromEntries(files.map((file) => [file, readFileSync(path.join(folder, file), 'utf8')]));
+    const directory = path.join(cache, 'out');
+    mkdirSync(directory, { recursive: true });
+    const failure = await fetchSource(apt, { name, version, of: [] }, path.join(cache, 'sources'), directory);
+    const files = readdirSync(directory).filter((file) => file.startsWith(name));
+    return failure ?? Object.fromEntries(files.map((file) => [file, readFileSync(path.join(directory, file), 'utf8')]));
   };
 }
 

@@ -6,15 +6,15 @@ import type { Rates, SpeedView } from '#runtime/model/speed.ts';
 import { calibrate } from '#runtime/balance/linux/calibrate.ts';
 import { readCpus } from '#runtime/balance/linux/cpu-topology.ts';
 import { runCommand } from '#runtime/linux/run-command.ts';
-import { HomeRoom } from '../helpers/home-room.ts';
+import { HomeRig } from '../helpers/home-room.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
 // The setup is in a hook, so that a run that matches only tests of other files does not wait for it.
-let room: HomeRoom;
+let room: HomeRig;
 let program: string;
 test.before(async () => {
   program = path.join(await nativePrograms(), 'calibrate');
-  room = await HomeRoom.open();
+  room = await HomeRig.open();
 });
 test.after.always(() => room[Symbol.asyncDispose]());
 

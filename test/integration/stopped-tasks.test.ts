@@ -9,16 +9,16 @@ import test from 'ava';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
 const shim = path.join(await nativePrograms(), 'shim');
-const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-tasks-'));
-test.after.always(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-tasks-'));
+test.after.always(() => rmSync(directory, { recursive: true }));
 
 /** struct flock of bytes 5 to 14. */
 const RANGE = 'pack("s s x4 q q i x4", F_WRLCK, 0, 5, 10, 0)';
 
 /** Runs `shim` and returns its output and exit status. */
-function run(words: readonly string[], input = ''): { lines: Record<string, unknown>[]; text: string; status: number } {
+function run(args: readonly string[], input = ''): { lines: Record<string, unknown>[]; text: string; status: number } {
   try {
-    const text = execFileSync(shim, words, { input, encoding: 'utf8' });
+    const text = execFileSync(shim, args, { input, encoding: 'utf8' });
     return { lines: parse(text), text, status: 0 };
   } catch (error) {
     const { stdout, status } = error as { stdout: string; status: number };
@@ -38,7 +38,7 @@ function perl(work: string): ChildProcess {
   const open = 'open(A, "+>>", "a"); open(B, "+>>", "b"); $| = 1;';
   const range = `$range = ${RANGE};`;
   return spawn('/usr/bin/perl', ['-MFcntl', '-e', `${open} ${range} ${work}`], {
-    cwd: folder,
+    cwd: directory,
     stdio: ['pipe', 'pipe', 'inherit'],
   });
 }
@@ -67,7 +67,13 @@ test.serial('the locks of a stopped program can be listed, released and reacquir
   while (state(pid) !== 'T') await new Promise((done) => setTimeout(done, 5));
 
   const listed = run(['locks', `${pid}`]);
-  const short = listed.lines.map((one) => [one['inside'], one['kind'], one['mode'], one['start'], one['end']]);
+  const short = listed.lines.map((entry) => [
+    entry['inside'],
+    entry['kind'],
+    entry['mode'],
+    entry['start'],
+    entry['end'],
+  ]);
   t.deepEqual(short, [
     [pid, 'fcntl', 'write', 5, 14],
     [pid, 'flock', 'write', 0, -1],
@@ -105,18 +111,18 @@ test.serial('a TCP connection that was left in repair mode is resumed', async (t
   const repair =
     '<STDIN>; setsockopt($c, 6, 19, pack("i", 1)) or die $!; print "repair\\n"; <STDIN>; print $c "hello\\n"; $c->flush; <STDIN>;';
   const holder = perl(server + repair);
-  const said = holder.stdout?.setEncoding('utf8') as NodeJS.ReadableStream;
-  const [port] = (await once(said, 'data')) as [string];
+  const output = holder.stdout?.setEncoding('utf8') as NodeJS.ReadableStream;
+  const [port] = (await once(output, 'data')) as [string];
   const peer = spawn('/usr/bin/perl', [
     '-MIO::Socket::INET',
     '-e',
     `$| = 1; $s = IO::Socket::INET->new("127.0.0.1:${port.trim()}"); print scalar <$s>`,
   ]);
   holder.stdin?.write('\n');
-  await once(said, 'data');
+  await once(output, 'data');
   process.kill(holder.pid ?? 0, 'SIGSTOP');
   const { lines, status } = run(['unrepair', `${holder.pid}`]);
-  t.deepEqual([status, lines.map((one) => one['unrepaired'])], [0, [true]]);
+  t.deepEqual([status, lines.map((entry) => entry['unrepaired'])], [0, [true]]);
   process.kill(holder.pid ?? 0, 'SIGCONT');
   holder.stdin?.write('\n');
   t.is(`${(await once(peer.stdout, 'data'))[0]}`, 'hello\n');
@@ -124,42 +130,39 @@ test.serial('a TCP connection that was left in repair mode is resumed', async (t
   peer.kill('SIGKILL');
 });
 
-test.serial(
-  'shim criu sets groups, private mounts and no_new_privs, and exposes only images and programs',
-  (t) => {
-    // Like a real guest, it must be outside /tmp, because the sandbox has a private /tmp.
-    const root = mkdtempSync('/run/plumpos-seal-');
-    t.teardown(() => rmSync(root, { recursive: true }));
-    const records = [
-      `root=${root}`,
-      'group=7',
-      'group=9',
-      'mount=tmpfs\t\t/m\tnosuid,nodev\t',
-      'netns=/proc/self/ns/net',
-    ];
-    const script = [
-      "grep -E '^(Groups|NoNewPrivs):' /proc/self/status",
-      `grep -c ' ${root}/m .*nosuid,nodev' /proc/self/mountinfo`,
-      'readlink /proc/self/fd/9',
-      `for at in /usr /sys ${folder} ${root} ${root}/img ${root}/m /tmp; do touch $at/made 2>/dev/null && echo "$at"; done`,
-      'ls /run /etc | grep -vE "^(/|$|plumpos-seal-|criu.kdat$|ld.so.cache$)"',
-      // Other processes must not be reachable, or their roots would expose this machine's files.
-      `for one in /proc/[0-9]*; do test -e $one/root/etc/passwd && echo "$one"; done; :`,
-    ];
-    const around = `for one in img dev m; do mkdir -p ${root}/$one; mount -t tmpfs own ${root}/$one; done; exec "$@"`;
-    const text = execFileSync(
-      'unshare',
-      ['-m', 'sh', '-ec', around, 'sh', shim, 'criu', '--', 'sh', '-c', script.join('\n')],
-      {
-        input: records.map((one) => `${one}\0`).join(''),
-        encoding: 'utf8',
-      },
-    );
-    const [mounted, groups, privileges, own, net, ...written] = text.trimEnd().split('\n');
-    t.deepEqual([mounted, groups, privileges, own], ['mounted', 'Groups:\t7 9 ', 'NoNewPrivs:\t1', '1']);
-    t.regex(net ?? '', /net/);
-    t.deepEqual(written, [`${root}/img`, `${root}/m`, '/tmp']);
-    t.notRegex(readFileSync('/proc/self/mountinfo', 'utf8'), new RegExp(root));
-    t.false(existsSync('/tmp/made'));
-  },
-);
+test.serial('shim criu sets groups, private mounts and no_new_privs, and exposes only images and programs', (t) => {
+  // Like a real guest, it must be outside /tmp, because the sandbox has a private /tmp.
+  const root = mkdtempSync('/run/plumpos-seal-');
+  t.teardown(() => rmSync(root, { recursive: true }));
+  const records = [
+    `root=${root}`,
+    'group=7',
+    'group=9',
+    'mount=tmpfs\t\t/m\tnosuid,nodev\t',
+    'netns=/proc/self/ns/net',
+  ];
+  const script = [
+    "grep -E '^(Groups|NoNewPrivs):' /proc/self/status",
+    `grep -c ' ${root}/m .*nosuid,nodev' /proc/self/mountinfo`,
+    'readlink /proc/self/fd/9',
+    `for at in /usr /sys ${directory} ${root} ${root}/img ${root}/m /tmp; do touch $at/made 2>/dev/null && echo "$at"; done`,
+    'ls /run /etc | grep -vE "^(/|$|plumpos-seal-|criu.kdat$|ld.so.cache$)"',
+    // Other processes must not be reachable, or their roots would expose this machine's files.
+    `for one in /proc/[0-9]*; do test -e $one/root/etc/passwd && echo "$one"; done; :`,
+  ];
+  const around = `for one in img dev m; do mkdir -p ${root}/$one; mount -t tmpfs own ${root}/$one; done; exec "$@"`;
+  const text = execFileSync(
+    'unshare',
+    ['-m', 'sh', '-ec', around, 'sh', shim, 'criu', '--', 'sh', '-c', script.join('\n')],
+    {
+      input: records.map((entry) => `${entry}\0`).join(''),
+      encoding: 'utf8',
+    },
+  );
+  const [mounted, groups, privileges, own, net, ...written] = text.trimEnd().split('\n');
+  t.deepEqual([mounted, groups, privileges, own], ['mounted', 'Groups:\t7 9 ', 'NoNewPrivs:\t1', '1']);
+  t.regex(net ?? '', /net/);
+  t.deepEqual(written, [`${root}/img`, `${root}/m`, '/tmp']);
+  t.notRegex(readFileSync('/proc/self/mountinfo', 'utf8'), new RegExp(root));
+  t.false(existsSync('/tmp/made'));
+});

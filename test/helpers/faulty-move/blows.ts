@@ -60,7 +60,7 @@ export async function overcome(lab: LabUnderTest, blow: Blow): Promise<void> {
 /** Waits until the head sees all members as alive. @throws on timeout */
 export async function settled(lab: LabUnderTest): Promise<void> {
   // An agent that was just killed does not answer yet.
-  const look = () => lab.states('head').catch(() => ['nobody answers']);
-  const states = await lab.poll(look, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
+  const readStates = () => lab.states('head').catch(() => ['nobody answers']);
+  const states = await lab.poll(readStates, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
   if (states.join() !== ALIVE.join()) throw new Error(`the members did not all become alive: ${states.join(', ')}`);
 }

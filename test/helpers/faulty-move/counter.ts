@@ -52,12 +52,13 @@ export class Counter {
     const name = `trial${index}`;
     const where = index % 2 === 0 ? '--on n1' : '--home';
     const program = trial.locks ? 'perl counts.pl' : SHELL;
-    const folder = `rm -rf ${name}; mkdir ${name}; cd ${name}; cat >counts.pl <<'END'\n${WITH_LOCK}END\n`;
-    const end = lab.as('head', 'alice', `${folder} plumpos run ${where} ${trial.options ?? ''} -- ${program} ${name}`);
+    const setup = `rm -rf ${name}; mkdir ${name}; cd ${name}; cat >counts.pl <<'END'\n${WITH_LOCK}END\n`;
+    const end = lab.as('head', 'alice', `${setup} plumpos run ${where} ${trial.options ?? ''} -- ${program} ${name}`);
     // Avoid an unhandled rejection if the lab stops while nothing awaits the job.
     end.catch(() => {});
-    const look = async () => (await jobsOf(lab)).find(({ argv, state }) => state === 'running' && argv.includes(name));
-    const job = await lab.poll(look, (seen) => seen !== undefined, START_SECONDS);
+    const findJob = async () =>
+      (await jobsOf(lab)).find(({ argv, state }) => state === 'running' && argv.includes(name));
+    const job = await lab.poll(findJob, (seen) => seen !== undefined, START_SECONDS);
     if (job === undefined) throw new Error('the job did not start');
     // Wait for output, because a program that is still loading has no lock yet.
     const counts = () => lab.as('head', 'alice', `cat ${name}/count`);

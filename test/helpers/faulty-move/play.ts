@@ -20,9 +20,9 @@ import {
 } from './trial.ts';
 import type { Outcome } from './verdict.ts';
 
-const ROOM = { home: 'head', nodes: ['n1', 'n2'] } as const;
+const MEMBERS = { home: 'head', nodes: ['n1', 'n2'] } as const;
 const POLL_INTERVAL_MS = 300;
-const LOOKS_AFTER = 20;
+const POLLS_AFTER_END = 20;
 
 type Move = Awaited<ReturnType<typeof migrate>>;
 /** Whether each job's migration succeeded, or undefined if that is unknown. */
@@ -33,7 +33,7 @@ type Moved = readonly (boolean | undefined)[];
  * migration. After recovery it ends the job, and returns the outcome and any leaked resources.
  */
 export async function play(lab: LabUnderTest, trial: Trial): Promise<Outcome> {
-  const outcomes = await playThrough(lab, [trial], async ([counter]) => [counter && (await goWrong(lab, counter))]);
+  const outcomes = await playThrough(lab, [trial], async ([counter]) => [counter && (await injectFault(lab, counter))]);
   if (outcomes[0] === undefined) throw new Error('there was no job');
   return outcomes[0];
 }
@@ -81,7 +81,7 @@ export async function playHeld(
       const moving = background(migrate(lab, pid, 'n2'));
       moves.push(moving);
       const { when } = trial;
-      await untilThere(lab, () => hasFailedAt(lab, when.machine, when.operation), when, moving);
+      await waitForFaultPoint(lab, () => hasFailedAt(lab, when.machine, when.operation), when, moving);
     }
     await strike(lab, blow);
     const isOff = (machine: Machine) => blow.kind === 'power' && blow.machine === machine;
@@ -100,13 +100,13 @@ function machinesOf({ when, fails }: HeldTrial): readonly Machine[] {
 async function playThrough(
   lab: LabUnderTest,
   trials: readonly Trial[],
-  goesWrong: (counters: readonly Counter[]) => Promise<Moved>,
+  inject: (counters: readonly Counter[]) => Promise<Moved>,
 ): Promise<readonly Outcome[]> {
   try {
     const counters = await Promise.all(trials.map((trial, index) => Counter.start(lab, trial, index)));
-    const moved = await goesWrong(counters);
+    const moved = await inject(counters);
     if (trials.some(({ fate }) => fate === 'ends with home')) {
-      const left = await leftOver(lab, ROOM);
+      const left = await leftOver(lab, MEMBERS);
       return trials.map(() => ({ ...GONE, leftOver: left }));
     }
     return await outcomesOf(lab, counters, moved);
@@ -133,7 +133,7 @@ async function outcomesOf(lab: LabUnderTest, counters: readonly Counter[], moved
   const ends = await Promise.all(
     counters.map(async (counter, index) => ({ counter, ...(await counter.toItsEnd()), moved: moved[index] })),
   );
-  const left = await leftOver(lab, ROOM);
+  const left = await leftOver(lab, MEMBERS);
   const rows = await jobsOf(lab);
   if (rows.length > 0) left.push(`in plumpos ps: ${JSON.stringify(rows)}`);
   return Promise.all(
@@ -145,7 +145,7 @@ async function outcomesOf(lab: LabUnderTest, counters: readonly Counter[], moved
 }
 
 /** Injects the fault and waits for recovery. @returns whether the migration succeeded, if that is known. */
-async function goWrong(lab: LabUnderTest, { trial, pid }: Counter): Promise<boolean | undefined> {
+async function injectFault(lab: LabUnderTest, { trial, pid }: Counter): Promise<boolean | undefined> {
   const { when, blow } = trial;
   await Promise.all(
     MACHINES.map((machine) => failAt(lab, machine, pointsOf(trial, machine, ownBlow(trial) ?? 'hold'))),
@@ -173,14 +173,14 @@ function pointsOf({ when, fails }: Trial, machine: string, action: string): Faul
 async function strikeAt(lab: LabUnderTest, trial: Trial, place: Place, moving: Promise<Move>): Promise<void> {
   const isOff = async () => (await lab.list()).some(({ name, state }) => name === place.machine && state === 'off');
   const isThere = () => (ownBlow(trial) === 'power' ? isOff() : hasFailedAt(lab, place.machine, place.operation));
-  await untilThere(lab, isThere, place, moving);
+  await waitForFaultPoint(lab, isThere, place, moving);
   if (ownBlow(trial) !== undefined) return;
   await strike(lab, trial.blow);
   await goOn(lab, place.machine);
 }
 
 /** @throws if the migration ends without reaching the fault point. */
-async function untilThere(
+async function waitForFaultPoint(
   lab: LabUnderTest,
   isThere: () => Promise<boolean>,
   place: Place,
@@ -189,7 +189,7 @@ async function untilThere(
   let end: Move | undefined;
   void moving.then((value) => (end = value)).catch(() => {});
   // Keep polling briefly after the migration ends: the fault may have hit last, and a machine takes time to stop.
-  for (let looks = 0; looks < LOOKS_AFTER; looks += end === undefined ? 0 : 1) {
+  for (let polls = 0; polls < POLLS_AFTER_END; polls += end === undefined ? 0 : 1) {
     if (await isThere()) return;
     await lab.pause(POLL_INTERVAL_MS);
   }
