@@ -1,3 +1,5 @@
+// The entry point of the command-line tools on a member. If they are called by an openMosix name such as showmap, the
+// launcher passes that name as the first argument.
 import { runProgram } from './base/cli.ts';
 import { messageOf } from './base/errors.ts';
 import { WORKSTATION_VERBS } from './base/other-verbs.ts';
@@ -6,10 +8,6 @@ import { VERSION } from './base/version.ts';
 import { toolVerbs } from './commands/verbs.ts';
 import { OLD_NAMES } from './model/old-names.ts';
 
-/**
- * Entry of the command-line tools on a member: words -> verb -> exit status. Called by one of the old names (showmap …),
- * the launcher puts that name before the words.
- */
 runProgram(
   {
     verbs: toolVerbs,

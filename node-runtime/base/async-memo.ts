@@ -1,4 +1,6 @@
-/** Something that is asked for once and then known, until it is forgotten. A failure is not remembered. */
+// Memoises an asynchronous value.
+
+/** Loads a value once and caches it until `forget` is called. A failure is not cached. */
 export class AsyncMemo<T> {
   readonly #ask: () => Promise<T>;
   #known: Promise<T> | undefined;

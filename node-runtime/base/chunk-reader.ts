@@ -1,19 +1,21 @@
+// Reads exact byte counts from a stream of arbitrarily sized chunks.
+
 /**
- * Pieces of the length that is asked for, out of chunks of any length. Nothing of a chunk is kept once the next one is asked for, and
- * so a piece is good until the next one is.
+ * The reader keeps nothing of a chunk after requesting the next one, so a returned buffer is valid only until the next
+ * read.
  */
 export class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   readonly #early: () => Error;
   #have: Buffer = Buffer.alloc(0);
 
-  /** @param early what to throw when the stream ends before the bytes that are asked for */
+  /** @param truncatedError creates the error to throw if the stream ends before the requested bytes. */
   constructor(stream: AsyncIterable<Uint8Array>, early: () => Error) {
     this.#chunks = stream[Symbol.asyncIterator]();
     this.#early = early;
   }
 
-  /** All memory of a job passes here: it is copied only where it lies in several chunks. */
+  /** Reads `length` bytes. All of a job's memory passes through here, so it copies only if they span chunks. */
   async exactly(length: number): Promise<Buffer> {
     if (this.#have.length >= length) return this.#take(length);
     const whole = Buffer.allocUnsafe(length);
@@ -22,7 +24,7 @@ export class ChunkReader {
     return whole;
   }
 
-  /** So many bytes, in pieces as they come. */
+  /** Yields `length` bytes in pieces, as they arrive. */
   async *pieces(length: number): AsyncGenerator<Buffer> {
     for (let left = length; left > 0; ) {
       if (this.#have.length === 0 && (await this.ended())) throw this.#early();

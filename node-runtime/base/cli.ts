@@ -1,3 +1,4 @@
+// Dispatches a command line to its command, and turns errors into messages and exit statuses.
 import { pasteable } from './called.ts';
 import { completionScript } from './completion.ts';
 import { readConfigFile } from './config-file.ts';
@@ -8,19 +9,19 @@ import { parseOptions } from './options.ts';
 import { manPage } from './man-page.ts';
 import type { Io, Part, Program, Verb } from './verb.ts';
 
-/** Texts about all verbs at once. */
+/** The texts that cover all commands. */
 const ABOUT_ALL: Readonly<Record<string, (program: Program, part: Part) => string>> = {
   help: ({ verbs, examples }, part) => overviewHelp(verbs, examples, part),
   completion: completionScript,
   man: manPage,
 };
 
-/** How the launcher of a checkout asks each of its two programs for its part of them. */
+/** The flags by which a checkout's launcher asks each of its two programs for its part of such a text. */
 const PARTS: Readonly<Record<string, Part>> = { '--head': 'head', '--tail': 'tail' };
 
 /**
- * Runs one command line from words to exit status: finds the verb, parses its options, runs it, and turns an error
- * into one message on standard error. Never throws.
+ * Finds the command, parses its options, runs it and returns the exit status. It never throws: an error becomes one
+ * message on standard error.
  */
 export async function runProgram(program: Program, argv: readonly string[], io: Io): Promise<number> {
   const debug = argv.includes('--debug') || io.env['PLUMPOS_DEBUG'] === '1';
@@ -47,7 +48,10 @@ async function dispatch(program: Program, argv: readonly string[], io: Io): Prom
   return await runVerb(program, findVerb(program.verbs, name), name, words, io);
 }
 
-/** @param name by which it was called; of a verb's verb both names, which the configuration file takes too (`lab up`). */
+/**
+ * @param name the name as typed, which includes the parent for a subcommand (`lab up`).
+ * @param key the canonical name, as used in the configuration file.
+ */
 async function runVerb(
   program: Program,
   verb: Verb,
@@ -76,13 +80,13 @@ async function runVerb(
   }
 }
 
-/** All that the configuration file may name; of a verb's verb both names. */
+/** Returns the command names that the configuration file may use. A subcommand's name includes its parent's. */
 export function verbNames({ verbs, otherVerbs = [] }: Pick<Program, 'verbs' | 'otherVerbs'>): string[] {
   const own = verbs.flatMap((verb) => [verb.name, ...(verb.verbs ?? []).map((inner) => `${verb.name} ${inner.name}`)]);
   return [...own, ...otherVerbs];
 }
 
-/** A command line that is wrong, and says no more than that, is told where the right one stands. */
+/** Adds a pointer to `--help` to a usage error that has no hint. */
 function withHelp(error: unknown, name: string): unknown {
   if (!(error instanceof PlumpError) || error.code !== 'PLUMP_USAGE' || error.hint !== undefined) return error;
   return new PlumpError('PLUMP_USAGE', error.message, { hint: `plumpos ${name} --help`, cause: error });

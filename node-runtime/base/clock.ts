@@ -1,8 +1,10 @@
-/** Time as the pure parts see it, so that tests and the simulator can bring their own. */
+// The clock interface and its system implementation.
+
+/** Pure code takes time from this interface, so that tests and the simulator can supply their own. */
 export interface Clock {
-  /** Milliseconds since an arbitrary start; never goes back, unaffected by setting the wall clock. */
+  /** Monotonic milliseconds since an arbitrary start, unaffected by changes of the wall clock. */
   now(): number;
-  /** Wall clock, milliseconds since 1970. For people and records only, never for a protocol's deadlines. */
+  /** Wall-clock milliseconds since 1970. Use it for display and records, never for a protocol's deadlines. */
   wall(): number;
   /** Runs `action` once after `ms` milliseconds; disposing the result cancels it. */
   after(ms: number, action: () => void): Disposable;

@@ -1,3 +1,4 @@
+// Generates the bash completion script from the command tables.
 import { COMMON_OPTIONS, type OptionSpec, type OptionTable } from './options.ts';
 import type { Part, Program, Verb } from './verb.ts';
 import { offersFor, wordPlaces } from './word-places.ts';
@@ -11,8 +12,9 @@ declare -gA ${TABLES.map((table) => `_plumpos_${table}`).join(' ')}
 `;
 
 /**
- * What is looked up there: verbs of a verb, its options, what the option of a verb takes (empty: a value of any kind), what stands at
- * a place of its words, whether another program's options follow the first of them. Names of members come from the network and are put into words that bash expands: plain ones only.
+ * The shell functions. They look up a command's subcommands (`verbs`), its `options`, an option's `values` (empty for
+ * any value), the candidates at each argument position (`words`), and whether option parsing `stops` at the first
+ * argument. Member names come from the network and bash expands them, so only plain names are accepted.
  */
 const FUNCTIONS = `
 _plumpos_nodes() {
@@ -59,10 +61,10 @@ _plumpos() {
   done
 }
 
-# Where nothing is offered bash completes names of files.
+# If there are no candidates, bash completes file names.
 `;
 
-/** The script that makes bash complete verbs, options, values and words, by every name the program is called by. */
+/** Returns a script that completes commands, options, values and arguments under every name of the program. */
 export function completionScript({ verbs, commands = ['plumpos'] }: Program, part: Part = 'whole'): string {
   const names = verbs.flatMap(namesOf);
   const lines = [`_plumpos_verbs['plumpos']+='${names.join(' ')} '`, ...verbs.flatMap((verb) => linesOf(verb))];
@@ -77,7 +79,7 @@ function namesOf({ name, aliases = [] }: Verb): string[] {
   return [name, ...aliases];
 }
 
-/** The lines of a verb under each of its names. `within`: the name of the verb it belongs to. */
+/** Returns a command's table entries under each of its names. `within` is the parent command's name. */
 function linesOf(verb: Verb, within = ''): string[] {
   const inner = verb.verbs ?? [];
   return namesOf(verb).flatMap((alias) => {

@@ -1,12 +1,13 @@
+// Composable decoders that validate parsed JSON from outside the process.
 import { PlumpError } from './errors.ts';
 
 /**
- * Turns a value from outside (parsed JSON) into a trusted one, or throws PlumpError PLUMP_PROTOCOL that says where it is
- * wrong. `where` is the path so far, for the message.
+ * Turns an untrusted value into a typed one, or throws PlumpError PLUMP_PROTOCOL. `where` is the path of the value, for
+ * the error message.
  */
 export type Decoder<T> = (value: unknown, where: string) => T;
 
-/** What a decoder gives. */
+/** The type that a decoder returns. */
 export type Decoded<D> = D extends Decoder<infer T> ? T : never;
 
 type Shape = Readonly<Record<string, Decoder<unknown>>>;
@@ -15,7 +16,7 @@ type FromShape<S extends Shape> = {
   readonly [K in Exclude<keyof S, OptionalKeys<S>>]: Decoded<S[K]>;
 } & { readonly [K in OptionalKeys<S>]?: Exclude<Decoded<S[K]>, undefined> };
 
-/** Texts from outside are no longer than this unless their decoder says otherwise. */
+/** The default length limit for strings. */
 const MAX_TEXT = 4096;
 const MAX_ITEMS = 65_536;
 
@@ -34,7 +35,7 @@ export function object<const S extends Shape>(shape: S): Decoder<FromShape<S>> {
   };
 }
 
-/** A list; longer than `most` is refused. */
+/** A list of at most `max` items. */
 export function list<T>(item: Decoder<T>, most = MAX_ITEMS): Decoder<readonly T[]> {
   return (value, where) => {
     if (!Array.isArray(value) || value.length > most) throw refuse(where, `a list of at most ${most}`, value);
@@ -42,7 +43,7 @@ export function list<T>(item: Decoder<T>, most = MAX_ITEMS): Decoder<readonly T[
   };
 }
 
-/** A list of exactly these. */
+/** A list of fixed length, with one decoder per item. */
 export function tuple<const D extends readonly Decoder<unknown>[]>(
   ...decoders: D
 ): Decoder<{ readonly [K in keyof D]: Decoded<D[K]> }> {
@@ -54,7 +55,7 @@ export function tuple<const D extends readonly Decoder<unknown>[]>(
   };
 }
 
-/** Nothing at all. */
+/** Accepts only undefined and null. */
 export const nothing: Decoder<undefined> = (value, where) => {
   if (value !== undefined && value !== null) throw refuse(where, 'nothing', value);
   return undefined;
@@ -65,7 +66,7 @@ export function optional<T>(decode: Decoder<T>): Decoder<T | undefined> {
   return (value, where) => (value === undefined ? undefined : decode(value, where));
 }
 
-/** A text; `pattern` must match all of it. */
+/** A string. To check the whole string, `pattern` must be anchored. */
 export function text({ most = MAX_TEXT, pattern }: { most?: number; pattern?: RegExp } = {}): Decoder<string> {
   return (value, where) => {
     if (typeof value !== 'string' || value.length > most)
@@ -75,7 +76,9 @@ export function text({ most = MAX_TEXT, pattern }: { most?: number; pattern?: Re
   };
 }
 
-/** Bytes without NUL, one character each (latin1): file names, arguments and environments are no Unicode. */
+/**
+ * A byte string without NUL, one latin1 character per byte. File names, arguments and environments need not be Unicode.
+ */
 export function bytes(most = 8 * 2 ** 20): Decoder<string> {
   return (value, where) => {
     if (typeof value !== 'string' || value.length > most) throw refuse(where, `at most ${most} bytes`, value);
@@ -87,7 +90,7 @@ export function bytes(most = 8 * 2 ** 20): Decoder<string> {
   };
 }
 
-/** A whole number in a range. */
+/** An integer in an inclusive range. */
 export function integer(least = 0, most: number = Number.MAX_SAFE_INTEGER): Decoder<number> {
   return (value, where) => {
     if (!Number.isSafeInteger(value) || (value as number) < least || (value as number) > most)
@@ -96,7 +99,7 @@ export function integer(least = 0, most: number = Number.MAX_SAFE_INTEGER): Deco
   };
 }
 
-/** A number, not necessarily whole, not negative. */
+/** A finite, non-negative number. */
 export const amount: Decoder<number> = (value, where) => {
   if (typeof value !== 'number' || !Number.isFinite(value) || value < 0)
     throw refuse(where, 'a non-negative number', value);
@@ -108,7 +111,7 @@ export const boolean: Decoder<boolean> = (value, where) => {
   return value;
 };
 
-/** One of these texts. */
+/** One of the given strings. */
 export function choice<const T extends string>(...choices: readonly T[]): Decoder<T> {
   return (value, where) => {
     if (!choices.includes(value as T)) throw refuse(where, `one of ${choices.join(', ')}`, value);
@@ -116,7 +119,7 @@ export function choice<const T extends string>(...choices: readonly T[]): Decode
   };
 }
 
-/** What the first of these decoders takes that takes it. */
+/** Tries the first decoder, and the second one if that fails. */
 export function either<A, B>(first: Decoder<A>, second: Decoder<B>): Decoder<A | B> {
   return (value, where) => {
     try {

@@ -1,4 +1,6 @@
-/** A time span for people: `42 s`, `7 min`, `3 h`, `2 d`. */
+// Formats durations for display.
+
+/** Returns a text such as `42 s`, `7 min`, `3 h` or `2 d`. */
 export function durationText(seconds: number): string {
   const steps = [
     [86_400, 'd'],

@@ -1,9 +1,9 @@
 /**
- * The one error catalogue. Lower layers throw a {@link PlumpError}; only the entry points turn it into text and an
- * exit status. docs/errors.md lists the same codes, held together by test/unit/docs/errors.test.ts.
+ * The error catalogue. Lower layers throw a {@link PlumpError}, and only the entry points turn it into text and an exit
+ * status. test/unit/docs/errors.test.ts checks that docs/errors.md lists the same codes.
  */
 
-/** Exit statuses of every verb (DESIGN: commands and conventions). */
+/** The exit statuses that all commands share. */
 export const EXIT = {
   done: 0,
   failed: 1,
@@ -14,7 +14,7 @@ export const EXIT = {
   badConfiguration: 78,
 } as const;
 
-/** Every error code with the exit status it leads to. */
+/** Maps each error code to its exit status. */
 export const ERROR_CODES = {
   PLUMP_USAGE: EXIT.usage,
   PLUMP_CONFIG: EXIT.badConfiguration,
@@ -43,15 +43,15 @@ export const ERROR_CODES = {
 /** One of the codes of {@link ERROR_CODES}. */
 export type ErrorCode = keyof typeof ERROR_CODES;
 
-/** What an error carries beside its message. */
+/** The optional parts of an error. */
 export interface ErrorDetails {
   /** What the user can do about it: one sentence or one command. */
   hint?: string;
-  /** The error underneath, shown with `--debug` only. */
+  /** The underlying error, shown only with `--debug`. */
   cause?: unknown;
 }
 
-/** An error a user may see: says what failed and where (message), what to do (hint), and how the program ends. */
+/** An error for the user. It says what failed (message), what to do (hint) and how the program exits. */
 export class PlumpError extends Error {
   override readonly name = 'PlumpError';
   readonly code: ErrorCode;
@@ -66,7 +66,7 @@ export class PlumpError extends Error {
   }
 }
 
-/** The message of anything thrown, in one line. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

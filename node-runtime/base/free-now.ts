@@ -1,8 +1,10 @@
+// Frees large buffers without waiting for the garbage collector.
 import { isMarkedAsUntransferable } from 'node:worker_threads';
 
 /**
- * Gives the memory of these bytes back at once; nobody may look at them, or at what lies around them, afterwards. The collector lets
- * some tens of megabytes pile up, which a member that sends a job away for want of memory does not have. Small ones share a pool, and stay.
+ * Frees the underlying ArrayBuffer at once, so no view of it may be used afterwards. The garbage collector lets tens of
+ * megabytes accumulate, which a member that is evicting a job for lack of memory cannot spare. Small buffers share a
+ * pool and are left alone.
  */
 export function freeNow({ buffer }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && !isMarkedAsUntransferable(buffer)) buffer.transfer(0);

@@ -1,7 +1,8 @@
+// Generates the `--help` texts from the command tables.
 import { COMMON_OPTIONS, type OptionSpec } from './options.ts';
 import type { Part, Verb } from './verb.ts';
 
-/** The help of one verb, made from its table. `name`: its whole name, when it is the verb of a verb. */
+/** Returns the help of one command. For a subcommand, `name` includes the parent. */
 export function verbHelp(verb: Verb, name = verb.name): string {
   const lines = [`Usage: ${usageOf(verb, name)}`, '', verb.summary];
   if (verb.details !== undefined) lines.push('', verb.details.trim());
@@ -12,7 +13,7 @@ export function verbHelp(verb: Verb, name = verb.name): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** `plumpos` alone: all verbs under their headings, and three examples. */
+/** Returns the overview that `plumpos` prints without arguments: all commands by group, and examples. */
 export function overviewHelp(verbs: readonly Verb[], examples: readonly string[], part: Part = 'whole'): string {
   const groups = Map.groupBy(verbs, (verb) => verb.group);
   const lines = part === 'tail' ? [] : ['Usage: plumpos COMMAND [OPTIONS] …', ''];
@@ -24,18 +25,18 @@ export function overviewHelp(verbs: readonly Verb[], examples: readonly string[]
   return `${lines.join('\n')}\n`;
 }
 
-/** How a verb is called. `name`: its whole name, when it is the verb of a verb. */
+/** Returns a command's usage line. For a subcommand, `name` includes the parent. */
 export function usageOf(verb: Verb, name = verb.name): string {
   const options = Object.keys(verb.options).length > 0 ? ' [OPTIONS]' : '';
   return `plumpos ${name}${options}${verb.words === undefined ? '' : ` ${verb.words}`}`;
 }
 
-/** Its other names, with their words where these are others. */
+/** Returns a command's aliases, each with its arguments if they differ from the command's. */
 export function otherNames({ aliases = [], aliasWords = {} }: Verb): string[] {
   return aliases.map((alias) => (aliasWords[alias] === undefined ? alias : `${alias} ${aliasWords[alias]}`));
 }
 
-/** Are the lines of a text set in columns, which have to stay so? */
+/** Whether a text is laid out in columns and must not be reflowed. */
 export function isSetInColumns(text: string): boolean {
   return /\S {2,}\S|^ /m.test(text);
 }
@@ -46,14 +47,14 @@ function optionLines(table: Readonly<Record<string, OptionSpec>>): string[] {
   return rows.map(([name, text]) => `  ${name.padEnd(width)}  ${text}`);
 }
 
-/** An option as people type it, with the name of its value. */
+/** Returns an option as it is typed, with the placeholder for its value. */
 export function optionName(name: string, spec: OptionSpec): string {
   const word = spec.value ?? (spec.choices ? spec.choices.join('|') : 'VALUE');
   const value = spec.type === 'flag' ? '' : spec.implied === undefined ? ` ${word}` : `[=${word}]`;
   return `${spec.short === undefined ? '' : `-${spec.short}, `}--${name}${value}`;
 }
 
-/** What an option does, and its default. */
+/** Returns an option's description and its default. */
 export function optionText(spec: OptionSpec): string {
   const repeat = spec.type === 'list' ? ' (may be repeated)' : '';
   return `${spec.help}${repeat}${spec.default === undefined || spec.default === '' ? '' : ` (default: ${String(spec.default)})`}`;

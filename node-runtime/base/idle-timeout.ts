@@ -1,19 +1,19 @@
+// Adds timeouts to an asynchronous stream.
 import { PlumpError } from './errors.ts';
 
-/** How long somebody's stream is waited for. */
 export interface TimeoutOptions {
-  /** Without anything more of it. */
+  /** The maximum wait for the next chunk. */
   readonly idleMs: number;
-  /** For all of it; missing: as long as it goes on. */
+  /** The maximum time for the whole stream. The default is no limit. */
   readonly totalMs?: number;
-  /** Gives it up from outside. */
+  /** Cancels the reading. */
   readonly signal?: AbortSignal;
 }
 
 /**
- * The same chunks, but whoever sends them cannot keep us waiting. Nothing is read on after an error: the stream's owner
- * closes it.
- * @throws PlumpError PLUMP_TIMEOUT; the signal's reason
+ * Yields the stream's chunks, but fails if the sender stalls. It stops reading after an error, and the caller must
+ * close the stream.
+ * @throws PlumpError PLUMP_TIMEOUT, or the signal's reason.
  */
 export async function* withIdleTimeout<T>(
   stream: AsyncIterable<T>,

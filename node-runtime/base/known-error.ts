@@ -1,6 +1,7 @@
+// Turns system call errors that the user can fix into PlumpErrors with a hint.
 import { type ErrorCode, messageOf, PlumpError } from './errors.ts';
 
-/** What Linux refuses a user for a reason of the user's own: no defect of ours. */
+/** The error code and hint for each errno that is caused by the user's environment and not by a defect. */
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   EACCES: ['PLUMP_DENIED', 'run it as a user who has permission, or choose another directory'],
   EPERM: ['PLUMP_DENIED', 'run it as a user who has permission, or choose another directory'],
@@ -13,12 +14,12 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   EDQUOT: ['PLUMP_DISK', 'free some disk space and run the same command again'],
 };
 
-/** A system call's error that the user can do something about, as a PlumpError; anything else as it is. */
+/** Returns a PlumpError for such a system call error, and any other value unchanged. */
 export function knownError(error: unknown): unknown {
   const { code = '', syscall } = error as NodeJS.ErrnoException;
   const refusal = REFUSALS[code];
   if (refusal === undefined || syscall === undefined || error instanceof PlumpError) return error;
   if (code === 'EEXIST' && syscall !== 'mkdir') return error;
-  // Node.js says: `EACCES: permission denied, mkdir '/x'`.
+  // Node.js's message has the form `EACCES: permission denied, mkdir '/x'`.
   return new PlumpError(refusal[0], messageOf(error).replace(`${code}: `, ''), { hint: refusal[1], cause: error });
 }

@@ -1,4 +1,6 @@
-/** Those who want to hear of changes, until they dispose what they were given. */
+// A minimal change notifier.
+
+/** A set of callbacks. Each one stays registered until the value that `add` returned is disposed. */
 export class Listeners {
   readonly #all = new Set<() => void>();
 

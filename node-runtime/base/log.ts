@@ -1,10 +1,12 @@
-/** Levels as in syslog's everyday subset. */
+// Structured logging, as JSON lines or as readable text.
+
+/** The common subset of syslog's levels. */
 export type Level = 'debug' | 'info' | 'warn' | 'error';
 
-/** Facts of one log record beside its message: plain JSON values. */
+/** The structured fields of a log record. They must be plain JSON values. */
 export type Fields = Record<string, unknown>;
 
-/** Writes records; `child` adds fields to all records of the new log. Passed in, never a global. */
+/** A logger, which is always passed in. `child` returns one that adds fields to every record. */
 export interface Log {
   debug(message: string, fields?: Fields): void;
   info(message: string, fields?: Fields): void;
@@ -15,18 +17,18 @@ export interface Log {
 
 const RANK: Record<Level, number> = { debug: 0, info: 1, warn: 2, error: 3 };
 
-/** Where a log goes, and how. */
+/** The destination and format of a log. */
 export interface LogOptions {
   write(line: string): void;
   /** Records below this level are dropped. */
   level?: Level;
-  /** One JSON object a line, or (true) a readable line for a terminal. */
+  /** Writes readable lines for a terminal instead of one JSON object per line. */
   readable?: boolean;
   /** Wall clock in milliseconds since 1970. */
   wall(): number;
 }
 
-/** Makes a log: one JSON object a line, or a readable line on a terminal. */
+/** Creates a logger that adds `fields` to every record. */
 export function makeLog(options: LogOptions, fields: Fields = {}): Log {
   const least = RANK[options.level ?? 'info'];
   const write = (level: Level, message: string, more: Fields = {}) => {

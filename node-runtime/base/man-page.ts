@@ -1,8 +1,9 @@
+// Generates the manual page plumpos(1) from the command tables.
 import { isSetInColumns, optionName, optionText, otherNames, usageOf } from './help.ts';
 import { COMMON_OPTIONS, type OptionTable } from './options.ts';
 import type { Part, Program, Verb } from './verb.ts';
 
-/** Signs that roff takes for markup, or sets otherwise than they are typed. Source: groff_char(7), groff_man_style(7). */
+/** Escapes for characters that roff treats as markup or typesets differently. See groff_char(7), groff_man_style(7). */
 const SIGNS: Readonly<Record<string, string>> = {
   '\\': String.raw`\e`,
   '-': String.raw`\-`,
@@ -27,7 +28,7 @@ const EXIT_STATUS = [
   ['78', 'the configuration or an input is invalid'],
 ] as const;
 
-/** plumpos(1), as roff with the macros of man: all verbs under the headings that `plumpos` alone has. */
+/** Returns the page as roff with the man macros. Commands are grouped as in the help overview. */
 export function manPage({ verbs, version }: Program, part: Part = 'whole'): string {
   const groups = [...Map.groupBy(verbs, (verb) => verb.group)];
   const chapters = groups.flatMap(([group, members]) => [
@@ -86,12 +87,12 @@ function optionRows(options: OptionTable): string[] {
   ]);
 }
 
-/** Lines that stay as they are. */
+/** Renders lines verbatim. */
 function asTyped(lines: readonly string[]): string[] {
   return ['.PP', '.RS 4', '.nf', ...lines.flatMap(text), '.fi', '.RE'];
 }
 
-/** A line must not begin with a sign by which roff knows its own. */
+/** Escapes prose, including a first character that roff would take for a control character. */
 function text(prose: string): string[] {
   return prose.split('\n').map((line) => escaped(line).replace(/^(?=[.' ])/, String.raw`\&`));
 }

@@ -1,4 +1,6 @@
-/** The name that is most like a word that was mistyped; undefined when none is like it. */
+// Suggests a correction for a mistyped name.
+
+/** Returns the name that is most similar to `word`, or undefined if none is close. */
 export function nearest(word: string, names: readonly string[]): string | undefined {
   const most = Math.max(2, Math.floor(word.length / 3));
   const [best] = names
@@ -8,7 +10,7 @@ export function nearest(word: string, names: readonly string[]): string | undefi
   return best?.name;
 }
 
-/** How many letters have to be changed, put in or taken out (Levenshtein). */
+/** The Levenshtein distance. */
 function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

@@ -1,23 +1,24 @@
+// Parses a command's options from its arguments, the environment and the configuration file.
 import { homedir } from 'node:os';
 import { parseArgs } from 'node:util';
 import { messageOf, PlumpError } from './errors.ts';
 
-/** One option of a verb. `list` may be repeated; `choice` takes one of `choices`. */
+/** One option of a command. A `list` may be repeated, and a `choice` takes one of `choices`. */
 export interface OptionSpec {
   readonly type: 'flag' | 'string' | 'integer' | 'number' | 'list' | 'choice';
   readonly help: string;
-  /** What the help calls the value, e.g. PATH. */
+  /** The placeholder for the value in the help, such as PATH. */
   readonly value?: string;
   readonly short?: string;
   readonly choices?: readonly string[];
   readonly default?: string | number | boolean;
-  /** `integer` and `number` only: the least value taken. */
+  /** The minimum value of an `integer` or `number`. */
   readonly min?: number;
-  /** Value meant by the bare option, which then takes another one only as `--name=VALUE`. */
+  /** The value of the bare option. Another value can then be given only as `--name=VALUE`. */
   readonly implied?: string;
 }
 
-/** Options of one verb by their long name (kebab-case, as typed). */
+/** The options of one command, by their long name (kebab-case, as typed). */
 export type OptionTable = Readonly<Record<string, OptionSpec>>;
 
 type ValueOf<S extends OptionSpec> = S['type'] extends 'flag'
@@ -39,7 +40,7 @@ type ValueOf<S extends OptionSpec> = S['type'] extends 'flag'
 /** The parsed values of a table, by long name. */
 export type Values<T extends OptionTable> = { readonly [K in keyof T]: ValueOf<T[K]> };
 
-/** Where values come from besides the flags themselves; flags > environment > configuration file > defaults. */
+/** The other sources of values. The precedence is flags, environment, configuration file, defaults. */
 export interface ValueSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly config: Readonly<Record<string, unknown>>;
@@ -47,23 +48,23 @@ export interface ValueSources {
   readonly configLocation?: (option: string) => string;
 }
 
-/** What a command line says: option values and what is left of the words. */
+/** A parsed command line: the option values and the positional arguments. */
 export interface Parsed<T extends OptionTable> {
   readonly values: Values<T>;
   readonly positionals: readonly string[];
   readonly help: boolean;
 }
 
-/** Options every verb understands. */
+/** The options that every command accepts. */
 export const COMMON_OPTIONS = {
   help: { type: 'flag', short: 'h', help: 'show this help' },
   debug: { type: 'flag', help: 'show the stack and cause of an error' },
 } as const satisfies OptionTable;
 
 /**
- * Parses the words after a verb by its table. With `stopAtWord`, everything from the first word on that is no option
- * is left alone (for verbs that take another program's command line).
- * @throws PlumpError PLUMP_USAGE for an unknown option, a missing or a bad value.
+ * Parses a command's arguments. With `stopAtWord`, parsing stops at the first positional argument, for commands that
+ * take another program's command line.
+ * @throws PlumpError PLUMP_USAGE for an unknown option, or a missing or invalid value.
  */
 export function parseOptions<T extends OptionTable>(
   table: T,
@@ -105,7 +106,7 @@ function readWords(
     ]),
   );
   try {
-    // Not allowNegative: it would take our own --no-dhcp for a wish about an option 'dhcp'.
+    // allowNegative is not used, because it would read our --no-dhcp as the negation of an option 'dhcp'.
     const args = words.map((word) => withImplied(table, word));
     return parseArgs({ args, options, allowPositionals: true, strict: true }) as {
       values: Record<string, Raw>;
@@ -116,7 +117,7 @@ function readWords(
   }
 }
 
-/** What node:util says of a bad command line, said as all our errors are. */
+/** Rewords an error of node:util's parseArgs in the style of our other messages. */
 function inOurWords(message: string): string {
   const [first = ''] = message.split(/\. To specify|\n/);
   const [, option = '', trouble = ''] = /^Option '(?:-\w, )?(--[\w-]+)[^']*' (.*)$/.exec(first) ?? [];

@@ -1,4 +1,6 @@
-/** Verbs of the program that runs on a workstation; the configuration file is for both programs of a checkout. */
+// The command names of a checkout's two programs. They share the configuration file, so each must know the other's.
+
+/** The commands of the program that runs on a workstation. */
 export const WORKSTATION_VERBS = [
   'build',
   'boot',
@@ -12,7 +14,7 @@ export const WORKSTATION_VERBS = [
   'soak',
 ];
 
-/** Verbs of the program that runs on members. */
+/** The commands of the program that runs on members. */
 export const MEMBER_VERBS =
   'run sh all ps top migrate kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map status events join leave key console prove sim completion man'.split(
     ' ',

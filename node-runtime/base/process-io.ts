@@ -1,6 +1,7 @@
+// Connects the Io interface of commands to the real process.
 import type { Io } from './verb.ts';
 
-/** The {@link Io} of this process. Signals abort `signal` once; a second one ends the process at once. */
+/** Returns the {@link Io} of this process. The first signal aborts `signal`, and a second one exits at once. */
 export function processIo(): Io {
   const stop = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -25,20 +26,20 @@ export function processIo(): Io {
   };
 }
 
-/** Waits until all that was printed is with who reads it, or nobody does: process.exit throws away what a full pipe has not taken yet. */
+/** Waits until all output is written or its reader is gone. process.exit discards what a full pipe has not taken. */
 export async function printed(): Promise<void> {
   const written = (stream: NodeJS.WriteStream) => new Promise<void>((resolve) => stream.write('', () => resolve()));
   await Promise.all([written(process.stdout), written(process.stderr)]);
 }
 
-/** How we were called is said to us alone: what we start is called otherwise. */
+/** Copies the environment, and keeps PLUMPOS_CALLED from child processes, which are invoked by other names. */
 function ownEnvironment(): Io['env'] {
   const env = { ...process.env };
   delete process.env['PLUMPOS_CALLED'];
   return env;
 }
 
-/** A shell may stand in a folder that was deleted; what has nothing to do with it works there all the same. */
+/** The working directory may have been deleted. Commands that do not need it must still work. */
 function workingFolder(): string {
   try {
     return process.cwd();

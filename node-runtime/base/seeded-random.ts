@@ -1,4 +1,6 @@
-/** Random numbers in [0, 1) that are the same for the same seed (mulberry32). */
+// A reproducible pseudo-random number generator.
+
+/** Returns a generator of numbers in [0, 1). The same seed gives the same sequence (mulberry32). */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

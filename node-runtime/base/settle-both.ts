@@ -1,6 +1,8 @@
+// Waits for two promises without abandoning one when the other fails.
+
 /**
- * As Promise.all of two, but when one fails the other is waited for all the same: what comes after does not run beside it.
- * @throws what the first of them failed with, or else the second
+ * Like Promise.all, but waits for both even if one fails, so that later code does not run concurrently with it.
+ * @throws the error of `first` if it failed, otherwise that of `second`.
  */
 export async function settleBoth<A, B>(first: Promise<A>, second: Promise<B>): Promise<readonly [A, B]> {
   await Promise.allSettled([first, second]);

@@ -1,3 +1,4 @@
+// Keeps root from acting on files that another user could have changed.
 import { type Stats, statSync } from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
@@ -5,9 +6,9 @@ import process from 'node:process';
 const STICKY = 0o1000;
 
 /**
- * The first of these files or folders that somebody may change by whom root should not be told what to do: neither root, nor who
- * called sudo, nor the owner of the program that runs. Undefined: there is none, or this is not root. What is not there counts as
- * trusted: its folder says who could put it there.
+ * Returns the first path that an untrusted user can change. The trusted users are root, the caller of sudo and the
+ * owner of the running program. Returns undefined if there is no such path or we are not root. A missing path counts as
+ * trusted, because its directory determines who could create it.
  */
 export function findUntrustedPath(paths: readonly string[]): string | undefined {
   if (process.getuid?.() !== 0) return undefined;
@@ -19,7 +20,7 @@ export function findUntrustedPath(paths: readonly string[]): string | undefined 
   return paths.find((one) => {
     const state = stateOf(one);
     if (state === undefined) return false;
-    // In such a folder, /tmp, everybody changes his own only.
+    // In a sticky directory such as /tmp, users can change only their own entries.
     const isShared = state.isDirectory() && (state.mode & STICKY) !== 0;
     const byGroup = (state.mode & 0o020) !== 0 && !known.some((each) => each?.gid === state.gid);
     const byOthers = byGroup || (state.mode & 0o002) !== 0;
@@ -27,7 +28,7 @@ export function findUntrustedPath(paths: readonly string[]): string | undefined 
   });
 }
 
-/** A file, and the folders between it and this one, which is one, too. */
+/** Returns `directory`, each directory below it on the way to `file`, and `file` itself. */
 export function pathsFrom(folder: string, file: string): string[] {
   const parts = path.relative(folder, file).split(path.sep);
   return [folder, ...parts.map((_, index) => path.join(folder, ...parts.slice(0, index + 1)))];

@@ -1,6 +1,7 @@
+// The types that describe a command (a `Verb`) and a program made of commands.
 import type { OptionTable, Values } from './options.ts';
 
-/** What a verb may use of the world around it; tests pass their own. */
+/** A command's access to its process. Tests pass their own. */
 export interface Io {
   /** Writes data to standard output, as it is. */
   out(text: string): void;
@@ -8,69 +9,69 @@ export interface Io {
   err(line: string): void;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
-  /** Is standard error a terminal that wants colour and motion? False under NO_COLOR and CI. */
+  /** Whether standard error is a terminal that may use colour and animation. False under NO_COLOR and CI. */
   readonly interactive: boolean;
-  /** Is standard output a terminal? */
+  /** Whether standard output is a terminal. */
   readonly terminal: boolean;
   /** Aborts on SIGINT, SIGTERM and SIGHUP. */
   readonly signal: AbortSignal;
 }
 
-/** What a verb is given when it runs. */
+/** The input of a command's `run`. */
 export interface VerbInput<T extends OptionTable> {
   readonly values: Values<T>;
   readonly positionals: readonly string[];
   readonly io: Io;
-  /** The name it was called by: its own or one of its aliases. */
+  /** The name by which the command was called: its own or an alias. */
   readonly calledAs: string;
-  /** The program it is a verb of. */
+  /** The program that the command belongs to. */
   readonly program: Program;
 }
 
-/** One verb of the command line: everything help, parsing, completion and the man page need. */
+/** One command, with everything that help, parsing, completion and the man page need. */
 export interface Verb<T extends OptionTable = OptionTable> {
   readonly name: string;
-  /** Other names, the old ones among them (mosctl, mps …). */
+  /** Other names, including those from openMosix (mosctl, mps …). */
   readonly aliases?: readonly string[];
-  /** Words of those aliases that take no options. */
+  /** The argument synopsis of those aliases that take no options. */
   readonly aliasWords?: Readonly<Record<string, string>>;
-  /** Heading of `plumpos` alone under which it is listed. */
+  /** The heading under which the help overview lists the command. */
   readonly group: string;
-  /** One line. */
+  /** A one-line description. */
   readonly summary: string;
-  /** The words after the options, e.g. `[ISO]` or `NAME -- COMMAND…`; none when absent. */
+  /** The synopsis of the arguments, such as `[ISO]` or `NAME -- COMMAND…`. Without it the command takes none. */
   readonly words?: string;
-  /** Most words taken; 0 when `words` is absent, otherwise without limit unless given. */
+  /** The maximum number of arguments. The default is no limit, or 0 if `words` is absent. */
   readonly maxWords?: number;
-  /** Leave everything from the first word on alone. */
+  /** Stops option parsing at the first positional argument. */
   readonly stopAtWord?: boolean;
-  /** More lines of help. */
+  /** Further help text. */
   readonly details?: string;
-  /** What its words mean where they are of an older kind than options are; done first. */
+  /** Translates legacy argument forms into options before parsing. */
   readonly rewrite?: (words: readonly string[]) => readonly string[];
   readonly examples?: readonly string[];
   readonly options: T;
-  /** Verbs of its own, called as its first word; `run` then only sees that there was none. */
+  /** Subcommands, selected by the first argument. `run` is then called only if none is given. */
   readonly verbs?: readonly Verb[];
   /** Returns the exit status. */
   run(input: VerbInput<T>): Promise<number>;
 }
 
-/** A program: its verbs, and the examples `plumpos` alone shows. */
+/** A program: its commands, and the examples for its help overview. */
 export interface Program {
   readonly verbs: readonly Verb[];
   readonly examples: readonly string[];
   readonly version: string;
-  /** Verbs of the checkout's other program, which the configuration file may name. */
+  /** The commands of the checkout's other program, which the configuration file may also name. */
   readonly otherVerbs?: readonly string[];
-  /** Names it is called by; `plumpos` alone when absent. */
+  /** The names under which the program is installed. The default is only `plumpos`. */
   readonly commands?: readonly string[];
 }
 
-/** Which part of a text about all verbs is printed: a checkout has two programs, whose parts follow each other. */
+/** The part of a text about all commands to print. A checkout has two programs, whose parts are concatenated. */
 export type Part = 'whole' | 'head' | 'tail';
 
-/** Keeps the literal types of a verb's table, so that `values` is typed from it. */
+/** Preserves the literal types of a command's option table, so that `values` is typed from it. */
 export function defineVerb<const T extends OptionTable>(verb: Verb<T>): Verb {
   return verb as unknown as Verb;
 }

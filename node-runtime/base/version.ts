@@ -1,2 +1,3 @@
-/** The version of PlumpOS, as every program and image of this checkout says it. */
+// The version of PlumpOS that every program and image of this checkout reports.
+
 export const VERSION = '7.0.0-alpha.1';

@@ -1,4 +1,6 @@
-/** What a shell can offer for a placeholder of the tables: names of members, and programs. */
+// Derives completion candidates from a command's argument synopsis.
+
+/** The placeholders that the shell can complete, with member names or with programs. */
 const OFFERED: Readonly<Record<string, string>> = {
   NODE: '@node',
   LIST: '@node',
@@ -6,17 +8,18 @@ const OFFERED: Readonly<Record<string, string>> = {
   COMMAND: '@command',
 };
 
-/** What can stand at each place of a verb's words, as the shell offers it: words as they are typed, `@node`, `@command`. */
+/** The candidates for each argument: literal words, `@node` or `@command`. */
 export interface WordPlaces {
-  /** By place, counted from 1. */
+  /** By position, counted from 1. */
   readonly at: ReadonlyMap<number, readonly string[]>;
-  /** At every other place. */
+  /** For all other positions. */
   readonly rest: readonly string[];
 }
 
 /**
- * Reads the words of an option table, e.g. `PID NODE|home|best`, `address NIC | join CODE`, `[NODE…]`.
- * @param repeats does `…` mean more of the same? Not where it stands for another program's words.
+ * Parses a synopsis such as `PID NODE|home|best`, `address NIC
+ * join CODE` or `[NODE…]`.
+ * @param repeats whether `…` means more of the same. It does not if it stands for another program's arguments.
  */
 export function wordPlaces(words: string, repeats: boolean): WordPlaces {
   const at = new Map<number, readonly string[]>();
@@ -34,7 +37,7 @@ export function wordPlaces(words: string, repeats: boolean): WordPlaces {
   return { at, rest };
 }
 
-/** What can be offered for one place or one option's value: `show|new`, `NODE|home|best`, `NODE,…`. */
+/** Returns the candidates for one argument or option value, such as `show|new`, `NODE|home|best` or `NODE,…`. */
 export function offersFor(place: string): string[] {
   const offers = place
     .replace(',…', '')

@@ -1,8 +1,9 @@
+// Builds the error for a failed write.
 import { messageOf, PlumpError } from './errors.ts';
 
 /**
- * Why something could not be written, as PLUMP_DISK where room is missing, else as PLUMP_SYSTEM. Node's own message does not name
- * the file when a write fails.
+ * Returns PLUMP_DISK if space ran out, and PLUMP_SYSTEM otherwise. The message names the object and its directory,
+ * because that of Node.js does not.
  */
 export function writeError(what: string, folder: string, cause: unknown): PlumpError {
   if (['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException).code ?? ''))

@@ -1,3 +1,4 @@
+// The client of the local agent's HTTP API, which the commands use.
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '../base/errors.ts';
@@ -13,30 +14,30 @@ import { type JobsClient, jobsClient } from './jobs-client.ts';
 import { noAgent } from './no-agent.ts';
 
 const ANSWER_MS = 30_000;
-/** An agent that is started again is back by then. */
+/** A restarting agent is expected back within this time. */
 export const AGENT_AWAY_MS = 60_000;
 
-/** The agent of this machine, as a verb sees it. */
+/** The API of this machine's agent. */
 export interface AgentClient {
   status(): Promise<Status>;
-  /** @param ask of whom the load is asked: of a member, by its overlay address, or of those of whom it is not known (`missing`) */
+  /** @param ask whose load to fetch first: a member's overlay address, or `missing` for all whose load is unknown. */
   nodes(ask?: string): Promise<NodeView[]>;
   events(after?: number): Promise<ClusterEvent[]>;
-  /** Events as they come, those kept first, until the signal aborts or the agent stops. */
+  /** Yields the recorded events and then new ones, until the signal aborts or the agent stops. */
   follow(after: number, signal: AbortSignal): AsyncGenerator<ClusterEvent>;
-  /** Measures the speed anew. */
+  /** Measures the speed again. */
   tune(): Promise<SpeedView>;
   leave(): Promise<void>;
   join(code: string | undefined): Promise<void>;
-  /** Fixes numbers and peers by a map file; undefined undoes it. */
+  /** Assigns numbers and peers from the text of a map file. Undefined removes the map. */
   setMap(text: string | undefined): Promise<void>;
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
   readonly jobs: JobsClient;
 }
 
 /**
- * Talks to the agent on its unix socket. Every call throws PlumpError PLUMP_NO_AGENT when none answers.
- * @param signal ends calls that wait for long: what was asked for goes on
+ * Creates a client on the agent's Unix socket. Every call throws PlumpError PLUMP_NO_AGENT if no agent answers.
+ * @param signal cancels the wait for a response, but not the requested operation.
  */
 export function agentClient(signal?: AbortSignal): AgentClient {
   const get = (path: string) => call('GET', path, { signal });
@@ -56,7 +57,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
   };
 }
 
-/** Does an agent answer on this machine? */
+/** Whether an agent answers on this machine. */
 export async function agentAnswers(): Promise<boolean> {
   try {
     await call('GET', '/healthz');
@@ -79,7 +80,7 @@ function call(method: string, path: string, { body, ms = ANSWER_MS, signal }: Ca
       reject(
         signal?.aborted === true ? (signal.reason as Error) : error instanceof PlumpError ? error : noAgent(error),
       );
-    // Without http's pool of connections, which is a tenth of all that a short verb does.
+    // Bypass http's connection pool, which would take a tenth of a short command's run time.
     const options = {
       createConnection: () => connect({ path: PATHS.agentSocket, timeout: ms }),
       method,

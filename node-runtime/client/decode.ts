@@ -1,3 +1,4 @@
+// Validates the agent's responses about members, status and events.
 import { PlumpError } from '../base/errors.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { NodeView } from '../model/member.ts';
@@ -45,12 +46,12 @@ const EVENT = {
   fields: 'object',
 } as const satisfies Record<keyof ClusterEvent, Kind>;
 
-/** Decodes the answer of /v1/nodes. Fields a newer agent adds are passed through. */
+/** Decodes the response of /v1/nodes. Fields that a newer agent adds are passed through. */
 export function decodeNodes(value: unknown): NodeView[] {
   return decodeAnswer(value, 'nodes', (one) => checked<NodeView>(one, NODE, 'a node'));
 }
 
-/** Decodes the answer of /v1/status. */
+/** Decodes the response of /v1/status. */
 export function decodeStatus(value: unknown): Status {
   return checked<Status>(value, STATUS, 'the status');
 }
@@ -60,7 +61,7 @@ export function decodeEvent(value: unknown): ClusterEvent {
   return checked<ClusterEvent>(value, EVENT, 'an event');
 }
 
-/** Decodes a list, one by one. */
+/** Decodes each item of a list. */
 export function decodeAnswer<T>(value: unknown, what: string, decode: (one: unknown) => T): T[] {
   if (!Array.isArray(value)) throw refused(`${what} is not a list`);
   return value.map(decode);

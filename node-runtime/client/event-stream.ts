@@ -1,3 +1,4 @@
+// Reads the agent's server-sent events.
 import { once } from 'node:events';
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { PlumpError } from '../base/errors.ts';
@@ -5,10 +6,10 @@ import type { ClusterEvent } from '../model/event.ts';
 import { decodeEvent } from './decode.ts';
 import { noAgent } from './no-agent.ts';
 
-/** The agent sends something each 15 s; silence beyond means that it is gone. */
+/** The agent sends a heartbeat every 15 s, so a silence this long means that it is gone. */
 const SILENCE_MS = 60_000;
 
-/** Reads server-sent events of the agent; ends when the signal aborts or the agent closes. */
+/** Yields events until the signal aborts or the agent closes the stream. */
 export async function* readEventStream(
   socketPath: string,
   after: number,

@@ -1,3 +1,4 @@
+// The client of the job routes of the local agent's API.
 import { textOf } from '../base/byte-text.ts';
 import { amount, boolean, choice, integer, list, object, optional, text, type Decoder } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -11,7 +12,7 @@ import type {
   WhyView,
 } from '../model/job.ts';
 
-/** Jobs as the verbs see them: everything is asked of the agent of this machine. */
+/** The operations on jobs. All of them go through this machine's agent. */
 export interface JobsClient {
   list(): Promise<readonly JobView[]>;
   guests(): Promise<readonly HostedView[]>;
@@ -20,10 +21,10 @@ export interface JobsClient {
   migrate(pid: number, to: string): Promise<MoveReport>;
   signal(pid: number, signal: number): Promise<void>;
   nice(pid: number, nice: number): Promise<void>;
-  /** Locks it, masks it, says what kind of job it is. */
+  /** Changes a job's lock, mask or balancer hints. */
   steer(pid: number, change: JobPolicyRequest): Promise<void>;
   forget(pid: number): Promise<void>;
-  /** The job as it is after some seconds at the latest. */
+  /** Long-polls for the job's end, and returns its current state after a few seconds at the latest. */
   wait(pid: number): Promise<JobView>;
   expel(): Promise<SweepReport>;
   bring(): Promise<SweepReport>;
@@ -31,13 +32,13 @@ export interface JobsClient {
   change(patch: Readonly<Record<string, unknown>>): Promise<Readonly<Record<string, unknown>>>;
 }
 
-/** A question to the agent. */
+/** Sends one request to the agent. */
 type Ask = (method: 'GET' | 'POST', path: string, body?: unknown, ms?: number) => Promise<unknown>;
 
-/** Moves of big programs over slow networks take their time. */
+/** Migrating a large job over a slow network takes a long time. */
 const MOVE_MS = 1_800_000;
 
-/** Bytes, one character each, as a program has them; people read UTF-8. */
+/** Arguments arrive as byte strings, and are displayed as UTF-8. */
 const words: Decoder<string> = (value, at) => textOf(text({ most: 8 * 2 ** 20 })(value, at));
 
 const decodeJob: Decoder<JobView> = object({
@@ -94,7 +95,6 @@ const decodeWhy: Decoder<WhyView> = object({
 
 const decodePlace: Decoder<PlaceView> = object({ overlay: text(), closed: optional(text()) });
 
-/** The jobs' part of the agent's API. */
 export function jobsClient(ask: Ask): JobsClient {
   const post = (path: string, body: unknown, ms?: number) => ask('POST', path, body, ms);
   return {

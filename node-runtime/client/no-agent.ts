@@ -1,7 +1,8 @@
+// Builds the error for a failed connection to the agent.
 import path from 'node:path';
 import { PlumpError } from '../base/errors.ts';
 
-/** What is thrown where no agent answers, or (PLUMP_DENIED) where it may not be asked. */
+/** Returns PLUMP_DENIED if the user may not open the socket, and PLUMP_NO_AGENT otherwise. */
 export function noAgent(cause: unknown): PlumpError {
   const { code, address } = (cause ?? {}) as { code?: unknown; address?: unknown };
   if (code === 'EACCES')

@@ -1,3 +1,4 @@
+// `plumpos all` is like dsh: it runs a command as the caller's job here and on every member that takes guests.
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -5,7 +6,6 @@ import type { PlaceView } from '../model/job.ts';
 import type { NodeView } from '../model/member.ts';
 import { whoRuns } from './who-runs.ts';
 
-/** `plumpos all -- COMMAND`: dsh of old, as a job of the caller on every member that takes guests, and on her own. */
 export const allVerb = defineVerb({
   name: 'all',
   group: 'Jobs',
@@ -34,7 +34,9 @@ on a node, the command runs as plump, the node's only user.`,
   },
 });
 
-/** Living members that take guests, and this one. One that does not say is asked all the same: it may be busy. */
+/**
+ * Returns this member and the living members that take guests. One that gave no answer may be busy, and is included.
+ */
 export function membersFor<T extends Pick<NodeView, 'overlay' | 'state' | 'self'>>(
   nodes: readonly T[],
   places: readonly PlaceView[],

@@ -1,8 +1,8 @@
+// `plumpos completion bash` prints the completion script.
 import { completionScript } from '../base/completion.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 
-/** `plumpos completion bash`. */
 export const completionVerb = defineVerb({
   name: 'completion',
   group: 'Help',

@@ -1,3 +1,4 @@
+// `plumpos console` implements the keys on a node's tty1 (rootfs/root/usr/lib/plumpos/boot/screen).
 import { existsSync, writeFileSync } from 'node:fs';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
@@ -5,7 +6,6 @@ import { agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode } from '../model/join-code.ts';
 import { PATHS } from '../model/paths.ts';
 
-/** `plumpos console`: what the keys on tty1 do (rootfs/root/usr/lib/plumpos/boot/screen). */
 export const consoleVerb = defineVerb({
   name: 'console',
   group: 'Node',
@@ -32,7 +32,7 @@ async function setAddress([nic, cidr, gateway]: readonly string[]): Promise<numb
   return EXIT.done;
 }
 
-/** A node's keyboard counts as an American one: on a German one Y and Z have changed places. */
+/** A node assumes a US keyboard. On a German one Y and Z are swapped, so that reading of the code is tried too. */
 async function joinBy(code: string): Promise<number> {
   const other = code.replace(/[yz]/gi, (key) => ({ y: 'z', Y: 'Z', z: 'y', Z: 'Y' })[key] ?? key);
   await agentClient().join(!isJoinCode(code) && isJoinCode(other) ? other : code);
@@ -52,7 +52,7 @@ async function power(action: 'reboot' | 'poweroff'): Promise<number> {
     throw new PlumpError('PLUMP_REFUSED', `this PC is not a node and may be in use: use its own ${action} command`);
   const { execFileSync } = await import('node:child_process');
   try {
-    // For boot/shutdown, which cannot tell otherwise.
+    // This marker is the only way for boot/shutdown to tell a power-off from a reboot.
     if (action === 'poweroff') writeFileSync(`${PATHS.run}/off`, '');
     execFileSync(action, { stdio: 'ignore' });
     return EXIT.done;

@@ -1,3 +1,4 @@
+// The subcommands of `plumpos ctl` that control how speed and load are counted and displayed.
 import { PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { MAX_INTERVAL_S } from '../model/decay.ts';
@@ -8,7 +9,6 @@ import { speedOf } from './ctl-speed.ts';
 type Show = (answer: unknown, text: string) => void;
 type Words = readonly (string | undefined)[];
 
-/** The words of `plumpos ctl` about how speed and load are counted and shown. */
 export const CTL_KNOBS: Readonly<Record<string, (words: Words, show: Show) => Promise<void>>> = {
   async setspeed(words) {
     checkEnd('setspeed', words, 1);
@@ -34,7 +34,7 @@ export const CTL_KNOBS: Readonly<Record<string, (words: Words, show: Show) => Pr
   },
 };
 
-/** A decay a person typed: INTERVAL in seconds, or that with SLOW and FAST in parts of 1000. @throws PlumpError PLUMP_USAGE */
+/** Parses INTERVAL (seconds) and the optional SLOW and FAST (thousandths). @throws PlumpError PLUMP_USAGE */
 export function decayOf([interval, slow, fast]: Words): Readonly<Record<string, number>> {
   const decaySeconds = numberOf(interval, 1, MAX_INTERVAL_S);
   if (slow === undefined && fast === undefined) return { decaySeconds };
@@ -67,7 +67,7 @@ async function yardOf(word: string | undefined): Promise<number | undefined> {
   return node.speed;
 }
 
-/** @throws PlumpError PLUMP_USAGE when there are more words than these */
+/** @throws PlumpError PLUMP_USAGE if there are more than `max` arguments. */
 export function checkEnd(name: string, words: Words, most: number): void {
   const more = words[most];
   if (more !== undefined) throw new PlumpError('PLUMP_USAGE', `plumpos ctl ${name}: unexpected argument '${more}'`);

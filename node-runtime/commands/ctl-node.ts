@@ -1,3 +1,4 @@
+// The subcommands of `plumpos ctl` that query one member, as openMosix's mosctl did.
 import { durationText } from '../base/duration.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -7,11 +8,11 @@ import { type NodeView, isLiving } from '../model/member.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 import { checkEnd } from './ctl-knobs.ts';
 
-/** What openMosix's mosctl told of any member, this one where none is named. */
+/** Each takes an optional member, and defaults to this one. */
 export const NODE_WORDS = ['status', 'isup', 'whois', 'getload', 'getspeed', 'getmem', 'getfree', 'getutil'] as const;
 type NodeWord = (typeof NODE_WORDS)[number];
 
-/** The figures, each by the field it is. */
+/** The field of NodeView that each subcommand prints. */
 const FIGURES = {
   getload: 'load',
   getspeed: 'speed',
@@ -20,14 +21,14 @@ const FIGURES = {
   getutil: 'utilisation',
 } as const satisfies Partial<Record<NodeWord, keyof NodeView>>;
 
-/** Settings of a member that status names, where they are on. */
+/** The settings that `status` mentions when they are on. */
 const KNOBS: Readonly<Record<string, string>> = {
   stay: 'moves nothing by itself (stay)',
   lstay: 'keeps its own jobs (lstay)',
   quiet: 'neither tells nor hears load (quiet)',
 };
 
-/** What is printed, for people and as JSON, and the exit status. */
+/** The output as JSON and as text, and the exit status. */
 interface NodeAnswer {
   readonly json: Readonly<Record<string, unknown>>;
   readonly text: string;
@@ -38,7 +39,10 @@ export function isNodeWord(word: string | undefined): word is NodeWord {
   return NODE_WORDS.some((one) => one === word);
 }
 
-/** `plumpos ctl WORD [NODE]`. @throws PlumpError PLUMP_USAGE, PLUMP_REFUSED when the member does not tell */
+/**
+ * Runs `plumpos ctl QUERY [NODE]`.
+ * @throws PlumpError PLUMP_USAGE, or PLUMP_REFUSED if the member does not report the value.
+ */
 export async function ctlNode(word: NodeWord, words: readonly (string | undefined)[]): Promise<NodeAnswer> {
   checkEnd(word, words, 1);
   const [given] = words;
@@ -53,8 +57,8 @@ export async function ctlNode(word: NodeWord, words: readonly (string | undefine
 }
 
 /**
- * @param settings of this member: `yard` is the speed by which load is told; how others are set is not known here.
- * @throws PlumpError PLUMP_REFUSED when that is not known of the member
+ * @param settings this member's settings, since those of others are not known here. Load is scaled to `yard`.
+ * @throws PlumpError PLUMP_REFUSED if the member's value is not known.
  */
 export function nodeAnswer(
   word: NodeWord,

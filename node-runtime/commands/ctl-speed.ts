@@ -1,7 +1,8 @@
+// Parses the argument of `plumpos ctl setspeed`.
 import { PlumpError } from '../base/errors.ts';
 import { MIN_SPEED, MAX_SPEED } from '../model/speed.ts';
 
-/** A speed a person typed. @throws PlumpError PLUMP_USAGE */
+/** @throws PlumpError PLUMP_USAGE */
 export function speedOf(word: string | undefined): number {
   const speed = Number(word);
   if (word !== undefined && /^\d{1,6}$/.test(word) && speed >= MIN_SPEED && speed <= MAX_SPEED) return speed;

@@ -1,3 +1,4 @@
+// `plumpos ctl`, openMosix's mosctl, shows and changes a member's settings.
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -7,7 +8,7 @@ import { checkEnd, CTL_KNOBS } from './ctl-knobs.ts';
 import { commandText } from './ps.ts';
 import { ctlNode, isNodeWord, NODE_WORDS } from './ctl-node.ts';
 
-/** What a word changes. */
+/** The settings that each subcommand changes. */
 const CHANGES: Readonly<Record<string, Readonly<Record<string, boolean>>>> = {
   block: { block: true },
   noblock: { block: false },
@@ -19,7 +20,7 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, boolean>>>> = {
   noquiet: { quiet: false },
 };
 
-/** Numbers that can be set, by the name people use. */
+/** Maps the names that `ctl set` accepts to the numeric settings. */
 const NUMBERS: Readonly<Record<string, string>> = {
   'lost-ttl': 'lostTtlSeconds',
   'orphan-ttl': 'orphanTtlSeconds',
@@ -28,7 +29,6 @@ const NUMBERS: Readonly<Record<string, string>> = {
   moves: 'moves',
 };
 
-/** `plumpos ctl WORD`, and openMosix' mosctl. */
 export const ctlVerb = defineVerb({
   name: 'ctl',
   aliases: ['mosctl'],

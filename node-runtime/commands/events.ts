@@ -1,10 +1,10 @@
+// `plumpos events` prints this member's event log.
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import { withoutControls } from '../terminal/controls.ts';
 
-/** `plumpos events`: what happened here. */
 export const eventsVerb = defineVerb({
   name: 'events',
   group: 'Cluster',

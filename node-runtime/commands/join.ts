@@ -1,3 +1,4 @@
+// `plumpos join` makes this PC a member, upgrades a head, or rejoins a node.
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -20,7 +21,6 @@ const OPTIONS = {
   wait: { type: 'integer', value: 'SECONDS', min: 1, default: 60, help: 'stop waiting for the join after this time' },
 } as const;
 
-/** `plumpos join`: this PC becomes a member. */
 export const joinVerb = defineVerb({
   name: 'join',
   group: 'Cluster',
@@ -44,7 +44,7 @@ settings and journal. It refuses to upgrade while jobs run.`,
   },
 });
 
-/** One line of standard input: what stands on the command line is seen by every user of this machine, and in sudo's log. */
+/** Reads the code from standard input, because a command line is visible to all users and is logged by sudo. */
 async function readCode(io: Io): Promise<string> {
   const { createInterface } = await import('node:readline');
   const lines = createInterface({ input: process.stdin, terminal: false });
@@ -52,12 +52,12 @@ async function readCode(io: Io): Promise<string> {
     const line = await Promise.race([once(lines, 'line', { signal: io.signal }), once(lines, 'close')]);
     return typeof line[0] === 'string' ? line[0].trim() : '';
   } finally {
-    // Open, it would keep this program from ending.
+    // An open interface would keep the process alive.
     lines.close();
   }
 }
 
-/** Somebody at a terminal, on a PC that has no key yet, may type the code. */
+/** Prompts for the code, if this PC has no key yet and the user is at a terminal. */
 async function askForCode(io: Io): Promise<Uint8Array | undefined> {
   const isHead = existsSync(path.join(PATHS.headState, 'secret')) || existsSync(PATHS.nodeConfig);
   if (isHead || !process.stdin.isTTY || !io.interactive) return undefined;
@@ -66,7 +66,7 @@ async function askForCode(io: Io): Promise<Uint8Array | undefined> {
   return code === '' ? undefined : decodeJoinCode(code);
 }
 
-/** Undefined: none was given, and there is no ./cluster.key. */
+/** Returns undefined if neither a key nor a code was given and there is no ./cluster.key. */
 function findSecret(key: string | undefined, code: string | undefined, io: Io): Uint8Array | undefined {
   if (key !== undefined && code !== undefined)
     throw new PlumpError('PLUMP_USAGE', '--key and --code exclude each other');
@@ -92,9 +92,9 @@ async function rejoinNode(secret: Uint8Array | undefined, io: Io): Promise<void>
   await agent.join(secret && encodeJoinCode(secret));
 }
 
-/** The agent may have found WireGuard's port taken, and taken another. */
+/** Warns about a blocking firewall. The port comes from the agent, which picks another if WireGuard's is in use. */
 async function adviseFirewall(io: Io): Promise<void> {
-  // One that is started again just now does not answer: it joined all the same, and the usual port is as good a guess.
+  // The agent may be restarting. The join has succeeded anyway, so fall back to the default port.
   const nodes = await agentClient()
     .nodes()
     .catch(() => []);

@@ -1,3 +1,4 @@
+// `plumpos key` shows the cluster secret as a join code, or creates a new one.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { pasteable } from '../base/called.ts';
@@ -8,7 +9,6 @@ import { PATHS } from '../model/paths.ts';
 import { readKeyFile, readKeyFileIfThere, writeKeyFile } from '../linux/key-file.ts';
 import { readNodeConfig } from '../linux/node-config-file.ts';
 
-/** `plumpos key`: the cluster secret as a join code. */
 export const keyVerb = defineVerb({
   name: 'key',
   group: 'Cluster',
@@ -53,14 +53,14 @@ function findKey(given: string | undefined, here: string): Uint8Array {
   });
 }
 
-/** The key a node was booted with. */
+/** Returns the key with which a node was booted. */
 function ofNode(): Uint8Array | undefined {
   if (!existsSync(PATHS.nodeConfig)) return undefined;
   const { join } = readNodeConfig(PATHS.nodeConfig);
   return join === undefined ? undefined : decodeJoinCode(join);
 }
 
-/** @returns whether another key was there before. */
+/** @returns whether an existing key was replaced. */
 function makeKey(file: string, say: (line: string) => void): boolean {
   const replaced = readKeyFileIfThere(file) !== undefined;
   writeKeyFile(file, crypto.getRandomValues(new Uint8Array(SECRET_BYTES)));

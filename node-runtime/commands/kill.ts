@@ -1,3 +1,4 @@
+// `plumpos kill`, `stop` and `cont` send signals to jobs.
 import pLimit from 'p-limit';
 import os from 'node:os';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
@@ -8,7 +9,7 @@ import { pidOf } from './pid-word.ts';
 const { SIGTERM, SIGSTOP, SIGCONT } = os.constants.signals;
 const SENT_AT_ONCE = 16;
 
-/** `plumpos kill PID…`; kill(1) does as well: the deputy passes signals on. */
+/** kill(1) works too, because the deputy forwards signals. */
 export const killVerb = defineVerb({
   name: 'kill',
   group: 'Jobs',
@@ -24,10 +25,8 @@ export const killVerb = defineVerb({
     sendAll('kill', positionals, values.signal === undefined ? SIGTERM : signalOf(values.signal), io),
 });
 
-/** `plumpos stop PID…` */
 export const stopVerb = sendingVerb('stop', 'suspend jobs (SIGSTOP)', SIGSTOP);
 
-/** `plumpos cont PID…` */
 export const contVerb = sendingVerb('cont', 'resume stopped jobs (SIGCONT)', SIGCONT);
 
 function sendingVerb(name: string, summary: string, signal: number): Verb {
@@ -41,11 +40,11 @@ function sendingVerb(name: string, summary: string, signal: number): Verb {
   });
 }
 
-/** To every one of them, whatever is wrong with another. */
+/** Signals every job, even if some of them fail. */
 async function sendAll(verb: string, words: readonly string[], signal: number, io: Io): Promise<number> {
   const pids = words.length === 0 ? [pidOf(undefined, verb)] : words.map((word) => pidOf(word, verb));
   const { jobs } = agentClient();
-  // Some may be on a member that does not answer: the others do not wait for those.
+  // Send concurrently, so that a job on an unreachable member does not delay the others.
   const send = (pid: number) =>
     jobs.signal(pid, signal).then(
       () => [],
@@ -57,7 +56,7 @@ async function sendAll(verb: string, words: readonly string[], signal: number, i
   return errors.length === 0 ? EXIT.done : errors.length < pids.length ? EXIT.partly : EXIT.failed;
 }
 
-/** `-9` and `-KILL` before the PIDs, as kill(1) takes them, are `-s 9` and `-s KILL`. */
+/** Translates the kill(1) forms `-9` and `-KILL` into `-s 9` and `-s KILL`. */
 function withSignal([first, ...rest]: readonly string[]): readonly string[] {
   const old = /^-(\d{1,2}|[A-Z][A-Z0-9+-]+)$/.exec(first ?? '')?.[1];
   return old === undefined ? [first, ...rest].filter((word) => word !== undefined) : ['-s', old, ...rest];

@@ -1,10 +1,10 @@
+// `plumpos leave` leaves the cluster, which the other members learn at once. On a head it also undoes the join.
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { noAgent } from '../client/no-agent.ts';
 import type { Status } from '../model/status.ts';
 
-/** `plumpos leave`: goodbye, at once for the others. */
 export const leaveVerb = defineVerb({
   name: 'leave',
   group: 'Cluster',

@@ -1,8 +1,8 @@
+// `plumpos man` prints the manual page plumpos(1).
 import { EXIT } from '../base/errors.ts';
 import { manPage } from '../base/man-page.ts';
 import { defineVerb } from '../base/verb.ts';
 
-/** `plumpos man`: plumpos(1). */
 export const manVerb = defineVerb({
   name: 'man',
   group: 'Help',

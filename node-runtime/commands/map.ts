@@ -1,3 +1,4 @@
+// `plumpos map`, openMosix's setpe, assigns member numbers and peers by hand.
 import { lookup } from 'node:dns/promises';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,13 +12,12 @@ import { isHostAddress } from '../model/ipv4.ts';
 const OPTIONS = {
   write: { type: 'flag', short: 'w', help: 'apply the map in FILE to this member' },
   read: { type: 'flag', short: 'r', help: 'write the current members as a map, to FILE or standard output' },
-  // In the old `-off` the parser sees -o and `-f f`.
+  // The parser reads setpe's `-off` as `-o -f f`.
   off: { type: 'flag', short: 'o', help: 'undo --write, so that numbers derive from addresses again (also -off)' },
   file: { type: 'string', short: 'f', value: 'FILE', help: 'the map file' },
   json: { type: 'flag', help: 'print the map that was read or applied as one JSON array' },
 } as const;
 
-/** `plumpos map`, once `setpe`: numbers and peers fixed by hand. */
 export const mapVerb = defineVerb({
   name: 'map',
   aliases: ['setpe'],
@@ -41,7 +41,7 @@ export const mapVerb = defineVerb({
     const file = positionals[0] ?? values.file;
     if ([values.write, values.read, values.off].filter(Boolean).length > 1)
       throw new PlumpError('PLUMP_USAGE', '--write, --read and --off exclude each other');
-    // Of the old `-off` the parser made a file, too.
+    // `-off` also yields a file name, so a file is allowed with it.
     if (file !== undefined && !values.write && !values.read && !values.off)
       throw new PlumpError('PLUMP_USAGE', `plumpos map: ${file} needs --write or --read`, {
         hint: '--write applies the file; --read overwrites it with the current members',
@@ -74,7 +74,7 @@ function readMap(file: string): string {
   }
 }
 
-/** The map with addresses in the place of names, which are looked up here: the agent asks nobody. */
+/** Replaces host names by their addresses. That happens here because the agent makes no DNS lookups. */
 async function resolvedMap(text: string, file: string): Promise<MapLine[]> {
   const lines = await Promise.all(
     parseLocatedMap(text, file).map(async (line) => ({

@@ -1,3 +1,4 @@
+// `plumpos migrate` moves a running job to another member.
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -5,7 +6,6 @@ import type { MoveReport } from '../model/job.ts';
 import { bytesText } from '../terminal/bytes.ts';
 import { pidOf } from './pid-word.ts';
 
-/** `plumpos migrate PID NODE|home|best`. */
 export const migrateVerb = defineVerb({
   name: 'migrate',
   group: 'Jobs',
@@ -27,7 +27,9 @@ the time for which the job did not run, and frozenMs is CRIU's part of that time
   },
 });
 
-/** A move in one line: how much, how long in all, and how long the job stood still for it (CRIU's own freeze is a part of that). */
+/**
+ * Summarises a migration in one line: its size, total time and the job's downtime, of which CRIU's freeze is a part.
+ */
 export function moveText({ pid, from, to, bytes, frozenMs, stillMs, totalMs }: MoveReport): string {
   const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
   return `${pid} moved from ${from} to ${to}: ${bytesText(bytes)} in ${seconds(totalMs)}, stood still for ${seconds(stillMs)} (CRIU froze it for ${Math.round(frozenMs)} ms)\n`;

@@ -1,9 +1,13 @@
+// The key bindings of `plumpos mon`.
 import { BAR_KINDS, type BarKind } from '../model/load-bars.ts';
 import type { MonView } from './mon-picture.ts';
 
 const CTRL_C = '\u0003';
 
-/** The view after a key, `quit`, or the same view where the key means nothing. @param members that can be shown */
+/**
+ * Returns the view after a key press, or `quit`. An unbound key leaves the view unchanged.
+ * @param members the number of members, which limits scrolling.
+ */
 export function afterKey(view: MonView, key: string, members: number): MonView | 'quit' {
   const kind = KINDS[key];
   if (kind !== undefined) return { ...view, kind };
@@ -15,5 +19,5 @@ export function afterKey(view: MonView, key: string, members: number): MonView |
   return view;
 }
 
-/** mosmon's: l, s, m, u. */
+/** mosmon's keys l, s, m and u. */
 const KINDS: Readonly<Record<string, BarKind>> = Object.fromEntries(BAR_KINDS.map((kind) => [kind.charAt(0), kind]));

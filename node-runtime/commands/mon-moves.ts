@@ -1,11 +1,12 @@
+// Follows the agent's migration events for `plumpos mon`.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { AgentClient } from '../client/agent-client.ts';
 import { isMove, MAX_MOVES, moveLines } from '../model/moves.ts';
 
-/** An agent that went may be back so soon (ms). */
+/** The delay before reconnecting to the agent. */
 const RETRY_DELAY_MS = 1000;
 
-/** Tells of the moves so far, and again with each that happens, until the signal aborts; an agent that was started anew is followed again. */
+/** Reports the recent migrations whenever they change, until the signal aborts. Reconnects if the agent restarts. */
 export async function followMoves(
   agent: Pick<AgentClient, 'follow'>,
   signal: AbortSignal,
@@ -20,13 +21,13 @@ export async function followMoves(
         changed(moves);
       }
     } catch {
-      // That nobody answers is seen by the question for members.
+      // The poll for members already reports an unreachable agent.
     }
     await pause(RETRY_DELAY_MS, signal);
   }
 }
 
-/** Ends early when the signal aborts. */
+/** Sleeps, and returns early when the signal aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await wait(ms, undefined, { signal }).catch(() => {});
 }

@@ -1,23 +1,24 @@
+// Renders the chart of `plumpos mon` as lines of text.
 import { type BarKind, loadBars, type PictureSize } from '../model/load-bars.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 
-/** What the keys of `plumpos mon` change. */
+/** The display state that the keys change. */
 export interface MonView {
   readonly kind: BarKind;
-  /** Members that are dead or have left are shown. */
+  /** Whether to show members that are dead or have left. */
   readonly dead: boolean;
   readonly totals: boolean;
-  /** Members left out at the beginning, where not all fit. */
+  /** The scroll position: the number of members skipped at the top. */
   readonly from: number;
 }
 
-/** What it shows. */
+/** The data that the chart shows. */
 export interface MonData {
   readonly nodes: readonly NodeView[];
-  /** A line each, the latest last. */
+  /** One line per migration, the latest last. */
   readonly moves: readonly string[];
-  /** Why what is shown is old. */
+  /** The error that keeps the data from being refreshed. */
   readonly trouble?: string | undefined;
 }
 
@@ -28,16 +29,16 @@ const TITLES: Readonly<Record<BarKind, string>> = {
   utilisation: 'CPU time wanted',
 };
 const KEYS = 'l load  s speed  m memory  u utilisation  d dead  t totals  q quit';
-/** Moves that are shown where there is room, and where members want it. */
+/** How many migrations are shown if there is space, and if the members need the space. */
 const MAX_MOVES = 8;
 const MIN_MOVES = 3;
-/** With fewer lines there are members only. */
+/** The minimum window heights for the key legend and for the migrations. */
 const ROWS_FOR_KEYS = 4;
 const ROWS_FOR_MOVES = 10;
 
 /**
- * The picture of `plumpos mon`: a bar a member, the latest moves, the keys. Exactly `rows` lines, none longer than `columns`; with endless
- * rows as many as there is something to say, and no keys.
+ * Renders one bar per member, the latest migrations and the key legend, as exactly `rows` lines of at most `columns`
+ * characters. If `rows` is infinite, it returns as many lines as needed and omits the legend.
  */
 export function monPicture(data: MonData, view: MonView, { columns, rows }: PictureSize): string[] {
   const nodes = view.dead ? data.nodes : data.nodes.filter(isLiving);
@@ -52,7 +53,7 @@ export function monPicture(data: MonData, view: MonView, { columns, rows }: Pict
   return lines.slice(0, rows).map((line) => line.slice(0, columns).trimEnd());
 }
 
-/** How many members there are; where lines are too short for that, what is shown. */
+/** Returns the title and the member count or error. In a narrow window only the error or the title remains. */
 function headLine({ nodes, trouble }: MonData, kind: BarKind, columns: number): string {
   const living = nodes.filter(isLiving).length;
   const dead = nodes.filter(({ state }) => state === 'dead').length;
@@ -75,7 +76,10 @@ function totalsLine(nodes: readonly NodeView[]): string {
   return `all: ${living.length} up, ${parts.join(', ')}`;
 }
 
-/** After an empty line, so many as there is room beside the members: a few always, in a window of some height. */
+/**
+ * Returns a blank line and as many migrations as fit beside the members, but at least MIN_MOVES in a tall enough
+ * window.
+ */
 function moveLines(moves: readonly string[], rows: number, room: number): string[] {
   if (moves.length === 0 || rows < ROWS_FOR_MOVES) return [];
   const most = Math.min(MAX_MOVES, Math.max(MIN_MOVES, room - 1));

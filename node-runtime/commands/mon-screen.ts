@@ -1,3 +1,4 @@
+// The interactive, full-screen mode of `plumpos mon`.
 import { messageOf } from '../base/errors.ts';
 import type { AgentClient } from '../client/agent-client.ts';
 import type { NodeView } from '../model/member.ts';
@@ -6,7 +7,6 @@ import { afterKey } from './mon-keys.ts';
 import { followMoves, pause } from './mon-moves.ts';
 import { type MonData, type MonView, monPicture } from './mon-picture.ts';
 
-/** What the picture that lives needs. */
 export interface WatchMembers {
   readonly agent: Pick<AgentClient, 'nodes' | 'follow'>;
   readonly view: MonView;
@@ -15,10 +15,13 @@ export interface WatchMembers {
   readonly terminal: Terminal;
 }
 
-/** Events that come together are drawn together (ms). */
+/** Updates within this time are drawn together. */
 const GATHER_MS = 50;
 
-/** Shows the picture until a key or the signal ends it. @throws PlumpError PLUMP_NO_AGENT where none answered at the beginning */
+/**
+ * Shows the chart until the user quits or the signal aborts.
+ * @throws PlumpError PLUMP_NO_AGENT if the first request gets no answer.
+ */
 export async function watchMembers(deps: WatchMembers): Promise<void> {
   const { agent, everyMs } = deps;
   const first = await agent.nodes('missing');
@@ -32,16 +35,16 @@ export async function watchMembers(deps: WatchMembers): Promise<void> {
     if (signal.aborted) break;
     const asked = agent.nodes('missing').then(
       (nodes) => picture.change({ nodes, trouble: undefined }),
-      // An agent that is started anew is back in a moment.
+      // Show the error and keep polling, because a restarting agent is back in a moment.
       (error: unknown) => picture.change({ trouble: messageOf(error) }),
     );
-    // A key ends it though the agent does not answer.
+    // Quitting must work even while the agent does not answer.
     await Promise.race([asked, over]);
   }
   await moves;
 }
 
-/** What is shown, and what the keys make of it. */
+/** Holds the data and the view, and redraws when either changes. */
 class LivePicture implements Disposable {
   readonly #screen: FullScreen;
   #view: MonView;

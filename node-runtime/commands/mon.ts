@@ -1,3 +1,4 @@
+// `plumpos mon`, openMosix's mosmon, shows a live chart of every member's load.
 import { existsSync } from 'node:fs';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { systemClock } from '../base/clock.ts';
@@ -10,10 +11,9 @@ import { PATHS } from '../model/paths.ts';
 import { pause } from './mon-moves.ts';
 import { type MonView, monPicture } from './mon-picture.ts';
 
-/** What mosmon's options said of how nodes are numbered: names stand here. */
+/** mosmon's options for the layout of node numbers. They are ignored, because the chart shows names. */
 const OLD_LAYOUT = /^(-[wvVa]|\+\d+)$/;
 
-/** `plumpos mon`, openMosix' mosmon: the load of every member as a picture that lives. */
 export const monVerb = defineVerb({
   name: 'mon',
   aliases: ['mosmon'],
@@ -59,7 +59,7 @@ async function onePicture(agent: AgentClient, view: MonView, columns: number): P
   return lines.map((line) => `${line}\n`).join('');
 }
 
-/** Until the signal aborts. */
+/** Prints one JSON line per interval until the signal aborts. */
 async function stream(agent: AgentClient, io: Io, everyMs: number): Promise<void> {
   const clock = systemClock();
   let last = (await agent.events()).at(-1);
@@ -71,7 +71,7 @@ async function stream(agent: AgentClient, io: Io, everyMs: number): Promise<void
       answered = clock.now();
       io.out(`${JSON.stringify({ time: new Date().toISOString(), nodes, moves: events.filter(isMove) })}\n`);
     } catch (error) {
-      // An agent that is started again is back at the next look.
+      // Tolerate an agent that is restarting, and retry at the next interval.
       const isAway = error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT' && existsSync(PATHS.run);
       if (!isAway || clock.now() > answered + AGENT_AWAY_MS) throw error;
     }
@@ -79,7 +79,7 @@ async function stream(agent: AgentClient, io: Io, everyMs: number): Promise<void
   }
 }
 
-/** Each agent counts its events from 1 on: where the last one is not there any more, all are new. */
+/** A restarted agent numbers its events from 1 again, so if our last event is gone, all of its events are new. */
 async function eventsAfter(agent: AgentClient, last: ClusterEvent | undefined): Promise<readonly ClusterEvent[]> {
   if (last === undefined) return await agent.events();
   const [same, ...later] = await agent.events(last.seq - 1);

@@ -1,3 +1,4 @@
+// `plumpos nodes` lists the members of the cluster.
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -7,7 +8,6 @@ import { durationText } from '../base/duration.ts';
 import { tableText } from '../terminal/table.ts';
 import { type TypedNode, withCpuTypes } from './cpu-types.ts';
 
-/** `plumpos nodes`: who is in the cluster. */
 export const nodesVerb = defineVerb({
   name: 'nodes',
   group: 'Cluster',

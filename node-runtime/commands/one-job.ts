@@ -1,3 +1,4 @@
+// `plumpos renice`, `wait` and `forget`, which each act on one job.
 import { existsSync } from 'node:fs';
 import { sleep, systemClock } from '../base/clock.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
@@ -8,7 +9,6 @@ import { pidOf } from './pid-word.ts';
 
 const RETRY_DELAY_MS = 1000;
 
-/** `plumpos renice NICE PID`. */
 export const reniceVerb = defineVerb({
   name: 'renice',
   group: 'Jobs',
@@ -26,7 +26,7 @@ export const reniceVerb = defineVerb({
   },
 });
 
-/** `plumpos wait PID`: for jobs started with --detach. */
+/** Meant for jobs that were started with --detach. */
 export const waitVerb = defineVerb({
   name: 'wait',
   group: 'Jobs',
@@ -48,7 +48,7 @@ export const waitVerb = defineVerb({
   },
 });
 
-/** The agent may be started again meanwhile, and goes on with its jobs. Where it never ran there is nothing to wait for. */
+/** Retries while the agent restarts, since it keeps its jobs. Fails at once on a machine where no agent has run. */
 async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
   const clock = systemClock();
   const end = clock.now() + AGENT_AWAY_MS;
@@ -62,7 +62,6 @@ async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise
     }
 }
 
-/** `plumpos forget PID`: gives up a job whose host is silent. */
 export const forgetVerb = defineVerb({
   name: 'forget',
   group: 'Jobs',

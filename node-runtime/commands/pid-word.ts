@@ -1,6 +1,7 @@
+// Parses the PID argument of the job commands.
 import { PlumpError } from '../base/errors.ts';
 
-/** A pid a person typed. */
+/** @throws PlumpError PLUMP_USAGE */
 export function pidOf(word: string | undefined, verb: string): number {
   const pid = Number(word);
   if (word !== undefined && /^\d{1,7}$/.test(word) && pid >= 1) return pid;

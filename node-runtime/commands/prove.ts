@@ -1,9 +1,9 @@
+// `plumpos prove` measures the cluster's speed-up with the experiment of the 2003 article.
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { whoRuns } from './who-runs.ts';
 
-/** `plumpos prove`: what the cluster gains, measured as in the article of 2003. */
 export const proveVerb = defineVerb({
   name: 'prove',
   group: 'Cluster',

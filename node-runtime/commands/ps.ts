@@ -1,3 +1,4 @@
+// `plumpos ps` lists the caller's jobs or this member's guests.
 import pLimit from 'p-limit';
 import { EXIT, messageOf } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
@@ -8,10 +9,9 @@ import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
 
 const ASKED_AT_ONCE = 16;
-/** What openMosix' mps took as ps did: which processes, and columns. */
+/** The ps(1) options that openMosix's mps accepted. They are ignored. */
 const PS_LETTERS = /^-?[aAcefjlmuvwx]+$/;
 
-/** `plumpos ps`: my jobs, or what this member hosts. */
 export const psVerb = defineVerb({
   name: 'ps',
   aliases: ['mps'],
@@ -48,7 +48,7 @@ job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux 
   },
 });
 
-/** The table of jobs; `use`: with what they use now. */
+/** Returns the table of jobs. `use` adds their current CPU percentage. */
 export function jobsText(jobs: readonly JobView[], { use = false } = {}): string {
   const rows = jobs.map((job) => [
     String(job.pid),
@@ -65,13 +65,13 @@ export function jobsText(jobs: readonly JobView[], { use = false } = {}): string
   return tableText([titles, ...rows]);
 }
 
-/** A job with the reasons it stays for, its own (`why`) and those of the other members. */
+/** A job with the reasons that it cannot move: its own (`why`) and those of each other member. */
 type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv'> & {
   readonly why: readonly string[];
   readonly members: WhyView['members'];
 };
 
-/** The table of `ps --why`: a line for each reason. */
+/** Returns the table of `ps --why`, with one line per reason. */
 export function whyText(jobs: readonly ExplainedJob[]): string {
   const rows = jobs.flatMap(({ pid, host, argv, why, members }) =>
     linesOf({ reasons: why, members }).map((reason) => [
@@ -103,7 +103,7 @@ function guestsText(guests: readonly HostedView[]): string {
   return tableText([['HOME', 'USER', 'STATE', 'CPU', 'MEMORY', 'COMMAND'], ...rows]);
 }
 
-/** Minutes and seconds, as ps has them. */
+/** Formats CPU time as minutes and seconds, like ps. */
 function cpuText(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
@@ -117,7 +117,7 @@ function startText(started: string): string {
 
 const MAX_COMMAND = 60;
 
-/** A command line without anything that would move the cursor. */
+/** Shortens a command line and removes its control characters. */
 export function commandText(command: string): string {
   const readable = withoutControls(command);
   return readable.length > MAX_COMMAND ? `${readable.slice(0, MAX_COMMAND - 1)}\u2026` : readable;

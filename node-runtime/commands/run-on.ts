@@ -1,3 +1,4 @@
+// Runs one member's job for `plumpos all`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -7,7 +8,7 @@ import { asUser, type RunAs } from './who-runs.ts';
 
 const PLUMPOS = 'plumpos';
 
-/** Runs a command as a job on one member, and names it before each of its lines. @returns its status */
+/** Runs a command as a job on a member, prefixes each output line with its name, and returns the exit status. */
 export async function runOn(
   name: string,
   overlay: string,

@@ -1,7 +1,8 @@
+// The help and option tables of `plumpos run` and `plumpos sh`. native/plumpos implements both without Node.js.
 import { defineVerb } from '../base/verb.ts';
 import { noAgent } from '../client/no-agent.ts';
 
-/** `run` and `sh` start no Node.js: native/plumpos does them, and asks here for help only. A checkout on a machine that is no member gets here. */
+/** This is reached only from a checkout on a machine that is not a member. */
 const notAMember = () => Promise.reject(noAgent(undefined));
 
 const OLD_FORMS = {

@@ -1,10 +1,10 @@
+// `plumpos showmap` prints the map of the cluster in openMosix's format.
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { numberText } from '../model/find-node.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
 
-/** `showmap`: the map of the cluster in the form of openMosix's own. */
 export const showmapVerb = defineVerb({
   name: 'showmap',
   group: 'Cluster',
@@ -23,7 +23,7 @@ interface OpenMosixMap {
   readonly entries: readonly { readonly number: number; readonly address: string; readonly count: 1 }[];
 }
 
-/** One entry a living member, this one first (openMosix HOWTO, "Auto-discovery": omdiscd, showmap). */
+/** Returns one entry per living member, this one first (openMosix HOWTO, "Auto-discovery": omdiscd, showmap). */
 function openMosixMap(nodes: readonly NodeView[]): OpenMosixMap {
   const living = nodes.filter(isLiving);
   const sorted = living.toSorted((a, b) => Number(b.self) - Number(a.self) || a.number - b.number);

@@ -1,3 +1,4 @@
+// `plumpos sim` runs the balancer and its gossip on a virtual clock.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
@@ -6,7 +7,7 @@ import type { Scenario } from '../balance/simulator/scenario.ts';
 import type { SimResult } from '../balance/simulator/sim-result.ts';
 import { tableText } from '../terminal/table.ts';
 
-/** With more members a run takes longer than one waits without a word. */
+/** With more members a run takes long enough to deserve a warning. */
 const MANY = 400;
 
 const OPTIONS = {
@@ -18,7 +19,6 @@ const OPTIONS = {
   json: { type: 'flag', help: 'print one JSON object per line for each rule, PlumpOS last' },
 } as const;
 
-/** `plumpos sim`: the balancer and its gossip on a virtual clock. */
 export const simVerb = defineVerb({
   name: 'sim',
   group: 'Cluster',

@@ -1,3 +1,4 @@
+// `plumpos status` shows this member's state and the checks that explain why it is alone.
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -8,7 +9,6 @@ import type { NicStatus, Status } from '../model/status.ts';
 import { durationText } from '../base/duration.ts';
 import { tableText } from '../terminal/table.ts';
 
-/** `plumpos status`: one screen about this member, and why it is alone. */
 export const statusVerb = defineVerb({
   name: 'status',
   group: 'Cluster',

@@ -1,10 +1,10 @@
+// `plumpos lock`, `unlock` and `mask` restrict where a job may run.
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { JobView } from '../model/job.ts';
 import { pidOf } from './pid-word.ts';
 
-/** `plumpos lock PID`. */
 export const lockVerb = defineVerb({
   name: 'lock',
   group: 'Jobs',
@@ -17,7 +17,6 @@ export const lockVerb = defineVerb({
   run: ({ positionals: [word] }) => lock(word, true),
 });
 
-/** `plumpos unlock PID`. */
 export const unlockVerb = defineVerb({
   name: 'unlock',
   group: 'Jobs',
@@ -34,7 +33,6 @@ async function lock(word: string | undefined, locked: boolean): Promise<number> 
   return EXIT.done;
 }
 
-/** `plumpos mask PID`. */
 export const maskVerb = defineVerb({
   name: 'mask',
   group: 'Jobs',

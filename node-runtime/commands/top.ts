@@ -1,10 +1,11 @@
+// `plumpos top` shows the table of `plumpos ps` and refreshes it.
 import { setTimeout as wait } from 'node:timers/promises';
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { jobsText } from './ps.ts';
 
-/** What openMosix' mtop took as top did: `-d SECONDS`, and ways to show what is shown anyway. */
+/** The display options of top(1) that openMosix's mtop accepted. They are ignored. */
 const TOP_LETTERS = /^-?[bciqsS]+$/;
 
 function rewriteTop(words: readonly string[]): string[] {
@@ -16,7 +17,6 @@ function rewriteTop(words: readonly string[]): string[] {
 
 const HOME_AND_CLEAR = '\u001b[H\u001b[J';
 
-/** `plumpos top`: ps, again and again. */
 export const topVerb = defineVerb({
   name: 'top',
   aliases: ['mtop'],
@@ -47,9 +47,9 @@ export const topVerb = defineVerb({
   },
 });
 
-/** As much of the text as the terminal shows, from its first line on: the busiest jobs stand there. */
+/** Crops the table to the terminal. The top is kept, because the busiest jobs are there. */
 function fitting(table: string, { rows, columns }: { readonly rows?: number; readonly columns?: number }): string {
-  // A serial line says 0.
+  // A serial line reports a size of 0.
   const lines = table.split('\n').slice(0, Math.max(2, (rows || 24) - 1));
   return lines.map((line) => line.slice(0, columns || 80)).join('\n');
 }

@@ -1,9 +1,9 @@
+// `plumpos tune` measures this member's speed again.
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { SpeedView } from '../model/speed.ts';
 
-/** `plumpos tune`: measures this member's speed again. */
 export const tuneVerb = defineVerb({
   name: 'tune',
   group: 'Jobs',

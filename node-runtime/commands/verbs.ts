@@ -1,3 +1,4 @@
+// The list of commands that are available on a member.
 import type { Verb } from '../base/verb.ts';
 import { allVerb } from './all.ts';
 import { completionVerb } from './completion.ts';
@@ -25,8 +26,8 @@ import { topVerb } from './top.ts';
 import { tuneVerb } from './tune.ts';
 
 /**
- * Every verb that runs where an agent runs. What one of them alone needs is imported when it runs: on a slow PC a third of the
- * time of each other verb would go into loading it.
+ * A module that only one command needs is imported when that command runs. On a slow PC, loading them all would take a
+ * third of every other command's time.
  */
 export const toolVerbs: readonly Verb[] = [
   runVerb,

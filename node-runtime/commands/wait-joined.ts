@@ -1,3 +1,4 @@
+// Polls the agent after `plumpos join` until it is in the cluster.
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -19,8 +20,8 @@ export async function waitMigrationTested(joined: Status, signal: AbortSignal): 
 }
 
 /**
- * Waits until the agent of this machine is in the cluster.
- * @throws PlumpError PLUMP_TIMEOUT with what the failing checks say.
+ * Waits until this machine's agent is in the cluster.
+ * @throws PlumpError PLUMP_TIMEOUT with the texts of the failing checks.
  */
 export async function waitJoined(seconds: number, signal: AbortSignal): Promise<Status> {
   let last: Status | undefined;

@@ -1,4 +1,6 @@
-/** A size for people: `512K`, `7.5M`, `3G`. */
+// Formats sizes for display.
+
+/** Returns a text such as `512K`, `7.5M` or `3.0G`. */
 export function bytesText(bytes: number): string {
   const units = ['B', 'K', 'M', 'G', 'T'];
   let value = bytes;

@@ -1,3 +1,4 @@
+// Full-screen drawing and key input on the terminal's alternate screen.
 import type { PictureSize } from '../model/load-bars.ts';
 
 /** The parts of standard input and output that are used. */
@@ -8,7 +9,6 @@ export interface Terminal {
     Partial<Pick<NodeJS.WriteStream, 'columns' | 'rows'>>;
 }
 
-/** What happens at it. */
 interface ScreenEvents {
   /** A letter, `up`, `down`, or the control character that was typed. */
   key(key: string): void;
@@ -23,10 +23,10 @@ const ARROWS: Readonly<Record<string, string>> = {
   '\u001bOA': 'up',
   '\u001bOB': 'down',
 };
-/** What a terminal that does not say has. */
+/** The size to assume if the terminal reports none. */
 const USUAL: PictureSize = { columns: 80, rows: 24 };
 
-/** A terminal that is a picture's alone until this is disposed of: then it is as it was, however the process ends but by SIGKILL. */
+/** Takes over the terminal, and restores it on disposal or when the process exits (except by SIGKILL). */
 export class FullScreen implements Disposable {
   readonly #terminal: Terminal;
   readonly #events: ScreenEvents;
@@ -45,7 +45,7 @@ export class FullScreen implements Disposable {
     process.on('exit', this.#restore);
     stdout.write(ENTER);
     stdout.on('resize', this.#onResize);
-    // What was drawn is gone when a process goes on that was stopped.
+    // The screen's contents are lost while the process is stopped, so redraw when it continues.
     process.on('SIGCONT', this.#onResize);
     if (stdin.isTTY !== true) return;
     stdin.setRawMode?.(true);
@@ -58,10 +58,10 @@ export class FullScreen implements Disposable {
     return { columns: columns || USUAL.columns, rows: rows || USUAL.rows };
   }
 
-  /** Draws the lines, from the top; nothing is written when they are there already. */
+  /** Draws the lines from the top, unless they are already on the screen. */
   show(lines: readonly string[]): void {
     const all = Array.from({ length: this.size().rows }, (_, row) => lines[row] ?? '');
-    // Cleared before it is written: after a line of full width the terminal would clear its last character.
+    // Clear each line before writing it, because clearing after a full-width line would erase its last character.
     const text = all.map((line) => `\u001b[K${line}`).join('\r\n');
     if (text === this.#shown) return;
     this.#terminal.stdout.write(`\u001b[H${text}`);
@@ -84,7 +84,7 @@ export class FullScreen implements Disposable {
   #typed(text: string): void {
     const arrow = ARROWS[text];
     if (arrow !== undefined) this.#events.key(arrow);
-    // Other keys that send a sequence mean nothing here.
+    // Other escape sequences are ignored.
     else if (!text.startsWith('\u001b')) for (const one of text) this.#events.key(one);
   }
 }

@@ -1,4 +1,6 @@
-/** Columns as wide as their widest cell, two spaces between them, the first row underlined by nothing but its case. */
+// Formats plain-text tables.
+
+/** Pads each column to its widest cell, and separates the columns by two spaces. */
 export function tableText(rows: readonly (readonly string[])[]): string {
   const widths = rows.reduce<number[]>(
     (most, row) => row.map((cell, column) => Math.max(most[column] ?? 0, cell.length)),

@@ -1,26 +1,26 @@
+// The sequence of runs that make up `plumpos prove`.
 import { idealSeconds, type Machine, type ProvePlan } from './plan.ts';
 import type { PhaseRun } from './run-loops.ts';
 
-/** What was measured. */
+/** The results of all runs. */
 export interface Experiment {
-  /** All loops at home. */
+  /** All loops locked at home. */
   readonly held: PhaseRun;
   /** Started at home, and left to the balancer. */
   readonly balanced: PhaseRun;
-  /** Each on a member of its own CPU's. */
+  /** Each loop locked on a member that has a CPU for it. */
   readonly byHand: PhaseRun;
-  /** So many for each CPU of the cluster, left to the balancer; missing where none were wanted. */
+  /** The requested number of loops per CPU of the cluster, left to the balancer. Undefined if that number is 0. */
   readonly many: PhaseRun | undefined;
-  /** What those could have taken at best (s). */
+  /** The shortest possible time for `many`. */
   readonly idealSeconds: number | undefined;
 }
 
-/** Never moved. */
 const LOCKED = '--nomig';
 
 /**
- * The experiment of the article of 2003, its ceiling, and the whole cluster.
- * @param run runs loops with these options of `plumpos run` to their end; `what` names them for a person
+ * Runs the experiment of the 2003 article, then its ceiling, and then loops for the whole cluster.
+ * @param run runs one loop per list of `plumpos run` options to its end. `what` is the progress message.
  */
 export async function play(
   plan: ProvePlan,

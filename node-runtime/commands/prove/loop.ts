@@ -1,25 +1,29 @@
-/** Of the sequence that a loop computes: each number is the one before times FACTOR plus STEP, modulo MODULUS. */
+// The CPU-bound awk loop of `plumpos prove`, its expected result and its calibration.
+
+/** A loop computes the sequence s = (s * FACTOR + STEP) mod MODULUS. */
 const FACTOR = 16_807;
 const STEP = 1;
 const MODULUS = 65_521;
 
-/** A trial this long tells how fast a machine loops, whatever starting a program takes (s). */
+/** A trial of this many seconds is long enough for the program's startup time not to matter. */
 const TRIAL_S = 2;
-/** The last trial is this part of a loop, where that is longer: a machine that shares its host is not equally fast in all seconds. */
+/**
+ * The last trial takes this fraction of a loop if that is longer, because a VM's speed varies from second to second.
+ */
 const TRIAL_PART = 1 / 10;
 const FIRST_ROUNDS = 50_000;
 
 /**
- * The words of a loop of awk's, as in the article of 2003, that prints one number: it depends on each of its rounds, so that one
- * that lost something on its way does not print it.
- * @param name is among its words, which tell it from others in a list of jobs
+ * Returns the command line of an awk loop like that of the 2003 article. It prints a number that depends on every
+ * round, so a loop whose state was corrupted prints a wrong one.
+ * @param name appears among the arguments, to identify the loop in the job list.
  */
 export function loopCommand(rounds: number, name: string): readonly string[] {
   const round = `s = (s * ${FACTOR} + ${STEP}) % ${MODULUS}`;
   return ['awk', '-v', `loop=${name}`, `BEGIN { for (i = 0; i < ${rounds}; i++) ${round}; print s }`];
 }
 
-/** What that loop prints, reckoned in a moment: so many rounds are one affine map, made by squaring. */
+/** Computes a loop's output in logarithmic time, by composing the affine map through repeated squaring. */
 export function loopResult(rounds: number): number {
   let [factor, step] = [FACTOR, STEP];
   let result = 0;
@@ -31,8 +35,8 @@ export function loopResult(rounds: number): number {
 }
 
 /**
- * How many rounds take so many seconds here.
- * @param time runs a loop and tells how long it took (s)
+ * Calibrates the number of rounds that take `seconds` on this machine.
+ * @param time runs a loop and returns its duration in seconds.
  */
 export async function roundsFor(seconds: number, time: (rounds: number) => Promise<number>): Promise<number> {
   const enough = Math.min(TRIAL_S, seconds / 4);

@@ -1,41 +1,41 @@
+// Plans how many loops `plumpos prove` runs, and on which members.
 import { PlumpError } from '../../base/errors.ts';
 import type { PlaceView } from '../../model/job.ts';
 import type { NodeView } from '../../model/member.ts';
 import { STANDARD_SPEED } from '../../model/speed.ts';
 import { membersFor } from '../all.ts';
 
-/** A member as a place for loops. */
+/** A member that can run loops. */
 export interface Machine {
   readonly name: string;
   readonly overlay: string;
   readonly cpus: number;
-  /** Of one CPU; 10 000 = the reference. */
+  /** The speed of one CPU; 10000 is the reference. */
   readonly speed: number;
 }
 
-/** What is run where. */
 export interface ProvePlan {
   readonly home: Machine;
   /** Living members that take guests, fastest first. */
   readonly others: readonly Machine[];
-  /** Loops that home holds alone, that the balancer gets, and that are placed by hand. */
+  /** The number of loops in the held, balanced and by-hand runs. */
   readonly loops: number;
-  /** The members on which they are placed by hand, one for each loop. */
+  /** The member for each loop of the by-hand run. */
   readonly byHand: readonly Machine[];
-  /** What placing by hand would gain if nothing else ran anywhere. */
+  /** The speed-up of the by-hand run on otherwise idle machines. */
   readonly expected: number;
-  /** Loops for all CPUs of the cluster together. */
+  /** The number of loops in the run for the whole cluster. */
   readonly many: number;
 }
 
-/** The commands that allow moving by itself, by the knob that forbids it. */
+/** Maps each setting that disables automatic migration to the `ctl` subcommand that clears it. */
 const ALLOWED_BY: Readonly<Record<string, string>> = {
   stay: 'nostay',
   lstay: 'nolstay',
   brought: 'nolstay',
   quiet: 'noquiet',
 };
-/** Speeds differ by so much as they are measured: that is no other kind of machine. */
+/** Speeds within this ratio count as equal, because measurements vary that much. */
 const SAME_SPEED = 1.1;
 
 type Row = Pick<NodeView, 'name' | 'overlay' | 'state' | 'self' | 'cpus' | 'speed'>;
@@ -47,9 +47,9 @@ export interface ClusterViews {
 }
 
 /**
- * As many loops as home has CPUs, and one more for each CPU that others could help with: on two PCs of one CPU each that is the
- * article's experiment.
- * @throws PlumpError PLUMP_REFUSED when nobody could help
+ * Plans one loop per CPU of home, plus one for each CPU that other members contribute, up to as many again. On two
+ * single-CPU PCs that is the article's experiment.
+ * @throws PlumpError PLUMP_REFUSED if no other member takes guests.
  */
 export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePlan {
   const own = nodes.find(({ self }) => self);
@@ -78,7 +78,7 @@ export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePl
   };
 }
 
-/** What moving by itself is forbidden by here, and the command that allows it. @throws PlumpError PLUMP_REFUSED */
+/** @throws PlumpError PLUMP_REFUSED if a setting disables automatic migration here. The hint says how to clear it. */
 export function checkKnobs(settings: Readonly<Record<string, unknown>>): void {
   const [knob, command] = Object.entries(ALLOWED_BY).find(([name]) => settings[name] === true) ?? [];
   if (knob === undefined) return;
@@ -89,9 +89,9 @@ export function checkKnobs(settings: Readonly<Record<string, unknown>>): void {
 }
 
 /**
- * The least time that so many loops could take if they were divided among all CPUs by their speed, and none of them quicker
- * than alone on the fastest (s).
- * @param alone seconds that one takes on a CPU of home
+ * Returns the shortest possible time for the loops, in seconds: the work is divided among all CPUs by speed, but no
+ * loop finishes sooner than it would alone on the fastest CPU.
+ * @param alone the seconds that one loop takes on a CPU of home.
  */
 export function idealSeconds(
   { home, others }: Pick<ProvePlan, 'home' | 'others'>,
@@ -104,7 +104,7 @@ export function idealSeconds(
   return alone * home.speed * Math.max(loops / power, 1 / fastest);
 }
 
-/** What is to be known of the members before the figures are read. */
+/** Returns notes about the members that a reader needs to interpret the figures. */
 export function remarksOf({ home, others, byHand, expected }: ProvePlan): string[] {
   const slowest = Math.min(...byHand.map(({ speed }) => speed));
   const remarks: string[] = [];
@@ -120,7 +120,7 @@ export function remarksOf({ home, others, byHand, expected }: ProvePlan): string
   return remarks;
 }
 
-/** @param unknown what is taken for its speed where that is not known */
+/** @param defaultSpeed is used if the member's speed is not known. */
 function machineOf({ name, overlay, cpus, speed }: Row, unknown: number): Machine {
   return { name, overlay, cpus: Math.max(1, cpus), speed: speed ?? unknown };
 }

@@ -1,3 +1,4 @@
+// Runs `plumpos prove`: plans, calibrates, measures and builds the report.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { PlumpError } from '../../base/errors.ts';
@@ -10,7 +11,7 @@ import { checkKnobs, type ClusterViews, planOf } from './plan.ts';
 import { type ProveReport, reportOf } from './report.ts';
 import { runLoops } from './run-loops.ts';
 
-/** The member that is home, and who asks. */
+/** The home member's agent and state, and the user who runs the loops. */
 export interface ProveDeps {
   readonly agent: Pick<AgentClient, 'events'> & { readonly jobs: Pick<AgentClient['jobs'], 'list'> };
   readonly views: ClusterViews;
@@ -20,10 +21,9 @@ export interface ProveDeps {
 }
 
 /**
- * The whole experiment.
- * @param seconds that a loop takes alone here
- * @param perCpu loops for each CPU of the cluster in its last part; 0: none
- * @throws PlumpError PLUMP_REFUSED where nothing can be proved, PLUMP_TOOL where there is no awk
+ * @param seconds the time that one loop should take alone on this member.
+ * @param perCpu the loops per CPU of the cluster in the last run; 0 skips that run.
+ * @throws PlumpError PLUMP_REFUSED if jobs cannot migrate, PLUMP_TOOL if awk cannot be run.
  */
 export async function prove(deps: ProveDeps, seconds: number, perCpu: number): Promise<ProveReport> {
   const { agent, as, io } = deps;
@@ -50,7 +50,7 @@ export async function prove(deps: ProveDeps, seconds: number, perCpu: number): P
   return reportOf(plan, seconds, rounds, experiment);
 }
 
-/** Seconds of a loop here, as no job. @throws PlumpError PLUMP_TOOL when it cannot be run */
+/** Runs a loop as a plain local process and returns its seconds. @throws PlumpError PLUMP_TOOL if it fails. */
 async function timed(rounds: number, as: RunAs, signal: AbortSignal): Promise<number> {
   signal.throwIfAborted();
   const { file, args, options } = asUser(as, loopCommand(rounds, 'trial'));

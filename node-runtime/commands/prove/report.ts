@@ -1,25 +1,26 @@
+// Computes and formats the report of `plumpos prove`.
 import type { Experiment } from './experiment.ts';
 import { type Machine, type ProvePlan, remarksOf } from './plan.ts';
 import type { LoopRun, PhaseRun } from './run-loops.ts';
 
-/** What `plumpos prove --json` prints. Times are seconds. */
+/** The output of `plumpos prove --json`. Times are in seconds. */
 export interface ProveReport {
   readonly home: string;
   readonly members: readonly Pick<Machine, 'name' | 'cpus' | 'speed'>[];
-  /** That a loop was to take alone, and the rounds it therefore goes. */
+  /** The requested run time of one loop alone. `rounds` is calibrated to it. */
   readonly seconds: number;
   readonly rounds: number;
-  /** Has every loop printed what it should? */
+  /** Whether every loop printed the expected result. */
   readonly right: boolean;
   /** Held ÷ balanced. */
   readonly speedup: number;
   /** Held ÷ placed by hand. */
   readonly ceiling: number;
-  /** The ceiling of idle machines. */
+  /** The ceiling that idle machines would reach. */
   readonly expected: number;
-  /** The ceiling is lower than that: something else ran. */
+  /** Whether the ceiling is well below `expected`, which means that something else was running. */
   readonly busy: boolean;
-  /** Of the loops that were started at home and left to the balancer. */
+  /** The migrations of the balanced run. */
   readonly moves: number;
   readonly times: {
     readonly held: number;
@@ -34,10 +35,10 @@ export interface ProveReport {
   readonly remarks: readonly string[];
 }
 
-/** Two equal PCs that have nothing else to do come to 1.9 of 2. */
+/** Two equal, idle PCs reach a speed-up of 1.9 out of 2. */
 const IDLE_SHARE = 0.95;
 const PLOT_WIDTH = 40;
-/** Jobs whose ways are told in the plot. */
+/** The maximum number of jobs whose routes are listed in the plot. */
 const MAX_WAYS = 4;
 
 export function reportOf(plan: ProvePlan, seconds: number, rounds: number, measured: Experiment): ProveReport {
@@ -69,7 +70,6 @@ export function reportOf(plan: ProvePlan, seconds: number, rounds: number, measu
   };
 }
 
-/** For people. */
 export function reportText(report: ProveReport): string {
   const { times, runs, speedup, ceiling, moves, ofIdeal, remarks } = report;
   const rows: readonly (readonly [string, number | undefined, string])[] = [
@@ -97,7 +97,7 @@ function busyRemark({ expected }: ProvePlan): string {
   return `the ceiling is below ${least}: something else ran on these machines, or on the host they share`;
 }
 
-/** By hand each CPU of home still has a loop: no more can be gained than it had loops before. */
+/** By hand, each CPU of home still runs one loop, so a ceiling above its earlier loops per CPU is a measuring error. */
 function unsteadyRemarks({ loops, home }: ProvePlan, ceiling: number): string[] {
   const most = loops / home.cpus;
   if (IDLE_SHARE * ceiling <= most) return [];
@@ -116,7 +116,7 @@ function waysOf(run: PhaseRun | undefined): string {
   return [...ways.slice(0, MAX_WAYS), ...more].join(', ');
 }
 
-/** How many loops were at last on which member. */
+/** Counts the loops by the member on which they finished. */
 function countText({ runs }: ProveReport): string {
   const counts = new Map<string, number>();
   for (const { ran } of runs['many']?.jobs ?? []) {
@@ -142,7 +142,7 @@ function roundedRun({ seconds, moves, jobs }: PhaseRun): PhaseRun {
   };
 }
 
-/** To hundredths. */
+/** Rounds to two decimals. */
 function rounded(value: number): number {
   return Math.round(value * 100) / 100;
 }

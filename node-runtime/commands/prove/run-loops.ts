@@ -1,3 +1,4 @@
+// Runs a group of loops as jobs, and records their times, hosts and results.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -6,17 +7,17 @@ import type { AgentClient } from '../../client/agent-client.ts';
 import type { ClusterEvent } from '../../model/event.ts';
 import { asUser, type RunAs } from '../who-runs.ts';
 
-/** How one of the loops fared. */
+/** The outcome of one loop. */
 export interface LoopRun {
-  /** Names of the members it was on, in their order. */
+  /** The names of the members on which it ran, in order. */
   readonly ran: readonly string[];
   readonly seconds: number;
   readonly right: boolean;
-  /** What is wrong with it. */
+  /** Describes the failure, if there was one. */
   readonly wrong?: string;
 }
 
-/** How those that were started together fared. */
+/** The outcome of loops that were started together. */
 export interface PhaseRun {
   /** From the start of the first to the end of the last. */
   readonly seconds: number;
@@ -24,27 +25,27 @@ export interface PhaseRun {
   readonly jobs: readonly LoopRun[];
 }
 
-/** What the loops are, and who runs them. */
+/** The loops to run, and the user who runs them. */
 export interface LoopDeps {
   readonly agent: Pick<AgentClient, 'events'> & { readonly jobs: Pick<AgentClient['jobs'], 'list'> };
   readonly as: RunAs;
-  /** Its words; the name is among them. */
+  /** Returns a loop's command line, which contains `name`. */
   command(name: string): readonly string[];
-  /** What each of them prints. */
+  /** The expected output of each loop. */
   readonly result: string;
-  /** Ends them. */
+  /** Terminates the loops. */
   readonly signal: AbortSignal;
 }
 
 const POLL_INTERVAL_MS = 1000;
-/** Whoever does not end by SIGTERM is killed. */
+/** A loop that survives SIGTERM for this long is killed. */
 const PATIENCE_MS = 10_000;
 
 /**
- * Starts a loop for each of these, all at once, and waits for their end.
- * @param phase names them, unlike those of any other run
- * @param starts options of `plumpos run`
- * @throws what the signal aborts for, when all have ended
+ * Starts all loops at once and waits for them to end.
+ * @param phase a prefix for the loops' names that is unique to this run.
+ * @param starts the `plumpos run` options of each loop.
+ * @throws the signal's reason, after all loops have ended.
  */
 export async function runLoops(
   phase: string,
@@ -79,10 +80,10 @@ function isNamed(argv: readonly string[], name: string): boolean {
   return argv.includes(`loop=${name}`);
 }
 
-/** One of them, and the deputy that is its stand-in. */
+/** One loop and its deputy process. */
 class Loop {
   readonly name: string;
-  /** When it ended (s). Its end, not its success. */
+  /** Resolves to the elapsed seconds when the loop ends, whether or not it succeeded. */
   readonly ended: Promise<number>;
   readonly #child: ChildProcess;
   readonly #result: string;
@@ -100,13 +101,13 @@ class Loop {
     this.ended = this.#hear(text(child.stdout), text(child.stderr), since);
   }
 
-  /** Where it is, as home knows. */
+  /** Records the loop's pid and first host from the job list. */
   see({ pid, host }: { readonly pid: number; readonly host: string }): void {
     this.#pid = pid;
     if (host !== '') this.#first ??= host;
   }
 
-  /** @param moves events of moves while it ran */
+  /** @param moves the migration events of the run. */
   run(moves: readonly ClusterEvent[]): LoopRun {
     const own = moves.flatMap(({ fields }) => (fields['pid'] === this.#pid ? [fields] : []));
     const ran = [own[0]?.['from'] ?? this.#first, ...own.map(({ to }) => to)].filter(
@@ -116,7 +117,7 @@ class Loop {
     return { ran, seconds: this.#seconds, right: wrong === undefined, ...(wrong === undefined ? {} : { wrong }) };
   }
 
-  /** Ends it, if it has not ended; returns when it has. */
+  /** Terminates the loop if it still runs, and waits for its end. */
   async stop(): Promise<void> {
     const { exitCode, signalCode, pid } = this.#child;
     if (pid === undefined || exitCode !== null || signalCode !== null) return;

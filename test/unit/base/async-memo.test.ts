@@ -1,7 +1,7 @@
 import test from 'ava';
 import { AsyncMemo } from '#runtime/base/async-memo.ts';
 
-test('what is known is not asked for again until it is forgotten; a failure is', async (t) => {
+test('a value is cached until it is forgotten, and a failure is not cached', async (t) => {
   let asked = 0;
   const fails = new Set([1]);
   const value = new AsyncMemo(async () => {

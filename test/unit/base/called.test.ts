@@ -3,7 +3,7 @@ import { pasteable } from '#runtime/base/called.ts';
 
 const TEXT = "next: plumpos lab exec n1 -- plumpos nodes; ./plumpos build; 'sudo plumpos join'; a defect of plumpos";
 
-test('a printed command line can be pasted where it was printed', (t) => {
+test('a printed command line uses the name by which plumpos was invoked', (t) => {
   t.is(pasteable(TEXT, {}), TEXT);
   t.is(
     pasteable(TEXT, { PLUMPOS_CALLED: './plumpos', PATH: '/bin' }),

@@ -55,18 +55,18 @@ const run = async (...argv: string[]) => {
   return { status, out: out.join(''), err: err.join('\n') };
 };
 
-test('a verb runs by its name and by its old name', async (t) => {
+test('a command runs by its name and by its alias', async (t) => {
   t.deepEqual(await run('greet', 'you'), { status: 0, out: 'greet you\n', err: '' });
   t.is((await run('hello', 'you')).out, 'hello you\n');
 });
 
-test('help comes from the table', async (t) => {
+test('the help is generated from the command table', async (t) => {
   t.regex((await run()).out, /Words:\n {2}greet +say hello/);
   t.regex((await run('greet', '--help')).out, /Usage: plumpos greet \[OPTIONS\] NAME[\s\S]*--loud +in capitals/);
   t.is((await run('--version')).out, 'plumpos 1\n');
 });
 
-test('of two programs that follow each other both show their examples', async (t) => {
+test('both parts of the help overview show their examples', async (t) => {
   t.regex((await run('help', '--head')).out, /^Usage: [\s\S]*\nExamples:\n {2}plumpos greet\n\n$/);
   t.regex(
     (await run('help', '--tail')).out,
@@ -74,7 +74,7 @@ test('of two programs that follow each other both show their examples', async (t
   );
 });
 
-test('a verb may have verbs of its own, with their own help and errors', async (t) => {
+test('subcommands have their own help and errors', async (t) => {
   t.is((await run('bye', 'wave', 'you')).out, 'bye wave you\n');
   t.regex((await run('bye', '--help')).out, /Usage: plumpos bye VERB …[\s\S]* {2}wave {7}wave a hand/);
   for (const argv of [
@@ -100,12 +100,12 @@ test('bad input is one error with a hint, exit status 2, and no stack', async (t
   }
 });
 
-test('a stack is shown when asked for, and a defect says that it is one', async (t) => {
+test('an unexpected error is reported as a defect, with its stack under --debug', async (t) => {
   t.regex((await run('greet', 'defect')).err, /oops[\s\S]*defect of plumpos/);
   t.regex((await run('greet', 'defect', '--debug')).err, /TypeError: oops\n +at /);
 });
 
-test('what Linux refuses for a reason of the user is told as such, and is no defect', async (t) => {
+test('a system call error that the user can fix gets a hint and is not called a defect', async (t) => {
   const { status, err } = await run('greet', 'file');
   t.is(status, 78);
   t.regex(

@@ -15,7 +15,7 @@ const script =
   completionScript({ ...program, verbs: builderVerbs }, 'head') +
   completionScript({ ...program, verbs: toolVerbs }, 'tail');
 
-/** A cluster in which somebody has given a member a name that is a command. */
+/** A cluster in which one member's name is a shell command. */
 const nodes = JSON.stringify([{ id: 'x', name: 'n1' }, { name: 'n2' }, { name: `$(touch ${evil})` }]);
 
 test.before(() => {
@@ -26,9 +26,9 @@ test.before(() => {
 });
 test.after.always(() => rmSync(folder, { recursive: true }));
 
-/** What bash offers for the last of these words, typed after what `complete` says of the first; as bash splits a line, '=' is a word. */
+/** Returns bash's completions for the last word of the line. Bash splits '=' into a word of its own. */
 function offered(line: string): string[] {
-  // bash-completion, too, reads such a file inside a function.
+  // Source the script inside a function, as bash-completion does.
   const ask = `set -u; load() { source "$0"; }; load; complete -p "\${1##*/}" >/dev/null
 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _plumpos "$1"; printf '%s\\n' "\${COMPREPLY[@]}"`;
   const out = execFileSync('bash', ['--norc', '-c', ask, path.join(folder, 'script'), ...line.split(' ')], {
@@ -38,7 +38,7 @@ COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _plumpos "$1"; printf '%s\\n' "\${COMP
   return out.split('\n').filter((word) => word !== '');
 }
 
-test('bash completes verbs of both programs, verbs of verbs, and options', (t) => {
+test('bash completes the commands of both programs, subcommands and options', (t) => {
   t.deepEqual(offered('plumpos la'), ['lab']);
   t.deepEqual(offered('./plumpos mig'), ['migrate']);
   t.deepEqual(
@@ -50,19 +50,19 @@ test('bash completes verbs of both programs, verbs of verbs, and options', (t) =
   t.true(offered('plumpos nodes --').includes('--json'));
 });
 
-test('bash completes the values of options and words, each at its place', (t) => {
+test('bash completes option values, and arguments by their position', (t) => {
   t.deepEqual(offered('plumpos build --compress '), ['zstd', 'xz']);
   t.deepEqual(offered('plumpos build --compress = x'), ['xz']);
   t.deepEqual(offered('plumpos build --compress ='), ['zstd', 'xz']);
   t.deepEqual(offered('plumpos build --compress zstd --ou'), ['--out']);
-  t.deepEqual(offered('plumpos lab up --head --fir'), ['--firmware'], 'a value that may be left out comes with = only');
+  t.deepEqual(offered('plumpos lab up --head --fir'), ['--firmware'], 'an optional value needs =');
   t.deepEqual(offered('plumpos key '), ['show', 'new']);
   t.deepEqual(offered('plumpos test lint u'), ['unit']);
   t.deepEqual(offered('plumpos migrate '), []);
   t.deepEqual(offered('plumpos build nonsense --unknown '), []);
 });
 
-test('bash completes members, and takes no command from one of their names', (t) => {
+test('bash completes member names without executing a malicious one', (t) => {
   t.deepEqual(offered('plumpos migrate 4711 '), ['n1', 'n2', 'home', 'best']);
   t.deepEqual(offered('plumpos nodes n1 n'), ['n1', 'n2']);
   t.deepEqual(offered('plumpos run --on n'), ['n1', 'n2']);
@@ -70,7 +70,7 @@ test('bash completes members, and takes no command from one of their names', (t)
   t.false(existsSync(evil));
 });
 
-test('bash completes by the old names, too', (t) => {
+test('bash completes the openMosix aliases', (t) => {
   t.deepEqual(offered('runon n'), ['n1', 'n2']);
   t.deepEqual(offered('mosrun n'), ['n1', 'n2']);
   t.deepEqual(offered('migrate 4711 h'), ['home']);
@@ -79,7 +79,7 @@ test('bash completes by the old names, too', (t) => {
   for (const name of OLD_NAMES) t.true(offered(`${name} --`).includes('--help'), name);
 });
 
-test('behind the program that is run its own options follow', (t) => {
+test('our options are not offered after the program to run', (t) => {
   t.true(offered('plumpos run bas').includes('bash'));
   t.true(offered('runon n1 bas').includes('bash'));
   t.true(offered('plumpos lab exec n1 -- bas').includes('bash'));

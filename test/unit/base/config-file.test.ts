@@ -24,14 +24,14 @@ function reader(t: ExecutionContext, content?: unknown): () => unknown {
   return () => readConfigFile(folder, build, ['build', 'boot', 'lab up']).config;
 }
 
-test('the configuration file gives values to the verb it names; without one there are none', (t) => {
+test('a command gets only its own values from the configuration file, which is optional', (t) => {
   t.deepEqual(reader(t)(), {});
   t.deepEqual(reader(t, { boot: { nonsense: 1 }, 'lab up': {} })(), {});
   const values = { compress: 'xz', 'no-key': true, kernel: ['a', 'b'] };
   t.deepEqual(reader(t, { build: values })(), values);
 });
 
-test('what the configuration file says in vain is told, with what may be meant', (t) => {
+test('unknown names and wrong types are refused, with a suggestion for a typo', (t) => {
   const refused = (content: unknown, message: RegExp, hint?: string) => {
     const error = t.throws(reader(t, content), { code: 'PLUMP_CONFIG', message }) as { hint?: string };
     if (hint !== undefined) t.is(error.hint, hint);

@@ -3,7 +3,7 @@ import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { knownError } from '#runtime/base/known-error.ts';
 
-test('a file that is missing, or is a folder, is no defect of ours', (t) => {
+test('a missing file or a directory in its place is an input error', (t) => {
   for (const file of ['/no/such/file', '/']) {
     const thrown = t.throws(() => readFileSync(file));
     const error = knownError(thrown);

@@ -22,7 +22,7 @@ const ESCAPE = /\\(e|-|&|\((?:aq|dq|ga|ha|ti)|f[BIR])/g;
 /** The page as a reader sees it. Source: groff_char(7). */
 const plain = page.replaceAll(ESCAPE, (_, name: string) => SIGNS[name] ?? '');
 
-test('the manual page has every verb, option and example of both programs', (t) => {
+test('the manual page has every command, option and example of both programs', (t) => {
   const all = (verbs: readonly Verb[]): readonly Verb[] => verbs.flatMap((verb) => [verb, ...all(verb.verbs ?? [])]);
   for (const { name, summary, options, examples = [] } of all([...builderVerbs, ...toolVerbs])) {
     t.true(plain.includes(`${summary}.\n`), name);
@@ -33,11 +33,11 @@ test('the manual page has every verb, option and example of both programs', (t) 
     t.is(plain.match(new RegExp(`^\\.SH "?${part}"?$`, 'gm'))?.length, 1, part);
 });
 
-test('roff reads the manual page as it is meant: its own macros only, each in its place', (t) => {
+test('the manual page uses only known macros and balances them', (t) => {
   t.regex(lines[0] ?? '', /^\.TH PLUMPOS 1 "" "PlumpOS 7" ""$/);
   t.is(lines.filter((line) => line.startsWith('.TH')).length, 1);
   for (const line of lines) {
-    t.not(line, '', 'an empty line is an odd space');
+    t.not(line, '', 'an empty line would add vertical space');
     t.regex(line, /^(\.(TH|SH|SS|TP|PP|B|RS|RE|nf|fi)( |$)|[^.'])/, line);
     t.notRegex(line.replaceAll(ESCAPE, ''), /[\\`^~]|(?<!^\.\S+ .*)"/, line);
   }
@@ -45,7 +45,7 @@ test('roff reads the manual page as it is meant: its own macros only, each in it
   for (let i = 0; i < folds.length; i += 4) t.deepEqual(folds.slice(i, i + 4), ['RS', 'nf', 'fi', 'RE']);
 });
 
-test('what roff would take for its own in a text is shown as it stands', (t) => {
+test('roff control characters in a help text are escaped', (t) => {
   const odd = defineVerb({
     name: 'odd',
     group: 'Odd',

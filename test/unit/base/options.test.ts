@@ -14,7 +14,7 @@ const table = {
 
 const none = { env: {}, config: {} };
 
-test('flags win over the environment, the environment over the configuration file, that over defaults', (t) => {
+test('the precedence is flags, environment, configuration file, defaults', (t) => {
   const sources = { env: { PLUMPOS_OUT: 'env', PLUMPOS_JSON: '1' }, config: { out: 'config', memory: 5 } };
   t.is(parseOptions(table, ['--out', 'flag'], sources).values.out, 'flag');
   t.is(parseOptions(table, [], sources).values.out, 'env');
@@ -30,7 +30,7 @@ test('an option whose name begins with no- is set by giving it', (t) => {
   t.throws(() => parseOptions(table, ['--no-json'], none), { instanceOf: PlumpError });
 });
 
-test('lists repeat, choices and numbers are checked, words are kept', (t) => {
+test('lists repeat, choices and numbers are validated, and positional arguments are kept', (t) => {
   const { values, positionals } = parseOptions(table, ['--kernel', 'a', 'word', '--kernel=b', '-o', 'x'], none);
   t.deepEqual(values.kernel, ['a', 'b']);
   t.deepEqual(positionals, ['word']);
@@ -47,7 +47,7 @@ test('lists repeat, choices and numbers are checked, words are kept', (t) => {
   }
 });
 
-test('a bare option may imply a value; the word behind it is not its', (t) => {
+test('an option with an implied value does not consume the next argument', (t) => {
   t.is(parseOptions(table, [], none).values.head, 0);
   t.is(parseOptions(table, ['--head=3'], none).values.head, 3);
   const { values, positionals } = parseOptions(table, ['--head', '2'], none);
@@ -58,13 +58,13 @@ test('a bare option may imply a value; the word behind it is not its', (t) => {
   ]);
 });
 
-test('a verb that runs another program leaves that program its options', (t) => {
+test('a command that runs another program does not parse the options of that program', (t) => {
   const stop = { stopAtWord: true };
   t.deepEqual(parseOptions(table, ['--json', 'ls', '--json', '-l'], none, stop).positionals, ['ls', '--json', '-l']);
   t.deepEqual(parseOptions(table, ['--out', 'x', '--', '--json'], none, stop).positionals, ['--json']);
 });
 
-test('a switch in the environment is on or off, nothing else', (t) => {
+test('a flag in the environment accepts only 1, 0, true and false', (t) => {
   const at = (text: string) => parseOptions(table, [], { env: { PLUMPOS_JSON: text }, config: {} }).values.json;
   t.deepEqual(['1', 'true', '0', 'false'].map(at), [true, true, false, false]);
   t.throws(() => at('no'), { message: /PLUMPOS_JSON takes 1 or 0, not 'no'/ });

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 const processIo = path.resolve(import.meta.dirname, '../../../node-runtime/base/process-io.ts');
 const tools = path.resolve(import.meta.dirname, '../../../node-runtime/tools.ts');
 
-test('a command works in a folder that was deleted meanwhile', async (t) => {
+test('a command works in a deleted working directory', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));
   const command = 'cd "$1" && rmdir "$1" && shift && exec "$@"';
   const node = [process.execPath, '--disable-warning=ExperimentalWarning', tools, 'nodes', '--help'];
@@ -16,7 +16,7 @@ test('a command works in a folder that was deleted meanwhile', async (t) => {
   t.regex(stdout, /^Usage: plumpos nodes/m);
 });
 
-test('who reads slowly gets all that was printed; who has gone is not waited for', async (t) => {
+test('a slow reader gets all output, and a closed pipe does not block the exit', async (t) => {
   const program = `import { printed } from ${JSON.stringify(processIo)};
     process.stdout.on('error', () => {});
     process.stdout.write('x'.repeat(1_000_000));

@@ -7,9 +7,9 @@ import { pathsFrom, findUntrustedPath } from '#runtime/base/trusted-path.ts';
 
 const STRANGER = 61_001;
 
-test('root takes nothing from a folder or file that a stranger may change; in /tmp his own only are his', (t) => {
+test('root distrusts a path that another user can change, but not a sticky directory', (t) => {
   if (process.getuid?.() !== 0)
-    return t.is(findUntrustedPath(['/tmp']), undefined, 'who is not root needs no protection');
+    return t.is(findUntrustedPath(['/tmp']), undefined, 'only root is protected');
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-trust-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'final/head');
@@ -26,6 +26,6 @@ test('root takes nothing from a folder or file that a stranger may change; in /t
   t.is(findUntrustedPath(paths), path.dirname(file));
   chownSync(path.dirname(file), 0, STRANGER);
   chmodSync(path.dirname(file), 0o775);
-  t.is(findUntrustedPath(paths), path.dirname(file), 'by its group');
+  t.is(findUntrustedPath(paths), path.dirname(file), 'writable by an untrusted group');
   return undefined;
 });

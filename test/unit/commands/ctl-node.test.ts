@@ -6,7 +6,7 @@ const base = { id: 'key', name: 'n1', number: 0x20f, addresses: ['10.0.2.15', '1
 const node = (more: Partial<NodeView>) => ({ ...base, state: 'alive', self: false, ...more }) as NodeView;
 const BUSY = node({ load: 205, speed: 5000, freeMB: 300, unusedMB: 12, utilisation: 97, blocked: false });
 
-test('mosctl tells one plain number a line, as its old callers expect', (t) => {
+test('mosctl prints one plain number per line, as openMosix scripts expect', (t) => {
   const said = (['getload', 'getspeed', 'getmem', 'getfree', 'getutil'] as const).map((word) => nodeAnswer(word, BUSY));
   t.deepEqual(
     said.map(({ text }) => text),
@@ -22,7 +22,7 @@ test('whois names number, name and addresses; isup says yes or no, and so does i
   t.deepEqual(nodeAnswer('isup', node({ state: 'dead' })), { json: { up: false }, text: 'no\n', exit: 1 });
 });
 
-test('status says how a member is and whether it takes guests', (t) => {
+test('status prints the state of a member and whether it takes guests', (t) => {
   t.is(nodeAnswer('status', BUSY).text, 'n1: up, takes guests\n');
   t.is(nodeAnswer('status', node({ blocked: true, pressed: true })).text, 'n1: up, takes no guests, short of memory\n');
   t.is(
@@ -33,7 +33,7 @@ test('status says how a member is and whether it takes guests', (t) => {
   t.is(nodeAnswer('status', node({ state: 'dead', silentMs: 9000 })).text, 'n1: dead, silent 9 s\n');
 });
 
-test('a figure that is not known is an error that says why', (t) => {
+test('an unknown value is an error that gives the reason', (t) => {
   t.throws(() => nodeAnswer('getload', node({ state: 'dead' })), { code: 'PLUMP_REFUSED', message: 'n1 is dead' });
   t.throws(() => nodeAnswer('getfree', node({ load: 5 })), {
     code: 'PLUMP_REFUSED',

@@ -7,7 +7,7 @@ import { toolVerbs } from '#runtime/commands/verbs.ts';
 
 const tools = path.resolve(import.meta.dirname, '../../../node-runtime/tools.ts');
 
-/** Their output is a program's, or a screen, or nothing but an exit status. */
+/** These commands print a program's output, a screen, or nothing. */
 const WITHOUT = [
   'run',
   'sh',
@@ -25,7 +25,7 @@ const WITHOUT = [
   'man',
 ];
 
-test('every verb that tells something tells it as JSON too', (t) => {
+test('every command that prints data has --json', (t) => {
   const missing = toolVerbs.filter(({ name, options }) => !('json' in options) && !WITHOUT.includes(name));
   t.deepEqual(
     missing.map(({ name }) => name),
@@ -33,7 +33,7 @@ test('every verb that tells something tells it as JSON too', (t) => {
   );
 });
 
-test('the key is made and shown as one JSON object a line', async (t) => {
+test('key new and key show print one JSON object with --json', async (t) => {
   const cwd = mkdtempSync(path.join(tmpdir(), 'plumpos-key-'));
   t.teardown(() => rmSync(cwd, { recursive: true }));
   const key = async (...words: string[]) => {

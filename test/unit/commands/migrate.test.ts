@@ -1,7 +1,7 @@
 import test from 'ava';
 import { moveText } from '#runtime/commands/migrate.ts';
 
-test('migrate tells how long the job stood still, and what of that was CRIU', (t) => {
+test('migrate prints the downtime of the job and the part that CRIU took', (t) => {
   const move = { id: '0123abcd', pid: 4711, from: 'head', to: 'n1', bytes: 524_288, steps: [] };
   t.is(
     moveText({ ...move, frozenMs: 712.4, stillMs: 4310, totalMs: 5820 }),

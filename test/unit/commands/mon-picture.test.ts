@@ -18,7 +18,7 @@ const VIEW: MonView = { kind: 'load', dead: true, totals: false, from: 0 };
 const draw = (columns: number, rows: number, view: Partial<MonView> = {}, moves = MOVES) =>
   monPicture({ nodes: NODES, moves }, { ...VIEW, ...view }, { columns, rows });
 
-test('a bar a member by its number, the dead with how long they are silent, moves and keys at the bottom', (t) => {
+test('the chart has one bar per member, the silence of dead members, migrations and the key legend', (t) => {
   t.deepEqual(draw(70, 13), [
     'Load (100: one job per standard CPU)                 4 members, 1 dead',
     'head *  ########################################################## 205',
@@ -36,7 +36,7 @@ test('a bar a member by its number, the dead with how long they are silent, move
   ]);
 });
 
-test('memory shows what is used and what is free, speed the number of CPUs, utilisation percents', (t) => {
+test('the memory, speed and utilisation charts label their bars', (t) => {
   t.deepEqual(draw(40, 6, { kind: 'memory', dead: false }), [
     'Memory used (#) and free (+), MB',
     'head *  ######+++++++++++++++++ 512/2048',
@@ -57,11 +57,11 @@ test('memory shows what is used and what is free, speed the number of CPUs, util
   ]);
 });
 
-test('totals weigh each member by what its CPUs are worth', (t) => {
+test('the totals weight each member by the speed of its CPUs', (t) => {
   t.is(draw(80, 9, { totals: true })[6], 'all: 4 up, 7 CPUs, worth 4.8, load 183, 2176 of 3584 MB free');
 });
 
-test('in a window that is too small there is less of it, and no line too long', (t) => {
+test('the chart is cropped to a small window', (t) => {
   t.deepEqual(draw(20, 3), ['Load (100: one job p', 'head *  ######## 205', '(4 more)']);
   t.deepEqual(draw(9, 4, { from: 1 }), ['Load (100', 'n1  0', '(4 more)', 'l load  s']);
   t.deepEqual(draw(4, 1), ['Load']);
@@ -79,7 +79,7 @@ test('in a window that is too small there is less of it, and no line too long', 
       }
 });
 
-test('three moves are shown even where members need the room, and without end all there is to say', (t) => {
+test('at least three migrations are shown, and everything if the height is unlimited', (t) => {
   t.deepEqual(draw(40, 10).slice(1), [
     'head *  ############################ 205',
     'n1                                     0',
@@ -94,13 +94,13 @@ test('three moves are shown even where members need the room, and without end al
   t.is(draw(60, Number.POSITIVE_INFINITY, {}, []).length, 1 + NODES.length);
 });
 
-test('nothing that a member calls itself moves the cursor', (t) => {
+test('control characters in member names and events are removed', (t) => {
   const evil = [node('a\u001b[2Jb', 1, { load: 1 })];
   const lines = monPicture({ nodes: evil, moves: ['\u0007'] }, VIEW, { columns: 60, rows: 12 });
   t.notRegex(lines.join(''), /\p{Cc}/u);
 });
 
-test('the keys of mosmon', (t) => {
+test('the keys of mosmon change the view or quit', (t) => {
   t.like(afterKey(VIEW, 'm', 5), { kind: 'memory' });
   t.like(afterKey(VIEW, 'u', 5), { kind: 'utilisation' });
   t.like(afterKey({ ...VIEW, kind: 'speed' }, 'l', 5), { kind: 'load' });

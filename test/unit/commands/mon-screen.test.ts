@@ -4,7 +4,7 @@ import { watchMembers } from '#runtime/commands/mon-screen.ts';
 import type { ClusterEvent } from '#runtime/model/event.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 
-/** A terminal in memory, of whatever size. */
+/** An in-memory terminal of the given size. */
 function fakeTerminal(columns: number, rows: number) {
   const raw: boolean[] = [];
   let written = '';
@@ -33,7 +33,7 @@ function fakeTerminal(columns: number, rows: number) {
 const NODES = [{ name: 'n1', number: 1, state: 'alive', self: true, cpus: 1, load: 100, freeMB: 1, memoryMB: 2 }];
 const MOVED = { seq: 1, time: '2026-11-28T12:00:00Z', type: 'job.moved', text: 'job 7 moved', fields: {} };
 
-/** Starts the picture; `more` events and members can be given to it. */
+/** Starts the chart with a fake agent, which a test may modify. */
 function watch(columns = 60, rows = 12) {
   const fake = fakeTerminal(columns, rows);
   const stop = new AbortController();
@@ -54,7 +54,7 @@ async function until(met: () => boolean): Promise<void> {
   while (!met()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
-test('the picture has a screen of its own, shows moves as they happen, and the terminal is as before once q is typed', async (t) => {
+test('the chart uses the alternate screen, shows new migrations, and restores the terminal on q', async (t) => {
   const { done, stdin, raw, since } = watch();
   let text = '';
   await until(() => (text += since()).includes('job 7 moved'));
@@ -69,7 +69,7 @@ test('the picture has a screen of its own, shows moves as they happen, and the t
   t.is(stdin.listenerCount('data'), 0);
 });
 
-test('nothing is written while nothing changes, and everything when the window does', async (t) => {
+test('the screen is redrawn after a resize, but not while nothing changes', async (t) => {
   const { done, stdin, stdout, since } = watch();
   let text = '';
   await until(() => (text += since()).includes('job 7 moved'));
@@ -84,7 +84,7 @@ test('nothing is written while nothing changes, and everything when the window d
   await done;
 });
 
-test('a signal ends it, and so does a key while the agent does not answer; a lost agent is told of', async (t) => {
+test('a lost agent is reported, and a signal or a key quits even while the agent hangs', async (t) => {
   const first = watch();
   await until(() => first.since() !== '');
   first.stop.abort();

@@ -4,12 +4,12 @@ import { psVerb } from '#runtime/commands/ps.ts';
 import { topVerb } from '#runtime/commands/top.ts';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
 
-test('every old name on the PATH is answered by a verb', (t) => {
+test('every openMosix name on the PATH maps to a command', (t) => {
   const answered = toolVerbs.flatMap((verb) => [verb.name, ...(verb.aliases ?? [])]);
   for (const name of OLD_NAMES) t.true(answered.includes(name), name);
 });
 
-test('mps and mtop take what ps and top do', (t) => {
+test('mps and mtop accept the arguments of ps and top', (t) => {
   for (const words of [['aux'], ['-ef'], ['-x']]) t.deepEqual(psVerb.rewrite?.([...words, '--why']), ['--why']);
   t.deepEqual(psVerb.rewrite?.(['4711', '--guests']), ['4711', '--guests']);
   t.deepEqual(topVerb.rewrite?.(['-b', '-d', '5', '--json']), ['--every', '5', '--json']);

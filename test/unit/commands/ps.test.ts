@@ -3,7 +3,7 @@ import { whyText } from '#runtime/commands/ps.ts';
 
 const job = { pid: 4711, host: 'n1', argv: ['awk', '1'] };
 
-test('ps --why has a line for each reason, or says where a job could go', (t) => {
+test('ps --why prints one line per reason, or the possible targets', (t) => {
   const closed = { name: 'n3', reasons: ['cantmove: the CPU of n3 lacks avx2'] };
   const text = whyText([
     { ...job, why: [], members: [{ name: 'n2', reasons: [] }, { name: 'n4', reasons: [] }, closed] },

@@ -34,13 +34,13 @@ test('sim --json prints a line for each rule, ours last, the same for the same s
   t.is((await sim('--nodes', '6', '--jobs', '24', '--seed', '3', '--json')).out, out);
 });
 
-test('sim shows both rules side by side, and a shipped scenario by its name', async (t) => {
+test('sim runs a built-in scenario by name and shows both rules side by side', async (t) => {
   const { out } = await sim('--scenario', '2/2');
   t.regex(out, /^2\/2 +plumpos +mosix\n/);
   t.regex(out, /\nmoves +1 +1\n/);
 });
 
-test('a scenario that is not there is an error that names those that ship', async (t) => {
+test('an unknown scenario is an error that lists the built-in ones', async (t) => {
   const { status, err } = await sim('--scenario', 'morning');
   t.is(status, 78);
   t.regex(err, /evening/);

@@ -3,7 +3,7 @@ import { whoRuns } from '#runtime/commands/who-runs.ts';
 
 const HINT = 'plumpos all --user NAME -- COMMAND';
 
-test('root of a node is its only user, root of a head has to say who, and everybody else is herself', (t) => {
+test('root runs as plump on a node and must name a user on a head; others run as themselves', (t) => {
   t.is(whoRuns(undefined, 0, 'node', HINT), 'plump');
   t.is(whoRuns('plump', 0, 'node', HINT), 'plump');
   t.deepEqual(whoRuns('alice', 0, 'head', HINT), { user: 'alice' });

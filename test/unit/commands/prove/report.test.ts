@@ -8,7 +8,7 @@ const row = (name: string, self: boolean) =>
   ({ name, overlay: `fd00::${name}`, state: 'alive', self, cpus: 1, speed: 10_000 }) as const;
 const plan = planOf({ nodes: [row('n1', true), row('n2', false)], places: [{ overlay: 'fd00::n2' }] }, 1);
 
-/** Runs of these seconds, the second of whose two loops has gone to n2 and printed what it should. */
+/** A run of two loops. By default the second one migrated to n2 and printed the right result. */
 function phase(seconds: number, ran: readonly string[] = ['n1', 'n2'], wrong?: string): PhaseRun {
   const second = { ran, seconds, right: wrong === undefined, ...(wrong === undefined ? {} : { wrong }) };
   return { seconds, moves: ran.length - 1, jobs: [{ ran: ['n1'], seconds, right: true }, second] };
@@ -22,7 +22,7 @@ const measured: Experiment = {
   idealSeconds: 120.25,
 };
 
-test('the same loops are held here, left to the balancer, placed by hand, and then there are some for all CPUs', async (t) => {
+test('the runs are held, balanced, by hand, and then for all CPUs', async (t) => {
   const seen: unknown[] = [];
   const { idealSeconds } = await play(plan, async (_what, starts) => {
     seen.push(starts.map((options) => options.join(' ')));
@@ -47,7 +47,7 @@ test('speed-up is held ÷ balanced, the ceiling held ÷ by hand', (t) => {
   );
 });
 
-test('the figures come with a plot and where each loop was', (t) => {
+test('the text report has a plot and the hosts of each loop', (t) => {
   t.is(
     reportText(reportOf(plan, 120, 1_000_000, measured)),
     `held here ########################################   240.5 s
@@ -63,7 +63,7 @@ every result is right
   );
 });
 
-test('a ceiling below 1.9 is a busy host, and a wrong result is named', (t) => {
+test('a ceiling below 1.9 is reported as a busy host, and a wrong result is named', (t) => {
   const odd = { ...measured, byHand: phase(130), balanced: phase(140, ['n1', 'n2'], 'ended with 125: lost') };
   const report = reportOf(plan, 120, 1_000_000, odd);
   t.like(report, { ceiling: 1.85, busy: true, right: false });
@@ -73,7 +73,7 @@ test('a ceiling below 1.9 is a busy host, and a wrong result is named', (t) => {
   t.notRegex(text, /every result/);
 });
 
-test('a ceiling well above what can be is told, and what it means for the speed-up', (t) => {
+test('an impossibly high ceiling gets a note that the speed-up is too high', (t) => {
   const remarks = (seconds: number) => reportOf(plan, 120, 1_000_000, { ...measured, byHand: phase(seconds) }).remarks;
   t.deepEqual(remarks(117), []);
   t.deepEqual(remarks(104), [

@@ -8,7 +8,7 @@ import type { ClusterEvent } from '#runtime/model/event.ts';
 import type { JobView } from '#runtime/model/job.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-prove-'));
-/** `plumpos run`, as far as the loops see it: the program, here. */
+/** A stand-in for `plumpos run` that runs the program locally. */
 const STAND_IN = '#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift\nexec "$@"\n';
 
 test.before(() => {
@@ -18,7 +18,7 @@ test.before(() => {
 });
 test.after.always(() => rmSync(folder, { recursive: true }));
 
-/** A home that sees all loops on n1, the k-th with pid k, and says that these moved. */
+/** A fake agent that lists all loops on n1, the k-th with pid k, and reports the given migrations. */
 function home(names: readonly string[], moved: readonly { pid: number; from: string; to: string }[] = []) {
   const views = names.map((name, k) => ({ pid: k + 1, host: 'n1', argv: ['awk', '-v', `loop=${name}`] }));
   const old = { seq: 4, type: 'job.moved', fields: { pid: 1, from: 'n3', to: 'n1' } };
@@ -32,7 +32,7 @@ function home(names: readonly string[], moved: readonly { pid: number; from: str
 const shell = (script: string) => (name: string) => ['sh', '-c', script, `loop=${name}`];
 const never = new AbortController().signal;
 
-test('each loop tells where it was and whether its result is right, and the last one when all are done', async (t) => {
+test('a run records the hosts and result of each loop, and the time of the slowest', async (t) => {
   const agent = home(['a-1', 'a-2'], [{ pid: 2, from: 'n1', to: 'n2' }]);
   const command = shell('sleep 1.2; echo 42');
   const run = await runLoops('a', [['--home'], ['--home']], {
@@ -53,7 +53,7 @@ test('each loop tells where it was and whether its result is right, and the last
   t.is(run.seconds, Math.max(...run.jobs.map(({ seconds }) => seconds)));
 });
 
-test('a loop that prints something else, or fails, is wrong, and says how', async (t) => {
+test('a loop that fails or prints a wrong result is reported with the reason', async (t) => {
   const command = (name: string) =>
     name === 'b-1' ? shell('echo 41')(name) : shell('echo lost with n2 >&2; exit 125')(name);
   const { jobs } = await runLoops('b', [[], []], {
@@ -69,7 +69,7 @@ test('a loop that prints something else, or fails, is wrong, and says how', asyn
   );
 });
 
-test('Ctrl-C ends all loops before anything else is said', async (t) => {
+test('Ctrl-C terminates all loops before the error is thrown', async (t) => {
   const stop = new AbortController();
   const file = path.join(folder, 'ended');
   const command = shell(`trap 'echo ended >>${file}; exit 1' TERM; while :; do sleep 0.1; done`);
