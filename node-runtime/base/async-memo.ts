@@ -2,24 +2,24 @@
 
 /** Loads a value once and caches it until `forget` is called. A failure is not cached. */
 export class AsyncMemo<T> {
-  readonly #ask: () => Promise<T>;
-  #known: Promise<T> | undefined;
+  readonly #load: () => Promise<T>;
+  #cached: Promise<T> | undefined;
 
-  constructor(ask: () => Promise<T>) {
-    this.#ask = ask;
+  constructor(load: () => Promise<T>) {
+    this.#load = load;
   }
 
   get(): Promise<T> {
-    if (this.#known) return this.#known;
-    const asked = this.#ask();
-    this.#known = asked;
-    asked.catch(() => {
-      if (this.#known === asked) this.#known = undefined;
+    if (this.#cached) return this.#cached;
+    const loading = this.#load();
+    this.#cached = loading;
+    loading.catch(() => {
+      if (this.#cached === loading) this.#cached = undefined;
     });
-    return asked;
+    return loading;
   }
 
   forget(): void {
-    this.#known = undefined;
+    this.#cached = undefined;
   }
 }

@@ -6,18 +6,18 @@
  */
 export class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
-  readonly #early: () => Error;
-  #have: Buffer = Buffer.alloc(0);
+  readonly #truncatedError: () => Error;
+  #buffered: Buffer = Buffer.alloc(0);
 
   /** @param truncatedError creates the error to throw if the stream ends before the requested bytes. */
-  constructor(stream: AsyncIterable<Uint8Array>, early: () => Error) {
+  constructor(stream: AsyncIterable<Uint8Array>, truncatedError: () => Error) {
     this.#chunks = stream[Symbol.asyncIterator]();
-    this.#early = early;
+    this.#truncatedError = truncatedError;
   }
 
   /** Reads `length` bytes. All of a job's memory passes through here, so it copies only if they span chunks. */
   async exactly(length: number): Promise<Buffer> {
-    if (this.#have.length >= length) return this.#take(length);
+    if (this.#buffered.length >= length) return this.#take(length);
     const whole = Buffer.allocUnsafe(length);
     let filled = 0;
     for await (const piece of this.pieces(length)) filled += piece.copy(whole, filled);
@@ -27,25 +27,25 @@ export class ChunkReader {
   /** Yields `length` bytes in pieces, as they arrive. */
   async *pieces(length: number): AsyncGenerator<Buffer> {
     for (let left = length; left > 0; ) {
-      if (this.#have.length === 0 && (await this.ended())) throw this.#early();
-      const piece = this.#take(Math.min(left, this.#have.length));
+      if (this.#buffered.length === 0 && (await this.ended())) throw this.#truncatedError();
+      const piece = this.#take(Math.min(left, this.#buffered.length));
       left -= piece.length;
       yield piece;
     }
   }
 
   async ended(): Promise<boolean> {
-    while (this.#have.length === 0) {
+    while (this.#buffered.length === 0) {
       const more = await this.#chunks.next();
       if (more.done) return true;
-      this.#have = Buffer.from(more.value.buffer, more.value.byteOffset, more.value.length);
+      this.#buffered = Buffer.from(more.value.buffer, more.value.byteOffset, more.value.length);
     }
     return false;
   }
 
   #take(length: number): Buffer {
-    const part = this.#have.subarray(0, length);
-    this.#have = this.#have.subarray(length);
+    const part = this.#buffered.subarray(0, length);
+    this.#buffered = this.#buffered.subarray(length);
     return part;
   }
 }

@@ -10,7 +10,7 @@ import { manPage } from './man-page.ts';
 import type { Io, Part, Program, Verb } from './verb.ts';
 
 /** The texts that cover all commands. */
-const ABOUT_ALL: Readonly<Record<string, (program: Program, part: Part) => string>> = {
+const OVERVIEW_TEXTS: Readonly<Record<string, (program: Program, part: Part) => string>> = {
   help: ({ verbs, examples }, part) => overviewHelp(verbs, examples, part),
   completion: completionScript,
   man: manPage,
@@ -33,19 +33,19 @@ export async function runProgram(program: Program, argv: readonly string[], io: 
 }
 
 async function dispatch(program: Program, argv: readonly string[], io: Io): Promise<number> {
-  const [name, ...words] = argv;
-  const part = PARTS[words[0] ?? ''];
-  const text = part && ABOUT_ALL[name ?? '']?.(program, part);
+  const [name, ...args] = argv;
+  const part = PARTS[args[0] ?? ''];
+  const text = part && OVERVIEW_TEXTS[name ?? '']?.(program, part);
   if (text !== undefined) {
     io.out(name === 'help' ? pasteable(text, io.env) : text);
     return EXIT.done;
   }
-  if (name === undefined || name === 'help' || name === '--help' || name === '-h') return help(program, words[0], io);
+  if (name === undefined || name === 'help' || name === '--help' || name === '-h') return help(program, args[0], io);
   if (name === '--version') {
     io.out(`plumpos ${program.version}\n`);
     return EXIT.done;
   }
-  return await runVerb(program, findVerb(program.verbs, name), name, words, io);
+  return await runVerb(program, findVerb(program.verbs, name), name, args, io);
 }
 
 /**
@@ -56,11 +56,11 @@ async function runVerb(
   program: Program,
   verb: Verb,
   name: string,
-  words: readonly string[],
+  args: readonly string[],
   io: Io,
   key = verb.name,
 ): Promise<number> {
-  const [first, ...rest] = words;
+  const [first, ...rest] = args;
   if (verb.verbs && first !== undefined && !first.startsWith('-')) {
     if (first === 'help') return showHelp(verb, name, rest[0], io);
     const inner = findVerb(verb.verbs, first, name);
@@ -68,11 +68,11 @@ async function runVerb(
   }
   try {
     const config = readConfigFile(io.cwd, { name: key, options: verb.options }, verbNames(program));
-    const ours = verb.rewrite?.(words) ?? words;
-    const parsed = parseOptions(verb.options, ours, { env: io.env, ...config }, verb);
+    const rewritten = verb.rewrite?.(args) ?? args;
+    const parsed = parseOptions(verb.options, rewritten, { env: io.env, ...config }, verb);
     if (parsed.help) return showHelp(verb, name, undefined, io);
-    const most = verb.words === undefined ? 0 : (verb.maxWords ?? Number.POSITIVE_INFINITY);
-    const extra = parsed.positionals[most];
+    const maxArgs = verb.words === undefined ? 0 : (verb.maxWords ?? Number.POSITIVE_INFINITY);
+    const extra = parsed.positionals[maxArgs];
     if (extra !== undefined) throw new PlumpError('PLUMP_USAGE', `unexpected argument '${extra}'`);
     return await verb.run({ values: parsed.values, positionals: parsed.positionals, io, calledAs: name, program });
   } catch (error) {
@@ -105,11 +105,11 @@ function help(program: Program, name: string | undefined, io: Io): number {
   return EXIT.done;
 }
 
-function findVerb(verbs: readonly Verb[], name: string, of?: string): Verb {
-  const verb = verbs.find((one) => one.name === name || one.aliases?.includes(name));
+function findVerb(verbs: readonly Verb[], name: string, parent?: string): Verb {
+  const verb = verbs.find((candidate) => candidate.name === name || candidate.aliases?.includes(name));
   if (verb) return verb;
-  if (of !== undefined)
-    throw new PlumpError('PLUMP_USAGE', `unknown command '${of} ${name}'`, { hint: `plumpos ${of} --help` });
+  if (parent !== undefined)
+    throw new PlumpError('PLUMP_USAGE', `unknown command '${parent} ${name}'`, { hint: `plumpos ${parent} --help` });
   throw new PlumpError('PLUMP_USAGE', `unknown command '${name}'`, { hint: "'plumpos --help' lists the commands" });
 }
 

@@ -10,7 +10,7 @@ export interface Clock {
   after(ms: number, action: () => void): Disposable;
 }
 
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** The clock of this machine. Timers do not keep the process alive when `unref` is true. */
 export function systemClock({ unref = false } = {}): Clock {
@@ -18,7 +18,7 @@ export function systemClock({ unref = false } = {}): Clock {
     now: () => performance.now(),
     wall: () => Date.now(),
     after(ms, action) {
-      const timer = setTimeout(action, Math.max(0, Math.min(ms, LONGEST_TIMER_MS)));
+      const timer = setTimeout(action, Math.max(0, Math.min(ms, MAX_TIMER_MS)));
       if (unref) timer.unref();
       return { [Symbol.dispose]: () => clearTimeout(timer) };
     },

@@ -84,17 +84,20 @@ function linesOf(verb: Verb, within = ''): string[] {
   const inner = verb.verbs ?? [];
   return namesOf(verb).flatMap((alias) => {
     const name = `${within}${alias}`;
-    const words = verb.aliasWords?.[alias];
+    const synopsis = verb.aliasWords?.[alias];
     return [
       ...(inner.length > 0
-        ? [line('verbs', name, inner.flatMap(namesOf)), ...inner.flatMap((one) => linesOf(one, `${name} `))]
+        ? [
+            line('verbs', name, inner.flatMap(namesOf)),
+            ...inner.flatMap((subcommand) => linesOf(subcommand, `${name} `)),
+          ]
         : []),
       ...optionLines(
         name,
-        words === undefined ? { ...verb.options, ...COMMON_OPTIONS } : { help: COMMON_OPTIONS.help },
+        synopsis === undefined ? { ...verb.options, ...COMMON_OPTIONS } : { help: COMMON_OPTIONS.help },
       ),
       ...(verb.stopAtWord ? [line('stops', name, ['yes'])] : []),
-      ...(inner.length > 0 ? [] : wordLines(name, words ?? verb.words ?? '', verb.stopAtWord !== true)),
+      ...(inner.length > 0 ? [] : wordLines(name, synopsis ?? verb.words ?? '', verb.stopAtWord !== true)),
     ];
   });
 }
@@ -121,8 +124,8 @@ function valuesOf({ choices, value = '' }: OptionSpec): readonly string[] {
   return choices ?? offersFor(value);
 }
 
-function wordLines(verb: string, words: string, repeats: boolean): string[] {
-  const { at, rest } = wordPlaces(words, repeats);
+function wordLines(verb: string, synopsis: string, repeats: boolean): string[] {
+  const { at, rest } = wordPlaces(synopsis, repeats);
   const lines = [...at].map(([place, offers]) => line('words', `${verb} ${place}`, offers));
   return rest.length > 0 ? [...lines, line('words', `${verb} +`, rest)] : lines;
 }

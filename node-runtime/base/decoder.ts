@@ -36,10 +36,10 @@ export function object<const S extends Shape>(shape: S): Decoder<FromShape<S>> {
 }
 
 /** A list of at most `max` items. */
-export function list<T>(item: Decoder<T>, most = MAX_ITEMS): Decoder<readonly T[]> {
+export function list<T>(item: Decoder<T>, max = MAX_ITEMS): Decoder<readonly T[]> {
   return (value, where) => {
-    if (!Array.isArray(value) || value.length > most) throw refuse(where, `a list of at most ${most}`, value);
-    return value.map((one, index) => item(one, `${where}[${index}]`));
+    if (!Array.isArray(value) || value.length > max) throw refuse(where, `a list of at most ${max}`, value);
+    return value.map((element, index) => item(element, `${where}[${index}]`));
   };
 }
 
@@ -67,10 +67,10 @@ export function optional<T>(decode: Decoder<T>): Decoder<T | undefined> {
 }
 
 /** A string. To check the whole string, `pattern` must be anchored. */
-export function text({ most = MAX_TEXT, pattern }: { most?: number; pattern?: RegExp } = {}): Decoder<string> {
+export function text({ max = MAX_TEXT, pattern }: { max?: number; pattern?: RegExp } = {}): Decoder<string> {
   return (value, where) => {
-    if (typeof value !== 'string' || value.length > most)
-      throw refuse(where, `a string of at most ${most} characters`, value);
+    if (typeof value !== 'string' || value.length > max)
+      throw refuse(where, `a string of at most ${max} characters`, value);
     if (pattern !== undefined && !pattern.test(value)) throw refuse(where, `like ${pattern.source}`, value);
     return value;
   };
@@ -79,9 +79,9 @@ export function text({ most = MAX_TEXT, pattern }: { most?: number; pattern?: Re
 /**
  * A byte string without NUL, one latin1 character per byte. File names, arguments and environments need not be Unicode.
  */
-export function bytes(most = 8 * 2 ** 20): Decoder<string> {
+export function bytes(max = 8 * 2 ** 20): Decoder<string> {
   return (value, where) => {
-    if (typeof value !== 'string' || value.length > most) throw refuse(where, `at most ${most} bytes`, value);
+    if (typeof value !== 'string' || value.length > max) throw refuse(where, `at most ${max} bytes`, value);
     for (let i = 0; i < value.length; i++) {
       const code = value.charCodeAt(i);
       if (code === 0 || code > 255) throw refuse(where, 'bytes without NUL', value);
@@ -91,10 +91,10 @@ export function bytes(most = 8 * 2 ** 20): Decoder<string> {
 }
 
 /** An integer in an inclusive range. */
-export function integer(least = 0, most: number = Number.MAX_SAFE_INTEGER): Decoder<number> {
+export function integer(min = 0, max: number = Number.MAX_SAFE_INTEGER): Decoder<number> {
   return (value, where) => {
-    if (!Number.isSafeInteger(value) || (value as number) < least || (value as number) > most)
-      throw refuse(where, `a whole number from ${least} to ${most}`, value);
+    if (!Number.isSafeInteger(value) || (value as number) < min || (value as number) > max)
+      throw refuse(where, `a whole number from ${min} to ${max}`, value);
     return value as number;
   };
 }

@@ -6,7 +6,8 @@ import type { Part, Verb } from './verb.ts';
 export function verbHelp(verb: Verb, name = verb.name): string {
   const lines = [`Usage: ${usageOf(verb, name)}`, '', verb.summary];
   if (verb.details !== undefined) lines.push('', verb.details.trim());
-  if (verb.verbs) lines.push('', ...verb.verbs.map((one) => `  ${one.name.padEnd(9)}  ${one.summary}`));
+  if (verb.verbs)
+    lines.push('', ...verb.verbs.map((subcommand) => `  ${subcommand.name.padEnd(9)}  ${subcommand.summary}`));
   lines.push('', 'Options:', ...optionLines({ ...verb.options, ...COMMON_OPTIONS }));
   if (verb.aliases?.length) lines.push('', `Also called: ${otherNames(verb).join(', ')}`);
   if (verb.examples?.length) lines.push('', 'Examples:', ...verb.examples.map((example) => `  ${example}`));
@@ -49,8 +50,8 @@ function optionLines(table: Readonly<Record<string, OptionSpec>>): string[] {
 
 /** Returns an option as it is typed, with the placeholder for its value. */
 export function optionName(name: string, spec: OptionSpec): string {
-  const word = spec.value ?? (spec.choices ? spec.choices.join('|') : 'VALUE');
-  const value = spec.type === 'flag' ? '' : spec.implied === undefined ? ` ${word}` : `[=${word}]`;
+  const placeholder = spec.value ?? (spec.choices ? spec.choices.join('|') : 'VALUE');
+  const value = spec.type === 'flag' ? '' : spec.implied === undefined ? ` ${placeholder}` : `[=${placeholder}]`;
   return `${spec.short === undefined ? '' : `-${spec.short}, `}--${name}${value}`;
 }
 

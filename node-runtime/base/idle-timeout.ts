@@ -20,18 +20,18 @@ export async function* withIdleTimeout<T>(
   { idleMs, totalMs = Infinity, signal }: TimeoutOptions,
 ): AsyncGenerator<T> {
   const chunks = stream[Symbol.asyncIterator]();
-  const end = performance.now() + totalMs;
+  const deadline = performance.now() + totalMs;
   for (;;) {
     signal?.throwIfAborted();
-    const givenUp = Promise.withResolvers<never>();
-    const abort = () => givenUp.reject(signal?.reason as Error);
-    const remainingMs = end - performance.now();
+    const failure = Promise.withResolvers<never>();
+    const abort = () => failure.reject(signal?.reason as Error);
+    const remainingMs = deadline - performance.now();
     const reason = idleMs <= remainingMs ? `no data for ${idleMs / 1000} s` : `not complete after ${totalMs / 1000} s`;
-    const late = () => givenUp.reject(new PlumpError('PLUMP_TIMEOUT', `stream timed out: ${reason}`));
-    const timer = setTimeout(late, Math.max(0, Math.min(idleMs, remainingMs)));
+    const onTimeout = () => failure.reject(new PlumpError('PLUMP_TIMEOUT', `stream timed out: ${reason}`));
+    const timer = setTimeout(onTimeout, Math.max(0, Math.min(idleMs, remainingMs)));
     signal?.addEventListener('abort', abort, { once: true });
     try {
-      const next = await Promise.race([chunks.next(), givenUp.promise]);
+      const next = await Promise.race([chunks.next(), failure.promise]);
       if (next.done) return;
       yield next.value;
     } finally {

@@ -2,7 +2,7 @@
 import { type ErrorCode, messageOf, PlumpError } from './errors.ts';
 
 /** The error code and hint for each errno that is caused by the user's environment and not by a defect. */
-const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+const USER_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   EACCES: ['PLUMP_DENIED', 'run it as a user who has permission, or choose another directory'],
   EPERM: ['PLUMP_DENIED', 'run it as a user who has permission, or choose another directory'],
   EROFS: ['PLUMP_DENIED', 'choose another directory'],
@@ -17,9 +17,9 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 /** Returns a PlumpError for such a system call error, and any other value unchanged. */
 export function knownError(error: unknown): unknown {
   const { code = '', syscall } = error as NodeJS.ErrnoException;
-  const refusal = REFUSALS[code];
-  if (refusal === undefined || syscall === undefined || error instanceof PlumpError) return error;
+  const userError = USER_ERRORS[code];
+  if (userError === undefined || syscall === undefined || error instanceof PlumpError) return error;
   if (code === 'EEXIST' && syscall !== 'mkdir') return error;
   // Node.js's message has the form `EACCES: permission denied, mkdir '/x'`.
-  return new PlumpError(refusal[0], messageOf(error).replace(`${code}: `, ''), { hint: refusal[1], cause: error });
+  return new PlumpError(userError[0], messageOf(error).replace(`${code}: `, ''), { hint: userError[1], cause: error });
 }

@@ -10,7 +10,7 @@ export class Listeners {
     return { [Symbol.dispose]: () => void this.#all.delete(own) };
   }
 
-  tell(): void {
+  notify(): void {
     for (const changed of this.#all) changed();
   }
 }

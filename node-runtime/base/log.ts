@@ -30,9 +30,9 @@ export interface LogOptions {
 
 /** Creates a logger that adds `fields` to every record. */
 export function makeLog(options: LogOptions, fields: Fields = {}): Log {
-  const least = RANK[options.level ?? 'info'];
+  const minRank = RANK[options.level ?? 'info'];
   const write = (level: Level, message: string, more: Fields = {}) => {
-    if (RANK[level] < least) return;
+    if (RANK[level] < minRank) return;
     const time = new Date(options.wall()).toISOString();
     const all = { ...fields, ...more };
     options.write(

@@ -4,7 +4,7 @@ import { COMMON_OPTIONS, type OptionTable } from './options.ts';
 import type { Part, Program, Verb } from './verb.ts';
 
 /** Escapes for characters that roff treats as markup or typesets differently. See groff_char(7), groff_man_style(7). */
-const SIGNS: Readonly<Record<string, string>> = {
+const ESCAPES: Readonly<Record<string, string>> = {
   '\\': String.raw`\e`,
   '-': String.raw`\-`,
   "'": String.raw`\(aq`,
@@ -70,13 +70,13 @@ function section(verb: Verb, within = ''): string[] {
     ...(verb.details === undefined ? [] : details(verb.details.trim())),
     ...optionRows(verb.options),
     ...(others.length === 0 ? [] : ['.PP', ...text(`Also called ${others.join(', ')}.`)]),
-    ...(verb.examples?.length ? asTyped(verb.examples) : []),
-    ...(verb.verbs ?? []).flatMap((one) => section(one, `${name} `)),
+    ...(verb.examples?.length ? verbatim(verb.examples) : []),
+    ...(verb.verbs ?? []).flatMap((subcommand) => section(subcommand, `${name} `)),
   ];
 }
 
 function details(prose: string): string[] {
-  return isSetInColumns(prose) ? asTyped(prose.split('\n')) : ['.PP', ...text(prose)];
+  return isSetInColumns(prose) ? verbatim(prose.split('\n')) : ['.PP', ...text(prose)];
 }
 
 function optionRows(options: OptionTable): string[] {
@@ -88,7 +88,7 @@ function optionRows(options: OptionTable): string[] {
 }
 
 /** Renders lines verbatim. */
-function asTyped(lines: readonly string[]): string[] {
+function verbatim(lines: readonly string[]): string[] {
   return ['.PP', '.RS 4', '.nf', ...lines.flatMap(text), '.fi', '.RE'];
 }
 
@@ -102,5 +102,5 @@ function argument(word: string): string {
 }
 
 function escaped(plain: string): string {
-  return plain.replace(/[\\\-'"`^~]/g, (sign) => SIGNS[sign] ?? sign);
+  return plain.replace(/[\\\-'"`^~]/g, (character) => ESCAPES[character] ?? character);
 }

@@ -2,10 +2,10 @@
 
 /** Returns the name that is most similar to `word`, or undefined if none is close. */
 export function nearest(word: string, names: readonly string[]): string | undefined {
-  const most = Math.max(2, Math.floor(word.length / 3));
+  const maxDistance = Math.max(2, Math.floor(word.length / 3));
   const [best] = names
     .map((name) => ({ name, away: distance(word, name) }))
-    .filter(({ name, away }) => away <= most || name.startsWith(word))
+    .filter(({ name, away }) => away <= maxDistance || name.startsWith(word))
     .toSorted((a, b) => a.away - b.away);
   return best?.name;
 }

@@ -68,13 +68,13 @@ export const COMMON_OPTIONS = {
  */
 export function parseOptions<T extends OptionTable>(
   table: T,
-  words: readonly string[],
+  argv: readonly string[],
   sources: ValueSources,
   { stopAtWord = false } = {},
 ): Parsed<T> {
   const full: OptionTable = { ...table, ...COMMON_OPTIONS };
-  const [head, rest] = stopAtWord ? splitAtWord(full, words) : [words, []];
-  const { values, positionals } = readWords(full, head);
+  const [head, rest] = stopAtWord ? splitAtPositional(full, argv) : [argv, []];
+  const { values, positionals } = parseArguments(full, head);
   const out: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(table)) {
     const explicit = values[name] ?? fromEnvironment(name, spec, sources.env);
@@ -91,9 +91,9 @@ export function parseOptions<T extends OptionTable>(
 
 type Raw = string | boolean | (string | boolean)[] | undefined;
 
-function readWords(
+function parseArguments(
   table: OptionTable,
-  words: readonly string[],
+  argv: readonly string[],
 ): { values: Record<string, Raw>; positionals: string[] } {
   const options = Object.fromEntries(
     Object.entries(table).map(([name, spec]) => [
@@ -107,42 +107,40 @@ function readWords(
   );
   try {
     // allowNegative is not used, because it would read our --no-dhcp as the negation of an option 'dhcp'.
-    const args = words.map((word) => withImplied(table, word));
+    const args = argv.map((arg) => withImplied(table, arg));
     return parseArgs({ args, options, allowPositionals: true, strict: true }) as {
       values: Record<string, Raw>;
       positionals: string[];
     };
   } catch (error) {
-    throw usage(inOurWords((error as Error).message));
+    throw usage(rewordParseError((error as Error).message));
   }
 }
 
 /** Rewords an error of node:util's parseArgs in the style of our other messages. */
-function inOurWords(message: string): string {
+function rewordParseError(message: string): string {
   const [first = ''] = message.split(/\. To specify|\n/);
-  const [, option = '', trouble = ''] = /^Option '(?:-\w, )?(--[\w-]+)[^']*' (.*)$/.exec(first) ?? [];
-  if (/missing|ambiguous/.test(trouble)) return `${option} needs a value`;
-  if (/does not take/.test(trouble)) return `${option} takes no value`;
+  const [, option = '', problem = ''] = /^Option '(?:-\w, )?(--[\w-]+)[^']*' (.*)$/.exec(first) ?? [];
+  if (/missing|ambiguous/.test(problem)) return `${option} needs a value`;
+  if (/does not take/.test(problem)) return `${option} takes no value`;
   return first.charAt(0).toLowerCase() + first.slice(1);
 }
 
-function withImplied(table: OptionTable, word: string): string {
-  const implied = word.startsWith('--') ? table[word.slice(2)]?.implied : undefined;
-  return implied === undefined ? word : `${word}=${implied}`;
+function withImplied(table: OptionTable, arg: string): string {
+  const implied = arg.startsWith('--') ? table[arg.slice(2)]?.implied : undefined;
+  return implied === undefined ? arg : `${arg}=${implied}`;
 }
 
-function splitAtWord(table: OptionTable, words: readonly string[]): [readonly string[], readonly string[]] {
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i] as string;
-    if (word === '--') return [words.slice(0, i), words.slice(i + 1)];
-    if (!word.startsWith('-') || word === '-') return [words.slice(0, i), words.slice(i)];
-    const name = word.startsWith('--')
-      ? word.slice(2)
-      : Object.entries(table).find(([, s]) => s.short === word[1])?.[0];
+function splitAtPositional(table: OptionTable, argv: readonly string[]): [readonly string[], readonly string[]] {
+  for (let i = 0; i < argv.length; i++) {
+    const arg = argv[i] as string;
+    if (arg === '--') return [argv.slice(0, i), argv.slice(i + 1)];
+    if (!arg.startsWith('-') || arg === '-') return [argv.slice(0, i), argv.slice(i)];
+    const name = arg.startsWith('--') ? arg.slice(2) : Object.entries(table).find(([, s]) => s.short === arg[1])?.[0];
     const spec = name === undefined ? undefined : table[name];
     if (spec !== undefined && spec.type !== 'flag' && spec.implied === undefined) i++;
   }
-  return [words, []];
+  return [argv, []];
 }
 
 function fromEnvironment(name: string, spec: OptionSpec, env: ValueSources['env']): Raw {

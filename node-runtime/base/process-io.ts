@@ -19,7 +19,7 @@ export function processIo(): Io {
     out: (text) => void process.stdout.write(text),
     err: (line) => void process.stderr.write(`${line}\n`),
     env: ownEnvironment(),
-    cwd: workingFolder(),
+    cwd: workingDirectory(),
     interactive: process.stderr.isTTY === true && !plain,
     terminal: process.stdout.isTTY === true,
     signal: stop.signal,
@@ -40,7 +40,7 @@ function ownEnvironment(): Io['env'] {
 }
 
 /** The working directory may have been deleted. Commands that do not need it must still work. */
-function workingFolder(): string {
+function workingDirectory(): string {
   try {
     return process.cwd();
   } catch {

@@ -21,10 +21,10 @@ export interface WordPlaces {
  * join CODE` or `[NODE…]`.
  * @param repeats whether `…` means more of the same. It does not if it stands for another program's arguments.
  */
-export function wordPlaces(words: string, repeats: boolean): WordPlaces {
+export function wordPlaces(synopsis: string, repeats: boolean): WordPlaces {
   const at = new Map<number, readonly string[]>();
   let rest: readonly string[] = [];
-  for (const form of words
+  for (const form of synopsis
     .replaceAll(/[[\]]/g, '')
     .replaceAll(/(?<!\S)--(?!\S)/g, '')
     .split(' | ')) {
@@ -42,6 +42,6 @@ export function offersFor(place: string): string[] {
   const offers = place
     .replace(',…', '')
     .split('|')
-    .flatMap((one) => (/^[a-z][a-z-]*$/.test(one) ? one : (OFFERED[one] ?? [])));
+    .flatMap((alternative) => (/^[a-z][a-z-]*$/.test(alternative) ? alternative : (OFFERED[alternative] ?? [])));
   return [...new Set(offers)];
 }

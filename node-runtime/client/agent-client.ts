@@ -13,7 +13,7 @@ import { readEventStream } from './event-stream.ts';
 import { type JobsClient, jobsClient } from './jobs-client.ts';
 import { noAgent } from './no-agent.ts';
 
-const ANSWER_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 /** A restarting agent is expected back within this time. */
 export const AGENT_AWAY_MS = 60_000;
 
@@ -74,7 +74,7 @@ interface Call {
   readonly signal?: AbortSignal | undefined;
 }
 
-function call(method: string, path: string, { body, ms = ANSWER_MS, signal }: Call = {}): Promise<unknown> {
+function call(method: string, path: string, { body, ms = REQUEST_TIMEOUT_MS, signal }: Call = {}): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const failed = (error: unknown) =>
       reject(
@@ -95,7 +95,7 @@ function call(method: string, path: string, { body, ms = ANSWER_MS, signal }: Ca
         try {
           const answer: unknown = JSON.parse(Buffer.concat(chunks).toString('utf8'));
           if (response.statusCode === 200) resolve(answer);
-          else reject(refusal(answer));
+          else reject(errorFromResponse(answer));
         } catch (cause) {
           reject(new PlumpError('PLUMP_PROTOCOL', `the agent's response to ${path} is not valid JSON`, { cause }));
         }
@@ -107,7 +107,7 @@ function call(method: string, path: string, { body, ms = ANSWER_MS, signal }: Ca
   });
 }
 
-function refusal(answer: unknown): PlumpError {
+function errorFromResponse(answer: unknown): PlumpError {
   const { error } = (answer ?? {}) as { error?: { code?: unknown; message?: unknown; hint?: unknown } };
   const known = Object.keys(ERROR_CODES).find((code) => code === error?.code) as ErrorCode | undefined;
   const hint = typeof error?.hint === 'string' ? { hint: error.hint } : {};

@@ -48,7 +48,7 @@ const EVENT = {
 
 /** Decodes the response of /v1/nodes. Fields that a newer agent adds are passed through. */
 export function decodeNodes(value: unknown): NodeView[] {
-  return decodeAnswer(value, 'nodes', (one) => checked<NodeView>(one, NODE, 'a node'));
+  return decodeAnswer(value, 'nodes', (item) => checked<NodeView>(item, NODE, 'a node'));
 }
 
 /** Decodes the response of /v1/status. */
@@ -62,22 +62,22 @@ export function decodeEvent(value: unknown): ClusterEvent {
 }
 
 /** Decodes each item of a list. */
-export function decodeAnswer<T>(value: unknown, what: string, decode: (one: unknown) => T): T[] {
-  if (!Array.isArray(value)) throw refused(`${what} is not a list`);
+export function decodeAnswer<T>(value: unknown, what: string, decode: (item: unknown) => T): T[] {
+  if (!Array.isArray(value)) throw decodeError(`${what} is not a list`);
   return value.map(decode);
 }
 
 function checked<T>(value: unknown, fields: Readonly<Record<string, Kind>>, what: string): T {
-  if (typeof value !== 'object' || value === null) throw refused(`${what} is not an object`);
+  if (typeof value !== 'object' || value === null) throw decodeError(`${what} is not an object`);
   for (const [field, kind] of Object.entries(fields)) {
     const given = (value as Record<string, unknown>)[field];
-    const is = kind === 'list' ? Array.isArray(given) : typeof given === kind && given !== null;
-    if (!is) throw refused(`${what} has no ${kind} '${field}'`);
+    const matches = kind === 'list' ? Array.isArray(given) : typeof given === kind && given !== null;
+    if (!matches) throw decodeError(`${what} has no ${kind} '${field}'`);
   }
   return value as T;
 }
 
-function refused(what: string): PlumpError {
+function decodeError(what: string): PlumpError {
   return new PlumpError('PLUMP_PROTOCOL', `cannot decode the agent's response: ${what}`, {
     hint: 'the tools and the agent may be different versions',
   });

@@ -7,7 +7,7 @@ import { decodeEvent } from './decode.ts';
 import { noAgent } from './no-agent.ts';
 
 /** The agent sends a heartbeat every 15 s, so a silence this long means that it is gone. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 /** Yields events until the signal aborts or the agent closes the stream. */
 export async function* readEventStream(
@@ -15,11 +15,16 @@ export async function* readEventStream(
   after: number,
   signal: AbortSignal,
 ): AsyncGenerator<ClusterEvent> {
-  const sent = request({ socketPath, path: `/v1/events?follow=1&after=${after}`, signal, timeout: SILENCE_MS }).end();
-  const reason = `the agent's event stream timed out: no data for ${SILENCE_MS / 1000} s`;
+  const sent = request({
+    socketPath,
+    path: `/v1/events?follow=1&after=${after}`,
+    signal,
+    timeout: IDLE_TIMEOUT_MS,
+  }).end();
+  const reason = `the agent's event stream timed out: no data for ${IDLE_TIMEOUT_MS / 1000} s`;
   sent.on('timeout', () => sent.destroy(new PlumpError('PLUMP_TIMEOUT', reason)));
   try {
-    const response = await answered(sent);
+    const response = await awaitResponse(sent);
     for await (const block of blocks(response)) {
       const data = /^data: (.*)$/m.exec(block)?.[1];
       if (data !== undefined) yield decodeEvent(JSON.parse(data));
@@ -30,7 +35,7 @@ export async function* readEventStream(
   }
 }
 
-async function answered(sent: ClientRequest): Promise<IncomingMessage> {
+async function awaitResponse(sent: ClientRequest): Promise<IncomingMessage> {
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
   if (response.statusCode === 200) return response;
   throw new PlumpError('PLUMP_BUSY', `the agent refused to stream its events (HTTP ${response.statusCode})`);

@@ -33,13 +33,13 @@ export interface JobsClient {
 }
 
 /** Sends one request to the agent. */
-type Ask = (method: 'GET' | 'POST', path: string, body?: unknown, ms?: number) => Promise<unknown>;
+type SendRequest = (method: 'GET' | 'POST', path: string, body?: unknown, ms?: number) => Promise<unknown>;
 
 /** Migrating a large job over a slow network takes a long time. */
-const MOVE_MS = 1_800_000;
+const MIGRATION_TIMEOUT_MS = 1_800_000;
 
 /** Arguments arrive as byte strings, and are displayed as UTF-8. */
-const words: Decoder<string> = (value, at) => textOf(text({ most: 8 * 2 ** 20 })(value, at));
+const displayText: Decoder<string> = (value, at) => textOf(text({ max: 8 * 2 ** 20 })(value, at));
 
 const decodeJob: Decoder<JobView> = object({
   pid: integer(1),
@@ -57,7 +57,7 @@ const decodeJob: Decoder<JobView> = object({
   locked: optional(boolean),
   only: optional(list(text())),
   not: optional(list(text())),
-  argv: list(words, 200_000),
+  argv: list(displayText, 200_000),
   status: optional(integer()),
   text: optional(text()),
 });
@@ -68,7 +68,7 @@ const decodeHosted: Decoder<HostedView> = object({
   generation: integer(),
   uid: integer(),
   state: text(),
-  command: words,
+  command: displayText,
   tasks: integer(),
   memoryBytes: integer(),
   cpuMs: integer(),
@@ -86,7 +86,7 @@ const decodeMove: Decoder<MoveReport> = object({
   steps: list(object({ name: text(), ms: amount })),
 });
 
-const stayed = object({ id: text(), pid: optional(integer()), command: words, reason: text() });
+const stayed = object({ id: text(), pid: optional(integer()), command: displayText, reason: text() });
 const decodeSweep: Decoder<SweepReport> = object({ moved: integer(), stayed: list(stayed) });
 const decodeWhy: Decoder<WhyView> = object({
   reasons: list(text()),
@@ -95,22 +95,23 @@ const decodeWhy: Decoder<WhyView> = object({
 
 const decodePlace: Decoder<PlaceView> = object({ overlay: text(), closed: optional(text()) });
 
-export function jobsClient(ask: Ask): JobsClient {
-  const post = (path: string, body: unknown, ms?: number) => ask('POST', path, body, ms);
+export function jobsClient(request: SendRequest): JobsClient {
+  const post = (path: string, body: unknown, ms?: number) => request('POST', path, body, ms);
   return {
-    list: async () => list(decodeJob)(await ask('GET', '/v1/jobs'), 'jobs'),
-    guests: async () => list(decodeHosted)(await ask('GET', '/v1/guests'), 'guests'),
-    places: async () => list(decodePlace)(await ask('GET', '/v1/places'), 'places'),
+    list: async () => list(decodeJob)(await request('GET', '/v1/jobs'), 'jobs'),
+    guests: async () => list(decodeHosted)(await request('GET', '/v1/guests'), 'guests'),
+    places: async () => list(decodePlace)(await request('GET', '/v1/places'), 'places'),
     why: async (pid) => decodeWhy(await post('/v1/jobs/why', { pid }), 'the reasons'),
-    migrate: async (pid, to) => decodeMove(await post('/v1/jobs/migrate', { pid, to }, MOVE_MS), 'the move'),
+    migrate: async (pid, to) =>
+      decodeMove(await post('/v1/jobs/migrate', { pid, to }, MIGRATION_TIMEOUT_MS), 'the move'),
     signal: async (pid, signal) => void (await post('/v1/jobs/signal', { pid, signal })),
     nice: async (pid, nice) => void (await post('/v1/jobs/nice', { pid, nice })),
     steer: async (pid, change) => void (await post('/v1/jobs/steer', { pid, ...change })),
     forget: async (pid) => void (await post('/v1/jobs/forget', { pid })),
     wait: async (pid) => decodeJob(await post('/v1/jobs/wait', { pid }), 'the job'),
-    expel: async () => decodeSweep(await post('/v1/ctl/expel', {}, MOVE_MS), 'the answer'),
-    bring: async () => decodeSweep(await post('/v1/ctl/bring', {}, MOVE_MS), 'the answer'),
-    settings: async () => settings(await ask('GET', '/v1/ctl')),
+    expel: async () => decodeSweep(await post('/v1/ctl/expel', {}, MIGRATION_TIMEOUT_MS), 'the answer'),
+    bring: async () => decodeSweep(await post('/v1/ctl/bring', {}, MIGRATION_TIMEOUT_MS), 'the answer'),
+    settings: async () => settings(await request('GET', '/v1/ctl')),
     change: async (patch) => settings(await post('/v1/ctl', patch)),
   };
 }

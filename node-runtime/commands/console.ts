@@ -15,9 +15,9 @@ export const consoleVerb = defineVerb({
   examples: ['plumpos console address eth0 192.168.1.7/24 192.168.1.1'],
   options: {},
   run: async ({ positionals }) => {
-    const [action, ...words] = positionals;
-    if (action === 'address') return setAddress(words);
-    if (action === 'join') return joinBy(words.join(''));
+    const [action, ...args] = positionals;
+    if (action === 'address') return setAddress(args);
+    if (action === 'join') return joinBy(args.join(''));
     if (action === 'reboot' || action === 'poweroff') return power(action);
     throw new PlumpError('PLUMP_USAGE', `console takes address, join, reboot or poweroff`);
   },
@@ -34,8 +34,8 @@ async function setAddress([nic, cidr, gateway]: readonly string[]): Promise<numb
 
 /** A node assumes a US keyboard. On a German one Y and Z are swapped, so that reading of the code is tried too. */
 async function joinBy(code: string): Promise<number> {
-  const other = code.replace(/[yz]/gi, (key) => ({ y: 'z', Y: 'Z', z: 'y', Z: 'Y' })[key] ?? key);
-  await agentClient().join(!isJoinCode(code) && isJoinCode(other) ? other : code);
+  const swapped = code.replace(/[yz]/gi, (key) => ({ y: 'z', Y: 'Z', z: 'y', Z: 'Y' })[key] ?? key);
+  await agentClient().join(!isJoinCode(code) && isJoinCode(swapped) ? swapped : code);
   return EXIT.done;
 }
 

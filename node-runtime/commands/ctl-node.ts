@@ -6,11 +6,11 @@ import { findNode, numberText } from '../model/find-node.ts';
 import { loadByYard } from '../model/load-figures.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
-import { checkEnd } from './ctl-knobs.ts';
+import { rejectExtraArgs } from './ctl-knobs.ts';
 
 /** Each takes an optional member, and defaults to this one. */
-export const NODE_WORDS = ['status', 'isup', 'whois', 'getload', 'getspeed', 'getmem', 'getfree', 'getutil'] as const;
-type NodeWord = (typeof NODE_WORDS)[number];
+export const NODE_QUERIES = ['status', 'isup', 'whois', 'getload', 'getspeed', 'getmem', 'getfree', 'getutil'] as const;
+type NodeQuery = (typeof NODE_QUERIES)[number];
 
 /** The field of NodeView that each subcommand prints. */
 const FIGURES = {
@@ -19,7 +19,7 @@ const FIGURES = {
   getmem: 'freeMB',
   getfree: 'unusedMB',
   getutil: 'utilisation',
-} as const satisfies Partial<Record<NodeWord, keyof NodeView>>;
+} as const satisfies Partial<Record<NodeQuery, keyof NodeView>>;
 
 /** The settings that `status` mentions when they are on. */
 const KNOBS: Readonly<Record<string, string>> = {
@@ -35,25 +35,25 @@ interface NodeAnswer {
   readonly exit: number;
 }
 
-export function isNodeWord(word: string | undefined): word is NodeWord {
-  return NODE_WORDS.some((one) => one === word);
+export function isNodeQuery(query: string | undefined): query is NodeQuery {
+  return NODE_QUERIES.some((known) => known === query);
 }
 
 /**
  * Runs `plumpos ctl QUERY [NODE]`.
  * @throws PlumpError PLUMP_USAGE, or PLUMP_REFUSED if the member does not report the value.
  */
-export async function ctlNode(word: NodeWord, words: readonly (string | undefined)[]): Promise<NodeAnswer> {
-  checkEnd(word, words, 1);
-  const [given] = words;
+export async function ctlNode(query: NodeQuery, args: readonly (string | undefined)[]): Promise<NodeAnswer> {
+  rejectExtraArgs(query, args, 1);
+  const [given] = args;
   const agent = agentClient();
   const nodes = await agent.nodes();
   const node = given === undefined ? nodes.find(({ self }) => self) : findNode(nodes, given);
   if (node === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member is not in the member list yet');
-  const asked = word === 'isup' || word === 'whois' ? nodes : await agent.nodes(node.overlay);
-  const isSetHere = word === 'getload' || (word === 'status' && node.self);
+  const asked = query === 'isup' || query === 'whois' ? nodes : await agent.nodes(node.overlay);
+  const isSetHere = query === 'getload' || (query === 'status' && node.self);
   const settings = isSetHere ? await agent.jobs.settings() : {};
-  return nodeAnswer(word, asked.find(({ id }) => id === node.id) ?? node, settings);
+  return nodeAnswer(query, asked.find(({ id }) => id === node.id) ?? node, settings);
 }
 
 /**
@@ -61,33 +61,33 @@ export async function ctlNode(word: NodeWord, words: readonly (string | undefine
  * @throws PlumpError PLUMP_REFUSED if the member's value is not known.
  */
 export function nodeAnswer(
-  word: NodeWord,
+  query: NodeQuery,
   node: NodeView,
   settings: Readonly<Record<string, unknown>> = {},
 ): NodeAnswer {
   const { name, number, addresses, state } = node;
-  if (word === 'whois') {
+  if (query === 'whois') {
     const text = [numberText(number), name, ...addresses].join(' ');
     return { json: { number, name, addresses }, text: `${text}\n`, exit: EXIT.done };
   }
-  if (word === 'isup') {
+  if (query === 'isup') {
     const up = isLiving(node);
     return { json: { up }, text: up ? 'yes\n' : 'no\n', exit: up ? EXIT.done : EXIT.failed };
   }
-  if (word === 'status') {
+  if (query === 'status') {
     const { blocked, pressed } = node;
     const knobs = Object.keys(KNOBS).filter((knob) => settings[knob] === true);
-    const text = [statusWords(node), ...knobs.map((knob) => KNOBS[knob])].join(', ');
+    const text = [statusText(node), ...knobs.map((knob) => KNOBS[knob])].join(', ');
     return { json: { name, state, blocked, pressed, knobs }, text: `${name}: ${text}\n`, exit: EXIT.done };
   }
-  const figure = FIGURES[word];
+  const figure = FIGURES[query];
   const known = node[figure];
   if (known === undefined) throw unknownFigure(node);
   const value = figure === 'load' ? loadByYard(known, Number(settings['yard'] ?? STANDARD_SPEED)) : known;
   return { json: { [figure]: value }, text: `${value}\n`, exit: EXIT.done };
 }
 
-function statusWords(node: NodeView): string {
+function statusText(node: NodeView): string {
   const { state, silentMs, blocked, pressed } = node;
   if (!isLiving(node)) return state === 'incompatible' ? state : `${state}, silent ${durationText(silentMs / 1000)}`;
   return [

@@ -4,9 +4,9 @@ import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { SweepReport } from '../model/job.ts';
 import { withoutControls } from '../terminal/controls.ts';
-import { checkEnd, CTL_KNOBS } from './ctl-knobs.ts';
+import { rejectExtraArgs, CTL_KNOBS } from './ctl-knobs.ts';
 import { commandText } from './ps.ts';
-import { ctlNode, isNodeWord, NODE_WORDS } from './ctl-node.ts';
+import { ctlNode, isNodeQuery, NODE_QUERIES } from './ctl-node.ts';
 
 /** The settings that each subcommand changes. */
 const CHANGES: Readonly<Record<string, Readonly<Record<string, boolean>>>> = {
@@ -34,7 +34,7 @@ export const ctlVerb = defineVerb({
   aliases: ['mosctl'],
   group: 'Jobs',
   summary: "show or change this member's settings for guests and its own jobs",
-  words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|expel|bring | ${NODE_WORDS.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
+  words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|expel|bring | ${NODE_QUERIES.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
   maxWords: 4,
   details: `block, noblock      refuse or accept guests (a head refuses them until noblock)
 stay, nostay        disable or enable automatic migration
@@ -65,43 +65,48 @@ Without arguments, ctl prints the current settings.`,
     'sudo plumpos ctl set lost-ttl 600',
   ],
   options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
-  run: async ({ values, positionals: [word, name, value, more], io }) => {
+  run: async ({ values, positionals: [subcommand, name, value, extra], io }) => {
     const { jobs } = agentClient(io.signal);
     const show = (answer: unknown, text: string) => io.out(values.json ? `${JSON.stringify(answer)}\n` : text);
-    if (word === undefined) {
+    if (subcommand === undefined) {
       const settings = await jobs.settings();
       show(settings, settingsText(settings));
       return EXIT.done;
     }
-    if (isNodeWord(word)) {
-      const { json, text, exit } = await ctlNode(word, [name, value]);
+    if (isNodeQuery(subcommand)) {
+      const { json, text, exit } = await ctlNode(subcommand, [name, value]);
       show(json, text);
       return exit;
     }
-    const knob = Object.hasOwn(CTL_KNOBS, word) ? CTL_KNOBS[word] : undefined;
+    const knob = Object.hasOwn(CTL_KNOBS, subcommand) ? CTL_KNOBS[subcommand] : undefined;
     if (knob !== undefined) {
-      await knob([name, value, more], show);
+      await knob([name, value, extra], show);
       return EXIT.done;
     }
-    if (word === 'expel' || word === 'bring') {
-      checkEnd(word, [name, value, more], 0);
-      const report = await jobs[word]();
+    if (subcommand === 'expel' || subcommand === 'bring') {
+      rejectExtraArgs(subcommand, [name, value, extra], 0);
+      const report = await jobs[subcommand]();
       show(report, sweepText(report));
       return report.stayed.length === 0 ? EXIT.done : EXIT.partly;
     }
-    if (word === 'mfs' || word === 'nomfs')
+    if (subcommand === 'mfs' || subcommand === 'nomfs')
       throw new PlumpError(
         'PLUMP_USAGE',
-        `plumpos ctl ${word}: there is no /mfs: a program has the files of its home wherever it runs`,
+        `plumpos ctl ${subcommand}: there is no /mfs: a program has the files of its home wherever it runs`,
       );
-    if (word === 'gettune')
+    if (subcommand === 'gettune')
       throw new PlumpError(
         'PLUMP_USAGE',
         'plumpos ctl gettune: there are no overheads to set: each member learns the cost from its own migrations',
       );
-    const patch = word === 'set' ? numberPatch(name, value) : Object.hasOwn(CHANGES, word) ? CHANGES[word] : undefined;
-    if (patch === undefined || more !== undefined || (word !== 'set' && name !== undefined))
-      throw new PlumpError('PLUMP_USAGE', `plumpos ctl: '${word}' is not known`, { hint: 'plumpos ctl --help' });
+    const patch =
+      subcommand === 'set'
+        ? numberPatch(name, value)
+        : Object.hasOwn(CHANGES, subcommand)
+          ? CHANGES[subcommand]
+          : undefined;
+    if (patch === undefined || extra !== undefined || (subcommand !== 'set' && name !== undefined))
+      throw new PlumpError('PLUMP_USAGE', `plumpos ctl: '${subcommand}' is not known`, { hint: 'plumpos ctl --help' });
     await jobs.change(patch);
     return EXIT.done;
   },

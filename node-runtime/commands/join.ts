@@ -74,9 +74,9 @@ function findSecret(key: string | undefined, code: string | undefined, io: Io): 
   if (key !== undefined) return readKeyFile(path.resolve(io.cwd, key));
   const here = path.join(io.cwd, 'cluster.key');
   if (!existsSync(here)) return undefined;
-  const strange = findUntrustedPath(pathsFrom(io.cwd, here));
-  if (strange === undefined) return readKeyFile(here);
-  throw new PlumpError('PLUMP_KEY', `${here} is not trusted: another user can change ${strange}`, {
+  const untrusted = findUntrustedPath(pathsFrom(io.cwd, here));
+  if (untrusted === undefined) return readKeyFile(here);
+  throw new PlumpError('PLUMP_KEY', `${here} is not trusted: another user can change ${untrusted}`, {
     hint: `to use it anyway: --key ${here}`,
   });
 }

@@ -7,7 +7,7 @@ import { agentClient } from '../client/agent-client.ts';
 import { pidOf } from './pid-word.ts';
 
 const { SIGTERM, SIGSTOP, SIGCONT } = os.constants.signals;
-const SENT_AT_ONCE = 16;
+const MAX_CONCURRENT_SIGNALS = 16;
 
 /** kill(1) works too, because the deputy forwards signals. */
 export const killVerb = defineVerb({
@@ -41,8 +41,8 @@ function sendingVerb(name: string, summary: string, signal: number): Verb {
 }
 
 /** Signals every job, even if some of them fail. */
-async function sendAll(verb: string, words: readonly string[], signal: number, io: Io): Promise<number> {
-  const pids = words.length === 0 ? [pidOf(undefined, verb)] : words.map((word) => pidOf(word, verb));
+async function sendAll(verb: string, args: readonly string[], signal: number, io: Io): Promise<number> {
+  const pids = args.length === 0 ? [pidOf(undefined, verb)] : args.map((arg) => pidOf(arg, verb));
   const { jobs } = agentClient();
   // Send concurrently, so that a job on an unreachable member does not delay the others.
   const send = (pid: number) =>
@@ -50,7 +50,7 @@ async function sendAll(verb: string, words: readonly string[], signal: number, i
       () => [],
       (error: unknown) => [error],
     );
-  const errors = (await pLimit(SENT_AT_ONCE).map(pids, send)).flat();
+  const errors = (await pLimit(MAX_CONCURRENT_SIGNALS).map(pids, send)).flat();
   if (pids.length === 1 && errors.length === 1) throw errors[0];
   for (const error of errors) io.err(`plumpos: ${messageOf(error)}`);
   return errors.length === 0 ? EXIT.done : errors.length < pids.length ? EXIT.partly : EXIT.failed;
@@ -58,14 +58,14 @@ async function sendAll(verb: string, words: readonly string[], signal: number, i
 
 /** Translates the kill(1) forms `-9` and `-KILL` into `-s 9` and `-s KILL`. */
 function withSignal([first, ...rest]: readonly string[]): readonly string[] {
-  const old = /^-(\d{1,2}|[A-Z][A-Z0-9+-]+)$/.exec(first ?? '')?.[1];
-  return old === undefined ? [first, ...rest].filter((word) => word !== undefined) : ['-s', old, ...rest];
+  const signal = /^-(\d{1,2}|[A-Z][A-Z0-9+-]+)$/.exec(first ?? '')?.[1];
+  return signal === undefined ? [first, ...rest].filter((arg) => arg !== undefined) : ['-s', signal, ...rest];
 }
 
-function signalOf(word: string): number {
-  const name = word.toUpperCase().replace(/^(?:SIG)?/, 'SIG');
+function signalOf(arg: string): number {
+  const name = arg.toUpperCase().replace(/^(?:SIG)?/, 'SIG');
   const known = (os.constants.signals as Readonly<Record<string, number>>)[name];
-  const number = known ?? (/^\d{1,2}$/.test(word) ? Number(word) : 0);
+  const number = known ?? (/^\d{1,2}$/.test(arg) ? Number(arg) : 0);
   if (number >= 1 && number <= 64) return number;
-  throw new PlumpError('PLUMP_USAGE', `plumpos kill: '${word}' is not a signal`);
+  throw new PlumpError('PLUMP_USAGE', `plumpos kill: '${arg}' is not a signal`);
 }

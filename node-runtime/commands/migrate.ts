@@ -17,8 +17,8 @@ migration first. A job that cannot move keeps running where it is, and the reaso
 the time for which the job did not run, and frozenMs is CRIU's part of that time, in which the memory is transferred.`,
   examples: ['plumpos migrate 4711 n2', 'plumpos migrate 4711 home'],
   options: { json: { type: 'flag', help: 'print the migration report as one JSON object' } },
-  run: async ({ values, positionals: [word, to], io }) => {
-    const pid = pidOf(word, 'migrate');
+  run: async ({ values, positionals: [pidArg, to], io }) => {
+    const pid = pidOf(pidArg, 'migrate');
     if (to === undefined)
       throw new PlumpError('PLUMP_USAGE', 'plumpos migrate: a target is required: NODE, home or best');
     const move = await agentClient(io.signal).jobs.migrate(pid, to === 'balance' ? 'best' : to);

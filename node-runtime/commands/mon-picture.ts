@@ -80,8 +80,8 @@ function totalsLine(nodes: readonly NodeView[]): string {
  * Returns a blank line and as many migrations as fit beside the members, but at least MIN_MOVES in a tall enough
  * window.
  */
-function moveLines(moves: readonly string[], rows: number, room: number): string[] {
+function moveLines(moves: readonly string[], rows: number, freeRows: number): string[] {
   if (moves.length === 0 || rows < ROWS_FOR_MOVES) return [];
-  const most = Math.min(MAX_MOVES, Math.max(MIN_MOVES, room - 1));
-  return ['', ...moves.slice(-most)].map((line) => line.replace(/\p{Cc}/gu, ' '));
+  const count = Math.min(MAX_MOVES, Math.max(MIN_MOVES, freeRows - 1));
+  return ['', ...moves.slice(-count)].map((line) => line.replace(/\p{Cc}/gu, ' '));
 }

@@ -16,7 +16,7 @@ export interface WatchMembers {
 }
 
 /** Updates within this time are drawn together. */
-const GATHER_MS = 50;
+const REDRAW_DELAY_MS = 50;
 
 /**
  * Shows the chart until the user quits or the signal aborts.
@@ -27,19 +27,19 @@ export async function watchMembers(deps: WatchMembers): Promise<void> {
   const first = await agent.nodes('missing');
   const quit = new AbortController();
   const signal = AbortSignal.any([deps.signal, quit.signal]);
-  const over = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+  const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
   using picture = new LivePicture(deps, first, () => quit.abort());
   const moves = followMoves(agent, signal, (lines) => picture.change({ moves: lines }));
   while (!signal.aborted) {
     await pause(everyMs, signal);
     if (signal.aborted) break;
-    const asked = agent.nodes('missing').then(
+    const refreshed = agent.nodes('missing').then(
       (nodes) => picture.change({ nodes, trouble: undefined }),
       // Show the error and keep polling, because a restarting agent is back in a moment.
       (error: unknown) => picture.change({ trouble: messageOf(error) }),
     );
     // Quitting must work even while the agent does not answer.
-    await Promise.race([asked, over]);
+    await Promise.race([refreshed, aborted]);
   }
   await moves;
 }
@@ -50,13 +50,13 @@ class LivePicture implements Disposable {
   #view: MonView;
   #data: MonData;
   #timer: NodeJS.Timeout | undefined;
-  #over = false;
+  #disposed = false;
 
   constructor({ view, terminal }: WatchMembers, nodes: readonly NodeView[], quit: () => void) {
     this.#view = view;
     this.#data = { nodes, moves: [] };
-    const key = (one: string) => {
-      const next = afterKey(this.#view, one, this.#data.nodes.length);
+    const key = (pressed: string) => {
+      const next = afterKey(this.#view, pressed, this.#data.nodes.length);
       if (next === 'quit') return quit();
       this.#view = next;
       this.#draw();
@@ -66,13 +66,13 @@ class LivePicture implements Disposable {
   }
 
   change(what: Partial<MonData>): void {
-    if (this.#over) return;
+    if (this.#disposed) return;
     this.#data = { ...this.#data, ...what };
-    this.#timer ??= setTimeout(() => this.#draw(), GATHER_MS);
+    this.#timer ??= setTimeout(() => this.#draw(), REDRAW_DELAY_MS);
   }
 
   [Symbol.dispose](): void {
-    this.#over = true;
+    this.#disposed = true;
     clearTimeout(this.#timer);
     this.#screen[Symbol.dispose]();
   }

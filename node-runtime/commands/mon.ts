@@ -22,7 +22,7 @@ export const monVerb = defineVerb({
   details: `Prints the chart once if the output is not a terminal. Keys: l load, s speed, m memory, u utilisation, d show or
 hide dead members, t totals, arrow keys to scroll, q or Ctrl-C to quit. The migrations shown are those of this member's
 own jobs, wherever they run, and of guests that arrive or leave. docs/seeing.md explains the bars.`,
-  rewrite: (words) => words.filter((word) => !OLD_LAYOUT.test(word)),
+  rewrite: (args) => args.filter((arg) => !OLD_LAYOUT.test(arg)),
   examples: ['plumpos mon', 'plumpos mon -m', 'plumpos mon --json'],
   options: {
     load: { type: 'flag', short: 'l', help: 'start with the load chart (the default)' },
@@ -48,7 +48,7 @@ own jobs, wherever they run, and of guests that arrive or leave. docs/seeing.md 
 });
 
 function kindOf(values: Readonly<Record<BarKind, boolean>>): BarKind {
-  const [kind = 'load', more] = BAR_KINDS.filter((one) => values[one]);
+  const [kind = 'load', more] = BAR_KINDS.filter((candidate) => values[candidate]);
   if (more !== undefined) throw new PlumpError('PLUMP_USAGE', `--${kind} and --${more} exclude each other`);
   return kind;
 }

@@ -21,7 +21,7 @@ A job that was started with --cpu-baseline can move between all types with the s
   options: { json: { type: 'flag', help: 'print all fields as one JSON array' } },
   run: async ({ values, positionals, io }) => {
     const all = withCpuTypes(await agentClient().nodes('missing'));
-    const chosen = positionals.length === 0 ? all : positionals.map((word) => findNode(all, word));
+    const chosen = positionals.length === 0 ? all : positionals.map((arg) => findNode(all, arg));
     io.out(values.json ? `${JSON.stringify(chosen)}\n` : nodesText(chosen));
     return EXIT.done;
   },

@@ -35,10 +35,10 @@ export const waitVerb = defineVerb({
   maxWords: 1,
   examples: ['pid=$(plumpos run --detach make); plumpos wait $pid'],
   options: { json: { type: 'flag', help: 'print the ended job as one JSON object' } },
-  run: async ({ values, positionals: [word], io }) => {
-    const pid = pidOf(word, 'wait');
+  run: async ({ values, positionals: [pidArg], io }) => {
+    const pid = pidOf(pidArg, 'wait');
     for (;;) {
-      const job = await patiently(() => agentClient(io.signal).jobs.wait(pid), io.signal);
+      const job = await retryWhileAgentRestarts(() => agentClient(io.signal).jobs.wait(pid), io.signal);
       io.signal.throwIfAborted();
       if (job.state !== 'ended' || job.status === undefined) continue;
       if (job.text !== undefined) io.err(`plumpos: ${job.text}`);
@@ -49,15 +49,15 @@ export const waitVerb = defineVerb({
 });
 
 /** Retries while the agent restarts, since it keeps its jobs. Fails at once on a machine where no agent has run. */
-async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+async function retryWhileAgentRestarts<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
   const clock = systemClock();
-  const end = clock.now() + AGENT_AWAY_MS;
+  const deadline = clock.now() + AGENT_AWAY_MS;
   for (;;)
     try {
-      return await ask();
+      return await request();
     } catch (error) {
       const isAway = error instanceof PlumpError && (error.code === 'PLUMP_NO_AGENT' || error.code === 'PLUMP_BUSY');
-      if (!isAway || clock.now() > end || !existsSync(PATHS.run)) throw error;
+      if (!isAway || clock.now() > deadline || !existsSync(PATHS.run)) throw error;
       await sleep(clock, RETRY_DELAY_MS, signal);
     }
 }
@@ -70,8 +70,8 @@ export const forgetVerb = defineVerb({
   maxWords: 1,
   details: "The host first loses its access to the home's files. The deputy then exits with status 125.",
   options: {},
-  run: async ({ positionals: [word] }) => {
-    await agentClient().jobs.forget(pidOf(word, 'forget'));
+  run: async ({ positionals: [pidArg] }) => {
+    await agentClient().jobs.forget(pidOf(pidArg, 'forget'));
     return EXIT.done;
   },
 });

@@ -8,7 +8,7 @@ import { bytesText } from '../terminal/bytes.ts';
 import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
 
-const ASKED_AT_ONCE = 16;
+const MAX_CONCURRENT_QUERIES = 16;
 /** The ps(1) options that openMosix's mps accepted. They are ignored. */
 const PS_LETTERS = /^-?[aAcefjlmuvwx]+$/;
 
@@ -19,7 +19,7 @@ export const psVerb = defineVerb({
   summary: 'list your jobs and their hosts (root sees all jobs)',
   details: `PID is the PID at home, which the program also sees as its own. NMIGS counts migrations. --why inspects each
 job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux and -ef are accepted and ignored.`,
-  rewrite: (words) => words.filter((word) => !PS_LETTERS.test(word)),
+  rewrite: (args) => args.filter((arg) => !PS_LETTERS.test(arg)),
   examples: ['plumpos ps', 'plumpos ps --why', 'plumpos ps --guests --json'],
   options: {
     guests: { type: 'flag', help: 'list the guests on this member and their homes' },
@@ -38,9 +38,9 @@ job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux 
       io.out(values.json ? `${JSON.stringify(all)}\n` : jobsText(all));
       return EXIT.done;
     }
-    const rows = await pLimit(ASKED_AT_ONCE).map(all, async (job) => {
-      const silent = (error: unknown): WhyView => ({ reasons: [messageOf(error)], members: [] });
-      const { reasons, members } = await jobs.why(job.pid).catch(silent);
+    const rows = await pLimit(MAX_CONCURRENT_QUERIES).map(all, async (job) => {
+      const asReason = (error: unknown): WhyView => ({ reasons: [messageOf(error)], members: [] });
+      const { reasons, members } = await jobs.why(job.pid).catch(asReason);
       return { ...job, why: reasons, members };
     });
     io.out(values.json ? `${JSON.stringify(rows)}\n` : whyText(rows));

@@ -16,8 +16,8 @@ export async function runOn(
   as: RunAs,
   io: Io,
 ): Promise<number> {
-  const words = [PLUMPOS, 'run', '--on', overlay, '--no-tty', '--', ...command];
-  const { file, args, options } = asUser(as, words);
+  const argv = [PLUMPOS, 'run', '--on', overlay, '--no-tty', '--', ...command];
+  const { file, args, options } = asUser(as, argv);
   const child = spawn(file, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = once(child, 'close') as Promise<[number | null]>;
   const end = () => void child.kill('SIGTERM');

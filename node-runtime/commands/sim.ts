@@ -8,7 +8,7 @@ import type { SimResult } from '../balance/simulator/sim-result.ts';
 import { tableText } from '../terminal/table.ts';
 
 /** With more members a run takes long enough to deserve a warning. */
-const MANY = 400;
+const SLOW_RUN_MEMBERS = 400;
 
 const OPTIONS = {
   nodes: { type: 'integer', min: 1, default: 14, help: 'number of identical members' },
@@ -34,13 +34,13 @@ export const simVerb = defineVerb({
     const { playMosix, playPlumpos } = await import('../balance/simulator/play.ts');
     const scenario = await scenarioOf(values, io.cwd);
     const members = scenario.members.reduce((sum, { count }) => sum + count, 0);
-    if (members > MANY)
+    if (members > SLOW_RUN_MEMBERS)
       io.err(`${members} members take minutes${values.alone ? '' : ', mostly for the MOSIX rule (--alone skips it)'}`);
     const mosix = values.alone ? undefined : playMosix(scenario, values.seed);
     if (values.json && mosix !== undefined) io.out(line('mosix', scenario, values.seed, mosix));
     const ours = playPlumpos(scenario, values.seed);
     if (values.json) io.out(line('plumpos', scenario, values.seed, ours));
-    else tell(io, scenario, ours, mosix);
+    else printTable(io, scenario, ours, mosix);
     return EXIT.done;
   },
 });
@@ -69,7 +69,7 @@ function line(rule: string, { name }: Scenario, seed: number, result: SimResult)
   return `${JSON.stringify({ scenario: name, seed, rule, ...result })}\n`;
 }
 
-function tell(io: Io, scenario: Scenario, ours: SimResult, mosix: SimResult | undefined): void {
+function printTable(io: Io, scenario: Scenario, ours: SimResult, mosix: SimResult | undefined): void {
   const names = Object.keys(ours) as (keyof SimResult)[];
   const cell = (result: SimResult | undefined, name: keyof SimResult) =>
     result === undefined ? [] : [String(result[name] ?? '–')];

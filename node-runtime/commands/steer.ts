@@ -14,7 +14,7 @@ export const lockVerb = defineVerb({
   details: "Like 'run --nomig', for a running job. /run/hpc/PID/lock does the same, like openMosix's /proc/PID/lock.",
   examples: ['plumpos lock 4711'],
   options: {},
-  run: ({ positionals: [word] }) => lock(word, true),
+  run: ({ positionals: [pidArg] }) => lock(pidArg, true),
 });
 
 export const unlockVerb = defineVerb({
@@ -25,11 +25,11 @@ export const unlockVerb = defineVerb({
   maxWords: 1,
   examples: ['plumpos unlock 4711'],
   options: {},
-  run: ({ positionals: [word] }) => lock(word, false),
+  run: ({ positionals: [pidArg] }) => lock(pidArg, false),
 });
 
-async function lock(word: string | undefined, locked: boolean): Promise<number> {
-  await agentClient().jobs.steer(pidOf(word, locked ? 'lock' : 'unlock'), { locked });
+async function lock(pidArg: string | undefined, locked: boolean): Promise<number> {
+  await agentClient().jobs.steer(pidOf(pidArg, locked ? 'lock' : 'unlock'), { locked });
   return EXIT.done;
 }
 
@@ -49,18 +49,18 @@ openMosix's files migfilter, migpolicy and mignodes.`,
     none: { type: 'flag', help: 'remove the mask and allow all members' },
     json: { type: 'flag', help: 'print the mask as one JSON object' },
   },
-  run: async ({ values, positionals: [word], io }) => {
-    const pid = pidOf(word, 'mask');
+  run: async ({ values, positionals: [pidArg], io }) => {
+    const pid = pidOf(pidArg, 'mask');
     const { only, not, none } = values;
     if (none && (only !== undefined || not !== undefined))
       throw new PlumpError('PLUMP_USAGE', 'plumpos mask: --none excludes --only and --not');
     const { jobs } = agentClient();
     if (none || only !== undefined || not !== undefined) {
-      const words = (text: string | undefined) => text?.split(',');
-      await jobs.steer(pid, { mask: { only: words(only), not: words(not) } });
+      const splitList = (text: string | undefined) => text?.split(',');
+      await jobs.steer(pid, { mask: { only: splitList(only), not: splitList(not) } });
       return EXIT.done;
     }
-    const job = (await jobs.list()).find((one) => one.pid === pid);
+    const job = (await jobs.list()).find((candidate) => candidate.pid === pid);
     if (job === undefined) throw new PlumpError('PLUMP_REFUSED', `${pid} is no job of yours`);
     io.out(values.json ? `${JSON.stringify(maskOfView(job))}\n` : maskLine(job));
     return EXIT.done;

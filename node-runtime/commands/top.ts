@@ -8,10 +8,10 @@ import { jobsText } from './ps.ts';
 /** The display options of top(1) that openMosix's mtop accepted. They are ignored. */
 const TOP_LETTERS = /^-?[bciqsS]+$/;
 
-function rewriteTop(words: readonly string[]): string[] {
-  const kept = words.filter((word) => !TOP_LETTERS.test(word));
-  return kept.map((word) =>
-    /^-d[\d.]*$/.test(word) ? word.replace('-d', word === '-d' ? '--every' : '--every=') : word,
+function rewriteTop(args: readonly string[]): string[] {
+  const remaining = args.filter((arg) => !TOP_LETTERS.test(arg));
+  return remaining.map((arg) =>
+    /^-d[\d.]*$/.test(arg) ? arg.replace('-d', arg === '-d' ? '--every' : '--every=') : arg,
   );
 }
 
@@ -35,7 +35,7 @@ export const topVerb = defineVerb({
       const all = await jobs.list();
       const sorted = all.toSorted((a, b) => (b.cpuPercent ?? 0) - (a.cpuPercent ?? 0) || a.pid - b.pid);
       const table = jobsText(sorted, { use: true });
-      const shown = io.terminal ? `${HOME_AND_CLEAR}${fitting(table, process.stdout)}` : table;
+      const shown = io.terminal ? `${HOME_AND_CLEAR}${cropToTerminal(table, process.stdout)}` : table;
       io.out(values.json ? `${JSON.stringify(sorted)}\n` : shown);
       if (!io.terminal && !values.json) return EXIT.done;
       try {
@@ -48,7 +48,10 @@ export const topVerb = defineVerb({
 });
 
 /** Crops the table to the terminal. The top is kept, because the busiest jobs are there. */
-function fitting(table: string, { rows, columns }: { readonly rows?: number; readonly columns?: number }): string {
+function cropToTerminal(
+  table: string,
+  { rows, columns }: { readonly rows?: number; readonly columns?: number },
+): string {
   // A serial line reports a size of 0.
   const lines = table.split('\n').slice(0, Math.max(2, (rows || 24) - 1));
   return lines.map((line) => line.slice(0, columns || 80)).join('\n');

@@ -28,8 +28,8 @@ export function whoRuns(user: string | undefined, uid: number, kind: NodeView['k
 }
 
 /** Returns how to spawn a command as that user. */
-export function asUser(as: RunAs, words: readonly string[]): Spawned {
-  const [file = '', ...args] = typeof as === 'object' ? ['runuser', '-u', as.user, '--', ...words] : words;
+export function asUser(as: RunAs, argv: readonly string[]): Spawned {
+  const [file = '', ...args] = typeof as === 'object' ? ['runuser', '-u', as.user, '--', ...argv] : argv;
   const options = as === 'plump' ? { ...PLUMP, env: { ...process.env, ...PLUMP.env } } : {};
   return { file, args, options };
 }

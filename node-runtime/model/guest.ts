@@ -20,7 +20,7 @@ const NO_CONTROLS = /^\P{Cc}*$/u;
 /** Identifies one copy of a job: its home's overlay address, its ID, and a generation that grows with each move. */
 export const decodeGuestRef = object({
   home: overlayAddressText,
-  id: text({ most: 8, pattern: /^[0-9a-f]{8}$/ }),
+  id: text({ max: 8, pattern: /^[0-9a-f]{8}$/ }),
   generation: integer(1, 999_999),
 });
 export type GuestRef = Decoded<typeof decodeGuestRef>;
@@ -33,13 +33,13 @@ export const decodeReservation = object({
   /** Size of the images that will arrive; 0 for a start. */
   imageBytes: integer(),
   /** CPU features the program may be using. */
-  cpuFlags: list(text({ most: 32 }), 256),
+  cpuFlags: list(text({ max: 32 }), 256),
   /** `run --cpu-baseline`: the program uses only `cpuFlags`, whatever else its host has. */
   cpuBaseline: optional(boolean),
   /** Overlay address of the member that will send the images; missing for a start. */
   source: optional(overlayAddressText),
   /** The job's IPv4 address, so that its network is ready before the images arrive. Missing with `--net host`. */
-  address: optional(text({ most: 15, pattern: /^[\d.]+$/ })),
+  address: optional(text({ max: 15, pattern: /^[\d.]+$/ })),
   /** See {@link JobSpec}. */
   ownResolver: optional(boolean),
   /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
@@ -58,7 +58,7 @@ const lock = object({
   /** The last locked byte, or -1 for the end of the file. */
   end: integer(-1),
   /** Device and inode. */
-  file: text({ most: 64 }),
+  file: text({ max: 64 }),
 });
 
 /** The state that the source records when it quiesces a job. */
@@ -92,12 +92,12 @@ export type DumpRecord = Decoded<typeof decodeDumpRecord>;
 export const decodeStarted = object({
   /** The errno of execve, if it failed. */
   exec: optional(integer(1, 4095)),
-  text: optional(text({ most: 1024 })),
+  text: optional(text({ max: 1024 })),
 });
 export type Started = Decoded<typeof decodeStarted>;
 
 /** Reasons why a guest cannot move. */
-export const decodeReasons = list(text({ most: 512, pattern: NO_CONTROLS }), 256);
+export const decodeReasons = list(text({ max: 512, pattern: NO_CONTROLS }), 256);
 
 /** The states of a guest on its host. `over` means that its PID 1 has exited. */
 const GUEST_STATES = [
@@ -134,7 +134,7 @@ export type GuestView = Decoded<typeof decodeGuestView>;
 /** The host's report after a guest's PID 1 has exited. */
 export const decodeGuestExit = object({
   /** The cause of an abnormal end, such as lack of memory. Missing if the guest ended by itself. */
-  text: optional(text({ most: 1024, pattern: NO_CONTROLS })),
+  text: optional(text({ max: 1024, pattern: NO_CONTROLS })),
 });
 export type GuestExit = Decoded<typeof decodeGuestExit>;
 
@@ -160,7 +160,7 @@ export const decodeOffloadResult = object({
   outcome: choice('moved', 'stays', 'busy', 'failed', 'aborted'),
   /** The migration began, so it has consumed the reservation. */
   begun: optional(boolean),
-  text: optional(text({ most: 1024, pattern: NO_CONTROLS })),
+  text: optional(text({ max: 1024, pattern: NO_CONTROLS })),
 });
 export type OffloadResult = Decoded<typeof decodeOffloadResult>;
 
@@ -180,9 +180,9 @@ export const decodeMemberLoad = object({
   cpus: integer(1),
   freeBytes: integer(),
   /** Why the member accepts no guests at the moment. */
-  closed: optional(text({ most: 256, pattern: NO_CONTROLS })),
+  closed: optional(text({ max: 256, pattern: NO_CONTROLS })),
   /** Why no job can migrate to or from it. */
-  immobile: optional(text({ most: 256, pattern: NO_CONTROLS })),
+  immobile: optional(text({ max: 256, pattern: NO_CONTROLS })),
   /** The figures of its balancer. */
   figures: optional(decodeLoadFigures),
 });

@@ -17,9 +17,9 @@ import { decodeJobMask } from './job-mask.ts';
 const id32 = integer(0, 2 ** 32 - 2);
 
 /** An IPv6 address of the overlay as the kernel writes it. */
-export const overlayAddressText = text({ most: 45, pattern: /^[0-9a-f:]+$/ });
+export const overlayAddressText = text({ max: 45, pattern: /^[0-9a-f:]+$/ });
 /** A secret token of 32 lower-case hexadecimal digits. */
-export const tokenText = text({ most: 32, pattern: /^[0-9a-f]{32}$/ });
+export const tokenText = text({ max: 32, pattern: /^[0-9a-f]{32}$/ });
 
 /** The owner of a job. A host gets exactly this user's access to home's files. */
 const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
@@ -38,15 +38,15 @@ export type Stdio = Decoded<typeof decodeStdio>;
 /** A resource limit from getrlimit. The values are decimal strings, because 2^64 - 1 means unlimited. */
 const rlimit = object({
   resource: integer(0, 31),
-  soft: text({ most: 20, pattern: /^\d+$/ }),
-  hard: text({ most: 20, pattern: /^\d+$/ }),
+  soft: text({ max: 20, pattern: /^\d+$/ }),
+  hard: text({ max: 20, pattern: /^\d+$/ }),
 });
 
 /** The caller's terminal: its size and its struct termios, as hexadecimal digits. */
 const terminal = object({
   rows: integer(0, 65_535),
   columns: integer(0, 65_535),
-  termios: text({ most: 256, pattern: /^([0-9a-f]{2})*$/ }),
+  termios: text({ max: 256, pattern: /^([0-9a-f]{2})*$/ }),
 });
 
 /** Maximum number of processes and threads in a job, unless its user's own limit is lower. */
@@ -71,7 +71,7 @@ export const decodeNfsAccess = object({
   port: integer(1, 65_535),
   /** Directory of the export in the NFS namespace, for example `/1000`. */
   root: bytes(64),
-  identifier: text({ most: 128 }),
+  identifier: text({ max: 128 }),
 });
 export type NfsAccess = Decoded<typeof decodeNfsAccess>;
 
@@ -116,14 +116,14 @@ export const decodeJobSpec = object({
   stdio: list(decodeStdio, 3),
   terminal: optional(terminal),
   /** Signals that the caller ignores, as a hexadecimal mask in which bit n - 1 is signal n. */
-  ignore: optional(text({ most: 16, pattern: /^[0-9a-f]+$/ })),
+  ignore: optional(text({ max: 16, pattern: /^[0-9a-f]+$/ })),
   mounts: list(decodeHomeMount, MAX_MOUNTS),
   /** The job never leaves home, so it sees all mounts there, including those that cannot be exported, such as FUSE. */
   stays: boolean,
   /** Missing if the job runs on home's own root without NFS, which happens only when it starts at home. */
   nfs: optional(decodeNfsAccess),
   /** The job's own IPv4 address, or `host` for home's network. */
-  network: either(choice('host'), object({ address: text({ most: 15, pattern: /^[\d.]+$/ }) })),
+  network: either(choice('host'), object({ address: text({ max: 15, pattern: /^[\d.]+$/ }) })),
   /** Home's resolver is reachable only on home itself, so the job's queries to 127.0.0.0/8 are forwarded there. */
   ownResolver: optional(boolean),
   limits,

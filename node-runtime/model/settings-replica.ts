@@ -12,9 +12,9 @@ export const decodeSettingsReplica = object({
   /** 0 means that the node has no settings yet and is asking for them. */
   version: integer(),
   /** ID of the boot in which the settings were made. */
-  boot: text({ most: 64, pattern: /^[0-9a-f-]+$/ }),
+  boot: text({ max: 64, pattern: /^[0-9a-f-]+$/ }),
   /** JSON that only the node itself interprets. */
-  settings: text({ most: 2048 }),
+  settings: text({ max: 2048 }),
 });
 export type SettingsReplica = Decoded<typeof decodeSettingsReplica>;
 

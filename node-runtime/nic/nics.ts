@@ -122,7 +122,7 @@ export class Nics implements AsyncDisposable {
     const files = this.#deps.files ?? FILES;
     if (terms.length > 0) this.#write(files.resolver, resolverText(terms));
     if (this.#deps.config.hostname === undefined) this.#adoptHostname(terms.flatMap(({ hostname }) => hostname ?? []));
-    this.#listeners.tell();
+    this.#listeners.notify();
   }
 
   /**

@@ -62,7 +62,7 @@ export class ObservedNics implements AsyncDisposable {
     this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
       const before = this.#snapshot();
       this.#observed = scan();
-      if (this.#snapshot() !== before) this.#listeners.tell();
+      if (this.#snapshot() !== before) this.#listeners.notify();
       this.#schedulePoll();
     });
   }

@@ -24,13 +24,13 @@ const ARROWS: Readonly<Record<string, string>> = {
   '\u001bOB': 'down',
 };
 /** The size to assume if the terminal reports none. */
-const USUAL: PictureSize = { columns: 80, rows: 24 };
+const DEFAULT_SIZE: PictureSize = { columns: 80, rows: 24 };
 
 /** Takes over the terminal, and restores it on disposal or when the process exits (except by SIGKILL). */
 export class FullScreen implements Disposable {
   readonly #terminal: Terminal;
   readonly #events: ScreenEvents;
-  readonly #onData = (bytes: Buffer) => this.#typed(bytes.toString('latin1'));
+  readonly #onData = (bytes: Buffer) => this.#handleInput(bytes.toString('latin1'));
   readonly #onResize = () => {
     this.#shown = '';
     this.#events.resized();
@@ -55,7 +55,7 @@ export class FullScreen implements Disposable {
 
   size(): PictureSize {
     const { columns, rows } = this.#terminal.stdout;
-    return { columns: columns || USUAL.columns, rows: rows || USUAL.rows };
+    return { columns: columns || DEFAULT_SIZE.columns, rows: rows || DEFAULT_SIZE.rows };
   }
 
   /** Draws the lines from the top, unless they are already on the screen. */
@@ -81,10 +81,10 @@ export class FullScreen implements Disposable {
     process.off('exit', this.#restore);
   }
 
-  #typed(text: string): void {
+  #handleInput(text: string): void {
     const arrow = ARROWS[text];
     if (arrow !== undefined) this.#events.key(arrow);
     // Other escape sequences are ignored.
-    else if (!text.startsWith('\u001b')) for (const one of text) this.#events.key(one);
+    else if (!text.startsWith('\u001b')) for (const key of text) this.#events.key(key);
   }
 }

@@ -114,7 +114,7 @@ export function bench(t: ExecutionContext): Bench {
     clock,
     directory,
     nics: [nic('eth0', '10.0.0.1')],
-    nicsChanged: () => listeners.tell(),
+    nicsChanged: () => listeners.notify(),
     start: (secret = SECRET, ownClock = clock) =>
       startOverlay(
         {

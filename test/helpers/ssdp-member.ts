@@ -49,13 +49,13 @@ export class SsdpMember implements AsyncDisposable {
     const mac = `02:00:00:00:00:${this.#nics.size}`;
     const facts = { name: nic, mac, driver: 'veth', carrier: true, state: 'BOUND', address, prefix: Number(prefix) };
     this.#nics.set(nic, facts);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   async unplug(nic: string): Promise<void> {
     await this.host.unplug(nic);
     this.#nics.delete(nic);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   async start(secret: Uint8Array | 'none' = OURS, ownClock = clock): Promise<this> {

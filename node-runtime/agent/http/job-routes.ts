@@ -6,9 +6,9 @@ import type { Route } from './routes.ts';
 
 const pid = integer(1, 2 ** 22);
 const decodePid = object({ pid });
-const decodeMigrate = object({ pid, to: text({ most: 256 }) });
+const decodeMigrate = object({ pid, to: text({ max: 256 }) });
 const decodeSignal = object({ pid, signal: integer(1, 64) });
-const nodes = optional(list(text({ most: 256 }), 4096));
+const nodes = optional(list(text({ max: 256 }), 4096));
 const decodeSteer = object({
   pid,
   locked: optional(boolean),

@@ -37,7 +37,7 @@ const share: Decoder<number> = (value, where) => {
 const count = integer(1, MAX_JOBS);
 
 const decodeFile = object({
-  name: optional(text({ most: 64, pattern: /^\P{Cc}+$/u })),
+  name: optional(text({ max: 64, pattern: /^\P{Cc}+$/u })),
   members: list(
     object({
       count: optional(integer(1, MAX_MEMBERS)),

@@ -22,7 +22,7 @@ const LOCKED = '--nomig';
  * Runs the experiment of the 2003 article, then its ceiling, and then loops for the whole cluster.
  * @param run runs one loop per list of `plumpos run` options to its end. `what` is the progress message.
  */
-export async function play(
+export async function runExperiment(
   plan: ProvePlan,
   run: (what: string, starts: readonly (readonly string[])[]) => Promise<PhaseRun>,
 ): Promise<Experiment> {

@@ -10,7 +10,7 @@ const TRIAL_S = 2;
 /**
  * The last trial takes this fraction of a loop if that is longer, because a VM's speed varies from second to second.
  */
-const TRIAL_PART = 1 / 10;
+const TRIAL_FRACTION = 1 / 10;
 const FIRST_ROUNDS = 50_000;
 
 /**
@@ -44,6 +44,6 @@ export async function roundsFor(seconds: number, time: (rounds: number) => Promi
   let took = await time(rounds);
   while (took < enough) took = await time((rounds *= 4));
   const roundsIn = (wanted: number) => Math.max(1, Math.round((rounds / took) * wanted));
-  if (2 * took < TRIAL_PART * seconds) took = await time((rounds = roundsIn(TRIAL_PART * seconds)));
+  if (2 * took < TRIAL_FRACTION * seconds) took = await time((rounds = roundsIn(TRIAL_FRACTION * seconds)));
   return roundsIn(seconds);
 }

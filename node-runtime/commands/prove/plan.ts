@@ -36,7 +36,7 @@ const ALLOWED_BY: Readonly<Record<string, string>> = {
   quiet: 'noquiet',
 };
 /** Speeds within this ratio count as equal, because measurements vary that much. */
-const SAME_SPEED = 1.1;
+const SAME_SPEED_RATIO = 1.1;
 
 type Row = Pick<NodeView, 'name' | 'overlay' | 'state' | 'self' | 'cpus' | 'speed'>;
 
@@ -63,8 +63,8 @@ export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePl
     throw new PlumpError('PLUMP_REFUSED', 'no other member takes guests: held here and balanced would be the same', {
       hint: 'switch on another PC, or let a head take guests: sudo plumpos ctl noblock',
     });
-  const help = others.flatMap((one) => Array.from({ length: one.cpus }, () => one)).slice(0, home.cpus);
-  const byHand = [...Array.from({ length: home.cpus }, () => home), ...help];
+  const helpers = others.flatMap((machine) => Array.from({ length: machine.cpus }, () => machine)).slice(0, home.cpus);
+  const byHand = [...Array.from({ length: home.cpus }, () => home), ...helpers];
   const slowest = Math.min(...byHand.map(({ speed }) => speed));
   const slower = home.speed / slowest;
   const loops = byHand.length;
@@ -73,7 +73,7 @@ export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePl
     others,
     loops,
     byHand,
-    expected: loops / home.cpus / (slower > SAME_SPEED ? slower : 1),
+    expected: loops / home.cpus / (slower > SAME_SPEED_RATIO ? slower : 1),
     many: perCpu * [home, ...others].reduce((sum, { cpus }) => sum + cpus, 0),
   };
 }
@@ -109,7 +109,7 @@ export function remarksOf({ home, others, byHand, expected }: ProvePlan): string
   const slowest = Math.min(...byHand.map(({ speed }) => speed));
   const remarks: string[] = [];
   const speeds = [home, ...others].map(({ name, speed }) => `${name} ${speed}`).join(', ');
-  if (others.some(({ speed }) => ratio(speed, home.speed) > SAME_SPEED))
+  if (others.some(({ speed }) => ratio(speed, home.speed) > SAME_SPEED_RATIO))
     remarks.push(`the members are not equally fast (${speeds}): the ceiling can be ${expected.toFixed(2)} at best`);
   if (expected <= 1)
     remarks.push(`${byHand.find(({ speed }) => speed === slowest)?.name} is so slow that moving there gains nothing`);
@@ -121,8 +121,8 @@ export function remarksOf({ home, others, byHand, expected }: ProvePlan): string
 }
 
 /** @param defaultSpeed is used if the member's speed is not known. */
-function machineOf({ name, overlay, cpus, speed }: Row, unknown: number): Machine {
-  return { name, overlay, cpus: Math.max(1, cpus), speed: speed ?? unknown };
+function machineOf({ name, overlay, cpus, speed }: Row, defaultSpeed: number): Machine {
+  return { name, overlay, cpus: Math.max(1, cpus), speed: speed ?? defaultSpeed };
 }
 
 function ratio(a: number, b: number): number {

@@ -5,7 +5,7 @@ import { PlumpError } from '../../base/errors.ts';
 import type { Io } from '../../base/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
 import { asUser, type RunAs } from '../who-runs.ts';
-import { play } from './experiment.ts';
+import { runExperiment } from './experiment.ts';
 import { loopCommand, loopResult, roundsFor } from './loop.ts';
 import { checkKnobs, type ClusterViews, planOf } from './plan.ts';
 import { type ProveReport, reportOf } from './report.ts';
@@ -41,7 +41,7 @@ export async function prove(deps: ProveDeps, seconds: number, perCpu: number): P
     signal: io.signal,
   };
   let nth = 0;
-  const experiment = await play(plan, async (what, starts) => {
+  const experiment = await runExperiment(plan, async (what, starts) => {
     io.err(what);
     const run = await runLoops(`${process.pid}-${++nth}`, starts, loop);
     io.err(`  ${run.seconds.toFixed(1)} s, ${run.moves} moves`);

@@ -39,7 +39,7 @@ export interface ProveReport {
 const IDLE_SHARE = 0.95;
 const PLOT_WIDTH = 40;
 /** The maximum number of jobs whose routes are listed in the plot. */
-const MAX_WAYS = 4;
+const MAX_ROUTES = 4;
 
 export function reportOf(plan: ProvePlan, seconds: number, rounds: number, measured: Experiment): ProveReport {
   const { held, balanced, byHand, many, idealSeconds: ideal } = measured;
@@ -74,15 +74,15 @@ export function reportText(report: ProveReport): string {
   const { times, runs, speedup, ceiling, moves, ofIdeal, remarks } = report;
   const rows: readonly (readonly [string, number | undefined, string])[] = [
     ['held here', times.held, ''],
-    ['balanced', times.balanced, waysOf(runs['balanced'])],
-    ['by hand', times.byHand, waysOf(runs['byHand'])],
+    ['balanced', times.balanced, routesOf(runs['balanced'])],
+    ['by hand', times.byHand, routesOf(runs['byHand'])],
     ['all CPUs', times.many, ''],
     ['ideal', times.ideal, ''],
   ];
-  const most = Math.max(...rows.map(([, value]) => value ?? 0));
+  const max = Math.max(...rows.map(([, value]) => value ?? 0));
   const ofCeiling = Math.round((100 * speedup) / ceiling);
   return [
-    ...rows.flatMap(([name, value, more]) => (value === undefined ? [] : [plotLine(name, value, most, more)])),
+    ...rows.flatMap(([name, value, more]) => (value === undefined ? [] : [plotLine(name, value, max, more)])),
     '',
     `speed-up ${speedup.toFixed(2)}, ceiling ${ceiling.toFixed(2)}: ${ofCeiling} % of it, with ${moves} ${moves === 1 ? 'move' : 'moves'}`,
     ...(ofIdeal === undefined ? [] : [`all CPUs: ${Math.round(100 * ofIdeal)} % of the ideal, ${countText(report)}`]),
@@ -93,27 +93,27 @@ export function reportText(report: ProveReport): string {
 }
 
 function busyRemark({ expected }: ProvePlan): string {
-  const least = (IDLE_SHARE * expected).toFixed(2);
-  return `the ceiling is below ${least}: something else ran on these machines, or on the host they share`;
+  const threshold = (IDLE_SHARE * expected).toFixed(2);
+  return `the ceiling is below ${threshold}: something else ran on these machines, or on the host they share`;
 }
 
 /** By hand, each CPU of home still runs one loop, so a ceiling above its earlier loops per CPU is a measuring error. */
 function unsteadyRemarks({ loops, home }: ProvePlan, ceiling: number): string[] {
-  const most = loops / home.cpus;
-  if (IDLE_SHARE * ceiling <= most) return [];
+  const max = loops / home.cpus;
+  if (IDLE_SHARE * ceiling <= max) return [];
   const why = `${home.name} was slower while it held all loops, so the speed-up is too high, too`;
-  return [`the ceiling is above ${most.toFixed(2)}: ${why}`];
+  return [`the ceiling is above ${max.toFixed(2)}: ${why}`];
 }
 
-function plotLine(name: string, value: number, most: number, more: string): string {
-  const bar = '#'.repeat(Math.max(1, Math.round((PLOT_WIDTH * value) / most)));
+function plotLine(name: string, value: number, max: number, more: string): string {
+  const bar = '#'.repeat(Math.max(1, Math.round((PLOT_WIDTH * value) / max)));
   return `${name.padEnd(10)}${bar.padEnd(PLOT_WIDTH)} ${value.toFixed(1).padStart(7)} s  ${more}`.trimEnd();
 }
 
-function waysOf(run: PhaseRun | undefined): string {
-  const ways = (run?.jobs ?? []).map(({ ran }) => ran.join(' > '));
-  const more = ways.length > MAX_WAYS ? [`and ${ways.length - MAX_WAYS} more`] : [];
-  return [...ways.slice(0, MAX_WAYS), ...more].join(', ');
+function routesOf(run: PhaseRun | undefined): string {
+  const routes = (run?.jobs ?? []).map(({ ran }) => ran.join(' > '));
+  const more = routes.length > MAX_ROUTES ? [`and ${routes.length - MAX_ROUTES} more`] : [];
+  return [...routes.slice(0, MAX_ROUTES), ...more].join(', ');
 }
 
 /** Counts the loops by the member on which they finished. */

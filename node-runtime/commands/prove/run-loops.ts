@@ -39,7 +39,7 @@ export interface LoopDeps {
 
 const POLL_INTERVAL_MS = 1000;
 /** A loop that survives SIGTERM for this long is killed. */
-const PATIENCE_MS = 10_000;
+const KILL_GRACE_MS = 10_000;
 
 /**
  * Starts all loops at once and waits for them to end.
@@ -58,14 +58,15 @@ export async function runLoops(
   const begun = performance.now();
   const since = () => (performance.now() - begun) / 1000;
   const loops = starts.map((options, k) => new Loop(`${phase}-${k + 1}`, options, deps, since));
-  let over = false;
-  const ended = Promise.all(loops.map((loop) => loop.ended)).finally(() => (over = true));
+  let finished = false;
+  const ended = Promise.all(loops.map((loop) => loop.ended)).finally(() => (finished = true));
   ended.catch(() => {});
   try {
-    while (!over) {
+    while (!finished) {
       await Promise.race([ended, wait(POLL_INTERVAL_MS)]);
       signal.throwIfAborted();
-      if (!over) for (const job of await agent.jobs.list()) loops.find(({ name }) => isNamed(job.argv, name))?.see(job);
+      if (!finished)
+        for (const job of await agent.jobs.list()) loops.find(({ name }) => isNamed(job.argv, name))?.see(job);
     }
     const seconds = Math.max(...(await ended));
     const moves = (await agent.events(before)).filter(({ type }) => type === 'job.moved');
@@ -98,7 +99,7 @@ class Loop {
     const { file, args, options } = asUser(as, ['plumpos', 'run', ...start, '--no-tty', '--', ...command(name)]);
     const child = spawn(file, args, { ...options, cwd: '/', stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
-    this.ended = this.#hear(text(child.stdout), text(child.stderr), since);
+    this.ended = this.#awaitExit(text(child.stdout), text(child.stderr), since);
   }
 
   /** Records the loop's pid and first host from the job list. */
@@ -122,20 +123,20 @@ class Loop {
     const { exitCode, signalCode, pid } = this.#child;
     if (pid === undefined || exitCode !== null || signalCode !== null) return;
     this.#child.kill('SIGTERM');
-    const kill = setTimeout(() => this.#child.kill('SIGKILL'), PATIENCE_MS);
+    const kill = setTimeout(() => this.#child.kill('SIGKILL'), KILL_GRACE_MS);
     await this.ended.catch(() => {});
     clearTimeout(kill);
   }
 
-  async #hear(out: Promise<string>, err: Promise<string>, since: () => number): Promise<number> {
+  async #awaitExit(out: Promise<string>, err: Promise<string>, since: () => number): Promise<number> {
     const [stdout, stderr, [status, signal]] = await Promise.all([
       out,
       err,
       once(this.#child, 'close') as Promise<[number | null, string | null]>,
     ]);
     this.#seconds = since();
-    const said = stderr.trim().split('\n').at(-1) ?? '';
-    if (status !== 0) this.#wrong = `ended with ${status ?? signal}${said === '' ? '' : `: ${said}`}`;
+    const lastError = stderr.trim().split('\n').at(-1) ?? '';
+    if (status !== 0) this.#wrong = `ended with ${status ?? signal}${lastError === '' ? '' : `: ${lastError}`}`;
     else if (stdout.trim() !== this.#result)
       this.#wrong = `printed '${stdout.trim().slice(0, 40)}' instead of ${this.#result}`;
     return this.#seconds;

@@ -8,8 +8,7 @@ import { pathsFrom, findUntrustedPath } from '#runtime/base/trusted-path.ts';
 const STRANGER = 61_001;
 
 test('root distrusts a path that another user can change, but not a sticky directory', (t) => {
-  if (process.getuid?.() !== 0)
-    return t.is(findUntrustedPath(['/tmp']), undefined, 'only root is protected');
+  if (process.getuid?.() !== 0) return t.is(findUntrustedPath(['/tmp']), undefined, 'only root is protected');
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-trust-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'final/head');

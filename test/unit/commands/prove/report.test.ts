@@ -1,5 +1,5 @@
 import test from 'ava';
-import { type Experiment, play } from '#runtime/commands/prove/experiment.ts';
+import { type Experiment, runExperiment } from '#runtime/commands/prove/experiment.ts';
 import { planOf } from '#runtime/commands/prove/plan.ts';
 import { reportOf, reportText } from '#runtime/commands/prove/report.ts';
 import type { PhaseRun } from '#runtime/commands/prove/run-loops.ts';
@@ -24,7 +24,7 @@ const measured: Experiment = {
 
 test('the runs are held, balanced, by hand, and then for all CPUs', async (t) => {
   const seen: unknown[] = [];
-  const { idealSeconds } = await play(plan, async (_what, starts) => {
+  const { idealSeconds } = await runExperiment(plan, async (_what, starts) => {
     seen.push(starts.map((options) => options.join(' ')));
     return phase(200);
   });
