@@ -30,8 +30,8 @@ export function wordPlaces(synopsis: string, repeats: boolean): WordPlaces {
     .split(' | ')) {
     for (const [i, place] of form.trim().split(/\s+/).entries()) {
       const offers = offersFor(place.replace('…', ''));
-      if (repeats && place.endsWith('…')) rest = offers;
-      else if (offers.length > 0) at.set(i + 1, [...(at.get(i + 1) ?? []), ...offers]);
+      if (repeats && place.endsWith('…')) rest = [...rest, ...offers];
+      if (offers.length > 0) at.set(i + 1, [...(at.get(i + 1) ?? []), ...offers]);
     }
   }
   return { at, rest };
