@@ -10,7 +10,7 @@ export function propertyKey(path: readonly string[]): string {
   return JSON.stringify(path);
 }
 
-/** Scans a JSON text (RFC 8259). A repeated property is a problem too, because JSON.parse would drop its first value. */
+/** Scans a JSON text (RFC 8259). A repeated property is an error, because JSON.parse would drop its first value. */
 export function scanJson(text: string): JsonLines {
   const scanner = new Scanner(text);
   try {

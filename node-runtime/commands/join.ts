@@ -25,7 +25,8 @@ export const joinVerb = defineVerb({
   name: 'join',
   group: 'Cluster',
   summary: 'make this PC a member, upgrade it, or rejoin a node that left',
-  details: `An ordinary Debian PC becomes a head: the home of its users' jobs, which takes no guests by default. The join
+  details: `\
+An ordinary Debian PC becomes a head: the home of its users' jobs, which takes no guests by default. The join
 adds only files in /usr/lib/plumpos and /var/lib/plumpos, links in /usr/local (bin, completion, man) and three systemd
 units; 'plumpos leave' removes them. When run from another build, join upgrades a head in place and keeps its key,
 settings and journal. It refuses to upgrade while jobs run.`,

@@ -9,7 +9,8 @@ export const leaveVerb = defineVerb({
   name: 'leave',
   group: 'Cluster',
   summary: 'leave the cluster; on a head, undo the join without a trace',
-  details: `Guests get 30 s to migrate elsewhere, and the member's own jobs end. A node keeps running outside the cluster
+  details: `\
+Guests get 30 s to migrate elsewhere, and the member's own jobs end. A node keeps running outside the cluster
 until 'plumpos join' or a reboot.`,
   examples: ['sudo plumpos leave'],
   options: { json: { type: 'flag', help: 'print the result as one JSON object' } },

@@ -19,7 +19,8 @@ export const monVerb = defineVerb({
   aliases: ['mosmon'],
   group: 'Cluster',
   summary: 'show a live chart of load, speed and memory, and recent migrations',
-  details: `Prints the chart once if the output is not a terminal. Keys: l load, s speed, m memory, u utilisation, d show or
+  details: `\
+Prints the chart once if the output is not a terminal. Keys: l load, s speed, m memory, u utilisation, d show or
 hide dead members, t totals, arrow keys to scroll, q or Ctrl-C to quit. The migrations shown are those of this member's
 own jobs, wherever they run, and of guests that arrive or leave. docs/seeing.md explains the bars.`,
   rewrite: (args) => args.filter((arg) => !OLD_LAYOUT.test(arg)),

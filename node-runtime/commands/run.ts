@@ -25,7 +25,8 @@ export const runVerb = defineVerb({
   summary: 'run a program on the best PC of the cluster as if it ran here',
   words: '[--] PROGRAM [ARGUMENT…]',
   stopAtWord: true,
-  details: `The program gets your files, user, environment, working directory and terminal. run exits with its status: 128+n
+  details: `\
+The program gets your files, user, environment, working directory and terminal. run exits with its status: 128+n
 after signal n, 126 if it is not executable, 127 if it is not found, 125 if PlumpOS itself failed or the job was lost.
 NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M or 2G, TIME like 90s, 10m or 2h.
 --cpujob, --iojob and --decay are hints for the balancer, like the openMosix commands cpujob to fastdecay.`,

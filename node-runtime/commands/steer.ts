@@ -39,7 +39,8 @@ export const maskVerb = defineVerb({
   summary: 'show or change the members on which a job may run',
   words: 'PID',
   maxWords: 1,
-  details: `Sets what 'plumpos run --only' and '--not' set at the start. A job on an excluded member stays there until it is
+  details: `\
+Sets what 'plumpos run --only' and '--not' set at the start. A job on an excluded member stays there until it is
 moved, and a job may always return home. Without options, prints the current mask. /run/hpc/PID offers the same through
 openMosix's files migfilter, migpolicy and mignodes.`,
   examples: ['plumpos mask 4711 --only n1,n3', 'plumpos mask 4711 --not n2', 'plumpos mask 4711 --none'],

@@ -8,7 +8,8 @@ export const tuneVerb = defineVerb({
   name: 'tune',
   group: 'Jobs',
   summary: 'measure the speed of this member again',
-  details: `The agent measures the speed at each boot, and raises it if a later measurement on the idle member is higher.
+  details: `\
+The agent measures the speed at each boot, and raises it if a later measurement on the idle member is higher.
 This command measures at once, which takes two seconds, and uses the result even if it is lower.
 It also clears a speed set with 'plumpos ctl setspeed'. 10000 is the reference CPU of docs/balance.md.`,
   examples: ['sudo plumpos tune'],
