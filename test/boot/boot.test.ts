@@ -28,7 +28,7 @@ test('a node booted from CD exposes only its own ports and restarts killed servi
     t.is(await sh('stat -c %a /run/plumpos/config.json /run/plumpos/image.json'), '600\n600');
     t.is(await sh(`cat /proc/$(pidof node | cut -d' ' -f1)/oom_score_adj`), '-1000');
     t.deepEqual(await openPorts(sh), { tcp: [], udp: OUR_PORTS });
-    // Keyboards whose own driver the image lacks would be dead otherwise: no join code could be typed.
+    // Without this, keyboards whose special driver is not in the image would not work, and could not enter a join code.
     t.is(await sh('modprobe usbhid && cat /sys/module/hid/parameters/ignore_special_drivers'), '1');
     await plugCardIn(vm, sh);
     await killAndWait(sh, RESPAWNED);
@@ -42,7 +42,7 @@ testBootPath('a UEFI PC joins from the network', { firmware: 'uefi', medium: 'px
 
 type Shell = BootUnderTest['sh'];
 
-/** Ports with an open socket on the node's LAN side, each once. */
+/** Returns the distinct ports that have an open socket on the node's LAN side. */
 async function openPorts(sh: Shell): Promise<{ tcp: number[]; udp: number[] }> {
   const of = async (files: string) => {
     const text = await sh(`cat ${files} 2>/dev/null || true`);
@@ -52,14 +52,14 @@ async function openPorts(sh: Shell): Promise<{ tcp: number[]; udp: number[] }> {
   return { tcp: await of('/proc/net/tcp /proc/net/tcp6'), udp: await of('/proc/net/udp /proc/net/udp6') };
 }
 
-/** Hot-plugs a card whose driver nothing has loaded before. */
+/** Hot-plugs a NIC whose driver has not been loaded yet. */
 async function plugCardIn(vm: Vm, sh: Shell): Promise<void> {
   await vm.qmp.execute('netdev_add', { type: 'user', id: 'late', net: '10.78.0.0/24' });
   await vm.qmp.execute('device_add', { driver: 'e1000', netdev: 'late', id: 'latecard' });
   await sh('for i in $(seq 250); do [ -e /sys/class/net/eth1 ] && exit; sleep 0.2; done; exit 1');
 }
 
-/** kill -9 for the process of each name; ends when each runs again. */
+/** Kills the named processes with SIGKILL and waits until each has been restarted. */
 async function killAndWait(sh: Shell, names: readonly string[]): Promise<void> {
   const pids = async () => {
     const lines = (await sh('ps -o pid,args')).split('\n');

@@ -49,7 +49,11 @@ test.serial('a node runs programs and libraries that only the head has', async (
   const { status, stdout, stderr } = await asAlice(script('own-library.sh'));
   t.is(status, 0, stderr);
   t.is(stdout, '42\n42\n42\ncompiled\n');
-  t.is((await lab.exec('n1', ['sh', '-c', 'type python3 perl gcc'])).status, 127, 'a node has them');
+  t.is(
+    (await lab.exec('n1', ['sh', '-c', 'type python3 perl gcc'])).status,
+    127,
+    'the node itself has none of these programs',
+  );
 });
 
 test.serial(

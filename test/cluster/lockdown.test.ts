@@ -1,3 +1,5 @@
+// Migration works under kernel lockdown, which Secure Boot enables.
+
 import test from 'ava';
 import { LabUnderTest } from '../helpers/lab.ts';
 
@@ -8,7 +10,7 @@ test('a job moves between nodes that were booted with Secure Boot, whose kernels
     const mounted = 'mount -t securityfs none /sys/kernel/security && cat /sys/kernel/security/lockdown';
     t.regex(await lab.on(name, 'sh', '-c', mounted), /\[integrity\]/);
   }
-  // Nodes of this size may be short of memory: only the test moves it.
+  // Nodes of this size may be short of memory, so disable automatic migration.
   await lab.on('n1', 'plumpos', 'ctl', 'stay');
   const asPlump = (script: string) => lab.as('n1', 'plump', script);
   const count = 'i=0; while :; do i=$((i+1)); echo $i; sleep 1; done >/tmp/count';
@@ -25,7 +27,7 @@ test('a job moves between nodes that were booted with Secure Boot, whose kernels
   for (const to of ['n1', 'n2']) {
     const before = (await lab.until(counted, (lines) => lines.length > 1)).length;
     const move = () => asPlump(`plumpos migrate ${pid} ${to}`);
-    // Clocks of virtual PCs that boot from CD may run wild on a busy host, and members doubt each other then.
+    // Retry: on a busy machine, the clocks of VMs booted from CD can drift so much that members suspect each other.
     const { status, stdout, stderr } = await lab.until(move, (ended) => ended.status === 0, 60);
     t.is(status, 0, stderr);
     t.regex(stdout, new RegExp(`^${pid} moved from n\\d to ${to}: `));
@@ -33,8 +35,8 @@ test('a job moves between nodes that were booted with Secure Boot, whose kernels
     t.deepEqual(
       after,
       after.map((_, index) => index + 1),
-      'it counts on',
+      'the count has no gaps',
     );
-    t.true(after.length > before + 2, `it does not run on ${to}`);
+    t.true(after.length > before + 2, `the job keeps running on ${to}`);
   }
 });

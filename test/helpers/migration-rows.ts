@@ -7,7 +7,7 @@ export interface MigrationChapter {
   readonly rows: readonly MigrationRow[];
 }
 
-const NAMED = 'what holds a program is named, with the program';
+const NAMED = 'each obstacle to migration is reported with the name and PID of its task';
 const LACKS = 'each placement blocker names the member and what it lacks';
 
 const TRIP = 'awk, perl, python3, Node.js, threads and a process tree migrate from home to n1, n2 and back';

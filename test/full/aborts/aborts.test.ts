@@ -65,7 +65,7 @@ test.serial('a migrating job never reads a file that replaced its own during the
   await asAlice('mv like kept; ln -s /home/bob/like like');
   await goOn(lab, 'head');
   const { status, stderr } = await move;
-  t.is(status, 1, 'CRIU opens files as root');
+  t.is(status, 1, 'the migration is refused, because CRIU would open the new file as root');
   t.regex(stderr, /like/);
   await asAlice('touch read');
   t.is((await job).stdout, 'hers\n');

@@ -1,3 +1,5 @@
+// The accelerator probe accepts only an accelerator that really boots Linux, and caches its result.
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -9,14 +11,14 @@ import { imageKernel } from '../../helpers/boots.ts';
 
 const tools = async () => vmToolsOf(await openTools('vm', { env: process.env, notice: () => {} }));
 
-test('an accelerator counts only when it runs Linux: one that refuses, hangs or ends early does not', async (t) => {
+test('the probe accepts an accelerator that boots Linux, and rejects one that fails, hangs or exits early', async (t) => {
   const real = await tools();
   t.true(await acceleratorWorks(real, 'tcg', imageKernel, 120_000));
   t.false(await acceleratorWorks(real, 'xen', imageKernel, 60_000));
-  // As /dev/kvm does on some machines: everything starts, and nothing happens any more.
+  // On some machines QEMU starts with /dev/kvm and then hangs.
   const instead = (script: string) => ({ ...real, qemu: { file: '/bin/sh', args: ['-c', script, 'sh'] } });
   t.false(await acceleratorWorks(instead('exec sleep 600'), 'kvm', imageKernel, 300));
-  // On others the PC resets itself once the firmware is done, and QEMU ends well.
+  // On others the VM resets after the firmware, and QEMU exits with status 0.
   t.false(await acceleratorWorks(instead('echo Probing EDD'), 'kvm', imageKernel));
 });
 

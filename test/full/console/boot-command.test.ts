@@ -1,3 +1,5 @@
+// `plumpos boot` reports boot phases, honours its time limit and signals, and leaves nothing behind.
+
 import { globSync } from 'node:fs';
 import os from 'node:os';
 import test from 'ava';
@@ -6,12 +8,12 @@ import { BootCommand, running } from '../../helpers/run-boot.ts';
 
 const PHASES = ['firmware', 'initrd', 'medium', 'root', 'init', 'agent', 'ready', 'joined'];
 
-/** What was asked of the virtual PC is over: QEMU is gone, and so is every file that was made for it. */
+/** Returns the QEMU processes and temporary files that remain after the command has exited. */
 function leftovers(vms: readonly number[], pid: number): readonly unknown[] {
   return [...vms.filter(running), ...globSync(`${os.tmpdir()}/plumpos-tftp-${pid}-*`)];
 }
 
-test("'plumpos boot --json' tells each phase, and at the end that Secure Boot is on", async (t) => {
+test("'plumpos boot --json' reports each phase, and its result shows that Secure Boot is on", async (t) => {
   using _turn = await turn();
   using boot = new BootCommand(['--firmware', 'secureboot', '--medium', 'cd', '--until', 'joined', '--json']);
   await boot.until(() => boot.vms().length === 1);
@@ -30,12 +32,12 @@ test("'plumpos boot --json' tells each phase, and at the end that Secure Boot is
   const result = boot.events.at(-1);
   t.like(result, { event: 'result', ok: true, secureBoot: true, phase: 'joined', firmware: 'secureboot' });
   t.regex(String(result?.['overlay']), /^fd/);
-  // Another test looks at the cache at the same time.
+  // Another test may hold the cache lock at the same time.
   t.is(boot.errors.replaceAll(/^waiting for another plumpos .*\n/gm, ''), '');
   t.deepEqual(leftovers(vms, boot.pid), []);
 });
 
-test.serial('a node without the cluster secret is ready; nobody waits for it to join longer than asked', async (t) => {
+test.serial('with --until ready, the boot of a node without the cluster secret succeeds without joining', async (t) => {
   using _turn = await turn();
   using boot = new BootCommand(['--medium', 'kernel', '--until', 'ready', '--json']);
   t.is(await boot.ended, 0, boot.errors);
@@ -46,7 +48,7 @@ test.serial('a node without the cluster secret is ready; nobody waits for it to 
   );
 });
 
-test('a time limit ends it with one sentence and the command that shows it again', async (t) => {
+test('a timeout gives a one-line error and the command that repeats the boot', async (t) => {
   using _turn = await turn();
   using boot = new BootCommand(['--until', 'ready', '--timeout', '2']);
   await boot.until(() => boot.vms().length === 1);
@@ -70,7 +72,7 @@ for (const [signal, status] of [
     boot.signal(signal);
     t.is(await boot.ended, status);
     while (vms.some(running)) await new Promise((resolve) => setTimeout(resolve, 20));
-    // After SIGKILL nobody is left who could remove the folder: the next boot does.
+    // After SIGKILL the command cannot remove its directory; the next boot does that.
     if (signal !== 'SIGKILL') t.deepEqual(leftovers(vms, boot.pid), []);
     if (signal !== 'SIGKILL') t.like(boot.events.at(-1), { event: 'result', ok: false });
   });

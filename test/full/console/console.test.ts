@@ -1,3 +1,5 @@
+// A node without a cluster secret is set up from its keyboard and its serial console.
+
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import os from 'node:os';
@@ -16,7 +18,7 @@ import { writesTo } from '../../helpers/pc-disk.ts';
 const late = () => AbortSignal.timeout(300_000);
 const APPEND = 'plumpos.hostname=loft plumpos.debug plumpos.console=tty3';
 
-test('without a secret a node waits for its people: address, root shell, join code and reboot at its consoles', async (t) => {
+test('a node without a secret accepts an address, a root login, a join code and a reboot at its consoles', async (t) => {
   using image = await buildOtherImage();
   await using capture = await captureFolder();
   await withBoot(t, { ...image, kernel: OTHER.kernel, append: APPEND }, async ({ boot: { vm, watch }, sh }) => {
@@ -29,7 +31,7 @@ test('without a secret a node waits for its people: address, root shell, join co
     t.regex(await sh('cat /run/plumpos/agent.log'), /"level":"debug"/);
     const screen = await screenWith(vm, /address +10\.77\.0\.15/);
     t.regex(screen, /name +loft[\s\S]*ready, but in no cluster: it has no cluster secret[\s\S]*Press j/);
-    t.regex(await sh('cat /dev/vcs3'), /name +loft/, 'the line plumpos.console= names shows it too');
+    t.regex(await sh('cat /dev/vcs3'), /name +loft/, 'the console named by plumpos.console= shows the screen too');
 
     await typeAddress(vm);
     await screenWith(vm, /address +10\.77\.0\.99 +\(eth0: fixed address\)/);
@@ -52,7 +54,7 @@ test('without a secret a node waits for its people: address, root shell, join co
   });
 });
 
-/** At the keyboard of the PC. */
+/** Sets a fixed address at the PC's keyboard. */
 async function typeAddress(vm: Vm): Promise<void> {
   await typeText(vm.qmp, 'a');
   await screenWith(vm, /Network card \(one of eth0\):/);
@@ -61,7 +63,7 @@ async function typeAddress(vm: Vm): Promise<void> {
   await typeText(vm.qmp, ' ');
 }
 
-/** At the serial line: a wrong password, then the right one. */
+/** Logs in on the serial console, first with a wrong password and then with the right one. */
 async function useRootShell(vm: Vm): Promise<void> {
   await dialogue(vm, [
     ['s', /Password:/],
@@ -73,7 +75,7 @@ async function useRootShell(vm: Vm): Promise<void> {
   ]);
 }
 
-/** At the serial line, in lower case and without its hyphens, as people write it down. */
+/** Types a join code on the serial console, in lower case and without hyphens, as a person might. */
 async function typeJoinCode(vm: Vm): Promise<void> {
   const code = encodeJoinCode(randomBytes(SECRET_BYTES));
   await dialogue(vm, [
@@ -95,7 +97,7 @@ async function captureTo(vm: BootUnderTest['boot']['vm'], file: string): Promise
   await vm.qmp.execute('object-add', { 'qom-type': 'filter-dump', id: 'lan', netdev: 'net-nic0', file });
 }
 
-/** Packets to UDP port 1900 in a capture (pcap 2.4, Ethernet, IPv4 without options). */
+/** Counts the packets to UDP port 1900 in a capture (pcap 2.4, Ethernet, IPv4 without options). */
 function announcements(file: string): number {
   const bytes = readFileSync(file);
   let found = 0;

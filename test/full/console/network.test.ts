@@ -1,3 +1,5 @@
+// A node gets link-local, manual and DHCP addresses, and releases its lease when it shuts down.
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,7 +12,7 @@ import { screenWith } from '../../helpers/node-screen.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 
-/** Everything a card sends and receives, as bytes of a capture file. */
+/** Captures all traffic of a NIC in a pcap file. */
 async function capture(vm: Vm, netdev: string): Promise<Disposable & { bytes(): Buffer }> {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-capture-'));
   const file = path.join(folder, 'lan.pcap');
@@ -18,11 +20,11 @@ async function capture(vm: Vm, netdev: string): Promise<Disposable & { bytes(): 
   return { bytes: () => readFileSync(file), [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
 }
 
-test('without a DHCP server: a plain message, an address typed at the node; a late card gets a lease and gives it back', async (t) => {
+test('without DHCP a node says so and accepts a typed address; a hot-plugged NIC gets a lease and releases it', async (t) => {
   await withBoot(t, { noDhcp: true }, async ({ boot: { vm, watch }, sh }) => {
     const status = async () => JSON.parse(await sh('plumpos status --json || [ $? = 3 ]')) as Status;
     await watch.until('joined', late());
-    t.regex(await sh('udhcpc --help 2>&1'), /-a\[MSEC\]/, 'the fallback is there and can probe');
+    t.regex(await sh('udhcpc --help 2>&1'), /-a\[MSEC\]/, 'the fallback DHCP client exists and supports ARP probes');
     const [alone] = (await status()).nics;
     t.is(alone?.state, 'link-local');
     t.regex(await screenWith(vm, /no DHCP server/), /169\.254\.\d+\.\d+ +\(eth0: no DHCP server answers\)/);
@@ -53,8 +55,8 @@ test('without a DHCP server: a plain message, an address typed at the node; a la
     t.is((await off).data['guest'], true);
     await vm.exited;
     const said = seen.bytes();
-    t.true(said.includes('ssdp:alive'), 'it announced itself there');
-    t.true(said.includes('ssdp:byebye'), 'the others were told');
-    t.true(said.includes(Buffer.from([53, 1, 7])), 'DHCPRELEASE: the lease was given back');
+    t.true(said.includes('ssdp:alive'), 'the node announced itself on the new NIC');
+    t.true(said.includes('ssdp:byebye'), 'the node announced that it leaves');
+    t.true(said.includes(Buffer.from([53, 1, 7])), 'the node sent DHCPRELEASE');
   });
 });

@@ -1,3 +1,5 @@
+// A Debian PC joins a cluster over three NICs, survives the loss of two of them, and leaves without a trace.
+
 import path from 'node:path';
 import test from 'ava';
 import { finalFolder } from '../../helpers/boots.ts';
@@ -9,7 +11,9 @@ const lab = new LabUnderTest();
 const alice = (command: string) => lab.on('head', 'su', '-', 'alice', '-c', command);
 const addresses = (host: number) => [0, 1, 2].map((segment) => `10.77.${segment}.${host}`);
 
-/** What bash offers for `plumpos nodes `; an emulated PC takes longer to answer than somebody would wait for it. */
+/**
+ * Prints the completions for `plumpos nodes `. Their timeout is disabled, because an emulated PC is too slow for it.
+ */
 const COMPLETE_NODES = [
   'source /usr/local/share/bash-completion/completions/plumpos',
   'timeout() { shift; "$@"; }',
@@ -18,7 +22,7 @@ const COMPLETE_NODES = [
   'printf "%s\\n" "${COMPREPLY[@]}" | sort',
 ].join('; ');
 
-/** On n1: no packet passes any card but this one, and none of them notices. */
+/** Returns a script that silently drops the traffic of all NICs except this one. */
 const onlyBy = (nic: string) => `nft -f - <<'END'
 add table inet cut
 delete table inet cut
@@ -34,8 +38,8 @@ test.before(async () => {
 
 test.after.always(() => lab[Symbol.asyncDispose]());
 
-test.serial('with three cards a node has three leases', async (t) => {
-  // Exit status 3: nobody else is there yet, and it says so.
+test.serial('a node with three NICs gets three leases', async (t) => {
+  // The exit status is 3, because no other member is there yet.
   const { stdout } = await lab.run(['exec', 'n1', '--', 'plumpos', 'status', '--json']);
   const status = JSON.parse(stdout) as { nics: Record<string, unknown>[] };
   const leases = status.nics.map(({ name, state, address, engine }) => ({ name, state, address, engine }));
@@ -43,8 +47,8 @@ test.serial('with three cards a node has three leases', async (t) => {
   t.deepEqual(leases, wanted);
 });
 
-test.serial('a PC joins and leaves; nothing on it is different afterwards', async (t) => {
-  // Its owner's things are there, and sudo has made its own folders.
+test.serial('a PC that joins and leaves is unchanged afterwards', async (t) => {
+  // Take the snapshot after the user's files and sudo's directories exist.
   await lab.ok('copy', path.join(finalFolder, 'head.tar.zst'), 'head:/home/alice');
   await lab.ok('copy', path.join(root, 'cluster.key'), 'head:/home/alice');
   await alice('zstd -dc head.tar.zst | tar -x && sudo true');
@@ -55,7 +59,7 @@ test.serial('a PC joins and leaves; nothing on it is different afterwards', asyn
   for (const name of ['head', 'n1']) {
     t.true(bothAlive(await lab.until(() => lab.states(name), bothAlive)), name);
     const seen = (await lab.nodes(name)).map((node) => [...node.addresses].toSorted());
-    t.deepEqual(seen, [addresses(201), addresses(1)], `${name}: each once, with all its addresses`);
+    t.deepEqual(seen, [addresses(201), addresses(1)], `${name} lists each member once, with all its addresses`);
   }
   t.regex(await alice('plumpos nodes && showmap'), /head \*[\s\S]*0x00c9/);
   const joined = differences(before, await lab.on('head', 'sh', '-c', PC_STATE));
@@ -64,7 +68,7 @@ test.serial('a PC joins and leaves; nothing on it is different afterwards', asyn
   for (const nic of ['eth2', 'eth0']) {
     await lab.on('n1', 'sh', '-c', onlyBy(nic));
     const asked = () => lab.exec('head', ['plumpos', 'ctl', 'getload', 'n1']);
-    t.is((await lab.until(asked, ({ status }) => status === 0)).status, 0, `n1 has ${nic} left`);
+    t.is((await lab.until(asked, ({ status }) => status === 0)).status, 0, `n1 is reachable through ${nic} alone`);
   }
   t.deepEqual(
     (await lab.events('head')).filter(({ type }) => type === 'member.dead'),

@@ -1,3 +1,5 @@
+// A lab rejects invalid options, and leaves nothing behind when it is interrupted, crashes or expires.
+
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -6,7 +8,7 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 
 const iso = path.join(finalFolder, 'plumpos.iso');
 
-/** What is left of a room, at once or after much too long. */
+/** Waits for the lab to clean up, and returns what is still there at the timeout. */
 async function leftAtLast(lab: LabUnderTest): Promise<readonly string[]> {
   return lab.poll(
     async () => lab.leftovers(),
@@ -15,13 +17,13 @@ async function leftAtLast(lab: LabUnderTest): Promise<readonly string[]> {
   );
 }
 
-/** The process that holds a room: the parent of its virtual machines. */
+/** Returns the PID of the lab process, which is the parent of the lab's VMs. */
 function keeperOf(lab: LabUnderTest): number {
   const [pid = ''] = (lab.leftovers().find((line) => line.includes('-name plumpos-room')) ?? '').split(' ');
   return Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
 }
 
-test('without a lab every verb says that there is none', async (t) => {
+test('every lab command reports that no lab is running', async (t) => {
   await using lab = new LabUnderTest();
   for (const words of [['list'], ['down'], ['exec', 'n1', '--', 'true'], ['kill', 'n1'], ['console', 'n1'], ['add']]) {
     const { status, stdout, stderr } = await lab.run(words);
@@ -30,7 +32,7 @@ test('without a lab every verb says that there is none', async (t) => {
   }
 });
 
-test('what cannot be is refused before anything starts', async (t) => {
+test('invalid options are rejected before anything starts', async (t) => {
   await using lab = new LabUnderTest();
   const refused: [string[], number, RegExp][] = [
     [[], 2, /needs the number of nodes/],
@@ -51,7 +53,7 @@ test('what cannot be is refused before anything starts', async (t) => {
   t.deepEqual(await leftAtLast(lab), []);
 });
 
-test('Ctrl-C while a room starts, or a lost terminal, leaves nothing behind', async (t) => {
+test('Ctrl-C or SIGKILL while a lab starts leaves nothing behind', async (t) => {
   for (const [signal, status] of [
     ['SIGINT', 130],
     ['SIGKILL', undefined],
@@ -65,12 +67,12 @@ test('Ctrl-C while a room starts, or a lost terminal, leaves nothing behind', as
     up.kill(signal);
     const end = await up;
     t.is(end.exitCode, status);
-    if (signal === 'SIGINT') t.deepEqual(lab.leftovers(), [], 'when it has ended, all has');
+    if (signal === 'SIGINT') t.deepEqual(lab.leftovers(), [], 'everything is gone when the command exits');
     t.deepEqual(await leftAtLast(lab), []);
   }
 });
 
-test('when the process that holds a room crashes, all of the room is gone', async (t) => {
+test('if the lab process crashes, its VMs and its directory are removed', async (t) => {
   await using lab = new LabUnderTest();
   await lab.up('0');
   t.true(existsSync(path.join(lab.folder, 'control')));
@@ -79,7 +81,7 @@ test('when the process that holds a room crashes, all of the room is gone', asyn
   t.is((await lab.run(['list'])).status, 69);
 });
 
-test('a room ends by itself when its time is over', async (t) => {
+test('a lab stops automatically at its time limit', async (t) => {
   await using lab = new LabUnderTest();
   await lab.up('0', '--life', '1');
   t.notDeepEqual(lab.leftovers(), [], 'the lab is running');

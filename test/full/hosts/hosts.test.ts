@@ -47,7 +47,7 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   t.is((await job).status, 125);
   await settled(lab);
   t.deepEqual(await leftOver(lab, { home: 'head', nodes: [] }), []);
-  t.is((await asAlice('plumpos run --on n2 hostname')).stdout, 'head\n', 'that home is welcome again');
+  t.is((await asAlice('plumpos run --on n2 hostname')).stdout, 'head\n', 'the host accepts jobs from that home again');
 });
 
 const UNSAVED = /^plumpos run: could not write all output of the job: No space left on device$/m;

@@ -1,3 +1,6 @@
+// Membership in a real cluster of three nodes and a head (partitions, failures and restarts), and the lab commands that
+// these tests use.
+
 import { randomBytes } from 'node:crypto';
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -16,7 +19,7 @@ const all = ['head', 'n1', 'n2', 'n3'];
 const otherSecret = randomBytes(32);
 const alive = (...names: string[]) => names.map((name) => `${name} alive`);
 
-/** Started as plump on n1: each says its name, then the pid of its job. */
+/** Starts jobs as plump on n1, and prints the name and PID of each. */
 const JOBS = `
 cd /tmp
 start() { name=$1; shift; pid=$(plumpos run --detach "$@" </dev/null); echo "$name $pid status $?"; }
@@ -28,7 +31,7 @@ start closed --on n2 -- sh -c 'exec >/dev/null 2>&1; echo >/tmp/closed; exec 5</
 start nested --on n2 -- sh -c 'exec >/dev/null 2>&1; exec unshare -Ur sleep 1000'
 `;
 
-/** The words of `plumpos ps --why` for each. */
+/** The reason that `plumpos ps --why` must give for each job. */
 const WHY: Readonly<Record<string, (pid: number) => string | undefined>> = {
   free: () => undefined,
   locked: () => 'locked (--nomig, plumpos lock)',
@@ -51,7 +54,7 @@ test.before(async () => {
 
 test.after.always(() => lab[Symbol.asyncDispose]());
 
-test.serial('three nodes and a head are one cluster, for each of them', async (t) => {
+test.serial('three nodes and a head all see the same cluster', async (t) => {
   for (const name of all) {
     t.deepEqual(await lab.settle(name, alive(...all)), alive(...all), name);
     const map = (await lab.on(name, 'showmap')).split('\n').filter((line) => line.startsWith('0x'));
@@ -63,9 +66,9 @@ test.serial('three nodes and a head are one cluster, for each of them', async (t
   t.regex(await lab.ok('list'), /^n3 +node +running +full +[\d.]+ s +10\.77\.0\.3$/m);
 });
 
-test.serial('what keeps jobs where they are is told by ps --why and by migrate, in a real cluster', async (t) => {
+test.serial('ps --why and migrate give the cantmove reasons of jobs in a real cluster', async (t) => {
   const asPlump = (script: string) => lab.as('n1', 'plump', script);
-  // A member takes guests some moments after it has joined.
+  // A member accepts guests only a few moments after it has joined.
   const first = await lab.until(
     () => asPlump('plumpos run --on n2 -- hostname'),
     ({ status }) => status === 0,
@@ -78,7 +81,7 @@ test.serial('what keeps jobs where they are is told by ps --why and by migrate, 
   );
   t.deepEqual(Object.keys(pids), Object.keys(WHY), stdout + complaints);
 
-  // A program needs some moments until it has done what is looked for.
+  // Each program needs a moment to reach the state that blocks its migration.
   const explained = async () => JSON.parse((await asPlump('plumpos ps --why --json')).stdout) as Explained[];
   const expected = (pid: number, name: string) => {
     const reason = WHY[name]?.(pid);
@@ -109,7 +112,7 @@ test.serial('what keeps jobs where they are is told by ps --why and by migrate, 
   await asPlump(`plumpos kill ${Object.values(pids).join(' ')}`);
 });
 
-test.serial('a program in a machine has our input, output and errors, and ends as it ends', async (t) => {
+test.serial('lab exec forwards stdin, stdout, stderr and the exit status', async (t) => {
   const bytes = randomBytes(300_000).toString('base64');
   const { status, stdout, stderr } = await lab.run(['exec', 'n1', '--', 'cat'], bytes);
   t.deepEqual([status, stdout.length, stderr], [0, bytes.length, '']);
@@ -127,7 +130,7 @@ test.serial('a program in a machine has our input, output and errors, and ends a
   t.deepEqual(typed.stdout.trimEnd().split(/\r*\n/), ['/dev/pts/0', '33 99', 'alice']);
 });
 
-test.serial('files go in and out with their mode', async (t) => {
+test.serial('lab copy preserves contents and mode in both directions', async (t) => {
   const file = lab.file('some file');
   writeFileSync(file, randomBytes(100_000));
   chmodSync(file, 0o750);
@@ -140,7 +143,7 @@ test.serial('files go in and out with their mode', async (t) => {
   t.regex(failed.stderr, /\/no\/such/);
 });
 
-test.serial('wrong words are refused by name, before anything happens', async (t) => {
+test.serial('lab commands reject invalid arguments with a specific error', async (t) => {
   const refused: [string[], number, RegExp][] = [
     [['exec', 'n9', '--', 'true'], 2, /there is no machine 'n9' in the lab[\s\S]*machines: head, n1/],
     [['exec', 'n1'], 2, /needs a machine name and a command/],
@@ -160,14 +163,14 @@ test.serial('wrong words are refused by name, before anything happens', async (t
   }
 });
 
-test.serial('a member that is cut off is dead for the others, and comes back by itself', async (t) => {
+test.serial('a member that is cut off is declared dead, and rejoins automatically', async (t) => {
   const before = (await lab.nodes('n1')).find((node) => node.name === 'n3');
   await lab.ok('cut', 'n3');
   const without = [...alive('head', 'n1', 'n2'), 'n3 dead'];
   t.deepEqual(await lab.settle('n1', without), without);
   t.is((await lab.list()).find(({ name }) => name === 'n3')?.fault, 'cut');
   t.is(await lab.on('n3', 'echo', 'still here'), 'still here');
-  // Itself it says so at once, not only when no announcement came for long.
+  // The isolated member must report this promptly, not only after a long time without announcements.
   const alone = /NO +members +nobody answers any more/;
   const status = () => lab.on('n3', 'sh', '-c', 'plumpos status || [ $? = 3 ]');
   t.regex(await lab.until(status, (text) => alone.test(text)), alone);
@@ -177,7 +180,7 @@ test.serial('a member that is cut off is dead for the others, and comes back by 
 });
 
 test.serial(
-  'a cable that is out is seen by the card; two that do not hear each other keep each other alive',
+  'a NIC detects an unplugged cable, and two members that cannot reach each other both stay alive',
   async (t) => {
     await lab.ok('cut', 'n3', '--carrier');
     const carrier = () => lab.on('n3', 'sh', '-c', 'cat /sys/class/net/eth0/carrier || true');
@@ -188,7 +191,7 @@ test.serial(
     await lab.settle('n1', alive(...all));
     const seen = (await lab.events('head')).at(-1)?.seq;
     await lab.ok('cut', 'n1', 'n2');
-    // The others ask on their behalf, so there is nothing to see; this long a direct silence would be a death.
+    // Without indirect probes through the others, this much silence would make them declare each other dead.
     await lab.on('head', 'sleep', '25');
     t.deepEqual(
       (await lab.events('head', seen)).filter(({ type }) => type === 'member.dead'),
@@ -198,7 +201,7 @@ test.serial(
   },
 );
 
-test.serial('with every CPU busy for a minute, the dead are called dead and nobody else', async (t) => {
+test.serial('with every CPU busy for a minute, only the member that was killed is declared dead', async (t) => {
   const rest = ['head', 'n1', 'n3'];
   const seen = new Map<string, number>();
   for (const name of rest) seen.set(name, (await lab.events(name)).at(-1)?.seq ?? 0);
@@ -223,28 +226,25 @@ test.serial('with every CPU busy for a minute, the dead are called dead and nobo
   t.is((await lab.list()).find(({ name }) => name === 'n2')?.state, 'off');
 });
 
-test.serial(
-  'the power button of a node says goodbye; switched on again, it is a member again, with its settings',
-  async (t) => {
-    const speed = async () => (await lab.on('n1', 'plumpos', 'ctl', 'getspeed')).trim();
-    await lab.on('n1', 'plumpos', 'ctl', 'setspeed', '777');
-    // The room keeps it; it need not be the last thing that is done.
-    await lab.pause(10_000);
-    await lab.ok('off', 'n1');
-    t.true((await lab.states('head')).includes('n1 left'));
-    await lab.ok('start', 'n1', 'n2');
-    for (const name of all) {
-      const living = async () => (await lab.states(name)).filter((state) => state.endsWith(' alive'));
-      t.deepEqual(await lab.until(living, (states) => states.length === all.length), alive(...all), name);
-    }
-    t.is(await lab.until(speed, (said) => said === '777', 60), '777');
-  },
-);
+test.serial('the power button makes a node leave, and after a restart it rejoins with its settings', async (t) => {
+  const speed = async () => (await lab.on('n1', 'plumpos', 'ctl', 'getspeed')).trim();
+  await lab.on('n1', 'plumpos', 'ctl', 'setspeed', '777');
+  // Give the other members time to store the setting.
+  await lab.pause(10_000);
+  await lab.ok('off', 'n1');
+  t.true((await lab.states('head')).includes('n1 left'));
+  await lab.ok('start', 'n1', 'n2');
+  for (const name of all) {
+    const living = async () => (await lab.states(name)).filter((state) => state.endsWith(' alive'));
+    t.deepEqual(await lab.until(living, (states) => states.length === all.length), alive(...all), name);
+  }
+  t.is(await lab.until(speed, (said) => said === '777', 60), '777');
+});
 
-test.serial("a node whose clock is hours off has the head's time soon after it has joined", async (t) => {
+test.serial("a node whose clock is hours off adopts the head's time soon after it joins", async (t) => {
   const time = async (name: string) => Number(await lab.on(name, 'date', '+%s'));
   await lab.on('n3', 'sh', '-c', 'date -s "@$(($(date +%s) + 7200))"');
-  // As after a boot: its agent looks at once.
+  // Restart the agent, which then checks the clock immediately, as after a boot.
   await lab.on('n3', 'sh', '-c', killAgent(false));
   const ahead = async () => (await time('n3')) - (await time('head'));
   t.true(Math.abs(await lab.until(ahead, (seconds) => Math.abs(seconds) < 5)) < 5);
@@ -252,7 +252,7 @@ test.serial("a node whose clock is hours off has the head's time soon after it h
   t.deepEqual(await lab.until(living, (states) => states.length === all.length), alive(...all));
 });
 
-test.serial('another cluster on the same network is not seen, and sees nobody', async (t) => {
+test.serial('two clusters on the same network do not see each other', async (t) => {
   const append = `plumpos.join=${encodeJoinCode(otherSecret)}`;
   const [n4] = JSON.parse(await lab.ok('add', '1', '--append', append, '--json')) as { name: string }[];
   t.is(n4?.name, 'n4');
@@ -268,7 +268,7 @@ test.serial('another cluster on the same network is not seen, and sees nobody', 
   );
 });
 
-test.serial('nothing of ours is readable on the wire but DHCP and signed announcements', async (t) => {
+test.serial('DHCP and signed announcements are the only PlumpOS traffic in clear text', async (t) => {
   await lab.ok('down');
   t.deepEqual(lab.leftovers(), []);
   const secret = decodeJoinCode(readFileSync(path.join(root, 'cluster.key'), 'utf8').trim());
