@@ -32,7 +32,7 @@ const REMAP = '--link-remap';
  * The dump records the CPU in cpuinfo.img, and the restore refuses another XSAVE size. `none` comes first because the
  * default would add CRIU's comparison of all instruction sets, which knows neither hints nor `--cpu-baseline`.
  */
-export const CPU_CHECK = '--cpu-cap=none,fpu';
+const CPU_CHECK = '--cpu-cap=none,fpu';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 
 /** The descriptor on which the shim passes the page server's socket to a dump. */

@@ -71,7 +71,10 @@ test.serial('an unpacked head tree loads no library of the installed release tha
   const cwd = directory('head');
   const archive = readFileSync(path.join(work, 'tarball-empty/final/head.tar.zst'));
   await execa('tar', ['-x'], { cwd, input: zstdDecompressSync(archive) });
-  const { stderr } = await execa('plumpos/bin/plumpos', ['join', '--help'], { cwd, env: { LD_DEBUG: 'libs' } });
+  const { stderr } = await execa(path.join(cwd, 'plumpos/bin/plumpos'), ['join', '--help'], {
+    cwd,
+    env: { LD_DEBUG: 'libs' },
+  });
   t.regex(stderr, /trying file=\S*\/head\/plumpos\/lib\/libc\.so\.6/);
   t.notRegex(stderr, /trying file=\/usr\/lib\/plumpos\//);
 });
