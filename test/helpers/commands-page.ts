@@ -6,7 +6,7 @@ import type { Verb } from '#runtime/base/verb.ts';
 
 const HEAD = `# Commands
 
-This page is generated from the commands' option tables, like \`plumpos VERB --help\`. A flag overrides \`PLUMPOS_OPTION\` in the environment
+This page is generated from the commands' option tables, like \`plumpos COMMAND --help\`. A flag overrides \`PLUMPOS_OPTION\` in the environment
 (\`PLUMPOS_NO_KEY=1\`), which overrides \`plumpos.config.json\` in the working directory (\`{"build":{"compress":"xz"}}\`), which overrides the default.
 A switch is \`1\` or \`0\` in the environment, and \`true\` or \`false\` in the file. An unknown name in the file is an error.
 Data goes to standard output, progress and errors to standard error. Exit statuses: [errors.md](errors.md).
