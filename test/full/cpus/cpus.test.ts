@@ -61,7 +61,7 @@ test.serial('nodes shows which members can exchange jobs', async (t) => {
 });
 
 test.serial('a migration to a larger XSAVE area is refused, and the job stays healthy', async (t) => {
-  const lines = await whileHolding('--on n1', 'avx', 'plumpos ps --why $job; move n2');
+  const lines = await whileHolding('--on n1', 'avx', 'plumpos ps --why; move n2');
   const reason = /the XSAVE layout of n2 \(\d+ bytes, XCR0 0x\w+\) differs from the job's \(832 bytes, XCR0 0x7\)/;
   t.regex(lines.slice(0, -2).join('\n'), reason);
   t.regex(lines.at(-2) ?? '', reason);
