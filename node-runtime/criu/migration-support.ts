@@ -1,5 +1,6 @@
 // Decides whether jobs can migrate to and from this member, and with which CRIU binary. A real dump and restore
 // decides. Until it has given a result, the table of known incompatibilities stands in.
+import { nextBackoffMs } from '../base/backoff.ts';
 import type { Clock } from '../base/clock.ts';
 import { unmetCriuNeed } from '../model/criu-versions.ts';
 import type { MigrationStatus } from '../model/status.ts';
@@ -20,8 +21,7 @@ export interface MigrationSupportDeps {
   readonly store: { read(): string | undefined; write(fingerprint: string): void };
 }
 
-const FIRST_RETRY_MS = 30_000;
-const MAX_RETRY_MS = 3_600_000;
+const RETRY_BACKOFF = { initialMs: 30_000, maxMs: 3_600_000 };
 /** Other members accept a reason of at most 256 printable characters. */
 const MAX_REASON_LENGTH = 250;
 const NO_CRIU = 'has no CRIU, or a kernel without CONFIG_CHECKPOINT_RESTORE';
@@ -34,7 +34,7 @@ export class MigrationSupport implements Disposable {
   #chosen: InstalledCriu | undefined;
   #status: MigrationStatus;
   #listener: ((status: MigrationStatus) => void) | undefined;
-  #retryMs = FIRST_RETRY_MS;
+  #retryMs = RETRY_BACKOFF.initialMs;
   #retry: Disposable | undefined;
   #started = false;
   #disposed = false;
@@ -101,7 +101,8 @@ export class MigrationSupport implements Disposable {
 
   #retryLater(): void {
     this.#retry = this.#deps.clock.after(this.#retryMs, () => void this.#test());
-    this.#retryMs = Math.min(this.#retryMs * 4, MAX_RETRY_MS);
+    // The test is expensive and its result rarely changes, so each failure counts double.
+    this.#retryMs = nextBackoffMs(RETRY_BACKOFF, this.#retryMs, 2);
   }
 
   #update(status: MigrationStatus): void {
