@@ -75,7 +75,8 @@ async function resident(name: string, pids: string): Promise<readonly number[]> 
 }
 
 // `plumpos soak work` runs the same script with 1,000 MB and 20 migrations.
-const MOVES = 3;
+// The number is even, so the job ends on n1, where its memory is read.
+const MOVES = 4;
 const STREAM_BYTES = 16_000_000;
 
 /** Lists the job's pid 1 on this node, and the parent that a restored job has above it. */
