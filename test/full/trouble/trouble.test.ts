@@ -56,6 +56,8 @@ test.serial('a host that starves a job loses it and gets no other for a while', 
   t.is(back('head'), 2, describeCounts(back, 'head', 'n2'));
   const starved = (await lab.events('head', seq)).filter(({ type }) => type === 'job.starved');
   t.deepEqual([...new Set(starved.map(({ fields }) => fields['host']))], ['n2']);
+  // A job counts as at home from the commit on, while its migration is still finishing.
+  await loops.untilSettled({ head: 2 });
   t.deepEqual(await loops.migrationsWithin(15), []);
   await throttle('max');
   await ctl('n1', 'noblock');
