@@ -1,5 +1,6 @@
 // Masks, locks and the openMosix files below /run/hpc steer the balancer of a real cluster.
 import test from 'ava';
+import { lastSeq } from '../../helpers/lab-events.ts';
 import { labForBalancing } from '../../helpers/lab-fixtures.ts';
 import { endLoops, jobsOf, startLoops } from '../../helpers/loops.ts';
 
@@ -86,7 +87,7 @@ test.serial('only the owner can write a /run/hpc file, and a refused value is re
   t.not((await lab.as('head', 'bob', `echo 1 >/run/hpc/${job?.pid}/lock`)).status, 0);
   t.not((await asAlice('echo 1 >/run/hpc/admin/block')).status, 0);
   t.not((await asAlice(`rm /run/hpc/${job?.pid}/lock`)).status, 0);
-  const since = (await lab.events('head')).at(-1)?.seq;
+  const since = await lastSeq(lab);
   await shell('head', 'echo 0 >/run/hpc/admin/speed');
   const told = await lab.until(
     async () => (await lab.events('head', since)).filter(({ type }) => type === 'hpc.refused'),

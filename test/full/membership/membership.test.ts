@@ -10,6 +10,7 @@ import { deriveKey } from '#runtime/model/derive-key.ts';
 import { decodeJoinCode, encodeJoinCode } from '#runtime/model/join-code.ts';
 import { killAgent } from '../../helpers/agents.ts';
 import { framesOf, kindOf } from '../../helpers/captured.ts';
+import { lastSeq } from '../../helpers/lab-events.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
@@ -189,7 +190,7 @@ test.serial(
     await lab.ok('mend');
     t.is(await lab.until(carrier, (text) => text === '1'), '1');
     await lab.settle('n1', alive(...all));
-    const seen = (await lab.events('head')).at(-1)?.seq;
+    const seen = await lastSeq(lab);
     await lab.ok('cut', 'n1', 'n2');
     // Without indirect probes through the others, this much silence would make them declare each other dead.
     await lab.on('head', 'sleep', '25');
