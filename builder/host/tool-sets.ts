@@ -40,6 +40,10 @@ export const TOOL_SETS = {
   ],
   /** The linter for shell scripts. */
   lint: ['shellcheck'],
+  /** The browser for the tests of the web page, and fonts for it. */
+  browser: ['chromium-headless-shell', 'fonts-inter', 'fonts-dejavu-core'],
+  /** Prometheus, for its `promtool`, which checks the metrics. It needs only the host's glibc. */
+  prometheus: { exact: ['prometheus'] },
   /** The signed boot loaders. Only their files are used; their dependencies serve to install them on a disk. */
   signed: { exact: ['shim-signed', 'grub-efi-amd64-signed'] },
   /** glibc and the sanitizer libraries. Tests compile C programs with `image` and link them against these. */
