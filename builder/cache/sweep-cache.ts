@@ -5,7 +5,7 @@ import path from 'node:path';
 const DAY_MS = 86_400_000;
 
 /** An entry in each of these directories is removed when it has not been used for this many days. */
-const RETENTION_DAYS = { steps: 14, trees: 30, unpacked: 30, debs: 30, sources: 30 } as const;
+const RETENTION_DAYS = { steps: 14, trees: 30, unpacked: 30, debs: 30, sources: 30, objects: 3 } as const;
 
 /** Matches temporary directories. A killed build leaves them behind, and they are removed after a day. */
 const TEMPORARY_NAME = /^\.(build|work|fetch)-|\.[A-Za-z0-9]{6}$/;

@@ -8,6 +8,7 @@ export async function writeAptConfiguration(
   directory: string,
   sources: readonly AptSource[],
   kind: ArchiveKind,
+  foreign?: string,
 ): Promise<void> {
   const quotedPath = (part: string) => JSON.stringify(path.join(directory, part));
   await writeFile(path.join(directory, 'status'), '');
@@ -30,7 +31,7 @@ export async function writeAptConfiguration(
     'Dir::Etc::preferencesparts "-";',
     'APT::Architecture "amd64";',
     '#clear APT::Architectures;',
-    'APT::Architectures { "amd64"; };',
+    `APT::Architectures { "amd64"; ${foreign === undefined ? '' : `"${foreign}"; `}};`,
     'APT::Sandbox::User "";',
     'APT::Install-Suggests "false";',
     'Acquire::ForceHash "sha256";',

@@ -24,6 +24,8 @@ export interface AptRootOptions {
   readonly sources: readonly AptSource[];
   /** Defaults to binary packages. */
   readonly kind?: ArchiveKind;
+  /** A second architecture, whose packages are named like `musl-dev:i386`. */
+  readonly foreign?: 'i386';
   readonly signal?: AbortSignal | undefined;
   /** Reports slow operations. */
   notice(text: string): void;
@@ -72,7 +74,7 @@ export class AptRoot {
   private constructor(options: AptRootOptions) {
     this.#options = options;
     const stanzas = options.sources.map((source) => formatDeb822(source, options.kind));
-    const identity = hash('sha256', stanzas.join('\n')).slice(0, 12);
+    const identity = hash('sha256', stanzas.join('\n') + (options.foreign ?? '')).slice(0, 12);
     this.#directory = path.join(options.cache, 'apt', identity);
     this.#debs = path.join(options.cache, 'debs');
   }
@@ -88,7 +90,7 @@ export class AptRoot {
       await mkdir(path.join(root.#directory, part), { recursive: true });
     await mkdir(root.#debs, { recursive: true });
     await using _lock = await lock(path.join(root.#directory, 'lock'), options);
-    await writeAptConfiguration(root.#directory, options.sources, options.kind ?? 'deb');
+    await writeAptConfiguration(root.#directory, options.sources, options.kind ?? 'deb', options.foreign);
     await root.#refresh();
     return root;
   }
@@ -140,9 +142,13 @@ export class AptRoot {
     return files;
   }
 
-  /** Lists the files of a source package, or none if the archive lacks this version. Needs a root of kind deb-src. */
-  async sourceFiles(name: string, version: string): Promise<SourceFile[]> {
-    const args = ['source', '--download-only', '--print-uris', '-qq', `${name}=${version}`];
+  /**
+   * Lists the files of a source package, by default of the newest version, or none if the archive lacks it. Needs a
+   * root of kind deb-src.
+   */
+  async sourceFiles(name: string, version?: string): Promise<SourceFile[]> {
+    const wanted = version === undefined ? name : `${name}=${version}`;
+    const args = ['source', '--download-only', '--print-uris', '-qq', wanted];
     try {
       return parseSourceUris(await this.#apt(args));
     } catch (error) {

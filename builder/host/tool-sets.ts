@@ -24,6 +24,21 @@ export const TOOL_SETS = {
     'musl-dev',
     'linux-libc-dev',
   ],
+  /** The tools that compile the 32-bit image from source. cross-tools.ts makes them run without being installed. */
+  cross: [
+    'gcc-12-i686-linux-gnu',
+    'linux-libc-dev-i386-cross',
+    'gcc-12',
+    'musl-dev',
+    'linux-libc-dev',
+    'make',
+    'bison',
+    'flex',
+    'bc',
+    'patch',
+    'xz-utils',
+    'bzip2',
+  ],
   /** The tools that run virtual machines and create their disks. */
   vm: [
     'qemu-system-x86',
