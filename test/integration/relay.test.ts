@@ -69,11 +69,9 @@ async function request(line: string, more: Buffer = Buffer.alloc(0)): Promise<Bu
   return got;
 }
 
-test.serial('the relay connects a deputy to a local shim, or tells it to wait or that the job is over', async (t) => {
+test.serial('the relay connects a deputy to a local shim, or tells it to retry or that the job is over', async (t) => {
   write(home, 'out', `0 ${DEPUTY} local ${directory}/shim`);
   t.is(`${await request(`${ID} ${DEPUTY}\n`, Buffer.from('hello'))}`, '+\nhello');
-  write(home, 'out', `0 ${DEPUTY} wait`);
-  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n');
   write(home, 'out', `0 ${DEPUTY} local ${directory}/no-such-socket`);
   t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n');
   write(home, 'out', `0 ${DEPUTY} over 125 n2 is lost`);
@@ -81,6 +79,19 @@ test.serial('the relay connects a deputy to a local shim, or tells it to wait or
   t.regex(`${await request(`${ID} ${TOKEN}\n`)}`, /^-125 /, 'another token');
   t.regex(`${await request(`11 ${DEPUTY}\n`)}`, /^-125 /, 'another job');
   t.regex(`${await request(`../x ${DEPUTY}\n`)}`, /^-125 /, 'an invalid job ID');
+});
+
+test.serial('the relay holds one waiting connection per job, and connects it when the job has a host', async (t) => {
+  write(home, 'out', `0 ${DEPUTY} wait`);
+  const waiting = [1, 2].map(() => request(`${ID} ${DEPUTY}\n`, Buffer.from('hello')));
+  t.is(`${await Promise.race(waiting)}`, '', 'the older connection is dropped');
+  write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
+  write(host, 'in', `${home.address} 3 ${TOKEN} ${directory}/shim`);
+  const control = connect(path.join(home.run, 'relay.ctl'));
+  control.write(`close ${ID}\n`);
+  t.is(`${await buffer(control)}`, 'ok\n');
+  t.is((await Promise.all(waiting)).join(''), '+\nhello');
+  rmSync(path.join(host.run, 'relay', `in-${ID}`));
 });
 
 test.serial('an idle control connection from the agent does not block jobs', async (t) => {

@@ -46,7 +46,23 @@ static struct pair *accept_one(int listener)
 	return pair;
 }
 
-/* Handles `close ID`. No connection of that job forwards data after the answer. */
+/* A job has one deputy, so only its newest connection may wait. That bounds the number of waiting connections. */
+static void drop_other_waiters(const struct pair *newest)
+{
+	for (struct pair *pair = pairs; pair != NULL; pair = pair->next)
+		if (pair != newest && pair->state == PAIR_WAITING && strcmp(pair->id, newest->id) == 0)
+			pair->state = PAIR_OVER;
+}
+
+static void handle_events(struct pair *pair, const struct pollfd fds[2])
+{
+	int was_greeting = pair->state == PAIR_GREETING;
+	pair_handle_events(pair, fds);
+	if (was_greeting && pair->state == PAIR_WAITING)
+		drop_other_waiters(pair);
+}
+
+/* Handles `close ID`. No earlier route of that job forwards data after the answer. A waiting deputy is routed again. */
 static void control(int fd)
 {
 	char line[MAX_LINE];
@@ -54,9 +70,14 @@ static void control(int fd)
 	if (n > 6) {
 		line[n] = 0;
 		line[strcspn(line, "\n")] = 0;
-		for (struct pair *pair = pairs; pair != NULL; pair = pair->next)
-			if (strncmp(line, "close ", 6) == 0 && strcmp(pair->id, line + 6) == 0)
+		for (struct pair *pair = pairs; pair != NULL; pair = pair->next) {
+			if (strncmp(line, "close ", 6) != 0 || strcmp(pair->id, line + 6) != 0)
+				continue;
+			if (pair->state == PAIR_WAITING)
+				pair_route(pair);
+			else
 				pair->state = PAIR_OVER;
+		}
 	}
 	write_all(fd, "ok\n", 3);
 	close(fd);
@@ -70,6 +91,8 @@ static void sweep(void)
 	int ungreeted = 0;
 	for (struct pair **link = &pairs; *link != NULL;) {
 		struct pair *pair = *link;
+		if (pair->state == PAIR_WAITING && now > pair->deadline)
+			pair_route(pair);
 		if (pair->state == PAIR_OVER || (pair->state != PAIR_OPEN && now > pair->deadline)) {
 			*link = pair->next;
 			pair_free(pair);
@@ -107,7 +130,7 @@ static void serve(int local, int ctl)
 		poll(fds, count, TICK_MS);
 		count = POLL_PAIRS;
 		for (struct pair *pair = pairs; pair != NULL; pair = pair->next, count += 2)
-			pair_handle_events(pair, fds + count);
+			handle_events(pair, fds + count);
 		if (fds[POLL_CONTROL].revents && control_client >= 0) {
 			control(control_client);
 			control_client = -1;

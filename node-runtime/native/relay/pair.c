@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "../common/clock.h"
 #include "../common/io.h"
 #include "../common/unix.h"
 #include "overlay.h"
@@ -43,7 +44,7 @@ void pair_poll(const struct pair *pair, struct pollfd fds[2])
 	const struct half *near = &pair->near, *far = &pair->far;
 	fds[0] = (struct pollfd){ .fd = near->fd, .events = POLLIN };
 	fds[1] = (struct pollfd){ .fd = far->fd, .events = pair->state == PAIR_CONNECTING ? POLLOUT : POLLIN };
-	if (pair->state == PAIR_CONNECTING || pair->state == PAIR_ASKING)
+	if (pair->state != PAIR_GREETING)
 		fds[0].events = 0;
 	if (pair->state != PAIR_OPEN)
 		return;
@@ -91,7 +92,9 @@ static void begin(struct pair *pair, const struct route *route)
 		if (pair->far.fd < 0)
 			answer_retry(pair);
 	} else if (route->kind == ROUTE_WAIT) {
-		answer_retry(pair);
+		/* The connection is held, so that the deputy's backoff does not add to the pause of a migration. */
+		pair->state = PAIR_WAITING;
+		pair->deadline = monotonic_ms() + RECHECK_MS;
 	} else if (route->kind == ROUTE_OVER) {
 		snprintf(text, sizeof text, "-%s\n", route->text);
 		answer(pair, text);
@@ -121,15 +124,23 @@ static int read_line(struct pair *pair, int fd)
 	return -1;
 }
 
+void pair_route(struct pair *pair)
+{
+	char line[MAX_LINE];
+	memcpy(line, pair->line, sizeof line); /* routing splits the line in place */
+	struct route route = pair->from_deputy ? route_out(line, pair->user) : route_in(line, &pair->home);
+	if (pair->state == PAIR_WAITING)
+		pair->deadline = monotonic_ms() + GREETING_MS;
+	begin(pair, &route);
+}
+
 static void read_greeting(struct pair *pair)
 {
 	int got = read_line(pair, pair->near.fd);
 	if (got < 0)
 		pair->state = PAIR_OVER;
-	if (got <= 0)
-		return;
-	struct route route = pair->from_deputy ? route_out(pair->line, pair->user) : route_in(pair->line, &pair->home);
-	begin(pair, &route);
+	if (got > 0)
+		pair_route(pair);
 }
 
 static void connected(struct pair *pair)

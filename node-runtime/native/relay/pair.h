@@ -15,12 +15,12 @@ struct half {
 
 struct pair {
 	struct pair *next;
-	enum { PAIR_GREETING, PAIR_CONNECTING, PAIR_ASKING, PAIR_OPEN, PAIR_OVER } state;
+	enum { PAIR_GREETING, PAIR_WAITING, PAIR_CONNECTING, PAIR_ASKING, PAIR_OPEN, PAIR_OVER } state;
 	struct half near, far; /* the client and the destination */
 	int from_deputy;
 	uid_t user;            /* the uid, if the client is a deputy */
 	struct in6_addr home;  /* the source address, if the client is a relay */
-	long deadline;         /* for reaching PAIR_OPEN, in monotonic ms */
+	long deadline;         /* for reaching PAIR_OPEN, or for rerouting in PAIR_WAITING; in monotonic ms */
 	char id[16];
 	char line[MAX_LINE];  /* the greeting, and later the answer of the peer's relay */
 	size_t length;
@@ -33,6 +33,9 @@ struct pair *pair_new(int fd, long now);
 /* pair_poll fills in the two poll entries, and pair_handle_events acts on their results. */
 void pair_poll(const struct pair *pair, struct pollfd fds[2]);
 void pair_handle_events(struct pair *pair, const struct pollfd fds[2]);
+
+/* Looks up the destination of a pair whose greeting is complete. */
+void pair_route(struct pair *pair);
 
 void pair_free(struct pair *pair);
 
