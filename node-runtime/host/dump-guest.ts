@@ -18,7 +18,7 @@ import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
 import { PageSender } from './page-sender.ts';
-import { insideStopped, isStopped, tasksOf } from './quiesce-guest.ts';
+import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
 /** CRIU is killed if it produces no memory pages for this long. */
 const DUMP_IDLE_TIMEOUT_MS = 120_000;
@@ -57,19 +57,25 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   await restopWithSigstop(guest);
   await nameSharedFiles(guest.cgroup.pids());
   const memory = new PageSender(guest, options);
-  const end = await runShim({
-    args: ['criu', '--', guest.context.criu(), ...dumpArgs(request)],
-    records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
-    timeoutMs: DUMP_IDLE_TIMEOUT_MS,
-    signal,
-    channel: (stream, alive) => memory.begin(stream, alive),
-  });
+  const end = await guest.cgroup.boosted(guest.limits, () =>
+    runShim({
+      args: ['criu', '--', guest.context.criu(), ...dumpArgs(request)],
+      records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
+      timeoutMs: DUMP_IDLE_TIMEOUT_MS,
+      signal,
+      channel: (stream, alive) => memory.begin(stream, alive),
+    }),
+  );
   const memoryBytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
   if (end.status !== 0)
     throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump the job: ${whyFailed(end, `${paths.images}/dump.log`)}`);
   await keepWipeOnFork(paths.images, tasksOf(guest));
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);
+  // A task that is frozen first would not take its pending SIGSTOP.
+  await untilStopped(guest);
+  // The new copy starts before this one is killed, so a stray SIGCONT must not be able to continue this one.
+  guest.cgroup.freeze();
   guest.update({ state: 'dumped', images: true, dump, target: options.to.overlay });
   return dump;
 }

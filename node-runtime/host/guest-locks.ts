@@ -26,7 +26,10 @@ export async function readLocks(guest: Guest): Promise<Locks> {
 export async function unlockGuest(guest: Guest): Promise<void> {
   if (guest.record.unlocked) return;
   guest.update({ unlocked: true });
+  // A task in a frozen cgroup cannot run the injected system call.
+  guest.cgroup.thaw();
   const end = await shim(guest, 'unlock');
+  guest.cgroup.freeze();
   if (end.status !== 0)
     throw new PlumpError('PLUMP_REFUSED', `cannot release the job's file locks: ${end.err || end.out}`);
 }
@@ -43,6 +46,7 @@ export async function relockGuest(guest: Guest): Promise<void> {
   const locks = guest.record.dump?.quiet.locks ?? [];
   if (guest.record.sent && guest.spec.nfs !== undefined && locks.length > 0) await unlockGuest(guest);
   if (!guest.record.unlocked) return;
+  guest.cgroup.thaw();
   const end = await shim(guest, 'relock', locks.map((lock) => `${JSON.stringify(lock)}\n`).join(''));
   if (end.status !== 0) throw new PlumpError('PLUMP_BUSY', "another process now holds one of the job's file locks");
   guest.update({ unlocked: false });

@@ -1,6 +1,7 @@
 // The source's `quiet` step, and helpers that list a guest's tasks.
 import { connect } from 'node:net';
 import type { QuiesceRecord } from '../model/guest.ts';
+import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { encodeJobFrame } from '../job/wire/frame.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
@@ -10,6 +11,8 @@ import type { Guest } from './guest.ts';
 
 /** A shim that is traced or out of memory never answers, and waiting for it would also block the abort. */
 const CLOSE_TIMEOUT_MS = 10_000;
+const STOP_TIMEOUT_MS = 5000;
+const STOP_POLL_MS = 10;
 
 /** The `quiet` step: closes the job's byte stream and disconnects its network. The job keeps running. */
 export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
@@ -29,6 +32,16 @@ export function tasksOf(guest: Guest): TaskStatus[] {
 
 export function isStopped({ state }: TaskStatus): boolean {
   return state === 'T';
+}
+
+/**
+ * CRIU releases the tasks with a SIGSTOP pending, and on a busy CPU not all of them have stopped yet. This gives up
+ * silently after a timeout; the target's check reports a task that never stops.
+ */
+export async function untilStopped(guest: Guest): Promise<void> {
+  const { clock } = guest.context;
+  const deadline = clock.now() + STOP_TIMEOUT_MS;
+  while (!tasksOf(guest).every(isStopped) && clock.now() < deadline) await sleep(clock, STOP_POLL_MS);
 }
 
 /** Returns the PIDs, as seen inside the job, of the tasks that were already stopped before the migration. */

@@ -18,12 +18,10 @@ import { checkGuest, checkGuestImages } from './check-guest.ts';
 import { whyFailed } from './dump-guest.ts';
 import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
-import { isStopped, tasksOf } from './quiesce-guest.ts';
+import { isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
-const STOP_TIMEOUT_MS = 5000;
-const STOP_POLL_MS = 10;
 /** The job's terminal, which is the first in its private devpts. */
 const TERMINAL = '/dev/pts/0';
 
@@ -67,7 +65,7 @@ export async function preparedGuest(guest: Guest): Promise<void> {
 }
 
 async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
-  const { paths, names, context, cgroup } = guest;
+  const { paths, names, cgroup } = guest;
   for (const [i] of spec.mounts.entries()) if (i > 0) mkdirSync(`${paths.mounts}/${i}`, { recursive: true });
   // The network was already created during the transfer if the reservation named the same address.
   if (guest.address !== guest.record.want.address) await guest.makeNetwork(guest.address, spec.ownResolver);
@@ -77,6 +75,16 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   repairFiles(`${paths.images}/files.img`);
   narrowCpuCheck(`${paths.images}/cpuinfo.img`);
   cgroup.make(guest.limits);
+  await cgroup.boosted(guest.limits, () => runCriu(guest, spec));
+  // CRIU would report the PID as seen in its own PID namespace, so find PID 1 through the cgroup.
+  const init = tasksOf(guest).find(({ pid }) => pid === 1);
+  guest.update({ ...(init ? { pid: init.hostPid } : {}), stopped: stoppedBefore(guest, dump) });
+  await checkGuest(guest, spec, dump);
+  guest.update({ state: 'prepared' });
+}
+
+async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
+  const { paths, context } = guest;
   const end = await whileMounting(context, spec, (mounted) =>
     runShim({
       args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
@@ -92,11 +100,6 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
       `CRIU cannot restore the job: ${whyFailed(end, `${paths.images}/restore.log`)}`,
     );
   await untilStopped(guest);
-  // CRIU would report the PID as seen in its own PID namespace, so find PID 1 through the cgroup.
-  const init = tasksOf(guest).find(({ pid }) => pid === 1);
-  guest.update({ ...(init ? { pid: init.hostPid } : {}), stopped: stoppedBefore(guest, dump) });
-  await checkGuest(guest, spec, dump);
-  guest.update({ state: 'prepared' });
 }
 
 /**
@@ -115,16 +118,6 @@ async function whileMounting(
     await Promise.race([mounted.promise, running.catch(() => {})]);
   });
   return await (running as Promise<ShimEnd>);
-}
-
-/**
- * CRIU releases the tasks with a SIGSTOP pending, and on a busy CPU not all of them have stopped yet. A task that never
- * stops is reported by the check that follows.
- */
-async function untilStopped(guest: Guest): Promise<void> {
-  const { clock } = guest.context;
-  const deadline = clock.now() + STOP_TIMEOUT_MS;
-  while (!tasksOf(guest).every(isStopped) && clock.now() < deadline) await sleep(clock, STOP_POLL_MS);
 }
 
 /** Removes from the images the mounts that home has unmounted since the job started. */

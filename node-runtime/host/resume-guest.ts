@@ -23,6 +23,8 @@ export async function resumeGuest(guest: Guest): Promise<void> {
   // CRIU may still be running if the previous agent was killed during the dump.
   await killStrayCriu(guest.paths.images, guest.context.clock);
   guest.cgroup.thaw();
+  // That agent may also have left the cgroup boosted.
+  guest.cgroup.make(guest.limits);
   await relockGuest(guest);
   if (state === 'dumped' || state === 'dumping') {
     // CRIU leaves the job's TCP sockets in repair mode and its network locked.

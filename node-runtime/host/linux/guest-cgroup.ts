@@ -19,6 +19,8 @@ export interface CgroupLimits {
 const CPU_PERIOD_US = 100_000;
 const POLL_INTERVAL_MS = 20;
 const NICE = 'cpu.weight.nice';
+/** The kernel's maximum. No nice value maps to it, so it also marks a boosted cgroup. */
+const BOOSTED_WEIGHT = '10000';
 
 /** The cgroup of one guest. It contains all of the guest's processes and no others. */
 export class GuestCgroup {
@@ -43,6 +45,20 @@ export class GuestCgroup {
     if (tasks !== undefined) this.#limit('pids.max', String(tasks));
     if (cpuPercent !== undefined) this.#limit('cpu.max', `${cpuPercent * (CPU_PERIOD_US / 100)} ${CPU_PERIOD_US}`);
     if (nice !== undefined) this.renice(nice);
+  }
+
+  /**
+   * Runs CRIU's work in this cgroup ahead of the other guests and without the job's CPU limit, because the job is
+   * stopped until the work ends. The limits apply again afterwards.
+   */
+  async boosted<T>(limits: CgroupLimits, work: () => Promise<T>): Promise<T> {
+    this.#limit('cpu.weight', BOOSTED_WEIGHT);
+    if (limits.cpuPercent !== undefined) this.#limit('cpu.max', 'max');
+    try {
+      return await work();
+    } finally {
+      this.make(limits);
+    }
   }
 
   /** Gives the cgroup the CPU share that setpriority(2) would give its processes without cgroups. */
@@ -176,6 +192,7 @@ function minNice(directory: string, bound: number): number | undefined {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const text = entry.isDirectory() ? readText(`${directory}/${entry.name}/${NICE}`) : '';
     if (text === '') continue;
+    if (Number(text) === -20 && readText(`${directory}/${entry.name}/cpu.weight`).trim() === BOOSTED_WEIGHT) continue;
     lowest = Math.min(lowest ?? Infinity, Number(text));
     if (lowest <= bound) break;
   }

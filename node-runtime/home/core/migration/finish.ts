@@ -1,4 +1,5 @@
-// The steps of a migration after its commit point: `discard`, `route`, `go` and `connect`.
+// The steps of a migration after its commit point: `route`, `go`, `connect` and `discard`.
+import { sleep } from '../../../base/clock.ts';
 import { settleBoth } from '../../../base/settle-both.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { reapStaleCopies } from '../stale-copies.ts';
@@ -9,25 +10,34 @@ import { FAILURE_STATUS, addressOf, currentRef, type Job } from '../../../job/co
 import { Steps } from './steps.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
+/** The source's copy is discarded after this time even if the new copy does not run yet. */
+const DISCARD_DELAY_MS = 1000;
+
 /**
- * Kills the source's copy, routes the job's address to the target, activates the new copy and reconnects the deputy. If
- * the source is unreachable, its copy stays stopped until it can be discarded. Idempotent.
+ * Continues the job on the target, and then kills the source's copy, which is frozen meanwhile. If the source is
+ * unreachable, its copy stays frozen until it can be discarded. Idempotent.
  * @throws PlumpError PLUMP_REFUSED if the job has ended in the meantime
  */
 export async function finishMove(home: HomeContext, job: Job, steps = new Steps(home.clock)): Promise<void> {
+  const continued = continueOnTarget(home, job, steps);
+  const discard = () => steps.time('discard', reapStaleCopies(home, job));
+  await settleBoth(continued, Promise.race([continued, sleep(home.clock, DISCARD_DELAY_MS)]).then(discard));
+}
+
+/** Routes the job's address to the target, activates the new copy and reconnects the deputy. */
+async function continueOnTarget(home: HomeContext, job: Job, steps: Steps): Promise<void> {
   const address = addressOf(job);
   const to = job.host === home.self ? 'here' : { member: job.host };
   const route = async () => {
     if (address !== undefined && job.end === undefined) await home.kernel.route(job.id, address, to);
   };
-  await settleBoth(steps.time('discard', reapStaleCopies(home, job)), steps.time('route', retryForever(home, route)));
+  await steps.time('route', retryForever(home, route));
   await steps.time('go', activate(home, job));
   job.move = undefined;
   job.state = 'running';
   home.movedAt.set(job, home.clock.now());
   home.settled(job);
-  await home.table.update(job);
-  await steps.time('connect', connect(home, job));
+  await settleBoth(steps.time('connect', connect(home, job)), home.table.update(job));
 }
 
 async function activate(home: HomeContext, job: Job): Promise<void> {
