@@ -20,11 +20,12 @@ const FEATURES = [
   'home',
   'settings',
   'balance',
+  'history',
   'agent',
   'hpc',
 ];
 /** The command-line tools, which reach the agent only through its HTTP API. */
-const TOOLS = ['client', 'terminal', 'commands'];
+const TOOLS = ['client', 'terminal', 'web', 'commands'];
 const IO_MODULES = [
   'node:fs*',
   'node:fs/*',
@@ -113,6 +114,10 @@ export default defineConfig({
       only('commands', ['base', 'model', 'linux', 'head', 'client', 'overlay']),
     ),
     restrict('node-runtime/commands/sim.ts', only('commands', ['base', 'model', 'terminal', 'balance'])),
+    restrict('node-runtime/commands/web.ts', only('commands', ['base', 'model', 'web'])),
+    restrict('node-runtime/web/*.ts', only('web', ['base', 'model', 'client'])),
+    restrict('node-runtime/web/demo/*.ts', only('web', ['base', 'model', 'balance', 'history', 'events', 'settings'])),
+    restrict('node-runtime/web/page/**', only('web', ['base', 'model'])),
     restrict('builder/**/*.ts', {
       group: ['#runtime/**', '!#runtime/base/*', '!#runtime/model/*', '**/test/**'],
       message: 'the builder imports only base and model of node-runtime',

@@ -13,6 +13,7 @@ import { openMigrationSupport } from './agent/open-migration-support.ts';
 import { PhaseWatch } from './agent/phase-watch.ts';
 import { aborted, runDaemon } from './agent/run-daemon.ts';
 import { Screen, screenText } from './agent/screen.ts';
+import { startHistory } from './agent/start-history.ts';
 import { startNics } from './agent/start-nics.ts';
 import { machineSpeed } from './balance/speed.ts';
 import { startHpc } from './hpc/start-hpc.ts';
@@ -48,9 +49,11 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   );
   const firewall = new OwnFirewall(clock, () => lanPorts(cluster.session?.overlay.self.port));
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));
+  const history = isHead ? services.use(startHistory(stateDirectory, cluster, events, clock)) : undefined;
 
   // The local interfaces: log files, a node's screen, the HTTP API, phase events and /run/hpc.
-  const api = createAgentApi({ identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock }, stop);
+  const parts = { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock, history };
+  const api = createAgentApi(parts, stop);
   services.use(new LogCut([`${PATHS.run}/agent.log`, `${PATHS.run}/relay.log`], clock));
   const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()));
   const screen = isHead ? undefined : services.use(new Screen(PATHS.screen, clock, renderScreen));

@@ -2,6 +2,8 @@
 import type { Speed } from '../balance/speed.ts';
 import type { Clock } from '../base/clock.ts';
 import type { EventRing } from '../events/events.ts';
+import type { History } from '../history/history.ts';
+import { type JobCounts, JobMetrics } from '../model/job-metrics.ts';
 import { type NodeView, withoutPredecessors } from '../model/member.ts';
 import type { Nics } from '../nic/nics.ts';
 import type { ObservedNics } from '../nic/observed-nics.ts';
@@ -22,6 +24,8 @@ export interface AgentServices {
   readonly firewall: OwnFirewall;
   /** A head has none, because its own system sets its clock. */
   readonly nodeClock: NodeClock | undefined;
+  /** Only a head has one. */
+  readonly history: History | undefined;
   readonly speed: Speed;
   readonly settings: SettingsFile;
   readonly events: EventRing;
@@ -34,6 +38,8 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
   const stopping = () => stop.aborted;
   const moreChecks = () => [...nics.checks(), ...firewall.checks(), ...(nodeClock?.checks() ?? [])];
   const statusDeps = { identity, nics, cluster, clock, stopping, moreChecks, speed: () => speed.speed() };
+  const jobMetrics = new JobMetrics();
+  events.observe((event) => jobMetrics.observe(event));
   return {
     phase: () => phaseOf(statusDeps),
     status: () => statusOf(statusDeps),
@@ -48,6 +54,16 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     setMap: (text) => cluster.setMap(text),
     setAddress: (nic, cidr, gateway) => nics.setAddress(nic, cidr, gateway),
     counters: () => serviceCounters(cluster, events),
+    jobMetrics: () => jobMetrics.lines(jobCounts(cluster)),
+    history: services.history,
+  };
+}
+
+function jobCounts({ session }: Cluster): JobCounts {
+  const home = session?.jobs?.home;
+  return {
+    running: home?.jobs().filter(({ end }) => end === undefined).length ?? 0,
+    queued: home?.queued().length ?? 0,
   };
 }
 

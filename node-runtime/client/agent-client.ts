@@ -3,6 +3,7 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '../base/errors.ts';
 import type { ClusterEvent } from '../model/event.ts';
+import type { HistoryView } from '../model/history.ts';
 import type { NodeView } from '../model/member.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
 import { PATHS } from '../model/paths.ts';
@@ -10,6 +11,7 @@ import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
 import type { Status } from '../model/status.ts';
 import { decodeAnswer, decodeEvent, decodeNodes, decodeStatus } from './decode.ts';
 import { readEventStream } from './event-stream.ts';
+import { historyClient } from './history-client.ts';
 import { type JobsClient, jobsClient } from './jobs-client.ts';
 import { noAgent } from './no-agent.ts';
 
@@ -32,7 +34,10 @@ export interface AgentClient {
   /** Assigns numbers and peers from the text of a map file. Undefined removes the map. */
   setMap(text: string | undefined): Promise<void>;
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
+  /** Returns the metrics in the Prometheus text format. */
+  metrics(): Promise<string>;
   readonly jobs: JobsClient;
+  readonly history: HistoryView;
 }
 
 /**
@@ -53,6 +58,8 @@ export function agentClient(signal?: AbortSignal): AgentClient {
     setMap: async (text) => void (await post('/v1/map', text === undefined ? {} : { map: text })),
     setAddress: async (nic, cidr, gateway) =>
       void (await post('/v1/address', { nic, cidr, ...(gateway === undefined ? {} : { gateway }) })),
+    metrics: async () => String(await get('/metrics')),
+    history: historyClient((method, path, body) => call(method, path, { body, signal })),
     jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
   };
 }
@@ -93,7 +100,8 @@ function call(method: string, path: string, { body, ms = REQUEST_TIMEOUT_MS, sig
       response.on('error', failed);
       response.on('end', () => {
         try {
-          const answer: unknown = JSON.parse(Buffer.concat(chunks).toString('utf8'));
+          const text = Buffer.concat(chunks).toString('utf8');
+          const answer: unknown = response.headers['content-type']?.startsWith('text/plain') ? text : JSON.parse(text);
           if (response.statusCode === 200) resolve(answer);
           else reject(errorFromResponse(answer));
         } catch (cause) {

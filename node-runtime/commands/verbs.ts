@@ -5,6 +5,7 @@ import { completionVerb } from './completion.ts';
 import { consoleVerb } from './console.ts';
 import { ctlVerb } from './ctl.ts';
 import { eventsVerb } from './events.ts';
+import { historyVerb, markVerb } from './history.ts';
 import { joinVerb } from './join.ts';
 import { contVerb, killVerb, stopVerb } from './kill.ts';
 import { keyVerb } from './key.ts';
@@ -53,6 +54,8 @@ export const toolVerbs: readonly Verb[] = [
   mapVerb,
   statusVerb,
   eventsVerb,
+  historyVerb,
+  markVerb,
   proveVerb,
   simVerb,
   joinVerb,

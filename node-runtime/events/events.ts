@@ -14,6 +14,7 @@ export class EventRing {
   readonly #log: Log;
   readonly #stored: ClusterEvent[] = [];
   readonly #followers = new Set<(event: ClusterEvent) => void>();
+  readonly #observers: ((event: ClusterEvent) => void)[] = [];
   #seq = 0;
 
   constructor(clock: Clock, log: Log) {
@@ -31,12 +32,18 @@ export class EventRing {
     this.#stored.push(event);
     if (this.#stored.length > MAX_STORED) this.#stored.shift();
     this.#log.info(text, { event: type, ...fields });
+    for (const observer of this.#observers) observer(event);
     for (const follower of this.#followers) follower(event);
   }
 
   /** Returns the stored events whose sequence number is greater than `after`. */
   since(after = 0): readonly ClusterEvent[] {
     return this.#stored.filter((event) => event.seq > after);
+  }
+
+  /** Calls a part of the agent for every new event. It does not count towards the limit on followers. */
+  observe(observer: (event: ClusterEvent) => void): void {
+    this.#observers.push(observer);
   }
 
   /** Calls `follower` for every new event until disposed. Returns undefined if there are too many followers. */

@@ -2,6 +2,7 @@
 import type { NodeView } from '../../model/member.ts';
 import type { Phase, Status } from '../../model/status.ts';
 import type { EventRing } from '../../events/events.ts';
+import type { History } from '../../history/history.ts';
 import type { JobsApi } from '../jobs-api.ts';
 import type { Speed } from '../../balance/speed.ts';
 
@@ -26,4 +27,8 @@ export interface AgentApi {
   readonly speed: Pick<Speed, 'view' | 'tune'>;
   /** Returns the service counters by metric name, without the `plumpos_` prefix. */
   counters(): Readonly<Record<string, number>>;
+  /** Returns the lines of the metrics on this home's jobs and migrations. */
+  jobMetrics?(): readonly string[];
+  /** Only a head has a history. */
+  readonly history?: Pick<History, 'viewFor'> | undefined;
 }

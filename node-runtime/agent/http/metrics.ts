@@ -1,4 +1,5 @@
 // Renders the response of GET /metrics.
+import { metric } from '../../base/prometheus.ts';
 import type { MemberState } from '../../model/member.ts';
 import type { AgentApi } from './agent-api.ts';
 
@@ -42,19 +43,9 @@ export function metricsText(api: AgentApi): string {
     ...Object.entries(api.counters()).flatMap(([name, value]) =>
       metric(name, 'counter', 'Count since the service started', [['', value]]),
     ),
+    ...(api.jobMetrics?.() ?? []),
     '',
   ].join('\n');
-}
-
-function metric(
-  name: string,
-  type: 'gauge' | 'counter',
-  help: string,
-  samples: readonly (readonly [labels: string, value: number])[],
-): string[] {
-  const full = `plumpos_${name}`;
-  const lines = samples.map(([labels, value]) => `${full}${labels === '' ? '' : `{${labels}}`} ${value}`);
-  return [`# HELP ${full} ${help}`, `# TYPE ${full} ${type}`, ...lines];
 }
 
 function label(text: string): string {

@@ -1,0 +1,16 @@
+// Validates the caller and the body of a request to the local HTTP API.
+import type { Decoder } from '../../base/decoder.ts';
+import { PlumpError } from '../../base/errors.ts';
+
+export function requireUid(uid: number | undefined): number {
+  if (uid === undefined) throw new PlumpError('PLUMP_DENIED', 'cannot determine the uid of the caller');
+  return uid;
+}
+
+export function decodeBody<T>(decode: Decoder<T>, body: unknown): T {
+  try {
+    return decode(body, 'the request');
+  } catch (error) {
+    throw new PlumpError('PLUMP_USAGE', (error as Error).message);
+  }
+}
