@@ -1,11 +1,21 @@
 // Sets up the network of each job: its namespace, its veth pair, the tunnel to its home and the routes between them.
 import { dlopen } from 'node:ffi';
-import { readdirSync, writeFileSync } from 'node:fs';
-import { messageOf } from '../../base/errors.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
-import { AsyncMemo } from '../../base/async-memo.ts';
+import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
+import { PlumpError } from '../../base/errors.ts';
 import { type NetworkNamespace, openNamespace, removeNamespace } from '../../linux/netns.ts';
-import type { RunCommand } from '../../linux/run-command.ts';
+import {
+  addAddress,
+  addRule,
+  addTunnel,
+  addVeth,
+  deleteLink,
+  deleteRoute,
+  deleteRule,
+  setLink,
+  setNeighbour,
+  setRoute,
+} from '../wire/rtnetlink.ts';
+import { RouteSocket } from './route-socket.ts';
 
 /** The overlay's MTU minus the tunnel header. */
 const MTU = 1380;
@@ -17,6 +27,8 @@ const GATEWAY = '169.254.1.1';
 /** The base numbers of a tunnel's two routing tables. Its interface index is added, and indexes grow with every job. */
 const TO_JOBS = 100_000;
 const TO_PEER = 2 ** 30;
+/** A veth that has not disappeared with its namespace after this time is deleted. */
+const DELETE_DELAY_MS = 3000;
 
 const { functions: libc } = dlopen(null, { if_nametoindex: { arguments: ['string'], return: 'u32' } });
 
@@ -41,22 +53,22 @@ function tunnelName(member: string): string {
   return `pj${groups.map((group) => group.padStart(4, '0')).join('')}`;
 }
 
-/** Manages the veth pairs, tunnels and routes in the overlay's namespace with `ip`. Every operation is idempotent. */
-export class JobLinks {
+/** Manages the veth pairs, tunnels and routes in the overlay's namespace. Every operation is idempotent. */
+export class JobLinks implements Disposable {
   readonly #overlay: NetworkNamespace;
+  readonly #overlayFd: number;
+  readonly #socket: RouteSocket;
   readonly #self: string;
-  readonly #run: RunCommand;
-  /** The routing tables that policy rules select for each incoming interface. */
-  readonly #rules = new AsyncMemo(async () => parseRules(await this.#ip(this.#overlay, ['-4', 'rule', 'show'])));
-  /** Serialises tunnel changes, because jobs that arrive together may need the same tunnel. */
-  readonly #tunnelWork = new SerialQueue();
   /** The tunnels that are known to be complete. An earlier agent may have been killed while it created one. */
   readonly #tunnels = new Set<string>();
+  /** The removed veths that may still exist, with the timers that delete them. */
+  readonly #removed = new Map<string, NodeJS.Timeout>();
 
-  constructor(overlay: NetworkNamespace, self: string, run: RunCommand) {
+  constructor(overlay: NetworkNamespace, self: string) {
     this.#overlay = overlay;
+    this.#overlayFd = openSync(overlay.path, 'r');
+    this.#socket = new RouteSocket(overlay);
     this.#self = self;
-    this.#run = run;
     // New interfaces forward all IPv4 packets. The overlay's firewall decides where a job may send them.
     overlay.run(() => {
       for (const [name, value] of [
@@ -69,22 +81,28 @@ export class JobLinks {
     });
   }
 
+  [Symbol.dispose](): void {
+    for (const veth of this.#removed.keys()) this.#deleteVeth(veth);
+    this.#socket[Symbol.dispose]();
+    closeSync(this.#overlayFd);
+  }
+
   /** Creates a new network namespace for a job. The outer end of its veth pair stays down. */
   async make({ namespace, veth }: JobLinkNames, address: string): Promise<void> {
-    await this.remove({ namespace, veth });
+    this.#deleteVeth(veth);
+    this.#deleteRules(veth);
+    if (existsSync(namespace)) removeNamespace(namespace);
     using inside = openNamespace(namespace);
     inside.run(() => writeFileSync('/proc/sys/net/ipv6/conf/default/disable_ipv6', '1'));
-    // Creating the pair from inside the job's namespace needs only one `ip` process for everything.
-    await this.#batch(
-      inside,
-      `link add eth0 address ${INNER_MAC} mtu ${MTU} type veth peer name ${veth} netns ${this.#overlay.path} address ${OUTER_MAC} mtu ${MTU}`,
-      'link set lo up',
-      `link set eth0 mtu ${MTU} up`,
-      `addr add ${address}/32 dev eth0`,
-      `route add ${GATEWAY} dev eth0 scope link`,
-      `route add default via ${GATEWAY}`,
-      `neigh replace ${GATEWAY} lladdr ${OUTER_MAC} dev eth0 nud permanent`,
-    );
+    using socket = new RouteSocket(inside);
+    socket.send(addVeth({ name: 'eth0', mac: INNER_MAC }, { name: veth, mac: OUTER_MAC }, this.#overlayFd, MTU));
+    const device = indexOf(inside, 'eth0');
+    socket.send(setLink('lo', 'up'));
+    socket.send(setLink('eth0', 'up'));
+    socket.send(addAddress(device, address));
+    socket.send(setRoute(GATEWAY, { device }));
+    socket.send(setRoute('default', { gateway: GATEWAY }));
+    socket.send(setNeighbour(device, GATEWAY, OUTER_MAC));
   }
 
   /**
@@ -92,90 +110,75 @@ export class JobLinks {
    * tunnel they follow this member's own routes.
    */
   async linkUp({ veth }: JobLinkNames, address: string, tunnel: string | undefined): Promise<void> {
-    const index = tunnel === undefined ? 0 : this.#indexOf(tunnel);
-    await this.#batch(
-      this.#overlay,
-      `link set ${veth} up`,
-      `neigh replace ${address} lladdr ${INNER_MAC} dev ${veth} nud permanent`,
-      `route replace ${address}/32 dev ${veth}${index === 0 ? '' : ` table ${TO_JOBS + index}`}`,
-      ...(index === 0 ? [] : await this.#rule(veth, TO_PEER + index)),
-    );
+    const device = indexOf(this.#overlay, veth);
+    const index = tunnel === undefined ? undefined : indexOf(this.#overlay, tunnel);
+    // The rule comes first, so that no packet of the job follows this member's own routes.
+    if (index !== undefined) this.#socket.send(addRule(veth, TO_PEER + index), 'EEXIST');
+    this.#socket.send(setLink(veth, 'up'));
+    this.#socket.send(setNeighbour(device, address, INNER_MAC));
+    this.#socket.send(setRoute(address, { device }, index === undefined ? undefined : TO_JOBS + index));
   }
 
   /** Disconnects the job's network. */
   async linkDown({ veth }: JobLinkNames): Promise<void> {
-    await this.#batch(this.#overlay, `link set ${veth} down`);
+    this.#socket.send(setLink(veth, 'down'));
   }
 
+  /**
+   * Deleting a link would block the agent for tens of milliseconds, so the veth is set down and the kernel deletes it
+   * together with the namespace. A socket with unsent data can keep the namespace alive, hence the timer.
+   */
   async remove({ namespace, veth }: JobLinkNames): Promise<void> {
-    if (this.#names().includes(veth))
-      await this.#batch(this.#overlay, `link del ${veth}`, ...(await this.#forgetRules(veth)));
+    if (!this.#removed.has(veth) && this.#socket.send(setLink(veth, 'down'), 'ENODEV'))
+      this.#removed.set(veth, setTimeout(() => this.#deleteVeth(veth), DELETE_DELAY_MS).unref());
+    this.#deleteRules(veth);
     removeNamespace(namespace);
   }
 
   /** Returns the name of the tunnel to a member, and creates the tunnel if it is missing. */
   async tunnel(member: string): Promise<string> {
     const name = tunnelName(member);
-    await this.#tunnelWork.run(async () => {
-      if (!this.#tunnels.has(name)) await this.#makeTunnel(name, member);
-      this.#tunnels.add(name);
-    });
-    return name;
-  }
-
-  async #makeTunnel(name: string, member: string): Promise<void> {
+    if (this.#tunnels.has(name)) return name;
     // Create it in the overlay's namespace. A tunnel that is moved there still looks for its peer in the original one.
-    const add = `link add ${name} type ip6tnl mode ip4ip6 local ${this.#self} remote ${member} encaplimit none`;
-    if (!this.#names().includes(name)) await this.#batch(this.#overlay, add);
-    const index = this.#indexOf(name);
-    await this.#batch(
-      this.#overlay,
-      `link set ${name} mtu ${MTU} up`,
-      `route replace default dev ${name} table ${TO_PEER + index}`,
-      ...(await this.#rule(name, TO_JOBS + index)),
-    );
+    this.#socket.send(addTunnel(name, this.#self, member), 'EEXIST');
+    const device = indexOf(this.#overlay, name);
+    this.#socket.send(setLink(name, 'up', MTU));
+    this.#socket.send(setRoute('default', { device }, TO_PEER + device));
+    this.#socket.send(addRule(name, TO_JOBS + device), 'EEXIST');
+    this.#tunnels.add(name);
+    return name;
   }
 
   /** Removes all tunnels except those to these members. */
   async keepTunnels(members: readonly string[]): Promise<void> {
     const needed = new Set(members.map(tunnelName));
-    const old = this.#names().filter((name) => TUNNEL.test(name) && !needed.has(name));
-    await this.#tunnelWork.run(async () => {
-      for (const name of old) {
-        this.#tunnels.delete(name);
-        await this.#batch(this.#overlay, `link del ${name}`, ...(await this.#forgetRules(name)));
-      }
-    });
+    for (const name of this.#names()) {
+      if (!TUNNEL.test(name) || needed.has(name)) continue;
+      this.#tunnels.delete(name);
+      this.#deleteRules(name);
+      this.#socket.send(deleteLink(name), 'ENODEV');
+    }
   }
 
   /** Routes a job's address at home. While the veth is down the route is a blackhole, which {@link linkUp} replaces. */
   async route(address: string, to: { readonly device: string } | 'nowhere'): Promise<void> {
-    const blackhole = `route replace blackhole ${address}/32`;
-    if (to === 'nowhere') return this.#batch(this.#overlay, blackhole);
-    try {
-      await this.#batch(this.#overlay, `route replace ${address}/32 dev ${to.device}`);
-    } catch (error) {
-      // The kernel refuses a route through an interface that is down.
-      if (!/not up|down/i.test(messageOf(error))) throw error;
-      await this.#batch(this.#overlay, blackhole);
-    }
+    // The kernel refuses a route through an interface that is down.
+    const isRouted =
+      to !== 'nowhere' &&
+      this.#socket.send(setRoute(address, { device: indexOf(this.#overlay, to.device) }), 'ENETDOWN');
+    if (!isRouted) this.#socket.send(setRoute(address, 'blackhole'));
   }
 
   /** Removes the route of a job's address at home. */
   async unroute(address: string): Promise<void> {
-    try {
-      await this.#ip(this.#overlay, ['-4', 'route', 'flush', 'exact', `${address}/32`]);
-    } catch (error) {
-      // The route disappeared with its veth after `ip` had listed it.
-      if (!/No such process/.test(messageOf(error))) throw error;
-    }
+    this.#socket.send(deleteRoute(address), 'ESRCH');
   }
 
   /** The veth interfaces of a job's copies on this machine, newest generation first. */
   vethsOf(id: string): string[] {
     const generation = (name: string) => Number(name.split('-')[1]);
     return this.#names()
-      .filter((name) => name.startsWith(`v${id}-`))
+      .filter((name) => name.startsWith(`v${id}-`) && !this.#removed.has(name))
       .toSorted((a, b) => generation(b) - generation(a));
   }
 
@@ -183,45 +186,20 @@ export class JobLinks {
     return this.#overlay.run(() => readdirSync('/proc/sys/net/ipv4/conf'));
   }
 
-  #indexOf(device: string): number {
-    return this.#overlay.run(() => libc.if_nametoindex(device));
+  #deleteVeth(veth: string): void {
+    clearTimeout(this.#removed.get(veth));
+    this.#removed.delete(veth);
+    this.#socket.send(deleteLink(veth), 'ENODEV');
   }
 
-  /** The `ip` command that routes packets from a device by a table, or none if that rule exists. */
-  async #rule(device: string, table: number): Promise<string[]> {
-    const rules = await this.#rules.get();
-    const tables = rules.get(device) ?? new Set();
-    if (tables.has(table)) return [];
-    rules.set(device, tables.add(table));
-    return [`rule add iif ${device} lookup ${table}`];
-  }
-
-  async #forgetRules(device: string): Promise<string[]> {
-    const rules = await this.#rules.get();
-    const tables = [...(rules.get(device) ?? [])];
-    rules.delete(device);
-    return tables.map((table) => `rule del iif ${device} lookup ${table}`);
-  }
-
-  async #batch(namespace: NetworkNamespace, ...commands: readonly string[]): Promise<void> {
-    try {
-      await namespace.run(() => this.#run('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` }));
-    } catch (error) {
-      // Part of the batch may have been applied, so the rules must be read again.
-      this.#rules.forget();
-      throw error;
-    }
-  }
-
-  #ip(namespace: NetworkNamespace, args: readonly string[]): Promise<string> {
-    return namespace.run(() => this.#run('ip', args));
+  /** An interface can have several rules: one for each tunnel that it has used. */
+  #deleteRules(device: string): void {
+    while (this.#socket.send(deleteRule(device), 'ENOENT'));
   }
 }
 
-/** Parses lines like `32765: from all iif v0a0b0c0d-1 lookup 200007`. A removed device is followed by `[detached]`. */
-function parseRules(text: string): Map<string, Set<number>> {
-  const rules = new Map<string, Set<number>>();
-  for (const [, device = '', table] of text.matchAll(/ iif (\S+) .*?lookup (\d+)/g))
-    rules.set(device, (rules.get(device) ?? new Set()).add(Number(table)));
-  return rules;
+function indexOf(namespace: NetworkNamespace, device: string): number {
+  const index = namespace.run(() => libc.if_nametoindex(device));
+  if (index === 0) throw new PlumpError('PLUMP_SYSTEM', `the interface ${device} does not exist in ${namespace.path}`);
+  return index;
 }

@@ -21,11 +21,15 @@ export async function openJobNetwork(file: string, self: string): Promise<JobNet
   await loadJobModules(runCommand);
   const namespace = openNamespace(file);
   await reachServers(namespace);
+  const links = new JobLinks(namespace, self);
   return {
     self,
     namespace,
-    links: new JobLinks(namespace, self, runCommand),
+    links,
     gate: new OverlayFirewall(nftLibrary(namespace)),
-    [Symbol.dispose]: () => namespace[Symbol.dispose](),
+    [Symbol.dispose]() {
+      links[Symbol.dispose]();
+      namespace[Symbol.dispose]();
+    },
   };
 }
