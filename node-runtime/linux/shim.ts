@@ -1,8 +1,8 @@
 // Runs the shim, the C program that launches, inspects, dumps and restores jobs.
-import { spawn } from 'node:child_process';
 import type { Duplex } from 'node:stream';
-import { PlumpError } from '../base/errors.ts';
+import { messageOf, PlumpError } from '../base/errors.ts';
 import { SHIM } from './native-program.ts';
+import { type Child, spawnChild } from './spawn.ts';
 
 /** One `key=value` record of the shim's input. Values are byte strings (latin1). */
 export type ShimRecord = readonly [key: string, value: string];
@@ -44,54 +44,52 @@ export interface ShimCall {
  * it has started by then, such as CRIU's children in the job's cgroup. If the call has a `channel`, an abort closes that
  * instead, and the kill follows after {@link GIVE_UP_MS}.
  */
-export function runShim({
-  args,
-  records = [],
-  input = '',
-  timeoutMs,
-  signal,
-  channel,
-  heard,
-  program = SHIM,
-}: ShimCall): Promise<ShimEnd> {
-  return new Promise((resolve, reject) => {
-    const env = { PATH: process.env['PATH'] ?? '' };
-    const extraStdio = channel ? (['pipe'] as const) : [];
-    const child = spawn(program, [...args], { stdio: ['pipe', 'pipe', 'pipe', ...extraStdio], cwd: '/', env });
-    const kill = () => void child.kill('SIGKILL');
-    // If the shim fails or is killed, its children may hang and keep its output open.
-    const hangUp = () => [child.stdout, child.stderr].forEach((stream) => void stream.destroy());
-    child.once('exit', (status) => status !== 0 && setTimeout(hangUp, OUTPUT_GRACE_MS).unref());
-    let timer = setTimeout(kill, timeoutMs);
-    channel?.(child.stdio[3] as Duplex, () => timer.refresh());
-    const abort = () => {
-      if (!channel) return kill();
-      child.stdio[3]?.destroy();
-      clearTimeout(timer);
-      timer = setTimeout(kill, GIVE_UP_MS);
-    };
-    signal?.addEventListener('abort', abort, { once: true });
-    if (signal?.aborted) abort();
-    const output = { out: '', err: '' };
-    const collect = (name: 'out' | 'err') => (chunk: string) => {
-      if (output[name].length < MAX_OUTPUT) output[name] += chunk;
-    };
-    child.stdout.setEncoding('latin1').on('data', collect('out'));
-    if (heard) child.stdout.on('data', heard);
-    child.stderr.setEncoding('latin1').on('data', collect('err'));
-    const done = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
-    };
-    child.on('error', (cause) => {
-      done();
-      reject(new PlumpError('PLUMP_SYSTEM', `cannot start ${program}: ${cause.message}`, { cause }));
-    });
-    child.on('close', (status) => {
-      done();
-      resolve({ status: status ?? undefined, ...output });
-    });
-    child.stdin.on('error', () => {});
-    child.stdin.end(Buffer.from(input + records.map(([key, value]) => `${key}=${value}\0`).join(''), 'latin1'));
+export async function runShim(call: ShimCall): Promise<ShimEnd> {
+  const { timeoutMs, signal, channel, heard } = call;
+  const child = startShim(call);
+  const [stdout, stderr, extra] = child.streams;
+  const kill = () => child.kill();
+  // If the shim fails or is killed, its children may hang and keep its output open.
+  const hangUp = () => [stdout, stderr].forEach((stream) => void stream?.destroy());
+  void child.exited.then(({ status }) => {
+    if (status !== 0) setTimeout(hangUp, OUTPUT_GRACE_MS).unref();
+    // A channel closes only when it is read to its end.
+    if (extra?.listenerCount('readable') === 0) extra.resume();
   });
+  let timer = setTimeout(kill, timeoutMs);
+  if (extra) channel?.(extra, () => timer.refresh());
+  const abort = () => {
+    if (!extra) return kill();
+    extra.destroy();
+    clearTimeout(timer);
+    timer = setTimeout(kill, GIVE_UP_MS);
+  };
+  signal?.addEventListener('abort', abort, { once: true });
+  if (signal?.aborted) abort();
+  const output = { out: '', err: '' };
+  const collect = (name: 'out' | 'err') => (chunk: string) => {
+    if (output[name].length < MAX_OUTPUT) output[name] += chunk;
+  };
+  stdout?.setEncoding('latin1').on('data', collect('out'));
+  if (heard) stdout?.on('data', heard);
+  stderr?.setEncoding('latin1').on('data', collect('err'));
+  const { status } = await child.closed;
+  clearTimeout(timer);
+  signal?.removeEventListener('abort', abort);
+  return { status, ...output };
+}
+
+function startShim({ args, records = [], input = '', channel, program = SHIM }: ShimCall): Child {
+  try {
+    return spawnChild({
+      file: program,
+      args,
+      env: { PATH: process.env['PATH'] ?? '' },
+      cwd: '/',
+      input: Buffer.from(input + records.map(([key, value]) => `${key}=${value}\0`).join(''), 'latin1'),
+      streams: channel ? 3 : 2,
+    });
+  } catch (cause) {
+    throw new PlumpError('PLUMP_SYSTEM', `cannot start ${program}: ${messageOf(cause)}`, { cause });
+  }
 }
