@@ -15,6 +15,8 @@ export const PORTS = {
   api: 7902,
   /** UDP, overlay only: the balancers' messages. */
   load: 7903,
+  /** TCP, overlay only: the images of migrations. */
+  images: 7905,
   /** TCP, overlay only: the relays' byte streams of jobs. */
   relay: 51822,
 } as const;

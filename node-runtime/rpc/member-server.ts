@@ -1,23 +1,15 @@
 // The server side of RPC between members: decodes each request and dispatches it to the host or home operations.
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { Server } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { HomeOps, HostOps, ImageReceiver } from '../model/guest-ops.ts';
-import { decodeGuestRef, type MemberLoad } from '../model/guest.ts';
-import { tokenText } from '../model/job-spec.ts';
+import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
-import {
-  callPath,
-  HOME_CALLS,
-  HOST_CALLS,
-  IMAGES_PATH,
-  LOAD_CALL,
-  type MemberCall,
-  TIME_CALL,
-} from '../model/member-api.ts';
+import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
 import { PORTS } from '../model/ports.ts';
-import { decompressed } from './compressed-stream.ts';
+import { createImageServer } from './image-server.ts';
+import { LineReader } from './line-reader.ts';
+import { encodeRefusal, formatLine, MAX_LINE_BYTES, parseLine, type RpcLine, valueOf } from './rpc-line.ts';
 import { SenderBounds } from './sender-bounds.ts';
 
 /** The operations that a member offers. `sender` is the caller's overlay address, which WireGuard authenticates. */
@@ -34,52 +26,76 @@ export interface MemberServerDeps {
   readonly log: Log;
 }
 
-const MAX_BODY_BYTES = 16 * 2 ** 20;
 const MAX_CONNECTIONS = 1024;
-const DRAIN_TIMEOUT_MS = 2000;
+/** A client closes its idle connection sooner, and sends heartbeats during a long call. */
+const IDLE_TIMEOUT_MS = 120_000;
 
-/** Serves the members' API at this member's overlay address. */
+/** Serves the members' API and receives images at this member's overlay address. */
 export function startMemberServer(deps: MemberServerDeps): AsyncDisposable {
   const bounds = new SenderBounds();
-  const server = createServer((request, response) => {
-    dispatch(deps, bounds, request).then(
-      (value) => send(response, 200, { value }),
-      (error: unknown) => fail(deps.log, request, response, error),
-    );
-  });
-  server.maxConnections = MAX_CONNECTIONS;
-  server.requestTimeout = 0;
-  server.keepAliveTimeout = 60_000;
-  bounds.watch(server);
-  server.on('error', (error) =>
-    deps.log.error('the RPC server cannot listen on the overlay', { error: error.message }),
-  );
-  deps.listenTcp(server, PORTS.api);
+  const sockets = new Set<Socket>();
+  const listen = (server: Server, port: number) => {
+    server.maxConnections = MAX_CONNECTIONS;
+    server.on('connection', (socket) => {
+      sockets.add(socket.once('close', () => sockets.delete(socket)));
+      bounds.admit(socket);
+    });
+    server.on('error', (error) => deps.log.error('cannot listen on the overlay', { port, error: error.message }));
+    deps.listenTcp(server, port);
+    return server;
+  };
+  const calls = createServer((socket) => serve(deps, bounds, socket));
+  const servers = [listen(calls, PORTS.api), listen(createImageServer(deps.images, deps.log), PORTS.images)];
   return {
     async [Symbol.asyncDispose]() {
-      const closed = new Promise((resolve) => server.close(resolve));
-      server.closeAllConnections();
-      await closed;
+      const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
+      for (const socket of sockets) socket.destroy();
+      await Promise.all(closed);
     },
   };
 }
 
-async function dispatch(deps: MemberServerDeps, bounds: SenderBounds, request: IncomingMessage): Promise<unknown> {
-  const sender = request.socket.remoteAddress ?? '';
-  const url = new URL(request.url ?? '/', 'http://member');
-  if (request.method !== 'POST')
-    throw new PlumpError('PLUMP_PROTOCOL', `RPC requests must use POST, not ${request.method}`);
-  if (url.pathname === IMAGES_PATH)
-    // The connection stays open when the receiver stops reading, so that the sender gets the error response.
-    return receiveImages(deps.images, sender, url.searchParams, request.iterator({ destroyOnReturn: false }));
-  const name = url.pathname.slice(callPath('').length);
-  const args = async (call: MemberCall) =>
-    call.args(parse(await bounds.read(sender, request, MAX_BODY_BYTES), name), name);
-  if (name === 'load') return args(LOAD_CALL).then(() => deps.load());
-  if (name === 'time') return args(TIME_CALL).then(() => deps.wall());
-  if (name === 'keep') return deps.keep(sender, (await args(REPLICATE_CALL))[0] as SettingsReplica);
+/** Answers the requests of one connection. A line that is not a request closes it. */
+function serve(deps: MemberServerDeps, bounds: SenderBounds, socket: Socket): void {
+  const sender = socket.remoteAddress ?? '';
+  const reader = new LineReader();
+  const respond = (id: number, word: string, value: unknown) => {
+    // A sender that does not read its responses gets no more of its requests read.
+    if (socket.writable && !socket.write(formatLine(id, word, value))) socket.pause();
+  };
+  const handle = (line: RpcLine) =>
+    bounds
+      .run(sender, line.json.length, () => dispatch(deps, sender, line))
+      .then(
+        (value) => respond(line.id, 'ok', value),
+        (error: unknown) => {
+          deps.log.debug('refused an RPC request', { name: line.word, from: sender, error: messageOf(error) });
+          respond(line.id, 'error', encodeRefusal(error));
+        },
+      );
+  socket.setNoDelay(true).setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
+  socket.on('error', () => {}).on('drain', () => socket.resume());
+  socket.once('close', () => bounds.buffer(sender, -reader.buffered));
+  socket.on('data', (chunk: Buffer) => {
+    const before = reader.buffered;
+    const lines = reader.push(chunk).map(parseLine);
+    const fits = bounds.buffer(sender, reader.buffered - before) && reader.buffered <= MAX_LINE_BYTES;
+    if (!fits || lines.includes(undefined)) return void socket.destroy();
+    for (const line of lines) if (line !== undefined) void handle(line);
+  });
+}
+
+async function dispatch(deps: MemberServerDeps, sender: string, line: RpcLine): Promise<unknown> {
+  const name = line.word;
+  const args = (call: MemberCall) => call.args(valueOf(line, `the request ${name}`), name);
+  if (name === 'keep') return deps.keep(sender, args(REPLICATE_CALL)[0] as SettingsReplica);
+  if (name === 'load' || name === 'time') {
+    args(name === 'load' ? LOAD_CALL : TIME_CALL);
+    return name === 'load' ? deps.load() : deps.wall();
+  }
   const [call, ops] = callOf(deps, sender, name);
-  return (ops() as Record<string, Operation>)[name]?.(...(await args(call)));
+  const decoded = args(call);
+  return (ops() as Record<string, Operation>)[name]?.(...decoded);
 }
 
 type Operation = (...args: readonly unknown[]) => Promise<unknown>;
@@ -87,45 +103,5 @@ type Operation = (...args: readonly unknown[]) => Promise<unknown>;
 function callOf(deps: MemberServerDeps, sender: string, name: string): readonly [MemberCall, () => object] {
   if (Object.hasOwn(HOST_CALLS, name)) return [HOST_CALLS[name as keyof HostOps], () => deps.host(sender)];
   if (Object.hasOwn(HOME_CALLS, name)) return [HOME_CALLS[name as keyof HomeOps], () => deps.home(sender)];
-  throw new PlumpError('PLUMP_PROTOCOL', `unknown RPC operation '${name.slice(0, 40)}'`);
-}
-
-function parse(body: Buffer, name: string): unknown {
-  try {
-    return JSON.parse(body.toString('utf8'));
-  } catch {
-    throw new PlumpError('PLUMP_PROTOCOL', `${name}: the request body is not valid JSON`);
-  }
-}
-
-async function receiveImages(
-  images: ImageReceiver,
-  sender: string,
-  query: URLSearchParams,
-  body: AsyncIterable<Uint8Array>,
-): Promise<undefined> {
-  const given = { home: query.get('home'), id: query.get('id'), generation: Number(query.get('generation')) };
-  const token = tokenText(query.get('token') ?? undefined, 'token');
-  const receive = query.get('part') === 'memory' ? images.receiveMemory : images.receive;
-  await receive.call(images, decodeGuestRef(given, 'images'), sender, token, decompressed(body));
-  return undefined;
-}
-
-function send(response: ServerResponse, status: number, content: unknown): void {
-  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(content));
-}
-
-function fail(log: Log, request: IncomingMessage, response: ServerResponse, error: unknown): void {
-  const known = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
-  log.debug('refused an RPC request', {
-    url: request.url,
-    from: request.socket.remoteAddress,
-    error: messageOf(error),
-  });
-  if (response.headersSent) return void response.destroy();
-  send(response, 400, { error: { code: known, message: messageOf(error) } });
-  if (request.complete) return;
-  // Drain the unread body so that it does not block the connection, and close the connection if it never ends.
-  request.resume();
-  setTimeout(() => request.complete || request.socket.destroy(), DRAIN_TIMEOUT_MS).unref();
+  throw new PlumpError('PLUMP_PROTOCOL', `unknown RPC operation '${name}'`);
 }

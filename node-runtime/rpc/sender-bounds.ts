@@ -1,50 +1,47 @@
-// Limits the connections and memory that one member can use in the RPC server, so that it cannot starve the others.
-import type { Server } from 'node:net';
+// Limits the connections, calls and memory that one member can use in the RPC server, so that it cannot starve others.
+import type { Socket } from 'node:net';
 import { PlumpError } from '../base/errors.ts';
-import { withIdleTimeout } from '../base/idle-timeout.ts';
 
-/** Concurrent connections per member. A well-behaved client needs a quarter of this. */
+/** Concurrent connections per member. A well-behaved client needs one, and one more for each migration. */
 const MAX_CONNECTIONS = 128;
-/** The total size of one member's request bodies that are being read. */
+/** Concurrent calls per member. A well-behaved client has a few for each job. */
+const MAX_CALLS = 4096;
+/** The total size of one member's requests that are being read or carried out. */
 const MAX_BYTES = 64 * 2 ** 20;
-/** A request body must arrive completely within this time. */
-const BODY_TIMEOUT_MS = 30_000;
 
-/** Counts the connections and buffered bytes of each sender. */
+/** Counts the connections, calls and buffered bytes of each sender. */
 export class SenderBounds {
   readonly #connections = new Map<string, number>();
+  readonly #calls = new Map<string, number>();
   readonly #bytes = new Map<string, number>();
 
-  /** Closes each new connection that exceeds its sender's limit. */
-  watch(server: Server): void {
-    server.on('connection', (socket) => {
-      const sender = socket.remoteAddress ?? '';
-      if (add(this.#connections, sender, 1) > MAX_CONNECTIONS) socket.destroy();
-      socket.once('close', () => add(this.#connections, sender, -1));
-    });
+  /** Counts a new connection, and closes it if it exceeds its sender's limit. */
+  admit(socket: Socket): void {
+    const sender = socket.remoteAddress ?? '';
+    if (add(this.#connections, sender, 1) > MAX_CONNECTIONS) socket.destroy();
+    socket.once('close', () => add(this.#connections, sender, -1));
+  }
+
+  /** Adds to the bytes that are held for a sender, and returns whether they are within the limit. */
+  buffer(sender: string, bytes: number): boolean {
+    return add(this.#bytes, sender, bytes) <= MAX_BYTES;
   }
 
   /**
-   * Reads a whole request body.
-   * @throws PlumpError PLUMP_PROTOCOL if it exceeds `maxBytes` or the sender's total, PLUMP_TIMEOUT if it does not end
+   * Carries out a call whose request has this size.
+   * @throws PlumpError PLUMP_REFUSED if the sender's calls exceed a limit
    */
-  async read(sender: string, body: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
-    const chunks: Buffer[] = [];
-    let length = 0;
+  async run(sender: string, bytes: number, call: () => Promise<unknown>): Promise<unknown> {
+    const fits = this.buffer(sender, bytes);
     try {
-      for await (const chunk of withIdleTimeout(body, { idleMs: BODY_TIMEOUT_MS, totalMs: BODY_TIMEOUT_MS })) {
-        length += chunk.length;
-        const all = add(this.#bytes, sender, chunk.length);
-        if (length > maxBytes || all > MAX_BYTES)
-          throw new PlumpError(
-            'PLUMP_PROTOCOL',
-            `RPC request too large: the limit is ${maxBytes} bytes, and ${MAX_BYTES} for all requests of a member`,
-          );
-        chunks.push(chunk);
-      }
-      return Buffer.concat(chunks);
+      if (add(this.#calls, sender, 1) <= MAX_CALLS && fits) return await call();
+      throw new PlumpError(
+        'PLUMP_REFUSED',
+        `a member may have ${MAX_CALLS} calls of ${MAX_BYTES} bytes in all at once`,
+      );
     } finally {
-      add(this.#bytes, sender, -length);
+      add(this.#calls, sender, -1);
+      this.buffer(sender, -bytes);
     }
   }
 }

@@ -25,9 +25,9 @@ const OUTER = `{ "pj*", "v*", "${HOME_EXIT}" }`;
 
 /**
  * Returns the body of the table for `nft -f`.
- * The input chain accepts replies and, from members, gossip, load reports, RPC, relays, ping, job tunnels, and NFS
- * where a port is open to that member. The NFS rules precede the rule for established connections, so that closing a
- * port also cuts its existing connections.
+ * The input chain accepts replies and, from members, gossip, load reports, RPC, images, relays, ping, job tunnels,
+ * and NFS where a port is open to that member. The NFS rules precede the rule for established connections, so that
+ * closing a port also cuts its existing connections.
  * The forward chain passes only packets with a job's address on that job's interfaces. A job can never reach the
  * overlay itself.
  * @param prefix the first four groups of the cluster's IPv6 prefix
@@ -48,7 +48,7 @@ function filterRules(prefix: string): string {
     iifname "${OVERLAY_DEVICE}" ${nfs} reject with tcp reset
     ct state established,related accept
     ${member} udp dport { ${PORTS.gossip}, ${PORTS.load} } accept
-    ${member} tcp dport { ${PORTS.api}, ${PORTS.relay} } accept
+    ${member} tcp dport { ${PORTS.api}, ${PORTS.images}, ${PORTS.relay} } accept
     ${member} meta l4proto ${IPIP} accept
     ${member} icmpv6 type echo-request accept
   }

@@ -1,11 +1,12 @@
 // Tests the RPC server against a compromised member. WireGuard authenticates her address, which is ::1 here; the other
 // members are fd00::1 and so on. None of her requests may affect a job that she neither owns nor hosts.
 import { once } from 'node:events';
-import { request } from 'node:http';
 import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
 import test, { type ExecutionContext } from 'ava';
 import { makeLog } from '#runtime/base/log.ts';
 import { HOME_CALLS, HOST_CALLS } from '#runtime/model/member-api.ts';
+import { PORTS } from '#runtime/model/ports.ts';
 import { startMemberServer } from '#runtime/rpc/member-server.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 import { MoveRoom } from '../../helpers/move-room/move-room.ts';
@@ -15,7 +16,6 @@ const TOKEN = 'a'.repeat(32);
 const log = makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false });
 
 interface Answer {
-  readonly status: number;
   readonly code: string | undefined;
   readonly value: unknown;
 }
@@ -29,7 +29,7 @@ async function victim(t: ExecutionContext) {
   await room.clock.passGently(3000);
   let listening: Server | undefined;
   const server = startMemberServer({
-    listenTcp: (item) => void (listening = item.listen(0, '::1')),
+    listenTcp: (item, port) => void (port === PORTS.api && (listening = item.listen(0, '::1'))),
     host: (sender) => room.member('n1').gate.for(sender),
     home: (sender) => room.home.opsFor(sender),
     wall: () => 0,
@@ -47,14 +47,14 @@ async function victim(t: ExecutionContext) {
     return server[Symbol.asyncDispose]();
   });
 
-  const ask = async (name: string, body: string, method = 'POST'): Promise<Answer> => {
-    const sent = request({ host: '::1', port, method, path: `/v1/${name}`, agent: false });
-    sent.end(body);
-    const [response] = (await once(sent, 'response')) as [NodeJS.ReadableStream & { statusCode: number }];
-    let text = '';
-    for await (const chunk of response) text += String(chunk);
-    const answer = JSON.parse(text) as { value?: unknown; error?: { code: string } };
-    return { status: response.statusCode, code: answer.error?.code, value: answer.value };
+  const ask = async (name: string, body: string): Promise<Answer> => {
+    const socket = connect(port, '::1');
+    socket.write(`7 ${name} ${body}\n`);
+    const [line] = (await once(createInterface(socket), 'line')) as [string];
+    socket.destroy();
+    const [, word, json] = /^7 (ok|error) (.*)$/.exec(line) ?? [];
+    const value: unknown = json ? JSON.parse(json) : undefined;
+    return word === 'ok' ? { code: undefined, value } : { code: (value as Answer).code, value: undefined };
   };
   /** Asserts that the job still runs on n1, and that its home agrees. */
   const untouched = async () => {
@@ -95,7 +95,7 @@ test('a compromised member can neither list nor affect the guest of another home
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
   for (const [name, args] of Object.entries(ARGUMENTS)) {
     const answer = await ask(name, JSON.stringify([ref, ...args]));
-    t.deepEqual([answer.status, answer.code], [400, 'PLUMP_DENIED'], name);
+    t.is(answer.code, 'PLUMP_DENIED', name);
   }
   t.deepEqual((await ask('list', '[]')).value, []);
   await untouched();
@@ -172,7 +172,7 @@ test('replayed requests cannot revive a discarded copy, even with the right toke
 });
 
 test('malformed requests get a protocol error, and later requests are still served', async (t) => {
-  const { ask, untouched } = await victim(t);
+  const { port, ask, untouched } = await victim(t);
   const bodies = [
     '',
     'null',
@@ -194,21 +194,24 @@ test('malformed requests get a protocol error, and later requests are still serv
   for (const name of [...Object.keys(HOST_CALLS), ...Object.keys(HOME_CALLS), 'load'])
     for (const body of bodies) {
       if (body === '[]' && (name === 'list' || name === 'load')) continue;
-      const { status, code } = await ask(name, body);
-      t.deepEqual([status, code], [400, 'PLUMP_PROTOCOL'], `${name} ${body.slice(0, 40)}`);
+      t.is((await ask(name, body)).code, 'PLUMP_PROTOCOL', `${name} ${body.slice(0, 40)}`);
     }
-  for (const name of ['', 'constructor', '__proto__', 'toString', 'images', 'images?home=::1&id=x'])
+  for (const name of ['constructor', '__proto__', 'toString', 'images'])
     t.is((await ask(name, '[]')).code, 'PLUMP_PROTOCOL', name);
-  t.is((await ask('list', '', 'GET')).code, 'PLUMP_PROTOCOL');
+  for (const line of ['\n', 'list []\n', '1  []\n', 'POST /v1/list HTTP/1.1\r\n']) {
+    const socket = opened(port);
+    socket.write(line);
+    await closed(socket);
+  }
   t.deepEqual((await ask('load', '[]')).value, { runnable: 1, cpus: 2, freeBytes: 3 });
   await untouched();
 });
 
-test('an endless request body is cut off, and excess connections are refused', async (t) => {
+test('an endless request is cut off, and excess connections are refused', async (t) => {
   const { port, ask, untouched } = await victim(t);
   const endless = opened(port);
-  endless.write('POST /v1/list HTTP/1.1\r\nhost: m\r\ntransfer-encoding: chunked\r\n\r\n');
-  const piece = Buffer.concat([Buffer.from('100000\r\n'), Buffer.alloc(2 ** 20, 32), Buffer.from('\r\n')]);
+  endless.write('1 list ');
+  const piece = Buffer.alloc(2 ** 20, 32);
   const more = () => {
     while (!endless.destroyed && endless.write(piece));
   };

@@ -1,6 +1,6 @@
 // Tests the RPC client and server together over the loopback interface.
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import test from 'ava';
 import { makeLog } from '#runtime/base/log.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -27,9 +27,9 @@ async function member({ receive, ...operations }: Partial<HostOps> & { receive?:
   const names = ['reserve', 'start', 'go', 'discard', 'list'];
   const host = { ...Object.fromEntries(names.map((name) => [name, record(name)])), ...operations };
   const received: string[] = [];
-  let listening: Server | undefined;
+  const listening = new Map<number, Server>();
   const server = startMemberServer({
-    listenTcp: (listener) => void (listening = listener.listen(0, '::1')),
+    listenTcp: (listener, port) => void listening.set(port, listener.listen(0, '::1')),
     host: (sender) => (calls.push(['sender', sender]), host as unknown as HostOps),
     home: () => ({ exited: record('exited'), takeAway: record('takeAway') }) as unknown as HomeOps,
     load: async () => ({ runnable: 1, cpus: 2, freeBytes: 3, figures: FIGURES }),
@@ -47,10 +47,16 @@ async function member({ receive, ...operations }: Partial<HostOps> & { receive?:
     },
     log,
   });
-  if (listening?.listening !== true) await once(listening as Server, 'listening');
-  const { port } = (listening as unknown as Server).address() as AddressInfo;
-  const client = new MemberClient({ connectTcp: () => connect(port, '::1'), nameOf: () => 'n1' });
-  return { calls, received, client, server };
+  await Promise.all([...listening.values()].map((listener) => once(listener, 'listening')));
+  const ports = new Map([...listening].map(([port, listener]) => [port, (listener.address() as AddressInfo).port]));
+  const sockets: Socket[] = [];
+  const connectTcp = (_address: string, port: number) => {
+    const socket = connect(ports.get(port) ?? 0, '::1');
+    sockets.push(socket);
+    return socket;
+  };
+  const client = new MemberClient({ connectTcp, nameOf: () => 'n1' });
+  return { calls, received, client, server, sockets };
 }
 
 test("calls arrive with their arguments and the sender's address", async (t) => {
@@ -89,6 +95,41 @@ test('refusals keep their reason, invalid data is rejected, and a stopped server
   const silent = { code: 'PLUMP_UNREACHABLE', message: /^n1 does not answer \(connect ECONNREFUSED / };
   await t.throwsAsync(client.host('::1').go(ref), silent);
   client[Symbol.dispose]();
+});
+
+test('calls share one connection, and a slow call does not delay the others', async (t) => {
+  const slow = Promise.withResolvers<void>();
+  const { client, server, sockets } = await member({ go: () => slow.promise });
+  const going = client.host('::1').go(ref);
+  const times = await Promise.all(Array.from({ length: 200 }, () => client.time('::1')));
+  t.deepEqual(new Set(times), new Set([1_234_567_890_123]));
+  slow.resolve();
+  await going;
+  t.is(sockets.length, 1);
+  client[Symbol.dispose]();
+  await server[Symbol.asyncDispose]();
+});
+
+test('a call is repeated on a new connection if the held one was reset', async (t) => {
+  const { client, server, sockets } = await member({});
+  await client.time('::1');
+  const time = client.time('::1');
+  sockets[0]?.destroy(new Error('read ECONNRESET'));
+  t.is(await time, 1_234_567_890_123);
+  t.is(sockets.length, 2);
+  client[Symbol.dispose]();
+  await server[Symbol.asyncDispose]();
+});
+
+test('a connection that has become silent is replaced after a timeout', async (t) => {
+  const { client, server, sockets } = await member({});
+  await client.time('::1');
+  sockets[0]?.pause();
+  await t.throwsAsync(client.time('::1'), { code: 'PLUMP_UNREACHABLE', message: /time timed out after 2 s/ });
+  t.is(await client.time('::1'), 1_234_567_890_123);
+  t.true(sockets[0]?.destroyed);
+  client[Symbol.dispose]();
+  await server[Symbol.asyncDispose]();
 });
 
 test('a source that cannot reach the target is reported as a timeout, and is not retried', async (t) => {
