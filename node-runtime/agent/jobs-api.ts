@@ -2,7 +2,7 @@
 import os from 'node:os';
 import { sleep, type Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
-import type { Queued } from '../home/core/home.ts';
+import type { Queued } from '../home/core/job-queue.ts';
 import type { Job } from '../job/core/job.ts';
 import { maskOfNames } from '../home/core/job-mask.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
@@ -14,6 +14,7 @@ import type {
   MoveReport,
   PlaceView,
   JobPolicyRequest,
+  QueueView,
   SweepReport,
   WhyView,
 } from '../model/job.ts';
@@ -37,6 +38,7 @@ export interface JobsApiDeps {
 /** `wait` is a long poll. It answers after this time even if the job has not ended, and the client asks again. */
 const WAIT_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 200;
+const AT_LIMIT = 'it waits for other jobs of this home to end (plumpos ctl set jobs)';
 
 /** Jobs are addressed by their deputy's PID. `uid` is the caller, who must be the job's owner or root. */
 export class JobsApi {
@@ -54,6 +56,13 @@ export class JobsApi {
     return [...running.map((job) => withStoppedState(home.view(job))), ...home.queued().map(queuedView)].filter(mine);
   }
 
+  queue(uid: number): QueueView {
+    const { home } = this.#jobs();
+    const queued = home.queued().map(queuedView);
+    const running = home.jobs().filter((job) => job.end === undefined).length;
+    return { length: queued.length, running, jobs: queued.filter((view) => uid === 0 || view.uid === uid) };
+  }
+
   async guests(): Promise<HostedView[]> {
     const { guests } = this.#jobs();
     return (await this.#hosted(guests.list())).map((view) => this.#hostedView(view));
@@ -68,6 +77,8 @@ export class JobsApi {
   }
 
   async why(uid: number, pid: number): Promise<WhyView> {
+    const queued = this.#queued(uid, pid);
+    if (queued) return { reasons: [queued.waitsFor === 'limit' ? AT_LIMIT : 'it waits for a free CPU'], members: [] };
     return await this.#jobs().home.why(this.#find(uid, pid));
   }
 

@@ -29,10 +29,10 @@ export class Arrivals {
     }
   }
 
-  /** Stops counting a guest, because it is now measured or will not arrive. */
-  end(key: string): void {
+  /** Stops counting a guest, because it is now measured or will not arrive. Returns whether it was counted. */
+  end(key: string): boolean {
     this.#arriving.get(key)?.finish();
-    this.#arriving.delete(key);
+    return this.#arriving.delete(key);
   }
 
   /** Stops counting all guests that are no longer arriving. */

@@ -1,74 +1,36 @@
 // Connects the pure balancer to a real member: measures the machine, carries the datagrams, and asks the homes of
 // jobs to migrate them.
-import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
 import type { BalanceHost } from './core/balance-host.ts';
 import { Balancer } from './core/balancer.ts';
 import type { JobFacts } from './core/job-choice.ts';
-import { JobMeters, type MachineCpu } from './core/job-meters.ts';
+import { JobMeters } from './core/job-meters.ts';
 import { CLOSED_KNOBS, type Knobs } from './core/knobs.ts';
 import { MemoryGrowth } from './core/memory-growth.ts';
 import { type MemoryState, shortMemory } from './core/memory-pressure.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { figuresIn } from './core/node-load.ts';
 import { BALANCE, type BalanceSettings } from './core/settings.ts';
-import type { ReservedPlacement, HomeBalance } from '../home/core/home-context.ts';
+import type { CpuSlot, ReservedPlacement, HomeBalance, SlotRequest } from '../home/core/home-context.ts';
 import { shareOf } from '../job/core/fair-share.ts';
 import { maskAllows } from '../home/core/job-mask.ts';
 import type { Job } from '../job/core/job.ts';
-import type { Decay } from '../model/decay.ts';
 import type { OffloadRequest, OffloadResult, GuestRef, Reservation } from '../model/guest.ts';
-import type { HomeOps } from '../model/guest-ops.ts';
 import type { LoadFigures } from '../model/load-figures.ts';
 import { type AskReason, FIELD, type Handle, type LoadMessage } from '../model/load-message.ts';
-import type { NodeView } from '../model/member.ts';
 import { decodeLoad, encodeLoad } from './wire/datagram.ts';
 import { Arrivals } from './arrivals.ts';
+import { awaitSlot } from './await-slot.ts';
 import { type GuestReading, guestKey } from './guest-readings.ts';
 import { type LocalJob, localJob } from './local-job.ts';
+import type { MemberBalanceDeps } from './member-balance-deps.ts';
 import { MemberBook } from './member-book.ts';
 import { PastMoves } from './past-moves.ts';
-
-/** The state of this machine, read once a second. */
-export interface MachineReading {
-  readonly cpu: MachineCpu;
-  readonly memory: MemoryState;
-  readonly guests: readonly GuestReading[];
-}
 
 /** A member's load and the age of that information. */
 export interface KnownLoad {
   readonly figures: LoadFigures;
   readonly ageMs: number;
-}
-
-export interface MemberBalanceDeps {
-  /** The overlay address of this member. */
-  readonly self: string;
-  members(): readonly NodeView[];
-  read(): MachineReading;
-  cpus(): number;
-  /** Returns the speed of one CPU; 10 000 is the reference. */
-  speed(): number;
-  knobs(): Knobs;
-  /** Returns this member's `setdecay` setting. */
-  decay(): Decay;
-  /** Returns how many concurrent migrations a home allows to or from one member. */
-  moves(): number;
-  /** Sends a datagram to an overlay address. Never throws. */
-  send(to: string, bytes: Buffer): void;
-  /** Closes the socket. */
-  close?(): void;
-  /** Returns the overlay addresses of the members that host jobs of this home. */
-  hosts(): ReadonlySet<string>;
-  /** Returns the RPC interface of a member in its role as a home. */
-  homeOf(member: string): HomeOps;
-  /** The version of the first entry; see `BalancerDeps`. */
-  readonly firstVersion: number;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly log: Log;
 }
 
 /** The reply timeout allows for busy or slow PCs. A round ends earlier once all members have replied. */
@@ -154,14 +116,18 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     return isOwn ? reserve().then(() => void this.#placed.set(ref.id, this.#deps.clock.now())) : reserve();
   }
 
-  /** Records that a guest ended here. */
+  /** Records that a guest ended here or is being removed, which frees its slot. It may be called repeatedly. */
   ended(ref: GuestRef): void {
-    this.#meters.remove(guestKey(ref));
-    this.#arrivals.end(guestKey(ref));
-    this.#balancer.emptier();
+    const arrived = this.#arrivals.end(guestKey(ref));
+    if (this.#meters.remove(guestKey(ref), arrived) && !this.#closed) this.#balancer.emptier();
   }
 
-  /** Chooses where a job of this home starts. Resolves to undefined if the balancer does not know enough. */
+  /** A quiet member knows nothing about the CPUs of the others, so its jobs do not wait. */
+  async awaitSlot(request: SlotRequest, signal: AbortSignal): Promise<CpuSlot | undefined> {
+    return this.#knobs().quiet ? undefined : await awaitSlot(this.#balancer, this.#book, request, signal);
+  }
+
+  /** Places a job of this home that has no slot. Resolves to undefined if the balancer does not know enough. */
   place(job: Job, memoryBytes: number): Promise<ReservedPlacement | undefined> {
     const { clock, self } = this.#deps;
     if (this.#knobs().quiet || clock.now() - this.#lastReceivedMs > BALANCE.maxAgeMs) return Promise.resolve(undefined);

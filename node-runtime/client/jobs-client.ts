@@ -8,6 +8,7 @@ import type {
   MoveReport,
   PlaceView,
   JobPolicyRequest,
+  QueueView,
   SweepReport,
   WhyView,
 } from '../model/job.ts';
@@ -15,6 +16,7 @@ import type {
 /** The operations on jobs. All of them go through this machine's agent. */
 export interface JobsClient {
   list(): Promise<readonly JobView[]>;
+  queue(): Promise<QueueView>;
   guests(): Promise<readonly HostedView[]>;
   places(): Promise<readonly PlaceView[]>;
   why(pid: number): Promise<WhyView>;
@@ -46,6 +48,7 @@ const decodeJob: Decoder<JobView> = object({
   id: text(),
   uid: integer(),
   state: choice('queued', 'starting', 'running', 'stopped', 'moving', 'lost', 'ended'),
+  waitsFor: optional(choice('cpu', 'limit')),
   host: text(),
   atHome: boolean,
   moves: integer(),
@@ -61,6 +64,8 @@ const decodeJob: Decoder<JobView> = object({
   status: optional(integer()),
   text: optional(text()),
 });
+
+const decodeQueue: Decoder<QueueView> = object({ length: integer(), running: integer(), jobs: list(decodeJob) });
 
 const decodeHosted: Decoder<HostedView> = object({
   home: text(),
@@ -99,6 +104,7 @@ export function jobsClient(request: SendRequest): JobsClient {
   const post = (path: string, body: unknown, ms?: number) => request('POST', path, body, ms);
   return {
     list: async () => list(decodeJob)(await request('GET', '/v1/jobs'), 'jobs'),
+    queue: async () => decodeQueue(await request('GET', '/v1/queue'), 'the queue'),
     guests: async () => list(decodeHosted)(await request('GET', '/v1/guests'), 'guests'),
     places: async () => list(decodePlace)(await request('GET', '/v1/places'), 'places'),
     why: async (pid) => decodeWhy(await post('/v1/jobs/why', { pid }), 'the reasons'),

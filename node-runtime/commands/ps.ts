@@ -3,7 +3,7 @@ import pLimit from 'p-limit';
 import { EXIT, messageOf } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
-import type { HostedView, JobView, WhyView } from '../model/job.ts';
+import type { HostedView, JobView, QueueView, WhyView } from '../model/job.ts';
 import { bytesText } from '../terminal/bytes.ts';
 import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
@@ -36,6 +36,8 @@ job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux 
     const all = await jobs.list();
     if (!values.why) {
       io.out(values.json ? `${JSON.stringify(all)}\n` : jobsText(all));
+      if (!values.json && io.terminal && all.some(({ state }) => state === 'queued'))
+        io.err(queueText(await jobs.queue()));
       return EXIT.done;
     }
     const rows = await pLimit(MAX_CONCURRENT_QUERIES).map(all, async (job) => {
@@ -63,6 +65,12 @@ export function jobsText(jobs: readonly JobView[], { use = false } = {}): string
   ]);
   const titles = ['PID', 'HOST', 'STATE', ...(use ? ['%CPU'] : []), 'CPU', 'MEMORY', 'STARTED', 'NMIGS', 'COMMAND'];
   return tableText([titles, ...rows]);
+}
+
+/** Summarises the queue, which may also hold jobs of other users. */
+export function queueText({ length, running, jobs }: QueueView): string {
+  const others = length > jobs.length ? ` (${length - jobs.length} of other users)` : '';
+  return `this home has ${running} running and ${length} queued${others}; 'plumpos run --now' skips the wait for a CPU`;
 }
 
 /** A job with the reasons that it cannot move: its own (`why`) and those of each other member. */

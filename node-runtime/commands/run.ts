@@ -28,10 +28,12 @@ export const runVerb = defineVerb({
   details: `\
 The program gets your files, user, environment, working directory and terminal. run exits with its status: 128+n
 after signal n, 126 if it is not executable, 127 if it is not found, 125 if PlumpOS itself failed or the job was lost.
+A job waits in the queue until a CPU is free, unless it has --now, --on or --home, or is in a terminal's foreground.
 NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M or 2G, TIME like 90s, 10m or 2h.
 --cpujob, --iojob and --decay are hints for the balancer, like the openMosix commands cpujob to fastdecay.`,
   examples: [
     'plumpos run awk -f prime.awk numbers.txt',
+    'for i in $(seq 200); do plumpos run ./sim $i & done; wait',
     'plumpos run --on n1 sleep 60 & plumpos ps',
     'plumpos run --on n1,n3 --mem 2G -- ./simulate --steps 1000',
     'pid=$(plumpos run --detach make -C /home/me/world); plumpos wait $pid',
@@ -39,7 +41,11 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
   options: {
     on: { type: 'string', value: 'NODE,…', help: 'start the job on one of these members, and keep it on them' },
     home: { type: 'flag', help: 'start the job here; it may be moved later' },
-    best: { type: 'flag', help: 'start the job on the least busy member that has enough memory (the default)' },
+    best: {
+      type: 'flag',
+      help: 'wait for a free CPU, and start the job on the fastest member that has one (the default)',
+    },
+    now: { type: 'flag', help: 'do not wait for a free CPU; start the job where it is slowed down least' },
     only: { type: 'string', value: 'NODE,…', help: 'allow only these members, at the start and later' },
     not: { type: 'string', value: 'NODE,…', help: 'exclude these members, at the start and later' },
     mem: {

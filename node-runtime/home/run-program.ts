@@ -76,7 +76,9 @@ export async function runProgram(
     used,
     hostNetwork: request.hostNetwork,
     wish: { where, nomig, cpuBaseline, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
+    now: request.now,
     withdrawn,
+    onWait: () => say('waiting', ''),
     onQueued: (ahead) =>
       say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
   });

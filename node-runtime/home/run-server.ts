@@ -5,20 +5,20 @@ import { createServer, type Socket } from 'node:net';
 import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { FAILURE_STATUS } from '../job/core/job.ts';
-import type { StartAnswer } from './core/launch.ts';
+import { execStatus, type StartAnswer } from './core/launch.ts';
 import { type DeputyRequest, decodeDeputyRequest, type RunRequest } from './wire/decode.ts';
 import { type Caller, callerOf } from './linux/caller.ts';
 
 export interface RunServerDeps {
   readonly socketPath: string;
-  /** @param say sends the deputy a `queued` or `note` line before the answer */
+  /** @param say sends the deputy a line before the answer */
   run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
   /** Returns a message for the user, if there is one. */
   ended(id: string, token: string, status: number): string | undefined;
 }
 
-/** Sends a line for the user's terminal. */
-export type Say = (kind: 'queued' | 'note', text: string) => void;
+/** Sends a line for the user's terminal. `waiting` has no text, and lets `--detach` return before the job starts. */
+export type Say = (kind: 'queued' | 'note' | 'waiting', text: string) => void;
 
 const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** Must exceed the length of the job queue, because each waiting deputy keeps a connection open. */
@@ -29,10 +29,6 @@ const MAX_PER_USER = { connections: 4500, bytes: 128 * 2 ** 20 } as const;
 const SHORT_REQUEST = { connections: 500, bytes: 1024 } as const;
 /** The timeout for receiving a request. A deputy sends it immediately. */
 const REQUEST_TIMEOUT_MS = 60_000;
-const NOEXEC_STATUS = 126;
-const NOTFOUND_STATUS = 127;
-const ENOENT = 2;
-const ENOTDIR = 20;
 
 /** Listens on run.sock, which every local user may connect to. */
 export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposable> {
@@ -125,8 +121,7 @@ async function perform(
   if ('job' in answer) return say('ok', `${answer.job.id} ${answer.job.deputy.token}`);
   const { exec = 0, text = 'it cannot be started' } = answer.exec;
   const program = request.run.program.argv[0] ?? '';
-  const absent = exec === ENOENT || exec === ENOTDIR;
-  say('fail', `${absent ? NOTFOUND_STATUS : NOEXEC_STATUS} ${printable(program)}: ${text}`);
+  say('fail', `${execStatus(exec)} ${printable(program)}: ${text}`);
 }
 
 /** The deputy prints a single line, so the hint follows in parentheses. */

@@ -14,6 +14,8 @@ export interface JobView {
   readonly id: string;
   readonly uid: number;
   readonly state: JobState;
+  /** What a queued job waits for: a free CPU, or its turn under `plumpos ctl set jobs`. */
+  readonly waitsFor?: 'cpu' | 'limit';
   /** Name of the member it is on. */
   readonly host: string;
   readonly atHome: boolean;
@@ -36,6 +38,16 @@ export interface JobView {
   readonly status?: number;
   /** Why PlumpOS ended it. */
   readonly text?: string;
+}
+
+/** The queue of this home. The counts include the jobs of all users. */
+export interface QueueView {
+  /** The number of queued jobs. */
+  readonly length: number;
+  /** The number of jobs that have left the queue and have not ended. */
+  readonly running: number;
+  /** The caller's queued jobs in order of arrival. Root sees those of all users. */
+  readonly jobs: readonly JobView[];
 }
 
 /** A change to the policy of a running job. Members are named as the user typed them. */

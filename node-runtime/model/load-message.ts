@@ -39,9 +39,9 @@ export const FLAG = {
 
 /**
  * Why a member requests capacity: to spread load, to spread load after earlier requests failed (`stuck`), because of
- * memory pressure, because it is leaving, or to start a job.
+ * memory pressure, because it is leaving, to start a job at once, or for queued jobs that wait for a free CPU (`slot`).
  */
-export const ASK_REASONS = ['load', 'stuck', 'memory', 'leave', 'start'] as const;
+export const ASK_REASONS = ['load', 'stuck', 'memory', 'leave', 'start', 'slot'] as const;
 export type AskReason = (typeof ASK_REASONS)[number];
 
 /** A balancer message. `entries` is a flat array ({@link FIELD}) that begins with the sender's own entry. */
@@ -75,6 +75,13 @@ export type LoadMessage =
 
 /** Sequence numbers of unrequested offers, which the offering member chooses, start here. Requests use lower ones. */
 export const OFFER = 0x8000_0000;
+/** A request for slots has this sequence number plus the memory of each job in MB. Other requests use lower ones. */
+export const SLOT = 0x4000_0000;
+export const MAX_SLOT_MB = OFFER - SLOT - 1;
+
+export function isSlot(seq: number): boolean {
+  return seq >= SLOT && seq < OFFER;
+}
 
 /** Maximum size of a load datagram. With IPv6 and UDP headers it fits into the overlay's MTU of 1420. */
 export const LOAD_DATAGRAM_BYTES = 1200;

@@ -45,6 +45,7 @@ export class BalancedRoom {
       hosts,
       balance: {
         home: {
+          awaitSlot: (request, signal) => at('home').awaitSlot(request, signal),
           place: (job, bytes) => at('home').place(job, bytes),
           allows: (member) => at('home').allows(member),
           shareAt: (member) => at('home').shareAt(member),
@@ -64,10 +65,11 @@ export class BalancedRoom {
     return found;
   }
 
-  /** Starts `count` jobs, one after the other. */
+  /** Starts `count` jobs one after the other, without waiting for free CPUs. */
   async start(where: string, count: number): Promise<Job[]> {
     const jobs: Job[] = [];
-    for (let i = 0; i < count; i++) jobs.push(await this.room.run(where, { pid: 1000 + this.room.home.jobs().length }));
+    for (let i = 0; i < count; i++)
+      jobs.push(await this.room.run(where, { pid: 1000 + this.room.home.jobs().length, now: true }));
     return jobs;
   }
 

@@ -20,6 +20,7 @@ const decodeNice = object({ pid, nice: integer(-20, 19) });
 /** The caller's uid decides which jobs it may see and control. */
 export const JOB_ROUTES: readonly Route[] = [
   { method: 'GET', path: '/v1/jobs', run: (api, { uid }) => ({ json: api.jobs.list(requireUid(uid)) }) },
+  { method: 'GET', path: '/v1/queue', run: (api, { uid }) => ({ json: api.jobs.queue(requireUid(uid)) }) },
   { method: 'GET', path: '/v1/guests', run: async (api) => ({ json: await api.jobs.guests() }) },
   { method: 'GET', path: '/v1/places', run: async (api) => ({ json: await api.jobs.places() }) },
   { method: 'GET', path: '/v1/moves', run: (api) => ({ json: api.jobs.moves() }) },

@@ -1,9 +1,9 @@
 // The target's side of probe and reserve: answers requests for capacity and offers capacity to overloaded members.
-import { type Handle, type LoadMessage, OFFER } from '../../model/load-message.ts';
+import { type Handle, isSlot, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { type BalanceContext, demandIn } from './balance-context.ts';
 import type { ClusterEstimate } from './cluster-estimate.ts';
 import { admissibleJobs } from './capacity.ts';
-import { betterOff, capacity, slowness, type CpuDemand } from './slowness.ts';
+import { BUSY_CPU, betterOff, capacity, hasOneTooMany, slowness, type CpuDemand } from './slowness.ts';
 import { knowsBetter } from './targets.ts';
 
 /** The weight of a CPU-bound job. Offers are made for jobs of this weight. */
@@ -22,11 +22,14 @@ interface Crowded {
 /** Decides how many jobs of other members this member accepts, and reserves capacity for them. */
 export class Admission {
   readonly #context: BalanceContext;
+  readonly #hasQueue: () => boolean;
   #offerSeq = OFFER;
   #offeredMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: BalanceContext) {
+  /** @param hasQueue returns whether queued jobs of any home wait for this member's slots */
+  constructor(context: BalanceContext, hasQueue: () => boolean) {
     this.#context = context;
+    this.#hasQueue = hasQueue;
   }
 
   /** Reserves as much of the requested capacity as possible and replies. A refusal is a grant of zero jobs. */
@@ -41,13 +44,13 @@ export class Admission {
     if (!sent && jobs > 0) reservations.release(from, seq, jobs);
   }
 
-  /** Drops expired reservations. A member that requested one and left it unused is penalized; an offer is not. */
+  /** Drops expired reservations. A member that left a grant unused is penalized, unless it was an offer or a slot. */
   expire(): void {
     const { reservations, backoff, refused, clock } = this.#context;
     const now = clock.now();
     for (const { from, seq } of reservations.expire(now))
-      if (seq < OFFER) backoff.failed(from, now);
-      else refused.set(from, now + DECLINED_MS);
+      if (seq >= OFFER) refused.set(from, now + DECLINED_MS);
+      else if (!isSlot(seq)) backoff.failed(from, now);
   }
 
   /** Offers capacity to one overloaded member, if this member has any to spare. */
@@ -98,6 +101,15 @@ export class Admission {
   #admissible(request: Parameters<typeof admissibleJobs>[0]): number {
     const context = this.#context;
     const own = context.promised();
+    // While jobs are queued, every CPU stays busy anyway. A migration then helps only a job that has to share one.
+    const isForLoad = request.reason === 'load' || request.reason === 'stuck';
+    if (
+      isForLoad &&
+      !hasOneTooMany(request.from, request.weight) &&
+      this.#hasQueue() &&
+      own.work >= BUSY_CPU * own.cpus
+    )
+      return 0;
     const there = {
       own,
       freeMB: context.freeMB(),
@@ -108,12 +120,16 @@ export class Admission {
     return admissibleJobs(request, there, context.settings);
   }
 
-  /** Picks a random member whose jobs would be better off here, weighted by its excess work. */
+  /**
+   * Picks a member whose jobs would be better off here. One whose jobs share CPUs is drawn at random, weighted by its
+   * excess work. Otherwise it is the slowest one, because its job is likely to be the last of a batch to end.
+   */
   #chooseCrowded(own: CpuDemand, { mean, scale }: ClusterEstimate): Crowded | undefined {
     const { view, settings, random, knobs, host } = this.#context;
     const now = this.#context.clock.now();
     const minSlowness = settings.minGain * slowness(own.work + CPU_BOUND, own.cpus, own.speed);
     let chosen: Crowded | undefined;
+    let slowest: Crowded | undefined;
     let totalExcess = 0;
     for (const table of [view.crowded, view.sample])
       for (let slot = 0; slot < table.size; slot++) {
@@ -124,12 +140,16 @@ export class Admission {
         // An entry of the crowded table represents one member, and an entry of the sample represents many.
         if (table === view.sample && view.crowded.slotOf(member) >= 0) continue;
         const demand = table.demandAt(slot);
-        if (!betterOff(demand, own, CPU_BOUND, settings)) continue;
+        if (demand.work < BUSY_CPU || !betterOff(demand, own, CPU_BOUND, settings)) continue;
+        if (!hasOneTooMany(demand, CPU_BOUND)) {
+          if (slowest === undefined || demand.speed < slowest.demand.speed) slowest = { member, demand };
+          continue;
+        }
         const above = Math.max(100, demand.work - mean * capacity(demand)) * (table === view.sample ? scale : 1);
         totalExcess += above;
         if (random() * totalExcess < above) chosen = { member, demand };
       }
-    return chosen;
+    return chosen ?? slowest;
   }
 
   #grant(seq: number, jobs: number, weight: number): LoadMessage {

@@ -82,7 +82,8 @@ export class BalanceContext {
   /** Returns this member's smoothed demand, which decides whether jobs leave. */
   measured(): CpuDemand {
     // The smoothed value may still include jobs that left since the last measurement.
-    return this.demandOf(Math.min(this.meter.mean, this.host.work() - (this.host.passingWork?.() ?? 0)));
+    const smoothed = Math.max(this.meter.mean, this.meter.sustained);
+    return this.demandOf(Math.min(smoothed, this.host.work() - (this.host.passingWork?.() ?? 0)));
   }
 
   /** Returns this member's demand including the jobs that are migrating to it. */

@@ -1,16 +1,19 @@
 // The entry point of the balancing algorithm: dispatches ticks, datagrams and job events to its parts.
-import { type Handle, type LoadMessage, OFFER } from '../../model/load-message.ts';
+import { type Handle, isSlot, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { LoadProber } from './load-prober.ts';
 import { BalanceContext, type BalancerDeps, demandIn, takesOnlyOwn } from './balance-context.ts';
 import type { Knobs } from './knobs.ts';
 import { Offloader } from './offloader.ts';
+import { SlotQueue } from './slot-queue.ts';
+import { Slots } from './slots.ts';
 import { type NewJob, type StartPlace, Starter } from './starter.ts';
 import { CPU_BOUND, Admission } from './admission.ts';
+import type { Slot, WaitingJob } from './waiting-jobs.ts';
 
 /**
- * The balancer of one member: load gossip, placement of new jobs, and migration by probe and reserve. There is no
- * master; each member decides from its own measurements and from gossip. The clock, the randomness and the member are
- * passed in, so the simulator runs this same class.
+ * The balancer of one member: load gossip, the queue and placement of new jobs, and migration by probe and reserve.
+ * There is no master; each member decides from its own measurements and from gossip. The clock, the randomness and the
+ * member are passed in, so the simulator runs this same class.
  */
 export class Balancer implements Disposable {
   readonly #context: BalanceContext;
@@ -18,22 +21,27 @@ export class Balancer implements Disposable {
   readonly #offloader: Offloader;
   readonly #admission: Admission;
   readonly #starter: Starter;
+  readonly #slots: Slots;
+  readonly #queue: SlotQueue;
 
   constructor(deps: BalancerDeps) {
     this.#context = new BalanceContext(deps);
     this.#prober = new LoadProber(this.#context);
     this.#offloader = new Offloader(this.#context, this.#prober);
-    this.#admission = new Admission(this.#context);
+    this.#slots = new Slots(this.#context);
+    this.#queue = new SlotQueue(this.#context, this.#slots);
+    this.#admission = new Admission(this.#context, () => this.#slots.wanted || !this.#queue.isEmpty);
     this.#starter = new Starter(this.#context, this.#prober);
   }
 
-  /** Runs once per period: measures the load, gossips to one member, then offloads jobs or offers capacity. */
+  /** Runs once per period: measures the load, gossips to one member, fills free slots, and balances the rest. */
   tick(): void {
     const { host, meter } = this.#context;
     this.#context.nextVersion();
     meter.update(host.work());
     this.#admission.expire();
     this.#gossip();
+    this.#fillSlots();
     this.#offloader.consider();
     this.#admission.offer();
   }
@@ -53,16 +61,31 @@ export class Balancer implements Disposable {
       case 'pull':
         return;
       case 'ask':
-        return this.#admission.handleRequest(from, message);
+        return (isSlot(message.seq) ? this.#slots : this.#admission).handleRequest(from, message);
       case 'grant':
+        if (isSlot(message.seq)) return this.#queue.granted(from, message);
         return message.seq < OFFER ? this.#prober.granted(from, message) : this.#offered(from, message);
       case 'release':
         reservations.release(from, message.seq, message.jobs);
-        return message.seq < OFFER ? undefined : this.#admission.declined(from);
+        if (message.seq >= OFFER) return this.#admission.declined(from);
+        if (!isSlot(message.seq)) return this.#fillSlots();
+        this.#slots.forget(from);
+        return this.emptier();
     }
   }
 
-  /** Chooses the member on which a new job of this home starts. */
+  /** Queues a new job of this home until a slot is free. Disposing the result withdraws it. */
+  enqueue(job: WaitingJob): Disposable {
+    return this.#queue.add(job);
+  }
+
+  /** Returns a slot on which no job will start. */
+  releaseSlot(slot: Slot): void {
+    this.#queue.release(slot);
+    this.#fillSlots();
+  }
+
+  /** Chooses the member for a new job of this home that starts without waiting for a slot. */
   place(job: NewJob, done: (place: StartPlace) => void): void {
     this.#starter.place(job, done);
   }
@@ -77,9 +100,10 @@ export class Balancer implements Disposable {
     return reservation && (() => reservations.finishArrival(reservation.weight, reservation.memoryMB));
   }
 
-  /** Handles a job that ended or left. An idle member advertises that at once instead of waiting for the next tick. */
+  /** Handles a job that ended or left. Its slot goes to a queued job. A member that stays idle advertises that. */
   emptier(): void {
-    if (this.#context.host.work() < CPU_BOUND) {
+    this.#fillSlots();
+    if (this.#context.promised().work < CPU_BOUND) {
       this.#context.nextVersion();
       for (let i = 0; i < IDLE_NOTIFICATIONS; i++) this.#gossip();
     }
@@ -128,6 +152,8 @@ export class Balancer implements Disposable {
     this.#context.reservations.forget(member);
     this.#context.backoff.forget(member);
     this.#offloader.forget(member);
+    this.#slots.forget(member);
+    this.#queue.forget(member);
   }
 
   setKnobs(knobs: Knobs): void {
@@ -143,6 +169,13 @@ export class Balancer implements Disposable {
   [Symbol.dispose](): void {
     this.#prober[Symbol.dispose]();
     this.#offloader[Symbol.dispose]();
+    this.#queue[Symbol.dispose]();
+  }
+
+  /** This home's own jobs get its free slots before those of other homes do. */
+  #fillSlots(): void {
+    this.#queue.dispatch();
+    this.#slots.serve();
   }
 
   /** Pushes the known load entries to one random member. */

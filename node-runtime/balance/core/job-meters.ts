@@ -126,12 +126,16 @@ export class JobMeters<T extends JobReading> {
     return this.#jobs.get(key)?.demand !== undefined;
   }
 
-  /** Removes a job that ended or left. */
-  remove(key: string): void {
+  /**
+   * Removes a job that ended or left, and returns whether it was here.
+   * @param wasHere the job ran even if no reading showed it. Its CPU time must not count as background demand.
+   */
+  remove(key: string, wasHere = false): boolean {
     const job = this.#jobs.get(key);
-    if (job === undefined) return;
-    this.#gone += job.demand ?? UNMEASURED;
+    if (job === undefined && !wasHere) return false;
+    this.#gone += job?.demand ?? UNMEASURED;
     this.#jobs.delete(key);
+    return true;
   }
 
   /**

@@ -12,9 +12,14 @@ export class LoadMeter {
   mean = 0;
   /** The advertised load. Only the simulator's MOSIX rule uses it. */
   advertised = 0;
+  /** The load that the last two measurements both reached. Unlike a single peak, it counts in full. */
+  sustained = 0;
+  #previous = 0;
 
   /** @param work the CPU demand in the last second */
   update(work: number): void {
+    this.sustained = Math.min(work, this.#previous);
+    this.#previous = work;
     this.mean = work > this.mean ? (5 * this.mean + 3 * work) / 8 : work;
     this.advertised = work > this.advertised ? work : (7 * this.advertised + work) / 8;
   }

@@ -1,5 +1,5 @@
 // The sender's side of probe and reserve: requests capacity from several members and collects their grants.
-import { FIELD, type Handle, type LoadMessage, OFFER } from '../../model/load-message.ts';
+import { FIELD, type Handle, type LoadMessage, SLOT } from '../../model/load-message.ts';
 import { type BalanceContext, demandIn, takesOnlyOwn } from './balance-context.ts';
 import type { Grant } from './grants.ts';
 import type { BalanceSettings } from './settings.ts';
@@ -36,7 +36,7 @@ export class LoadProber {
    */
   ask(best: readonly Handle[], others: readonly Handle[], question: ProbeRequest, done: Round['done']): boolean {
     const { settings, clock } = this.#context;
-    const seq = (this.#seq = (this.#seq + 1) % OFFER);
+    const seq = (this.#seq = (this.#seq + 1) % SLOT);
     const waiting = new Map<Handle, boolean>();
     const entries = this.#context.entry();
     for (const member of new Set([...best, ...others])) {

@@ -8,7 +8,7 @@ import { bestFitting, chooseJobs, type JobFacts, mayLeave, relieves } from './jo
 import { gains, movableJobs, demandFor } from './movable-jobs.ts';
 import { freeSlots } from './move-cost.ts';
 import { delegation } from './capacity.ts';
-import { capacity, hasOneTooMany } from './slowness.ts';
+import { BUSY_CPU, capacity, hasOneTooMany } from './slowness.ts';
 import { bestKnown } from './targets.ts';
 
 /** The maximum number of members asked in one round, and of jobs in one request. */
@@ -158,7 +158,7 @@ export class Offloader {
   /** Returns the number of jobs above this member's share, or 1 if a job would clearly be better off elsewhere. */
   #excess(): number {
     const own = this.#context.measured();
-    if (own.work < 100 || this.#context.host.members() < 2) return 0;
+    if (own.work < BUSY_CPU || this.#context.host.members() < 2) return 0;
     const estimate = this.#context.estimate();
     const share = (estimate.mean * capacity(own)) / 100;
     // The estimated mean only approaches the real one, so almost a whole job counts as one.

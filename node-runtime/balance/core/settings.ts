@@ -40,6 +40,10 @@ export interface BalanceSettings {
   readonly roundMs: number;
   /** An unused reservation expires after this time. */
   readonly reserveMs: number;
+  /** A request for slots stands at a member for this long, unless the home repeats it. */
+  readonly standingMs: number;
+  /** If none of a user's queued jobs has started for this long, one starts without a slot. */
+  readonly stallMs: number;
   /** The memory per job that an offer reserves. Larger jobs need a request. */
   readonly offeredMB: number;
   /** The total rate of offers that a crowded member should receive. */
@@ -84,6 +88,8 @@ export const BALANCE: BalanceSettings = {
   askRandom: 2,
   roundMs: 25,
   reserveMs: 5000,
+  standingMs: 15_000,
+  stallMs: 30_000,
   offeredMB: 64,
   offersPerSecond: 28,
   drainS: 8,

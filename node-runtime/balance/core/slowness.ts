@@ -31,6 +31,8 @@ export function slowness(work: number, cpus: number, speed: number): number {
 
 /** The fraction of a job that is ignored in comparisons, because measurements are no more accurate. */
 const ROUNDING = 0.25;
+/** A CPU-bound job is measured at this demand or more. */
+export const BUSY_CPU = 100 * (1 - ROUNDING);
 
 /** Returns whether the CPUs would still be fully used without one job of this weight. */
 export function hasOneTooMany({ work, cpus }: Omit<CpuDemand, 'speed'>, weight: number): boolean {

@@ -19,6 +19,8 @@ export class Measures {
   slowestMoveS = 0;
   finished = 0;
   lost = 0;
+  /** When the latest job ended (s). */
+  lastEndS = 0;
   /** Since when the cluster has been balanced (s), or undefined if it is not. */
   balancedSinceS: number | undefined;
   /** The longest time that it was unbalanced (s). */
@@ -29,7 +31,7 @@ export class Measures {
   /** The sum over all samples of the highest load divided by the ideal load. */
   #imbalances = 0;
   #samples = 0;
-  /** The sum over all finished jobs of their run time divided by their time alone on a reference CPU. */
+  /** The sum over all finished jobs of their wait and run time divided by their time alone on a reference CPU. */
   #slowdowns = 0;
   readonly #idleSince: Float64Array;
   readonly #recent = new Map<SimJob, number[]>();
@@ -50,8 +52,9 @@ export class Measures {
 
   ended(job: SimJob, now: number): void {
     this.finished++;
+    this.lastEndS = now / 1000;
     this.#recent.delete(job);
-    this.#slowdowns += (now - job.startedMs) / 1000 / job.wholeS;
+    this.#slowdowns += (now - job.submittedMs) / 1000 / job.wholeS;
   }
 
   get slowdown(): number {

@@ -1,6 +1,7 @@
 // The interface between a simulated member and its balancing policy.
 import type { BalanceHost } from '../core/balance-host.ts';
 import type { NewJob, StartPlace } from '../core/starter.ts';
+import type { WaitingJob } from '../core/waiting-jobs.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Handle, LoadMessage } from '../../model/load-message.ts';
 
@@ -8,6 +9,8 @@ import type { Handle, LoadMessage } from '../../model/load-message.ts';
 export interface MemberAgent extends Disposable {
   tick(): void;
   receive(from: Handle, message: LoadMessage): void;
+  /** Missing if the policy has no queue. */
+  enqueue?(job: WaitingJob): Disposable;
   place(job: NewJob, done: (place: StartPlace) => void): void;
   arriving(from: Handle, seq: number): (() => void) | undefined;
   emptier(): void;

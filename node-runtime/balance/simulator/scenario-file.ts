@@ -56,6 +56,7 @@ const decodeFile = object({
       memoryMB: optional(amount),
       use: optional(positive),
       placed: optional(boolean),
+      now: optional(boolean),
     }),
   ),
   events: optional(
@@ -63,6 +64,7 @@ const decodeFile = object({
   ),
   liars: optional(list(object({ member: integer(1, MAX_MEMBERS), how: choice('refuses', 'starves') }))),
   move: optional(object({ fixedS: amount, linkMBs: optional(positive) })),
+  startS: optional(amount),
   loss: optional(share),
   seconds: optional(integer(1, MAX_SECONDS)),
 });
@@ -128,6 +130,7 @@ function complete(file: Decoded<typeof decodeFile>): Scenario {
     events: file.events ?? [],
     liars: file.liars ?? [],
     move: { fixedS: file.move?.fixedS ?? 1, linkMBs: file.move?.linkMBs ?? Number.POSITIVE_INFINITY },
+    ...(file.startS === undefined ? {} : { startS: file.startS }),
     loss: file.loss ?? 0,
     seconds: file.seconds ?? 600,
   };

@@ -24,6 +24,8 @@ export interface JobGroup {
   readonly use: number;
   /** Whether the jobs are placed at their start. Otherwise they start at home and can only migrate. */
   readonly placed: boolean;
+  /** Whether placed jobs start at once, as with `run --now`, instead of waiting for a free CPU. */
+  readonly now?: boolean | undefined;
 }
 
 /** A scheduled change of a member's state. */
@@ -50,6 +52,8 @@ export interface Scenario {
   readonly liars: readonly Liar[];
   /** A migration takes a fixed time plus the transfer of the job's memory. */
   readonly move: { readonly fixedS: number; readonly linkMBs: number };
+  /** The seconds for which a placed job holds its slot before it computes. The default is 0. */
+  readonly startS?: number | undefined;
   /** The fraction of datagrams that are lost. */
   readonly loss: number;
   /** The maximum duration. A static scenario ends earlier, shortly after it is balanced. */

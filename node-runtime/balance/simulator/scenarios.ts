@@ -40,7 +40,7 @@ function mixedSpeeds(): Scenario {
   };
 }
 
-/** Three homes start about a hundred jobs at once in a lightly loaded cluster. The jobs are placed at their start. */
+/** Three homes start about a hundred jobs at once in a lightly loaded cluster. The jobs wait for free CPUs. */
 function flashCrowd(): Scenario {
   return {
     ...NOTHING,
@@ -59,7 +59,7 @@ function flashCrowd(): Scenario {
       })),
     ],
     move: GIGABIT,
-    seconds: 240,
+    seconds: 360,
   };
 }
 
@@ -73,7 +73,7 @@ function rollingReboot(): Scenario {
     ...NOTHING,
     name: 'reboot',
     members: [{ ...PC, count: 10 }],
-    jobs: [{ ...JOB, count: 30, toS: 10, memoryMB: 64, placed: true }],
+    jobs: [{ ...JOB, count: 30, toS: 10, memoryMB: 64, placed: true, now: true }],
     events,
     move: GIGABIT,
     seconds: 300,
@@ -139,6 +139,19 @@ function mix(): Scenario {
   };
 }
 
+/** Equal jobs that one user starts at once on the fastest of four unequal PCs, like `bench balance --only makespan`. */
+function unequalPcs(name: string, count: number): Scenario {
+  return {
+    ...NOTHING,
+    name,
+    members: [10_000, 7500, 5800, 5000].map((speed) => ({ ...PC, speed })),
+    jobs: [{ ...JOB, count, fromS: 5, toS: 5, cpuS: [60, 60], placed: true }],
+    move: SECOND,
+    startS: 0.3,
+    seconds: 700,
+  };
+}
+
 /** The built-in scenarios by name. */
 export const SCENARIOS: Readonly<Record<string, () => Scenario>> = {
   '2/2': () => allOnOne(2, 2),
@@ -152,4 +165,6 @@ export const SCENARIOS: Readonly<Record<string, () => Scenario>> = {
   liar: lyingMembers,
   evening,
   mix,
+  batch: () => unequalPcs('batch', 24),
+  tail: () => unequalPcs('tail', 4),
 };

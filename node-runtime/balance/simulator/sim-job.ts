@@ -14,6 +14,8 @@ export class SimJob implements JobFacts {
   readonly resting = false;
   readonly ttyMs = Number.NEGATIVE_INFINITY;
   readonly mayBeOn = undefined;
+  /** When the user asked for the job, and when it began to run. */
+  submittedMs = 0;
   startedMs = 0;
   movedMs = Number.NEGATIVE_INFINITY;
   movedBeforeMs = Number.NEGATIVE_INFINITY;

@@ -37,6 +37,8 @@ export class SimMember implements BalanceHost {
   readonly inFlight = { count: 0, memoryMB: 0 };
   /** The number of jobs that are migrating here. */
   incoming = 0;
+  /** The jobs whose home this is and that have neither ended nor been lost. */
+  readonly ownJobs = new Set<SimJob>();
   readonly #world: SimWorld;
   readonly #makeAgent: MakeAgent;
   #bootCount = 0;
@@ -72,6 +74,7 @@ export class SimMember implements BalanceHost {
 
   powerOff(): void {
     this.on = false;
+    this.ownJobs.clear();
     this.#bootCount++;
     this.agent?.[Symbol.dispose]();
     this.agent = undefined;

@@ -28,14 +28,17 @@ export interface SimResult {
   readonly most_moves_in_a_minute: number;
   readonly finished: number;
   readonly lost: number;
-  /** The mean run time of a job as a multiple of its time alone on a reference CPU, or 0 if no job ended. */
+  /** A job's mean wait and run time as a multiple of its time alone on a reference CPU, or 0 if no job ended. */
   readonly slowdown: number;
+  /** When the last job ended, or null if some jobs did not. */
+  readonly makespan_s: number | null;
   readonly seconds: number;
 }
 
 /** Assembles the result after `seconds` of simulated time. */
 export function simResult(scenario: Scenario, measures: Measures, network: SimNetwork, seconds: number): SimResult {
   const members = scenario.members.reduce((sum, group) => sum + group.count, 0);
+  const jobs = scenario.jobs.reduce((sum, group) => sum + group.count, 0);
   return {
     convergence_s: rounded(isDynamic(scenario) ? measures.unbalancedS : (measures.balancedSinceS ?? null), 1),
     moves: measures.moves,
@@ -52,6 +55,7 @@ export function simResult(scenario: Scenario, measures: Measures, network: SimNe
     finished: measures.finished,
     lost: measures.lost,
     slowdown: rounded(measures.slowdown, 2),
+    makespan_s: rounded(measures.finished === jobs ? measures.lastEndS : null, 1),
     seconds: rounded(seconds, 1),
   };
 }

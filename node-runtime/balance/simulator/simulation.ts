@@ -2,6 +2,7 @@
 import { STARVATION, wasStarved } from '../../job/core/fair-share.ts';
 import { seededRandom } from '../../base/seeded-random.ts';
 import type { Handle } from '../../model/load-message.ts';
+import type { StartPlace } from '../core/starter.ts';
 import { liarAgent } from './liar-agent.ts';
 import { POLL_INTERVAL_MS, Measures } from './measures.ts';
 import type { MakeAgent } from './member-agent.ts';
@@ -130,7 +131,7 @@ export class Simulation implements SimWorld {
       this.#arrive(job, target);
       if (this.#scenario.liars.length > 0) this.#scheduleStarvationCheck(job, target);
     } else if (fromLives) this.#arrive(job, from);
-    else this.measures.lost++;
+    else this.#lose(job);
     if (fromLives) from.agent?.moveEnded(target.handle, targetLives);
   }
 
@@ -148,27 +149,50 @@ export class Simulation implements SimWorld {
       const wholeS = group.cpuS === undefined ? minS : minS + this.random() * (maxS - minS);
       const facts = { weight: 100 * group.use, memoryMB: group.memoryMB, wholeS };
       const job = new SimJob(this.#jobs++, home, facts);
-      if (atS === 0) this.#start(job, group.placed);
-      else this.clock.after(atS * 1000, () => this.#start(job, group.placed));
+      if (atS === 0) this.#submit(job, group);
+      else this.clock.after(atS * 1000, () => this.#submit(job, group));
     }
   }
 
-  #start(job: SimJob, placed: boolean): void {
+  #submit(job: SimJob, { placed, now }: JobGroup): void {
     const home = this.#members[job.home] as SimMember;
     if (!home.on || home.starves) return;
-    job.startedMs = this.clock.now();
+    job.submittedMs = job.startedMs = this.clock.now();
+    home.ownJobs.add(job);
     if (!placed) return this.#arrive(job, home);
     const { weight, memoryMB } = job;
-    home.agent?.place({ weight, memoryMB, mayBeOn: undefined }, ({ member, seq }) => {
-      const place = this.#members[member] as SimMember;
-      const landed = seq === undefined || !place.on ? undefined : place.agent?.arriving(job.home, seq);
-      // If the target refuses after all, the job starts at home.
-      const there = landed === undefined ? home : place;
+    const place = () => home.agent?.place({ weight, memoryMB, mayBeOn: undefined }, (at) => this.#start(job, at));
+    if (now === true || home.agent?.enqueue === undefined) return place();
+    home.agent.enqueue({
+      user: '',
+      memoryMB,
+      mayBeOn: () => true,
+      userJobs: () => home.ownJobs.size,
+      onWait: () => {},
+      start: (slot) => (slot === undefined ? place() : this.#start(job, slot)),
+    });
+  }
+
+  #start(job: SimJob, { member, seq }: StartPlace): void {
+    const place = this.#members[member] as SimMember;
+    const landed = seq === undefined || !place.on ? undefined : place.agent?.arriving(job.home, seq);
+    // If the target refuses after all, the job starts at home.
+    const there = landed === undefined ? (this.#members[job.home] as SimMember) : place;
+    const begin = () => {
       landed?.();
       job.startedMs = this.clock.now();
-      job.host = there.handle;
       if (there.on) this.#arrive(job, there);
-    });
+      else this.#lose(job);
+    };
+    const { startS = 0 } = this.#scenario;
+    if (startS > 0) this.clock.after(startS * 1000, begin);
+    else begin();
+  }
+
+  #lose(job: SimJob): void {
+    this.measures.lost++;
+    this.#members[job.home]?.ownJobs.delete(job);
+    job.place = -1;
   }
 
   #arrive(job: SimJob, member: SimMember): void {
@@ -192,6 +216,7 @@ export class Simulation implements SimWorld {
       this.clock.after(next.ms, () => {
         member.cpu.remove(next.job, this.clock.now());
         this.measures.ended(next.job, this.clock.now());
+        this.#members[next.job.home]?.ownJobs.delete(next.job);
         this.#replan(member);
         member.agent?.emptier();
       }),
@@ -233,8 +258,7 @@ export class Simulation implements SimWorld {
 
   #powerOff(member: SimMember): void {
     if (!member.on) return;
-    this.measures.lost += member.cpu.jobs.length;
-    for (const job of member.cpu.jobs) job.place = -1;
+    for (const job of member.cpu.jobs) this.#lose(job);
     this.#ends.get(member.handle)?.[Symbol.dispose]();
     member.powerOff();
   }

@@ -27,7 +27,7 @@ export class FairSemaphore {
 
   /** Takes a slot regardless of the limits. Recovery uses this for jobs that were running under the previous agent. */
   occupy(user = ''): void {
-    this.#slotsByUser.set(user, this.#slotsOf(user) + 1);
+    this.#slotsByUser.set(user, this.slotsOf(user) + 1);
   }
 
   /** Whether this user would have to wait now. */
@@ -68,7 +68,7 @@ export class FairSemaphore {
   }
 
   leave(user = ''): void {
-    const remaining = this.#slotsOf(user) - 1;
+    const remaining = this.slotsOf(user) - 1;
     if (remaining > 0) this.#slotsByUser.set(user, remaining);
     else this.#slotsByUser.delete(user);
     this.admit();
@@ -88,19 +88,19 @@ export class FairSemaphore {
     return [...this.#slotsByUser.values()].reduce((sum, slots) => sum + slots, 0);
   }
 
-  #slotsOf(user: string): number {
+  slotsOf(user: string): number {
     return this.#slotsByUser.get(user) ?? 0;
   }
 
   #isBelowUserLimit(user: string): boolean {
     const capacity = this.#capacity();
-    return user === '' || this.#slotsOf(user) < capacity - Math.floor(capacity * FREE_FOR_OTHERS);
+    return user === '' || this.slotsOf(user) < capacity - Math.floor(capacity * FREE_FOR_OTHERS);
   }
 
   #next(): Waiter | undefined {
     let [at, fewest] = [-1, Number.POSITIVE_INFINITY];
     for (const [index, { user }] of this.#waiting.entries())
-      if (this.#slotsOf(user) < fewest && this.#isBelowUserLimit(user)) [at, fewest] = [index, this.#slotsOf(user)];
+      if (this.slotsOf(user) < fewest && this.#isBelowUserLimit(user)) [at, fewest] = [index, this.slotsOf(user)];
     return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
   }
 
@@ -109,10 +109,10 @@ export class FairSemaphore {
     const waiting = new Map<string, number>();
     for (const entry of this.#waiting) waiting.set(entry.user, (waiting.get(entry.user) ?? 0) + 1);
     const own = (waiting.get(user) ?? 1) - 1;
-    const turn = this.#slotsOf(user) + own;
+    const turn = this.slotsOf(user) + own;
     const others = [...waiting].filter(([other]) => other !== user);
     return others.reduce(
-      (sum, [other, count]) => sum + Math.min(count, Math.max(0, turn + 1 - this.#slotsOf(other))),
+      (sum, [other, count]) => sum + Math.min(count, Math.max(0, turn + 1 - this.slotsOf(other))),
       own,
     );
   }

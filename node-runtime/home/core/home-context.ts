@@ -43,9 +43,33 @@ export interface ReservedPlacement {
   readonly room: number | undefined;
 }
 
+/** A free CPU that a member has reserved for a queued job. `room` is the id of the reservation. */
+export interface CpuSlot {
+  readonly member: string;
+  readonly room: number;
+  /** Returns the slot if the job will not start on it. */
+  release(): void;
+}
+
+/** What a job requires of a slot. */
+export interface SlotWish {
+  readonly memoryBytes: number;
+  mayBeOn(member: NodeView): boolean;
+}
+
+export interface SlotRequest extends SlotWish {
+  readonly user: string;
+  /** The number of this user's jobs that run or wait for a slot. */
+  userJobs(): number;
+  /** Called once if no slot is free for the job. */
+  onWait(): void;
+}
+
 /** What a home needs from this member's balancer. Members are identified by their overlay addresses. */
 export interface HomeBalance {
-  /** Chooses a member for a new job. Returns undefined if the balancer knows no member's load. */
+  /** Waits for a free CPU. Resolves to undefined if the job must start without one, and rejects if `signal` aborts. */
+  awaitSlot(request: SlotRequest, signal: AbortSignal): Promise<CpuSlot | undefined>;
+  /** Chooses a member for a new job that has no slot. Returns undefined if the balancer knows no member's load. */
   place(job: Job, memoryBytes: number): Promise<ReservedPlacement | undefined>;
   /** False while the member is being avoided because it recently failed to honour a reservation. */
   allows(member: string): boolean;
@@ -78,7 +102,7 @@ export interface HomeDeps {
   /** Every member that could host a job, with its current load. */
   places(): Promise<readonly Candidate[]>;
   settings(): HomeSettings;
-  /** Without a balancer, jobs are placed by polled loads and are never migrated automatically. */
+  /** Without a balancer, jobs are placed at once by polled loads and are never migrated automatically. */
   readonly balance?: HomeBalance;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;
@@ -96,6 +120,8 @@ export interface HomeContext extends HomeDeps {
   settled(job: Job): void;
   /** The host's latest report about the job. */
   seen(job: Job): GuestView | undefined;
+  /** The slots of new jobs, until their start uses them. */
+  readonly slots: WeakMap<Job, CpuSlot>;
   /** New jobs that are only reserving a host. They are not lost if that host fails. */
   readonly placing: Set<Job>;
   /** Jobs that wait for a stale copy to be removed, and the member that has it. They get no file access there yet. */
@@ -117,9 +143,10 @@ export interface HomeContext extends HomeDeps {
 /** The initial per-job state that is not stored in the journal. */
 export function emptyJobTables(): Pick<
   HomeContext,
-  'placing' | 'waiting' | 'cleanupBackoffs' | 'temporaryPins' | 'withoutDeputy' | 'movedAt'
+  'slots' | 'placing' | 'waiting' | 'cleanupBackoffs' | 'temporaryPins' | 'withoutDeputy' | 'movedAt'
 > {
   return {
+    slots: new WeakMap(),
     placing: new Set(),
     waiting: new Map(),
     cleanupBackoffs: new WeakMap(),

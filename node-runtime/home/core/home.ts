@@ -14,6 +14,7 @@ import { fetchExitReason, holdsAddress } from './stale-copies.ts';
 import { endJob, SILENT_MS } from './end.ts';
 import { type HomeContext, type HomeDeps, emptyJobTables } from './home-context.ts';
 import { sigillAdvice } from './job-cpu.ts';
+import { JobQueue, type Queued } from './job-queue.ts';
 import { JobTable } from './job-table.ts';
 import { FAILURE_STATUS, currentRef, isSettled, type Job } from '../../job/core/job.ts';
 import { withLivenessTracking } from './liveness-tracking.ts';
@@ -25,13 +26,6 @@ import { JobPolicyUpdater, type JobPolicyChange } from './job-policy.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
 import { viewOf } from './views.ts';
 import { HostWatch, POLL_INTERVAL_MS } from './watch.ts';
-
-/** A start request that waits for a free slot. */
-export interface Queued {
-  readonly request: StartRequest;
-  /** When it was queued, on the wall clock. */
-  readonly since: number;
-}
 
 /** More concurrent starts would only compete for the same disks and CPUs. */
 const MAX_CONCURRENT_STARTS = 16;
@@ -50,7 +44,7 @@ export class Home implements Disposable {
   readonly #signals: Signals;
   readonly #policy: JobPolicyUpdater;
   readonly #watch: HostWatch;
-  readonly #running: FairSemaphore;
+  readonly #queue: JobQueue;
   readonly #starting = new FairSemaphore(
     () => MAX_CONCURRENT_STARTS,
     () => Number.POSITIVE_INFINITY,
@@ -59,7 +53,6 @@ export class Home implements Disposable {
   readonly #stop = new AbortController();
   /** Aborts when the home shuts down and starts no more jobs. */
   readonly #closing = new AbortController();
-  readonly #queue = new Set<Queued>();
   readonly #launches = new Map<string, Promise<StartAnswer>>();
   /** New jobs that may not be in the table yet. Their addresses are already in use. */
   readonly #newJobs = new Set<Job>();
@@ -93,7 +86,7 @@ export class Home implements Disposable {
       ended: (job) => {
         this.#watch.forget(job);
         starvation.forget(job);
-        this.#running.leave(String(job.spec.user.uid));
+        this.#queue.ended(job);
       },
     };
     this.#mover = new Mover(this.#context);
@@ -101,17 +94,14 @@ export class Home implements Disposable {
     this.#watch = new HostWatch(this.#context, (job, view) => starvation.onReport(job, view));
     this.#signals = new Signals(this.#context);
     this.#policy = new JobPolicyUpdater(this.#context);
-    this.#running = new FairSemaphore(
-      () => deps.settings().jobs,
-      () => deps.settings().queue,
-    );
+    this.#queue = new JobQueue(this.#context);
   }
 
   /** Recovers the jobs that the previous agent left, and starts to poll their hosts. */
   begin(): void {
     this.#context.liveness.see(this.#context.members());
     for (const job of this.#context.table.all()) {
-      if (job.end === undefined) this.#running.occupy(String(job.spec.user.uid));
+      if (job.end === undefined) this.#queue.recovered(job);
       if (job.state === 'starting') void this.#launch(job).catch(() => {});
       else this.#inBackground(recoverJob(this.#context, job));
     }
@@ -129,7 +119,7 @@ export class Home implements Disposable {
 
   /** The queued requests in order of arrival. */
   queued(): readonly Queued[] {
-    return [...this.#queue];
+    return this.#queue.list();
   }
 
   /** Starts a job. A deputy that repeats its request after an agent restart gets its existing job. */
@@ -137,35 +127,10 @@ export class Home implements Disposable {
     const { deputy } = request;
     const known = this.#context.table.byDeputy(deputy.pid, deputy.start);
     if (known !== undefined) return this.#launches.get(known.id) ?? { job: known };
-    const queued = { request, since: this.#context.clock.wall() };
-    const user = String(request.spec.user.uid);
-    const waits = this.#running.isFull(user);
     const withdrawn = AbortSignal.any([request.withdrawn, this.#closing.signal]);
-    this.#queue.add(queued);
-    let job: Job;
-    try {
-      await this.#running.enter(withdrawn, request.onQueued, user);
-      try {
-        const spec = waits ? await this.#withCurrentMounts(request.spec) : request.spec;
-        job = await this.#jobFor({ ...request, spec, withdrawn });
-      } catch (error) {
-        this.#running.leave(user);
-        throw error;
-      }
-    } finally {
-      this.#queue.delete(queued);
-    }
-    return this.#launch(job, request.withdrawn);
-  }
-
-  /** Drops mounts that disappeared while the job was queued, such as a USB stick whose mount point was removed. */
-  async #withCurrentMounts(spec: StartRequest['spec']): Promise<StartRequest['spec']> {
-    const { followed } = await this.#context.kernel.homeMounts();
-    const mounted = new Set(followed.map((mount) => mount.path));
-    return {
-      ...spec,
-      mounts: spec.mounts.filter((mount, at) => at === 0 || mount.empty === true || mounted.has(mount.path)),
-    };
+    using queued = this.#queue.add({ ...request, withdrawn });
+    const job = await this.#queue.admit(queued, (admitted) => this.#jobFor(admitted));
+    return await this.#launch(job, request.withdrawn);
   }
 
   /** Ends the job of a deputy that has exited. Its status may still be in transit; a killed deputy sends none. */
@@ -355,7 +320,7 @@ export class Home implements Disposable {
 
   #tick(): void {
     this.#watch.round();
-    this.#running.admit();
+    this.#queue.recheck();
     this.#timer = this.#context.clock.after(POLL_INTERVAL_MS, () => this.#tick());
   }
 }

@@ -10,6 +10,11 @@ import type { FairSemaphore } from './fair-semaphore.ts';
 /** The answer to a deputy: its job, or the error of the failed exec. */
 export type StartAnswer = { readonly job: Job } | { readonly exec: Started };
 
+const NOEXEC_STATUS = 126;
+const NOTFOUND_STATUS = 127;
+const ENOENT = 2;
+const ENOTDIR = 20;
+
 /** Starts the job, or ends it and leaves nothing behind. @param withdrawn aborts when the deputy disconnects */
 export async function launch(
   home: HomeContext,
@@ -32,7 +37,7 @@ export async function launch(
     await publishPorts(home, job);
     const started = await startJob(home, job);
     if (started.exec !== undefined) {
-      await endJob(home, job, { status: undefined, text: '' });
+      await endJob(home, job, { status: execStatus(started.exec), text: '' });
       return { exec: started };
     }
     await markRunning(home, job);
@@ -43,7 +48,13 @@ export async function launch(
   } finally {
     withdrawn?.removeEventListener('abort', withdraw);
     starting.leave(user);
+    home.slots.get(job)?.release();
   }
+}
+
+/** The status that a shell reports for an exec that failed with this errno. */
+export function execStatus(errno: number): number {
+  return errno === ENOENT || errno === ENOTDIR ? NOTFOUND_STATUS : NOEXEC_STATUS;
 }
 
 /** Runs before the program starts, so that a program whose port is in use never runs. */

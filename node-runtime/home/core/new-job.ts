@@ -14,10 +14,14 @@ export interface StartRequest {
   readonly used: readonly UnfollowedMount[];
   readonly hostNetwork: boolean;
   readonly wish: JobOptions;
+  /** The job does not wait for a free CPU: it has `--now`, or a user waits at its terminal. */
+  readonly now?: boolean;
   /** Aborts if the deputy disconnects. */
   readonly withdrawn: AbortSignal;
-  /** Called if the request is queued, with the number of requests ahead of it. */
+  /** Called if the `jobs` limit holds the request back, with the number of requests ahead of it. */
   onQueued(ahead: number): void;
+  /** Called whenever the request has to wait, for that limit or for a CPU. */
+  onWait?(): void;
 }
 
 /** Returns a job that has no host yet. @param address allocates an IP address for it */

@@ -25,7 +25,8 @@ const CLEAR_TIMEOUT_MS = 30_000;
 const CLEAR_POLL_MS = 100;
 
 /**
- * Tries the members from best to worst, silently skipping those that refuse or are unreachable, and falls back to home.
+ * Tries the member of the job's slot and then the others from best to worst, silently skipping those that refuse or
+ * are unreachable, and falls back to home.
  * Once a member has accepted the reservation it owns the job. The start request is then retried until that member
  * answers, so that no program is started twice.
  * @throws PlumpError PLUMP_REFUSED if no allowed member takes the job
@@ -37,10 +38,32 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
     const started = await tryStart(home, job, refusals);
     if (started !== undefined) return started;
   }
-  const places = await availableCandidates(home, job);
-  const order = orderCandidates(home, job, places, refusals);
   const refused = new Set<string>();
-  const tries = await withBalancerChoice(home, job, order);
+  const inSlot = await tryInOrder(home, job, slotAttempts(home, job), refusals, refused);
+  if (inSlot !== undefined) return inSlot;
+  const order = orderCandidates(home, job, await availableCandidates(home, job), refusals);
+  const started = await tryInOrder(home, job, await withBalancerChoice(home, job, order), refusals, refused);
+  if (started !== undefined) return started;
+  throw new PlumpError('PLUMP_REFUSED', job.end?.text ?? summariseRefusals(refusals));
+}
+
+/** The member on which the job got a slot in the queue. It is tried twice, because the slot may have expired. */
+function slotAttempts(home: HomeContext, job: Job): PlacementAttempt[] {
+  const slot = home.slots.get(job);
+  const candidate = slot && home.members().find(({ overlay }) => overlay === slot.member);
+  if (slot === undefined || candidate === undefined || job.end !== undefined) return [];
+  home.slots.delete(job);
+  return [slot.room, undefined].map((reservationId) => ({ candidate, reservationId }));
+}
+
+/** Returns undefined if no member starts the job. @param refused collects the members that are to blame */
+async function tryInOrder(
+  home: HomeContext,
+  job: Job,
+  tries: readonly PlacementAttempt[],
+  refusals: string[],
+  refused: Set<string>,
+): Promise<Started | undefined> {
   const preferred = tries.find(({ reservationId }) => reservationId !== undefined)?.candidate;
   for (const { candidate, reservationId } of tries) {
     if (job.end !== undefined) break;
@@ -66,7 +89,7 @@ export async function startJob(home: HomeContext, job: Job): Promise<Started> {
     }
     refused.add(candidate.overlay);
   }
-  throw new PlumpError('PLUMP_REFUSED', job.end?.text ?? summariseRefusals(refusals));
+  return undefined;
 }
 
 /**
@@ -91,13 +114,14 @@ function summariseRefusals(refusals: readonly string[]): string {
   return reasons.length === 0 ? 'no member can take it' : [...reasons.slice(0, MAX_REASONS_SHOWN), ...more].join('; ');
 }
 
-function bytesOf({ wish }: Job): number {
+/** The memory that is reserved for a new job. */
+export function bytesOf({ wish }: Pick<Job, 'wish'>): number {
   return Math.max(DEFAULT_MEMORY_BYTES, wish.memoryBytes);
 }
 
 /** A member to try, with the id of its balancer's reservation, if any. */
 interface PlacementAttempt {
-  readonly candidate: Candidate;
+  readonly candidate: Pick<Candidate, 'overlay' | 'self' | 'cpuFlags' | 'xsave'>;
   readonly reservationId: number | undefined;
 }
 
@@ -145,7 +169,7 @@ async function withBalancerChoice(
   ];
 }
 
-async function choose(home: HomeContext, job: Job, candidate: Candidate): Promise<void> {
+async function choose(home: HomeContext, job: Job, candidate: PlacementAttempt['candidate']): Promise<void> {
   job.host = candidate.overlay;
   job.generation = ++job.lastGeneration;
   job.token = home.newToken();

@@ -13,6 +13,7 @@ interface QueuedProgram {
   readonly request: { readonly deputy: Job['deputy']; readonly spec: Pick<Job['spec'], 'user' | 'argv'> };
   /** When it was queued, on the wall clock. */
   readonly since: number;
+  readonly waitsFor?: JobView['waitsFor'];
 }
 
 export function viewOf(job: Job, self: string, liveness: HostLiveness, lastReports: HostReports): JobView {
@@ -39,12 +40,13 @@ export function viewOf(job: Job, self: string, liveness: HostLiveness, lastRepor
 }
 
 /** A queued request has no id and no host yet. */
-export function queuedView({ request: { deputy, spec }, since }: QueuedProgram): JobView {
+export function queuedView({ request: { deputy, spec }, since, waitsFor }: QueuedProgram): JobView {
   return {
     pid: deputy.pid,
     id: '',
     uid: spec.user.uid,
     state: 'queued',
+    ...(waitsFor === undefined ? {} : { waitsFor }),
     host: '',
     atHome: false,
     moves: 0,

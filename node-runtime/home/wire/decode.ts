@@ -7,6 +7,8 @@ import type { JobSpec, Stdio } from '../../model/job-spec.ts';
 /** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
 export interface RunRequest {
   readonly where: 'best' | 'home' | readonly string[];
+  /** The job does not wait for a free CPU. */
+  readonly now: boolean;
   readonly nomig: boolean;
   readonly cpuBaseline: boolean;
   /** The members of `--only` and `--not`, as the user named them. */
@@ -48,7 +50,7 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
 }
 
 const RUN_KEYS = new Set(
-  `verb on home best only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
+  `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
   umask nice rlimit fd tty ignore file arg env`.split(/\s+/),
 );
 
@@ -62,6 +64,7 @@ function runOf(records: Records): RunRequest {
   const seconds = number(records, 'lostttl', 1, 2 ** 31);
   return {
     where: on !== undefined ? on.split(',') : records.has('home') ? 'home' : 'best',
+    now: records.has('now'),
     nomig: records.has('nomig'),
     cpuBaseline: records.has('cpubaseline'),
     only: optional(records, 'only')?.split(','),

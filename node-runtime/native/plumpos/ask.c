@@ -100,6 +100,8 @@ static int read_result(int fd, struct job *job)
 			job->pumped |= 1 << (*text - '0');
 		else if (strcmp(line, "queued") == 0 || strcmp(line, "note") == 0)
 			print_notice(text);
+		else if (strcmp(line, "waiting") == 0 && job->on_wait != NULL)
+			job->on_wait(job->context);
 	}
 	return -1;
 }

@@ -8,6 +8,8 @@ struct job {
 	char id[16];
 	char token[72];
 	int pumped; /* bit N: forward descriptor N like a pipe, although it is a file */
+	void (*on_wait)(void *context); /* called whenever the job has to wait in the queue; may be NULL */
+	void *context;
 };
 
 enum { ASK_NO_AGENT = -2 };

@@ -155,15 +155,39 @@ static void add_environment(struct text *request)
 	}
 }
 
+/* The process that waits for a detached job to start. `fd` is -1 if there is none, or once it has been notified. */
+struct starter {
+	int fd;
+	struct local *local;
+};
+
+/* Lets the starter print the pid, because the job runs or has its place in the queue. */
+static void release_starter(void *context)
+{
+	struct starter *starter = context;
+	if (starter->fd < 0)
+		return;
+	local_release_pipes(starter->local, 1);
+	notify_starter(starter->fd, 0);
+	starter->fd = -1;
+}
+
+/* Whether a user is waiting at the job's terminal. Background jobs and the commands of make only inherit a terminal. */
+static int is_interactive(const struct local *local, int tty, int shell)
+{
+	return tty > 0 || (!shell && local->kind[0] == KIND_TTY && tcgetpgrp(local->terminal) == getpgrp());
+}
+
 static int run_deputy(char *options, char **program)
 {
 	struct text request = { 0 };
 	struct local local;
-	struct job job = { .pumped = 0 };
 	const char *name = strrchr(program[0], '/');
 	char *next;
 	int status;
 	int starter = (int)strtol(options, &options, 10), tty = (int)strtol(options, &options, 10), shell = (int)strtol(options, &options, 10);
+	struct starter pending = { starter, &local };
+	struct job job = { .on_wait = release_starter, .context = &pending };
 	prctl(PR_SET_NAME, name == NULL ? program[0] : name + 1);
 	text_record(&request, "verb=run");
 	for (options += *options == '\n'; (next = cut_at(options, '\n')) != NULL; options = next)
@@ -174,6 +198,8 @@ static int run_deputy(char *options, char **program)
 	}
 	if (starter >= 0)
 		local_release_pipes(&local, 0);
+	if (is_interactive(&local, tty, shell))
+		text_record(&request, "now=1");
 	local_describe(&local, &request);
 	describe_process(&request);
 	files_describe(program[0], &request);
@@ -185,9 +211,9 @@ static int run_deputy(char *options, char **program)
 		return run_here(program);
 	if (status == ASK_NO_AGENT)
 		status = no_agent();
-	if (starter >= 0 && status == 0)
-		local_release_pipes(&local, 1);
-	notify_starter(starter, status);
+	if (status == 0)
+		release_starter(&pending);
+	notify_starter(pending.fd, status);
 	if (status != 0 || !deputy(&job, &local, &status))
 		return status;
 	ask_ended(&job, status, starter >= 0);

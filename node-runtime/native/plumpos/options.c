@@ -98,6 +98,7 @@ static const struct option {
 	{ "only", "only", "one or more NODEs, as n1 or n1,n3", check_any },
 	{ "not", "not", "one or more NODEs, as n1 or n1,n3", check_any },
 	{ "cpu-baseline", "cpubaseline", NULL, NULL },
+	{ "now", "now", NULL, NULL },
 };
 
 enum { ON, HOME, BEST, NOMIG = 5, TTY, NO_TTY, DETACH, PUBLISH = 10, CPUJOB = 12, IOJOB, DECAY, OPTIONS = sizeof table / sizeof table[0] };

@@ -23,6 +23,9 @@ export interface Program {
   readonly argv?: readonly string[];
   readonly lostTtlMs?: number;
   readonly pid?: number;
+  readonly uid?: number;
+  readonly now?: boolean;
+  readonly memoryBytes?: number;
   readonly nomig?: boolean;
   readonly cpuBaseline?: boolean;
   readonly mask?: JobMask;
@@ -38,6 +41,9 @@ export function startRequest(
     argv = ['awk'],
     lostTtlMs = 120_000,
     pid = 4711,
+    uid,
+    now = false,
+    memoryBytes = 0,
     nomig = false,
     cpuBaseline,
     mask,
@@ -46,7 +52,12 @@ export function startRequest(
 ): StartRequest {
   return {
     deputy: { pid, start: String(pid), token: 'd'.repeat(32) },
-    spec: jobSpec({ pid, argv, orphanMs: ORPHAN_MS }),
+    spec: jobSpec({
+      pid,
+      argv,
+      orphanMs: ORPHAN_MS,
+      ...(uid !== undefined && { user: { uid, gid: uid, groups: [] } }),
+    }),
     used: [],
     hostNetwork: false,
     wish: {
@@ -54,10 +65,11 @@ export function startRequest(
       nomig,
       ...(cpuBaseline && { cpuBaseline }),
       ...(mask && { mask }),
-      memoryBytes: 0,
+      memoryBytes,
       lostTtlMs,
       publish: [{ port: 8080 }],
     },
+    now,
     withdrawn,
     onQueued: () => {},
   };

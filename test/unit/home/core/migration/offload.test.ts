@@ -7,6 +7,7 @@ import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
 const RESERVATION_ID = 7;
 
 const NO_BALANCE = {
+  awaitSlot: async () => undefined,
   place: () => Promise.resolve(undefined),
   shareAt: () => undefined,
   starved: () => {},

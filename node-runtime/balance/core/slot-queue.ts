@@ -1,0 +1,197 @@
+// The home's side of the queue: keeps new jobs unplaced until a slot is free, and then binds them to its member.
+import { FIELD, type Handle, type LoadMessage, MAX_SLOT_MB, SLOT } from '../../model/load-message.ts';
+import type { BalanceContext } from './balance-context.ts';
+import { freeSlotsIn, type Slots } from './slots.ts';
+import { type Slot, type WaitingJob, WaitingJobs } from './waiting-jobs.ts';
+
+/** A member that takes jobs, as known from gossip. */
+interface Target {
+  readonly member: Handle;
+  readonly speed: number;
+  readonly freeSlots: number;
+  /** The memory that new jobs may use. */
+  readonly freeMB: number;
+}
+
+/** This home's copy of its standing request at a member. */
+interface Request {
+  readonly seq: number;
+  jobs: number;
+  readonly sentMs: number;
+  /** The number of slots that the reply should grant, or undefined once it has arrived or timed out. */
+  expected: number | undefined;
+}
+
+/** The maximum number of jobs in one request. */
+const MAX_JOBS = 1024;
+/** A request is repeated this many times within its lifetime at the member, in case a datagram is lost. */
+const RENEWALS = 3;
+
+/**
+ * Late binding: a job is bound to a member only when that member has a CPU
+ * for it. A slow or unexpectedly busy member therefore just takes fewer jobs, and no migration has to correct that.
+ */
+export class SlotQueue implements Disposable {
+  readonly #context: BalanceContext;
+  readonly #slots: Slots;
+  readonly #waiting = new WaitingJobs();
+  readonly #requests = new Map<Handle, Request>();
+  /** The jobs for which it is not known yet whether they have to wait. */
+  readonly #new = new Set<WaitingJob>();
+  #replyTimer: Disposable | undefined;
+
+  constructor(context: BalanceContext, slots: Slots) {
+    this.#context = context;
+    this.#slots = slots;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.isEmpty;
+  }
+
+  /** Queues a job. It may be started before this returns. Disposing the result withdraws a job that still waits. */
+  add(job: WaitingJob): Disposable {
+    this.#waiting.add(job, this.#context.clock.now());
+    this.#new.add(job);
+    this.dispatch();
+    return {
+      [Symbol.dispose]: () => {
+        this.#waiting.remove(job);
+        this.#new.delete(job);
+      },
+    };
+  }
+
+  /** Handles the reply to a request, or a later grant for it. */
+  granted(from: Handle, { seq, jobs, entries }: LoadMessage & { kind: 'grant' }): void {
+    const { backoff, clock } = this.#context;
+    const request = this.#requests.get(from);
+    if (request?.seq === seq) {
+      request.expected = undefined;
+      request.jobs -= jobs;
+      if (request.jobs <= 0) this.#requests.delete(from);
+    }
+    const limit = backoff.allows(from, clock.now()) ? Math.min(jobs, entries[FIELD.cpus] as number) : 0;
+    const takers = this.#waiting.inOrder().filter((job) => seqOf(job) <= seq && job.mayBeOn(from));
+    const bound = takers.slice(0, limit);
+    for (const job of bound) this.#start(job, { member: from, seq });
+    this.#context.view.addWork(from, 100 * bound.length);
+    if (bound.length < jobs) this.release({ member: from, seq }, jobs - bound.length);
+    this.dispatch();
+  }
+
+  /** Returns slots that will not be used. At another member this also ends the standing request. */
+  release({ member, seq }: Slot, jobs = 1): void {
+    const { self, host, reservations } = this.#context;
+    if (member === self) return reservations.release(self, seq, jobs);
+    this.#requests.delete(member);
+    host.send(member, { kind: 'release', seq, jobs, entries: this.#context.entry() });
+  }
+
+  forget(member: Handle): void {
+    this.#requests.delete(member);
+  }
+
+  /** Binds jobs to home's free slots and requests those of other members, from the fastest member to the slowest. */
+  dispatch(): void {
+    if (this.#waiting.isEmpty) return;
+    const { clock, settings, self } = this.#context;
+    const now = clock.now();
+    for (const [member, request] of this.#requests)
+      if (now - request.sentMs >= settings.standingMs / RENEWALS) this.#requests.delete(member);
+      else if (now - request.sentMs >= settings.roundMs) request.expected = undefined;
+    const targets = this.#targets();
+    // Members that seem busy are asked only for the jobs that the others cannot take.
+    const seemsFree = ({ member, freeSlots }: Target) =>
+      member === self || freeSlots > 0 || (this.#requests.get(member)?.expected ?? 0) > 0;
+    let jobs = this.#waiting.inOrder();
+    for (const target of [...targets.filter(seemsFree), ...targets.filter((other) => !seemsFree(other))]) {
+      if (jobs.length === 0) break;
+      const fitting = jobs.filter((job) => fits(job, target));
+      const served = new Set(target.member === self ? this.#bindHere(fitting) : this.#request(target, fitting));
+      if (served.size > 0) jobs = jobs.filter((job) => !served.has(job));
+    }
+    this.#afterReplies(targets);
+  }
+
+  [Symbol.dispose](): void {
+    this.#replyTimer?.[Symbol.dispose]();
+  }
+
+  /** Returns home and the known members that take guests, fastest first. Home wins unless another is clearly faster. */
+  #targets(): Target[] {
+    const { view, settings, clock, backoff, host, self } = this.#context;
+    const now = clock.now();
+    const freeMB = this.#context.freeMB() - settings.spareMB;
+    const targets: Target[] = [{ member: self, speed: host.speed() * settings.minGain, freeSlots: 0, freeMB }];
+    for (let at = 0; at < view.sample.size; at++) {
+      const member = view.sample.memberAt(at, now, settings.maxAgeMs);
+      if (member === undefined || !view.sample.isOpen(at) || !backoff.allows(member, now)) continue;
+      const demand = view.sample.demandAt(at);
+      const freeThere = view.sample.get(at, FIELD.freeMB) - settings.spareMB;
+      targets.push({ member, speed: demand.speed, freeSlots: freeSlotsIn(demand), freeMB: freeThere });
+    }
+    return targets.toSorted((a, b) => b.speed - a.speed);
+  }
+
+  /** Starts the leading jobs on home's free slots, and returns them. */
+  #bindHere(jobs: readonly WaitingJob[]): readonly WaitingJob[] {
+    const { self } = this.#context;
+    for (const [index, job] of jobs.entries()) {
+      const seq = seqOf(job);
+      if (this.#slots.reserve(self, seq, 1) === 0) return jobs.slice(0, index);
+      this.#start(job, { member: self, seq });
+    }
+    return jobs;
+  }
+
+  /** Keeps a request for these jobs standing at the member, and returns those that its reply should start. */
+  #request({ member, freeSlots }: Target, jobs: readonly WaitingJob[]): readonly WaitingJob[] {
+    const { host, clock } = this.#context;
+    const [first] = jobs;
+    if (first === undefined) return [];
+    const seq = seqOf(first);
+    const standing = this.#requests.get(member);
+    if (standing?.seq === seq || standing?.expected !== undefined) return jobs.slice(0, standing.expected ?? 0);
+    const count = Math.min(MAX_JOBS, jobs.length);
+    const question = { reason: 'slot', seq, jobs: count, weight: 100, memoryMB: seq - SLOT, mean: 0 } as const;
+    const message = { kind: 'ask', ...question, entries: this.#context.entry() } as const;
+    // A request that should start a job costs far less than that start, so the byte budget limits only the others.
+    if (freeSlots > 0) host.send(member, message);
+    else if (!this.#context.send(member, message)) return [];
+    this.#requests.set(member, { seq, jobs: count, sentMs: clock.now(), expected: freeSlots });
+    return jobs.slice(0, freeSlots);
+  }
+
+  /** Once no reply can bring a slot any more, starts the jobs that may not wait and tells the others that they must. */
+  #afterReplies(targets: readonly Target[]): void {
+    const { clock, settings } = this.#context;
+    if (this.#requests.values().some(({ expected }) => expected !== undefined && expected > 0)) {
+      this.#replyTimer ??= clock.after(settings.roundMs, () => {
+        this.#replyTimer = undefined;
+        this.dispatch();
+      });
+      return;
+    }
+    // A small job can always start at home, however little memory is free.
+    const fitsSomewhere = (job: WaitingJob) =>
+      job.memoryMB <= settings.spareMB || targets.some((target) => fits(job, target));
+    for (const job of this.#waiting.overdue(clock.now(), settings.stallMs, fitsSomewhere)) this.#start(job, undefined);
+    for (const job of this.#new) job.onWait();
+    this.#new.clear();
+  }
+
+  #start(job: WaitingJob, slot: Slot | undefined): void {
+    this.#new.delete(job);
+    this.#waiting.start(job, slot, this.#context.clock.now());
+  }
+}
+
+function fits(job: WaitingJob, { member, freeMB }: Target): boolean {
+  return job.memoryMB <= freeMB && job.mayBeOn(member);
+}
+
+/** Slots with the same memory are interchangeable, so they share a sequence number, which states that memory. */
+function seqOf({ memoryMB }: WaitingJob): number {
+  return SLOT + Math.min(MAX_SLOT_MB, Math.ceil(memoryMB));
+}

@@ -1,0 +1,91 @@
+// The jobs of one home that wait for a slot: their order, and how long each user has gone without a start.
+import type { Handle } from '../../model/load-message.ts';
+
+/** A slot on `member`, which holds reservation `seq` for the job. */
+export interface Slot {
+  readonly member: Handle;
+  readonly seq: number;
+}
+
+/** A job that has no host yet. */
+export interface WaitingJob {
+  readonly user: string;
+  readonly memoryMB: number;
+  mayBeOn(member: Handle): boolean;
+  /** Returns the number of this user's jobs at this home, whether they run or wait for a slot. */
+  userJobs(): number;
+  /** Called once if no slot is free for the job. */
+  onWait(): void;
+  /** Called once when the job leaves the queue. Without a slot it must be placed wherever it is slowed down least. */
+  start(slot: Slot | undefined): void;
+}
+
+interface UserQueue {
+  /** The user's jobs in order of arrival, each with its arrival number. */
+  readonly jobs: Map<WaitingJob, number>;
+  /** When the user's last job left the queue, or else when her first one entered it. */
+  sinceMs: number;
+  /** The number of her jobs that started without a slot since her queue was last empty. */
+  overdue: number;
+}
+
+/** One queue per user. The user with the fewest running jobs goes first, and among equals the oldest job. */
+export class WaitingJobs {
+  readonly #users = new Map<string, UserQueue>();
+  #arrivals = 0;
+
+  get isEmpty(): boolean {
+    return this.#users.size === 0;
+  }
+
+  add(job: WaitingJob, now: number): void {
+    const queue = this.#users.get(job.user) ?? { jobs: new Map(), sinceMs: now, overdue: 0 };
+    queue.jobs.set(job, this.#arrivals++);
+    this.#users.set(job.user, queue);
+  }
+
+  remove(job: WaitingJob): void {
+    const queue = this.#users.get(job.user);
+    if (queue?.jobs.delete(job) === true && queue.jobs.size === 0) this.#users.delete(job.user);
+  }
+
+  /** Removes a job and starts it. */
+  start(job: WaitingJob, slot: Slot | undefined, now: number): void {
+    const queue = this.#users.get(job.user);
+    if (queue === undefined) return;
+    queue.sinceMs = now;
+    if (slot === undefined && runningOf(queue) > 0) queue.overdue++;
+    this.remove(job);
+    job.start(slot);
+  }
+
+  /** Returns all jobs in the order in which they get slots. */
+  inOrder(): WaitingJob[] {
+    return [...this.#users.values()]
+      .flatMap((queue) => {
+        const running = runningOf(queue);
+        return [...queue.jobs].map(([job, arrival], index) => ({ job, arrival, turn: running + index }));
+      })
+      .toSorted((a, b) => a.turn - b.turn || a.arrival - b.arrival)
+      .map(({ job }) => job);
+  }
+
+  /**
+   * Returns at most one job per user that must start without a slot. A user who has no running job does not wait. Any
+   * other gets one more job after `stallMs` without a start, because her running jobs may be spinning until it runs.
+   * That time doubles with each such job, or a batch of long jobs would end up running all at once.
+   * @param fits whether any member has the memory for a job. If none has, one of the user's running jobs may free it.
+   */
+  overdue(now: number, stallMs: number, fits: (job: WaitingJob) => boolean): WaitingJob[] {
+    return [...this.#users.values()].flatMap((queue) => {
+      const isIdle = runningOf(queue) === 0;
+      if (!isIdle && now - queue.sinceMs < stallMs * 2 ** queue.overdue) return [];
+      return queue.jobs.keys().find((job) => isIdle || fits(job)) ?? [];
+    });
+  }
+}
+
+function runningOf({ jobs }: UserQueue): number {
+  const [first] = jobs.keys();
+  return Math.max(0, (first?.userJobs() ?? 0) - jobs.size);
+}

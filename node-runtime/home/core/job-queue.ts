@@ -1,0 +1,106 @@
+// Holds start requests until the limit on this home's jobs admits them, and then until a CPU is free somewhere.
+import type { Job } from '../../job/core/job.ts';
+import { FairSemaphore } from './fair-semaphore.ts';
+import type { CpuSlot, HomeContext } from './home-context.ts';
+import type { StartRequest } from './new-job.ts';
+import { slotWishOf } from './slot-wish.ts';
+
+/** A start request that has no job in the table yet. */
+export interface Queued {
+  readonly request: StartRequest;
+  /** When it was queued, on the wall clock. */
+  readonly since: number;
+  /** `limit` is `plumpos ctl set jobs`. Undefined if the job is about to start. */
+  waitsFor: 'limit' | 'cpu' | undefined;
+  job: Job | undefined;
+}
+
+/**
+ * Jobs that wait for a CPU count towards the `jobs` limit and not towards the `queue` limit. A busy cluster therefore
+ * refuses no job that an idle one would accept, and the balancer sees only a bounded number of them.
+ */
+export class JobQueue {
+  readonly #home: HomeContext;
+  readonly #admitted: FairSemaphore;
+  readonly #entries = new Set<Queued>();
+
+  constructor(home: HomeContext) {
+    this.#home = home;
+    this.#admitted = new FairSemaphore(
+      () => home.settings().jobs,
+      () => home.settings().queue,
+    );
+  }
+
+  /** The queued requests in order of arrival. */
+  list(): Queued[] {
+    return [...this.#entries].filter(({ job }) => job === undefined || this.#home.table.known(job.id) === undefined);
+  }
+
+  /** Lists a request until its job is in the table or the result is disposed. */
+  add(request: StartRequest): Queued & Disposable {
+    const entry: Queued & Disposable = {
+      request,
+      since: this.#home.clock.wall(),
+      waitsFor: undefined,
+      job: undefined,
+      [Symbol.dispose]: () => void this.#entries.delete(entry),
+    };
+    this.#entries.add(entry);
+    return entry;
+  }
+
+  /**
+   * Waits for the request's turn and creates its job, which counts towards the limit until {@link ended} is called.
+   * @throws PlumpError PLUMP_BUSY if the queue is full; the reason of `withdrawn` if that aborts first
+   */
+  async admit(entry: Queued, create: (request: StartRequest) => Promise<Job>): Promise<Job> {
+    const { request } = entry;
+    const user = String(request.spec.user.uid);
+    const waitFor = (what: Queued['waitsFor']) => {
+      entry.waitsFor = what;
+      request.onWait?.();
+    };
+    const onQueued = (ahead: number) => (request.onQueued(ahead), waitFor('limit'));
+    await this.#admitted.enter(request.withdrawn, onQueued, user);
+    let slot: CpuSlot | undefined;
+    try {
+      const wish = slotWishOf(this.#home, request);
+      const turn = { user, userJobs: () => this.#admitted.slotsOf(user), onWait: () => waitFor('cpu') };
+      slot = wish && (await this.#home.balance?.awaitSlot({ ...wish, ...turn }, request.withdrawn));
+      const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request.spec);
+      entry.waitsFor = undefined;
+      entry.job = await create({ ...request, spec });
+    } catch (error) {
+      slot?.release();
+      this.#admitted.leave(user);
+      throw error;
+    }
+    if (slot !== undefined) this.#home.slots.set(entry.job, slot);
+    return entry.job;
+  }
+
+  /** Counts a job that was running under the previous agent. */
+  recovered(job: Job): void {
+    this.#admitted.occupy(String(job.spec.user.uid));
+  }
+
+  ended(job: Job): void {
+    this.#admitted.leave(String(job.spec.user.uid));
+  }
+
+  /** Admits more jobs if the limit was raised. */
+  recheck(): void {
+    this.#admitted.admit();
+  }
+
+  /** Drops mounts that disappeared while the job was queued, such as a USB stick whose mount point was removed. */
+  async #withCurrentMounts(spec: StartRequest['spec']): Promise<StartRequest['spec']> {
+    const { followed } = await this.#home.kernel.homeMounts();
+    const mounted = new Set(followed.map((mount) => mount.path));
+    return {
+      ...spec,
+      mounts: spec.mounts.filter((mount, at) => at === 0 || mount.empty === true || mounted.has(mount.path)),
+    };
+  }
+}

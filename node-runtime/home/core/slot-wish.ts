@@ -1,0 +1,24 @@
+// Decides whether a new job waits for a free CPU, and which members' CPUs it can use.
+import { isLiving, type NodeView } from '../../model/member.ts';
+import { isSentAway } from './constraints.ts';
+import type { HomeContext, SlotWish } from './home-context.ts';
+import { maskAllows } from './job-mask.ts';
+import type { StartRequest } from './new-job.ts';
+import { pinnedReasons } from './placement.ts';
+import { bytesOf } from './start.ts';
+
+/** Returns undefined for a job that starts at once. That includes one that no member can ever take, so that it fails. */
+export function slotWishOf(home: HomeContext, request: StartRequest): SlotWish | undefined {
+  const { wish, spec, used, hostNetwork } = request;
+  if (request.now === true || wish.where !== 'best') return undefined;
+  const pinned = pinnedReasons({ user: spec.user, network: hostNetwork ? 'host' : { address: '' } }, wish.nomig, used);
+  const sentAway = isSentAway(home, request);
+  const mayBeOn = (member: NodeView) => {
+    const staysHome = !sentAway && (pinned.length > 0 || home.settings().stayHome);
+    return staysHome ? member.self : maskAllows(wish.mask, member.number);
+  };
+  const couldTake = (member: NodeView) =>
+    isLiving(member) && mayBeOn(member) && member.memoryMB * 2 ** 20 > wish.memoryBytes;
+  if ((sentAway && pinned.length > 0) || !home.members().some(couldTake)) return undefined;
+  return { memoryBytes: bytesOf(request), mayBeOn };
+}

@@ -1,0 +1,146 @@
+import test from 'ava';
+import { maskOf } from '#runtime/home/core/job-mask.ts';
+import { BalancedRoom } from '../../helpers/balanced-room.ts';
+import { memberEntry } from '../../helpers/member-room.ts';
+import type { Program } from '../../helpers/move-room/start-request.ts';
+
+/** A home and hosts with one CPU each, which already know each other's load. */
+async function idleCluster(...hosts: string[]): Promise<BalancedRoom> {
+  const cluster = new BalancedRoom(...hosts);
+  await cluster.room.clock.passGently(5000);
+  return cluster;
+}
+
+/** Requests jobs with the PIDs from `first` on, all at once, and lets two seconds pass. */
+async function submit({ room }: BalancedRoom, first: number, count: number, program: Program = {}): Promise<void> {
+  for (let pid = first; pid < first + count; pid++) room.ask('best', { ...program, pid }).catch(() => {});
+  await room.clock.passGently(2000);
+}
+
+const live = ({ room }: BalancedRoom) => room.home.jobs().filter(({ end }) => end === undefined);
+const running = (cluster: BalancedRoom) => live(cluster).map(({ deputy }) => deputy.pid);
+const queued = ({ room }: BalancedRoom) => room.home.queued().map(({ request }) => request.deputy.pid);
+
+async function finish(cluster: BalancedRoom, pid: number): Promise<void> {
+  const job = cluster.room.home.byPid(pid);
+  cluster.room.home.ended(job?.id ?? '', job?.deputy.token ?? '', 0);
+  await cluster.room.clock.passGently(900);
+}
+
+test('a burst of jobs runs one per CPU, in order of arrival, and needs no migration', async (t) => {
+  const cluster = await idleCluster('n1', 'n2');
+  await submit(cluster, 100, 9);
+  t.deepEqual(cluster.counts(), { home: 1, n1: 1, n2: 1 });
+  t.deepEqual(queued(cluster), [103, 104, 105, 106, 107, 108]);
+  t.true(cluster.room.home.queued().every(({ waitsFor }) => waitsFor === 'cpu'));
+  for (let pid = 100; pid < 106; pid++) {
+    await finish(cluster, pid);
+    t.deepEqual(running(cluster).toSorted(), [pid + 1, pid + 2, pid + 3]);
+    t.deepEqual(cluster.counts(), { home: 1, n1: 1, n2: 1 });
+  }
+  t.deepEqual(
+    cluster.room.events.filter((event) => event.startsWith('job.moved')),
+    [],
+  );
+});
+
+test('sleeping jobs hold no slot, so a pipeline that is longer than the cluster starts whole', async (t) => {
+  const cluster = await idleCluster('n1');
+  await submit(cluster, 100, 8);
+  for (let second = 0; second < 15; second++) {
+    for (const { id } of live(cluster)) cluster.sleeping.add(id);
+    await cluster.room.clock.passGently(1000);
+  }
+  t.is(running(cluster).length, 8);
+});
+
+test('if no job starts for a while one more is admitted, and that time doubles', async (t) => {
+  const cluster = await idleCluster('n1');
+  await submit(cluster, 100, 20);
+  const counts: number[] = [];
+  for (const seconds of [25, 10, 50, 10, 100, 20]) {
+    await cluster.room.clock.passGently(seconds * 1000);
+    counts.push(running(cluster).length);
+  }
+  t.deepEqual(counts, [2, 3, 3, 4, 4, 5]);
+});
+
+test('jobs with --now, --on or --home pass a full queue', async (t) => {
+  const cluster = await idleCluster('n1');
+  await submit(cluster, 100, 4);
+  await submit(cluster, 200, 1, { now: true });
+  for (const [index, where] of ['home', 'n1'].entries()) await cluster.room.run(where, { pid: 201 + index });
+  t.true(cluster.room.clock.now() < 20_000);
+  t.deepEqual(running(cluster).toSorted(), [100, 101, 200, 201, 202]);
+});
+
+test("a second user's first job starts at once, and free slots go to the user with the fewest jobs", async (t) => {
+  const cluster = await idleCluster('n1', 'n2', 'n3');
+  await submit(cluster, 100, 10);
+  await submit(cluster, 200, 5, { uid: 2000 });
+  t.deepEqual(running(cluster).toSorted(), [100, 101, 102, 103, 200]);
+  const { host } = cluster.room.home.byPid(200) ?? {};
+  const alone = live(cluster).find((job) => job.host !== host);
+  await finish(cluster, alone?.deputy.pid ?? 0);
+  t.true(running(cluster).includes(201), running(cluster).join(' '));
+});
+
+test('a job that waits for one member does not hold up the jobs behind it', async (t) => {
+  const cluster = await idleCluster('n1', 'n2');
+  await submit(cluster, 100, 3, { mask: maskOf([memberEntry(1).number], undefined) });
+  await submit(cluster, 200, 2);
+  t.deepEqual(queued(cluster), [101, 102]);
+  t.deepEqual(cluster.counts(), { home: 1, n1: 1, n2: 1 });
+});
+
+test('jobs that are pinned to home wait for its CPU only', async (t) => {
+  const cluster = await idleCluster('n1');
+  await submit(cluster, 100, 3, { nomig: true });
+  t.deepEqual(cluster.counts(), { home: 1, n1: 0 });
+  await finish(cluster, 100);
+  t.deepEqual(running(cluster), [101]);
+});
+
+test('a job waits for memory instead of failing while its user has a running job', async (t) => {
+  const cluster = await idleCluster('n1');
+  for (const name of ['home', 'n1']) cluster.freeMB.set(name, 100);
+  await submit(cluster, 100, 1);
+  await submit(cluster, 200, 1, { memoryBytes: 120 * 2 ** 20 });
+  await cluster.room.clock.passGently(100_000);
+  t.deepEqual(queued(cluster), [200]);
+  cluster.freeMB.delete('n1');
+  await cluster.room.clock.passGently(5000);
+  t.deepEqual(cluster.counts(), { home: 1, n1: 1 });
+});
+
+test('a member that starts to take guests gets a queued job', async (t) => {
+  const cluster = new BalancedRoom('n1');
+  cluster.knobs.set('n1', { block: true });
+  await cluster.room.clock.passGently(5000);
+  await submit(cluster, 100, 3);
+  t.deepEqual(cluster.counts(), { home: 1, n1: 0 });
+  cluster.knobs.delete('n1');
+  await cluster.room.clock.passGently(4000);
+  t.deepEqual(cluster.counts(), { home: 1, n1: 1 });
+});
+
+test('a job that is withdrawn from the queue never starts, and its slot goes to the next', async (t) => {
+  const cluster = await idleCluster('n1');
+  const deputy = new AbortController();
+  await submit(cluster, 100, 2);
+  await submit(cluster, 102, 1, { withdrawn: deputy.signal });
+  await submit(cluster, 103, 1);
+  deputy.abort(new Error('the caller disconnected'));
+  await finish(cluster, 101);
+  t.deepEqual([running(cluster).toSorted(), queued(cluster)], [[100, 103], []]);
+});
+
+test('a member that grants slots and then refuses the jobs does not drain the queue', async (t) => {
+  const cluster = await idleCluster('n1');
+  const { host } = cluster.room.member('n1');
+  for (let i = 0; i < 100; i++) host.faults.push({ on: 'reserve', what: 'is refused' });
+  await submit(cluster, 100, 20);
+  t.false(cluster.at('home').allows(host.overlay));
+  t.true(running(cluster).length <= 3, running(cluster).join(' '));
+  t.is(running(cluster).length + queued(cluster).length, 20);
+});
