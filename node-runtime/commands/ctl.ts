@@ -27,6 +27,7 @@ const NUMBERS: Readonly<Record<string, string>> = {
   jobs: 'jobs',
   queue: 'queue',
   moves: 'moves',
+  linger: 'lingerSeconds',
 };
 
 export const ctlVerb = defineVerb({
@@ -56,7 +57,7 @@ setyard NODE        scale the loads in getload and /run/hpc to the CPU speed of 
 setdecay INTERVAL [SLOW FAST]
                     every INTERVAL seconds, multiply the recorded CPU use of slowdecay and fastdecay jobs by
                     SLOW/1000 and FAST/1000; getdecay prints the three values
-set NAME VALUE      set lost-ttl or orphan-ttl (seconds), jobs, queue or moves
+set NAME VALUE      set lost-ttl, orphan-ttl or linger (seconds), jobs, queue or moves
 Without arguments, ctl prints the current settings.`,
   examples: [
     'sudo plumpos ctl noblock',

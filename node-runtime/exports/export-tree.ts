@@ -1,8 +1,15 @@
 // Maintains the directory tree that a home exports over NFS: one bind mount per user and file system.
-import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
-import { supportsSubtreeCheck, chooseMounts, type ChosenMounts, exportedAs } from '../job/core/home-mounts.ts';
+import {
+  CACHED_DIRECTORY,
+  supportsSubtreeCheck,
+  chooseMounts,
+  type ChosenMounts,
+  exportedAs,
+} from '../job/core/home-mounts.ts';
+import { PATHS } from '../model/paths.ts';
 import { type HomeMount, MAX_MOUNTS } from '../model/job-spec.ts';
 import { type MountEntry, readMounts } from '../linux/mount-table.ts';
 import { bindMount, hasFileHandles, MOUNT, mount, unmount } from '../linux/mounts.ts';
@@ -20,9 +27,16 @@ export interface UserTree {
 /** Replaces the path of a mount that the home no longer has. */
 const GONE = '';
 
+/** The mounts below these directories come and go with every job. */
+const JOB_MOUNT_PREFIXES = [`${PATHS.run}/`, '/run/netns/'];
+
+const SEPARATE_USR: boolean = false;
+
 /** All bind mounts are siblings in one directory. */
 export class ExportTree {
   readonly #directory: string;
+  /** The last result of `homeMounts`, with the entries that it was made from. */
+  #chosen: { readonly from: readonly MountEntry[]; readonly mounts: ChosenMounts } | undefined;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -40,9 +54,20 @@ export class ExportTree {
     mount({ source: 'none', target: this.#directory, flags: MOUNT.unbindable });
   }
 
-  /** Returns the home's current mounts. */
+  /** Returns the home's current mounts. The result is the same object for as long as they do not change. */
   homeMounts(): ChosenMounts {
-    return choose(readMounts());
+    const from = readMounts().filter(({ path }) => !JOB_MOUNT_PREFIXES.some((prefix) => path.startsWith(prefix)));
+    const before = this.#chosen;
+    if (before?.from.length === from.length && from.every((entry, index) => entry === before.from[index]))
+      return before.mounts;
+    this.#chosen = { from, mounts: choose(from) };
+    return this.#chosen.mounts;
+  }
+
+  /** Whether every file system that is bound for the user is still mounted at home. */
+  isMounted(user: UserTree): boolean {
+    const mounts = byPath(readMounts());
+    return user.paths.every((path) => path === GONE || this.#isCurrent(user, path, mounts));
   }
 
   /**
@@ -52,7 +77,7 @@ export class ExportTree {
    */
   follow(user: UserTree, wanted: readonly HomeMount[]): ExportedDirectory[] {
     const mounts = readMounts();
-    const sources = new Map(mounts.map((entry) => [entry.path, entry]));
+    const sources = byPath(mounts);
     const names = new Set(wanted.map(({ path }) => path));
     const retained = user.paths.map((path) => (!names.has(path) || this.#isCurrent(user, path, sources) ? path : GONE));
     const gone = user.paths.filter((path, index) => path !== GONE && retained[index] === GONE);
@@ -75,7 +100,7 @@ export class ExportTree {
     const bound = new Set(mounts.map((entry) => entry.path));
     const missing = wanted.map(({ path }) => path).filter((path) => !bound.has(this.#bindPath(user, path)));
     for (const path of missing) this.#bind(textOf(path), this.#bindPath(user, path));
-    const now = missing.length === 0 ? new Map() : new Map(readMounts().map((entry) => [entry.path, entry]));
+    const now = missing.length === 0 ? new Map() : byPath(readMounts());
     for (const path of missing) {
       if (this.#isCurrent(user, path, now)) continue;
       // A user who can write to a parent directory may have replaced the path with a symbolic link in the meantime.
@@ -131,6 +156,27 @@ export function rootOf({ slot }: Pick<UserTree, 'slot'>): string {
   return `/${slot}`;
 }
 
+/** Lists {@link CACHED_DIRECTORY} as a mount even where it is only a directory of the root file system. */
 function choose(mounts: readonly MountEntry[]): ChosenMounts {
-  return chooseMounts(mounts, (path) => hasFileHandles(textOf(path)));
+  const chosen = chooseMounts(mounts, (path) => hasFileHandles(textOf(path)));
+  const [root] = chosen.followed;
+  const isMount = mounts.some(({ path }) => path === CACHED_DIRECTORY);
+  if (
+    !SEPARATE_USR ||
+    root?.path !== '/' ||
+    isMount ||
+    !lstatSync(CACHED_DIRECTORY, { throwIfNoEntry: false })?.isDirectory()
+  )
+    return chosen;
+  const followed = [...chosen.followed, { ...root, path: CACHED_DIRECTORY }];
+  return { ...chosen, followed: followed.toSorted((a, b) => (a.path < b.path ? -1 : 1)) };
+}
+
+/** The topmost mount at each path, with {@link CACHED_DIRECTORY} as a bind of it would appear. */
+function byPath(mounts: readonly MountEntry[]): Map<string, MountEntry> {
+  const entries = new Map(mounts.map((entry) => [entry.path, entry]));
+  const top = entries.get('/');
+  if (top !== undefined && !entries.has(CACHED_DIRECTORY))
+    entries.set(CACHED_DIRECTORY, { ...top, root: top.root.replace(/\/$/, '') + CACHED_DIRECTORY });
+  return entries;
 }

@@ -1,11 +1,11 @@
 // Grants, suspends and revokes the access of hosts to the home's files.
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import { type Decoded, choice, integer, list, object, text, bytes } from '../base/decoder.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
-import { touchedMounts } from '../job/core/home-mounts.ts';
+import { type ChosenMounts, touchedMounts } from '../job/core/home-mounts.ts';
 import type { GrantedAccess, MountFate, UnfollowedMount } from '../model/guest-ops.ts';
 import { type HomeMount, type JobUser, MAX_MOUNTS } from '../model/job-spec.ts';
 import { NFS_PORTS } from '../model/ports.ts';
@@ -67,6 +67,8 @@ export class HomeFiles {
   readonly #queue = new SerialQueue();
   readonly #users: User[];
   readonly #grants: Grant[];
+  /** What each open grant covers. A repeated request for the same mounts changes nothing in the kernel. */
+  readonly #covered = new WeakMap<Grant, { mounts: ChosenMounts; wanted: string; access: GrantedAccess }>();
 
   constructor(deps: HomeFilesDeps) {
     this.#deps = deps;
@@ -80,29 +82,51 @@ export class HomeFiles {
   grant(member: string, user: JobUser): Promise<GrantedAccess> {
     return this.#queue.run(async () => {
       if (user.uid === 0) throw new PlumpError('PLUMP_REFUSED', "root's programs stay at home");
-      if (!this.#deps.nfsd.running) await this.#prepareServer();
-      const { followed, unfollowed } = this.#deps.tree.homeMounts();
-      const wanted = await this.#deps.passable(user, followed);
+      const isRunning = this.#deps.nfsd.running;
+      if (!isRunning) await this.#prepareServer();
+      const mounts = this.#deps.tree.homeMounts();
+      const wanted = await this.#deps.passable(user, mounts.followed);
       const entry = this.#userOf(user) ?? (await this.#addUser(user));
-      if (!this.#deps.nfsd.running) this.#deps.nfsd.serve();
+      if (!isRunning) this.#deps.nfsd.serve();
       const grant = this.#grantOf(member, entry) ?? this.#addGrant(member, entry);
-      // The server must treat a client that returns after a fence as a new client.
-      if (grant.state === 'fenced' || grant.state === 'closed') grant.identifier = newIdentifier();
-      this.#write([
-        addressLine(member),
-        ...pseudoRootLines(member, this.#deps.tree.directory),
-        ...this.#deps.tree.follow(entry, wanted).flatMap((directory) => allowLines(member, directory)),
-      ]);
-      grant.state = 'open';
-      this.#save();
-      await this.#deps.gate.openNfs(member, entry.port);
-      return {
-        port: entry.port,
-        root: rootOf(entry),
-        identifier: grant.identifier,
-        fateOf: fatesOf(wanted, unfollowed),
-      };
+      const covered = this.#covered.get(grant);
+      const paths = wanted.map(({ path }) => path).join('\0');
+      if (grant.state === 'open' && covered?.mounts === mounts && covered.wanted === paths) return covered.access;
+      this.#covered.delete(grant);
+      const access = { ...(await this.#open(entry, grant, wanted)), fateOf: fatesOf(wanted, mounts.unfollowed) };
+      this.#covered.set(grant, { mounts, wanted: paths, access });
+      return access;
     });
+  }
+
+  async #open(entry: User, grant: Grant, wanted: readonly HomeMount[]): Promise<Omit<GrantedAccess, 'fateOf'>> {
+    const { tree, gate } = this.#deps;
+    const { member } = grant;
+    // The server must treat a client that returns after a fence as a new client.
+    if (grant.state === 'fenced' || grant.state === 'closed') grant.identifier = newIdentifier(grant);
+    const directories = tree.follow(entry, wanted);
+    this.#write([
+      addressLine(member),
+      ...pseudoRootLines(member, tree.directory),
+      ...directories.flatMap((directory) => allowLines(member, directory)),
+    ]);
+    grant.state = 'open';
+    this.#save();
+    await gate.openNfs(member, entry.port);
+    return {
+      port: entry.port,
+      root: rootOf(entry),
+      identifier: grant.identifier,
+      fsids: directories.map(({ fsid }) => fsid).join(),
+      isCurrent: () => tree.isMounted(entry),
+    };
+  }
+
+  /** Lists the members and users that have not been revoked. */
+  grants(): { readonly member: string; readonly user: JobUser }[] {
+    return this.#users.flatMap(({ slot, uid, gid, groups }) =>
+      this.#grants.filter((grant) => grant.slot === slot).map(({ member }) => ({ member, user: { uid, gid, groups } })),
+    );
   }
 
   /** Closes the port, so that file access blocks until the next grant. */
@@ -128,6 +152,8 @@ export class HomeFiles {
       // A grant in the state 'closed' was never opened.
       if (grant.state === 'open' || grant.state === 'held') await this.#fence(member, entry, grant);
       if (grant.state !== 'closed') await this.#deps.gate.closeNfs(member, entry.port);
+      // The client may have registered again in order to unmount.
+      await this.#deps.nfsd.expireClients(identifierPrefix(grant));
       // The record can go, because the next grant gets a new identifier.
       this.#grants.splice(this.#grants.indexOf(grant), 1);
       const hasOtherGrants = this.#grants.some(({ slot }) => slot === entry.slot);
@@ -151,7 +177,7 @@ export class HomeFiles {
 
   async #fence(member: string, entry: User, grant: Grant): Promise<void> {
     this.#write(this.#deps.tree.all(entry).flatMap((directory) => refuseLines(member, directory)));
-    await this.#deps.nfsd.expireClients(grant.identifier);
+    await this.#deps.nfsd.expireClients(identifierPrefix(grant));
     grant.state = 'fenced';
     await this.#deps.gate.openNfs(member, entry.port);
   }
@@ -197,7 +223,7 @@ export class HomeFiles {
   }
 
   #addGrant(member: string, { slot }: User): Grant {
-    const grant: Grant = { member, slot, identifier: newIdentifier(), state: 'closed' };
+    const grant: Grant = { member, slot, identifier: newIdentifier({ member, slot }), state: 'closed' };
     this.#grants.push(grant);
     return grant;
   }
@@ -223,8 +249,13 @@ export class HomeFiles {
 }
 
 /** The identifier is random, because another NFS client with the same one could destroy this client's state. */
-function newIdentifier(): string {
-  return `plumpos-${randomBytes(16).toString('hex')}`;
+function newIdentifier(grant: Pick<Grant, 'member' | 'slot'>): string {
+  return identifierPrefix(grant) + randomBytes(16).toString('hex');
+}
+
+/** A host's kernel keeps an older identifier while an old mount exists, so a fence expires all with this prefix. */
+function identifierPrefix({ member, slot }: Pick<Grant, 'member' | 'slot'>): string {
+  return `plumpos-${hash('sha256', member).slice(0, 16)}-${slot}-`;
 }
 
 function fatesOf(served: readonly HomeMount[], others: readonly UnfollowedMount[]): (path: string) => MountFate {

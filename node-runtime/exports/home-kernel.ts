@@ -53,6 +53,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
   });
   return {
     grant: (member, user) => files.grant(member, user),
+    grants: async () => files.grants(),
     hold: (member, user) => files.hold(member, user),
     fence: (member, user) => files.fence(member, user),
     revoke: (member, user) => files.revoke(member, user),

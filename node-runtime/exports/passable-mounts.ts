@@ -1,4 +1,5 @@
 // Selects the home's mounts that a user can reach. The user's job could not mount the others.
+import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import { emptyMounts, passableMounts } from '../job/core/home-mounts.ts';
@@ -6,8 +7,11 @@ import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { HomeMount, JobUser } from '../model/job-spec.ts';
 import { checkFileAccess } from '../linux/access-check.ts';
 
-/** Each check starts a process, so results are cached for a user who starts hundreds of jobs at once. */
-const CACHE_TTL_MS = 1000;
+/** Each check starts a process, so a result is kept for this long, unless a directory on the way changes. */
+const CACHE_TTL_MS = 60_000;
+/** The mode bits of a directory like /tmp, whose ctime changes all the time. */
+const STICKY_AND_OPEN = 0o1777;
+const MAX_ANSWERS = 256;
 
 interface Answer {
   readonly atMs: number;
@@ -32,23 +36,43 @@ export class PassableMounts {
     for (const [key, answer] of this.#answers) if (atMs - answer.atMs >= CACHE_TTL_MS) this.#answers.delete(key);
     const mounts = [...followed, ...emptyMounts(unfollowed)];
     if (user.uid === 0 || mounts.length < 2) return Promise.resolve(followed);
-    const key = JSON.stringify([user, mounts]);
+    const key = JSON.stringify([user, mounts, permissionsAbove(mounts)]);
     const cached = this.#answers.get(key);
     if (cached !== undefined) return cached.passable;
     const passable = checkMounts(user, mounts);
+    if (this.#answers.size >= MAX_ANSWERS) this.#answers.clear();
     this.#answers.set(key, { atMs, passable });
     passable.catch(() => this.#answers.delete(key));
     return passable;
   }
 }
 
+/** Describes the directories that decide the result. The ctime stands for their ACLs. */
+function permissionsAbove(mounts: readonly HomeMount[]): string[] {
+  const directories = new Set<string>();
+  for (const mount of mounts)
+    for (let at = checkedPath(mount); !directories.has(at); at = path.dirname(at)) directories.add(at);
+  return [...directories].map((directory) => {
+    try {
+      const { mode, uid, gid, ctimeMs } = statSync(Buffer.from(directory, 'latin1'));
+      return `${mode} ${uid} ${gid} ${(mode & STICKY_AND_OPEN) === STICKY_AND_OPEN ? '' : ctimeMs}`;
+    } catch {
+      return '';
+    }
+  });
+}
+
+/**
+ * An unexported file system may hang, so only its parent directory is checked. For the others the mount point itself is
+ * checked, because on most PCs the EFI partition is closed to users.
+ */
+function checkedPath(mount: HomeMount): string {
+  return mount.empty ? path.dirname(mount.path) : mount.path;
+}
+
 async function checkMounts(user: JobUser, mounts: readonly HomeMount[]): Promise<readonly HomeMount[]> {
-  // An unexported file system may hang, so only its parent directory is checked. For the others the mount point itself
-  // is checked, because on most PCs the EFI partition is closed to users. ENOTDIR means that the mount is a single file.
-  const wanted = mounts.map((mount) => ({
-    path: `${mount.empty ? path.dirname(mount.path) : mount.path}/.`,
-    modes: '',
-  }));
+  // ENOTDIR means that the mount is a single file.
+  const wanted = mounts.map((mount) => ({ path: `${checkedPath(mount)}/.`, modes: '' }));
   const { answers } = await checkFileAccess({ user, root: '/' }, wanted);
   return passableMounts(mounts, (index) => ![undefined, 'ENOTDIR'].includes(answers[index]?.error));
 }

@@ -11,13 +11,13 @@ import { type GuestPaths, guestPaths } from '../model/guest-paths.ts';
 import { type JobSpec, MAX_TASKS } from '../model/job-spec.ts';
 import { type CgroupLimits, GuestCgroup } from './linux/guest-cgroup.ts';
 import { removeMounts } from './linux/guest-dev.ts';
-import type { NfsClientIdLock } from './linux/nfs-client-id-lock.ts';
 import { type JobLinkNames, jobLinkNames, type JobLinks } from '../job/linux/job-links.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { saveState } from '../linux/state-file.ts';
 import type { GuestRecord } from './guest-record.ts';
+import type { NfsSessions } from './nfs-sessions.ts';
 
 /** What all guests of a host share. */
 export interface HostContext {
@@ -27,7 +27,7 @@ export interface HostContext {
   readonly cgroups: string;
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
-  readonly identifiers: NfsClientIdLock;
+  readonly sessions: NfsSessions;
   /** Returns the CRIU binary to run. */
   criu(): string;
   readonly clock: Clock;

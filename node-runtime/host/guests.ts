@@ -5,7 +5,7 @@ import { PlumpError } from '../base/errors.ts';
 import { sharesAddress } from '../job/core/addresses.ts';
 import type { HostOps, ImageReceiver, SendImages } from '../model/guest-ops.ts';
 import type { GuestExit, GuestRef, GuestView, Reservation } from '../model/guest.ts';
-import type { JobTraits } from '../model/job-spec.ts';
+import type { JobTraits, JobUser } from '../model/job-spec.ts';
 import { GUESTS_FOLDER } from '../model/guest-paths.ts';
 import { imageBytes } from './linux/image-bytes.ts';
 import { readState } from '../linux/state-file.ts';
@@ -38,6 +38,8 @@ export class Guests implements HostOps, ImageReceiver {
   readonly #send: SendImages;
   readonly #rules: HostRules;
   readonly #guests = new Map<string, Guest>();
+  /** The guests whose programs were still running when they were discarded. */
+  readonly #killed = new WeakSet<Guest>();
   /** Called when a guest is added. */
   onAdded: (() => void) | undefined;
 
@@ -153,16 +155,30 @@ export class Guests implements HostOps, ImageReceiver {
     if (!guest || guest.ref.home !== ref.home) return {};
     const exit = exitOf(guest);
     const { state, target } = guest.record;
+    if (state === 'running' && guest.cgroup.pids().length > 1) this.#killed.add(guest);
     guest.interrupt('the job was discarded');
     await flushKilled(guest);
     // A restore that waits for a lock blocks the queue until its processes are killed.
     guest.cgroup.killNow();
     await guest.queue.run(async () => {
       await guest.remove();
+      await this.#leaveSession(guest);
       this.#guests.delete(keyOf(ref));
     });
     if (state === 'dumped') guest.reportMove(guest.context.self, target);
     return exit;
+  }
+
+  /** A killed guest may leave dirty pages, which must be flushed or dropped before home grants access again. */
+  async #leaveSession(guest: Guest): Promise<void> {
+    const { spec } = guest.record;
+    if (spec?.nfs === undefined) return;
+    if (this.#killed.has(guest)) await this.#context.sessions.close(guest.ref.home, spec.user);
+    else this.#context.sessions.touch(guest.ref.home, spec.user);
+  }
+
+  unmount(home: string, user: JobUser): Promise<void> {
+    return this.#context.sessions.close(home, user);
   }
 
   all(): Guest[] {

@@ -4,6 +4,7 @@ import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { mayRunAway } from './core/host-rules.ts';
 import { mountRecord, restoreExternals, restoreMounts } from './core/job-mounts.ts';
+import { clonedMounts, type SessionMounts } from './core/session-mounts.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { keepVisibleCpuState } from '../criu/wire/cpu-info.ts';
@@ -13,7 +14,7 @@ import { restoreArgs } from '../criu/criu-args.ts';
 import { withoutMounts } from '../criu/wire/without-mounts.ts';
 import { removeMounts } from './linux/guest-dev.ts';
 import { openNamespace } from '../linux/netns.ts';
-import { runShim, type ShimEnd, type ShimRecord } from '../linux/shim.ts';
+import { runShim, type ShimRecord } from '../linux/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
 import { whyFailed } from './dump-guest.ts';
 import type { Guest } from './guest.ts';
@@ -85,39 +86,19 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
 
 async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
   const { paths, context } = guest;
-  const end = await whileMounting(context, spec, (mounted) =>
-    runShim({
-      args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
-      records: records(guest, spec),
-      timeoutMs: RESTORE_TIMEOUT_MS,
-      signal: guest.stop.signal,
-      heard: (text) => text.includes('mounted') && mounted(),
-    }),
-  );
+  using session = await context.sessions.open(guest.ref.home, spec);
+  const end = await runShim({
+    args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
+    records: records(guest, spec, session),
+    timeoutMs: RESTORE_TIMEOUT_MS,
+    signal: guest.stop.signal,
+  });
   if (end.status !== 0)
     throw new PlumpError(
       'PLUMP_REFUSED',
       `CRIU cannot restore the job: ${whyFailed(end, `${paths.images}/restore.log`)}`,
     );
   await untilStopped(guest);
-}
-
-/**
- * Holds the NFS client identifier only until home's files are mounted. The rest of the restore may wait for a file
- * lock, and must not block the mounts of other guests.
- */
-async function whileMounting(
-  { identifiers }: Guest['context'],
-  { nfs }: JobSpec,
-  run: (mounted: () => void) => Promise<ShimEnd>,
-): Promise<ShimEnd> {
-  const mounted = Promise.withResolvers<void>();
-  let running: Promise<ShimEnd> | undefined;
-  await identifiers.use(nfs?.identifier ?? '', async () => {
-    running = run(mounted.resolve);
-    await Promise.race([mounted.promise, running.catch(() => {})]);
-  });
-  return await (running as Promise<ShimEnd>);
 }
 
 /** Removes from the images the mounts that home has unmounted since the job started. */
@@ -160,10 +141,10 @@ export function continueTasks(guest: Guest): void {
     if (isStopped(task) && !stopped.includes(task.hostPid)) process.kill(task.hostPid, 'SIGCONT');
 }
 
-function records(guest: Guest, spec: JobSpec): ShimRecord[] {
+function records(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimRecord[] {
   const { paths, names, ref, context } = guest;
   const ends = { home: ref.home, self: context.self };
-  const mounts = spec.nfs ? restoreMounts(spec, spec.nfs, ends) : [];
+  const mounts = spec.nfs ? clonedMounts(restoreMounts(spec, spec.nfs, ends), session, spec.cwd) : [];
   return [
     ['overlayns', context.namespaceFile],
     ['cgroup', guest.cgroup.directory],

@@ -3,12 +3,14 @@ import { mkdirSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { mayRunAway } from './core/host-rules.ts';
 import { launchMounts, mountRecord } from './core/job-mounts.ts';
+import { clonedMounts } from './core/session-mounts.ts';
 import type { Started } from '../model/guest.ts';
 import type { JobSpec, Stdio } from '../model/job-spec.ts';
 import { makeGuestDev, removeMounts } from './linux/guest-dev.ts';
 import { runShim, type ShimRecord } from '../linux/shim.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from './guest.ts';
+import type { OpenSession } from './nfs-sessions.ts';
 
 const LAUNCH_TIMEOUT_MS = 60_000;
 
@@ -26,8 +28,8 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   // Connect first, so that a failure to connect means that the program never ran.
   await guest.connect();
   guest.openRelay();
-  const launch = () => runShim({ args: ['launch'], records: records(guest, spec), timeoutMs: LAUNCH_TIMEOUT_MS });
-  const end = spec.nfs ? await guest.context.identifiers.use(spec.nfs.identifier, launch) : await launch();
+  using session = await guest.context.sessions.open(guest.ref.home, spec);
+  const end = await runShim({ args: ['launch'], records: records(guest, spec, session), timeoutMs: LAUNCH_TIMEOUT_MS });
   const started = parseAnswer(end.out || end.err);
   if (started.pid === undefined) {
     await guest.clear();
@@ -66,7 +68,7 @@ function parseAnswer(line: string): { started: Started; pid?: number } {
   throw new PlumpError('PLUMP_REFUSED', `the job cannot be started: ${line.trim().slice(0, 500) || 'no answer'}`);
 }
 
-function records(guest: Guest, spec: JobSpec): ShimRecord[] {
+function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined): ShimRecord[] {
   const { paths, names, ref, context } = guest;
   const ends = { home: ref.home, self: context.self };
   const fixed: Record<string, string> = {
@@ -84,10 +86,13 @@ function records(guest: Guest, spec: JobSpec): ShimRecord[] {
     socket: '/dev/.plumpos/shim',
   };
   const { terminal } = spec;
+  const mounts = clonedMounts(launchMounts(spec, paths, ends), session, spec.cwd);
+  const siblings = session?.cgroups.filter((cgroup) => cgroup !== guest.cgroup.directory) ?? [];
   return [
     ...Object.entries(fixed),
     ...(guest.address === undefined ? [] : [['netns', names.namespace] as const]),
-    ...launchMounts(spec, paths, ends).map((mount) => ['mount', mountRecord(mount)] as const),
+    ...mounts.map((mount) => ['mount', mountRecord(mount)] as const),
+    ...siblings.map((cgroup) => ['sibling', cgroup] as const),
     ...spec.user.groups.map((group) => ['group', String(group)] as const),
     ...spec.rlimits.map(({ resource, soft, hard }) => ['rlimit', `${resource}:${soft}:${hard}`] as const),
     ...spec.stdio.map((stdio, fd) => ['fd', `${fd}:${stdioText(stdio)}`] as const),

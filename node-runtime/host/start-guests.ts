@@ -11,7 +11,10 @@ import type { JobNetwork } from '../job/linux/job-network.ts';
 import { giveUpServer } from '../job/linux/lost-servers.ts';
 import { availableBytes } from '../linux/memory-state.ts';
 import { Guests } from './guests.ts';
-import type { HostContext } from './guest.ts';
+import type { Guest, HostContext } from './guest.ts';
+import { sessionKey } from './core/session-mounts.ts';
+import { startSessionProcess } from './linux/session-process.ts';
+import { NfsSessions } from './nfs-sessions.ts';
 import { GuestWatch } from './watch-guests.ts';
 
 /** What the host service needs. */
@@ -42,14 +45,22 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
   const { network, run, cgroups, clock, log } = options;
   const { self, namespace, links, gate } = network;
   prepareGuestsCgroup(cgroups);
-  const guests = new Guests(
+  const sessions = new NfsSessions({
+    self,
+    namespaceFile: namespace.path,
+    identifiers: new NfsClientIdLock(namespace, path.join(run, 'sysnet')),
+    start: startSessionProcess,
+    cgroupsOf: (home, user) => cgroupsInSession(guests.all(), sessionKey(home, user)),
+    clock,
+  });
+  const guests: Guests = new Guests(
     {
       self,
       namespaceFile: namespace.path,
       cgroups,
       links,
       gate,
-      identifiers: new NfsClientIdLock(namespace, path.join(run, 'sysnet')),
+      sessions,
       criu: options.criu ?? (() => 'criu'),
       clock,
       log,
@@ -66,9 +77,16 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
     async [Symbol.asyncDispose]() {
       watch[Symbol.dispose]();
       await guests.discardAll();
+      await sessions[Symbol.asyncDispose]();
       removeGuestsCgroup(cgroups);
     },
   });
+}
+
+function cgroupsInSession(guests: readonly Guest[], key: string): string[] {
+  return guests.flatMap(({ ref, record: { spec }, cgroup }) =>
+    spec?.nfs !== undefined && sessionKey(ref.home, spec.user) === key ? [cgroup.directory] : [],
+  );
 }
 
 function hostState({ cpuFlags }: GuestsOptions): HostState {

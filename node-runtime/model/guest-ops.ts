@@ -102,6 +102,8 @@ export type MountFate = 'served' | 'folder' | 'nothing';
 /** NFS access to home's files, and which mounts it covers. */
 export interface GrantedAccess extends NfsAccess {
   fateOf(path: string): MountFate;
+  /** False once home has unmounted one of the exported file systems. */
+  isCurrent(): boolean;
 }
 
 /**
@@ -111,6 +113,8 @@ export interface GrantedAccess extends NfsAccess {
 export interface HomeKernel {
   /** Lets the member use home's files as this user. It also reopens what {@link hold} closed. */
   grant(member: string, user: JobUser): Promise<GrantedAccess>;
+  /** The members and users that have not been revoked, including those of an earlier agent. */
+  grants(): Promise<readonly { readonly member: string; readonly user: JobUser }[]>;
   /** Closes the NFS port without data loss: its users block until the next grant. */
   hold(member: string, user: JobUser): Promise<void>;
   /** Makes file handles stale, frees locks and rejects writes. The port stays open so that blocked tasks can exit. */

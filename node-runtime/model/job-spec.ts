@@ -22,7 +22,7 @@ export const overlayAddressText = text({ max: 45, pattern: /^[0-9a-f:]+$/ });
 export const tokenText = text({ max: 32, pattern: /^[0-9a-f]{32}$/ });
 
 /** The owner of a job. A host gets exactly this user's access to home's files. */
-const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
+export const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
 export type JobUser = Decoded<typeof decodeJobUser>;
 
 /** A regular file as stdin, stdout or stderr. It is reopened inside the job. */
@@ -72,6 +72,10 @@ export const decodeNfsAccess = object({
   /** Directory of the export in the NFS namespace, for example `/1000`. */
   root: bytes(64),
   identifier: text({ max: 128 }),
+  /** The fsids of the exports. They change when another file system is mounted at one of the job's paths. */
+  fsids: optional(text({ max: 4096 })),
+  /** How long the host may keep the mounts after the user's last job. */
+  lingerMs: optional(integer(0, 2 ** 30)),
 });
 export type NfsAccess = Decoded<typeof decodeNfsAccess>;
 

@@ -21,6 +21,8 @@ const decodeJobSettings = object({
   brought: optional(boolean),
   lostTtlSeconds: optional(integer(1, 2 ** 31)),
   orphanTtlSeconds: optional(integer(1, 2 ** 31)),
+  /** How long a host keeps a user's access to this home's files after that user's last job there. */
+  lingerSeconds: optional(integer(0, 3600)),
   jobs: optional(integer(1, 250)),
   queue: optional(integer(0, 1_000_000)),
   moves: optional(integer(1, 64)),
@@ -38,6 +40,7 @@ export type JobSettings = Decoded<typeof decodeJobSettings>;
 const DEFAULTS = {
   lostTtlSeconds: 120,
   orphanTtlSeconds: 900,
+  lingerSeconds: 30,
   jobs: 200,
   queue: 4000,
   moves: 2,

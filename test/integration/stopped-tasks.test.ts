@@ -159,8 +159,8 @@ test.serial('shim criu sets groups, private mounts and no_new_privs, and exposes
       encoding: 'utf8',
     },
   );
-  const [mounted, groups, privileges, own, net, ...written] = text.trimEnd().split('\n');
-  t.deepEqual([mounted, groups, privileges, own], ['mounted', 'Groups:\t7 9 ', 'NoNewPrivs:\t1', '1']);
+  const [groups, privileges, own, net, ...written] = text.trimEnd().split('\n');
+  t.deepEqual([groups, privileges, own], ['Groups:\t7 9 ', 'NoNewPrivs:\t1', '1']);
   t.regex(net ?? '', /net/);
   t.deepEqual(written, [`${root}/img`, `${root}/m`, '/tmp']);
   t.notRegex(readFileSync('/proc/self/mountinfo', 'utf8'), new RegExp(root));

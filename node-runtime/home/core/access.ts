@@ -4,17 +4,20 @@ import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
 import type { JobUser } from '../../model/job-spec.ts';
 import type { Job } from '../../job/core/job.ts';
+import { type Lease, Linger, type LingerDeps } from './linger.ts';
 
 /** A member's access to home's files as one user. */
 export type AccessState = 'granted' | 'held' | 'fenced' | 'revoked';
 
-export interface AccessDeps {
+export interface AccessDeps extends LingerDeps {
   readonly self: string;
-  readonly kernel: Pick<HomeKernel, 'grant' | 'hold' | 'fence' | 'revoke'>;
+  readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'hold' | 'fence' | 'revoke'>;
   jobs(): readonly Job[];
   /** The member on which the job waits for a stale copy to be removed (the `clear` step). */
   waitsFor(job: Job): string | undefined;
   answers(member: string): boolean;
+  /** Asks the member to unmount the files that it keeps for the user's next job. */
+  unmount(member: string, user: JobUser): Promise<void>;
 }
 
 /** Exports are per set of credentials, so the same uid with other groups counts as another user. */
@@ -26,16 +29,23 @@ function identityOf({ uid, gid, groups }: JobUser): string {
  * Access is `granted` where a job of the user is or is about to be, and `fenced` where only stale copies remain. If a
  * silent member has both, and a stale copy may be running, access is `held`: all writes block, but the live job loses
  * nothing. A member that answers stays granted, because it kills the copy, which may need home's files to exit.
+ * `isIdle` means that nothing there has to be stopped, so the member may keep its access for a while.
  */
-function requiredAccess({ self, jobs, waitsFor, answers }: AccessDeps, member: string, user: JobUser): AccessState {
+function requiredAccess(
+  { self, jobs, waitsFor, answers }: AccessDeps,
+  member: string,
+  user: JobUser,
+): { readonly state: AccessState; readonly isIdle: boolean } {
   const identity = identityOf(user);
   const userJobs = jobs().filter((job) => identityOf(job.spec.user) === identity);
   const hasLiveJob = userJobs.some(
     (job) => job.end === undefined && waitsFor(job) !== member && usesExports(self, job, member),
   );
   const stale = userJobs.flatMap((job) => job.owed).filter((copy) => copy.member === member);
-  if (hasLiveJob) return !answers(member) && stale.some(({ runs }) => runs) ? 'held' : 'granted';
-  return stale.length > 0 ? 'fenced' : 'revoked';
+  if (hasLiveJob)
+    return { state: !answers(member) && stale.some(({ runs }) => runs) ? 'held' : 'granted', isIdle: false };
+  if (stale.length === 0) return { state: 'revoked', isIdle: true };
+  return { state: 'fenced', isIdle: answers(member) && stale.every(({ exited }) => exited === true) };
 }
 
 function usesExports(self: string, job: Job, member: string): boolean {
@@ -43,44 +53,79 @@ function usesExports(self: string, job: Job, member: string): boolean {
   return hosted || job.move?.to === member;
 }
 
+const NO_LINGER = {
+  clock: { now: () => 0, wall: () => 0, after: () => ({ [Symbol.dispose]() {} }) },
+  lingerMs: () => 0,
+  isAlive: () => false,
+  unmount: async () => {},
+  stop: new AbortController().signal,
+};
+
 /** Keeps home's kernel consistent with the job table. Changes for one member and user are serialised. */
 export class Access {
   readonly #deps: AccessDeps;
   readonly #queues = new KeyedSerialQueue();
   readonly #applied = new Map<string, AccessState>();
+  readonly #leases = new Map<string, Lease>();
+  readonly #linger: Linger;
 
-  constructor(deps: AccessDeps) {
+  /** @param onError receives the failures of changes that no caller waits for */
+  constructor(given: Omit<AccessDeps, keyof typeof NO_LINGER> & Partial<AccessDeps>, onError = (_: unknown) => {}) {
+    const deps = { ...NO_LINGER, ...given };
     this.#deps = deps;
+    this.#linger = new Linger(deps, (lease) => this.settle(lease.member, lease.user).catch(onError));
   }
 
-  wanted(member: string, user: JobUser): AccessState {
-    return requiredAccess(this.#deps, member, user);
+  /** Withdraws the access that lingered when the previous agent ended. */
+  async recover(): Promise<void> {
+    const grants = await this.#deps.kernel.grants();
+    const unused = grants.filter(({ member, user }) => requiredAccess(this.#deps, member, user).state === 'revoked');
+    for (const { member, user } of grants) this.#leaseOf(member, user);
+    await Promise.all(unused.map(({ member, user }) => this.settle(member, user)));
   }
 
   /** Applies the state that the job table now requires for this member and user. */
   settle(member: string, user: JobUser): Promise<void> {
     return this.#serialised(member, user, async () => {
-      const { kernel } = this.#deps;
-      const wanted = this.wanted(member, user);
+      const wanted = this.#wanted(member, user);
       const key = keyOf(member, user);
       if (this.#applied.get(key) === wanted) return;
       this.#applied.delete(key);
-      if (wanted === 'granted') await kernel.grant(member, user);
-      else if (wanted === 'held') await kernel.hold(member, user);
-      else if (wanted === 'fenced') await kernel.fence(member, user);
-      else await kernel.revoke(member, user);
+      if (wanted === 'granted') await this.#grant(member, user);
+      else if (wanted === 'held') await this.#deps.kernel.hold(member, user);
+      else if (wanted === 'fenced') await this.#deps.kernel.fence(member, user);
+      else await this.#revoke(member, user);
       this.#applied.set(key, wanted);
     });
   }
 
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
-  open(member: string, user: JobUser): Promise<GrantedAccess> {
+  open(member: string, user: JobUser): Promise<Omit<GrantedAccess, 'isCurrent'>> {
     return this.#serialised(member, user, async () => {
       this.#applied.delete(keyOf(member, user));
-      const access = await this.#deps.kernel.grant(member, user);
+      const { isCurrent: _, ...access } = await this.#grant(member, user);
       this.#applied.set(keyOf(member, user), 'granted');
-      return access;
+      return this.#deps.lingerMs === NO_LINGER.lingerMs ? access : { ...access, lingerMs: this.#deps.lingerMs() };
     });
+  }
+
+  /** Records how a job has ended. Its host keeps the user's access only after a `clean` end. Call `settle` next. */
+  ended(job: Job, clean: boolean): void {
+    for (const member of [job.host, ...(job.move === undefined ? [] : [job.move.to])]) {
+      const lease = this.#leases.get(keyOf(member, job.spec.user));
+      if (lease === undefined || !usesExports(this.#deps.self, job, member)) continue;
+      lease.mayLinger = clean;
+      lease.idleSince = undefined;
+      // This starts the linger now, so that a slow answer to `discard` does not prolong it.
+      if (clean) this.#wanted(member, job.spec.user);
+    }
+  }
+
+  /** Withdraws all access that only lingers. */
+  async endLingers(): Promise<void> {
+    const leases = [...this.#leases.values()];
+    for (const lease of leases) lease.mayLinger = false;
+    await Promise.all(leases.map(({ member, user }) => this.settle(member, user)));
   }
 
   /**
@@ -89,10 +134,44 @@ export class Access {
    */
   async stray(member: string, user: JobUser, gone: boolean): Promise<void> {
     await this.#serialised(member, user, async () => {
-      if (this.wanted(member, user) !== 'revoked') return;
+      if (requiredAccess(this.#deps, member, user).state !== 'revoked') return;
       this.#applied.delete(keyOf(member, user));
-      await (gone ? this.#deps.kernel.revoke(member, user) : this.#deps.kernel.fence(member, user));
+      await (gone ? this.#revoke(member, user) : this.#deps.kernel.fence(member, user));
     });
+  }
+
+  /** A linger only keeps access that is granted. It never reopens any. */
+  #wanted(member: string, user: JobUser): AccessState {
+    const { state, isIdle } = requiredAccess(this.#deps, member, user);
+    const key = keyOf(member, user);
+    const lease = this.#leases.get(key);
+    if (lease === undefined) return state;
+    if (!isIdle) lease.idleSince = undefined;
+    return isIdle && this.#applied.get(key) === 'granted' && this.#linger.lasts(lease) ? 'granted' : state;
+  }
+
+  async #grant(member: string, user: JobUser): Promise<GrantedAccess> {
+    const lease = Object.assign(this.#leaseOf(member, user), { mayLinger: true, idleSince: undefined });
+    return (lease.access = await this.#deps.kernel.grant(member, user));
+  }
+
+  /** The member is fenced first, so a slow unmount gains it nothing. Behind a closed port the unmount would hang. */
+  async #revoke(member: string, user: JobUser): Promise<void> {
+    const { kernel, isAlive, unmount } = this.#deps;
+    if (this.#leases.has(keyOf(member, user)) && isAlive(member)) {
+      await kernel.fence(member, user);
+      // A host that misses the request unmounts by itself a little later.
+      await unmount(member, user).catch(() => {});
+    }
+    await kernel.revoke(member, user);
+    this.#leases.delete(keyOf(member, user));
+  }
+
+  #leaseOf(member: string, user: JobUser): Lease {
+    const key = keyOf(member, user);
+    const lease = this.#leases.get(key) ?? { member, user, mayLinger: false, idleSince: undefined };
+    this.#leases.set(key, lease);
+    return lease;
   }
 
   #serialised<T>(member: string, user: JobUser, action: () => Promise<T>): Promise<T> {

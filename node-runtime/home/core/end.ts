@@ -6,6 +6,9 @@ import { FAILURE_STATUS, addressOf, type Job, type JobEnd, type StaleCopy } from
 
 /** A member that has been silent for this long is fenced first, without waiting for another request to time out. */
 export const SILENT_MS = 5000;
+/** A shell reports a program that a signal has killed as this plus the signal's number. */
+export const SIGNALLED_STATUS = 128;
+const SIGKILL_STATUS = SIGNALLED_STATUS + 9;
 
 /**
  * Writes the end to the journal, removes the copies on members that answer and fences the others. The deputy is told
@@ -16,7 +19,9 @@ export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<
   home.ended(job);
   job.end = end;
   job.state = 'ended';
-  if (job.generation > 0) markStale(job, { member: job.host, generation: job.generation, runs: true });
+  const exited = hasExited(home, job, end);
+  if (job.generation > 0) markStale(job, { member: job.host, generation: job.generation, runs: !exited, exited });
+  home.access.ended(job, exited && (end.status ?? 0) <= SIGNALLED_STATUS);
   if (job.move !== undefined) markStale(job, { member: job.move.to, generation: job.move.generation, runs: false });
   job.move = undefined;
   job.resuming = undefined;
@@ -24,6 +29,14 @@ export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<
   if (end.text !== '')
     home.event('job.lost', `job ${job.deputy.pid}: ${end.text}`, { pid: job.deputy.pid, id: job.id });
   await finishEnd(home, job);
+}
+
+/**
+ * Whether the job's PID 1 has reported the end or has exited. It does so only after all other tasks are gone and their
+ * writes have reached home, so the user's next job on that host need not wait for this one to be removed.
+ */
+function hasExited(home: HomeContext, job: Job, { status, text }: JobEnd): boolean {
+  return text === '' && status !== SIGKILL_STATUS && job.move === undefined && !home.withoutDeputy.has(job);
 }
 
 /** The part of {@link endJob} after the journal write. Recovery repeats it if the agent was killed in between. */

@@ -2,17 +2,31 @@
 import { textOf } from '../../base/byte-text.ts';
 import type { GuestPaths } from '../../model/guest-paths.ts';
 import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
-import { exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
+import { CACHED_DIRECTORY, exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
 
 /**
  * A mount for the shim to create. `target` is relative to the root that the shim is given. The special kinds are:
  * - `tree`: a recursive bind that also receives later mounts
  * - `detach`: removes what is mounted at the target
+ * - `clone`: a copy of the mount `source` in the session whose mount namespace is `data`
+ * - `refresh`: like `clone`, and drops the names that the NFS client has cached
  * - `mask`: covers a file with /dev/null
  * - `empty`: covers a directory, if it exists, with an empty read-only one
  */
 export interface JobMount {
-  readonly kind: 'bind' | 'tree' | 'detach' | 'nfs4' | 'proc' | 'sysfs' | 'devpts' | 'tmpfs' | 'mask' | 'empty';
+  readonly kind:
+    | 'bind'
+    | 'tree'
+    | 'detach'
+    | 'nfs4'
+    | 'clone'
+    | 'refresh'
+    | 'proc'
+    | 'sysfs'
+    | 'devpts'
+    | 'tmpfs'
+    | 'mask'
+    | 'empty';
   readonly source: string;
   readonly target: string;
   readonly flags: readonly ('ro' | 'nosuid' | 'nodev' | 'noexec')[];
@@ -118,13 +132,15 @@ function bind(path: string, flags: JobMount['flags']): JobMount {
 
 function nfsMount(mount: HomeMount, nfs: NfsAccess, { home, self }: NfsAddresses, target: string): JobMount {
   if (mount.empty === true) return plain('empty', target);
+  // A compiler tries hundreds of names that do not exist below /usr, and each would cost a round trip every time.
+  const lookups = mount.path === CACHED_DIRECTORY ? 'all' : 'positive';
   return {
     kind: 'nfs4',
     source: `[${home}]:${exportedAs(nfs.root, mount.path)}`,
     target,
     flags: flagsOf(mount),
     data:
-      `port=${nfs.port},vers=4.2,proto=tcp6,sec=sys,hard,actimeo=1,lookupcache=positive,` +
+      `port=${nfs.port},vers=4.2,proto=tcp6,sec=sys,hard,actimeo=1,lookupcache=${lookups},` +
       `addr=${home},clientaddr=${self}`,
   };
 }

@@ -23,6 +23,8 @@ export interface ChosenMounts {
 
 /** Every job mounts its own file systems at these paths. */
 export const JOB_PRIVATE_MOUNTS = ['/proc', '/sys', '/dev'];
+/** Jobs have this directory as a mount of its own, in which their hosts also cache failed lookups for a second. */
+export const CACHED_DIRECTORY = '/usr';
 /** The runtime state of the machine. A job sees home's only while it is at home. */
 const RUNTIME_DIRECTORY = '/run';
 /** The file systems that have persistent file handles, which the kernel's NFS server requires. */
@@ -138,7 +140,8 @@ export function exportedAs(root: string, path: string): string {
   return path === '/' ? root : `${root}-${createHash('sha256').update(path, 'latin1').digest('hex').slice(0, 32)}`;
 }
 
-function isWithin(path: string, directory: string): boolean {
+/** The comparison is textual and does not resolve links. */
+export function isWithin(path: string, directory: string): boolean {
   return directory === '/' || path === directory || path.startsWith(`${directory}/`);
 }
 

@@ -49,6 +49,8 @@ export interface StaleCopy {
   readonly generation: number;
   /** True if the copy may be running, false if it is known to be stopped or was never started. */
   readonly runs: boolean;
+  /** True if the copy's tasks exited by themselves. It then holds no locks and has no pending writes. */
+  readonly exited?: boolean;
 }
 
 /** A signal that has not been delivered yet, usually because the job is starting or migrating. */

@@ -23,6 +23,7 @@
 #include "fds.h"
 #include "mounts.h"
 #include "program.h"
+#include "refresh.h"
 #include "seal.h"
 
 enum { FD_RESTORE_NET = 9 }; /* must match criu/criu-args.ts */
@@ -97,9 +98,6 @@ static void set_up(const struct spec *spec)
 	const char *what;
 	if (setsid() < 0 || (spec->host != NULL && sethostname(spec->host, strlen(spec->host)) < 0))
 		fail("host name");
-	/* Home checks access with the user's own permissions, which include the supplementary groups. */
-	if (setgroups(spec->group_count, spec->groups) < 0)
-		fail("groups");
 	if (mounts_make(spec, &what) < 0)
 		fail(what);
 	if (mounts_enter(spec->root) < 0)
@@ -161,6 +159,10 @@ int launch(struct spec *spec, char **args)
 	}
 	join_cgroup(spec);
 	reset_oom_score_adj();
+	/* Home checks access with the user's own permissions, which include the supplementary groups. */
+	if (setgroups(spec->group_count, spec->groups) < 0)
+		fail("groups");
+	refresh_siblings(spec);
 	int net = open_netns(spec);
 	if (net >= 0 && setns(net, CLONE_NEWNET) < 0)
 		fail("netns");
@@ -200,7 +202,7 @@ static void enter_seal(const struct spec *spec)
 	const char *what;
 	if (unshare(CLONE_NEWNS) < 0)
 		fail("mount namespace");
-	if (mounts_make(spec, &what) < 0 || write_all(STDOUT_FILENO, "mounted\n", 8) < 0)
+	if (mounts_make(spec, &what) < 0)
 		fail(what);
 	if (seal_files(spec) < 0)
 		fail("files of this machine");

@@ -3,6 +3,7 @@
  * - launch <SPEC: prints `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`.
  * - criu -- PROGRAM… <SPEC: runs CRIU in the job's cgroup, groups and mounts, with the job's network namespace as
  *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
+ * - session <SPEC: holds home's NFS mounts for a user's jobs until descriptor 3 is closed. Prints `mounted PID`.
  * - access <SPEC: prints which `arg=` files the job's user could not reopen.
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
@@ -24,6 +25,7 @@
 #include "flush.h"
 #include "launch.h"
 #include "serve.h"
+#include "session.h"
 #include "tasks.h"
 
 /* Closes all descriptors above `last_fd` first, so that one that the agent leaked never reaches a job. */
@@ -47,6 +49,8 @@ int main(int argc, char **argv)
 		return serve(atoi(command));
 	if (argc == 2 && strcmp(command, "launch") == 0)
 		return with_spec(launch, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "session") == 0)
+		return with_spec(session_hold, NULL, FD_PAGES);
 	if (argc == 2 && strcmp(command, "access") == 0)
 		return with_spec(access_check, NULL, STDERR_FILENO);
 	if (argc > 3 && strcmp(command, "criu") == 0 && strcmp(argv[2], "--") == 0)
@@ -61,6 +65,6 @@ int main(int argc, char **argv)
 		return flush_directories(argv + 2);
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | cpuid\n");
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | cpuid\n");
 	return 2;
 }

@@ -177,7 +177,7 @@ static void refresh_named_directories(char *const *args)
 
 static int is_remote(const struct spec *spec)
 {
-	return spec->mounts.count > 0 && strcmp(spec->mounts.at[0], "nfs4") == 0;
+	return spec->mounts.count > 0 && (strcmp(spec->mounts.at[0], "refresh") == 0 || strcmp(spec->mounts.at[0], "nfs4") == 0);
 }
 
 static void exec_child(const struct spec *spec, const struct stdio *stdio, int report)

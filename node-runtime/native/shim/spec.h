@@ -29,7 +29,7 @@ struct spec {
 	int nice;
 	uint64_t ignored; /* bit n-1 is set if signal n is ignored, as under nohup */
 	char *fds[3];
-	struct string_list mounts, args, env;
+	struct string_list mounts, args, env, siblings;
 };
 
 /* Fills `spec` with pointers into `text`. Returns NULL, or the key of the invalid record. */

@@ -75,6 +75,8 @@ export class MemoryHost implements HostOps {
   readonly faults: HostFault[] = [];
   /** The files that its guests have open. */
   held: readonly string[] = [];
+  /** How often home has asked it to unmount a user's files. */
+  unmounts = 0;
   /** If true, guests are runnable but get no CPU time. */
   starves = false;
   /** The balancer's reservation id in each `reserve` call. */
@@ -245,6 +247,10 @@ export class MemoryHost implements HostOps {
     this.#world.files.unlock(this.overlay, ref);
     await sleep(this.#world.clock, STEP_MS);
     return {};
+  }
+
+  async unmount(): Promise<void> {
+    this.unmounts++;
   }
 
   /** As in the kernel, SIGCONT continues any stopped task, even one that should stay stopped. */

@@ -1,6 +1,7 @@
 // Home's exports, routes and ports in a MoveRoom. They survive an agent restart, but not a reboot.
 import type { GrantedAccess, HomeKernel, MountFate, PublishedPort, RouteTarget } from '#runtime/model/guest-ops.ts';
 import type { JobUser } from '#runtime/model/job-spec.ts';
+import { jobSpec } from '../job-spec.ts';
 
 export class MemoryKernel implements HomeKernel {
   /** The key is `uid member`. Revoked access has no entry. */
@@ -27,7 +28,15 @@ export class MemoryKernel implements HomeKernel {
       root: `/${uid}`,
       identifier: `x-u${uid}`,
       fateOf: (path) => this.fates.get(path) ?? 'served',
+      isCurrent: () => this.fates.size === 0,
     });
+  }
+
+  grants(): ReturnType<HomeKernel['grants']> {
+    const keys = [...this.access.keys()].map((key) => key.split(' '));
+    return Promise.resolve(
+      keys.map(([uid, member = '']) => ({ member, user: { ...jobSpec().user, uid: Number(uid) } })),
+    );
   }
 
   hold(member: string, { uid }: JobUser): Promise<void> {

@@ -12,13 +12,14 @@ const bob = { uid: 1001, gid: 1001, groups: [] };
 /** A HomeFiles with a fake kernel that records the binds, unbinds and cache flushes. */
 function homeFiles(directory: string) {
   const calls: string[] = [];
+  const home = { mounts: { followed: [], unfollowed: [] } };
   const nothing = async () => {};
   const deps = {
     namespace: { run: (action: unknown) => action === flushExports && calls.push('forget') },
     nfsd: { running: true, listen: nothing, expireClients: nothing },
     tree: {
       directory: '/x',
-      homeMounts: () => ({ followed: [], unfollowed: [] }),
+      homeMounts: () => home.mounts,
       follow: () => (calls.push('bind'), []),
       all: () => [],
       unbind: (user?: { uid: number }) => calls.push(`unbind ${user?.uid ?? 'all'}`),
@@ -29,7 +30,7 @@ function homeFiles(directory: string) {
     stateFile: path.join(directory, 'exports.json'),
     helpers: () => {},
   };
-  return { files: new HomeFiles(deps as unknown as HomeFilesDeps), done: calls };
+  return { files: new HomeFiles(deps as unknown as HomeFilesDeps), done: calls, home };
 }
 
 test('the home releases its disks when the last grant is revoked or fenced, and not before', async (t) => {
@@ -45,4 +46,20 @@ test('the home releases its disks when the last grant is revoked or fenced, and 
   await files.grant('fd00::2', alice);
   await files.fence('fd00::2', alice);
   t.deepEqual(calls, ['bind', 'forget', 'unbind all'], 'a fenced host does not keep the disks busy');
+});
+
+test("a repeated grant changes nothing in the kernel until home's mounts change or the host is fenced", async (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-files-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const { files, done: calls, home } = homeFiles(directory);
+  const { identifier } = await files.grant('fd00::2', alice);
+  await files.grant('fd00::2', alice);
+  t.deepEqual(calls, ['bind']);
+  home.mounts = { ...home.mounts };
+  t.like(await files.grant('fd00::2', alice), { identifier });
+  t.deepEqual(calls.splice(0), ['bind', 'bind']);
+  await files.fence('fd00::2', alice);
+  t.not((await files.grant('fd00::2', alice)).identifier, identifier);
+  t.is(calls.at(-1), 'bind');
+  t.deepEqual(files.grants(), [{ member: 'fd00::2', user: alice }]);
 });

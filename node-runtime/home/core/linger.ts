@@ -1,0 +1,64 @@
+// Decides how long a host keeps a user's file access after the last job, so that the next job starts with warm mounts.
+import type { Clock } from '../../base/clock.ts';
+import type { GrantedAccess } from '../../model/guest-ops.ts';
+import type { JobUser } from '../../model/job-spec.ts';
+
+/** A member that has, or may still have, home's files mounted as one user. */
+export interface Lease {
+  readonly member: string;
+  readonly user: JobUser;
+  /** Missing if an earlier agent made the grant. */
+  access?: GrantedAccess;
+  /** False after a job was killed or lost there, and once the linger is over. */
+  mayLinger: boolean;
+  /** When the last job went, on the monotonic clock. */
+  idleSince: number | undefined;
+}
+
+export interface LingerDeps {
+  readonly clock: Clock;
+  /** The setting `linger`. */
+  lingerMs(): number;
+  /** Whether the member is alive and not suspect. */
+  isAlive(member: string): boolean;
+  /** Aborts when the agent stops. */
+  readonly stop: AbortSignal;
+}
+
+/** How often a linger is checked for a silent host, an unmounted disk and a changed setting. */
+const CHECK_INTERVAL_MS = 1000;
+
+/** Only home's clock and home's own observations count. Nothing that a host says prolongs a linger. */
+export class Linger {
+  readonly #deps: LingerDeps;
+  readonly #onEnd: (lease: Lease) => Promise<void>;
+  readonly #watched = new Set<Lease>();
+
+  constructor(deps: LingerDeps, onEnd: (lease: Lease) => Promise<void>) {
+    this.#deps = deps;
+    this.#onEnd = onEnd;
+  }
+
+  /** Call this when the member has no live job of the user. Returns true while it keeps its access nevertheless. */
+  lasts(lease: Lease): boolean {
+    lease.idleSince ??= this.#deps.clock.now();
+    lease.mayLinger &&= this.#remainingMs(lease) > 0 && this.#deps.isAlive(lease.member);
+    if (lease.mayLinger && !this.#watched.has(lease)) this.#watch(lease);
+    return lease.mayLinger;
+  }
+
+  #remainingMs({ idleSince = 0 }: Lease): number {
+    return idleSince + this.#deps.lingerMs() - this.#deps.clock.now();
+  }
+
+  #watch(lease: Lease): void {
+    this.#watched.add(lease);
+    this.#deps.clock.after(Math.min(CHECK_INTERVAL_MS, this.#remainingMs(lease)), () => {
+      this.#watched.delete(lease);
+      if (lease.idleSince === undefined || this.#deps.stop.aborted) return;
+      // An export keeps its disk in use, so it must not outlast an unmount at home.
+      lease.mayLinger &&= lease.access?.isCurrent() === true;
+      if (!this.lasts(lease)) void this.#onEnd(lease);
+    });
+  }
+}

@@ -1,0 +1,50 @@
+// Splits a job's NFS mounts into those that its session holds, and the clones that the job gets of them.
+import { CACHED_DIRECTORY, isWithin, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
+import type { JobSpec, JobUser } from '../../model/job-spec.ts';
+import { type JobMount, type NfsAddresses, restoreMounts } from './job-mounts.ts';
+
+/** The mounts of an open session. */
+export interface SessionMounts {
+  /** The file of the mount namespace that holds them. */
+  readonly namespace: string;
+  readonly mounts: readonly JobMount[];
+}
+
+/** Returns the NFS mounts that a job needs, with the targets /0, /1 and so on. */
+export function sessionMounts(spec: JobSpec, addresses: NfsAddresses): JobMount[] {
+  const all = spec.nfs ? restoreMounts(spec, spec.nfs, addresses) : [];
+  return all.filter(({ kind }) => kind === 'nfs4').map((mount, index) => ({ ...mount, target: `/${index}` }));
+}
+
+/** Returns the directories of home's root that every job mounts over, as paths inside the session. */
+export function coveredDirectories({ mounts }: JobSpec): string[] {
+  const topLevel = mounts.map(({ path }) => path).filter((path) => /^\/[^/]+$/.test(path));
+  return [...JOB_PRIVATE_MOUNTS, ...topLevel].map((path) => `/0${path}`);
+}
+
+/** Whether a session with the mounts `held` can serve a job that needs `wanted`. */
+export function holdsAll(held: readonly JobMount[], wanted: readonly JobMount[]): boolean {
+  return wanted.every((mount) => held.some((other) => isSame(mount, other)));
+}
+
+/**
+ * Replaces each NFS mount by a clone of the session's. Every clone drops its cached names, except that of /usr. A job
+ * that works below /usr gets no such exception, because the files that it waits for are there.
+ */
+export function clonedMounts(mounts: readonly JobMount[], session: SessionMounts | undefined, cwd: string): JobMount[] {
+  return mounts.map((mount) => {
+    const held = mount.kind === 'nfs4' ? session?.mounts.find((other) => isSame(mount, other)) : undefined;
+    if (session === undefined || held === undefined) return mount;
+    const keepsNames = mount.data?.includes('lookupcache=all') === true && !isWithin(cwd, CACHED_DIRECTORY);
+    return { ...mount, kind: keepsNames ? 'clone' : 'refresh', source: held.target, data: session.namespace };
+  });
+}
+
+/** Identifies the session of a user. The same uid with other groups has another NFS listener at home. */
+export function sessionKey(home: string, { uid, gid, groups }: JobUser): string {
+  return [home, uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
+}
+
+function isSame(a: JobMount, b: JobMount): boolean {
+  return a.source === b.source && a.flags.join() === b.flags.join();
+}

@@ -1,0 +1,44 @@
+// Starts the process that holds a session's NFS mounts in a mount namespace of its own (native/shim/session.c).
+import { PlumpError } from '../../base/errors.ts';
+import { runShim, type ShimRecord } from '../../linux/shim.ts';
+
+/** The process ends with the agent. Jobs are not affected by that, because they have clones of the mounts. */
+export interface SessionProcess {
+  /** Resolves to the file of the mount namespace. @throws PlumpError PLUMP_REFUSED if a mount fails */
+  readonly mounted: Promise<string>;
+  /** Resolves when the process is gone. If no job has the mounts, their writes have been flushed or dropped by then. */
+  readonly exited: Promise<void>;
+  stop(): void;
+}
+
+const MOUNT_TIMEOUT_MS = 60_000;
+/** The longest delay that a timer accepts, which is 24 days. */
+const MAX_LIFETIME_MS = 2 ** 31 - 1;
+
+export function startSessionProcess(records: readonly ShimRecord[]): SessionProcess {
+  const stop = new AbortController();
+  const mounted = Promise.withResolvers<string>();
+  const fail = (reason: string) =>
+    mounted.reject(new PlumpError('PLUMP_REFUSED', `cannot mount the files of the job's home: ${reason}`));
+  const timer = setTimeout(() => {
+    fail(`no answer for ${MOUNT_TIMEOUT_MS / 1000} s`);
+    stop.abort();
+  }, MOUNT_TIMEOUT_MS);
+  let output = '';
+  const exited = runShim({
+    args: ['session'],
+    records,
+    timeoutMs: MAX_LIFETIME_MS,
+    signal: stop.signal,
+    channel: (stream) => void stream.on('error', () => {}).resume(),
+    heard: (text) => {
+      const pid = /^mounted (\d+)\n/.exec((output += text))?.[1];
+      if (pid === undefined) return;
+      clearTimeout(timer);
+      mounted.resolve(`/proc/${pid}/ns/mnt`);
+    },
+  })
+    .then(({ out, err }) => fail((out || err).trim().slice(0, 500) || 'the shim was killed'), mounted.reject)
+    .finally(() => clearTimeout(timer));
+  return { mounted: mounted.promise, exited, stop: () => stop.abort() };
+}
