@@ -52,6 +52,8 @@ export interface HostOps {
    * concurrent operation on the guest is rejected. Resolves to what the host knows about the guest's end.
    */
   discard(ref: GuestRef): Promise<GuestExit>;
+  /** Unmounts the files of a home that the host has kept mounted for this user's next job. */
+  unmount(home: string, user: JobUser): Promise<void>;
   /** Delivers a signal once per token. PLUMP_BUSY during a migration, which alone may continue the guest's tasks. */
   signal(ref: GuestRef, signal: number, token: string): Promise<void>;
   /** Fails with PLUMP_BUSY during a migration. */

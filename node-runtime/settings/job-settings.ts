@@ -101,12 +101,13 @@ export class SettingsFile {
 
   /** Returns the settings in the form that the home uses. */
   forHome(): HomeSettings {
-    const { jobs, queue, lostTtlSeconds, orphanTtlSeconds, moves, stay, lstay, brought } = this.get();
+    const { jobs, queue, lostTtlSeconds, orphanTtlSeconds, lingerSeconds, moves, stay, lstay, brought } = this.get();
     return {
       jobs,
       queue,
       lostTtlMs: lostTtlSeconds * 1000,
       orphanTtlMs: orphanTtlSeconds * 1000,
+      lingerMs: lingerSeconds * 1000,
       movesPerMember: moves,
       stayHome: lstay === true || brought === true,
       stay: stay === true,

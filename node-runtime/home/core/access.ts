@@ -18,6 +18,8 @@ export interface AccessDeps extends LingerDeps {
   answers(member: string): boolean;
   /** Asks the member to unmount the files that it keeps for the user's next job. */
   unmount(member: string, user: JobUser): Promise<void>;
+  /** Receives the failures of changes that no caller waits for. */
+  readonly onError: (error: unknown) => void;
 }
 
 /** Exports are per set of credentials, so the same uid with other groups counts as another user. */
@@ -53,14 +55,6 @@ function usesExports(self: string, job: Job, member: string): boolean {
   return hosted || job.move?.to === member;
 }
 
-const NO_LINGER = {
-  clock: { now: () => 0, wall: () => 0, after: () => ({ [Symbol.dispose]() {} }) },
-  lingerMs: () => 0,
-  isAlive: () => false,
-  unmount: async () => {},
-  stop: new AbortController().signal,
-};
-
 /** Keeps home's kernel consistent with the job table. Changes for one member and user are serialised. */
 export class Access {
   readonly #deps: AccessDeps;
@@ -69,11 +63,9 @@ export class Access {
   readonly #leases = new Map<string, Lease>();
   readonly #linger: Linger;
 
-  /** @param onError receives the failures of changes that no caller waits for */
-  constructor(given: Omit<AccessDeps, keyof typeof NO_LINGER> & Partial<AccessDeps>, onError = (_: unknown) => {}) {
-    const deps = { ...NO_LINGER, ...given };
+  constructor(deps: AccessDeps) {
     this.#deps = deps;
-    this.#linger = new Linger(deps, (lease) => this.settle(lease.member, lease.user).catch(onError));
+    this.#linger = new Linger(deps, (lease) => this.settle(lease.member, lease.user).catch(deps.onError));
   }
 
   /** Withdraws the access that lingered when the previous agent ended. */
@@ -105,7 +97,7 @@ export class Access {
       this.#applied.delete(keyOf(member, user));
       const { isCurrent: _, ...access } = await this.#grant(member, user);
       this.#applied.set(keyOf(member, user), 'granted');
-      return this.#deps.lingerMs === NO_LINGER.lingerMs ? access : { ...access, lingerMs: this.#deps.lingerMs() };
+      return this.#deps.lingerMs() === 0 ? access : { ...access, lingerMs: this.#deps.lingerMs() };
     });
   }
 
@@ -119,6 +111,13 @@ export class Access {
       // This starts the linger now, so that a slow answer to `discard` does not prolong it.
       if (clean) this.#wanted(member, job.spec.user);
     }
+  }
+
+  /** Ends the linger after a job whose end had already been recorded as clean. */
+  async killed(job: Job): Promise<void> {
+    this.ended(job, false);
+    // While the job has a copy, its removal does the rest.
+    if (job.owed.length === 0) await this.settle(job.host, job.spec.user);
   }
 
   /** Withdraws all access that only lingers. */

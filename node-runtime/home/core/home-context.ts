@@ -29,6 +29,8 @@ export interface HomeSettings {
   readonly queue: number;
   readonly lostTtlMs: number;
   readonly orphanTtlMs: number;
+  /** How long a host keeps a user's file access after that user's last job there. */
+  readonly lingerMs: number;
   /** The maximum number of concurrent migrations to or from one member. */
   readonly movesPerMember: number;
   /** This home's jobs stay at home. Set by lstay and bring, and cleared by nolstay. */

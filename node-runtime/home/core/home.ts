@@ -7,11 +7,11 @@ import type { JobView, MoveReport, PlaceView, WhyView } from '../../model/job.ts
 import { offload } from './migration/offload.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { Starvation } from './migration/starvation.ts';
-import { Access } from './access.ts';
+import { homeAccess } from './home-access.ts';
 import { Addresses } from '../../job/core/addresses.ts';
 import { HostLiveness } from './host-liveness.ts';
 import { fetchExitReason, holdsAddress } from './stale-copies.ts';
-import { endJob, SILENT_MS } from './end.ts';
+import { endJob, SIGNALLED_STATUS } from './end.ts';
 import { type HomeContext, type HomeDeps, emptyJobTables } from './home-context.ts';
 import { sigillAdvice } from './job-cpu.ts';
 import { JobQueue, type Queued } from './job-queue.ts';
@@ -63,13 +63,7 @@ export class Home implements Disposable {
     const liveness = new HostLiveness(deps.clock, deps.memory);
     const failed = (error: unknown) => deps.event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
     const table = new JobTable(deps.journal, recovered, failed);
-    const access = new Access({
-      self: deps.self,
-      kernel: deps.kernel,
-      jobs: () => table.all(),
-      waitsFor: (job) => this.#context.waiting.get(job),
-      answers: (member) => liveness.silentMs(member) <= SILENT_MS,
-    });
+    const access = homeAccess(deps, () => this.#context, this.#stop.signal);
     this.#context = {
       ...deps,
       host: (member) => withLivenessTracking(deps.host(member), () => liveness.heard(member)),
@@ -105,6 +99,7 @@ export class Home implements Disposable {
       if (job.state === 'starting') void this.#launch(job).catch(() => {});
       else this.#inBackground(recoverJob(this.#context, job));
     }
+    this.#inBackground(this.#context.access.recover());
     this.#tick();
   }
 
@@ -154,6 +149,8 @@ export class Home implements Disposable {
     if (job === undefined || job.deputy.token !== deputyToken) return undefined;
     if (job.end === undefined) this.#inBackground(endJob(this.#context, job, { status, text: '' }));
     else this.#inBackground(this.#context.table.recordStatus(job, status));
+    // The host's report of the exit may have come first, and it does not say that the job was killed.
+    if (status > SIGNALLED_STATUS) this.#inBackground(this.#context.access.killed(job));
     return sigillAdvice(job, status, this.#context.members());
   }
 
@@ -223,6 +220,7 @@ export class Home implements Disposable {
     this.#closing.abort(new PlumpError('PLUMP_REFUSED', text));
     const all = new Set([...this.#context.table.live(), ...this.#newJobs]);
     await Promise.all([...all].map((job) => endJob(this.#context, job, { status: FAILURE_STATUS, text })));
+    await this.#context.access.endLingers();
   }
 
   /** Resolves when the signal is delivered, or is queued for delivery after a start or migration. */

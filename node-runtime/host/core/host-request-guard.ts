@@ -79,6 +79,10 @@ export class HostRequestGuard {
           this.#discarded.add(keyOf(ref));
           return ops.discard(ref);
         }),
+      unmount: async (home, user) => {
+        if (home !== sender) throw new PlumpError('PLUMP_DENIED', 'a member may unmount only its own files');
+        await ops.unmount(home, user);
+      },
       list: async () => (await ops.list()).filter(({ ref }) => ref.home === sender),
     };
   }
