@@ -1,13 +1,13 @@
 // Bundles the agent and the command-line tools with esbuild.
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { build, version as esbuildVersion } from 'esbuild';
+import { build, type BuildOptions, version as esbuildVersion } from 'esbuild';
 import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
 import { dependencyHash } from '../host/npm-lock.ts';
 
 /** The entry points in node-runtime. */
-const ENTRIES = ['agent', 'tools'] as const;
+export const ENTRIES = ['agent', 'tools'] as const;
 const NPM_LIST = 'npm.json';
 
 /**
@@ -26,10 +26,7 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
   };
   return cache.result('bundle', inputs, async (folder) => {
     const result = await bundle(root, folder, false);
-    await writeFile(
-      path.join(folder, NPM_LIST),
-      JSON.stringify(await npmFolders(root, Object.keys(result.metafile.inputs))),
-    );
+    await writeNpmList(root, Object.keys(result.metafile.inputs), folder);
   });
 }
 
@@ -39,14 +36,21 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
  */
 export async function bundle(root: string, out: string, faults: boolean) {
   return build({
-    absWorkingDir: root,
+    ...(await bundleOptions(root, faults)),
     entryPoints: ENTRIES.map((name) => `node-runtime/${name}.ts`),
     outdir: out,
     outExtension: { '.js': '.cjs' },
-    bundle: true,
     platform: 'node',
     target: 'node26',
     format: 'cjs',
+  });
+}
+
+/** The options that the bundles for Node.js and for the engine share. */
+export async function bundleOptions(root: string, faults: boolean) {
+  return {
+    absWorkingDir: root,
+    bundle: true,
     // esbuild ignores tsconfig.json below node_modules, where an installed copy is.
     tsconfigRaw: await readFile(path.join(root, 'tsconfig.json'), 'utf8'),
     minifySyntax: true,
@@ -54,7 +58,12 @@ export async function bundle(root: string, out: string, faults: boolean) {
     metafile: true,
     logLevel: 'silent',
     define: { PLUMPOS_FAULTS: `${faults}` },
-  });
+  } as const satisfies BuildOptions;
+}
+
+/** Records the npm packages that these files belong to, for {@link bundledPackages}. */
+export async function writeNpmList(root: string, files: readonly string[], directory: string): Promise<void> {
+  await writeFile(path.join(directory, NPM_LIST), JSON.stringify(await npmFolders(root, files)));
 }
 
 /** An npm package inside the bundles. */

@@ -1,8 +1,9 @@
 // Runs nftables commands, through either the nft program or libnftables.
 import { dlopen, toString } from 'node:ffi';
 import { PlumpError } from '../base/errors.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { NetworkNamespace } from './netns.ts';
-import type { RunCommand } from './run-command.ts';
+import { type RunCommand, runCommand } from './run-command.ts';
 
 /**
  * Runs nft(8) commands as one transaction in one network namespace, and returns their output.
@@ -22,15 +23,23 @@ export function nftProgram(inside: RunCommand): Nft {
 
 /**
  * Uses libnftables(3), which is loaded for the first command. On a slow machine a command takes 20 ms this way, and
- * 250 ms with the program.
+ * 250 ms with the program. The engine of 32-bit nodes is static and cannot load it, so they run the program.
  */
 export function nftLibrary(namespace: NetworkNamespace): Nft {
+  if (process.versions['quickjs'] !== undefined) return nftProgramInOrder(namespace);
   let opened: ((commands: string) => string) | undefined;
   return async (commands) =>
     namespace.run(() => {
       opened ??= openLibrary();
       return opened(commands);
     });
+}
+
+/** Like the library, applies the commands in the order of the calls. */
+function nftProgramInOrder(namespace: NetworkNamespace): Nft {
+  const queue = new SerialQueue();
+  const nft = nftProgram((file, args, options) => namespace.run(() => runCommand(file, args, options)));
+  return (commands) => queue.run(() => nft(commands));
 }
 
 const { functions: libc } = dlopen(null, {

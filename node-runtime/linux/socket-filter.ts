@@ -1,5 +1,6 @@
 // Attaches classic BPF filters to sockets.
-import { dlopen, getRawPointer } from 'node:ffi';
+import { dlopen } from 'node:ffi';
+import { POINTER_BYTES, writePointer } from './pointers.ts';
 
 const SOL_SOCKET = 1;
 const SO_ATTACH_FILTER = 26;
@@ -29,9 +30,9 @@ export function filterSocket(fd: number, filter: readonly Instruction[]): void {
     code.writeUInt32LE(k, INSTRUCTION_BYTES * i + 4);
   }
   // struct sock_fprog: the instruction count (16 bits, padded), then a pointer to the instructions.
-  const program = Buffer.alloc(16);
+  const program = Buffer.alloc(2 * POINTER_BYTES);
   program.writeUInt16LE(filter.length, 0);
-  program.writeBigUInt64LE(getRawPointer(code), 8);
+  writePointer(program, POINTER_BYTES, code);
   libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, program, program.length);
 }
 
