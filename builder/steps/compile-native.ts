@@ -4,13 +4,13 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
+import type { CrossTools } from '../host/cross-tools.ts';
 import { findGcc } from '../host/gcc.ts';
 import type { Tools } from '../host/tool-tree.ts';
 
 const MUSL_LIB = 'usr/lib/x86_64-linux-musl';
 
-const CC1_FLAGS = [
-  '-quiet',
+const COMMON_FLAGS = [
   '-O2',
   '-std=gnu11',
   '-Wall',
@@ -19,9 +19,9 @@ const CC1_FLAGS = [
   '-fstack-protector-strong',
   '-ffunction-sections',
   '-fdata-sections',
-  '-march=x86-64',
-  '-nostdinc',
 ];
+const CC1_FLAGS = ['-quiet', ...COMMON_FLAGS, '-march=x86-64', '-nostdinc'];
+const I586_FLAGS = [...COMMON_FLAGS, '-s', '-Wl,--gc-sections,--build-id=none,-z,noexecstack,-z,relro'];
 
 /** Shared libraries get no stack protector, because its failure handler is in the C library. */
 const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
@@ -52,6 +52,22 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
   };
   return cache.result('native', inputs, async (directory) => {
     for (const name of nativePrograms(native)) await compileProgram(tools, native, name, directory);
+  });
+}
+
+/**
+ * Compiles the programs for the Pentium. CRIU does not run there, so its probe and its preloaded libraries are left out.
+ * @returns the directory that contains the programs.
+ */
+export async function compileNativeI586(cache: StepCache, cross: CrossTools, native: string): Promise<StepResult> {
+  const inputs = { sources: await hashFolder(native, '**/*.{c,h}'), compiler: cross.versions, flags: I586_FLAGS };
+  const names = nativePrograms(native).filter((name) => name !== 'criu-probe' && !name.endsWith('.so'));
+  return cache.result('native-i586', inputs, async (directory) => {
+    for (const name of names) {
+      const sources = globSync(`{${name},common}/*.c`, { cwd: native }).toSorted();
+      const args = [...I586_FLAGS, '-I', 'common', ...sources, '-o', path.join(directory, name)];
+      await cross.run('i586-cc', args, { cwd: native });
+    }
   });
 }
 

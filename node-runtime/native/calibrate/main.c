@@ -66,7 +66,7 @@ static double thread_ms(void)
 static double slice(enum kernel kernel, struct state *state)
 {
 	double start = thread_ms(), now = start, rounds = 0;
-	long deadline = monotonic_ms() + SLICE_WALL_MS;
+	long long deadline = monotonic_ms() + SLICE_WALL_MS;
 	int chunk = CHUNK_FIRST;
 	while (now - start < SLICE_MS && !__atomic_load_n(&over, __ATOMIC_RELAXED) && monotonic_ms() < deadline) {
 		double before = now;

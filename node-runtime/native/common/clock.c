@@ -3,11 +3,11 @@
 
 #include <time.h>
 
-long monotonic_ms(void)
+long long monotonic_ms(void)
 {
 	struct timespec now;
 	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * 1000L + now.tv_nsec / 1000000;
+	return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
 }
 
 void pause_ms(long milliseconds)

@@ -2,7 +2,7 @@
 #ifndef COMMON_CLOCK_H
 #define COMMON_CLOCK_H
 
-long monotonic_ms(void);
+long long monotonic_ms(void);
 
 void pause_ms(long milliseconds);
 

@@ -16,9 +16,9 @@ int records_next(struct records *records, struct record *record)
 	return 1;
 }
 
-long read_number(const char *text, long max)
+long long read_number(const char *text, long long max)
 {
-	long value = 0;
+	long long value = 0;
 	if (*text == 0)
 		return -1;
 	for (; *text != 0; text++) {

@@ -16,7 +16,7 @@ struct record {
 int records_next(struct records *records, struct record *record);
 
 /* Parses a decimal integer in [0, max]. Returns -1 for anything else. */
-long read_number(const char *text, long max);
+long long read_number(const char *text, long long max);
 
 /* Terminates `text` at the first `cut` character and returns the rest, or NULL if there is no such character. */
 char *cut_at(char *text, char cut);

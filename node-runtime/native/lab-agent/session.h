@@ -18,7 +18,7 @@ struct session {
 	int status;  /* the status for FRAME_EXIT */
 	int tty;
 	int ended;   /* the program has exited, or there is none */
-	long grace;  /* 0 until the exit, then the deadline for terminal output (monotonic ms) */
+	long long grace; /* 0 until the exit, then the deadline for terminal output (monotonic ms) */
 	size_t late; /* bytes of output since the exit */
 	int eof;     /* close stdin once the buffered input is written */
 	size_t waiting;

@@ -27,7 +27,7 @@ static struct sink sinks[CHANNELS];     /* OUT, ERR, SCREEN */
 static struct link relay = { .stream = { .fd = -1 } };
 static struct local *local;
 static int greeted, window_due, exited, wait_status, bye_sent, is_incomplete;
-static long stderr_deadline; /* stderr stays open after its end until then; -1 once that has passed */
+static long long stderr_deadline; /* stderr stays open after its end until then; -1 once that has passed */
 
 static int is_sink(int channel)
 {
@@ -255,7 +255,7 @@ static void wait_for_work(struct pollfd fds[POLL_COUNT], int signals)
 	/* Poll for the terminal: a shell's fg sends no signal to a job that is already running. */
 	if (sources[CHANNEL_KEYS].fd >= 0 && !readable)
 		timeout = local->owner ? BACKGROUND_POLL_MS : PIPELINE_POLL_MS;
-	long left = stderr_deadline - monotonic_ms();
+	long long left = stderr_deadline - monotonic_ms();
 	if (stderr_deadline > 0 && (timeout < 0 || left < timeout))
 		timeout = left < 0 ? 0 : left;
 	if (stderr_deadline > 0 && left <= 0)

@@ -8,7 +8,7 @@
 struct link {
 	struct stream stream; /* fd is -1 while disconnected */
 	int answered;         /* the relay has accepted; the job stream follows */
-	long retry_at;           /* monotonic ms of the next attempt */
+	long long retry_at;      /* monotonic ms of the next attempt */
 	long delay_ms;
 	size_t length;
 	char line[512];

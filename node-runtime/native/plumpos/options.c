@@ -21,7 +21,7 @@ static void usage(const char *command, const char *format, const char *what, con
 }
 
 /* Parses a positive integer with an optional unit, such as 512M or 2G. Fractions such as 1.5G are not supported. */
-static long long read_scaled(const char *text, const char *units, const long *factors)
+static long long read_scaled(const char *text, const char *units, const long long *factors)
 {
 	char number[32];
 	size_t digits = strspn(text, "0123456789");
@@ -36,13 +36,13 @@ static long long read_scaled(const char *text, const char *units, const long *fa
 
 static long long read_size(const char *text)
 {
-	static const long factors[] = { 1L << 10, 1L << 20, 1L << 30, 1L << 40, 1L << 10 };
+	static const long long factors[] = { 1LL << 10, 1LL << 20, 1LL << 30, 1LL << 40, 1LL << 10 };
 	return read_scaled(text, "KMGTk", factors);
 }
 
 static long long read_time(const char *text)
 {
-	static const long factors[] = { 1, 60, 3600, 86400 };
+	static const long long factors[] = { 1, 60, 3600, 86400 };
 	return read_scaled(text, "smhd", factors);
 }
 

@@ -86,7 +86,7 @@ static void control(int fd)
 /* Frees finished and timed-out pairs. If too many have not sent their greeting, also frees the oldest of those. */
 static void sweep(void)
 {
-	long now = monotonic_ms();
+	long long now = monotonic_ms();
 	struct pair **oldest = NULL;
 	int ungreeted = 0;
 	for (struct pair **link = &pairs; *link != NULL;) {

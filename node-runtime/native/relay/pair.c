@@ -16,7 +16,7 @@
 #include "overlay.h"
 #include "route.h"
 
-struct pair *pair_new(int fd, long now)
+struct pair *pair_new(int fd, long long now)
 {
 	struct pair *pair = calloc(1, sizeof *pair);
 	if (pair == NULL) {

@@ -20,7 +20,7 @@ struct pair {
 	int from_deputy;
 	uid_t user;            /* the uid, if the client is a deputy */
 	struct in6_addr home;  /* the source address, if the client is a relay */
-	long deadline;         /* for reaching PAIR_OPEN, or for rerouting in PAIR_WAITING; in monotonic ms */
+	long long deadline;    /* for reaching PAIR_OPEN, or for rerouting in PAIR_WAITING; in monotonic ms */
 	char id[16];
 	char line[MAX_LINE];  /* the greeting, and later the answer of the peer's relay */
 	size_t length;
@@ -28,7 +28,7 @@ struct pair {
 };
 
 /* If memory is exhausted, closes the descriptor and returns NULL. */
-struct pair *pair_new(int fd, long now);
+struct pair *pair_new(int fd, long long now);
 
 /* pair_poll fills in the two poll entries, and pair_handle_events acts on their results. */
 void pair_poll(const struct pair *pair, struct pollfd fds[2]);

@@ -194,9 +194,9 @@ int channels_drained(void)
 
 int channels_mode(int ask)
 {
-	static long read_at = -MODE_LASTS_MS; /* MODE_READ lasts a while, since a program pauses between reads */
-	static long checked_at;
-	long now = monotonic_ms();
+	static long long read_at = -MODE_LASTS_MS; /* MODE_READ lasts a while, since a program pauses between reads */
+	static long long checked_at;
+	long long now = monotonic_ms();
 	struct termios state;
 	if (sinks[CHANNEL_KEYS].fd < 0 || tcgetattr(FD_MASTER, &state) < 0)
 		return 0;

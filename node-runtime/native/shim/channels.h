@@ -15,7 +15,7 @@ struct program {
 	int exited, wait_status;
 	int alone;          /* no task of the job is left */
 	int stopped;        /* the signal that stopped it, or 0 */
-	long changed;       /* when `stopped` changed, in monotonic ms */
+	long long changed;  /* when `stopped` changed, in monotonic ms */
 };
 
 static inline int is_source(int channel)

@@ -14,6 +14,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#ifdef __i386__
+/* Only migrations transfer locks, and CRIU does not run on 32-bit PCs. */
+long fcntl_in_task(pid_t pid, int fd, int type, long long start, long long end)
+{
+	(void)pid, (void)fd, (void)type, (void)start, (void)end;
+	return -ENOSYS;
+}
+#else
 enum {
 	RED_ZONE = 512, /* the task may be using this much below its stack pointer */
 	MAX_STOPS = 8, /* a stopped task reports its stop again before it executes a step */
@@ -77,3 +85,4 @@ long fcntl_in_task(pid_t pid, int fd, int type, long long start, long long end)
 	ptrace(PTRACE_DETACH, pid, 0, 0);
 	return result;
 }
+#endif

@@ -39,6 +39,10 @@ int others_in_session(void)
 /* These calls do not show which descriptors they wait for, so stdin is assumed to be one of them. */
 static int waits_for_any(long call)
 {
+#ifdef __i386__
+	if (call == SYS__newselect || call == SYS_pselect6_time64 || call == SYS_ppoll_time64)
+		return 1;
+#endif
 	return call == SYS_select || call == SYS_pselect6 || call == SYS_poll || call == SYS_ppoll || call == SYS_epoll_wait || call == SYS_epoll_pwait;
 }
 

@@ -126,10 +126,10 @@ static int is_stuck(void)
  */
 static int end_leftover_tasks(void)
 {
-	static long left = LINGER_MS, checked_at;
+	static long long left = LINGER_MS, checked_at;
 	if (!program.exited || program.alone)
 		return -1;
-	long now = monotonic_ms(), passed = now - checked_at;
+	long long now = monotonic_ms(), passed = now - checked_at;
 	/* a jump means that the job migrated to a host with another clock */
 	int counts = !is_stuck() && checked_at != 0 && passed > 0 && passed <= 2 * LINGER_MS;
 	checked_at = now;

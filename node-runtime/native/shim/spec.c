@@ -22,7 +22,7 @@ static int add(struct string_list *list, char *item)
 
 static int add_group(struct spec *spec, const char *text)
 {
-	long group = read_number(text, UINT32_MAX - 1L);
+	long long group = read_number(text, UINT32_MAX - 1LL);
 	if (group < 0 || spec->group_count == MAX_GROUPS)
 		return -1;
 	spec->groups[spec->group_count++] = (gid_t)group;
@@ -37,7 +37,7 @@ static int add_limit(struct spec *spec, char *text)
 	long resource = read_number(text, RLIM_NLIMITS - 1);
 	if (hard == NULL || resource < 0 || spec->limit_count == MAX_LIMITS)
 		return -1;
-	long hard_limit = read_number(hard, INT64_MAX), soft_limit = read_number(soft, INT64_MAX);
+	long long hard_limit = read_number(hard, INT64_MAX), soft_limit = read_number(soft, INT64_MAX);
 	struct rlimit value = { soft_limit < 0 ? RLIM_INFINITY : (rlim_t)soft_limit, hard_limit < 0 ? RLIM_INFINITY : (rlim_t)hard_limit };
 	spec->limits[spec->limit_count++] = (struct limit){ (int)resource, value };
 	return 0;
@@ -61,7 +61,7 @@ static int set_number(long *number, const char *text, long max)
 
 static int set_id(uint32_t *id, const char *text)
 {
-	long number = read_number(text, UINT32_MAX - 1L);
+	long long number = read_number(text, UINT32_MAX - 1LL);
 	*id = (uint32_t)number;
 	return number < 0 ? -1 : 0;
 }

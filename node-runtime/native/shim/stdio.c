@@ -41,7 +41,7 @@ static int open_file(struct stdio *stdio, int i, char *text)
 {
 	char *offset = cut_at(text, ':');
 	char *path = offset == NULL ? NULL : cut_at(offset, ':');
-	long flags = read_number(text, INT32_MAX), at = path == NULL ? -1 : read_number(offset, INT64_MAX);
+	long long flags = read_number(text, INT32_MAX), at = path == NULL ? -1 : read_number(offset, INT64_MAX);
 	if (flags < 0 || at < 0) {
 		errno = EINVAL;
 		return -1;
