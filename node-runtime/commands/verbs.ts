@@ -1,6 +1,7 @@
 // The list of commands that are available on a member.
 import type { Verb } from '../base/verb.ts';
 import { allVerb } from './all.ts';
+import { batchVerb } from './batch.ts';
 import { completionVerb } from './completion.ts';
 import { consoleVerb } from './console.ts';
 import { ctlVerb } from './ctl.ts';
@@ -33,6 +34,7 @@ import { tuneVerb } from './tune.ts';
 export const toolVerbs: readonly Verb[] = [
   runVerb,
   shVerb,
+  batchVerb,
   allVerb,
   psVerb,
   topVerb,

@@ -21,6 +21,7 @@ export class HomeRig implements AsyncDisposable {
   readonly folder: string;
   readonly cgroups: string;
   readonly state: string;
+  #cpus: number | undefined;
   #holder: ChildProcess | undefined;
   #relay: ChildProcess | undefined;
   #agent: ChildProcess | undefined;
@@ -32,9 +33,13 @@ export class HomeRig implements AsyncDisposable {
     this.state = this.path('state');
   }
 
-  /** @param settings the initial settings, as `plumpos ctl` would store them. */
-  static async open(settings: Readonly<Record<string, unknown>> = {}): Promise<HomeRig> {
+  /**
+   * @param settings the initial settings, as `plumpos ctl` would store them.
+   * @param cpus gives the agent a balancer that sees this many CPUs. Without one, no job waits for a CPU.
+   */
+  static async open(settings: Readonly<Record<string, unknown>> = {}, cpus?: number): Promise<HomeRig> {
     const rig = new HomeRig();
+    rig.#cpus = cpus;
     for (const name of ['run', 'upper/plumpos', 'work', 'state', 'work-here'])
       mkdirSync(rig.path(name), { recursive: true });
     chmodSync(rig.path('work-here'), 0o777);
@@ -72,7 +77,7 @@ export class HomeRig implements AsyncDisposable {
   async startAgent(): Promise<void> {
     for (const name of ['agent.sock', 'run.sock']) rmSync(this.path(`run/${name}`), { force: true });
     const script = path.join(root, 'test/fixtures/lone-agent.ts');
-    const options = JSON.stringify({ state: this.state, cgroups: this.cgroups });
+    const options = JSON.stringify({ state: this.state, cgroups: this.cgroups, cpus: this.#cpus });
     const argv = [process.execPath, '--disable-warning=ExperimentalWarning', script, options];
     this.#agent = spawnTied(this.inside(...argv));
     while (!existsSync(this.path('run/run.sock'))) {

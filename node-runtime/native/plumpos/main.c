@@ -284,10 +284,24 @@ static int detach_here(char **program)
 	return status;
 }
 
+/* `plumpos batch` names itself in PLUMPOS_PARENT, so that its jobs end even if it is killed. Jobs do not inherit that. */
+static void end_with_parent(void)
+{
+	const char *text = getenv("PLUMPOS_PARENT");
+	if (text == NULL)
+		return;
+	long parent = read_number(text, 1 << 22);
+	unsetenv("PLUMPOS_PARENT");
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		exit(125);
+}
+
 static int start(const char *command, char **args)
 {
 	struct options options;
 	struct text line = { 0 };
+	end_with_parent();
 	options_parse(&options, command, args);
 	if (options.help)
 		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });

@@ -1,0 +1,37 @@
+// The real balancer for a cluster of one. It measures the jobs, and ignores all other load on this machine.
+import { OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
+import { readGuests } from '#runtime/balance/guest-readings.ts';
+import { cpuTimes } from '#runtime/balance/linux/cpu-times.ts';
+import { MemberBalance } from '#runtime/balance/member-balance.ts';
+import type { Clock } from '#runtime/base/clock.ts';
+import type { Log } from '#runtime/base/log.ts';
+import type { Guest } from '#runtime/host/guest.ts';
+import { DECAY } from '#runtime/model/decay.ts';
+import type { NodeView } from '#runtime/model/member.ts';
+
+export function loneBalance(self: NodeView, cpus: number, guests: () => readonly Guest[], clock: Clock, log: Log) {
+  const { waits } = cpuTimes();
+  return new MemberBalance({
+    self: self.overlay,
+    members: () => [self],
+    read: () => ({
+      cpu: { ms: 0, waits },
+      memory: { somePercent: 0, freeMB: 1024, totalMB: 2048 },
+      guests: readGuests(guests(), clock, waits),
+    }),
+    cpus: () => cpus,
+    speed: () => 10_000,
+    knobs: () => OPEN_KNOBS,
+    decay: () => DECAY,
+    moves: () => 2,
+    send: () => {},
+    hosts: () => new Set(),
+    homeOf: () => {
+      throw new Error('a cluster of one has no member to migrate to');
+    },
+    firstVersion: 1,
+    clock,
+    random: Math.random,
+    log,
+  });
+}

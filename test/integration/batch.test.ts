@@ -1,0 +1,106 @@
+// Tests `plumpos batch` with real jobs on a single member.
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
+import test from 'ava';
+import type { JobView } from '#runtime/model/job.ts';
+import { HomeRig } from '../helpers/home-room.ts';
+
+let rig: HomeRig;
+test.before(async () => {
+  rig = await HomeRig.open();
+});
+test.after.always(() => rig[Symbol.asyncDispose]());
+test.beforeEach(() => rig.sh('rm -f ./*'));
+
+/** Returns the exit status, stdout as a byte string, and stderr. */
+async function run(command: string, input: string | Buffer = ''): Promise<[number | string, string, string]> {
+  const { status, stdout, stderr } = await rig.sh(command, { input });
+  return [status, stdout.toString('latin1'), stderr];
+}
+
+const file = (name: string) => rig.path(`work-here/${name}`);
+const listed = async () => JSON.parse((await run('plumpos ps --json'))[1]) as JobView[];
+
+test.serial('the output of each job stays together, and -k keeps the order of the arguments', async (t) => {
+  // Job a cannot finish before job b has written everything.
+  const job = `'echo {}1; [ {} = b ] || until [ -e b ]; do sleep 0.1; done; echo {}2; echo {}3 >&2; touch {}'`;
+  t.deepEqual(await run(`plumpos batch -k ${job} ::: a b`), [0, 'a1\na2\nb1\nb2\n', 'a3\nb3\n']);
+  t.regex((await run(`rm b; plumpos batch ${job} ::: a b`))[1], /^(a1\na2\nb1\nb2|b1\nb2\na1\na2)\n$/);
+});
+
+test.serial('arguments with shell syntax or invalid UTF-8 reach the program byte for byte', async (t) => {
+  const args = ['$(touch oops)', "'; touch oops; '\"", '*', 'a\nb\n', '', 'caf\xe9\n', '-n'];
+  const input = Buffer.from(args.map((arg) => `${arg}\0`).join(''), 'latin1');
+  for (const command of ['printf %s: {}', `'printf "%s:" "{}" | cat'`])
+    t.deepEqual(await run(`plumpos batch -0 -k ${command}`, input), [0, args.map((arg) => `${arg}:`).join(''), '']);
+  t.deepEqual(await run(`plumpos batch printf %s ::: "$(printf 'caf\\351')"; ls`), [0, 'caf\xe9', '']);
+});
+
+test.serial('failures are listed, and the status says whether some or all jobs failed', async (t) => {
+  t.deepEqual(await run("plumpos batch -j1 'exit {}' ::: 0 7"), [
+    3,
+    '',
+    'plumpos batch: 1 of 2 jobs failed:\n  job 2, status 7: exit 7\n',
+  ]);
+  const [status, , said] = await run('plumpos batch no-such-program ::: a');
+  t.is(status, 1);
+  t.regex(said, /job 1, status 127: no-such-program a/);
+});
+
+test.serial('--retries is the total number of tries, and only the last one prints', async (t) => {
+  const job = `'echo x >>tries.{}; wc -l <tries.{}; [ $(wc -l <tries.{}) = {} ]'`;
+  const [status, out] = await run(`plumpos batch -k --retries 2 ${job} ::: 1 2 3`);
+  t.deepEqual([status, out], [3, '1\n2\n2\n']);
+});
+
+test.serial('a job whose deputy is killed is retried only after its first copy has ended', async (t) => {
+  const job = `'flock -n lock sh -c "[ -e first ] || { touch first; sleep 1000; }"; echo {} $?'`;
+  const batch = run(`plumpos batch --retries 2 ${job} ::: locked`);
+  await run('until [ -e first ]; do sleep 0.1; done');
+  await run(`kill -9 ${(await listed())[0]?.pid}`);
+  t.deepEqual(await batch, [0, 'locked 0\n', '']);
+});
+
+for (const signal of ['SIGTERM', 'SIGKILL'] as const)
+  test.serial(`${signal} ends the jobs of a batch, and --resume runs only the unfinished ones`, async (t) => {
+    const job = `'[ {} = 1 ] || [ -e go ] || sleep 1000; echo {} >>ran' ::: 1 2 3`;
+    const batch = rig.start(`exec plumpos batch -j 2 --joblog log ${job}`);
+    await run('until grep -q "^1" log; do sleep 0.1; done');
+    while ((await listed()).filter(({ state }) => state === 'running').length < 2) await wait(100);
+    batch.kill(signal);
+    await once(batch, 'exit');
+    while ((await listed()).length > 0) await wait(100);
+    t.deepEqual(await run(`touch go; plumpos batch --resume --joblog log ${job}; sort ran`), [0, '1\n2\n3\n', '']);
+    t.regex(readFileSync(file('log'), 'utf8'), /^Seq\t.*\n(\d\there\t\d+\.\d{3}\t\d+\.\d{3}\t0\t0\t0\t0\t.*\n){3}$/);
+  });
+
+test.serial('--resume keeps earlier failures, and --resume-failed runs them again', async (t) => {
+  const batch = (option: string) => run(`plumpos batch --joblog log ${option} test -e {} ::: . later`);
+  await batch('');
+  writeFileSync(file('later'), '');
+  t.regex((await batch('--resume')).join(' '), /^3 .*job 2, status 1 in an earlier run/s);
+  t.deepEqual(await batch('--resume-failed'), [0, '', '']);
+  t.deepEqual(await batch('--resume'), [0, '', '']);
+});
+
+test.serial('a batch whose output cannot be written fails and does not log the job', async (t) => {
+  const [status, , said] = await run('plumpos batch --joblog log echo ::: a >/dev/full');
+  t.is(status, 1);
+  t.regex(said, /cannot write the output of a job: ENOSPC/);
+  t.notRegex(readFileSync(file('log'), 'utf8'), /echo a/);
+});
+
+test.serial('an endless list is streamed, and the batch stops when its reader has gone', async (t) => {
+  t.deepEqual(await run('yes | { plumpos batch echo; echo $? >&2; } | head -n 3'), [0, 'y\ny\ny\n', '141\n']);
+  while ((await listed()).length > 0) await wait(100);
+});
+
+test.serial('a terminal shows a progress bar with an ETA', async (t) => {
+  const batch = `plumpos batch -j1 '[ {} = 1 ] || until [ -e go ]; do sleep 0.1; done' ::: 1 2`;
+  writeFileSync(file('batch.sh'), batch);
+  const terminal = run(`python3 -c 'import pty; pty.spawn(["sh", "batch.sh"])' >screen`);
+  await run('until grep -q "1/2" screen; do sleep 0.1; done; touch go');
+  await terminal;
+  t.regex(readFileSync(file('screen'), 'utf8'), /\[#{10}\.{10}\] 1\/2, ETA \d+ s/);
+});

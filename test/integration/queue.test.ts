@@ -1,0 +1,69 @@
+// Tests the queue with real deputies and real CPU measurements, on a single member whose balancer sees one CPU.
+import { setTimeout as wait } from 'node:timers/promises';
+import test from 'ava';
+import type { JobView } from '#runtime/model/job.ts';
+import { HomeRig } from '../helpers/home-room.ts';
+
+/** Computes until the file `stop` exists. */
+const SPIN = "sh -c 'until [ -e stop ]; do :; done'";
+
+let rig: HomeRig;
+test.before(async () => {
+  rig = await HomeRig.open({}, 1);
+});
+test.after.always(() => rig[Symbol.asyncDispose]());
+test.afterEach.always(async () => {
+  await run('touch stop');
+  while ((await listed()).length > 0) await wait(100);
+  await run('rm stop');
+});
+
+async function run(command: string): Promise<string> {
+  const { stdout, stderr } = await rig.sh(command);
+  return `${stdout}${stderr}`.trim();
+}
+
+async function listed(): Promise<JobView[]> {
+  return JSON.parse(await run('plumpos ps --json')) as JobView[];
+}
+
+test.serial('--detach returns while the job is queued, and wait gives its status later', async (t) => {
+  await run(`plumpos run --detach ${SPIN}`);
+  const pids = await run("plumpos run --detach sh -c 'exit 7'; plumpos run --detach no-such-program");
+  const [seven, missing] = pids.split('\n');
+  t.deepEqual(
+    (await listed()).map(({ state, waitsFor }) => [state, waitsFor]),
+    [
+      ['running', undefined],
+      ['queued', 'cpu'],
+      ['queued', 'cpu'],
+    ],
+  );
+  t.regex(await run('plumpos ps --why'), new RegExp(`^${seven} +it waits for a free CPU`, 'm'));
+  const statuses = await run(`touch stop; plumpos wait ${missing}; echo $?; plumpos wait ${seven}; echo $?`);
+  t.is(statuses, '127\n7');
+});
+
+test.serial('--now and a foreground job on a terminal pass the queue, and a background job does not', async (t) => {
+  await run(`plumpos run --detach ${SPIN}; plumpos run --detach true`);
+  t.is(await run('plumpos run --now echo now'), 'now');
+  const script = 'plumpos run echo typed; plumpos run true & until plumpos ps | grep "^$! "; do :; done; kill $!';
+  const terminal = `python3 -c 'import pty, sys; pty.spawn(["bash", "-mc", sys.argv[1]])' '${script}'`;
+  t.regex(await run(terminal), /^typed\r+\n[^]*^\d+ +- +queued /m);
+  t.is((await listed()).filter(({ state }) => state === 'queued').length, 1);
+});
+
+test.serial('a pipeline of jobs finishes on a single CPU', async (t) => {
+  t.is(await run('plumpos run seq 200000 | plumpos run sort -n | plumpos run cat | plumpos run tail -n 1'), '200000');
+});
+
+test.serial('queued jobs survive a restart of the agent and run exactly once', async (t) => {
+  await run(`plumpos run --detach ${SPIN}`);
+  const all = run('for i in 1 2 3; do plumpos run sh -c "echo $i >>ran" & done; wait');
+  while ((await listed()).length < 4) await wait(100);
+  await rig.killAgent();
+  await rig.startAgent();
+  await run('touch stop');
+  await all;
+  t.is(await run('sort ran'), '1\n2\n3');
+});
