@@ -20,6 +20,7 @@ const FEATURES = [
   'home',
   'settings',
   'balance',
+  'capture',
   'history',
   'agent',
   'hpc',

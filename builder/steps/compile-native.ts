@@ -61,7 +61,9 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, native: string): Promise<StepResult> {
   const inputs = { sources: await hashFolder(native, '**/*.{c,h}'), compiler: cross.versions, flags: I586_FLAGS };
-  const names = nativePrograms(native).filter((name) => name !== 'criu-probe' && !name.endsWith('.so'));
+  const names = nativePrograms(native).filter(
+    (name) => !['criu-probe', 'capture'].includes(name) && !name.endsWith('.so'),
+  );
   return cache.result('native-i586', inputs, async (directory) => {
     for (const name of names) {
       const sources = globSync(`{${name},common}/*.c`, { cwd: native }).toSorted();

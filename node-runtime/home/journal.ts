@@ -75,6 +75,11 @@ export class JobFiles implements Journal {
       await this.#remove(`${id}${ENDED}`);
   }
 
+  /** The file of a job that has not ended. The capture program reads it if the agent dies. */
+  fileOf(id: string): string {
+    return path.join(this.#directory, `${id}.json`);
+  }
+
   put(job: Job, durable: boolean): Promise<void> {
     return this.#put(`${job.id}.json`, job, durable);
   }

@@ -28,6 +28,8 @@ export interface RunDeps {
   readonly members: readonly NodeView[];
   readonly hostName: string;
   readonly passable: PassableMounts;
+  /** The caller is an ordinary process that is to be captured. */
+  readonly isCapture?: boolean;
 }
 
 /** The caller's identity and working directory come from the kernel. Only the options come from the request. */
@@ -77,6 +79,7 @@ export async function runProgram(
     hostNetwork: request.hostNetwork,
     wish: { where, nomig, cpuBaseline, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
     now: request.now,
+    isCapture: deps.isCapture === true,
     withdrawn,
     onWait: () => say('waiting', ''),
     onQueued: (ahead) =>

@@ -8,6 +8,8 @@ function nativeProgram(name: string): string {
 }
 
 export const SHIM = nativeProgram('shim');
+export const PLUMPOS = nativeProgram('plumpos');
+export const CAPTURE = nativeProgram('capture');
 export const EXPORTER = nativeProgram('exporter');
 export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');

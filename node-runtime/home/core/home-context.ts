@@ -4,6 +4,7 @@ import type { GuestView } from '../../model/guest.ts';
 import type { HomeKernel, HostOps } from '../../model/guest-ops.ts';
 import type { NodeView } from '../../model/member.ts';
 import type { Access } from './access.ts';
+import type { CaptureOps } from './capture.ts';
 import type { HostLiveness, MemberMemory } from './host-liveness.ts';
 import type { JobTable, Journal } from './job-table.ts';
 import type { Job, StaleCopy } from '../../job/core/job.ts';
@@ -106,6 +107,8 @@ export interface HomeDeps {
   settings(): HomeSettings;
   /** Without a balancer, jobs are placed at once by polled loads and are never migrated automatically. */
   readonly balance?: HomeBalance;
+  /** Without it, only programs that were started as jobs can migrate. */
+  readonly captures?: CaptureOps;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;
   /** Returns 32 unpredictable hexadecimal digits. */

@@ -1,6 +1,7 @@
 // Takes a job that has left the queue to the running state, and cleans up if that fails.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { Started } from '../../model/guest.ts';
+import { captureInto } from './capture.ts';
 import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
 import { FAILURE_STATUS, addressOf, type Job } from '../../job/core/job.ts';
@@ -35,8 +36,8 @@ export async function launch(
       throw new PlumpError('PLUMP_STOPPED', 'the caller disconnected before the job started');
     }
     await publishPorts(home, job);
-    const started = await startJob(home, job);
-    if (started.exec !== undefined) {
+    const started = await (job.capture === undefined ? startJob(home, job) : captureInto(home, job));
+    if (started?.exec !== undefined) {
       await endJob(home, job, { status: execStatus(started.exec), text: '' });
       return { exec: started };
     }

@@ -16,6 +16,8 @@ export interface StartRequest {
   readonly wish: JobOptions;
   /** The job does not wait for a free CPU: it has `--now`, or a user waits at its terminal. */
   readonly now?: boolean;
+  /** The `deputy` is an ordinary process that is to be captured, and the spec names its placeholder. */
+  readonly isCapture?: boolean;
   /** Aborts if the deputy disconnects. */
   readonly withdrawn: AbortSignal;
   /** Called if the `jobs` limit holds the request back, with the number of requests ahead of it. */
@@ -27,7 +29,7 @@ export interface StartRequest {
 /** Returns a job that has no host yet. @param address allocates an IP address for it */
 export function newJob(
   { table, newToken, clock, self }: HomeContext,
-  { deputy, spec: requested, used, hostNetwork, wish }: StartRequest,
+  { deputy, spec: requested, used, hostNetwork, wish, isCapture }: StartRequest,
   address: () => string,
 ): Job {
   const network = hostNetwork ? 'host' : { address: address() };
@@ -42,5 +44,6 @@ export function newJob(
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);
   const start = { state: 'starting', host: self, local: true, generation: 0, lastGeneration: 0, token: '' } as const;
   const rest = { cpuFlags: [], moves: 0, move: undefined, resuming: undefined, owed: [], signals: [], usedMs: 0 };
-  return { id, deputy, spec, wish, pinned, startedAt: clock.wall(), ...start, ...rest, end: undefined };
+  const capture = isCapture === true ? ({ capture: 'open' } as const) : {};
+  return { id, deputy, spec, wish, pinned, startedAt: clock.wall(), ...start, ...rest, ...capture, end: undefined };
 }

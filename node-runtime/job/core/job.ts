@@ -90,7 +90,9 @@ export interface Job {
   /** The XSAVE layout of its first host. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
   xsave?: XsaveLayout;
   /** The start time on the wall clock. */
-  readonly startedAt: number;
+  startedAt: number;
+  /** Set if the job was captured from an ordinary process. It is `open` before that capture's commit point. */
+  capture?: 'open' | 'decided';
   /** The number of committed migrations. */
   moves: number;
   move: Move | undefined;

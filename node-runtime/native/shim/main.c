@@ -10,6 +10,7 @@
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
  * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
  * - flush DIRECTORY…: flushes the writes below the directories to home, and prints a line for each failure.
+ * - wait: does nothing. It is a job's program until a captured process replaces it.
  * - cpuid: prints the results of CPUID and XGETBV.
  */
 #define _GNU_SOURCE
@@ -63,8 +64,10 @@ int main(int argc, char **argv)
 		return sockets_unrepair(argv + 2);
 	if (argc > 2 && strcmp(command, "flush") == 0)
 		return flush_directories(argv + 2);
+	while (argc == 2 && strcmp(command, "wait") == 0)
+		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | cpuid\n");
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

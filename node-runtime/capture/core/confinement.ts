@@ -1,0 +1,59 @@
+// Decides whether a process has privileges or restrictions that a job would not have.
+
+/** The security attributes of a process. */
+export interface Confinement {
+  /** The texts of /proc/PID/task/TID/status, with the main thread first. */
+  readonly threads: readonly string[];
+  /** The owner of its files in /proc, which is root unless the process is dumpable. */
+  readonly procOwner: number;
+  /** The types of the namespaces that it does not share with the agent. */
+  readonly ownNamespaces: readonly string[];
+  readonly isChrooted: boolean;
+  /** Its AppArmor profile or SELinux context, or empty. */
+  readonly label: string;
+}
+
+/** systemd grants CAP_WAKE_ALARM to every process of a local login. A job merely cannot wake its host. */
+const HARMLESS_CAPABILITIES = 1n << 35n;
+const UNCONFINED = /^(|kernel|_|unconfined|.* \(unconfined\)|\w+:\w+:unconfined_t(:.*)?)$/;
+
+/** Returns a field of /proc/PID/status or fdinfo, or '' if there is none. */
+export function fieldOf(text: string, name: string): string {
+  return new RegExp(`^${name}:[ \\t]*(.*?)[ \\t]*$`, 'm').exec(text)?.[1] ?? '';
+}
+
+/** Returns a hexadecimal field as a number. */
+export function maskOf(text: string, name: string): bigint {
+  return BigInt(`0x0${fieldOf(text, name)}`);
+}
+
+/**
+ * Returns the reasons why a job of `uid` must not get this process's memory, or would free it of a restriction.
+ * @param copier the pid of the program that has frozen the process, if it is frozen
+ */
+export function confinementReasons(process: Confinement, uid: number, copier?: number): string[] {
+  const { threads, procOwner, ownNamespaces, isChrooted, label } = process;
+  if (uid === 0) return ["root's programs stay at home"];
+  const reasons = threads.flatMap((status) => threadReasons(status, uid, copier));
+  if (reasons.length === 0 && procOwner !== uid) reasons.push('it is not dumpable');
+  if (ownNamespaces.length > 0) reasons.push(`it has namespaces of its own (${ownNamespaces.join(', ')})`);
+  else if (isChrooted) reasons.push('it runs in a chroot');
+  if (!UNCONFINED.test(label)) reasons.push(`it is confined by a security module (${label})`);
+  if (threads.slice(1).some((status) => maskOf(status, 'SigPnd') !== 0n)) reasons.push('a thread has a pending signal');
+  return [...new Set(reasons)];
+}
+
+function threadReasons(status: string, uid: number, copier: number | undefined): string[] {
+  const ids = (name: string) => fieldOf(status, name).split('\t').map(Number);
+  const isSet = (name: string) => !['', '0'].includes(fieldOf(status, name));
+  const capabilities = maskOf(status, 'CapPrm') & ~HARMLESS_CAPABILITIES;
+  const tracer = Number(fieldOf(status, 'TracerPid'));
+  if (ids('Uid').some((id) => id !== uid)) return ['it runs set-user-ID'];
+  if (new Set(ids('Gid')).size > 1) return ['it runs set-group-ID'];
+  if (capabilities !== 0n) return ['it has capabilities'];
+  if (tracer !== 0 && tracer !== copier) return [`ptrace: process ${tracer} traces it`];
+  if (isSet('Seccomp')) return ['it is confined by seccomp'];
+  // Landlock is invisible in /proc, but an unprivileged process can use it only with no_new_privs.
+  if (isSet('NoNewPrivs')) return ['it may be confined by Landlock (no_new_privs is set)'];
+  return fieldOf(status, 'x86_Thread_features').includes('shstk') ? ['it uses a shadow stack'] : [];
+}

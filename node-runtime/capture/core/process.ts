@@ -1,0 +1,120 @@
+// What /proc shows about an ordinary process. Paths and arguments are byte strings (latin1).
+import type { JobSpec, JobUser } from '../../model/job-spec.ts';
+
+/** One process of this boot. A pid alone may be reused. */
+export interface ProcessId {
+  readonly pid: number;
+  /** The start time from /proc/PID/stat. */
+  readonly start: string;
+}
+
+/** The fields of /proc/PID/stat. */
+export interface ProcessStat extends ProcessId {
+  readonly name: string;
+  readonly state: string;
+  readonly parent: number;
+  readonly group: number;
+  readonly session: number;
+  /** The device number of its controlling terminal, or 0. */
+  readonly terminal: number;
+  /** The process group in that terminal's foreground. */
+  readonly foreground: number;
+  readonly cpuMs: number;
+  readonly nice: number;
+  readonly residentBytes: number;
+  readonly isRealTime: boolean;
+}
+
+/** One entry of /proc/PID/smaps. */
+export interface Mapping {
+  readonly start: bigint;
+  readonly end: bigint;
+  /** As in `r-xp`. */
+  readonly permissions: string;
+  readonly offset: bigint;
+  /** `MAJOR:MINOR INODE`, or undefined if no file is mapped. */
+  readonly file: string | undefined;
+  /** A path, a name such as `[heap]`, or empty. */
+  readonly name: string;
+  /** The two-letter VmFlags of proc(5). */
+  readonly flags: readonly string[];
+  /** The size of the pages that only this process has, in memory or in swap. */
+  readonly privateBytes: number;
+  readonly hasProtectionKey: boolean;
+}
+
+/** `unexported` is anything on a file system that jobs do not see. It is not examined, because that could hang. */
+export type DescriptorKind =
+  | 'file'
+  | 'directory'
+  | 'pipe'
+  | 'fifo'
+  | 'socket'
+  | 'terminal'
+  | 'device'
+  | 'unexported'
+  | 'other';
+
+export interface Descriptor {
+  readonly pid: number;
+  readonly fd: number;
+  readonly kind: DescriptorKind;
+  /** A path, `pipe:[12]`, `anon_inode:[eventfd]` … */
+  readonly target: string;
+  /** The flags of open(2), with O_CLOEXEC. */
+  readonly flags: number;
+  readonly offset: bigint;
+  /** Descriptors that share an open file description have the same number here, in all processes of a tree. */
+  readonly description: number;
+  /** The text of /proc/PID/fdinfo/FD. */
+  readonly info: string;
+}
+
+/** Everything that decides whether a process can be captured, and from which its copy is planned. */
+export interface ProcessFacts extends ProcessStat {
+  readonly user: JobUser;
+  readonly argv: readonly string[];
+  readonly executable: string;
+  readonly cwd: string;
+  readonly umask: number;
+  readonly limits: JobSpec['rlimits'];
+  /** Bit n - 1 is set if signal n is caught or ignored. */
+  readonly handledSignals: bigint;
+  readonly hasPosixTimers: boolean;
+  readonly mappings: readonly Mapping[];
+  readonly descriptors: readonly Descriptor[];
+}
+
+/** A process, followed by its descendants with parents before their children. */
+export type ProcessTree = readonly [ProcessFacts, ...ProcessFacts[]];
+
+/** The flags of open(2) on x86. */
+export const OPEN = {
+  read: 0,
+  write: 1,
+  readWrite: 2,
+  accessMode: 3,
+  append: 0o2000,
+  nonBlocking: 0o4000,
+  async: 0o20000,
+  direct: 0o40000,
+  closeOnExec: 0o2000000,
+  path: 0o10000000,
+} as const;
+
+export function accessMode({ flags }: Descriptor): number {
+  return flags & OPEN.accessMode;
+}
+
+/** The kernel appends this to the path of a file that has been deleted. */
+export const DELETED = ' (deleted)';
+
+/** Whether the process can change the file through this mapping. */
+export function writesThrough({ flags }: Mapping): boolean {
+  return flags.includes('sh');
+}
+
+/** The memory that a copy of these processes needs. */
+export function privateBytesOf(tree: readonly ProcessFacts[]): number {
+  return tree.flatMap(({ mappings }) => mappings).reduce((sum, { privateBytes }) => sum + privateBytes, 0);
+}

@@ -1,0 +1,29 @@
+// What a capture needs to know about the machine around a process tree, and the rule for the paths that it uses.
+import { touchedMounts } from '../../job/core/home-mounts.ts';
+import type { UnfollowedMount } from '../../model/guest-ops.ts';
+import { DELETED, type ProcessTree } from './process.ts';
+
+export interface Surroundings {
+  /** The file systems that jobs do not see. */
+  readonly unexported: readonly UnfollowedMount[];
+  /** The paths that the user could not open again with the access that the tree has. */
+  readonly denied: ReadonlySet<string>;
+  /** For a description, a pipe's name or a mapped file: a process outside the tree that uses it too. */
+  readonly outsiders: ReadonlyMap<number | string, number>;
+}
+
+/** The devices that every job has. */
+export const JOB_DEVICES = /^\/dev\/(null|zero|full|random|urandom)$/;
+
+/** Returns the reason why a job could not use this path, or undefined if it could. */
+export function pathReason(path: string, tree: ProcessTree, { unexported, denied }: Surroundings): string | undefined {
+  const [mount] = touchedMounts(unexported, [path]);
+  const other = /^\/proc\/(\d+)(\/|$)/.exec(path)?.[1];
+  if (/^\/(dev\/shm\/|dev\/zero |SYSV|memfd:)/.test(path)) return `shared memory (${path.replace(DELETED, '')})`;
+  if (path.startsWith('/dev/')) return `device ${path}`;
+  if (mount !== undefined) return `it uses ${mount.path}: ${mount.reason}`;
+  if (path.endsWith(DELETED)) return `${path.slice(0, -DELETED.length)} was deleted or replaced`;
+  if (other !== undefined && !tree.some(({ pid }) => pid === Number(other)))
+    return `${path} belongs to another process`;
+  return denied.has(path) ? `${path} could not be opened again by its user` : undefined;
+}

@@ -1,0 +1,122 @@
+// Inspects an ordinary process and its descendants without touching them.
+import { textOf } from '../base/byte-text.ts';
+import { PlumpError } from '../base/errors.ts';
+import { pinnedReasons } from '../home/core/placement.ts';
+import { touchedMounts } from '../job/core/home-mounts.ts';
+import { checkFileAccess, type WantedFile } from '../linux/access-check.ts';
+import type { UnfollowedMount } from '../model/guest-ops.ts';
+import { confinementReasons } from './core/confinement.ts';
+import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
+import { aboutDescendant, captureReasons } from './core/eligibility.ts';
+import { controlsTerminal, type TerminalState } from './core/job-request.ts';
+import { accessMode, OPEN, type ProcessId, type ProcessStat, type ProcessTree, writesThrough } from './core/process.ts';
+import { findOutsiders } from './linux/outsiders.ts';
+import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
+import { readConfinement, readDescendants, readProcess } from './linux/read-process.ts';
+import { readAgain } from './linux/read-stat.ts';
+
+/** A process whose owner has been checked. */
+export interface OwnedProcess extends ProcessId {
+  readonly uid: number;
+}
+
+/** A tree that can be captured. */
+export interface Capturable {
+  readonly tree: ProcessTree;
+  readonly plan: DescriptorPlan;
+  readonly terminal: TerminalState | undefined;
+}
+
+/** The reasons why a process cannot be captured, or else what its capture needs. */
+export type Inspection = { readonly reasons: readonly string[] } | Capturable;
+
+export interface InspectOptions {
+  readonly unexported: readonly UnfollowedMount[];
+  /** Skips the checks that start a program or that only decide how stdio is forwarded. */
+  readonly isQuick?: boolean;
+  /** The pid of the program that has frozen the tree. */
+  readonly copier?: number;
+}
+
+/** The limit of native/capture/freeze.c. */
+const MAX_PROCESSES = 256;
+const MAX_REASONS = 32;
+const MAX_REASON_LENGTH = 500;
+
+/** @throws PlumpError PLUMP_REFUSED if the process has exited */
+export async function inspect(process: OwnedProcess, options: InspectOptions): Promise<Inspection> {
+  const stats = readDescendants(stillThere(process), MAX_PROCESSES);
+  const confined = treeConfinement(stats, process.uid, options.copier);
+  const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, options);
+  // Everything above was read by pid.
+  stillThere(process);
+  return 'reasons' in result ? { reasons: result.reasons.slice(0, MAX_REASONS).map(displayable) } : result;
+}
+
+/** @throws PlumpError PLUMP_REFUSED if the process has exited, even if another one has its pid now */
+export function stillThere(process: ProcessId): ProcessStat {
+  const stat = readAgain(process);
+  if (stat === undefined) throw new PlumpError('PLUMP_REFUSED', `process ${process.pid} has exited`);
+  return stat;
+}
+
+function displayable(reason: string): string {
+  return textOf(reason)
+    .replace(/\p{Cc}/gu, '?')
+    .slice(0, MAX_REASON_LENGTH);
+}
+
+function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: number | undefined): string[] {
+  if (stats.length > MAX_PROCESSES) return [`it has more than ${MAX_PROCESSES - 1} descendants`];
+  const reasonsOf = ({ pid, state }: ProcessStat) =>
+    state === 'Z'
+      ? ['it has exited, but has not been waited for']
+      : confinementReasons(readConfinement(pid), uid, copier);
+  const [first, ...descendants] = stats as [ProcessStat, ...ProcessStat[]];
+  const own = reasonsOf(first);
+  if (own.length > 0) return own;
+  return descendants.flatMap((child) => reasonsOf(child).map((reason) => aboutDescendant(reason, child)));
+}
+
+async function inspectState(stats: readonly ProcessStat[], options: InspectOptions): Promise<Inspection> {
+  const { unexported, isQuick = false } = options;
+  const [states, descriptors] = await Promise.all([
+    Promise.all(stats.map(readProcess)),
+    readTreeDescriptors(stats, unexported),
+  ]);
+  const processes = states.map((state, index) => ({ ...state, descriptors: descriptors[index] ?? [] }));
+  const tree = processes as unknown as ProcessTree;
+  const [outsiders, denied] = await Promise.all([
+    findOutsiders(tree, !isQuick),
+    isQuick ? new Set<string>() : findDenied(tree, unexported),
+  ]);
+  const around = { unexported, outsiders, denied };
+  const plan = planDescriptors(tree, around);
+  const onTerminal = plan.forwarded.find(({ as }) => as === 'tty')?.descriptor;
+  const terminal = onTerminal && readTerminal(onTerminal);
+  const reasons = [
+    ...pinnedReasons({ user: tree[0].user, network: { address: '' } }, false, []),
+    ...(onTerminal && !terminal ? ['its terminal has hung up'] : []),
+    ...(terminal && controlsTerminal(tree[0], terminal) ? ['it has switched its terminal to raw mode'] : []),
+    ...captureReasons(tree, around, plan),
+  ];
+  return reasons.length > 0 ? { reasons } : { tree, plan, terminal };
+}
+
+/** The paths that the tree has open or mapped, but that its user could not open again. */
+async function findDenied(tree: ProcessTree, unexported: readonly UnfollowedMount[]): Promise<ReadonlySet<string>> {
+  const wanted: WantedFile[] = tree.flatMap(({ cwd, mappings, descriptors }) => [
+    { path: cwd, modes: '' },
+    ...mappings.map((mapping) => ({ path: mapping.name, modes: writesThrough(mapping) ? 'rw' : 'r' })),
+    ...descriptors
+      .filter(({ kind }) => kind === 'file' || kind === 'directory')
+      .map((one) => ({
+        path: one.target,
+        modes: (one.flags & OPEN.path) === 0 ? (['r', 'w'][accessMode(one)] ?? 'rw') : '',
+      })),
+  ]);
+  const distinct = [...new Map(wanted.map((file) => [`${file.modes}:${file.path}`, file])).values()];
+  const files = distinct.filter(({ path }) => path.startsWith('/') && touchedMounts(unexported, [path]).length === 0);
+  const { answers } = await checkFileAccess({ user: tree[0].user, root: '/' }, files);
+  return new Set(files.flatMap(({ path }, index) => (answers[index]?.error === undefined ? [] : path)));
+}

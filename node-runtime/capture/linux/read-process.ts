@@ -1,0 +1,87 @@
+// Reads the confinement, memory map and other state of a process from /proc.
+import { readlinkSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { parseLimits } from '../../job/linux/process-limits.ts';
+import { readText } from '../../linux/read-text.ts';
+import { type Confinement, fieldOf, maskOf } from '../core/confinement.ts';
+import type { Mapping, ProcessFacts, ProcessStat } from '../core/process.ts';
+import { numbersIn, ownerOfFile, readStat, readStrings } from './read-stat.ts';
+
+const NAMESPACES = ['user', 'mnt', 'pid', 'pid_for_children', 'net', 'ipc', 'uts', 'cgroup', 'time'];
+const MAPPING_HEAD = /^(\w+)-(\w+) (\S{4}) (\w+) (\S+ (\d+)) *(.*)/;
+
+/** Returns the target of a link in /proc, or '' if it is gone. */
+export function readLink(file: string): string {
+  try {
+    return readlinkSync(file, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+/** The process and its descendants, with parents first. It stops after more than `max` processes. */
+export function readDescendants(first: ProcessStat, max: number): ProcessStat[] {
+  const all = [first];
+  for (const { pid } of all) {
+    if (all.length > max) break;
+    const lists = numbersIn(`/proc/${pid}/task`).map((thread) => readText(`/proc/${pid}/task/${thread}/children`));
+    const children = lists.join(' ').split(' ').filter(Boolean);
+    all.push(...children.flatMap((child) => readStat(Number(child)) ?? []));
+  }
+  return all;
+}
+
+export function readConfinement(pid: number): Confinement {
+  const others = numbersIn(`/proc/${pid}/task`).filter((thread) => thread !== pid);
+  const label = readText(`/proc/${pid}/attr/apparmor/current`) || readText(`/proc/${pid}/attr/current`);
+  return {
+    threads: [pid, ...others].map((thread) => readText(`/proc/${pid}/task/${thread}/status`)).filter(Boolean),
+    procOwner: ownerOfFile(`/proc/${pid}/status`) ?? 0,
+    ownNamespaces: NAMESPACES.filter(
+      (type) => readLink(`/proc/${pid}/ns/${type}`) !== readLink(`/proc/self/ns/${type}`),
+    ),
+    isChrooted: readLink(`/proc/${pid}/root`) !== '/',
+    label: label.replace(/[\n\0]/g, ''),
+  };
+}
+
+/** Reads everything except the descriptors. */
+export async function readProcess(stat: ProcessStat): Promise<Omit<ProcessFacts, 'descriptors'>> {
+  const { pid } = stat;
+  const status = readText(`/proc/${pid}/status`);
+  const ids = (name: string) => fieldOf(status, name).split(/\s+/).filter(Boolean).map(Number);
+  return {
+    ...stat,
+    user: { uid: ids('Uid')[0] ?? 0, gid: ids('Gid')[0] ?? 0, groups: ids('Groups') },
+    argv: readStrings(pid, 'cmdline'),
+    executable: readLink(`/proc/${pid}/exe`),
+    cwd: readLink(`/proc/${pid}/cwd`),
+    umask: Number.parseInt(fieldOf(status, 'Umask') || '22', 8),
+    limits: parseLimits(readText(`/proc/${pid}/limits`)),
+    handledSignals: maskOf(status, 'SigCgt') | maskOf(status, 'SigIgn'),
+    hasPosixTimers: readText(`/proc/${pid}/timers`) !== '',
+    mappings: await readMappings(pid, 'smaps'),
+  };
+}
+
+/** `maps` is much cheaper, but has neither flags nor sizes. Either can block, so the read is asynchronous. */
+export async function readMappings(pid: number, file: 'maps' | 'smaps'): Promise<Mapping[]> {
+  const text = await readFile(`/proc/${pid}/${file}`, 'latin1').catch(() => '');
+  return text.split(/^(?=[0-9a-f]+-)/m).flatMap((entry) => {
+    const [, start, end, permissions = '', offset, identity, inode, name = ''] = MAPPING_HEAD.exec(entry) ?? [];
+    if (start === undefined) return [];
+    const kilobytes = (pattern: RegExp) => Number(pattern.exec(entry)?.[1] ?? 0);
+    return {
+      start: BigInt(`0x${start}`),
+      end: BigInt(`0x${end}`),
+      permissions,
+      offset: BigInt(`0x${offset}`),
+      // A System V segment shows its id in place of the inode, and the first one has the id 0.
+      file: inode === '0' && !name.startsWith('/') ? undefined : identity,
+      name: name.replaceAll(String.raw`\012`, '\n'),
+      flags: /^VmFlags: (.*)/m.exec(entry)?.[1]?.trim().split(' ') ?? [],
+      privateBytes: 1024 * (kilobytes(/^Anonymous: +(\d+)/m) + kilobytes(/^Swap: +(\d+)/m)),
+      hasProtectionKey: /^ProtectionKey: +[1-9]/m.test(entry),
+    };
+  });
+}

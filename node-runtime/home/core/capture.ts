@@ -1,0 +1,79 @@
+// Coordinates the capture of an ordinary process into a job that has just started at home. See docs/capture.md.
+import { messageOf, PlumpError } from '../../base/errors.ts';
+import { FAILURE_STATUS, type Job } from '../../job/core/job.ts';
+import { endJob } from './end.ts';
+import type { HomeContext } from './home-context.ts';
+import { startJob } from './start.ts';
+
+/** What the job's record takes over from the captured process. */
+export interface CapturedProgram {
+  readonly argv: readonly string[];
+  readonly cwd: string;
+  readonly ageMs: number;
+}
+
+/** The steps that act on the process, which is the job's `deputy`. */
+export interface CaptureOps {
+  /** Freezes the process, and turns the job's placeholder into a frozen copy of it. */
+  copy(job: Job): Promise<CapturedProgram>;
+  /**
+   * Turns the process into the deputy and lets the copy run. If the agent dies, this happens without it provided that
+   * the journal has the commit, and the next agent's call only waits for the result.
+   * @throws PlumpError if the process is still the original. The copy has then never run.
+   */
+  handOver(job: Job): Promise<void>;
+  /** Kills the copy and resumes the process, unless it has been handed over. */
+  release(job: Job): Promise<void>;
+}
+
+/**
+ * Starts the job and fills it with the process. After a failure the job has ended, and the process runs as before.
+ * Recovery calls this again: it abandons an `open` capture and finishes a `decided` one.
+ */
+export async function captureInto(home: HomeContext, job: Job): Promise<undefined> {
+  const { captures } = home;
+  if (captures === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member cannot capture processes');
+  try {
+    try {
+      if (job.capture === 'open') await commit(home, job, await prepare(home, job, captures));
+      await captures.handOver(job);
+    } finally {
+      await captures.release(job);
+    }
+    home.event('job.captured', `process ${job.deputy.pid} became a job`, { pid: job.deputy.pid, id: job.id });
+  } catch (error) {
+    // No text, because nothing was lost and no deputy would print it.
+    home.withoutDeputy.add(job);
+    await endJob(home, job, { status: FAILURE_STATUS, text: '' });
+    const code = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
+    throw new PlumpError(code, `cannot capture process ${job.deputy.pid}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** The process keeps running while its job starts, and is frozen only for the copy. */
+async function prepare(home: HomeContext, job: Job, captures: CaptureOps): Promise<CapturedProgram> {
+  const started = await startJob(home, job);
+  if (started.exec !== undefined) throw new PlumpError('PLUMP_SYSTEM', `its job cannot start: ${started.text}`);
+  // The deputy connects as soon as it exists, which may be while no agent runs.
+  await home.relay.wait(job);
+  checkAlive(job);
+  return await captures.copy(job);
+}
+
+/** The commit point. The write need not be durable, because neither the process nor its job survives a power cut. */
+async function commit(home: HomeContext, job: Job, { argv, cwd, ageMs }: CapturedProgram): Promise<void> {
+  checkAlive(job);
+  const before = { spec: job.spec, startedAt: job.startedAt, capture: job.capture };
+  Object.assign(job, { spec: { ...job.spec, argv, cwd }, startedAt: home.clock.wall() - ageMs, capture: 'decided' });
+  try {
+    await home.table.save(job);
+    checkAlive(job);
+  } catch (error) {
+    Object.assign(job, before);
+    throw error;
+  }
+}
+
+function checkAlive({ end }: Job): void {
+  if (end !== undefined) throw new PlumpError('PLUMP_STOPPED', end.text || 'it has exited');
+}

@@ -1,0 +1,43 @@
+/* The captured processes, each an original with its copy, and the steps that act on them. */
+#ifndef CAPTURE_PROCESS_H
+#define CAPTURE_PROCESS_H
+
+#include "task.h"
+
+struct process {
+	pid_t pid;       /* of the original, and of the copy inside the job */
+	int was_stopped; /* by a signal, before it was frozen */
+	size_t thread_count;
+	struct task *originals, *copies; /* the main thread comes first */
+	struct space original, copy;
+};
+
+/* All processes, parents before their children. */
+extern struct process processes[];
+extern size_t process_count;
+
+/* freeze.c: stops a process and its descendants. They must belong to `uid`, and the first must have this start time. */
+void freeze_tree(pid_t pid, uint64_t start, uid_t uid);
+
+/* freeze.c: stops the job's placeholder, which becomes the copy of the first process. */
+void attach_placeholder(pid_t pid, uint64_t start, uid_t uid);
+
+/* memory.c: makes the copy execute `path`, and empties its address space. `spare` is unused in the original's. */
+void memory_reset(struct process *process, char *path, uint64_t spare);
+
+/* memory.c: copies the pages in the range that are not the same as in their file, or that are not zero. */
+void memory_copy(struct process *process, struct range range, int is_anonymous);
+
+/* state.c: creates the copy of `child` as a child of the copy of `parent`. */
+void state_fork(struct process *parent, struct process *child);
+
+/* state.c: writes what is in the original's pipe `from` to the pipe `to` of the first copy. */
+void state_copy_pipe(struct process *process, int from, int to);
+
+/* state.c: copies the threads and the kernel's remaining state. Bit n-1 of `handled` is set if signal n has an action. */
+void state_copy(struct process *process, uint64_t handled);
+
+/* hand-over.c: turns the first original into the deputy, kills the others and lets the copies run. */
+void hand_over(const char *deputy, char *const *args, const char *variable, const char *name);
+
+#endif
