@@ -2,7 +2,7 @@
 import type { JobReading } from './core/job-meters.ts';
 import type { GuestRef } from '../model/guest.ts';
 import type { JobTraits } from '../model/job-spec.ts';
-import { taskTimes } from './linux/cpu-times.ts';
+import { isTaskActive, taskTimes } from './linux/cpu-times.ts';
 import { terminalReadAt } from './linux/terminal-use.ts';
 import type { Clock } from '../base/clock.ts';
 import { ARRIVING_STATES, type Guest } from '../host/guest.ts';
@@ -31,6 +31,8 @@ export interface GuestReading extends JobReading {
 const MB = 2 ** 20;
 /** The maximum number of threads read per guest. This many are enough to estimate its wait time. */
 const MAX_THREADS = 1024;
+/** The maximum number of threads whose state is read to see whether a guest sleeps. */
+const MAX_STATES = 32;
 /** A new terminal has a fresh access time, so only reads later than this after the job's arrival count as input. */
 const NEW_TERMINAL_MS = 10_000;
 const GOING: readonly string[] = ['quiet', 'dumping', 'dumped'];
@@ -65,6 +67,7 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     hints: traits.hints,
     usedMs: cgroup.cpuMs,
     ...(waits ? timesOf(cgroup.threads()) : { waitedMs: new Map([[0, cgroup.waitedMs]]) }),
+    isActive: () => cgroup.threads().slice(-MAX_STATES).some(isTaskActive),
     maxCpu: spec?.limits.cpuPercent,
     memoryMB: runs ? cgroup.memoryBytes / MB : 0,
     maxMB: (spec?.limits.memoryBytes ?? 0) / MB,

@@ -57,6 +57,8 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   readonly #leaving = new Map<string, number>();
   /** Jobs that were just placed at home, and until when they count without showing up in the readings. */
   readonly #placed = new Map<string, number>();
+  /** Whether a guest counts by its readings, rather than by its reservation here or on another member. */
+  readonly #isMetered = (key: string) => !this.#leaving.has(key) && !this.#arrivals.has(key);
   #memory: MemoryState = { somePercent: 0, freeMB: 0, totalMB: 0 };
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #blockedUntilMs = Number.NEGATIVE_INFINITY;
@@ -208,8 +210,11 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   work(): number {
-    const counts = (key: string) => !this.#leaving.has(key) && !this.#arrivals.has(key);
-    return this.#meters.work(counts) + 100 * this.#placed.size;
+    return this.#meters.work(this.#isMetered) + 100 * this.#placed.size;
+  }
+
+  blockedWork(): number {
+    return this.#meters.blockedWork(this.#isMetered);
   }
 
   passingWork(): number {

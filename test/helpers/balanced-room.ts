@@ -34,6 +34,8 @@ export class BalancedRoom {
   readonly freeMB = new Map<string, number>();
   /** IDs of the jobs that sleep instead of computing. */
   readonly sleeping = new Set<string>();
+  /** IDs of the jobs among those that wait for I/O. */
+  readonly blocked = new Set<string>();
   /** The `setdecay` setting of every member. */
   decay: Decay = DECAY;
   readonly #balances = new Map<string, MemberBalance>();
@@ -124,6 +126,7 @@ export class BalancedRoom {
       hints: traits.hints,
       usedMs: used,
       waitedMs: new Map([[1, waited]]),
+      isActive: () => !this.sleeping.has(ref.id) || this.blocked.has(ref.id),
       maxCpu: undefined,
       memoryMB: 16,
       maxMB: 0,

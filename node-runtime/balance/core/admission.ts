@@ -103,13 +103,7 @@ export class Admission {
     const own = context.promised();
     // While jobs are queued, every CPU stays busy anyway. A migration then helps only a job that has to share one.
     const isForLoad = request.reason === 'load' || request.reason === 'stuck';
-    if (
-      isForLoad &&
-      !hasOneTooMany(request.from, request.weight) &&
-      this.#hasQueue() &&
-      own.work >= BUSY_CPU * own.cpus
-    )
-      return 0;
+    if (isForLoad && !hasOneTooMany(request.from, request.weight) && this.#hasQueue()) return 0;
     const there = {
       own,
       freeMB: context.freeMB(),

@@ -21,6 +21,8 @@ export interface BalanceHost {
   work(): number;
   /** Returns the part of the demand that may end before a job could migrate away. Default: 0. */
   passingWork?(): number;
+  /** Returns the further demand with which jobs that wait for I/O hold their slots. Default: 0. */
+  blockedWork?(): number;
   cpus(): number;
   /** Returns the speed of one CPU; 10 000 is the reference. */
   speed(): number;

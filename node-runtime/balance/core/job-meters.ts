@@ -2,6 +2,7 @@
 import { DECAY, type Decay } from '../../model/decay.ts';
 import type { JobHint } from '../../model/job.ts';
 import { decayedUse } from './load-meter.ts';
+import { BUSY_CPU } from './slowness.ts';
 
 /** The counters and state of a job that is here or is arriving. */
 export interface JobReading {
@@ -19,6 +20,8 @@ export interface JobReading {
   readonly waitedMs: ReadonlyMap<number, number>;
   /** The CPU time that each live task has used. Missing if the kernel has no schedstat. */
   readonly ranMs?: ReadonlyMap<number, number>;
+  /** Returns whether any task is runnable or waits for I/O now. It is called only for a job that used little CPU. */
+  isActive?(): boolean;
   /** Its CPU limit, where 100 is one CPU, or undefined if it has none. */
   readonly maxCpu: number | undefined;
   readonly hints: readonly JobHint[];
@@ -52,6 +55,8 @@ interface Metered<T> {
   readonly waitedMs: number;
   /** How long the job has been in transit without interruption. */
   readonly transitMs: number;
+  /** The job used little CPU but does not sleep: it waits for I/O, as it does while its program is read from home. */
+  readonly blocked?: boolean;
 }
 
 /** The CPU time of the whole member so far. */
@@ -149,6 +154,14 @@ export class JobMeters<T extends JobReading> {
     return work;
   }
 
+  /** Returns the demand that jobs which wait for I/O lack to hold a whole CPU. @param counts as for {@link work} */
+  blockedWork(counts: (key: string) => boolean): number {
+    let work = 0;
+    for (const [key, { blocked, demand = 0 }] of this.#jobs)
+      if (blocked === true && counts(key)) work += UNMEASURED - rounded(demand);
+    return work;
+  }
+
   /** Returns the part of {@link work} that is background demand and has not yet lasted {@link LASTING_MS}. */
   transient(): number {
     return (
@@ -224,7 +237,16 @@ function metered<T extends JobReading>(
     return { reading, demand: undefined, weight: UNMEASURED, usedMs, waitedMs, transitMs };
   const demand = Math.min(reading.maxCpu ?? Number.POSITIVE_INFINITY, (100 * (usedMs + waitedMs)) / ms);
   const old = before.demand === undefined ? demand : before.weight;
-  return { reading, demand, weight: decayedUse(old, demand, reading.hints, decay), usedMs, waitedMs, transitMs };
+  const blocked = demand < BUSY_CPU && !reading.hints.includes('iojob') && reading.isActive?.() === true;
+  return {
+    reading,
+    demand,
+    weight: decayedUse(old, demand, reading.hints, decay),
+    usedMs,
+    waitedMs,
+    transitMs,
+    blocked,
+  };
 }
 
 /** Sums the increase of per-task counters. A new task counts with all of its time. */

@@ -45,7 +45,8 @@ export class Slots {
     if (home === self ? host.shortMB() > 0 : this.#context.closedTo(home, 'slot')) return 0;
     const memoryMB = seq - SLOT;
     const own = this.#context.promised();
-    const free = freeSlotsIn({ cpus: own.cpus, work: own.work - (host.passingWork?.() ?? 0) });
+    const work = own.work - (host.passingWork?.() ?? 0) + (host.blockedWork?.() ?? 0);
+    const free = freeSlotsIn({ cpus: own.cpus, work });
     const count = Math.min(jobs, free, Math.floor((this.#context.freeMB() - settings.spareMB) / Math.max(1, memoryMB)));
     if (count <= 0) return 0;
     reservations.hold(home, seq, count, NEW_JOB_WEIGHT, memoryMB, clock.now() + settings.reserveMs);

@@ -48,6 +48,12 @@ export function taskTimes(tid: number): TaskTimes {
   return parseTaskTimes(readText(`/proc/${tid}/schedstat`));
 }
 
+/** Returns whether the thread is runnable or waits for I/O, the two states that count towards the load average. */
+export function isTaskActive(tid: number): boolean {
+  const stat = readText(`/proc/${tid}/stat`);
+  return ['R', 'D'].includes(stat.charAt(stat.lastIndexOf(')') + 2));
+}
+
 /** @param text the text of /proc/TID/schedstat: run time (ns), wait time (ns) and number of time slices */
 export function parseTaskTimes(text: string): TaskTimes {
   const [ran = 0, waited = 0] = text.split(' ').map((ns) => (Number(ns) || 0) / NS_PER_MS);

@@ -54,6 +54,14 @@ test('sleeping jobs hold no slot, so a pipeline that is longer than the cluster 
   t.is(running(cluster).length, 8);
 });
 
+test('a job that waits for its files keeps its slot', async (t) => {
+  const cluster = await idleCluster('n1');
+  await submit(cluster, 100, 4);
+  for (const { id } of live(cluster)) for (const set of [cluster.sleeping, cluster.blocked]) set.add(id);
+  await cluster.room.clock.passGently(15_000);
+  t.deepEqual(queued(cluster), [102, 103]);
+});
+
 test('if no job starts for a while one more is admitted, and that time doubles', async (t) => {
   const cluster = await idleCluster('n1');
   await submit(cluster, 100, 20);
