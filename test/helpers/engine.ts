@@ -1,0 +1,28 @@
+// Builds the 32-bit engine and C programs for tests. A 64-bit kernel runs them as they are.
+import path from 'node:path';
+import { cacheFolder } from '#builder/cache/cache-folder.ts';
+import { StepCache } from '#builder/cache/step-cache.ts';
+import { openCrossTools } from '#builder/host/cross-tools.ts';
+import { compileNativeI586 } from '#builder/steps/compile-native.ts';
+import { compileEngine, makeEngine } from '#builder/steps/make-engine.ts';
+
+const root = path.resolve(import.meta.dirname, '../..');
+const options = {
+  cache: cacheFolder(process.env),
+  mirror: process.env['PLUMPOS_MIRROR'] || undefined,
+  keyring: process.env['PLUMPOS_KEYRING'] || undefined,
+  notice: () => {},
+};
+
+/** Returns the path of the program alone. */
+export async function engineProgram(): Promise<string> {
+  return (await compileEngine(await openCrossTools(options), options, root, 'i586')).program;
+}
+
+/** Returns the directories of what a 32-bit node has in /usr/lib/plumpos: the engine with its bytecode, and the C programs. */
+export async function programs32(): Promise<readonly string[]> {
+  const cross = await openCrossTools(options);
+  const engine = await makeEngine(cross, options, root, 'i586');
+  const native = await compileNativeI586(new StepCache(options.cache), cross, path.join(root, 'node-runtime/native'));
+  return [engine.folder, native.folder];
+}
