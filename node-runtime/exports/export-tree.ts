@@ -30,8 +30,6 @@ const GONE = '';
 /** The mounts below these directories come and go with every job. */
 const JOB_MOUNT_PREFIXES = [`${PATHS.run}/`, '/run/netns/'];
 
-const SEPARATE_USR: boolean = false;
-
 /** All bind mounts are siblings in one directory. */
 export class ExportTree {
   readonly #directory: string;
@@ -161,12 +159,7 @@ function choose(mounts: readonly MountEntry[]): ChosenMounts {
   const chosen = chooseMounts(mounts, (path) => hasFileHandles(textOf(path)));
   const [root] = chosen.followed;
   const isMount = mounts.some(({ path }) => path === CACHED_DIRECTORY);
-  if (
-    !SEPARATE_USR ||
-    root?.path !== '/' ||
-    isMount ||
-    !lstatSync(CACHED_DIRECTORY, { throwIfNoEntry: false })?.isDirectory()
-  )
+  if (root?.path !== '/' || isMount || !lstatSync(CACHED_DIRECTORY, { throwIfNoEntry: false })?.isDirectory())
     return chosen;
   const followed = [...chosen.followed, { ...root, path: CACHED_DIRECTORY }];
   return { ...chosen, followed: followed.toSorted((a, b) => (a.path < b.path ? -1 : 1)) };

@@ -62,7 +62,6 @@ export class NfsSessions implements AsyncDisposable {
   async open(home: string, spec: JobSpec): Promise<OpenSession | undefined> {
     const { nfs, user } = spec;
     if (nfs === undefined) return undefined;
-    if (nfs.lingerMs === undefined) return await this.#withoutSession(nfs);
     const key = sessionKey(home, user);
     const wanted = sessionMounts(spec, { home, self: this.#deps.self });
     const session = await this.#opening.run(key, async () => {
@@ -78,15 +77,6 @@ export class NfsSessions implements AsyncDisposable {
       else if (session.users === 0) session.process.stop();
     };
     return { namespace, mounts, cgroups: this.#deps.cgroupsOf(home, user), [Symbol.dispose]: release };
-  }
-
-  /** A home that offers no linger gets its files mounted by each job. */
-  #withoutSession({ identifier }: NfsAccess): Promise<OpenSession> {
-    return new Promise((resolve, reject) => {
-      const hold = () =>
-        new Promise<void>((release) => resolve({ namespace: '', mounts: [], cgroups: [], [Symbol.dispose]: release }));
-      this.#deps.identifiers.use(identifier, hold).catch(reject);
-    });
   }
 
   /** Restarts the idle time of a session, because one of its jobs has ended. */

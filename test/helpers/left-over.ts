@@ -11,6 +11,7 @@ const CHECKS = [
   'ls /run/netns | sed -n "s/^j/network namespace j/p"',
   'ls -d /sys/fs/cgroup/plumpos-jobs/*/ 2>/dev/null | sed "s/^/cgroup /"',
   'grep -o "/run/plumpos/guests[^ ]*" /proc/mounts | sed "s/^/mount /"',
+  'pidof shim | sed "s/^/session /"',
   'pidof criu | sed "s/^/criu /"',
   '/usr/bin/ip -n plumpos -o link | grep -o " v[0-9a-f]*-[0-9]*" | sed "s/^/cable/"',
   '/usr/bin/ip -n plumpos -4 route show table all | grep -o "198[.]18[.][0-9.]*" | sed "s/^/route to /"',
@@ -23,6 +24,9 @@ const CHECKS = [
 const NODE_CHECK = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
 /** Finds the links that CRIU creates for deleted open files. */
 const HOME_CHECK = 'find /home/alice -maxdepth 2 -name "link_remap.*" | sed "s/^/file /"';
+/** Ends the linger of home's grants, which would otherwise delay each check by 30 s. */
+const END_LINGER =
+  'if grep -qs open /run/plumpos/exports.json; then plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30; fi';
 const WAIT_SECONDS = 180;
 
 /** Waits until the members have cleaned up, and returns what is still there at the timeout. */
@@ -30,6 +34,7 @@ export async function leftOver(
   lab: LabUnderTest,
   { home, nodes }: { readonly home?: string; readonly nodes: readonly string[] },
 ): Promise<string[]> {
+  if (home !== undefined) await lab.on(home, 'sh', '-c', END_LINGER);
   const ofMember = async (member: string): Promise<string[]> => {
     const script = [...CHECKS, member === home ? HOME_CHECK : NODE_CHECK, 'true'].join('; ');
     const check = () => lab.on(member, 'sh', '-c', script);

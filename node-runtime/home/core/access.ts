@@ -22,6 +22,8 @@ export interface AccessDeps extends LingerDeps {
   readonly onError: (error: unknown) => void;
 }
 
+const RETRY_DELAY_MS = 5000;
+
 /** Exports are per set of credentials, so the same uid with other groups counts as another user. */
 function identityOf({ uid, gid, groups }: JobUser): string {
   return [uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
@@ -65,7 +67,7 @@ export class Access {
 
   constructor(deps: AccessDeps) {
     this.#deps = deps;
-    this.#linger = new Linger(deps, (lease) => this.settle(lease.member, lease.user).catch(deps.onError));
+    this.#linger = new Linger(deps, (lease) => this.#withdraw(lease));
   }
 
   /** Withdraws the access that lingered when the previous agent ended. */
@@ -73,7 +75,7 @@ export class Access {
     const grants = await this.#deps.kernel.grants();
     const unused = grants.filter(({ member, user }) => requiredAccess(this.#deps, member, user).state === 'revoked');
     for (const { member, user } of grants) this.#leaseOf(member, user);
-    await Promise.all(unused.map(({ member, user }) => this.settle(member, user)));
+    await Promise.all(unused.map((grant) => this.#withdraw(grant)));
   }
 
   /** Applies the state that the job table now requires for this member and user. */
@@ -97,7 +99,7 @@ export class Access {
       this.#applied.delete(keyOf(member, user));
       const { isCurrent: _, ...access } = await this.#grant(member, user);
       this.#applied.set(keyOf(member, user), 'granted');
-      return this.#deps.lingerMs() === 0 ? access : { ...access, lingerMs: this.#deps.lingerMs() };
+      return { ...access, lingerMs: this.#deps.lingerMs() };
     });
   }
 
@@ -117,7 +119,7 @@ export class Access {
   async killed(job: Job): Promise<void> {
     this.ended(job, false);
     // While the job has a copy, its removal does the rest.
-    if (job.owed.length === 0) await this.settle(job.host, job.spec.user);
+    if (job.owed.length === 0) await this.#withdraw({ member: job.host, user: job.spec.user });
   }
 
   /** Withdraws all access that only lingers. */
@@ -136,6 +138,16 @@ export class Access {
       if (requiredAccess(this.#deps, member, user).state !== 'revoked') return;
       this.#applied.delete(keyOf(member, user));
       await (gone ? this.#revoke(member, user) : this.#deps.kernel.fence(member, user));
+    });
+  }
+
+  /** Settles, and retries in the background after a failure: no job is left whose removal would do that. */
+  async #withdraw(lease: Pick<Lease, 'member' | 'user'>): Promise<void> {
+    const { clock, stop, onError } = this.#deps;
+    await this.settle(lease.member, lease.user).catch((error: unknown) => {
+      if (stop.aborted) return;
+      onError(error);
+      clock.after(RETRY_DELAY_MS, () => void this.#withdraw(lease));
     });
   }
 

@@ -16,7 +16,7 @@ export function homeAccess(deps: HomeDeps, home: () => HomeContext, stop: AbortS
     waitsFor: (job) => home().waiting.get(job),
     answers: (member) => home().liveness.silentMs(member) <= SILENT_MS,
     isAlive: (member) => deps.members().some(({ overlay, state }) => overlay === member && state === 'alive'),
-    lingerMs: () => Math.min(0, deps.settings().lingerMs),
+    lingerMs: () => deps.settings().lingerMs,
     unmount: (member, user) => home().host(member).unmount(self, user),
     onError: (error) => deps.event('job.trouble', messageOf(error)),
   });

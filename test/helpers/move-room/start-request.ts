@@ -13,7 +13,7 @@ export const SETTINGS: HomeSettings = {
   queue: 2000,
   lostTtlMs: 120_000,
   orphanTtlMs: ORPHAN_MS,
-  lingerMs: 30_000,
+  lingerMs: 3000,
   movesPerMember: 2,
   stayHome: false,
   stay: false,

@@ -1,0 +1,98 @@
+// How long a host keeps a user's file access after that user's last job.
+import test from 'ava';
+import type { Job } from '#runtime/job/core/job.ts';
+import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+
+const accessOf = (room: MoveRoom) => room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`) ?? 'revoked';
+
+function newRoom(lingerMs = 30_000): MoveRoom {
+  const room = new MoveRoom();
+  room.settings = { ...room.settings, lingerMs };
+  return room;
+}
+
+/** Ends the job as its deputy does when the shim has reported the status. */
+async function exit(room: MoveRoom, job: Job, status = 0): Promise<void> {
+  room.home.ended(job.id, job.deputy.token, status);
+  await room.clock.passGently(1000);
+}
+
+async function lingering(): Promise<MoveRoom> {
+  const room = newRoom();
+  await exit(room, await room.run('n1'));
+  return room;
+}
+
+test('a host keeps its access for 30 s after the last job, and is then told to unmount', async (t) => {
+  const room = await lingering();
+  await room.clock.passGently(20_000);
+  await exit(room, await room.run('n1', { pid: 2 }));
+  await room.clock.passGently(28_000);
+  t.deepEqual([accessOf(room), room.member('n1').host.unmounts, room.journal.size], ['granted', 0, 0]);
+  await room.clock.passGently(2000);
+  t.deepEqual([accessOf(room), room.member('n1').host.unmounts], ['revoked', 1]);
+});
+
+test('a job that runs for longer than the linger keeps its access', async (t) => {
+  const room = await lingering();
+  await room.run('n1', { pid: 2 });
+  await room.clock.passGently(100_000);
+  t.is(accessOf(room), 'granted');
+});
+
+test('with a linger of 0, access ends with the job', async (t) => {
+  const room = newRoom(0);
+  await exit(room, await room.run('n1'));
+  t.is(accessOf(room), 'revoked');
+});
+
+const ENDINGS: Readonly<Record<string, (room: MoveRoom) => unknown>> = {
+  'a job is killed by a signal': async (room) => exit(room, await room.run('n1', { pid: 2 }), 143),
+  "a job's deputy is killed": async (room) => room.deputies.kill(await room.run('n1', { pid: 2 })),
+  'the host stops answering': (room) => (room.member('n1').suspect = true),
+  'home unmounts a disk': (room) => room.kernel.fates.set('/media/stick', 'folder'),
+  'the linger is set to 0': (room) => (room.settings = { ...room.settings, lingerMs: 0 }),
+  "home's agent is restarted": (room) => room.killAgent('home'),
+};
+
+for (const [event, act] of Object.entries(ENDINGS))
+  test(`the linger ends when ${event}`, async (t) => {
+    const room = await lingering();
+    t.is(accessOf(room), 'granted');
+    await act(room);
+    await room.clock.passGently(2000);
+    t.is(accessOf(room), 'revoked');
+  });
+
+test('the linger ends when the deputy reports a signal after the host has reported the exit', async (t) => {
+  const room = newRoom();
+  const job = await room.run('n1');
+  const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
+  await room.outcome(room.homeFor(room.member('n1').host).exited(ref, {}));
+  t.is(accessOf(room), 'granted');
+  await exit(room, job, 143);
+  t.is(accessOf(room), 'revoked');
+});
+
+test('a lost job is fenced although an earlier job began a linger', async (t) => {
+  const room = await lingering();
+  const job = await room.run('n1', { pid: 2, lostTtlMs: 6000 });
+  room.cut('home', 'n1');
+  while (job.end === undefined) await room.clock.passGently(100);
+  await room.clock.passGently(100);
+  t.is(accessOf(room), 'fenced');
+});
+
+test('a host that is slow to remove an ended job delays neither the next start nor the end of its access', async (t) => {
+  const room = newRoom();
+  const { faults } = room.member('n1').host;
+  faults.push({ on: 'discard', what: 'is slow' });
+  await exit(room, await room.run('n1'));
+  const begun = room.clock.now();
+  const next = await room.run('n1', { pid: 2 });
+  t.true(room.clock.now() - begun < 1000);
+  for (let i = 0; i < 30; i++) faults.push({ on: 'discard', what: 'is slow' });
+  await exit(room, next);
+  await room.clock.passGently(30_000);
+  t.is(accessOf(room), 'fenced');
+});
