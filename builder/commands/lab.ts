@@ -10,6 +10,7 @@ import { downVerb } from './lab/down.ts';
 import { execVerb } from './lab/exec.ts';
 import { listVerb } from './lab/list.ts';
 import { killVerb, offVerb, startVerb } from './lab/power.ts';
+import { speedVerb } from './lab/speed.ts';
 import { upVerb } from './lab/up.ts';
 
 export const labVerb = defineVerb({
@@ -32,6 +33,7 @@ export const labVerb = defineVerb({
     consoleVerb,
     cutVerb,
     mendVerb,
+    speedVerb,
     killVerb,
     offVerb,
     startVerb,

@@ -76,9 +76,11 @@ function row(scenario: Scenario, rule: string, play: (scenario: Scenario, seed: 
 }
 
 function scenarios(): void {
-  console.log('| scenario | rule | balanced | moves | most in a minute | idle | slowest move | lost | slowdown |');
-  console.log('|---|---|---|---|---|---|---|---|---|');
-  for (const name of ['mixed', 'flash', 'reboot', 'liar', 'evening', 'mix']) {
+  console.log(
+    '| scenario | rule | balanced | moves | most in a minute | idle | slowest move | lost | slowdown | makespan |',
+  );
+  console.log('|---|---|---|---|---|---|---|---|---|---|');
+  for (const name of ['mixed', 'flash', 'reboot', 'liar', 'evening', 'mix', 'batch', 'tail']) {
     const scenario = (SCENARIOS[name] as () => Scenario)();
     for (const [rule, play] of [
       ['PlumpOS', playPlumpos],
@@ -87,7 +89,7 @@ function scenarios(): void {
       const run = play(scenario, values.seed);
       const when = run.convergence_s === null ? 'never' : `${run.convergence_s} s`;
       const moves = `${run.moves} | ${run.most_moves_in_a_minute}`;
-      const rest = `${run.idle_s} s | ${run.slowest_move_s} s | ${run.lost} | ${run.slowdown || '–'}`;
+      const rest = `${run.idle_s} s | ${run.slowest_move_s} s | ${run.lost} | ${run.slowdown || '–'} | ${run.makespan_s ?? '–'}`;
       console.log(`| ${name} | ${rule} | ${when} | ${moves} | ${rest} |`);
     }
   }

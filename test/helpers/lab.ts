@@ -26,7 +26,7 @@ const POLL_INTERVAL_MS = 1000;
 const WAIT_SECONDS = 180;
 
 /** The `plumpos lab` commands that only send a request to the lab process. */
-const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'kill', 'off', 'start']);
+const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'speed', 'kill', 'off', 'start']);
 
 interface AskOptions {
   readonly user?: string;

@@ -18,6 +18,7 @@ const REQUESTS = {
   console: { name: 'text' },
   cut: { name: 'text', other: 'text', carrier: 'flag' },
   mend: {},
+  speed: { names: 'words', fraction: 'number' },
   kill: { names: 'words' },
   start: { names: 'words' },
   off: { names: 'words' },

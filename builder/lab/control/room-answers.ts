@@ -64,6 +64,11 @@ export function labRequestHandler(
       await clearFaults(lab);
       return views(lab.machines);
     },
+    speed: async ({ names, fraction }) => {
+      const selected = machines(names);
+      for (const machine of selected) machine.speed = fraction;
+      return views(selected);
+    },
     kill: async ({ names }) => {
       const selected = machines(names);
       await Promise.all(selected.map((machine) => machine.kill()));

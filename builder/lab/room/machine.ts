@@ -33,8 +33,8 @@ const LINES_SHOWN = 40;
 
 export class Machine implements AsyncDisposable {
   readonly seat: Seat;
-  readonly speed: number;
   readonly #parts: MachineParts;
+  #speed: number;
   #state: MachineState = 'off';
   #vm: Vm | undefined;
   #slow: Disposable | undefined;
@@ -46,7 +46,17 @@ export class Machine implements AsyncDisposable {
   constructor(parts: MachineParts) {
     this.#parts = parts;
     this.seat = parts.seat;
-    this.speed = parts.speed;
+    this.#speed = parts.speed;
+  }
+
+  /** The fraction of the time that it runs. A change takes effect at once. */
+  get speed(): number {
+    return this.#speed;
+  }
+
+  set speed(fraction: number) {
+    this.#speed = fraction;
+    this.#throttle();
   }
 
   get name(): string {
@@ -135,11 +145,16 @@ export class Machine implements AsyncDisposable {
       const vm = await startVm(await this.#parts.spec(), this.#parts.tools);
       this.#vm = vm;
       void vm.exited.then(() => this.#release(vm));
-      if (this.speed < 1) this.#slow = slowDown(vm.pid, this.speed);
+      this.#throttle();
       return vm;
     } finally {
       if (this.#vm === undefined) this.#state = 'off';
     }
+  }
+
+  #throttle(): void {
+    this.#slow?.[Symbol.dispose]();
+    this.#slow = this.#vm !== undefined && this.speed < 1 ? slowDown(this.#vm.pid, this.speed) : undefined;
   }
 
   /** Releases a VM. This is also needed after it powered itself off, or its timers would keep the process alive. */

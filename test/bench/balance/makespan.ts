@@ -1,64 +1,105 @@
-// Compares the makespan of equal jobs on unequal PCs with the ideal and with GNU parallel.
+// Compares PlumpOS with GNU parallel on unequal PCs: a batch of short jobs, and one long job per CPU.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { Head } from '../heads-lab.ts';
+import type { MoveReport } from '#runtime/model/job.ts';
 import { HeadsLab } from '../heads-lab.ts';
 import { hostText } from '../host-text.ts';
+import { AgentCpu } from './agent-cpu.ts';
 
 /**
  * The speeds add up to less than two host CPUs, so each head gets its share. At 0.2, a Debian PC answers so late that
  * the others keep declaring it dead.
  */
 const SPEEDS: Readonly<Record<string, number>> = { head: 0.6, head2: 0.45, head3: 0.35, head4: 0.3 };
+const PCS = Object.keys(SPEEDS).length;
 const HEAD_MB = 1024;
-const JOBS = 24;
-/** The intended duration of one loop at home, calibrated by a trial run. */
-const LOOP_S = 60;
+const BATCH_JOBS = 24;
+/** The intended durations of one loop at home, calibrated by a trial run. */
+const SHORT_S = 8;
+const LONG_S = 40;
 /** The trial must last several seconds: with half a second, the calibration varies by a factor of two. */
-const TRIAL_ROUNDS = 5_000_000;
+const TRIAL_ROUNDS = 2_000_000;
+/** The agents' CPU use with a full queue is measured for this long, once the first jobs run. */
+const SETTLE_MS = 12_000;
+const WATCH_MS = 15_000;
 
-/** Starts all jobs at once on one head and prints the makespan. GNU parallel gets one slot on each of the same PCs. */
+/** Runs both tools in turn on the same four heads. GNU parallel gets one slot on each, over open ssh connections. */
 export async function makespan(): Promise<void> {
-  const tools = await openTools('parallel', { env: process.env, notice: (text) => console.error(text) });
-  const up = Object.entries(SPEEDS).flatMap(([name, speed]) => ['--speed', `${name}=${speed}`]);
-  await using headsLab = await HeadsLab.open(Object.keys(SPEEDS).length, { hostMB: HEAD_MB, balanced: true, up });
-  const heads = [headsLab.home, ...headsLab.hosts];
-  for (const head of heads) await headsLab.copyFixtures(head, ['makespan.py']);
-  await headsLab.write(headsLab.home.name, 'bench/parallel', readFileSync(tools.path('usr/bin/parallel')));
-  await headsLab.setUpSsh();
-  // Measure the speeds again one at a time, because the first measurements competed with the other boots.
-  for (const { name } of heads) await headsLab.lab.ok('exec', name, '--', 'plumpos', 'tune');
-
-  const measured = async ({ name }: Head, part: string, rounds: number): Promise<number> => {
-    const addresses = headsLab.hosts.map(({ address }) => address).join(' ');
-    const text = await headsLab.as(name, `python3 bench/makespan.py ${part} ${rounds} ${JOBS} ${addresses}`);
-    return JSON.parse(text) as number;
+  await using headsLab = await HeadsLab.open(PCS, { hostMB: HEAD_MB, balanced: true });
+  const agents = await prepare(headsLab);
+  const trial = Number(await run(headsLab, 'alone', TRIAL_ROUNDS, 1));
+  const rounds = (seconds: number) => Math.round((TRIAL_ROUNDS / trial) * seconds);
+  const ours = async (what: string, seconds: number, count: number) => {
+    const before = (await moves(headsLab)).length;
+    const took = Number(await run(headsLab, 'jobs', rounds(seconds), count));
+    const made = (await moves(headsLab)).slice(before);
+    const list = made.map(({ from, to, totalMs }) => `${from} to ${to} in ${(totalMs / 1000).toFixed(1)} s`);
+    row(`${what}: \`plumpos run\``, `${took.toFixed(1)} s; moves: ${list.join(', ') || 'none'}`);
+    return took;
   };
-  const onAll = (part: string, rounds: number) => Promise.all(heads.map((head) => measured(head, part, rounds)));
-
-  await onAll('lay', TRIAL_ROUNDS);
-  const [trial = 1] = await onAll('alone', TRIAL_ROUNDS);
-  const rounds = Math.round((TRIAL_ROUNDS / trial) * LOOP_S);
-  await onAll('lay', rounds);
-  // Run on all heads at once, so that the host is as busy as in the runs that are compared.
-  const alone = await onAll('alone', rounds);
-  const ideal = JOBS / alone.reduce((sum, seconds) => sum + 1 / seconds, 0);
+  const theirs = async (what: string, seconds: number, count: number) => {
+    const took = Number(await run(headsLab, 'parallel', rounds(seconds), count));
+    row(`${what}: \`parallel --sshlogin\``, `${took.toFixed(1)} s`);
+    return took;
+  };
 
   console.log('| measured | value | aim |\n|---|---|---|');
   row('host', hostText());
-  for (const [k, { name }] of heads.entries())
-    row(`one loop on ${name} (\`--speed ${SPEEDS[name]}\`), all four at once`, `${alone[k]?.toFixed(1)} s`);
-  row(`ideal for ${JOBS} of them`, `${ideal.toFixed(1)} s`);
-  const ours = await measured(headsLab.home, 'jobs', rounds);
-  row('`plumpos run`, all at once', `${ours.toFixed(1)} s`);
-  row('share of the ideal', percent(ideal / ours), '≥ 95 %');
-  const theirs = await measured(headsLab.home, 'parallel', rounds);
-  row('`parallel --sshlogin`, a slot on each', `${theirs.toFixed(1)} s`);
-  row('its share of the ideal', percent(ideal / theirs));
+  const batch = `${BATCH_JOBS} short loops`;
+  const [theirBatch, idle] = await agents.during(() => theirs(batch, SHORT_S, BATCH_JOBS));
+  const [ourBatch, starting] = await agents.during(() => ours(batch, SHORT_S, BATCH_JOBS));
+  row(`${batch}: ours ÷ parallel`, (ourBatch / theirBatch).toFixed(2), '≤ 1.05');
+  const ourTail = await ours('one long loop per PC', LONG_S, PCS);
+  const theirTail = await theirs('one long loop per PC', LONG_S, PCS);
+  row('one long loop per PC: parallel ÷ ours', (theirTail / ourTail).toFixed(2), '≥ 1.15');
+  row('the long loops under parallel', (await headsLab.as('head', 'tail -n +2 bench/joblog | cut -f4 | xargs')).trim());
+  row('agent CPU without jobs, while parallel runs', percents(idle));
+  row(`agent CPU during the ${batch}`, percents(starting));
+  const queued = await withFullQueue(headsLab, agents);
+  row(`agent CPU with ${BATCH_JOBS} long jobs`, percents(queued));
+  row(
+    'most points above the CPU without jobs',
+    Math.max(...queued.map((use, k) => use - (idle[k] ?? 0))).toFixed(1),
+    '≤ 5',
+  );
 }
 
-function percent(share: number): string {
-  return `${(100 * share).toFixed(0)} %`;
+/** Sets the heads up at full speed, and then slows them down. */
+async function prepare(headsLab: HeadsLab): Promise<AgentCpu> {
+  const { lab, home } = headsLab;
+  const tools = await openTools('parallel', { env: process.env, notice: (text) => console.error(text) });
+  await headsLab.copyFixtures(home, ['makespan.sh']);
+  await headsLab.write(home.name, 'bench/parallel', readFileSync(tools.path('usr/bin/parallel')));
+  await headsLab.setUpSsh();
+  await run(headsLab, 'connect', 0, 0);
+  const agents = await AgentCpu.of(lab, Object.keys(SPEEDS));
+  for (const [name, speed] of Object.entries(SPEEDS)) await lab.ok('speed', `${speed}`, name);
+  await Promise.all(Object.keys(SPEEDS).map((name) => lab.on(name, 'plumpos', 'tune')));
+  return agents;
+}
+
+function run(headsLab: HeadsLab, part: string, rounds: number, count: number): Promise<string> {
+  const addresses = headsLab.hosts.map(({ address }) => address).join(' ');
+  return headsLab.as(headsLab.home.name, `sh bench/makespan.sh ${part} ${rounds} ${count} ${addresses}`);
+}
+
+async function moves({ lab, home }: HeadsLab): Promise<readonly MoveReport[]> {
+  return (await lab.answer(home.name, '/v1/moves')) as MoveReport[];
+}
+
+/** Returns the agents' CPU use while jobs that do not end fill all CPUs and the queue. */
+async function withFullQueue(headsLab: HeadsLab, agents: AgentCpu): Promise<number[]> {
+  const { lab, home } = headsLab;
+  const endless = "plumpos run awk 'BEGIN { for (;;); }' >/dev/null 2>&1 & echo $!";
+  const pids = await headsLab.as(home.name, `for i in $(seq ${BATCH_JOBS}); do ${endless}; done | xargs`);
+  await lab.pause(SETTLE_MS);
+  const [, use] = await agents.during(() => lab.pause(WATCH_MS));
+  await headsLab.as(home.name, `kill ${pids}`);
+  return use;
+}
+
+function percents(values: readonly number[]): string {
+  return values.map((value) => `${value.toFixed(1)} %`).join(', ');
 }
 
 function row(what: string, value: string, goal = ''): void {
