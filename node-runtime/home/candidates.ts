@@ -19,19 +19,20 @@ const CACHE_MS = 1000;
 /** Lists every alive member with its load. Members that do not answer are left out. */
 export class Candidates {
   readonly #deps: CandidatesDeps;
-  #cached: Promise<{ readonly at: number; readonly places: readonly Candidate[] }> | undefined;
-  #polledAt = 0;
+  /** The latest request for each member's load. */
+  readonly #polls = new Map<string, { readonly atMs: number; readonly answer: Promise<Candidate | undefined> }>();
 
   constructor(deps: CandidatesDeps) {
     this.#deps = deps;
   }
 
-  async get(): Promise<readonly Candidate[]> {
-    if (this.#cached === undefined || this.#deps.now() - this.#polledAt > CACHE_MS) {
-      this.#polledAt = this.#deps.now();
-      this.#cached = this.#poll();
-    }
-    const { places } = await this.#cached;
+  /** @param among selects the members to ask, so that a job for one member does not wait for all others */
+  async get(among: (member: NodeView) => boolean = () => true): Promise<readonly Candidate[]> {
+    const now = this.#deps.now();
+    for (const [member, { atMs }] of this.#polls) if (now - atMs > CACHE_MS) this.#polls.delete(member);
+    const asked = this.#deps.members().filter((member) => member.state === 'alive' && among(member));
+    const answers = await Promise.all(asked.map((member) => this.#cached(member, now)));
+    const places = answers.filter((candidate) => candidate !== undefined);
     // The cached loads do not include jobs that are still starting on a member or migrating to it.
     const targets = this.#deps
       .jobs()
@@ -45,17 +46,17 @@ export class Candidates {
     });
   }
 
-  async #poll() {
-    const alive = this.#deps.members().filter(({ state }) => state === 'alive');
-    const answers = await Promise.all(
-      alive.map(async (member): Promise<Candidate | undefined> => {
-        const load = await this.#deps.load(member).catch(() => undefined);
-        const { overlay, name, self, cpuFlags, xsave } = member;
-        const immobile = load?.immobile ?? criuTrouble(member) ?? registerTrouble(member);
-        const pressed = load?.figures?.pressed === true;
-        return load && { overlay, name, self, cpuFlags, xsave, ...load, immobile, pressed, closed: load.closed };
-      }),
-    );
-    return { at: this.#polledAt, places: answers.filter((candidate) => candidate !== undefined) };
+  #cached(member: NodeView, atMs: number): Promise<Candidate | undefined> {
+    const poll = this.#polls.get(member.overlay) ?? { atMs, answer: this.#poll(member) };
+    this.#polls.set(member.overlay, poll);
+    return poll.answer;
+  }
+
+  async #poll(member: NodeView): Promise<Candidate | undefined> {
+    const load = await this.#deps.load(member).catch(() => undefined);
+    const { overlay, name, self, cpuFlags, xsave } = member;
+    const immobile = load?.immobile ?? criuTrouble(member) ?? registerTrouble(member);
+    const pressed = load?.figures?.pressed === true;
+    return load && { overlay, name, self, cpuFlags, xsave, ...load, immobile, pressed, closed: load.closed };
   }
 }

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { writeError } from '../base/write-error.ts';
+import { replaceFile } from '../linux/replace-file.ts';
 import { PATHS } from '../model/paths.ts';
 import type { Journal } from './core/job-table.ts';
 import type { Job } from '../job/core/job.ts';
@@ -20,6 +21,8 @@ const DEFAULTS = { signals: [] } as const;
 /** The file name suffix of an ended job. */
 const ENDED = '.ended';
 const MAX_ENDED = 100;
+/** After a synchronous change that took this long, the journal uses the thread pool for a while. */
+const SLOW_DISK = { afterMs: 250, forMs: 60_000 } as const;
 
 /**
  * Each write replaces a file atomically. Loading deletes the jobs of other boots, because their deputies are gone and
@@ -34,6 +37,8 @@ export class JobFiles implements Journal {
   #ended: Job[] = [];
   /** Serialises the writes to each file. */
   readonly #writes = new KeyedSerialQueue();
+  /** Until this time the disk counts as too slow for synchronous changes. */
+  #slowUntilMs = 0;
 
   constructor(directory: string, self: string) {
     this.#directory = directory;
@@ -94,6 +99,7 @@ export class JobFiles implements Journal {
   }
 
   async #replace(file: string, text: string, durable: boolean): Promise<void> {
+    if (!durable && this.#tryAtOnce(() => replaceFile(file, text, 0o600))) return;
     try {
       await using handle = await open(`${file}.new`, 'w', 0o600);
       await handle.writeFile(text);
@@ -111,7 +117,22 @@ export class JobFiles implements Journal {
   }
 
   #remove(name: string): Promise<void> {
-    return this.#writes.run(name, () => rm(path.join(this.#directory, name), { force: true }));
+    const file = path.join(this.#directory, name);
+    return this.#writes.run(name, async () => {
+      if (!this.#tryAtOnce(() => rmSync(file, { force: true }))) await rm(file, { force: true });
+    });
+  }
+
+  /**
+   * Makes a change synchronously, which costs a tenth of the thread pool's context switches. Returns false without
+   * making it while the disk is slow, because the agent must keep answering the other members.
+   */
+  #tryAtOnce(change: () => void): boolean {
+    const begun = performance.now();
+    if (begun < this.#slowUntilMs) return false;
+    change();
+    if (performance.now() - begun > SLOW_DISK.afterMs) this.#slowUntilMs = begun + SLOW_DISK.forMs;
+    return true;
   }
 
   async #syncDirectory(): Promise<void> {

@@ -56,6 +56,9 @@ export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
   const lost = `the job ended on ${home.liveness.name(job.host)}, but its exit status was lost`;
   const text = end.text || (end.status === undefined ? lost : '');
   const notifyDeputy = () => home.relay.over(job, end.status ?? FAILURE_STATUS, text);
-  await tryThenRetryInBackground(home, () => (home.withoutDeputy.has(job) ? Promise.resolve() : notifyDeputy()));
+  // A status without a text comes from the deputy itself, unless home has killed the job.
+  const isKnown = text === '' && end.status !== SIGKILL_STATUS;
+  const needsNotice = () => !isKnown && !home.withoutDeputy.has(job);
+  await tryThenRetryInBackground(home, () => (needsNotice() ? notifyDeputy() : Promise.resolve()));
   if (silent) await reapStaleCopies(home, job);
 }

@@ -102,8 +102,8 @@ export interface HomeDeps {
   ping(member: string): Promise<void>;
   /** All members, including this one. */
   members(): readonly NodeView[];
-  /** Every member that could host a job, with its current load. */
-  places(): Promise<readonly Candidate[]>;
+  /** Every member that could host a job, with its current load. Only those `among` the given ones are asked. */
+  places(among?: (member: NodeView) => boolean): Promise<readonly Candidate[]>;
   settings(): HomeSettings;
   /** Without a balancer, jobs are placed at once by polled loads and are never migrated automatically. */
   readonly balance?: HomeBalance;

@@ -98,13 +98,19 @@ async function tryInOrder(
  */
 async function availableCandidates(home: HomeContext, job: Job): Promise<readonly Candidate[]> {
   const isAllowed = ({ overlay }: { overlay: string }) => mayBeOn(home, job, overlay);
+  const staysHere = startsAtHome(home, job);
   for (let waited = 0; ; waited += RETRY_DELAY_MS) {
-    const places = await home.places();
+    const places = await home.places(isSentAway(home, job) ? isAllowed : staysHere ? ({ self }) => self : undefined);
     if (!isSentAway(home, job) || places.some(isAllowed)) return places;
     const mayReturn = home.members().some((member) => isAllowed(member) && isLiving(member));
     if (!mayReturn || waited >= CLEAR_TIMEOUT_MS || job.end !== undefined) return places;
     await sleep(home.clock, RETRY_DELAY_MS, home.stop);
   }
+}
+
+/** Applies only to a job that is not sent away. */
+function startsAtHome(home: HomeContext, { wish, pinned }: Job): boolean {
+  return wish.where === 'home' || pinned.length > 0 || home.settings().stayHome;
 }
 
 /** Summarises the distinct reasons why no member took the job. */
@@ -128,7 +134,6 @@ interface PlacementAttempt {
 /** The members to try, in order. */
 function orderCandidates(home: HomeContext, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
   const self = places.filter((candidate) => candidate.self);
-  const { where } = job.wish;
   const need = { memoryBytes: bytesOf(job), cpuFlags: [], xsave: UNKNOWN_LAYOUT, moves: false };
   const named = places.filter(({ overlay }) => mayBeOn(home, job, overlay));
   const distrusted = ({ overlay }: Candidate) => home.balance?.allows(overlay) === false;
@@ -143,7 +148,7 @@ function orderCandidates(home: HomeContext, job: Job, places: readonly Candidate
     if (named.length === 0) refusals.push('none of the requested members is available');
     return best;
   }
-  if (where === 'home' || job.pinned.length > 0 || home.settings().stayHome) return self;
+  if (startsAtHome(home, job)) return self;
   const best = bestCandidates(named, need, home.random, distrusted);
   if (best.length === 0)
     refusals.push(
