@@ -144,6 +144,12 @@ test.serial('four loops started at home spread to the nodes by themselves, and e
   t.deepEqual([...new Set((await movesAfter(lab, seq)).map(({ fields }) => fields['why']))], ['load']);
 });
 
+test.serial('a batch runs on several members through the queue, and its results are whole and in order', async (t) => {
+  await lab.ok('copy', jobFile('batch.sh'), 'head:/home/alice/batch.sh');
+  const { stdout, stderr } = await asAlice('sh batch.sh');
+  t.regex(stdout, /^1000000 2000000 3000000 4000000 5000000 6000000\nmembers: [23]\n$/, stderr);
+});
+
 testNothingLeftBehind(lab, ['n1', 'n2']);
 
 testWorstCase(lab, WORST.homeAgentKilled);

@@ -59,12 +59,14 @@ export class Slots {
     const request = { seq, jobs, until: clock.now() + settings.standingMs };
     this.#standing.set(from, request);
     // Homes that asked earlier go first, in case a slot became free since the last check.
-    for (const [home, standing] of [...this.#standing]) this.#serve(home, standing, standing === request);
+    this.serve(request);
   }
 
-  /** Grants the free slots to the standing requests. */
-  serve(): void {
-    for (const [home, request] of [...this.#standing]) this.#serve(home, request, false);
+  /** Grants the free slots to the standing requests. @param fresh a request that gets a reply in any case */
+  serve(fresh?: StandingRequest): void {
+    // Serving a request moves it to the end of the map, so the loop needs a copy.
+    const requests = [...this.#standing];
+    for (const [home, request] of requests) this.#serve(home, request, request === fresh);
   }
 
   /** Drops the request of a home that is gone or has no use for its slots. */

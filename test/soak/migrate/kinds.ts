@@ -32,7 +32,7 @@ export interface JobPlan {
   /** The job counts up to this number. */
   readonly ticks: number;
   /** The placement option for `plumpos run`. */
-  readonly where: '--best' | '--home';
+  readonly where: '--best' | '--now' | '--home';
 }
 
 /** Returns the lines that a job must print. */

@@ -61,7 +61,7 @@ export function* jobsOf(slot: number, seed: number): Generator<JobPlan, never> {
   const random = seededRandom(seed + 7919 * (slot + 1));
   for (let nth = 1; ; nth++) {
     const kind = pick(Object.keys(KINDS) as KindName[], random);
-    const where = random() < 0.25 ? '--home' : '--best';
+    const where = random() < 0.25 ? '--home' : '--now';
     yield { id: `s${slot}-${nth}`, kind, where, ticks: between(KINDS[kind].ticks, random) };
   }
 }

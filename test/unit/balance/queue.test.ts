@@ -18,7 +18,10 @@ async function submit({ room }: BalancedRoom, first: number, count: number, prog
 }
 
 const live = ({ room }: BalancedRoom) => room.home.jobs().filter(({ end }) => end === undefined);
-const running = (cluster: BalancedRoom) => live(cluster).map(({ deputy }) => deputy.pid);
+const running = (cluster: BalancedRoom) =>
+  live(cluster)
+    .map(({ deputy }) => deputy.pid)
+    .toSorted((a, b) => a - b);
 const queued = ({ room }: BalancedRoom) => room.home.queued().map(({ request }) => request.deputy.pid);
 
 async function finish(cluster: BalancedRoom, pid: number): Promise<void> {
@@ -35,7 +38,7 @@ test('a burst of jobs runs one per CPU, in order of arrival, and needs no migrat
   t.true(cluster.room.home.queued().every(({ waitsFor }) => waitsFor === 'cpu'));
   for (let pid = 100; pid < 106; pid++) {
     await finish(cluster, pid);
-    t.deepEqual(running(cluster).toSorted(), [pid + 1, pid + 2, pid + 3]);
+    t.deepEqual(running(cluster), [pid + 1, pid + 2, pid + 3]);
     t.deepEqual(cluster.counts(), { home: 1, n1: 1, n2: 1 });
   }
   t.deepEqual(
@@ -79,14 +82,14 @@ test('jobs with --now, --on or --home pass a full queue', async (t) => {
   await submit(cluster, 200, 1, { now: true });
   for (const [index, where] of ['home', 'n1'].entries()) await cluster.room.run(where, { pid: 201 + index });
   t.true(cluster.room.clock.now() < 20_000);
-  t.deepEqual(running(cluster).toSorted(), [100, 101, 200, 201, 202]);
+  t.deepEqual(running(cluster), [100, 101, 200, 201, 202]);
 });
 
 test("a second user's first job starts at once, and free slots go to the user with the fewest jobs", async (t) => {
   const cluster = await idleCluster('n1', 'n2', 'n3');
   await submit(cluster, 100, 10);
   await submit(cluster, 200, 5, { uid: 2000 });
-  t.deepEqual(running(cluster).toSorted(), [100, 101, 102, 103, 200]);
+  t.deepEqual(running(cluster), [100, 101, 102, 103, 200]);
   const { host } = cluster.room.home.byPid(200) ?? {};
   const alone = live(cluster).find((job) => job.host !== host);
   await finish(cluster, alone?.deputy.pid ?? 0);
@@ -140,7 +143,7 @@ test('a job that is withdrawn from the queue never starts, and its slot goes to 
   await submit(cluster, 103, 1);
   deputy.abort(new Error('the caller disconnected'));
   await finish(cluster, 101);
-  t.deepEqual([running(cluster).toSorted(), queued(cluster)], [[100, 103], []]);
+  t.deepEqual([running(cluster), queued(cluster)], [[100, 103], []]);
 });
 
 test('a member that grants slots and then refuses the jobs does not drain the queue', async (t) => {
