@@ -1,8 +1,9 @@
-// Runs nftables commands, through either the nft program or libnftables.
+// Runs nftables commands, through the nft program, through libnftables or directly over netlink.
 import { dlopen, toString } from 'node:ffi';
 import { PlumpError } from '../base/errors.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import type { NetworkNamespace } from './netns.ts';
+import { runNftDirect } from './nftables/nft-direct.ts';
 import { type RunCommand, runCommand } from './run-command.ts';
 
 /**
@@ -15,6 +16,11 @@ const CLOSE_RANGE_CLOEXEC = 4;
 /** The first start of nft is slow on a busy machine: it took 20 s on a slow virtual PC. */
 const NFT_TIMEOUT_MS = 90_000;
 
+/** The 32-bit image has neither nft nor libnftables. Returns undefined on every other member. */
+export function nftWithoutTools(namespace: NetworkNamespace): Nft | undefined {
+  return process.arch === 'ia32' ? async (commands) => runNftDirect(namespace, commands) : undefined;
+}
+
 /** Uses the program, which starts slowly but holds no memory afterwards. `inside` must run it in the namespace. */
 export function nftProgram(inside: RunCommand): Nft {
   // With `-f -`, nft opens /dev/stdin, and that link exists only if something created it at boot.
@@ -23,9 +29,11 @@ export function nftProgram(inside: RunCommand): Nft {
 
 /**
  * Uses libnftables(3), which is loaded for the first command. On a slow machine a command takes 20 ms this way, and
- * 250 ms with the program. The engine of 32-bit nodes is static and cannot load it, so they run the program.
+ * 250 ms with the program. The engine is static and cannot load it, so it runs the program if there is one.
  */
 export function nftLibrary(namespace: NetworkNamespace): Nft {
+  const direct = nftWithoutTools(namespace);
+  if (direct) return direct;
   if (process.versions['quickjs'] !== undefined) return nftProgramInOrder(namespace);
   let opened: ((commands: string) => string) | undefined;
   return async (commands) =>

@@ -16,6 +16,7 @@ import type { Check, NicStatus } from '../model/status.ts';
 import { readMtu } from '../linux/links.ts';
 import { connectInside, listenInside, udpInside } from './linux/namespace-sockets.ts';
 import { type NetworkNamespace, openNamespace, removeNamespace } from '../linux/netns.ts';
+import { nftWithoutTools } from '../linux/nft.ts';
 import { setFilter } from './linux/overlay-filter.ts';
 import { type RunCommand, runCommand } from '../linux/run-command.ts';
 import { dropKeys, loadOrCreateKeys, type WireGuardKeys } from './linux/wireguard-keys.ts';
@@ -139,7 +140,8 @@ async function bringUp(
   const inside: RunCommand = (file, args, options) => namespace.run(() => system.run(file, args, options));
   try {
     // Install the filter first, so that the interface is never up without it.
-    const unfiltered = await setFilter(inside, prefix, namespace.fresh).then(() => undefined, messageOf);
+    const filtered = setFilter(inside, prefix, namespace.fresh, nftWithoutTools(namespace));
+    const unfiltered = await filtered.then(() => undefined, messageOf);
     if (unfiltered !== undefined) log.warn('the overlay has no packet filter', { error: unfiltered });
     const existing = namespace.fresh ? undefined : await device.read();
     // A crashed agent's interface is reused without interruption if it has the same key and address. The address

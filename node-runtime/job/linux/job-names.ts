@@ -1,7 +1,7 @@
 // Lets jobs resolve host names when home uses a local DNS resolver, which a job cannot reach at 127.0.0.0/8.
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { openNamespace } from '../../linux/netns.ts';
-import { nftProgram } from '../../linux/nft.ts';
+import { nftProgram, nftWithoutTools } from '../../linux/nft.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
 const FILE = '/etc/resolv.conf';
@@ -10,7 +10,7 @@ const HIDDEN = '/run/';
 /** The address at which slirp4netns forwards DNS queries to home's resolver. */
 const HOMES_RESOLVER = '192.0.2.3';
 /** Only port 53 is redirected. It is privileged, so the job cannot be listening on it itself. */
-const RULES = `flush ruleset
+export const NAME_RULES = `flush ruleset
 table ip plumpos-names {
   chain asked {
     type nat hook output priority -100;
@@ -55,5 +55,6 @@ export async function redirectNameLookups(namespace: string): Promise<void> {
   using inside = openNamespace(namespace);
   // Without this, the kernel drops replies to 127.0.0.1 that arrive on eth0 as martian packets.
   inside.run(() => writeFileSync('/proc/sys/net/ipv4/conf/eth0/route_localnet', '1'));
-  await nftProgram((file, args, options) => inside.run(() => runCommand(file, args, options)))(RULES);
+  const program = nftProgram((file, args, options) => inside.run(() => runCommand(file, args, options)));
+  await (nftWithoutTools(inside) ?? program)(NAME_RULES);
 }

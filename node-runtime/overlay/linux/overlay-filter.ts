@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { NFS_PORTS, PORTS } from '../../model/ports.ts';
 import { OVERLAY_DEVICE } from './wireguard.ts';
-import { nftProgram } from '../../linux/nft.ts';
+import { type Nft, nftProgram } from '../../linux/nft.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 
 /** The names of the table's sets. Their elements change at run time while the rules stay the same. */
@@ -73,13 +73,14 @@ function filterRules(prefix: string): string {
  * jobs keep their network while the agent restarts.
  * @param inside runs a command in the namespace
  * @param fresh the namespace is new, so there is no table to compare
+ * @param nft replaces the nft program on a member that has none
  */
-export async function setFilter(inside: RunCommand, prefix: string, fresh = false): Promise<void> {
+export async function setFilter(inside: RunCommand, prefix: string, fresh = false, nft?: Nft): Promise<void> {
   const rules = filterRules(prefix);
   const comment = `plumpos ${hash('sha256', rules).slice(0, 16)}`;
-  const list = ['-t', 'list', 'table', 'inet', 'plumpos'];
-  const now = fresh ? '' : await inside('nft', list).catch(() => '');
+  const list = () => nft?.('list table inet plumpos') ?? inside('nft', ['-t', 'list', 'table', 'inet', 'plumpos']);
+  const now = fresh ? '' : await list().catch(() => '');
   if (now.includes(`comment "${comment}"`)) return;
   const text = `table inet plumpos\ndelete table inet plumpos\ntable inet plumpos {\n  comment "${comment}"${rules}}\n`;
-  await nftProgram(inside)(text);
+  await (nft ?? nftProgram(inside))(text);
 }
