@@ -7,14 +7,20 @@ import type { Status } from '#runtime/model/status.ts';
 import { defineVerb, type Io, type VerbInput } from '#runtime/base/verb.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { type Boot, bootImage, joinArgument } from '../lab/boot-image.ts';
-import { type BootRequest, checkBootRequest } from '../lab/boot-request.ts';
+import { type BootRequest, checkBootRequest, checkFirmware } from '../lab/boot-request.ts';
 import type { ReachedPhase } from '../lab/boot-watch.ts';
 import { attachTerminal } from '../lab/attach-terminal.ts';
 import { chooseAccelerator } from '../lab/kvm-probe.ts';
 import { readFirstKernel, readOwnImage } from '../lab/own-image.ts';
 import { openVmTools } from '../lab/vm-tools.ts';
+import { type Arch, ARCHES, DEFAULT_CPU, OUTPUTS } from '../plan/arch.ts';
 
 const OPTIONS = {
+  arch: {
+    type: 'choice',
+    choices: ARCHES,
+    help: 'start the image for this architecture; i586 is final/plumpos-i586.iso',
+  },
   firmware: {
     type: 'choice',
     choices: ['bios', 'uefi', 'secureboot'],
@@ -30,7 +36,11 @@ const OPTIONS = {
     default: 'virtio-net-pci',
     help: 'NIC model, e.g. e1000, rtl8139, pcnet',
   },
-  cpu: { type: 'string', value: 'MODEL', default: 'qemu64', help: 'CPU model, e.g. core2duo, Nehalem, max' },
+  cpu: {
+    type: 'string',
+    value: 'MODEL',
+    help: 'CPU model, e.g. core2duo, Nehalem, max (default: qemu64; pentium for i586)',
+  },
   until: { type: 'choice', choices: ['ready', 'joined'], help: 'exit when the agent reaches this phase' },
   timeout: { type: 'number', value: 'SECONDS', min: 1, help: 'give up after this time (default: 300 with --until)' },
   'no-dhcp': { type: 'flag', help: 'no DHCP server on the networks' },
@@ -57,6 +67,7 @@ export const bootVerb = defineVerb({
   ].join('\n'),
   examples: [
     'plumpos boot',
+    'plumpos boot --arch i586 --memory 64 --nic-model ne2k_pci',
     'plumpos boot --firmware uefi --medium usb --until joined',
     "plumpos boot --no-dhcp --append 'plumpos.ip=eth0:10.1.0.7/24'",
   ],
@@ -83,17 +94,30 @@ export const bootVerb = defineVerb({
 
 async function powerOn(input: Input, onPhase: (reached: ReachedPhase) => void): Promise<Boot> {
   const { io } = input;
-  const request = await requestOf(input);
-  checkBootRequest(request);
-  await readOwnImage(request.iso);
+  const given = await requestOf(input);
+  checkBootRequest(given);
+  const request = await forImage(given, input.values.arch);
   const tools = await openVmTools({ env: io.env, signal: io.signal, notice: (text) => io.err(text) });
   const accel = await chooseAccelerator(tools, cacheFolder(io.env), io.env, () => readFirstKernel(request.iso));
   io.signal.throwIfAborted();
   return bootImage({ ...request, accel }, tools, onPhase);
 }
 
+/** Chooses the TFTP root and the default CPU by the architecture of the image. */
+async function forImage(request: BootRequest, wanted: Arch | undefined): Promise<BootRequest> {
+  if (wanted !== undefined) checkFirmware(wanted, request.firmware);
+  const { arch } = await readOwnImage(request.iso);
+  if (wanted !== undefined && wanted !== arch)
+    throw new PlumpError('PLUMP_IMAGE', `${request.iso} is an image for ${arch}, not for ${wanted}`, {
+      hint: 'leave out --arch or the name of the image',
+    });
+  checkFirmware(arch, request.firmware);
+  const pxe = path.join(path.dirname(request.iso), OUTPUTS[arch].pxe);
+  return { ...request, pxe, cpu: request.cpu ?? DEFAULT_CPU[arch] };
+}
+
 async function requestOf({ values, positionals, io }: Input): Promise<BootRequest> {
-  const iso = path.resolve(io.cwd, positionals[0] ?? 'final/plumpos.iso');
+  const iso = path.resolve(io.cwd, positionals[0] ?? `final/${OUTPUTS[values.arch ?? 'amd64'].iso}`);
   if (values.nics === 0 && values.until === 'joined')
     throw new PlumpError('PLUMP_USAGE', '--until joined cannot be used with --nics 0: a node needs a NIC to join', {
       hint: 'use --until ready',

@@ -2,6 +2,7 @@
 
 import { PlumpError } from '#runtime/base/errors.ts';
 import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
+import type { Arch } from '../plan/arch.ts';
 import type { Drive, Firmware, InitrdPart, Nic, VmSpec } from './types.ts';
 
 /** The boot medium. With `kernel`, QEMU loads the kernel directly, without a boot loader. */
@@ -63,6 +64,12 @@ export function checkBootRequest(request: BootRequest): void {
       `give it ${minMB} or more`,
     );
   if (medium === 'pxe' && request.nics < 1) throw usage('a network boot needs a NIC', 'give --nics 1 or more');
+}
+
+/** @throws PlumpError PLUMP_USAGE if the firmware cannot start an image of this architecture. */
+export function checkFirmware(arch: Arch, firmware: Firmware): void {
+  if (arch === 'i586' && firmware !== 'bios')
+    throw usage(`the 32-bit image does not boot with --firmware ${firmware}`, 'it needs --firmware bios');
 }
 
 /** With less RAM, OVMF leaves the screen black. */

@@ -5,10 +5,12 @@ import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { openIso } from '../formats/iso.ts';
 import { readAt } from '../host/read-at.ts';
+import { type Arch, OUTPUTS } from '../plan/arch.ts';
 
 export interface OwnImage {
   /** Image id. */
   readonly id: string;
+  readonly arch: Arch;
   /** The kernel names in menu order. The first is the default. */
   readonly kernels: readonly string[];
 }
@@ -21,7 +23,10 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
   await using file = await open(iso).catch((cause: NodeJS.ErrnoException) => {
     const missing = cause.code === 'ENOENT';
     const message = missing ? `there is no image ${iso}` : `${iso} cannot be read: ${cause.message}`;
-    throw new PlumpError('PLUMP_IMAGE', message, { cause, ...(missing ? { hint: './plumpos build makes it' } : {}) });
+    throw new PlumpError('PLUMP_IMAGE', message, {
+      cause,
+      ...(missing ? { hint: `${buildCommand(iso)} makes it` } : {}),
+    });
   });
   const state = await file.stat();
   if (state.isDirectory()) throw new PlumpError('PLUMP_IMAGE', `${iso} is a directory, not an image`);
@@ -34,7 +39,8 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
   if (!id)
     throw new PlumpError('PLUMP_IMAGE', `${iso} is not an image of PlumpOS`, { hint: './plumpos build makes one' });
   const menu = (await image?.file('isolinux/isolinux.cfg'))?.toString() ?? '';
-  return { id, kernels: [...menu.matchAll(/^LABEL (\S+)/gm)].map(([, name = '']) => name) };
+  const arch = (await image?.file('plumpos/arch'))?.toString().trim() === 'i586' ? 'i586' : 'amd64';
+  return { id, arch, kernels: [...menu.matchAll(/^LABEL (\S+)/gm)].map(([, name = '']) => name) };
 }
 
 const MAX_KERNEL_BYTES = 256 * 2 ** 20;
@@ -53,8 +59,14 @@ export async function checkPxe(pxe: string, iso: string, image: OwnImage): Promi
   const id = await readFile(path.join(pxe, 'plumpos/id'), 'utf8').catch(() => undefined);
   if (id === undefined)
     throw new PlumpError('PLUMP_IMAGE', `there is no TFTP root at ${pxe}`, {
-      hint: './plumpos build makes it beside the ISO',
+      hint: `${buildCommand(iso)} makes it beside the ISO`,
     });
   if (id.trim() !== image.id)
-    throw new PlumpError('PLUMP_IMAGE', `${pxe} and ${iso} are from different builds`, { hint: 'run ./plumpos build' });
+    throw new PlumpError('PLUMP_IMAGE', `${pxe} and ${iso} are from different builds`, {
+      hint: `run ${buildCommand(iso)}`,
+    });
+}
+
+function buildCommand(iso: string): string {
+  return path.basename(iso) === OUTPUTS.i586.iso ? './plumpos build --arch i586' : './plumpos build';
 }

@@ -35,9 +35,11 @@ export async function serveScratch(
   await change('plumpos.ipxe', (text) =>
     named(text, /^(?:choose|set kernel) .*$/m, 'set kernel ').replace(/^set append.*$/m, () => `set append ${append}`),
   );
-  await change('grub/grub.cfg', (text) =>
-    named(text, /^set default=.*$/m, 'set default=').replaceAll(/^\s*linux .*$/gm, (line) => `${line} ${append}`),
-  );
+  // The 32-bit image has no GRUB.
+  if (existsSync(path.join(pxe, 'grub')))
+    await change('grub/grub.cfg', (text) =>
+      named(text, /^set default=.*$/m, 'set default=').replaceAll(/^\s*linux .*$/gm, (line) => `${line} ${append}`),
+    );
   return { root, [Symbol.asyncDispose]: () => rm(root, { recursive: true, force: true }) };
 }
 

@@ -6,13 +6,15 @@ import { execa } from 'execa';
 import { pasteable } from '#runtime/base/called.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb, type Io, type VerbInput } from '#runtime/base/verb.ts';
+import { checkFirmware } from '../../lab/boot-request.ts';
 import { isLabRunning } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { type LabSettings, perMachine } from '../../lab/control/lab-settings.ts';
 import { startLabProcess } from '../../lab/control/start-room.ts';
 import { checkChoices, memoryOf } from '../../lab/room/machine-spec.ts';
 import { namesIn } from '../../lab/room/per-name.ts';
-import { allSeats, checkNumber, type Seat } from '../../lab/room/seats.ts';
+import { allSeats, checkNumber, nodeNames, type Seat } from '../../lab/room/seats.ts';
+import { type Arch, OUTPUTS } from '../../plan/arch.ts';
 import { machineTable } from './machine-table.ts';
 import { parseCount } from './words.ts';
 
@@ -25,17 +27,23 @@ const OPTIONS = {
     help: 'the Debian suite of the heads (default: trixie)',
   },
   'no-join': { type: 'flag', help: 'do not join the heads; run sudo plumpos join on them yourself' },
+  arch: { type: 'list', value: '[NAME=]ARCH', help: 'amd64 (default) or i586: a 32-bit node, from plumpos-i586.iso' },
   memory: { type: 'list', value: '[NAME=]MB', help: 'RAM of a machine (nodes 256, with UEFI 400; heads 768)' },
   nics: { type: 'integer', value: 'K', default: 1, min: 1, help: 'NICs per machine, on K network segments' },
+  'nic-model': { type: 'list', value: '[NAME=]MODEL', help: "a node's NICs, e.g. e1000, ne2k_pci (default: virtio)" },
   'one-segment': { type: 'flag', help: 'put all NICs on one segment' },
   mtu: { type: 'list', value: '[NAME=]BYTES', help: "MTU of a machine's NICs (default 1500; jumbo frames: 9000)" },
   kernel: { type: 'string', value: 'NAME', help: "the nodes' kernel, if the image has several" },
-  cpu: { type: 'list', value: '[NAME=]MODEL', help: 'CPU model, e.g. Nehalem, core2duo, max (default qemu64)' },
+  cpu: {
+    type: 'list',
+    value: '[NAME=]MODEL',
+    help: 'CPU model, e.g. Nehalem, core2duo, max (default qemu64; i586: pentium)',
+  },
   cpus: { type: 'list', value: '[NAME=]COUNT', help: 'number of CPUs of a machine (default 1)' },
   speed: { type: 'list', value: '[NAME=]FRACTION', help: 'slow a machine down: at 0.5 it runs half of the time' },
   disk: { type: 'list', value: 'NAME=FILE', help: 'attach a raw disk to a node, e.g. to check that it is unchanged' },
   firmware: { type: 'choice', choices: ['bios', 'uefi', 'secureboot'], default: 'bios', help: 'node firmware' },
-  medium: { type: 'choice', choices: ['kernel', 'cd', 'usb', 'pxe'], default: 'kernel', help: 'boot medium' },
+  medium: { type: 'list', value: '[NAME=]MEDIUM', help: 'boot medium: kernel (default), cd, usb or pxe' },
   append: { type: 'string', value: 'ARGS', default: '', help: 'additional kernel arguments (--medium kernel)' },
   capture: { type: 'string', value: 'FILE', help: 'write every frame of the network to a pcap file' },
   life: { type: 'number', value: 'MINUTES', default: 120, min: 0.1, help: 'stop the lab after this time' },
@@ -54,14 +62,19 @@ export const upVerb = defineVerb({
     'N may be 0. The lab has its own DHCP server and no route to the outside. Options with [NAME=] may be repeated,',
     'once per machine. Building the image for heads takes a few minutes and downloads about 150 MB; it is then cached.',
   ].join('\n'),
-  examples: ['plumpos lab up 3 --head', 'plumpos lab up 2 --nics 3 --memory n2=384', 'plumpos lab up 1 --medium pxe'],
+  examples: [
+    'plumpos lab up 3 --head',
+    'plumpos lab up 2 --nics 3 --memory n2=384',
+    'plumpos lab up 1 --medium pxe',
+    'plumpos lab up 2 --head --arch n2=i586 --memory n2=64',
+  ],
   options: OPTIONS,
   async run(input) {
     const { values, io } = input;
     const settings = settingsOf(input);
     checkSettings(settings, io);
     if (await isLabRunning(settings.folder)) throw alreadyRunningError();
-    if (values.iso === undefined && !existsSync(settings.iso)) await build(io);
+    if (values.iso === undefined) await buildMissingImages(settings, io);
     const machines = await startLabProcess(settings, io.env, io.signal, (text) => io.err(text));
     io.out(values.json ? `${JSON.stringify(machines)}\n` : machineTable(machines));
     io.err(pasteable(nextCommand(machines.map(({ name }) => name)), io.env));
@@ -74,23 +87,41 @@ export const upVerb = defineVerb({
  * @throws PlumpError PLUMP_USAGE for invalid settings.
  */
 function checkSettings(settings: LabSettings, io: Io): void {
-  const { nodes, heads, wiring, memory, cpu, cpus, speed, mtu, disk } = settings;
-  checkChoices(settings);
+  const { nodes, heads, wiring, memory, cpu, cpus, speed, mtu, disk, arch, medium, nicModel } = settings;
   checkNumber('node', nodes);
   checkNumber('head', heads);
-  const { memory: memoryIn } = perMachine(settings);
+  const machines = perMachine(settings);
+  const choicesOf = (name: string) => ({ ...settings, medium: machines.medium(name) });
+  // A lab without nodes is checked as if it had one, so that a mistake shows before `lab add`.
+  for (const name of nodeNames(wiring).slice(0, Math.max(1, nodes))) {
+    checkChoices(choicesOf(name));
+    checkFirmware(machines.arch(name), settings.firmware);
+  }
   const seats = new Map(allSeats(wiring).map((seat) => [seat.name, seat]));
   const isInUse = ({ kind, number }: Seat) => number <= (kind === 'node' ? nodes : heads);
-  for (const name of namesIn([...memory, ...cpu, ...cpus, ...speed, ...mtu, ...disk])) {
+  for (const name of namesIn([
+    ...memory,
+    ...cpu,
+    ...cpus,
+    ...speed,
+    ...mtu,
+    ...disk,
+    ...arch,
+    ...medium,
+    ...nicModel,
+  ])) {
     const seat = seats.get(name);
     if (seat === undefined)
       throw new PlumpError('PLUMP_USAGE', `'${name}' is not a valid name for a lab machine`, {
         hint: 'nodes are n1, n2 …; heads head, head2 …',
       });
+    if (seat.kind === 'head' && namesIn([...arch, ...medium, ...nicModel]).includes(name))
+      throw new PlumpError('PLUMP_USAGE', `${name} is a head: --arch, --medium and --nic-model apply only to nodes`);
     if (!isInUse(seat)) io.err(`${name} is not in this lab yet; its options take effect when 'lab add' adds it`);
   }
   for (const arg of disk) checkDisk(arg);
-  for (const seat of seats.values()) if (isInUse(seat)) memoryOf(seat, memoryIn(seat.name), settings);
+  for (const seat of seats.values())
+    if (isInUse(seat)) memoryOf(seat, machines.memory(seat.name), choicesOf(seat.name));
 }
 
 function checkDisk(arg: string): void {
@@ -117,6 +148,8 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     headSuite: values['head-suite'],
     noJoin: values['no-join'],
     wiring: { nics: values.nics, oneSegment: values['one-segment'] },
+    arch: values.arch,
+    nicModel: values['nic-model'],
     memory,
     cpu,
     cpus,
@@ -138,10 +171,17 @@ function alreadyRunningError(): PlumpError {
   });
 }
 
+async function buildMissingImages(settings: LabSettings, io: Io): Promise<void> {
+  const { arch } = perMachine(settings);
+  for (const one of new Set<Arch>(['amd64', ...nodeNames(settings.wiring).map(arch)]))
+    if (!existsSync(path.join(path.dirname(settings.iso), OUTPUTS[one].iso))) await build(one, io);
+}
+
 /** Runs `plumpos build`. Its output goes to stderr, because our stdout carries data. */
-async function build(io: Io): Promise<void> {
-  io.err(pasteable('there is no final/plumpos.iso yet: plumpos build', io.env));
-  const run = await execa(path.join(root, 'plumpos'), ['build'], {
+async function build(arch: Arch, io: Io): Promise<void> {
+  const args = arch === 'amd64' ? ['build'] : ['build', '--arch', arch];
+  io.err(pasteable(`there is no final/${OUTPUTS[arch].iso} yet: plumpos ${args.join(' ')}`, io.env));
+  const run = await execa(path.join(root, 'plumpos'), args, {
     cwd: io.cwd,
     stdin: 'ignore',
     stdout: 2,

@@ -7,7 +7,8 @@ import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
 import { privateDirectory } from '../room/private-folder.ts';
 import { Lab } from '../room/room.ts';
-import { readLabImage } from '../room/room-image.ts';
+import { read32BitImage, readLabImage } from '../room/room-image.ts';
+import { nodeNames } from '../room/seats.ts';
 import { waitForConvergence } from '../room/settled.ts';
 import { openSupplies } from '../supplies.ts';
 import { isLabRunning } from './control-client.ts';
@@ -123,9 +124,12 @@ async function claimDirectory(
 
 async function openLab(settings: LabSettings, env: NodeJS.ProcessEnv, dispatcher: Dispatcher): Promise<Lab> {
   const image = await readLabImage(settings.iso, settings.keyFile);
+  const machines = perMachine(settings);
+  const needs32Bit = nodeNames(settings.wiring).some((name) => machines.arch(name) === 'i586');
+  const image32 = needs32Bit ? await read32BitImage(image, settings.keyFile) : undefined;
   const supplies = await openSupplies(
     { env, signal: dispatcher.stop, notice: (text) => dispatcher.notice(text) },
     settings.headSuite,
   );
-  return await Lab.open({ ...settings, ...perMachine(settings), image, supplies });
+  return await Lab.open({ ...settings, ...machines, image, image32, supplies });
 }

@@ -1,5 +1,6 @@
 // The settings of a lab, and the parsing of those that can differ per machine.
 
+import { type Arch, ARCHES } from '../../plan/arch.ts';
 import type { Medium } from '../boot-request.ts';
 import { type PerName, perName, fraction, wholeNumber } from '../room/per-name.ts';
 import type { Wiring } from '../room/seats.ts';
@@ -22,10 +23,12 @@ export interface LabSettings {
   readonly append: string;
   readonly wiring: Wiring;
   readonly firmware: Firmware;
-  readonly medium: Medium;
   readonly kernel?: string | undefined;
-  /** This and the next four are unparsed option values: VALUE or NAME=VALUE. */
+  /** This and the next seven are unparsed option values: VALUE or NAME=VALUE. */
   readonly memory: readonly string[];
+  readonly arch: readonly string[];
+  readonly medium: readonly string[];
+  readonly nicModel: readonly string[];
   readonly cpu: readonly string[];
   readonly cpus: readonly string[];
   readonly speed: readonly string[];
@@ -40,6 +43,9 @@ export interface LabSettings {
 /** The settings that can differ per machine. */
 export interface PerMachine {
   readonly memory: PerName<number>;
+  readonly arch: (name: string) => Arch;
+  readonly medium: (name: string) => Medium;
+  readonly nicModel: PerName<string>;
   readonly cpu: PerName<string>;
   readonly cpus: PerName<number>;
   readonly speed: PerName<number>;
@@ -47,16 +53,23 @@ export interface PerMachine {
   readonly disk: PerName<string>;
 }
 
+const MEDIA = ['kernel', 'cd', 'usb', 'pxe'] as const;
 /** With less RAM the kernel cannot even unpack the initrd. */
-const MIN_MB = 64;
+const MIN_MB = 32;
 /** The limit for QEMU's PC as the lab configures it. */
 const MAX_CPUS = 8;
 /** From the size that every IPv4 host must accept to the largest IPv4 packet (RFC 791 §3.1). */
 const MTU = { least: 576, most: 65_535 } as const;
 
 /** @throws PlumpError PLUMP_USAGE for an invalid value. */
-export function perMachine({ memory, cpu, cpus, speed, mtu, disk }: Pick<LabSettings, keyof PerMachine>): PerMachine {
+export function perMachine(settings: Pick<LabSettings, keyof PerMachine>): PerMachine {
+  const { memory, cpu, cpus, speed, mtu, disk } = settings;
+  const arch = perName('arch', settings.arch, (text) => ARCHES.find((one) => one === text));
+  const medium = perName('medium', settings.medium, (text) => MEDIA.find((one) => one === text));
   return {
+    arch: (name) => arch(name) ?? 'amd64',
+    medium: (name) => medium(name) ?? 'kernel',
+    nicModel: perName('nic-model', settings.nicModel, (text) => (text === '' ? undefined : text)),
     memory: perName('memory', memory, wholeNumber(MIN_MB)),
     cpu: perName('cpu', cpu, (text) => (text === '' ? undefined : text)),
     cpus: perName('cpus', cpus, wholeNumber(1, MAX_CPUS)),

@@ -4,7 +4,8 @@ import pLimit from 'p-limit';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
-import type { Medium } from '../boot-request.ts';
+import { type Arch, DEFAULT_CPU } from '../../plan/arch.ts';
+import { checkFirmware, type Medium } from '../boot-request.ts';
 import { headImage } from '../head/head-image.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';
 import { startInfra } from '../infra/infra-vm.ts';
@@ -26,17 +27,21 @@ import {
 import { LabNetwork } from './network.ts';
 import type { PerName } from './per-name.ts';
 import type { LabImage } from './room-image.ts';
-import { allSeats, checkNumber, type Seat, seat, segmentsOf, type Wiring } from './seats.ts';
+import { allSeats, checkNumber, nodeNames, type Seat, seat, segmentsOf, type Wiring } from './seats.ts';
 import { packTftpRoot } from './tftp-files.ts';
 
 export interface LabOptions {
   readonly supplies: LabSupplies;
   readonly image: LabImage;
+  /** The 32-bit image, if `arch` gives it to any node. */
+  readonly image32?: LabImage | undefined;
   readonly wiring: Wiring;
   /** A private directory for the lab's sockets. */
   readonly folder: string;
   readonly firmware: Firmware;
-  readonly medium: Medium;
+  readonly arch: (name: string) => Arch;
+  readonly medium: (name: string) => Medium;
+  readonly nicModel: PerName<string>;
   readonly kernel?: string | undefined;
   readonly memory: PerName<number>;
   readonly cpu: PerName<string>;
@@ -85,9 +90,13 @@ export class Lab implements AsyncDisposable {
 
   /** Creates a lab without machines and begins to start its DHCP server. */
   static async open(options: LabOptions): Promise<Lab> {
-    checkChoices({ ...options, append: '' });
-    checkJoins(options.image, options.medium);
-    if (options.medium === 'kernel') kernelFiles(options.image.pxe, '', options.kernel);
+    const names = nodeNames(options.wiring);
+    const kinds = new Map(names.map((name) => [`${options.arch(name)} ${options.medium(name)}`, name]));
+    for (const name of kinds.values()) {
+      const { image, medium, kernel } = bootChoices(options, name);
+      checkJoins(image, medium);
+      if (medium === 'kernel') kernelFiles(image.pxe, '', kernel);
+    }
     return new Lab(options, await labKernel(options.supplies));
   }
 
@@ -112,8 +121,12 @@ export class Lab implements AsyncDisposable {
   /** Adds machines and waits until all of them are up. */
   async add(addition: Addition): Promise<readonly Machine[]> {
     const { nodes, heads, append = '' } = addition;
-    checkChoices({ ...this.options, append });
     const seats = [...this.#freeSeats('head', heads), ...this.#freeSeats('node', nodes)];
+    for (const { kind, name } of seats) {
+      if (kind === 'head') continue;
+      checkChoices({ ...bootChoices(this.options, name), append });
+      checkFirmware(this.options.arch(name), this.options.firmware);
+    }
     if (heads > 0) this.#debian ??= this.#headDisks();
     const added: Machine[] = [];
     for (const slot of seats) added.push(await this.#createMachine(slot, addition));
@@ -155,7 +168,9 @@ export class Lab implements AsyncDisposable {
   }
 
   async #createMachine(slot: Seat, { append = '', noJoin = false }: Addition): Promise<Machine> {
-    const { ports, nics } = await this.#network.cables(slot, this.options.mtu(slot.name));
+    const { ports, nics: cables } = await this.#network.cables(slot, this.options.mtu(slot.name));
+    const model = slot.kind === 'node' ? this.options.nicModel(slot.name) : undefined;
+    const nics = model === undefined ? cables : cables.map((nic) => ({ ...nic, model }));
     const { image, supplies } = this.options;
     const choices = this.#choices(slot, append);
     const debian = slot.kind === 'head' ? (this.#debian as Promise<HeadDisks>) : undefined;
@@ -177,15 +192,13 @@ export class Lab implements AsyncDisposable {
   }
 
   #choices(slot: Seat, append: string): MachineChoices {
-    const { image, firmware, medium, kernel, memory, cpu, cpus, disk, supplies, lifeSeconds } = this.options;
+    const { arch, memory, cpu, cpus, disk, supplies, lifeSeconds } = this.options;
     const { name } = slot;
+    const boot = bootChoices(this.options, name);
     return {
-      image,
-      firmware,
-      medium,
-      kernel,
-      memoryMB: memoryOf(slot, memory(name), this.options),
-      cpu: cpu(name),
+      ...boot,
+      memoryMB: memoryOf(slot, memory(name), boot),
+      cpu: cpu(name) ?? DEFAULT_CPU[slot.kind === 'node' ? arch(name) : 'amd64'],
       cpus: cpus(name),
       disk: disk(name),
       accel: supplies.accel,
@@ -200,7 +213,7 @@ export class Lab implements AsyncDisposable {
     const cards = Array.from({ length: segments }, (_, k) => ({ mac: `52:54:00:79:00:0${k}`, segment: k }));
     const { ports, nics } = await this.#network.cables({ name: 'room', cards });
     for (const port of ports) this.#owned.use(port);
-    const tftp = medium === 'pxe';
+    const tftp = nodeNames(wiring).some((name) => medium(name) === 'pxe');
     const files = path.join(folder, 'tftp.squashfs');
     if (tftp) await packTftpRoot(supplies, image.pxe, `plumpos.join=${image.join}`, files);
     const example = tftp ? await readFile(path.join(image.pxe, 'dnsmasq.conf.example'), 'utf8') : undefined;
@@ -208,4 +221,16 @@ export class Lab implements AsyncDisposable {
     const parts = { kernel: this.#kernel, dnsmasq, nics, folder, timeLimitSeconds: lifeSeconds };
     return this.#owned.use(await startInfra(supplies, tftp ? { ...parts, files } : parts));
   }
+}
+
+/** Returns what a machine boots, and how. `--kernel` names a kernel of the 64-bit image. */
+function bootChoices(
+  options: LabOptions,
+  name: string,
+): Pick<MachineChoices, 'image' | 'firmware' | 'medium' | 'kernel'> {
+  const { image, image32, firmware, kernel } = options;
+  const medium = options.medium(name);
+  return image32 && options.arch(name) === 'i586'
+    ? { image: image32, firmware, medium }
+    : { image, firmware, medium, kernel };
 }

@@ -58,6 +58,11 @@ export function allSeats(wiring: Wiring): Seat[] {
   return [...numbers('node'), ...numbers('head')];
 }
 
+/** Returns the name of every possible node. */
+export function nodeNames(wiring: Wiring): string[] {
+  return allSeats(wiring).flatMap(({ kind, name }) => (kind === 'node' ? [name] : []));
+}
+
 function hex(value: number): string {
   return value.toString(16).padStart(2, '0');
 }

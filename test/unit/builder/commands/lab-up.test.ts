@@ -41,3 +41,10 @@ test('a UEFI node with too little RAM, and arguments that reach nobody, are refu
   );
   t.regex(await up('1 --medium usb --append quiet'), /--append does not reach nodes that start from --medium usb/);
 });
+
+test('a 32-bit node is refused with UEFI, as a head, and under an unknown name', async (t) => {
+  t.regex(await up('2 --arch n2=i586 --firmware uefi'), /the 32-bit image does not boot with --firmware uefi/);
+  t.regex(await up('1 --head --arch head=i586'), /head is a head: --arch/);
+  t.regex(await up('1 --arch i386'), /--arch i386: 'i386' is not a valid value/);
+  t.regex(await up('2 --medium n2=cd --append quiet'), /--append does not reach nodes that start from --medium cd/);
+});
