@@ -28,15 +28,20 @@ export async function checkFreeSpace(cache: string, out: string, { sources = fal
         hint: OTHER_DIRECTORY_HINT,
       });
     });
-    const { bavail, bsize } = await statfs(existing);
-    const free = (bavail * bsize) / 1e6;
-    if (free < megabytes)
-      throw new PlumpError(
-        'PLUMP_DISK',
-        `not enough space for a build in ${directory}: ${Math.floor(free)} MB free, ${megabytes} MB needed`,
-        { hint: `free some space, or ${OTHER_DIRECTORY_HINT}` },
-      );
+    await requireSpace(directory, megabytes);
   }
+}
+
+/** @throws PlumpError PLUMP_DISK if the directory's file system has less free space. */
+export async function requireSpace(directory: string, megabytes: number): Promise<void> {
+  const { bavail, bsize } = await statfs(nearestExistingDirectory(directory));
+  const free = (bavail * bsize) / 1e6;
+  if (free < megabytes)
+    throw new PlumpError(
+      'PLUMP_DISK',
+      `not enough space for a build in ${directory}: ${Math.floor(free)} MB free, ${megabytes} MB needed`,
+      { hint: `free some space, or ${OTHER_DIRECTORY_HINT}` },
+    );
 }
 
 /** Returns `file` or its nearest ancestor that exists, which must be a directory. */

@@ -11,12 +11,14 @@ import { checkFreeSpace } from '../cache/free-space.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import { sweepCache } from '../cache/sweep-cache.ts';
 import { checkOutputDirectory } from '../host/own-output.ts';
+import { OUTPUTS } from '../plan/arch.ts';
 import { BUILD_OPTIONS } from '../plan/build-options.ts';
 import { type BuildPlan, makeBuildPlan, planSummary } from '../plan/build-plan.ts';
 import { type ProgressStyle, runSteps } from '../progress/build-progress.ts';
 import { buildSummary } from '../progress/build-summary.ts';
 import type { BuildContext } from '../steps/build-context.ts';
 import { buildList } from '../steps/build-list.ts';
+import { i586BuildList } from '../steps/i586/build-list.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
@@ -26,12 +28,17 @@ export const buildVerb = defineVerb({
   aliases: ['install'],
   group: 'On the workstation',
   summary: 'build the ISO and the network boot files',
-  examples: ['plumpos build', 'plumpos build --kernel ./mykernel', 'plumpos build --dry-run'],
+  examples: [
+    'plumpos build',
+    'plumpos build --kernel ./mykernel',
+    'plumpos build --arch i586',
+    'plumpos build --dry-run',
+  ],
   options: BUILD_OPTIONS,
   async run({ values, io }) {
     try {
       const plan = makeBuildPlan(values, root, io.cwd);
-      checkOutputDirectory(plan.out, values.sources);
+      checkOutputDirectory(plan.out, values.sources, values.arch);
       if (values['dry-run']) io.out(`${JSON.stringify(planSummary(plan), null, values.json ? 0 : 2)}\n`);
       else await build(plan, io);
       return EXIT.done;
@@ -57,8 +64,9 @@ async function build(plan: BuildPlan, io: Io): Promise<void> {
   const context: BuildContext = { plan, cacheFolder: cacheDir, cache, work, signal: io.signal };
   const startMs = performance.now();
   try {
-    await runSteps(buildList(context), styleOf(plan, io), io, (line) => log.write(line));
-    await copyFile(log.file, path.join(plan.out, 'build.log'));
+    const steps = plan.options.arch === 'i586' ? i586BuildList(context) : buildList(context);
+    await runSteps(steps, styleOf(plan, io), io, (line) => log.write(line));
+    await copyFile(log.file, path.join(plan.out, OUTPUTS[plan.options.arch].log));
     await sweepCache(cacheDir);
   } catch (error) {
     throw await explainFailure(error, log, cacheDir, io);

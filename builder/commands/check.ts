@@ -45,11 +45,12 @@ export const checkVerb = defineVerb({
   ],
   options: {
     kernel: { type: 'list', value: '[NAME=]PATH', help: 'a kernel directory, .deb, build tree or bzImage' },
+    arch: { ...BUILD_OPTIONS.arch, help: 'the image that the kernel is for' },
     compress: BUILD_OPTIONS.compress,
     json: { type: 'flag', help: 'print one JSON object per kernel' },
   },
   async run({ values, io }) {
-    const sources = findKernels(values.kernel, io.cwd).filter((source) => source.form !== 'stock');
+    const sources = findKernels(values.kernel, io.cwd, values.arch).filter((source) => source.form !== 'stock');
     if (sources.length === 0)
       throw new PlumpError('PLUMP_USAGE', 'there is no kernel to check', {
         hint: 'name one: plumpos check --kernel PATH',
@@ -60,7 +61,8 @@ export const checkVerb = defineVerb({
     let allBoot = true;
     for (const source of sources) {
       const checked = await check(tools, source, cacheFolder(io.env), values.compress);
-      const report = { ...checked, findings: [...checked.findings, ...checkCriu(checked.release, criu)] };
+      const ofCriu = values.arch === 'amd64' ? checkCriu(checked.release, criu) : [];
+      const report = { ...checked, findings: [...checked.findings, ...ofCriu] };
       allBoot &&= report.boots;
       io.out(values.json ? `${JSON.stringify(report)}\n` : formatReport(report));
     }

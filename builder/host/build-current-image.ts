@@ -3,13 +3,14 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/base/verb.ts';
+import type { Arch } from '../plan/arch.ts';
 
 /**
  * Runs `plumpos build` in the repository, which writes to final/. Its output goes to standard error.
  * @throws PlumpError PLUMP_IMAGE if the build fails.
  */
-export async function buildCurrentImage(root: string, io: Pick<Io, 'signal'>): Promise<void> {
-  const build = await execa(path.join(root, 'plumpos'), ['build'], {
+export async function buildCurrentImage(root: string, io: Pick<Io, 'signal'>, arch: Arch = 'amd64'): Promise<void> {
+  const build = await execa(path.join(root, 'plumpos'), ['build', '--arch', arch], {
     cwd: root,
     stdin: 'ignore',
     stdout: 2,

@@ -120,7 +120,8 @@ function wrapperScripts(tree: Tools, musl: string): Map<string, string> {
     scripts.set(`${triplet}/specs.musl`, muslSpecs(libraries));
     const flags = [
       ...(triplet === TARGET ? I586_FLAGS : []),
-      ...['-static', '-fno-pie', '-no-pie', '-nostdinc', ...includes.flatMap((directory) => ['-isystem', directory])],
+      '-static -fno-pie -no-pie -nostdinc',
+      ...includes.map((directory) => `-isystem ${directory}`),
     ];
     scripts.set(`bin/${name}-cc`, script([`${triplet}-gcc`, `-specs=$CROSS_TOOLS/${triplet}/specs.musl`, ...flags]));
   }

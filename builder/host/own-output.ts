@@ -2,16 +2,13 @@
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
+import { type Arch, OUTPUTS, type OutputNames } from '../plan/arch.ts';
 
-/** The file that lists the other files that a build wrote to the output directory, in the format of sha256sum. */
-export const CHECKSUM_FILE = 'SHA256SUMS';
 /** The prefix of staging directories. One that a killed build left behind still contains the new checksum file. */
 export const STAGING_PREFIX = '.new-';
 /** The file in sources/ that lists the source packages and the binary packages built from each. */
 export const SOURCE_LIST = 'list';
 
-const DIRECTORIES = ['pxe'];
-const FILES = ['plumpos.iso', 'head.tar.zst', 'manifest.json', 'sbom.spdx.json', CHECKSUM_FILE, 'build.log'];
 const SOURCE_LINE = /^\S+ \S+ {2}\(.+\)/;
 
 /**
@@ -19,12 +16,23 @@ const SOURCE_LINE = /^\S+ \S+ {2}\(.+\)/;
  * @param sources whether the build also writes `sources/`.
  * @throws PlumpError PLUMP_INPUT naming the first such file.
  */
-export function checkOutputDirectory(out: string, sources: boolean): void {
-  const known = ownNames(out);
+export function checkOutputDirectory(out: string, sources: boolean, arch: Arch = 'amd64'): void {
+  const names = OUTPUTS[arch];
+  const known = ownNames(out, names);
+  const files = [
+    names.iso,
+    ...(arch === 'amd64' ? ['head.tar.zst'] : []),
+    names.manifest,
+    names.sbom,
+    names.checksums,
+    names.log,
+  ];
+  // A 64-bit build keeps the TFTP root of the 32-bit image.
+  const isReplaced = (name: string) => arch === 'i586' || !name.startsWith(`${OUTPUTS.i586.pxe}/`);
   const foreign = [
-    ...FILES.filter((name) => existsSync(path.join(out, name)) && !(known.has(name) && isFile(path.join(out, name)))),
-    ...DIRECTORIES.flatMap((name) => foreignBelow(out, name, known)),
-    ...(sources && !isOwnSourcesDirectory(path.join(out, 'sources')) ? ['sources'] : []),
+    ...files.filter((name) => existsSync(path.join(out, name)) && !(known.has(name) && isFile(path.join(out, name)))),
+    ...foreignBelow(out, names.pxe, known).filter(isReplaced),
+    ...(sources && !isOwnSourcesDirectory(path.join(out, names.sources)) ? [names.sources] : []),
   ];
   if (foreign[0] === undefined) return;
   throw new PlumpError(
@@ -36,12 +44,12 @@ export function checkOutputDirectory(out: string, sources: boolean): void {
   );
 }
 
-/** Returns the names that earlier builds wrote. A checksum file without plumpos.iso belongs to another program. */
-function ownNames(out: string): ReadonlySet<string> {
-  const names = globSync([CHECKSUM_FILE, `${STAGING_PREFIX}*/${CHECKSUM_FILE}`], { cwd: out }).flatMap((checksumFile) =>
+/** Returns the names that earlier builds wrote. A checksum file without the ISO belongs to another program. */
+function ownNames(out: string, { iso, checksums, log }: OutputNames): ReadonlySet<string> {
+  const names = globSync([checksums, `${STAGING_PREFIX}*/${checksums}`], { cwd: out }).flatMap((checksumFile) =>
     namesIn(path.join(out, checksumFile)),
   );
-  return new Set(names.includes('plumpos.iso') ? [...names, CHECKSUM_FILE, 'build.log'] : []);
+  return new Set(names.includes(iso) ? [...names, checksums, log] : []);
 }
 
 function namesIn(checksumFile: string): string[] {

@@ -3,12 +3,14 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { TarWriter } from '../formats/tar-writer.ts';
 import { makeSound } from './sound-squashfs.ts';
 import type { Tools } from './tool-tree.ts';
+import type { Arch } from '../plan/arch.ts';
 
 export interface SquashfsOptions {
   readonly compress: keyof typeof SQUASHFS_ARGS;
   /** The time of the file system, in seconds since 1970. Later file times are clamped to it. */
   readonly epoch: number;
   readonly signal?: AbortSignal;
+  readonly arch?: Arch;
 }
 
 /** Part of the cache key of each step that makes a squashfs. Increment it if the same files give different bytes. */
@@ -53,6 +55,8 @@ async function pack(
     '-root-mode',
     '755',
     ...SQUASHFS_ARGS[options.compress],
+    // Linux keeps several blocks of each squashfs in RAM, which a PC with 48 MB cannot spare. The last size applies.
+    ...(options.arch === 'i586' ? ['-b', '64K'] : []),
     ...extraArgs,
   ];
   const packing = tools.run('mksquashfs', ['-', out, '-tar', ...args], {

@@ -7,13 +7,15 @@ export interface HybridIso {
   readonly out: string;
   readonly volume: string;
   readonly epoch: number;
+  /** If false, the tree has no boot/efi.img and the ISO boots only with a BIOS. */
+  readonly uefi: boolean;
   readonly signal?: AbortSignal;
 }
 
 /**
  * Writes a reproducible ISO from a tree that contains isolinux/isolinux.bin and boot/efi.img. The size is a multiple of
  * a cylinder (1 MiB), which old BIOSes expect of a USB stick. xorriso's 300 kB of padding against the read-ahead of CD
- * drives is disabled, because the image ends with the backup GPT, which is never read from a CD.
+ * drives is disabled with UEFI, because the image ends with the backup GPT, which is never read from a CD.
  */
 export async function writeIso(tools: Tools, iso: HybridIso): Promise<void> {
   await tools.run('xorriso', mkisofsArgs(tools, iso, isoDate(iso.epoch)), {
@@ -24,7 +26,8 @@ export async function writeIso(tools: Tools, iso: HybridIso): Promise<void> {
 
 function mkisofsArgs(tools: Tools, iso: HybridIso, date: string): string[] {
   return [
-    ['-as', 'mkisofs', '-quiet', '-R', '-J', '-joliet-long', '-V', iso.volume, '-uid', '0', '-gid', '0', '-no-pad'],
+    ['-as', 'mkisofs', '-quiet', '-R', '-J', '-joliet-long', '-V', iso.volume, '-uid', '0', '-gid', '0'],
+    iso.uefi ? ['-no-pad'] : [],
     [
       '-b',
       'isolinux/isolinux.bin',
@@ -36,7 +39,7 @@ function mkisofsArgs(tools: Tools, iso: HybridIso, date: string): string[] {
       '-boot-info-table',
     ],
     ['-isohybrid-mbr', tools.path('usr/lib/ISOLINUX/isohdpfx.bin')],
-    ['-eltorito-alt-boot', '-e', 'boot/efi.img', '-no-emul-boot', '-isohybrid-gpt-basdat'],
+    iso.uefi ? ['-eltorito-alt-boot', '-e', 'boot/efi.img', '-no-emul-boot', '-isohybrid-gpt-basdat'] : [],
     [`--modification-date=${date}00`, '--set_all_file_dates', `${date}00`, '--gpt_disk_guid', 'modification-date'],
     ['-o', iso.out, iso.tree],
   ].flat();

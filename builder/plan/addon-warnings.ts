@@ -4,6 +4,7 @@ import type { ElfNeeds } from '../formats/elf-needed.ts';
 import { printable } from '../formats/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 import type { BaseKind, Layer, Owners } from './addon-owners.ts';
+import type { Arch } from './arch.ts';
 import { linkDestination, mergedPath } from './merged-usr.ts';
 
 /** What a binary needs from the loader, or `foreign` if it was built for another CPU or operating system. */
@@ -38,13 +39,14 @@ export function addonWarnings(
   layers: readonly InspectedLayer[],
   owners: Owners,
   suite: string,
+  arch: Arch = 'amd64',
 ): string[] {
   const image = new ImageFiles(base, layers, owners);
   return layers.flatMap((layer) => {
     const affected = new Map<string, string>();
     for (const entry of layer.entries) {
       if (image.entry(entry.path) !== entry) continue;
-      for (const problem of findProblems(entry, layer.binaries.get(entry), image, suite))
+      for (const problem of findProblems(entry, layer.binaries.get(entry), image, suite, arch))
         if (!affected.has(problem)) affected.set(problem, entry.path);
     }
     const warnings = [...affected].map(([problem, file]) => `${layer.where}: ${printable(file)} ${problem}`);
@@ -53,11 +55,17 @@ export function addonWarnings(
   });
 }
 
-function findProblems(entry: TarEntry, binary: Binary | undefined, image: ImageFiles, suite: string): string[] {
+function findProblems(
+  entry: TarEntry,
+  binary: Binary | undefined,
+  image: ImageFiles,
+  suite: string,
+  arch: Arch,
+): string[] {
   const mountPoint = MOUNT_POINTS.exec(entry.path)?.[1];
   if (mountPoint !== undefined) return [`will be hidden: a node mounts another file system on /${mountPoint}`];
   if (binary === undefined) return [];
-  if (binary === 'foreign') return ['is not a program for x86-64 Linux'];
+  if (binary === 'foreign') return [`is not a program for ${arch === 'amd64' ? 'x86-64' : '32-bit x86'} Linux`];
   if (binary.interpreter !== undefined && !image.exists(binary.interpreter))
     return [`needs the loader ${printable(binary.interpreter)}, which is not in the image; link it statically`];
   const origin = path.posix.dirname(`/${entry.path}`);

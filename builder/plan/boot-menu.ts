@@ -1,4 +1,5 @@
 // The boot menu from which the configuration of every boot loader is rendered.
+import type { Arch } from './arch.ts';
 import { type CpuLevel, cpuLevelArgument } from './cpu-level.ts';
 
 /** One entry of the boot menu. */
@@ -24,6 +25,8 @@ export interface BootMenu {
   readonly choice: boolean;
   /** Whether the image has add-ons. */
   readonly addons: boolean;
+  /** Whether this is the 64-bit image, whose menus direct a 32-bit PC to the other one. */
+  readonly is64Bit: boolean;
 }
 
 /**
@@ -41,6 +44,7 @@ export function makeBootMenu(image: {
   readonly kernels: readonly { readonly name: string; readonly release: string }[];
   readonly addons: boolean;
   readonly cpuLevel?: CpuLevel | undefined;
+  readonly arch?: Arch;
 }): BootMenu {
   const entries = image.kernels.map(({ name, release }) => ({
     name,
@@ -56,5 +60,6 @@ export function makeBootMenu(image: {
     timeoutSeconds: entries.length > 1 ? 5 : 2,
     choice: entries.length > 1,
     addons: image.addons,
+    is64Bit: image.arch !== 'i586',
   };
 }

@@ -1,9 +1,16 @@
 // The options of `plumpos build`.
 import type { OptionTable, Values } from '#runtime/base/options.ts';
+import { ARCHES } from './arch.ts';
 import { CPU_LEVELS } from './cpu-level.ts';
 
 /** Options of `plumpos build`. */
 export const BUILD_OPTIONS = {
+  arch: {
+    type: 'choice',
+    choices: ARCHES,
+    default: 'amd64',
+    help: 'the PCs that the image is for; i586 makes plumpos-i586.iso for 32-bit PCs',
+  },
   kernel: {
     type: 'list',
     value: '[NAME=]PATH',

@@ -1,6 +1,7 @@
 // Resolves the options and the user's files into the plan of a build.
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
+import { CROSS_SUITE } from '../host/cross-tools.ts';
 import { type Addons, findAddons } from './addon-sources.ts';
 import type { BuildOptions } from './build-options.ts';
 import { type ImagePackages, readImagePackages } from './image-packages.ts';
@@ -24,17 +25,22 @@ export interface BuildPlan {
 /** @throws PlumpError for every problem that can be found without opening a kernel or a tarball. */
 export function makeBuildPlan(options: BuildOptions, root: string, cwd: string): BuildPlan {
   checkRootShell(options);
-  const list = readImagePackages(path.join(root, 'rootfs'), options.suite);
+  const is32Bit = options.arch === 'i586';
+  if (is32Bit && options['cpu-level'] !== undefined)
+    throw new PlumpError('PLUMP_USAGE', '--cpu-level and --arch i586 exclude each other', {
+      hint: 'the level lets jobs migrate between unlike CPUs, and jobs on 32-bit nodes do not migrate',
+    });
+  const list = readImagePackages(path.join(root, 'rootfs'), is32Bit ? CROSS_SUITE : options.suite);
   return {
     root,
     cwd,
     out: path.resolve(cwd, options.out),
     list,
     suite: list.suite,
-    kernels: findKernels(options.kernel, cwd),
+    kernels: findKernels(options.kernel, cwd, options.arch),
     addons: findAddons(cwd, options.packages, options.overlay),
     keyFile: path.join(cwd, 'cluster.key'),
-    options,
+    options: is32Bit ? { ...options, 'no-secure-boot': true } : options,
   };
 }
 
@@ -52,13 +58,15 @@ function checkRootShell({ 'console-password': password, 'debug-image': open }: B
 /** Returns the plan as the plain data that `--dry-run` prints. */
 export function planSummary(plan: BuildPlan): Record<string, unknown> {
   const { kernels, addons, out, suite, options, list } = plan;
+  const is32Bit = options.arch === 'i586';
   return {
+    arch: options.arch,
     kernels: kernels.map((kernel) => ({
       form: kernel.form,
-      path: kernel.path || `linux-image-amd64 of ${suite}`,
+      path: kernel.path || `${is32Bit ? 'linux-source' : 'linux-image-amd64'} of ${suite}`,
       name: kernel.name ?? 'from its release',
     })),
-    debianPackages: [...Object.keys(list.programs), ...list.libraries].toSorted(),
+    debianPackages: is32Bit ? [] : [...Object.keys(list.programs), ...list.libraries].toSorted(),
     suite,
     addons: addons.tarballs.map((tarball) => tarball.path),
     overlay: addons.overlay ?? null,

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
+import type { Arch } from './arch.ts';
 import { findImage } from './kernel-files.ts';
 
 /** The forms in which a kernel can be given. docs/kernels.md describes them. */
@@ -14,6 +15,8 @@ export interface KernelSource {
   readonly path: string;
   /** The name in the menu and on the medium. If it is absent, it is derived from the release. */
   readonly name?: string;
+  /** Set if the kernel is meant for the 32-bit image. */
+  readonly arch?: 'i586';
 }
 
 /** The directories whose subdirectories are kernels, in menu order. */
@@ -22,14 +25,15 @@ const NAME = /^[A-Za-z0-9]{1,8}(\.[A-Za-z0-9]{1,3})?$/;
 
 /**
  * Returns the kernels in menu order: those of `--kernel`, then the drop-ins below `cwd`. If there are none, it returns
- * the distribution's stock kernel. The first kernel is the default entry.
+ * the distribution's stock kernel. The first kernel is the default entry. Drop-ins belong to the 64-bit image.
  * @throws PlumpError PLUMP_KERNEL for a missing path, a directory without a kernel, or an invalid or duplicate name.
  */
-export function findKernels(specs: readonly string[], cwd: string): KernelSource[] {
-  const given = [...specs.map((spec) => fromOption(spec, cwd)), ...dropIns(cwd)];
+export function findKernels(specs: readonly string[], cwd: string, arch: Arch = 'amd64'): KernelSource[] {
+  const given = [...specs.map((spec) => fromOption(spec, cwd)), ...(arch === 'amd64' ? dropIns(cwd) : [])];
   const kernels = given.filter((kernel, i) => given.findIndex((other) => other.path === kernel.path) === i);
   rejectDuplicateNames(kernels);
-  return kernels.length === 0 ? [{ form: 'stock', path: '' }] : kernels;
+  const all: KernelSource[] = kernels.length === 0 ? [{ form: 'stock', path: '' }] : kernels;
+  return arch === 'amd64' ? all : all.map((kernel) => ({ ...kernel, arch }));
 }
 
 function fromOption(spec: string, cwd: string): KernelSource {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { shownPath } from '../render/shown-path.ts';
 import type { BuildOptions } from '../plan/build-options.ts';
 import { secretPlaces } from '../plan/build-plan.ts';
-import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
+import { type Arch, MIN_RAM_BY_ARCH, OUTPUTS } from '../plan/arch.ts';
 import { type BuildContext, made } from '../steps/build-context.ts';
 
 /** The summary as text, and as data for `--json`. */
@@ -17,12 +17,13 @@ export interface BuildSummary {
 export async function buildSummary(context: BuildContext, seconds: number): Promise<BuildSummary> {
   const { plan } = context;
   const sizes = await partSizes(context);
-  const iso = path.join(plan.out, 'plumpos.iso');
+  const { arch } = plan.options;
+  const iso = path.join(plan.out, OUTPUTS[arch].iso);
   const data = {
     iso,
     image: made(context, 'identity').slice(0, 16),
     sizes,
-    minimumRamMB: MIN_RAM_MB,
+    minimumRamMB: MIN_RAM_BY_ARCH[arch],
     seconds: Math.round(seconds * 10) / 10,
   };
   const shown = shownPath(iso, plan.cwd);
@@ -34,19 +35,26 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
     ...Object.entries(sizes)
       .filter(([name]) => name !== 'iso')
       .map(([name, size]) => `  ${name.padEnd(28)} ${megabytes(size).padStart(9)}`),
-    `Minimum RAM per node: ${MIN_RAM_MB.cd} MB from CD or USB stick, ${MIN_RAM_MB.pxe} MB from the network (BIOS); ` +
-      `${MIN_RAM_MB.uefi} MB with UEFI.`,
+    minimumRamLine(arch),
     ...secretLines(plan.options, shownPath(plan.keyFile, plan.cwd)),
     ...shellLines(plan.options),
     '',
     `Try it in a VM:  ${launcher} boot ${shown}`,
     `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (see the README for sdX)`,
-    `Network boot:    ${pxe} is a TFTP root; see its dnsmasq.conf.example for a server`,
+    arch === 'amd64'
+      ? `Network boot:    ${pxe} is a TFTP root; see its dnsmasq.conf.example for a server`
+      : `Network boot:    ${pxe}, which '${launcher} build' completes, gives each PC the image for its CPU`,
     ...(plan.options['pxe-key']
       ? []
       : ["                 These nodes ask for the join code ('plumpos key show'); --pxe-key embeds it."]),
   ];
   return { text: `${lines.join('\n')}\n`, data };
+}
+
+function minimumRamLine(arch: Arch): string {
+  const { cd, pxe } = MIN_RAM_BY_ARCH[arch];
+  const uefi = arch === 'amd64' ? `${MIN_RAM_BY_ARCH.amd64.uefi} MB with UEFI` : 'this image does not boot with UEFI';
+  return `Minimum RAM per node: ${cd} MB from CD or USB stick, ${pxe} MB from the network (BIOS); ${uefi}.`;
 }
 
 /** Explains which outputs contain the cluster secret. */
@@ -74,12 +82,13 @@ function shellLines({ 'debug-image': open, 'console-password': password }: Build
 async function partSizes(context: BuildContext): Promise<Record<string, number>> {
   const size = async (file: string) => (await stat(file)).size;
   const media = made(context, 'media');
-  const sizes: Record<string, number> = { iso: await size(path.join(media, 'plumpos.iso')) };
+  const names = OUTPUTS[context.plan.options.arch];
+  const sizes: Record<string, number> = { iso: await size(path.join(media, names.iso)) };
   sizes['root file system'] = await size(made(context, 'root'));
   if (context.addons !== undefined) sizes['add-ons and overlay'] = await size(context.addons);
   for (const kernel of made(context, 'kernels')) {
     sizes[`kernel ${kernel.name}`] = await size(kernel.image);
-    sizes[`initrd ${kernel.name}`] = await size(path.join(media, 'pxe', kernel.name, 'initrd.img'));
+    sizes[`initrd ${kernel.name}`] = await size(path.join(media, names.pxe, kernel.name, 'initrd.img'));
     sizes[`modules ${kernel.name}`] = await size(kernel.modules);
   }
   const parts = Object.entries(sizes).reduce((sum, [name, bytes]) => (name === 'iso' ? sum : sum + bytes), 0);

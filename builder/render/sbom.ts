@@ -1,6 +1,7 @@
 // Renders the software bill of materials from the manifest.
 import { hash } from 'node:crypto';
 import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
+import { OUTPUTS } from '../plan/arch.ts';
 
 const NO_ASSERTION = 'NOASSERTION';
 
@@ -23,7 +24,7 @@ export function renderSbom(manifest: Manifest): string {
     },
     packages: [
       imagePackage(manifest, image),
-      ...packages.map(({ id, pkg }) => describe(pkg, id, manifest.suite)),
+      ...packages.map(({ id, pkg }) => describe(pkg, id, pkg.suite ?? manifest.suite)),
       ...head.packages,
     ],
     relationships: [relation('SPDXRef-DOCUMENT', 'DESCRIBES', image), ...contains, ...head.relationships],
@@ -50,7 +51,7 @@ function describeHeadCriu(manifest: Manifest) {
 function imagePackage(manifest: Manifest, id: string) {
   return {
     SPDXID: id,
-    name: 'plumpos.iso',
+    name: OUTPUTS[manifest.arch ?? 'amd64'].iso,
     versionInfo: `${manifest.version} image ${manifest.image}`,
     downloadLocation: NO_ASSERTION,
     filesAnalyzed: false,

@@ -34,11 +34,9 @@ const LINKS = {
   bin: 'usr/bin',
   sbin: 'usr/sbin',
   lib: 'usr/lib',
-  lib64: 'usr/lib64',
   'etc/mtab': '/proc/self/mounts',
   'var/run': '/run',
   'var/tmp': '/tmp',
-  'usr/lib64/ld-linux-x86-64.so.2': `/${LIBRARY_DIRECTORY}/ld-linux-x86-64.so.2`,
 } as const;
 
 const PROGRAM = 'usr/bin/plumpos';
@@ -46,19 +44,27 @@ const SCRIPT = 'usr/lib/plumpos/plumpos-tools';
 
 /** @throws PlumpError PLUMP_PACKAGE if a package lacks a file or a library is missing. */
 export async function assembleRoot(parts: RootParts): Promise<RootTree> {
-  const tree = new RootTree();
-  for (const directory of EMPTY_DIRECTORIES)
-    tree.add(directory, { kind: 'folder', mode: directory === 'root' ? 0o700 : 0o755 });
-  tree.add('tmp', { kind: 'folder', mode: 0o1777 });
-  for (const [destination, target] of Object.entries(LINKS)) tree.add(destination, { kind: 'link', target });
+  const tree = emptyRoot();
+  tree.add('lib64', { kind: 'link', target: 'usr/lib64' });
+  tree.add('usr/lib64/ld-linux-x86-64.so.2', { kind: 'link', target: `/${LIBRARY_DIRECTORY}/ld-linux-x86-64.so.2` });
   const programs = addPrograms(tree, parts);
   addRuntime(tree, parts);
   programs.push(path.join(parts.node, 'node'));
   for (const { soname, file, owner } of await selectLibraries(programs, parts.packages))
     tree.add(`${LIBRARY_DIRECTORY}/${soname}`, { kind: 'file', mode: 0o755, source: file, owner });
   addOwnFiles(tree, parts.files);
-  await addApplets(tree, parts);
+  await addApplets(tree, findBusybox(parts.packages));
   addLicences(tree, parts.licensed);
+  return tree;
+}
+
+/** Returns the directories and links that the root of every image has. */
+export function emptyRoot(): RootTree {
+  const tree = new RootTree();
+  for (const directory of EMPTY_DIRECTORIES)
+    tree.add(directory, { kind: 'folder', mode: directory === 'root' ? 0o700 : 0o755 });
+  tree.add('tmp', { kind: 'folder', mode: 0o1777 });
+  for (const [destination, target] of Object.entries(LINKS)) tree.add(destination, { kind: 'link', target });
   return tree;
 }
 
@@ -90,18 +96,28 @@ function addRuntime(tree: RootTree, parts: RootParts): void {
       source: path.join(parts.bundle, name),
       owner: 'plumpos',
     });
-  for (const name of nativePrograms(parts.nativeSources))
+  addNativePrograms(tree, parts.native, nativePrograms(parts.nativeSources), parts.oldNames);
+}
+
+/** Adds PlumpOS's C programs from a directory, and the openMosix command names as links to `plumpos`. */
+export function addNativePrograms(
+  tree: RootTree,
+  directory: string,
+  names: readonly string[],
+  oldNames: readonly string[],
+): void {
+  for (const name of names)
     tree.add(name === 'plumpos' ? PROGRAM : `usr/lib/plumpos/${name}`, {
       kind: 'file',
       mode: 0o755,
-      source: path.join(parts.native, name),
+      source: path.join(directory, name),
       owner: 'plumpos',
     });
-  for (const name of parts.oldNames) tree.add(`usr/bin/${name}`, { kind: 'link', target: 'plumpos' });
+  for (const name of oldNames) tree.add(`usr/bin/${name}`, { kind: 'link', target: 'plumpos' });
 }
 
 /** Only the executable bit of each mode is kept, because the rest depends on the umask of the checkout. */
-function addOwnFiles(tree: RootTree, files: string): void {
+export function addOwnFiles(tree: RootTree, files: string): void {
   for (const name of globSync('**/*', { cwd: files }).toSorted()) {
     const source = path.join(files, name);
     const stats = lstatSync(source);
@@ -115,8 +131,8 @@ function addOwnFiles(tree: RootTree, files: string): void {
 }
 
 /** Adds a link for each busybox applet that no package provides. */
-async function addApplets(tree: RootTree, parts: RootParts): Promise<void> {
-  const { stdout } = await run(findBusybox(parts.packages), ['--list-full']);
+export async function addApplets(tree: RootTree, busybox: string): Promise<void> {
+  const { stdout } = await run(busybox, ['--list-full']);
   for (const applet of stdout
     .split('\n')
     .filter((line) => line !== '')

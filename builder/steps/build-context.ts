@@ -5,6 +5,7 @@ import type { Tools } from '../host/tool-tree.ts';
 import type { BuildPlan } from '../plan/build-plan.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
+import type { ManifestPackage } from '#runtime/model/manifest.ts';
 import type { KernelSource } from '../plan/kernel-sources.ts';
 import type { NewerCriu } from './newer-criu.ts';
 import type { ModuleFile } from './pack-modules.ts';
@@ -40,6 +41,8 @@ export interface BuildContext {
   tools?: Tools;
   signed?: Tools;
   kernels?: readonly KernelPart[];
+  /** Set for the 32-bit image: its busybox, and the packages that its programs were compiled from. */
+  compiled?: { readonly busybox: string; readonly packages: readonly ManifestPackage[] };
   /** The result directories of the steps for Node.js, the C programs and the bundles. */
   node?: string;
   native?: string;
@@ -68,4 +71,9 @@ export function made<K extends keyof BuildContext>(context: BuildContext, field:
   if (value === undefined || value === null)
     throw new Error(`build step out of order: no earlier step has set ${field}`);
   return value;
+}
+
+/** Returns the cache's name for a step. Each architecture has its own, so that a rebuild reports what really changed. */
+export function stepName({ plan }: BuildContext, name: string): string {
+  return plan.options.arch === 'amd64' ? name : `${name}-${plan.options.arch}`;
 }

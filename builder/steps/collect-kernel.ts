@@ -25,10 +25,10 @@ export interface CollectedKernel {
   readonly licence?: { readonly of: string; readonly file: string };
 }
 
-/** @throws PlumpError PLUMP_KERNEL if the source is not a 64-bit kernel, or its modules are damaged or do not match. */
+/** @throws PlumpError PLUMP_KERNEL if the source is for another architecture, or its modules are unusable. */
 export async function collectKernel(tools: Tools, source: KernelSource, scratch: string): Promise<CollectedKernel> {
-  if (source.form === 'tree') return await fromTree(source.path, scratch);
-  if (source.form === 'deb' || source.form === 'stock') return await fromDeb(source.path, scratch);
+  if (source.form === 'tree') return await fromTree(source, scratch);
+  if (source.form === 'deb' || source.form === 'stock') return await fromDeb(source, scratch);
   const { image, header, files } = locateKernel(source);
   const hasModules = await collectModules(tools, source, files, header.release, scratch);
   return { image, header, hasModules, config: readConfig(files.config) };
@@ -38,7 +38,7 @@ export async function collectKernel(tools: Tools, source: KernelSource, scratch:
 export function locateKernel(source: KernelSource): { image: string; header: BzImage; files: KernelFiles } {
   const directory = source.form === 'folder' ? source.path : undefined;
   const image = (directory && findImage(directory)) ?? source.path;
-  const header = readImage(image);
+  const header = readImage(image, source.arch);
   return { image, header, files: findKernelFiles(image, header.release, directory) };
 }
 
@@ -74,9 +74,9 @@ async function collectModules(
   });
 }
 
-async function fromTree(tree: string, scratch: string): Promise<CollectedKernel> {
+async function fromTree({ path: tree, arch }: KernelSource, scratch: string): Promise<CollectedKernel> {
   const image = path.join(tree, 'arch/x86/boot/bzImage');
-  const header = readImage(image);
+  const header = readImage(image, arch);
   const modules = await treeModules(tree);
   const target = path.join(scratch, 'lib/modules', header.release);
   for (const file of modules) {
@@ -92,7 +92,7 @@ async function fromTree(tree: string, scratch: string): Promise<CollectedKernel>
   return { image, header, hasModules: modules.length > 0, config: readConfig(path.join(tree, '.config')) };
 }
 
-async function fromDeb(deb: string, scratch: string): Promise<CollectedKernel> {
+async function fromDeb({ path: deb, arch }: KernelSource, scratch: string): Promise<CollectedKernel> {
   const { boot, releases, licence } = await unpackKernel(openDeb(deb), deb, scratch);
   const inside = boot.find((file) => file.startsWith('boot/vmlinuz-'));
   if (inside === undefined)
@@ -100,7 +100,7 @@ async function fromDeb(deb: string, scratch: string): Promise<CollectedKernel> {
       hint: "if it is a metapackage, use the packages that it depends on; unpack several into one directory with 'dpkg-deb -x'",
     });
   const image = path.join(scratch, inside);
-  const header = readImage(image);
+  const header = readImage(image, arch);
   const hasModules = releases.includes(header.release);
   if (!hasModules) rejectOtherReleases(deb, header.release, releases);
   const config = readConfig(path.join(scratch, inside.replace('vmlinuz-', 'config-')));
@@ -114,11 +114,19 @@ async function fromDeb(deb: string, scratch: string): Promise<CollectedKernel> {
   };
 }
 
-function readImage(file: string): BzImage {
+function readImage(file: string, arch: KernelSource['arch']): BzImage {
   const header = readBzImage(readFileSync(file), file);
-  if (header.is64) return header;
+  if (header.is64 === (arch !== 'i586')) return header;
+  if (header.is64)
+    throw new PlumpError(
+      'PLUMP_KERNEL',
+      `${file} is a 64-bit kernel (${header.release}); this image is for 32-bit PCs`,
+      {
+        hint: 'build it with ARCH=i386, or leave out --arch i586',
+      },
+    );
   throw new PlumpError('PLUMP_KERNEL', `${file} is a 32-bit kernel (${header.release}); this image is for 64-bit PCs`, {
-    hint: 'build it with CONFIG_64BIT=y',
+    hint: 'build it with CONFIG_64BIT=y, or add --arch i586',
   });
 }
 

@@ -6,10 +6,11 @@ import type { AptSource } from '../formats/apt-sources.ts';
 import { AptRoot } from '../host/apt-root.ts';
 import { debianSources } from '../host/debian-sources.ts';
 import { SOURCE_LIST } from '../host/own-output.ts';
+import { OUTPUTS } from '../plan/arch.ts';
 import { wantedSources } from '../plan/wanted-sources.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { shownPath } from '../render/shown-path.ts';
-import { type BuildContext, made } from './build-context.ts';
+import { type BuildContext, made, stepName } from './build-context.ts';
 import { fetchSource } from './fetch-source.ts';
 import { newerCriuSources } from './newer-criu.ts';
 
@@ -19,7 +20,7 @@ const MISSING = 'MISSING';
 /** A source package that the archive lacks causes a warning, not an error. */
 export async function collectSources(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache, cacheFolder, signal } = context;
-  const text = await readFile(path.join(made(context, 'media'), 'manifest.json'), 'utf8');
+  const text = await readFile(path.join(made(context, 'media'), OUTPUTS[plan.options.arch].manifest), 'utf8');
   const { packages, headCriu } = JSON.parse(text) as Manifest;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const notice = (line: string) => report.notice(line);
@@ -27,17 +28,17 @@ export async function collectSources(context: BuildContext, report: StepReport):
     apt: await AptRoot.open({ cache: cacheFolder, sources, kind: 'deb-src', signal, notice, fresh }),
     sources: wantedSources(binaries),
   });
-  const archives = [
-    await open(debianSources({ suite: plan.suite, mirror, keyring }), packages),
-    ...(headCriu ? [await open(newerCriuSources(plan.options), headCriu.packages)] : []),
-  ];
+  const archives = [];
+  for (const [suite, binaries] of Map.groupBy(packages, (pkg) => pkg.suite ?? plan.suite))
+    archives.push(await open(debianSources({ suite, mirror, keyring }), binaries));
+  if (headCriu) archives.push(await open(newerCriuSources(plan.options), headCriu.packages));
   const wanted = archives.flatMap(({ apt, sources }) => sources.map((source) => ({ apt, source })));
   // An archive may get a missing package back, so the step runs again whenever the lists are refreshed.
   const inputs = {
     wanted: wanted.map(({ source }) => JSON.stringify(source)),
     archives: await Promise.all(archives.map(async ({ apt }) => `${await apt.stamp} ${await apt.fetchedAtMs}`)),
   };
-  const result = await cache.result('sources', inputs, async (folder) => {
+  const result = await cache.result(stepName(context, 'sources'), inputs, async (folder) => {
     const lines: string[] = [];
     for (const [i, { apt, source }] of wanted.entries()) {
       notice(`${i + 1} of ${wanted.length}: ${source.name} ${source.version}`);
@@ -52,7 +53,7 @@ export async function collectSources(context: BuildContext, report: StepReport):
   context.sources = result.folder;
   const lines = (await readFile(path.join(result.folder, SOURCE_LIST), 'utf8')).split('\n');
   const names = lines.filter((line) => line.includes(MISSING)).map((line) => line.split(' ')[0]);
-  const list = shownPath(path.join(plan.out, 'sources', SOURCE_LIST), plan.cwd);
+  const list = shownPath(path.join(plan.out, OUTPUTS[plan.options.arch].sources, SOURCE_LIST), plan.cwd);
   if (names.length > 0)
     report.warn(
       `the archive lacks ${names.length} of ${wanted.length} source packages (${names.join(', ')}): ` +

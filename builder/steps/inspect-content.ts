@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { readElfNeeds } from '../formats/elf-needed.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 import type { Binary } from '../plan/addon-warnings.ts';
+import type { Arch } from '../plan/arch.ts';
 
 /** An ELF file is parsed in memory, so the libraries of a larger one are not checked. */
 const MAX_ELF_BYTES = 512 * 1024 * 1024;
@@ -10,7 +11,7 @@ const HEAD_BYTES = 20;
 /** These patterns match the hexadecimal form of a file's first bytes. */
 const APPLE_DOUBLE = /^00051607/;
 const ELF = /^7f454c46/;
-const ELF_X86_64 = /^7f454c460201.{24}3e00/;
+const NATIVE_ELF = { amd64: /^7f454c460201.{24}3e00/, i586: /^7f454c460101.{24}0300/ } as const;
 const MACH_O = /^c[ef]faedfe/;
 
 /** Whether macOS added this path to a directory or an archive, whatever its content is. */
@@ -22,6 +23,7 @@ export function isMacMetadataPath(file: string): boolean {
 export async function inspectContent(
   entry: TarEntry,
   open: () => Readable,
+  arch: Arch = 'amd64',
 ): Promise<Binary | 'mac metadata' | undefined> {
   const hasAppleName = /(^|\/)\._[^/]*$/.test(entry.path);
   const isExecutable = (entry.mode & 0o111) !== 0;
@@ -30,11 +32,11 @@ export async function inspectContent(
   let head = '';
   for await (const chunk of open() as AsyncIterable<Buffer>) {
     if (head.length < 2 * HEAD_BYTES) head += chunk.toString('hex', 0, HEAD_BYTES);
-    else if (!ELF_X86_64.test(head) || entry.size > MAX_ELF_BYTES) continue;
+    else if (!NATIVE_ELF[arch].test(head) || entry.size > MAX_ELF_BYTES) continue;
     chunks.push(chunk);
   }
   if (hasAppleName && APPLE_DOUBLE.test(head)) return 'mac metadata';
-  if (ELF_X86_64.test(head)) return entry.size > MAX_ELF_BYTES ? undefined : readElfNeeds(Buffer.concat(chunks));
+  if (NATIVE_ELF[arch].test(head)) return entry.size > MAX_ELF_BYTES ? undefined : readElfNeeds(Buffer.concat(chunks));
   // Firmware is often an ELF file for the device's own processor.
   return (ELF.test(head) || MACH_O.test(head)) && !entry.path.includes('lib/firmware/') ? 'foreign' : undefined;
 }

@@ -9,9 +9,10 @@ import { hashFile } from '../cache/hash-files.ts';
 import type { StepInputs } from '../cache/step-cache.ts';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
 import { checkKernelName, nameFromRelease, type KernelSource } from '../plan/kernel-sources.ts';
-import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
-import { type BuildContext, type KernelPart, made } from './build-context.ts';
+import { chooseModules, decodeModuleLists, type ModuleLists } from '../plan/module-choice.ts';
+import { type BuildContext, type KernelPart, made, stepName } from './build-context.ts';
 import { locateKernel } from './collect-kernel.ts';
+import { createMediaContext } from './create-media-context.ts';
 import { chosenModules, type ModuleFile, squashModules } from './pack-modules.ts';
 import { prepareKernel } from './prepare-kernels.ts';
 import { listModuleFiles } from './unpack-kernel.ts';
@@ -43,7 +44,9 @@ export async function makeKernelPart(
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
     recipe: 9,
   };
-  const made = await cache.result('kernel', inputs, (folder) => writeKernelPart(context, source, lists, folder));
+  const made = await cache.result(stepName(context, 'kernel'), inputs, (folder) =>
+    writeKernelPart(context, source, lists, folder),
+  );
   const metadata = JSON.parse(await readFile(path.join(made.folder, 'facts.json'), 'utf8')) as KernelMetadata;
   const name = source.name ?? checkKernelName(nameFromRelease(metadata.release, taken), source.path);
   return {
@@ -72,26 +75,19 @@ async function writeKernelPart(
 ): Promise<void> {
   const tools = made(context, 'tools');
   const scratch = path.join(folder, '.scratch');
-  const { plan, signal } = context;
+  const { plan } = context;
   const kernel = await prepareKernel(tools, source, path.join(scratch, 'kernel'), plan.options.compress);
   const choice =
     kernel.modules &&
     chooseModules(
       kernel.modules.index,
-      decodeModuleLists(await readFile(lists, 'utf8'), lists),
+      forArch(decodeModuleLists(await readFile(lists, 'utf8'), lists), source),
       plan.options['all-modules'],
     );
   const none: ReadonlySet<string> = new Set();
   const nodeFiles = await chosenModules(tools, kernel, choice?.node ?? none, path.join(scratch, 'node'));
   const initrdFiles = await chosenModules(tools, kernel, choice?.initrd ?? none, path.join(folder, 'initrd'));
-  const media = {
-    tools,
-    signed: made(context, 'signed'),
-    signal,
-    folder,
-    epoch: plan.list.epoch,
-    compress: plan.options.compress,
-  };
+  const media = createMediaContext(context, folder);
   if (kernel.licence) {
     const { of, file } = kernel.licence;
     nodeFiles.push({ path: `share/licenses/${of}/copyright`, source: file });
@@ -108,6 +104,11 @@ async function writeKernelPart(
   await writeFile(path.join(folder, 'facts.json'), JSON.stringify(metadata));
   await writeFile(path.join(folder, FILE_LIST), JSON.stringify(await Promise.all(nodeFiles.map(manifestEntry))));
   await rm(scratch, { recursive: true });
+}
+
+/** The oldest PCs have IDE ports that only pata_legacy drives. The initrd loads it if it finds no medium otherwise. */
+function forArch(lists: ModuleLists, { arch }: KernelSource): ModuleLists {
+  return arch === 'i586' ? { ...lists, never: lists.never.filter((name) => !name.includes('pata_legacy')) } : lists;
 }
 
 async function manifestEntry({ path: file, source }: ModuleFile): Promise<Omit<ManifestFile, 'from'>> {

@@ -56,14 +56,15 @@ function copyrightOf(name: string, packages: readonly UnpackedPackage[]): string
 }
 
 /** Returns the licence file of an npm package, or else its README. */
-function licenceFileOf(folder: string): string | undefined {
+export function licenceFileOf(folder: string): string | undefined {
   const names = readdirSync(folder);
   const found =
     names.find((name) => /^(licen[cs]e|copying)/i.test(name)) ?? names.find((name) => /^readme/i.test(name));
   return found && path.join(folder, found);
 }
 
-function addCommon(tree: RootTree, packages: readonly UnpackedPackage[]): void {
+/** Adds the licences that Debian's copyright files refer to, from the package base-files. */
+export function addCommon(tree: RootTree, packages: readonly UnpackedPackage[]): void {
   const base = packages.find((pkg) => pkg.name === 'base-files');
   if (!base) return;
   for (const entry of globSync(`${COMMON}/*`, { cwd: base.folder, withFileTypes: true })) {

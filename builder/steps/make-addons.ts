@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
 import type { StepReport } from '../progress/build-progress.ts';
-import { type BuildContext, made } from './build-context.ts';
+import { type BuildContext, made, stepName } from './build-context.ts';
 import { FILE_LIST } from './kernel-part.ts';
 import { packAddons } from './pack-addons.ts';
 import { addonIdentity, overlayIdentity } from './read-addons.ts';
@@ -33,7 +33,7 @@ export async function makeAddons(context: BuildContext, report: StepReport): Pro
     suite: plan.suite,
     recipe: 5,
   };
-  const result = await cache.result('addons', inputs, async (directory) => {
+  const result = await cache.result(stepName(context, 'addons'), inputs, async (directory) => {
     const out = path.join(directory, 'addons.squashfs');
     const packed = await packAddons(
       createMediaContext(context, directory),

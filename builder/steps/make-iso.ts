@@ -49,10 +49,13 @@ export interface MediumParts {
 /** Assembles the ISO's directory tree in the step's work directory and writes the image to `out`. */
 export async function makeIso(media: MediaContext, parts: MediumParts, out: string): Promise<void> {
   const tree = new TreeWriter(path.join(media.folder, 'iso'));
-  await addLoaders(media, tree, parts);
+  await addBiosLoader(media, tree, parts);
+  const uefi = media.arch !== 'i586';
+  if (uefi) await addUefiLoaders(media, tree, parts);
+  else await tree.text('plumpos/arch', 'i586\n');
   await addKernels(tree, parts.kernels);
   await addSystem(tree, parts);
-  await writeIso(media.tools, { tree: tree.root, out, volume: VOLUME, epoch: media.epoch, signal: media.signal });
+  await writeIso(media.tools, { tree: tree.root, out, volume: VOLUME, uefi, epoch: media.epoch, signal: media.signal });
 }
 
 /** Writes files of a medium with modes that do not depend on the umask. */
@@ -83,11 +86,14 @@ class TreeWriter {
   }
 }
 
-async function addLoaders(media: MediaContext, tree: TreeWriter, parts: MediumParts): Promise<void> {
+async function addBiosLoader(media: MediaContext, tree: TreeWriter, parts: MediumParts): Promise<void> {
   await tree.copy('isolinux/isolinux.bin', media.tools.path('usr/lib/ISOLINUX/isolinux.bin'));
   await tree.copy('isolinux/ldlinux.c32', media.tools.path('usr/lib/syslinux/modules/bios/ldlinux.c32'));
   await tree.text('isolinux/isolinux.cfg', renderMenu('isolinux', parts.menu));
   await tree.text('isolinux/boot.msg', renderMenu('isolinuxText', parts.menu));
+}
+
+async function addUefiLoaders(media: MediaContext, tree: TreeWriter, parts: MediumParts): Promise<void> {
   await tree.text('boot/grub/grub.cfg', renderMenu('grub', parts.menu));
   // Debian's signed GRUB for CDs searches for this file if there is no configuration next to it.
   await tree.text('.disk/info', `PlumpOS ${parts.menu.version} ${parts.id}\n`);
@@ -104,7 +110,7 @@ function idFile(id: string): string {
 
 async function efiLoaders({ tools, signed, folder }: MediaContext, { id, secureBoot }: MediumParts) {
   const find = [`search --no-floppy --set=root --file /${idFile(id)}`, 'set prefix=($root)/boot/grub'];
-  if (secureBoot) {
+  if (secureBoot && signed) {
     const menu = path.join(folder, 'find-medium.cfg');
     await writeFile(menu, [...find, 'source $prefix/grub.cfg', ''].join('\n'));
     const chain = SECURE_BOOT_CHAIN.map((loader) => ({ path: loader.path, source: signed.path(loader.source) }));

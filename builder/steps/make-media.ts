@@ -8,9 +8,10 @@ import { hashFolder } from '../cache/hash-files.ts';
 import { readOrCreateKey } from '../host/cluster-key.ts';
 import { run } from '../host/exec.ts';
 import { passwordHash } from '../host/password-hash.ts';
+import { OUTPUTS } from '../plan/arch.ts';
 import { makeBootMenu } from '../plan/boot-menu.ts';
 import type { StepReport } from '../progress/build-progress.ts';
-import { type BuildContext, made } from './build-context.ts';
+import { type BuildContext, made, stepName } from './build-context.ts';
 import { findBusybox } from './find-busybox.ts';
 import { makeInitrd } from './make-initrd.ts';
 import { makeIso, type MediumKernel, type MediumParts } from './make-iso.ts';
@@ -29,7 +30,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     addons: context.addons === undefined ? '' : path.basename(path.dirname(context.addons)),
     initrd: await hashFolder(path.join(plan.root, 'rootfs/initrd')),
     menus: await hashFolder(path.join(plan.root, 'rootfs/boot')),
-    tools: [made(context, 'tools').root.slice(-16), made(context, 'signed').root.slice(-16)],
+    tools: [made(context, 'tools').root.slice(-16), context.signed?.root.slice(-16) ?? ''],
     list: plan.addons.list,
     version: VERSION,
     key: key?.code ?? '',
@@ -42,8 +43,8 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
-  const head = path.basename(path.dirname(made(context, 'head')));
-  const result = await cache.result('media', { ...inputs, head }, (directory) =>
+  const head = path.basename(path.dirname(context.head ?? ''));
+  const result = await cache.result(stepName(context, 'media'), { ...inputs, head }, (directory) =>
     writeMedia(context, key?.code, directory),
   );
   context.media = result.folder;
@@ -53,6 +54,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
 async function writeMedia(context: BuildContext, code: string | undefined, directory: string): Promise<void> {
   const { plan, work } = context;
   const id = made(context, 'identity').slice(0, 16);
+  const names = OUTPUTS[plan.options.arch];
   const shell = await rootShell(context, code);
   const kernels = await Promise.all(made(context, 'kernels').map((kernel) => mediumKernel(context, kernel, id)));
   const parts: MediumParts = {
@@ -63,6 +65,7 @@ async function writeMedia(context: BuildContext, code: string | undefined, direc
       kernels,
       addons: context.addons !== undefined,
       cpuLevel: plan.options['cpu-level'],
+      arch: plan.options.arch,
     }),
     kernels,
     root: made(context, 'root'),
@@ -73,12 +76,12 @@ async function writeMedia(context: BuildContext, code: string | undefined, direc
   };
   const media = createMediaContext(context, path.join(work, 'media'));
   await mkdir(media.folder, { recursive: true });
-  await makeIso(media, parts, path.join(directory, 'plumpos.iso'));
-  await makePxe(media, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(directory, 'pxe'));
-  await copyFile(made(context, 'head'), path.join(directory, 'head.tar.zst'));
+  await makeIso(media, parts, path.join(directory, names.iso));
+  await makePxe(media, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(directory, names.pxe));
+  if (context.head !== undefined) await copyFile(context.head, path.join(directory, 'head.tar.zst'));
   // A TFTP server reads as an unprivileged user. An ISO that contains the cluster secret must stay private.
   await run('chmod', ['-R', 'u=rwX,go=rX', path.join(directory, 'pxe')]);
-  await chmod(path.join(directory, 'plumpos.iso'), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);
+  await chmod(path.join(directory, names.iso), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);
   await writeRecords(context, parts, path.join(media.folder, 'iso'), directory);
 }
 
@@ -98,7 +101,11 @@ function pxeConfig(context: BuildContext, image: string, code: string | undefine
 async function rootShell(context: BuildContext, code = ''): Promise<string | undefined> {
   const { 'debug-image': open, 'console-password': password } = context.plan.options;
   if (password === undefined) return open ? 'open' : undefined;
-  return passwordHash(findBusybox(made(context, 'packages')), password, code);
+  return passwordHash(busyboxOf(context), password, code);
+}
+
+function busyboxOf(context: BuildContext): string {
+  return context.compiled?.busybox ?? findBusybox(made(context, 'packages'));
 }
 
 async function mediumKernel(
@@ -111,7 +118,7 @@ async function mediumKernel(
   const bytes = await makeInitrd({
     name: kernel.name,
     image: id,
-    busybox: findBusybox(made(context, 'packages')),
+    busybox: busyboxOf(context),
     files: path.join(plan.root, 'rootfs/initrd'),
     modules: kernel.initrdModules,
     release: kernel.release,

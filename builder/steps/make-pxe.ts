@@ -2,6 +2,7 @@
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type CpioEntry, writeCpio } from '../formats/cpio.ts';
+import type { Tools } from '../host/tool-tree.ts';
 import { renderMenu } from '../render/menus.ts';
 import type { MediumKernel, MediumParts } from './make-iso.ts';
 import type { MediaContext } from './media-context.ts';
@@ -11,7 +12,13 @@ const LOADERS = {
   'pxelinux.0': 'usr/lib/PXELINUX/pxelinux.0',
   'ldlinux.c32': 'usr/lib/syslinux/modules/bios/ldlinux.c32',
   'undionly.kpxe': 'usr/lib/ipxe/undionly.kpxe',
+} as const;
+
+/** Only the 64-bit image has these: iPXE for UEFI, and the modules with which pxelinux chooses an image by CPU. */
+const AMD64_LOADERS = {
   'snponly.efi': 'usr/lib/ipxe/snponly.efi',
+  'ifcpu64.c32': 'usr/lib/syslinux/modules/bios/ifcpu64.c32',
+  'libcom32.c32': 'usr/lib/syslinux/modules/bios/libcom32.c32',
 } as const;
 
 const SIGNED_LOADERS = {
@@ -29,11 +36,16 @@ export async function makePxe(media: MediaContext, parts: MediumParts, out: stri
     await mkdir(path.dirname(target), { recursive: true });
     return target;
   };
-  for (const [file, source] of Object.entries(LOADERS)) await copyFile(media.tools.path(source), await place(file));
-  for (const [file, source] of Object.entries(SIGNED_LOADERS))
-    await copyFile(media.signed.path(source), await place(file));
+  const copyLoaders = async (tools: Tools, loaders: Readonly<Record<string, string>>) => {
+    for (const [file, source] of Object.entries(loaders)) await copyFile(tools.path(source), await place(file));
+  };
+  await copyLoaders(media.tools, LOADERS);
+  if (media.signed) await copyLoaders(media.signed, SIGNED_LOADERS);
+  if (parts.menu.is64Bit) {
+    await copyLoaders(media.tools, AMD64_LOADERS);
+    await writeFile(await place('grub/grub.cfg'), renderMenu('grubNet', parts.menu));
+  }
   await writeFile(await place('pxelinux.cfg/default'), renderMenu('pxelinux', parts.menu));
-  await writeFile(await place('grub/grub.cfg'), renderMenu('grubNet', parts.menu));
   await writeFile(await place('plumpos.ipxe'), renderMenu('ipxe', parts.menu));
   await writeFile(await place('dnsmasq.conf.example'), renderMenu('dnsmasq', parts.menu));
   for (const kernel of parts.kernels) {

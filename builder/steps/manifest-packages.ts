@@ -13,6 +13,25 @@ import { debianPackage, loaderPackages, npmPackages } from './source-packages.ts
 /** Returns every package that contributes a file: Debian and npm packages, kernels, add-ons and PlumpOS itself. */
 export async function allPackages(context: BuildContext, parts: MediumParts): Promise<ManifestPackage[]> {
   const { plan } = context;
+  return [
+    {
+      name: 'plumpos',
+      version: parts.menu.version,
+      kind: 'plumpos',
+      source: '',
+      sourceVersion: '',
+      license: 'GPL-2.0-or-later',
+      hash: '',
+    },
+    ...(context.compiled?.packages ?? (await amd64Packages(context))),
+    ...(await Promise.all(
+      plan.addons.tarballs.map(async (addon) => addonPackage(addon.file, await hashFile(addon.path))),
+    )),
+  ];
+}
+
+async function amd64Packages(context: BuildContext): Promise<ManifestPackage[]> {
+  const { plan } = context;
   const apt = made(context, 'apt');
   const owners = new Set(
     made(context, 'tree')
@@ -25,23 +44,11 @@ export async function allPackages(context: BuildContext, parts: MediumParts): Pr
   const { name, version, license = 'MIT' } = JSON.parse(node) as { name: string; version: string; license?: string };
   const npm = [{ name, version, license, folder }, ...(await bundledPackages(made(context, 'bundle')))];
   return [
-    {
-      name: 'plumpos',
-      version: parts.menu.version,
-      kind: 'plumpos',
-      source: '',
-      sourceVersion: '',
-      license: 'GPL-2.0-or-later',
-      hash: '',
-    },
     ...(await Promise.all(debian.map((pkg) => debianPackage(pkg.name, pkg.version, pkg.hash, pkg.deb)))),
     ...(await loaderPackages(apt, made(context, 'tools').packages, shippedTools(made(context, 'tools')))),
     ...(await loaderPackages(apt, made(context, 'signed').packages, SIGNED_LOADERS)),
     ...(await Promise.all(made(context, 'kernels').map(kernelPackage))),
     ...(await npmPackages(plan.root, npm)),
-    ...(await Promise.all(
-      plan.addons.tarballs.map(async (addon) => addonPackage(addon.file, await hashFile(addon.path))),
-    )),
   ];
 }
 
@@ -49,8 +56,13 @@ export async function allPackages(context: BuildContext, parts: MediumParts): Pr
 export async function kernelPackage(kernel: KernelPart): Promise<ManifestPackage> {
   if (kernel.form === 'stock' || kernel.form === 'deb') {
     const [, name = '', version = ''] = /(linux-image-[^_]+)_([^_]+)_/.exec(path.basename(kernel.source)) ?? [];
-    const hash = `SHA256:${await hashFile(kernel.source)}`;
-    if (name !== '') return await debianPackage(name, decodeURIComponent(version), hash, kernel.source);
+    if (name !== '')
+      return await debianPackage(
+        name,
+        decodeURIComponent(version),
+        `SHA256:${await hashFile(kernel.source)}`,
+        kernel.source,
+      );
   }
   const hash = `SHA256:${await hashFile(kernel.image)}`;
   return {

@@ -28,15 +28,15 @@ export interface PackedAddons {
  * @throws PlumpError PLUMP_PACKAGE for an unusable tarball or a conflict.
  */
 export async function packAddons(
-  media: Pick<MediaContext, 'tools' | 'epoch' | 'compress' | 'signal'>,
+  media: Pick<MediaContext, 'tools' | 'epoch' | 'compress' | 'signal' | 'arch'>,
   addons: Addons,
   base: BaseSystem,
   out: string,
 ): Promise<PackedAddons> {
   const budget = new AddonBudget();
   const layers: AddonLayer[] = [];
-  for (const addon of addons.tarballs) layers.push(await readAddon(media.tools, addon, budget));
-  if (addons.overlay !== undefined) layers.push(await readOverlay(addons.overlay, media.epoch, budget));
+  for (const addon of addons.tarballs) layers.push(await readAddon(media.tools, addon, budget, media.arch));
+  if (addons.overlay !== undefined) layers.push(await readOverlay(addons.overlay, media.epoch, budget, media.arch));
   const owners = resolveOwners(base.paths, layers);
   const owningEntry = (file: string) => {
     const owner = owners.get(file);
@@ -72,7 +72,7 @@ export async function packAddons(
     }
   };
   if (owners.size > 0) await squashTar(media.tools, write, out, media);
-  return { files, warnings: addonWarnings(base.paths, layers, owners, base.suite) };
+  return { files, warnings: addonWarnings(base.paths, layers, owners, base.suite, media.arch) };
 }
 
 /** Only two directories of the base system have a mode other than 0755. */

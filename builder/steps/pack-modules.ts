@@ -26,7 +26,7 @@ export interface ModuleFile {
  * Copies the selected modules below `root`, decompresses them (which keeps their signatures), verifies that they match
  * the kernel, and indexes them.
  * @returns all files below lib/modules, sorted.
- * @throws PlumpError PLUMP_KERNEL if a module is invalid, is 32-bit, or was built for another release.
+ * @throws PlumpError PLUMP_KERNEL if a module is invalid, or was built for another architecture or release.
  */
 export async function chosenModules(
   tools: Tools,
@@ -88,8 +88,8 @@ async function checkModule(file: string, kernel: PreparedKernel): Promise<void> 
   const problem =
     info === undefined
       ? 'is damaged or not a kernel module'
-      : !info.is64
-        ? 'is a 32-bit module'
+      : info.is64 !== kernel.is64
+        ? `is a ${info.is64 ? 64 : 32}-bit module`
         : info.release !== kernel.release
           ? `was built for ${info.release} (vermagic '${info.vermagic}')`
           : undefined;

@@ -9,6 +9,7 @@ import { embeddedConfig, type KernelConfig, payloadFormat, unpackPayload } from 
 import type { ModuleIndex } from '../formats/modules-files.ts';
 import { depmod } from '../host/depmod.ts';
 import type { Tools } from '../host/tool-tree.ts';
+import { findingsForI586 } from '../plan/i586-kernel-checks.ts';
 import { checkBuiltInRoot, checkDecompressors, type RootCompression } from '../plan/kernel-boot-checks.ts';
 import type { KernelForm, KernelSource } from '../plan/kernel-sources.ts';
 import { type CollectedKernel, collectKernel } from './collect-kernel.ts';
@@ -20,6 +21,7 @@ export interface PreparedKernel {
   readonly source: string;
   readonly name: string | undefined;
   readonly release: string;
+  readonly is64: boolean;
   /** The path of the bzImage. */
   readonly image: string;
   /** The directory that contains lib/modules/RELEASE, and the index of those modules. Undefined if there are none. */
@@ -71,11 +73,12 @@ export async function inspectKernel(
     source: source.path,
     name: source.name,
     release,
+    is64: header.is64,
     image,
     modules,
     config,
     licence,
-    findings,
+    findings: source.arch === 'i586' ? findingsForI586(findings, config) : findings,
   };
 }
 

@@ -1,9 +1,10 @@
 // The last build step, which copies the results from the cache to the output directory.
 import { constants, existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtemp, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { lock } from '../cache/lock.ts';
-import { STAGING_PREFIX, CHECKSUM_FILE } from '../host/own-output.ts';
+import { STAGING_PREFIX } from '../host/own-output.ts';
+import { type Arch, OUTPUTS } from '../plan/arch.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 
@@ -18,9 +19,9 @@ export async function publish(context: BuildContext, report: StepReport): Promis
     const changed = !(await isPublished(media, plan.out));
     const parts = [
       ...(changed ? [{ from: media, under: '' }] : []),
-      ...(context.sources === undefined ? [] : [{ from: context.sources, under: 'sources' }]),
+      ...(context.sources === undefined ? [] : [{ from: context.sources, under: OUTPUTS[plan.options.arch].sources }]),
     ];
-    if (parts.length > 0) await replaceAll(parts, plan.out, signal);
+    if (parts.length > 0) await replaceAll(parts, plan.out, plan.options.arch, signal);
     return changed ? 'a new image' : undefined;
   } catch (error) {
     // If this build created the output directory, remove it again.
@@ -35,7 +36,7 @@ interface Part {
   readonly under: string;
 }
 
-async function replaceAll(parts: readonly Part[], out: string, signal: AbortSignal): Promise<void> {
+async function replaceAll(parts: readonly Part[], out: string, arch: Arch, signal: AbortSignal): Promise<void> {
   for (const name of await readdir(out))
     if (name.startsWith(STAGING_PREFIX)) await rm(path.join(out, name), { recursive: true });
   const staging = await mkdtemp(path.join(out, STAGING_PREFIX));
@@ -44,15 +45,28 @@ async function replaceAll(parts: readonly Part[], out: string, signal: AbortSign
     for (const { from, under } of parts) await cp(from, path.join(staging, under), options);
     signal.throwIfAborted();
     // Rename the checksum file last. Until then, the old and the staged one together list every file of a build.
-    const names = (await readdir(staging)).toSorted(
-      (a, b) => Number(a === CHECKSUM_FILE) - Number(b === CHECKSUM_FILE),
-    );
+    const { checksums, pxe } = OUTPUTS[arch];
+    const names = (await readdir(staging))
+      .map((name) => (name === 'pxe' ? pxe : name))
+      .toSorted((a, b) => Number(a === checksums) - Number(b === checksums));
     for (const name of names) {
+      if (name === pxe) await prepareTftpRoot(arch, staging, out);
       await rm(path.join(out, name), { recursive: true, force: true });
       await rename(path.join(staging, name), path.join(out, name));
     }
   } finally {
     await rm(staging, { recursive: true, force: true });
+  }
+}
+
+/** The TFTP root of the 32-bit image is inside that of the 64-bit image, and each build must keep the other's files. */
+async function prepareTftpRoot(arch: Arch, staging: string, out: string): Promise<void> {
+  const [outer, inner] = [path.join(out, OUTPUTS.amd64.pxe), path.join(out, OUTPUTS.i586.pxe)];
+  if (arch === 'amd64') {
+    if (existsSync(inner)) await rename(inner, path.join(staging, OUTPUTS.i586.pxe));
+  } else if (!existsSync(outer)) {
+    await mkdir(outer);
+    await chmod(outer, 0o755);
   }
 }
 

@@ -14,6 +14,7 @@ import type { AddonSource } from '../plan/addon-sources.ts';
 import type { Binary, InspectedLayer } from '../plan/addon-warnings.ts';
 import { UsrMerger } from '../plan/merged-usr.ts';
 import { inspectContent, isMacMetadataPath } from './inspect-content.ts';
+import type { Arch } from '../plan/arch.ts';
 
 /** A layer whose source can be read again for the content of its files. */
 export interface AddonLayer extends InspectedLayer {
@@ -31,16 +32,22 @@ export async function readAddon(
   tools: Pick<Tools, 'command'>,
   addon: AddonSource,
   budget = new AddonBudget(),
+  arch: Arch = 'amd64',
 ): Promise<AddonLayer> {
   const where = `${addon.where}: ${addon.file}`;
   if (addon.sha256 !== undefined) await checkHash(addon, addon.sha256);
-  const layer = await readLayer(() => readTar(openTarball(tools, addon.path), where), where, budget);
+  const layer = await readLayer(() => readTar(openTarball(tools, addon.path), where), where, budget, arch);
   return { ...layer, from: addon.file, replace: addon.replace };
 }
 
 /** Reads the overlay directory. Its files belong to root and may replace any other file. */
-export async function readOverlay(directory: string, epoch: number, budget = new AddonBudget()): Promise<AddonLayer> {
-  const layer = await readLayer(() => walkOverlay(directory, '', epoch), `overlay ${directory}`, budget);
+export async function readOverlay(
+  directory: string,
+  epoch: number,
+  budget = new AddonBudget(),
+  arch: Arch = 'amd64',
+): Promise<AddonLayer> {
+  const layer = await readLayer(() => walkOverlay(directory, '', epoch), `overlay ${directory}`, budget, arch);
   return { ...layer, from: 'overlay', replace: true };
 }
 
@@ -48,6 +55,7 @@ async function readLayer(
   open: () => AsyncIterable<TarItem>,
   where: string,
   budget: AddonBudget,
+  arch: Arch,
 ): Promise<Omit<AddonLayer, 'from' | 'replace'>> {
   const merger = new UsrMerger(where);
   const binaries = new Map<TarEntry, Binary>();
@@ -57,7 +65,7 @@ async function readLayer(
   for await (const item of open()) {
     const { path: file, kind, target = '' } = item.entry;
     budget.add(item.entry, where);
-    const content = await inspectContent(item.entry, () => item.content());
+    const content = await inspectContent(item.entry, () => item.content(), arch);
     if (content === 'mac metadata' || isMacMetadataPath(file) || (kind === 'hardlink' && macMetadata.has(target))) {
       macMetadata.add(file);
       results.push(undefined);

@@ -6,7 +6,7 @@ import type { TarWriter } from '../formats/tar-writer.ts';
 import { packTree } from '../host/pack-tree.ts';
 import { SQUASHFS_RECIPE, squashTar } from '../host/squashfs.ts';
 import type { RootTree } from '../plan/root-tree.ts';
-import { type BuildContext, made } from './build-context.ts';
+import { type BuildContext, made, stepName } from './build-context.ts';
 
 export async function squashRoot(context: BuildContext): Promise<string | undefined> {
   const { plan, cache, signal } = context;
@@ -19,10 +19,10 @@ export async function squashRoot(context: BuildContext): Promise<string | undefi
     tools: made(context, 'tools').root.slice(-16),
     ...(await hashByOwner(tree)),
   };
-  const result = await cache.result('root', inputs, async (directory) => {
+  const result = await cache.result(stepName(context, 'root'), inputs, async (directory) => {
     const out = path.join(directory, 'root.squashfs');
     const write = (tar: TarWriter) => packTree(tar, tree, plan.list.epoch);
-    await squashTar(made(context, 'tools'), write, out, { ...format, signal });
+    await squashTar(made(context, 'tools'), write, out, { ...format, signal, arch: plan.options.arch });
   });
   context.root = path.join(result.folder, 'root.squashfs');
   return result.why;

@@ -2,8 +2,9 @@
 import { globSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { MIN_RAM_MB, type Manifest, type ManifestFile } from '#runtime/model/manifest.ts';
+import type { Manifest, ManifestFile } from '#runtime/model/manifest.ts';
 import { hashFile } from '../cache/hash-files.ts';
+import { MIN_RAM_BY_ARCH, OUTPUTS } from '../plan/arch.ts';
 import { renderSbom } from '../render/sbom.ts';
 import { type BuildContext, made } from './build-context.ts';
 import type { MediumParts } from './make-iso.ts';
@@ -20,26 +21,29 @@ export async function writeRecords(
   directory: string,
 ): Promise<void> {
   const { plan } = context;
+  const { arch } = plan.options;
+  const names = OUTPUTS[arch];
   const manifest: Manifest = {
     format: 1,
     image: parts.id,
     version: parts.menu.version,
+    ...(arch === 'amd64' ? {} : { arch }),
     suite: plan.suite,
     epoch: plan.list.epoch,
     secureBoot: parts.secureBoot,
     kernels: made(context, 'kernels').map(({ name, release, form }) => ({ name, release, form })),
-    sizes: await partSizes(parts, path.join(directory, 'plumpos.iso')),
-    minimumRamMB: MIN_RAM_MB,
+    sizes: await partSizes(parts, path.join(directory, names.iso)),
+    minimumRamMB: MIN_RAM_BY_ARCH[arch],
     packages: await allPackages(context, parts),
     ...(await headCriuRecord(context)),
     files: [
       ...(await nodeFiles(context)),
-      ...(await mediumFiles(tree, path.join(directory, 'plumpos.iso'), context)),
+      ...(await mediumFiles(tree, path.join(directory, names.iso), context)),
     ].toSorted(byPath),
   };
-  await writeFile(path.join(directory, 'manifest.json'), `${JSON.stringify(manifest, null, 1)}\n`);
-  await writeFile(path.join(directory, 'sbom.spdx.json'), renderSbom(manifest));
-  await writeFile(path.join(directory, 'SHA256SUMS'), await checksums(directory));
+  await writeFile(path.join(directory, names.manifest), `${JSON.stringify(manifest, null, 1)}\n`);
+  await writeFile(path.join(directory, names.sbom), renderSbom(manifest));
+  await writeFile(path.join(directory, names.checksums), await checksums(directory));
 }
 
 async function headCriuRecord({ newerCriu }: BuildContext): Promise<Pick<Manifest, 'headCriu'>> {
@@ -67,7 +71,7 @@ async function partSizes(parts: MediumParts, iso: string): Promise<Record<string
 /** Returns the checksums in the format that `sha256sum --check` reads. */
 async function checksums(directory: string): Promise<string> {
   const names = globSync('**/*', { cwd: directory, withFileTypes: true })
-    .filter((entry) => entry.isFile() && entry.name !== 'SHA256SUMS')
+    .filter((entry) => entry.isFile())
     .map((entry) => path.relative(directory, path.join(entry.parentPath, entry.name)))
     .toSorted();
   const lines = await Promise.all(

@@ -15,6 +15,8 @@ export interface ManifestPackage {
   readonly kind: 'debian' | 'npm' | 'plumpos' | 'kernel' | 'addon';
   /** Debian's architecture where it is not amd64. */
   readonly architecture?: string;
+  /** The Debian suite, where it is not that of the image. */
+  readonly suite?: string;
   /** Debian's source package and its version, where they are called otherwise. */
   readonly source: string;
   readonly sourceVersion: string;
@@ -31,6 +33,8 @@ export interface Manifest {
   readonly format: 1;
   readonly image: string;
   readonly version: string;
+  /** Present in the manifest of the 32-bit image. */
+  readonly arch?: 'i586';
   readonly suite: string;
   /** SOURCE_DATE_EPOCH of the build. */
   readonly epoch: number;
@@ -38,7 +42,7 @@ export interface Manifest {
   readonly kernels: readonly { readonly name: string; readonly release: string; readonly form: string }[];
   /** Bytes by part of the ISO. */
   readonly sizes: Readonly<Record<string, number>>;
-  readonly minimumRamMB: typeof MIN_RAM_MB;
+  readonly minimumRamMB: { readonly cd: number; readonly pxe: number; readonly uefi?: number };
   readonly packages: readonly ManifestPackage[];
   /** The packages of the newer CRIU, which are in head.tar.zst but not on the media. */
   readonly headCriu?: { readonly suite: string; readonly packages: readonly ManifestPackage[] };

@@ -54,9 +54,10 @@ test('a PC with too little RAM says so and stops', async (t) => {
   });
 });
 
-test('a PC without a 64-bit CPU says so, and the boot reports the message', async (t) => {
-  await withBoot(t, { cpu: 'pentium3' }, async ({ boot: { watch } }) => {
+test('a PC without a 64-bit CPU says so and names the 32-bit image', async (t) => {
+  await withBoot(t, { cpu: 'pentium3' }, async ({ boot: { vm, watch } }) => {
     const message = 'This kernel requires an x86-64 CPU, but only detected an i686 CPU.';
     await t.throwsAsync(watch.until('ready', late()), { message });
+    await screenWith(vm, /A 32-bit PC needs plumpos-i586\.iso[^]*requires an x86-64 CPU/);
   });
 });

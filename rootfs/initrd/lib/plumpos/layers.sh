@@ -6,6 +6,16 @@
 MIN_KB=74000
 # The RAM that a node needs to run well, in addition to the copy of its root.
 RESERVE_KB=160000
+NEEDS='PlumpOS needs a machine with at least 144 MB (240 MB when it starts by network).'
+NETWORK_NEEDS='PlumpOS needs 240 MB when it starts by network (192 MB with plumpos.root=), 144 MB from CD or stick.'
+
+# The figures of the 32-bit image are MIN_RAM_BY_ARCH in builder/plan/arch.ts.
+use_32_bit_limits() {
+	MIN_KB=28000
+	RESERVE_KB=64000
+	NEEDS='The 32-bit PlumpOS needs a machine with at least 48 MB (64 MB when it starts by network).'
+	NETWORK_NEEDS=$NEEDS
+}
 
 memory_kb() {
 	while read -r name kb _; do [ "$name" = "$1:" ] && echo "$kb" && return; done </proc/meminfo
@@ -15,14 +25,12 @@ check_memory() {
 	# If the initrds do not fit into RAM, the kernel continues with what it could unpack. Its message depends on
 	# CONFIG_BLK_DEV_RAM (see init/initramfs.c).
 	if dmesg | grep -Eq '(Initramfs unpacking failed: |rootfs image is not initramfs \()write error'; then
-		fail 'this machine has too little RAM for what its boot loader brought' \
-			'PlumpOS needs 240 MB when it starts by network (192 MB with plumpos.root=), 144 MB from CD or stick.'
+		fail 'this machine has too little RAM for what its boot loader brought' "$NETWORK_NEEDS"
 	fi
 	loaded=$(du -sk /medium)
 	kb=$(($(memory_kb MemTotal) - ${loaded%%[!0-9]*}))
 	[ $kb -ge $MIN_KB ] && return
-	fail "this machine has too little RAM: $((kb / 1024)) MB are left beside the kernel" \
-		"PlumpOS needs a machine with at least 144 MB (240 MB when it starts by network)."
+	fail "this machine has too little RAM: $((kb / 1024)) MB are left beside the kernel" "$NEEDS"
 }
 
 # The image's configuration contains the cluster secret, so only root may read the copy.

@@ -36,6 +36,8 @@ find_medium() {
 		[ $((tries % 8)) = 0 ] && coldplug
 		for drive in $(drives); do is_ours "$drive" && medium=$drive && return; done
 		[ $tries = 20 ] && say 'PlumpOS looks for the CD or USB stick it was started from ...'
+		# Only the 32-bit image has this driver. It claims the standard IDE ports, so every other driver gets a turn first.
+		[ $tries = 40 ] && modprobe -q pata_legacy 2>/dev/null
 		tries=$((tries + 1))
 		sleep 0.25
 	done

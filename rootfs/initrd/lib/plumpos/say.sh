@@ -1,4 +1,4 @@
-# Reads kernel arguments, and writes boot messages to the consoles and the kernel log.
+# Reads the kernel's arguments and architecture, and writes boot messages to the consoles and the kernel log.
 
 # argument NAME: prints the value of the last NAME=VALUE on the kernel command line.
 argument() {
@@ -7,6 +7,10 @@ argument() {
 	done
 	echo "$found"
 	unset found
+}
+
+is_32_bit() {
+	[ "$(uname -m)" != x86_64 ]
 }
 
 consoles() {

@@ -46,3 +46,15 @@ test('a build refuses to overwrite a file or directory that no build created', (
   refused({ 'sources/main.c': '' }, 'sources', true);
   refused({ ...OURS, 'sources/list': 'eggs\n' }, 'sources', true);
 });
+
+test("the two images share an output directory, and neither overwrites the user's files", (t) => {
+  const inner = 'pxe/plumpos-i586/root.cpio';
+  const other = { 'plumpos-i586.iso': '', [inner]: '', 'SHA256SUMS-i586': `01  ${inner}\n23  plumpos-i586.iso\n` };
+  for (const files of [OURS, other, { ...OURS, ...other }])
+    for (const arch of ['amd64', 'i586'] as const)
+      t.notThrows(() => checkOutputDirectory(directoryWith(t, files), false, arch));
+  for (const mine of ['plumpos-i586.iso', 'pxe/plumpos-i586/notes'])
+    t.throws(() => checkOutputDirectory(directoryWith(t, { ...OURS, [mine]: '' }), false, 'i586'), {
+      message: new RegExp(`${mine} was not made by a build`),
+    });
+});

@@ -137,3 +137,13 @@ test.serial('the cache key changes with every file that belongs to the kernel', 
   }
   t.is(keys.size, 4);
 });
+
+test('the 32-bit image takes a 32-bit kernel, warns if it needs a 686, and refuses a 64-bit one', async (t) => {
+  const inspect32 = (cwd: string) =>
+    inspectKernel(tools, findKernels(['k'], cwd, 'i586')[0] as KernelSource, path.join(cwd, 'scratch'));
+  const kernel = await inspect32(prepare(t, 'echo CONFIG_X86_CMOV=y >>k/config', bzImage({ is64: false })));
+  const warnings = kernel.findings.map(({ feature, text }) => `${feature}: ${text}`).join('\n');
+  t.regex(warnings, /^CPU: it does not start on a Pentium.*CONFIG_X86_CMOV/m);
+  t.notRegex(warnings, /moving jobs|Secure Boot/);
+  await t.throwsAsync(inspect32(prepare(t, ':')), { code: 'PLUMP_KERNEL', message: /is a 64-bit kernel/ });
+});

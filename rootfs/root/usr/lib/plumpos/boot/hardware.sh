@@ -15,7 +15,29 @@ coldplug() {
 load_drivers() {
 	modprobe -a -q button evdev virtio_console 2>/dev/null
 	coldplug
+	if is_32_bit; then load_isa_nics; fi
 }
+
+has_nic() {
+	for nic in /sys/class/net/eth*; do [ -e "$nic" ] && return; done
+	return 1
+}
+
+# ISA cards have no modalias. A driver is loaded if a kernel argument such as ne.io=0x300 names it. Without any NIC,
+# the drivers are tried in turn. That is the last resort, because a probe can hang another card at the same port.
+load_isa_nics() {
+	drivers='3c509 3c515 smc-ultra ne smc9194 wd lance cs89x0'
+	for driver in $drivers; do
+		if [ -n "$(argument "$driver.io")" ]; then modprobe -q "$driver"; fi
+	done
+	# A virtio NIC appears only after the driver of its bus has loaded.
+	has_nic || coldplug
+	for driver in $drivers; do has_nic || modprobe -q "$driver"; done
+	# These drivers need the port of a card that has no Plug and Play.
+	for port in 0x300 0x280 0x320 0x340 0x360 0x240; do
+		for driver in smc-ultra wd ne lance; do has_nic || modprobe -q "$driver" io=$port; done
+	done
+} 2>/dev/null
 
 # Adds zram swap of half the RAM size on machines below 512 MB. MemTotal excludes what the kernel has reserved.
 # rc runs this in the background, because mkswap needs random numbers, which come late without a hardware source.
