@@ -36,6 +36,7 @@ const JOBS = runtime(
 );
 const BALANCE = runtime('balance/', 'settings/', 'home/', 'agent/', 'commands/', 'client/');
 const NETWORK = runtime('nic/', 'discovery/', 'overlay/', 'membership/', 'agent/');
+const I586 = [...BOOT, ...runtime('engine/')];
 const LAB = builder('lab/', 'commands/lab');
 
 const part = (name: string, kind: Kind, summary: string, ...covers: string[]): Part => ({
@@ -83,6 +84,8 @@ export const FULL_PARTS: readonly Part[] = [
   part('cpus', 'cluster', 'migration between unlike CPUs', ...JOBS),
   part('old-head', 'cluster', 'a Debian 12 head with Debian 13 nodes', ...JOBS, 'rootfs/', 'builder/steps/'),
   part('old-nodes', 'cluster', 'a Debian 13 head with Debian 12 nodes', ...JOBS, 'rootfs/', ...BUILD),
+  part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster', ...JOBS, ...NETWORK, ...I586),
+  part('i586-boot', 'boot', 'the 32-bit image with little RAM, ISA cards, USB and pxelinux', ...BUILD, ...I586),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', ...BALANCE),
   part('hpc', 'cluster', 'masks, locks and /run/hpc', ...BALANCE, ...runtime('hpc/')),
   part('spread', 'cluster', 'prove, unequal members, a node that joins', ...BALANCE),
@@ -108,5 +111,10 @@ export function chooseParts(names: readonly string[]): readonly Part[] {
 export function stageOfPart(chosen: Part, env: Readonly<Record<string, string | undefined>>): Stage {
   const seed = chosen.kind === 'fuzz' ? { PLUMPOS_SEED: env['PLUMPOS_SEED'] ?? `${randomInt(2 ** 32)}` } : {};
   const suite = { kind: chosen.kind, globs: globsOfPart(chosen), env: seed };
-  return { name: chosen.name, budgetMinutes: PART_BUDGET_MINUTES, lanes: [[suite]] };
+  return {
+    name: chosen.name,
+    budgetMinutes: PART_BUDGET_MINUTES,
+    needs32BitImage: chosen.name.startsWith('i586'),
+    lanes: [[suite]],
+  };
 }

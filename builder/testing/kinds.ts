@@ -35,5 +35,7 @@ export interface Suite {
 export interface Stage {
   readonly name: string;
   readonly budgetMinutes: number;
+  /** Whether its tests also need the 32-bit image. */
+  readonly needs32BitImage?: boolean;
   readonly lanes: readonly (readonly Suite[])[];
 }

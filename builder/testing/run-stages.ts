@@ -7,6 +7,9 @@ import { IMAGE_BUDGET_MINUTES } from './gate.ts';
 import { KINDS, type Stage } from './kinds.ts';
 import { runSuite, type SuiteContext } from './run-suite.ts';
 
+/** The budget for the 32-bit image. Its first build compiles Linux, and later ones take seconds. */
+const SOURCE_BUILD_BUDGET_MINUTES = 20;
+
 export interface TestRun {
   /** The checkout. */
   readonly root: string;
@@ -35,6 +38,8 @@ export async function runStages(stages: readonly Stage[], run: TestRun): Promise
   };
   const needsImage = stages.some(({ lanes }) => lanes.flat().some(({ kind }) => KINDS[kind].needsImage));
   if (needsImage) await timed('image', IMAGE_BUDGET_MINUTES, () => buildCurrentImage(root, io));
+  if (stages.some(({ needs32BitImage }) => needs32BitImage))
+    await timed('image-i586', SOURCE_BUILD_BUDGET_MINUTES, () => buildCurrentImage(root, io, 'i586'));
   for (const stage of stages)
     await timed(stage.name, stage.budgetMinutes, () => runLanes(stage, { ...run, onOutcome }));
   report.stages(times);
