@@ -1,6 +1,7 @@
 // Connects MigrationSupport to this machine: its CRIU binaries, the probe program and the state directory.
 import os from 'node:os';
 import path from 'node:path';
+import { type Abi } from '../model/architecture.ts';
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
@@ -18,6 +19,7 @@ import { probeCriu } from '../criu/probe.ts';
 /** What the agent supplies. */
 export interface MigrationSupportOptions {
   readonly kind: 'node' | 'head';
+  readonly abi: Abi;
   readonly cpuFlags: readonly string[];
   readonly stateDirectory: string;
   readonly clock: Clock;
@@ -26,7 +28,7 @@ export interface MigrationSupportOptions {
 
 /** Finds the CRIU binaries and reads the stored result. No test runs before {@link MigrationSupport.start}. */
 export async function openMigrationSupport(options: MigrationSupportOptions): Promise<MigrationSupport> {
-  const { kind, cpuFlags, stateDirectory, clock, log } = options;
+  const { kind, abi, cpuFlags, stateDirectory, clock, log } = options;
   const file = path.join(stateDirectory, 'criu-tested.json');
   const write = (fingerprint: string) => {
     try {
@@ -48,6 +50,7 @@ export async function openMigrationSupport(options: MigrationSupportOptions): Pr
     store: { read: () => readText(file), write },
     warmUp: ({ program }) => fillKernelCache(runCommand, program),
     probe,
+    abi,
     clock,
   });
 }

@@ -1,5 +1,6 @@
 // Connects the pure balancer to a real member: measures the machine, carries the datagrams, and asks the homes of
 // jobs to migrate them.
+import { hostReserveMB } from '../model/memory-reserve.ts';
 import { messageOf } from '../base/errors.ts';
 import type { BalanceHost } from './core/balance-host.ts';
 import { Balancer } from './core/balancer.ts';
@@ -37,8 +38,6 @@ export interface KnownLoad {
 const ROUND_MS = 500;
 /** A reservation must last while the home checks the job and the target. */
 const RESERVE_MS = 10_000;
-/** Memory left for the host itself, in addition to the balancer's `spareMB` (host-rules.ts reserves the sum). */
-const RESERVE_MB = 16;
 /** A job that was placed at home shows up in the readings within this time. */
 const PLACED_MS = 10_000;
 /** After `expel` the member takes no guests for this long, so that they do not return at once. */
@@ -137,6 +136,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const weight = hints?.includes('iojob') === true ? 25 : 100;
     const isAllowed = (member: Handle) =>
       (typeof where !== 'object' || where.includes(this.#overlayOf(member) ?? '')) &&
+      this.#book.runs(member, job.wish) &&
       maskAllows(mask, this.#book.viewOf(member)?.number);
     return new Promise((resolve) =>
       this.#balancer.place(
@@ -186,6 +186,10 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     return this.#book.count;
   }
 
+  unbalanced(): ReadonlySet<Handle> {
+    return this.#book.with32Bit;
+  }
+
   isMember(member: Handle): boolean {
     return this.#book.isMember(member);
   }
@@ -231,11 +235,14 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   freeMB(): number {
     const promised = this.#meters.all().filter(({ key }) => !this.#arrivals.has(key));
-    return this.#memory.freeMB - RESERVE_MB - promised.reduce((sum, { promisedMB }) => sum + promisedMB, 0);
+    // Every balancer subtracts `spareMB` from this figure, which leaves what host-rules.ts would grant.
+    const reserveMB = hostReserveMB(this.#memory.totalMB) - BALANCE.spareMB;
+    return this.#memory.freeMB - reserveMB - promised.reduce((sum, { promisedMB }) => sum + promisedMB, 0);
   }
 
   shortMB(): number {
-    return Math.max(shortMemory(this.#memory, BALANCE), this.#growth.outgrownMB(this.#memory.freeMB));
+    const { freeMB, totalMB } = this.#memory;
+    return Math.max(shortMemory(this.#memory, BALANCE), this.#growth.outgrownMB(freeMB, totalMB));
   }
 
   moveCost(): MoveCost {

@@ -1,4 +1,5 @@
 // Assigns each member the small integer handle by which the balancer refers to it.
+import { architectureBlocker, is32Bit, type ProgramNeeds } from '../model/architecture.ts';
 import { criuTrouble } from '../model/criu-trouble.ts';
 import { isSameLayout, missingFeatures, registerTrouble, UNKNOWN_LAYOUT } from '../model/cpu-compatibility.ts';
 import type { Handle } from '../model/load-message.ts';
@@ -22,6 +23,8 @@ export class MemberBook implements HandleBook {
   #others: readonly Known[] = [];
   #next = 0;
   readonly self: Handle;
+  /** The 32-bit members, which may include this one. */
+  with32Bit: ReadonlySet<Handle> = new Set();
 
   /** @param self the overlay address of this member */
   constructor(self: string) {
@@ -40,6 +43,8 @@ export class MemberBook implements HandleBook {
     this.#others = [...this.#byHandle.values()].filter(
       ({ view, handle }) => view?.state === 'alive' && handle !== this.self,
     );
+    const small = living.filter((view) => is32Bit(view) && view.state === 'alive');
+    this.with32Bit = new Set(small.map(({ overlay }) => this.#register(overlay).handle));
     return gone.map(({ handle }) => handle);
   }
 
@@ -77,6 +82,12 @@ export class MemberBook implements HandleBook {
   /** Returns the handle for an overlay address, or undefined if no live member has it. */
   at(overlay: string): Handle | undefined {
     return this.#byOverlay.get(overlay)?.handle;
+  }
+
+  /** Whether the member's architecture lets the program start there. */
+  runs(member: Handle, program: ProgramNeeds): boolean {
+    const view = this.viewOf(member);
+    return view === undefined || architectureBlocker(program, view) === undefined;
   }
 
   /** Whether a job that runs here, and may be using these CPU features, can migrate to the member. */

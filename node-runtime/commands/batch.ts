@@ -1,4 +1,5 @@
 // `plumpos batch` runs one command for each of many arguments, in the notation of GNU parallel.
+import { CPU_LEVELS } from '../model/architecture.ts';
 import { defineVerb } from '../base/verb.ts';
 
 export const batchVerb = defineVerb({
@@ -35,6 +36,12 @@ printed whole when it ends. The exit status is 3 if some jobs failed and 1 if al
     mem: { type: 'string', value: 'SIZE', help: 'reserve this much memory for each job, as in plumpos run' },
     only: { type: 'string', value: 'NODE,…', help: 'use only these members' },
     not: { type: 'string', value: 'NODE,…', help: 'exclude these members' },
+    needs: {
+      type: 'choice',
+      value: CPU_LEVELS.join('|'),
+      choices: CPU_LEVELS,
+      help: 'the command is a 32-bit program for this CPU, so 32-bit members can take jobs too',
+    },
   },
   // Option parsing would take the argument after `-j4` for the value of -j.
   rewrite: (args) => {
@@ -48,5 +55,5 @@ printed whole when it ends. The exit status is 3 if some jobs failed and 1 if al
 });
 
 function takesValue(arg = ''): boolean {
-  return /^(-j|--(retries|joblog|jobs|mem|only|not))$/.test(arg);
+  return /^(-j|--(retries|joblog|jobs|mem|only|not|needs))$/.test(arg);
 }

@@ -1,5 +1,6 @@
 // Decides whether jobs can migrate to and from this member, and with which CRIU binary. A real dump and restore
 // decides. Until it has given a result, the table of known incompatibilities stands in.
+import { type Abi, NO_CRIU_ON_32_BIT } from '../model/architecture.ts';
 import { nextBackoffMs } from '../base/backoff.ts';
 import type { Clock } from '../base/clock.ts';
 import { unmetCriuNeed } from '../model/criu-versions.ts';
@@ -13,6 +14,7 @@ export interface MigrationSupportDeps {
   readonly installed: readonly InstalledCriu[];
   /** `build` is the kernel's build string (uname -v), which changes with updates that keep the release. */
   readonly machine: { readonly kernel: string; readonly build: string; readonly cpuFlags: readonly string[] };
+  readonly abi?: Abi;
   readonly clock: Clock;
   probe(criu: InstalledCriu): Promise<ProbeResult>;
   /** Is called instead of `probe` when an earlier success still applies. */
@@ -113,7 +115,8 @@ export class MigrationSupport implements Disposable {
 
   #untestedStatus(): MigrationStatus {
     const criu = this.#chosen;
-    if (criu === undefined) return { state: 'fails', criu: '', reason: NO_CRIU };
+    if (criu === undefined)
+      return { state: 'fails', criu: '', reason: this.#deps.abi === 'i386' ? NO_CRIU_ON_32_BIT : NO_CRIU };
     const reason = this.#unmetNeed(criu) === undefined ? {} : { reason: this.#reason(criu) };
     return { state: 'untested', criu: criu.version, ...reason };
   }

@@ -1,4 +1,5 @@
 // Collects the members that could host a job, with their current load, for placement and migration.
+import { is32Bit, NO_CRIU_ON_32_BIT } from '../model/architecture.ts';
 import type { Candidate } from './core/placement.ts';
 import { criuTrouble } from '../model/criu-trouble.ts';
 import type { Job } from '../job/core/job.ts';
@@ -53,10 +54,21 @@ export class Candidates {
   }
 
   async #poll(member: NodeView): Promise<Candidate | undefined> {
+    if (is32Bit(member) && !member.self) return this.#unasked(member);
     const load = await this.#deps.load(member).catch(() => undefined);
     const { overlay, name, self, cpuFlags, xsave } = member;
     const immobile = load?.immobile ?? criuTrouble(member) ?? registerTrouble(member);
     const pressed = load?.figures?.pressed === true;
     return load && { overlay, name, self, cpuFlags, xsave, ...load, immobile, pressed, closed: load.closed };
+  }
+
+  /**
+   * A 32-bit member is not asked, because other jobs would then wait for the slowest PC. Its load is taken to be this
+   * home's jobs on it, and it refuses a reservation itself if it is closed or full.
+   */
+  #unasked({ overlay, name, abi, cpuFlags, xsave, cpus, memoryMB }: NodeView): Candidate {
+    const runnable = this.#deps.jobs().filter(({ host, state }) => host === overlay && state === 'running').length;
+    const load = { runnable, cpus, freeBytes: memoryMB * 2 ** 20, closed: undefined };
+    return { overlay, name, self: false, abi, cpuFlags, xsave, ...load, immobile: NO_CRIU_ON_32_BIT };
   }
 }

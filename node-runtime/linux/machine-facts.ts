@@ -1,12 +1,14 @@
 // Collects the facts about this machine that a member announces.
 import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
+import { type Abi } from '../model/architecture.ts';
 import type { CpuFacts } from '../model/cpu-compatibility.ts';
 import { readCpu } from './cpuid.ts';
 import { runCommand, type RunCommand } from './run-command.ts';
 
 export interface MachineFacts extends CpuFacts {
   readonly kernel: string;
+  readonly abi: Abi;
   readonly cpus: number;
   readonly memoryMB: number;
   readonly secureBoot: boolean;
@@ -16,6 +18,7 @@ export interface MachineFacts extends CpuFacts {
 export async function machineFacts(run: RunCommand = runCommand): Promise<MachineFacts> {
   return {
     kernel: os.release(),
+    abi: process.arch === 'ia32' ? 'i386' : 'amd64',
     ...(await readCpu(run)),
     cpus: os.availableParallelism(),
     memoryMB: Math.round(os.totalmem() / 2 ** 20),

@@ -59,9 +59,9 @@ export function firstEntry(
   wallMs: number,
 ): MemberEntry {
   const { kind, config } = identity;
-  const { kernel, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB } = identity.facts;
+  const { kernel, abi, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB } = identity.facts;
   const nothing = { name: '', criu: '', number: 0, mapped: false, endpoints: [], macs: [] };
   const version = { incarnation: 1, version: 1, protocol: PROTOCOL };
-  const machine = { kernel, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB, booted: bootTime(wallMs) };
+  const machine = { kernel, abi, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB, booted: bootTime(wallMs) };
   return { id, overlay, kind, role: config.role, image: config.image, ...version, ...machine, ...nothing, ...facts };
 }

@@ -1,4 +1,5 @@
 // A member of the cluster: the entry that it announces, and the view that other members have of it.
+import { type Abi } from './architecture.ts';
 import type { CpuFacts } from './cpu-compatibility.ts';
 import type { NodeLoad } from './load-figures.ts';
 
@@ -35,6 +36,8 @@ export interface MemberEntry extends CpuFacts {
   readonly role: string;
   readonly image: string;
   readonly kernel: string;
+  /** The ABI of the kernel, not of the CPU: a 64-bit PC that boots the 32-bit image is `i386`. */
+  readonly abi: Abi;
   /** The version of CRIU; empty if there is none. */
   readonly criu: string;
   readonly cpus: number;

@@ -25,6 +25,7 @@ export function memberEntry(index: number, patch: Partial<MemberEntry> = {}): Me
     role: 'adaptive',
     image: '0123456789abcdef',
     kernel: '6.1.0-40-amd64',
+    abi: 'amd64',
     criu: '3.17.1',
     cpuFlags: ['sse2'],
     xsave: { mask: 0, bytes: 512 },

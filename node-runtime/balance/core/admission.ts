@@ -58,7 +58,7 @@ export class Admission {
     const { clock, host, knobs, random, settings } = this.#context;
     const now = clock.now();
     if (this.#context.leaving || knobs.quiet || host.shortMB() > 0 || host.members() < 2) return;
-    if (now - this.#offeredMs < OFFER_RETRY_MS) return;
+    if (now - this.#offeredMs < OFFER_RETRY_MS || host.unbalanced?.().has(this.#context.self) === true) return;
     const own = this.#context.promised();
     const estimate = this.#context.estimate();
     const crowded = this.#chooseCrowded(own, estimate);

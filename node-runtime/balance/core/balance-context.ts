@@ -118,7 +118,8 @@ export class BalanceContext {
   }
 
   estimate(): ClusterEstimate {
-    return estimateCluster(this.view, this.present(), this.host.members(), this.clock.now(), this.settings.maxAgeMs);
+    const { view, host, clock, settings } = this;
+    return estimateCluster(view, this.present(), host.members(), clock.now(), settings.maxAgeMs, host.unbalanced?.());
   }
 
   /**

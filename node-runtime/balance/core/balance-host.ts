@@ -9,6 +9,8 @@ export interface BalanceHost {
   send(to: Handle, message: LoadMessage): void;
   /** Returns the number of live members, including this one. */
   members(): number;
+  /** Returns the live members that no job migrates to or from. They do not count in the mean load. Default: none. */
+  unbalanced?(): ReadonlySet<Handle>;
   isMember(member: Handle): boolean;
   /** Returns a random other member, or undefined if there is none. */
   randomMember(): Handle | undefined;

@@ -1,5 +1,5 @@
 // Estimates the load of the whole cluster from the entries that one member knows.
-import { FIELD } from '../../model/load-message.ts';
+import { FIELD, type Handle } from '../../model/load-message.ts';
 import type { EntryTable } from './entry-table.ts';
 import type { LoadView } from './load-view.ts';
 import { capacity, type CpuDemand } from './slowness.ts';
@@ -28,16 +28,23 @@ export interface ClusterEstimate {
 /**
  * Estimates the cluster's load. The most crowded members represent only themselves, and the sample represents all
  * others. Otherwise a single member on which all jobs started would be counted either many times or not at all.
- * @param members the number of members, including this one
+ * @param allMembers the number of members, including this one
+ * @param ignored the members to leave out
  */
 export function estimateCluster(
   view: LoadView,
   own: CpuDemand,
-  members: number,
+  allMembers: number,
   now: number,
   maxAgeMs: number,
+  ignored?: ReadonlySet<Handle>,
 ): ClusterEstimate {
-  const totals = sum(view, now, maxAgeMs);
+  const members = Math.max(1, allMembers - (ignored?.size ?? 0));
+  const memberAt: MemberAt = (table, slot) => {
+    const member = table.memberAt(slot, now, maxAgeMs);
+    return member !== undefined && ignored?.has(member) === true ? undefined : member;
+  };
+  const totals = sum(view, memberAt);
   const rest = Math.max(0, members - 1 - totals.crowded);
   const scale = totals.seen === 0 ? 0 : rest / totals.seen;
   // Until any other member is known, assume that all are idle and as fast as this one.
@@ -47,7 +54,7 @@ export function estimateCluster(
   const allCapacity = ownCapacity + totals.crowdedCapacity + restCapacity;
   const mean = work / allCapacity;
   const each = Math.max(1, scale);
-  const { under, seekers, excess, usualLoad } = sampleExtremes(view, now, maxAgeMs, mean);
+  const { under, seekers, excess, usualLoad } = sampleExtremes(view, memberAt, mean);
   return {
     members,
     mean,
@@ -55,9 +62,12 @@ export function estimateCluster(
     scale: each,
     under: each * under,
     seekers: each * seekers,
-    excess: each * excess + crowdedExcess(view.crowded, now, maxAgeMs, mean),
+    excess: each * excess + crowdedExcess(view.crowded, memberAt, mean),
   };
 }
+
+/** Returns the member in a slot of a table, or undefined if its entry does not count. */
+type MemberAt = (table: EntryTable, slot: number) => Handle | undefined;
 
 interface Sum {
   work: number;
@@ -68,17 +78,17 @@ interface Sum {
   crowded: number;
 }
 
-function sum(view: LoadView, now: number, maxAgeMs: number): Sum {
+function sum(view: LoadView, memberAt: MemberAt): Sum {
   const totals: Sum = { work: 0, capacity: 0, seen: 0, crowdedWork: 0, crowdedCapacity: 0, crowded: 0 };
   const { crowded, sample } = view;
   for (let slot = 0; slot < crowded.size; slot++) {
-    if (crowded.memberAt(slot, now, maxAgeMs) === undefined) continue;
+    if (memberAt(crowded, slot) === undefined) continue;
     totals.crowded++;
     totals.crowdedWork += crowded.get(slot, FIELD.work);
     totals.crowdedCapacity += crowded.capacityAt(slot);
   }
   for (let slot = 0; slot < sample.size; slot++) {
-    const member = sample.memberAt(slot, now, maxAgeMs);
+    const member = memberAt(sample, slot);
     if (member === undefined || crowded.slotOf(member) >= 0) continue;
     totals.seen++;
     totals.work += sample.get(slot, FIELD.work);
@@ -90,8 +100,7 @@ function sum(view: LoadView, now: number, maxAgeMs: number): Sum {
 /** Counts the outliers of the sample. `usualLoad` is the mean load of the members that are not overloaded. */
 function sampleExtremes(
   { sample, crowded }: LoadView,
-  now: number,
-  maxAgeMs: number,
+  memberAt: MemberAt,
   mean: number,
 ): Pick<ClusterEstimate, 'under' | 'seekers' | 'excess'> & { readonly usualLoad: number } {
   const usual = { work: 0, capacity: 0 };
@@ -99,7 +108,7 @@ function sampleExtremes(
   let seekers = 0;
   let excess = 0;
   for (let slot = 0; slot < sample.size; slot++) {
-    const member = sample.memberAt(slot, now, maxAgeMs);
+    const member = memberAt(sample, slot);
     if (member === undefined || crowded.slotOf(member) >= 0) continue;
     const above = sample.get(slot, FIELD.work) - mean * sample.capacityAt(slot);
     if (above <= -100) under++;
@@ -113,10 +122,10 @@ function sampleExtremes(
   return { under, seekers, excess, usualLoad: usual.capacity === 0 ? mean : usual.work / usual.capacity };
 }
 
-function crowdedExcess(crowded: EntryTable, now: number, maxAgeMs: number, mean: number): number {
+function crowdedExcess(crowded: EntryTable, memberAt: MemberAt, mean: number): number {
   let excess = 0;
   for (let slot = 0; slot < crowded.size; slot++) {
-    if (crowded.memberAt(slot, now, maxAgeMs) === undefined) continue;
+    if (memberAt(crowded, slot) === undefined) continue;
     const above = crowded.get(slot, FIELD.work) - mean * crowded.capacityAt(slot);
     if (above >= 100) excess += above;
   }

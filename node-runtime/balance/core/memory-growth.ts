@@ -1,4 +1,5 @@
 // Detects guests whose memory grows so fast that the host will soon run out.
+import { hostReserveMB } from '../../model/memory-reserve.ts';
 
 interface GuestSize {
   readonly key: string;
@@ -12,8 +13,6 @@ const READINGS = 3;
 const MIN_MBS = 0.5;
 /** The time in seconds that it takes to find a target, agree on the migration and freeze the guest. */
 const AHEAD_S = 5;
-/** Memory left for the host itself and for CRIU (see host-rules.ts). */
-const RESERVE_MB = 48;
 
 interface GrowthHistory {
   readonly memoryMB: number;
@@ -40,10 +39,10 @@ export class MemoryGrowth {
   }
 
   /** Returns the size of the smallest guest that will soon use all free memory at its current rate, or 0. */
-  outgrownMB(freeMB: number): number {
+  outgrownMB(freeMB: number, totalMB = Number.POSITIVE_INFINITY): number {
     const growing = [...this.#guests.values()].filter((guest) => {
       const rate = steadyRate(guest);
-      return rate > 0 && AHEAD_S * rate > freeMB - RESERVE_MB;
+      return rate > 0 && AHEAD_S * rate > freeMB - hostReserveMB(totalMB);
     });
     return growing.length === 0 ? 0 : Math.max(1, Math.floor(Math.min(...growing.map(({ memoryMB }) => memoryMB))));
   }

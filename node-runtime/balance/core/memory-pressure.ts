@@ -1,4 +1,5 @@
 // Decides whether a member is under memory pressure, and how much memory it must free.
+import { hostReserveMB } from '../../model/memory-reserve.ts';
 import type { BalanceSettings } from './settings.ts';
 
 /** A member's memory as the kernel reports it. */
@@ -22,6 +23,7 @@ export function shortMemory(
   { somePercent, freeMB, totalMB }: MemoryState,
   { pressedPercent, spareMB }: Pick<BalanceSettings, 'pressedPercent' | 'spareMB'>,
 ): number {
-  if (freeMB >= spareMB && (somePercent < pressedPercent || freeMB > totalMB / 2)) return 0;
-  return Math.max(1, Math.ceil(Math.max(spareMB, totalMB * WANTED_FREE) - freeMB));
+  const minFreeMB = Math.min(spareMB, hostReserveMB(totalMB));
+  if (freeMB >= minFreeMB && (somePercent < pressedPercent || freeMB > totalMB / 2)) return 0;
+  return Math.max(1, Math.ceil(Math.max(minFreeMB, totalMB * WANTED_FREE) - freeMB));
 }

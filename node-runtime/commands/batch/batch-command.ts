@@ -23,6 +23,7 @@ export interface BatchOptions {
   readonly jobs: number | undefined;
   readonly 'dry-run': boolean;
   readonly mem: string | undefined;
+  readonly needs: string | undefined;
   readonly only: string | undefined;
   readonly not: string | undefined;
 }
@@ -68,7 +69,7 @@ async function runJobs(
   const begun = performance.now();
   const bar = () => plan.progress.bar(plan.lists.count, performance.now() - begun);
   using output = new Output(process.stdout, process.stderr, io.interactive ? bar : undefined);
-  const runOptions = (['mem', 'only', 'not'] as const).flatMap((name) =>
+  const runOptions = (['mem', 'only', 'not', 'needs'] as const).flatMap((name) =>
     options[name] === undefined ? [] : [`--${name}=${options[name]}`],
   );
   const details = plan.log !== undefined;

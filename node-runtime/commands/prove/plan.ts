@@ -1,9 +1,10 @@
 // Plans how many loops `plumpos prove` runs, and on which members.
+import { is32Bit, NO_CRIU_ON_32_BIT } from '../../model/architecture.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { PlaceView } from '../../model/job.ts';
 import type { NodeView } from '../../model/member.ts';
 import { STANDARD_SPEED } from '../../model/speed.ts';
-import { membersFor } from '../all.ts';
+import { leftOut32Bit, type MemberRow, membersFor } from '../all.ts';
 
 /** A member that can run loops. */
 export interface Machine {
@@ -26,6 +27,8 @@ export interface ProvePlan {
   readonly expected: number;
   /** The number of loops in the run for the whole cluster. */
   readonly many: number;
+  /** The names of the 32-bit members, which take no part. */
+  readonly leftOut: readonly string[];
 }
 
 /** Maps each setting that disables automatic migration to the `ctl` subcommand that clears it. */
@@ -38,7 +41,7 @@ const ALLOWED_BY: Readonly<Record<string, string>> = {
 /** Speeds within this ratio count as equal, because measurements vary that much. */
 const SAME_SPEED_RATIO = 1.1;
 
-type Row = Pick<NodeView, 'name' | 'overlay' | 'state' | 'self' | 'cpus' | 'speed'>;
+type Row = MemberRow & Pick<NodeView, 'name' | 'cpus' | 'speed'>;
 
 /** The cluster as this member sees it. */
 export interface ClusterViews {
@@ -54,11 +57,15 @@ export interface ClusterViews {
 export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePlan {
   const own = nodes.find(({ self }) => self);
   if (own === undefined) throw new PlumpError('PLUMP_REFUSED', 'this machine is not a member yet');
+  if (is32Bit(own)) throw new PlumpError('PLUMP_REFUSED', `jobs cannot migrate: this machine ${NO_CRIU_ON_32_BIT}`);
+  const leftOut = leftOut32Bit(nodes).map(({ name }) => name);
   const home = machineOf(own, STANDARD_SPEED);
   const others = membersFor(nodes, places)
     .filter(({ self }) => !self)
     .map((node) => machineOf(node, home.speed))
     .toSorted((a, b) => b.speed - a.speed);
+  if (others.length === 0 && leftOut.length > 0)
+    throw new PlumpError('PLUMP_REFUSED', `no other member takes guests, and ${leftOutText(leftOut)}`);
   if (others.length === 0)
     throw new PlumpError('PLUMP_REFUSED', 'no other member takes guests: held here and balanced would be the same', {
       hint: 'switch on another PC, or let a head take guests: sudo plumpos ctl noblock',
@@ -73,6 +80,7 @@ export function planOf({ nodes, places }: ClusterViews, perCpu: number): ProvePl
     others,
     loops,
     byHand,
+    leftOut,
     expected: loops / home.cpus / (slower > SAME_SPEED_RATIO ? slower : 1),
     many: perCpu * [home, ...others].reduce((sum, { cpus }) => sum + cpus, 0),
   };
@@ -105,9 +113,9 @@ export function idealSeconds(
 }
 
 /** Returns notes about the members that a reader needs to interpret the figures. */
-export function remarksOf({ home, others, byHand, expected }: ProvePlan): string[] {
+export function remarksOf({ home, others, byHand, expected, leftOut }: ProvePlan): string[] {
   const slowest = Math.min(...byHand.map(({ speed }) => speed));
-  const remarks: string[] = [];
+  const remarks = leftOut.length === 0 ? [] : [leftOutText(leftOut)];
   const speeds = [home, ...others].map(({ name, speed }) => `${name} ${speed}`).join(', ');
   if (others.some(({ speed }) => ratio(speed, home.speed) > SAME_SPEED_RATIO))
     remarks.push(`the members are not equally fast (${speeds}): the ceiling can be ${expected.toFixed(2)} at best`);
@@ -118,6 +126,10 @@ export function remarksOf({ home, others, byHand, expected }: ProvePlan): string
       `${home.name} has ${home.cpus} CPUs: ${byHand.length} loops, one more for each CPU that others help with`,
     );
   return remarks;
+}
+
+function leftOutText(names: readonly string[]): string {
+  return `32-bit members are left out, because jobs do not migrate to them: ${names.join(', ')}`;
 }
 
 /** @param defaultSpeed is used if the member's speed is not known. */

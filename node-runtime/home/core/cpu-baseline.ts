@@ -1,4 +1,5 @@
 // `run --cpu-baseline`: limits the instructions that glibc selects to those that all of a job's possible hosts have.
+import { is32Bit } from '../../model/architecture.ts';
 import { type CpuFacts, isSameLayout } from '../../model/cpu-compatibility.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
 
@@ -14,7 +15,9 @@ const HWCAPS = 'glibc.cpu.hwcaps=';
  * count: the job can never migrate to them, so they would only slow it down.
  */
 export function baselineFeatures(host: Pick<CpuFacts, 'cpuFlags' | 'xsave'>, members: readonly NodeView[]): string[] {
-  const peers = members.filter((member) => isLiving(member) && isSameLayout(member.xsave, host.xsave));
+  const peers = members.filter(
+    (member) => isLiving(member) && !is32Bit(member) && isSameLayout(member.xsave, host.xsave),
+  );
   return host.cpuFlags.filter((flag) => peers.every(({ cpuFlags }) => cpuFlags.includes(flag)));
 }
 

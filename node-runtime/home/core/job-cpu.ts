@@ -1,4 +1,5 @@
 // What a job needs of a CPU, given the hosts that it has run on, and the advice when it dies of SIGILL.
+import { cpuLevelOf, is32Bit } from '../../model/architecture.ts';
 import type { Job } from '../../job/core/job.ts';
 import { type CpuFacts, missingFeatures, UNKNOWN_LAYOUT } from '../../model/cpu-compatibility.ts';
 import type { NodeView } from '../../model/member.ts';
@@ -41,6 +42,11 @@ export function sigillAdvice(job: Job, status: number, members: readonly NodeVie
   const home = members.find(({ self }) => self);
   const host = members.find(({ overlay }) => overlay === job.host);
   if (home === undefined || host === undefined) return undefined;
+  if (is32Bit(host))
+    return (
+      `illegal instruction (SIGILL) on ${host.name}, a 32-bit PC with a CPU of level ${cpuLevelOf(host)}. ` +
+      'The program or one of its libraries was built for a newer CPU'
+    );
   const missing = missingFeatures(home.cpuFlags, host.cpuFlags);
   if (missing.length === 0) return undefined;
   const more = missing.length > MAX_FEATURES_SHOWN ? ` and ${missing.length - MAX_FEATURES_SHOWN} more` : '';

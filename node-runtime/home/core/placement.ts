@@ -1,4 +1,5 @@
 // The placement rules: which members can take a job, in which order they are tried, and what pins a job to its home.
+import { type Abi, architectureBlocker, type ProgramNeeds } from '../../model/architecture.ts';
 import { isSameLayout, layoutText, missingFeatures, type XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
@@ -9,6 +10,7 @@ export interface Candidate {
   readonly overlay: string;
   readonly name: string;
   readonly self: boolean;
+  readonly abi?: Abi;
   /** The reason why it currently takes no guests, if any. A member always takes its own jobs. */
   readonly closed: string | undefined;
   /** The number of runnable processes, plus the jobs that are about to arrive. */
@@ -32,10 +34,16 @@ export interface Need {
   readonly xsave: XsaveLayout;
   /** True for a migration, false for a start. */
   readonly moves: boolean;
+  /** The program of a job that is about to start. */
+  readonly program?: ProgramNeeds;
 }
 
 /** The reasons why the member cannot take the job. The list is empty if it can. */
 export function placementBlockers(candidate: Candidate, need: Need): string[] {
+  // The other reasons would only repeat these in terms of features and registers.
+  const wrongKind = need.program && architectureBlocker(need.program, candidate);
+  if (wrongKind !== undefined) return [wrongKind];
+  if (need.moves && candidate.abi === 'i386') return [`${candidate.name} ${candidate.immobile}`];
   const missing = missingFeatures(need.cpuFlags, candidate.cpuFlags);
   return [
     ...(candidate.closed !== undefined && !candidate.self ? [`${candidate.name} ${candidate.closed}`] : []),

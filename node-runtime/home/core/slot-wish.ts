@@ -1,4 +1,5 @@
 // Decides whether a new job waits for a free CPU, and which members' CPUs it can use.
+import { architectureBlocker } from '../../model/architecture.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
 import { isSentAway } from './constraints.ts';
 import type { HomeContext, SlotWish } from './home-context.ts';
@@ -15,7 +16,8 @@ export function slotWishOf(home: HomeContext, request: StartRequest): SlotWish |
   const sentAway = isSentAway(home, request);
   const mayBeOn = (member: NodeView) => {
     const staysHome = !sentAway && (pinned.length > 0 || home.settings().stayHome);
-    return staysHome ? member.self : maskAllows(wish.mask, member.number);
+    if (staysHome) return member.self;
+    return maskAllows(wish.mask, member.number) && architectureBlocker(wish, member) === undefined;
   };
   const couldTake = (member: NodeView) =>
     isLiving(member) && mayBeOn(member) && member.memoryMB * 2 ** 20 > wish.memoryBytes;

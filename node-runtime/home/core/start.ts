@@ -134,7 +134,7 @@ interface PlacementAttempt {
 /** The members to try, in order. */
 function orderCandidates(home: HomeContext, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
   const self = places.filter((candidate) => candidate.self);
-  const need = { memoryBytes: bytesOf(job), cpuFlags: [], xsave: UNKNOWN_LAYOUT, moves: false };
+  const need = { memoryBytes: bytesOf(job), cpuFlags: [], xsave: UNKNOWN_LAYOUT, moves: false, program: job.wish };
   const named = places.filter(({ overlay }) => mayBeOn(home, job, overlay));
   const distrusted = ({ overlay }: Candidate) => home.balance?.allows(overlay) === false;
   if (isSentAway(home, job)) {

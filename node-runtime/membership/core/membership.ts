@@ -310,6 +310,6 @@ export class Membership implements Disposable {
       version: 0,
     };
     const texts = { name: '', kernel: '', criu: '', role: '', image: '' };
-    return { ...hint, ...nothing, ...texts, number: 0, mapped: false, protocol: 0, kind: 'node' };
+    return { ...hint, ...nothing, ...texts, number: 0, mapped: false, protocol: 0, kind: 'node', abi: 'amd64' };
   }
 }

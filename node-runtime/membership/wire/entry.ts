@@ -1,4 +1,5 @@
 // Encodes and decodes a member's entry inside a gossip update.
+import { ABIS } from '../../model/architecture.ts';
 import { CPU_FLAGS } from '../../model/cpu-flags.ts';
 import { ENTRY_LIMITS as LIMIT } from '../../model/gossip-message.ts';
 import type { Endpoint, MemberEntry } from '../../model/member.ts';
@@ -30,6 +31,7 @@ export function writeEntry(out: Writer, entry: MemberEntry): void {
   out.u8(entry.mapped ? 1 : 0);
   out.u32(entry.booted);
   out.u8(KINDS.indexOf(entry.kind));
+  out.u8(ABIS.indexOf(entry.abi));
   for (const field of TEXTS) out.text(entry[field].replace(FORBIDDEN[field], '-').slice(0, LIMIT[field]));
   out.u16(Math.min(entry.cpus, 0xffff));
   out.u32(entry.memoryMB);
@@ -55,6 +57,7 @@ export function readEntry(from: Reader, id: string, overlay: string): MemberEntr
     mapped: from.u8('mapped', 1) === 1,
     booted: from.u32('boot time'),
     kind: KINDS[from.u8('kind', KINDS.length - 1)] ?? 'node',
+    abi: ABIS[from.u8('ABI', ABIS.length - 1)] ?? 'amd64',
     role: readText(from, 'role'),
     name: readText(from, 'name'),
     image: readText(from, 'image'),

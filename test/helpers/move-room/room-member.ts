@@ -1,6 +1,7 @@
 // A member of a MoveRoom, and how it appears in the member list and as a placement candidate.
 import type { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
 import type { Candidate } from '#runtime/home/core/placement.ts';
+import { NO_CRIU_ON_32_BIT } from '#runtime/model/architecture.ts';
 import type { XsaveLayout } from '#runtime/model/cpu-compatibility.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../member-room.ts';
@@ -22,16 +23,19 @@ export interface RoomMember {
   /** Overrides the default CPU features. */
   cpuFlags?: readonly string[];
   xsave?: XsaveLayout;
+  /** Makes it a 32-bit member without CRIU. */
+  is32Bit?: boolean;
   /** Overrides fields of its load report. */
   place: Partial<Candidate>;
 }
 
 /** The members as the membership protocol lists them. */
 export function viewsOf(members: readonly RoomMember[], homeAddress: string): NodeView[] {
-  return members.map(({ host, power, agent, left, suspect, cpuFlags, xsave }, index) => ({
+  return members.map(({ host, power, agent, left, suspect, cpuFlags, xsave, is32Bit }, index) => ({
     ...memberEntry(index),
     ...(cpuFlags === undefined ? {} : { cpuFlags }),
     ...(xsave === undefined ? {} : { xsave }),
+    ...(is32Bit && { abi: 'i386', criu: '' }),
     name: host.name,
     overlay: host.overlay,
     macs: [host.name],
@@ -47,7 +51,7 @@ export function viewsOf(members: readonly RoomMember[], homeAddress: string): No
 export function placesOf(members: readonly RoomMember[], homeAddress: string): Candidate[] {
   return members
     .filter(({ power, left, suspect }) => power && !left && !suspect)
-    .map(({ host, leaving, place, cpuFlags = ['sse2'], xsave = memberEntry(0).xsave }) => ({
+    .map(({ host, leaving, place, is32Bit, cpuFlags = ['sse2'], xsave = memberEntry(0).xsave }) => ({
       overlay: host.overlay,
       name: host.name,
       self: host.overlay === homeAddress,
@@ -58,6 +62,7 @@ export function placesOf(members: readonly RoomMember[], homeAddress: string): C
       cpuFlags,
       xsave,
       immobile: undefined,
+      ...(is32Bit && { abi: 'i386', immobile: NO_CRIU_ON_32_BIT }),
       ...place,
     }));
 }

@@ -2,6 +2,7 @@
 import type { HomeSettings } from '#runtime/home/core/home-context.ts';
 import type { StartRequest } from '#runtime/home/core/new-job.ts';
 import type { Job, JobOptions } from '#runtime/job/core/job.ts';
+import type { ProgramNeeds } from '#runtime/model/architecture.ts';
 import type { JobMask } from '#runtime/model/job-mask.ts';
 import { jobSpec } from '../job-spec.ts';
 
@@ -30,6 +31,7 @@ export interface Program {
   readonly nomig?: boolean;
   readonly cpuBaseline?: boolean;
   readonly mask?: JobMask;
+  readonly architecture?: Omit<ProgramNeeds, 'where'>;
   /** Aborts when its deputy disconnects. */
   readonly withdrawn?: AbortSignal;
 }
@@ -48,6 +50,7 @@ export function startRequest(
     nomig = false,
     cpuBaseline,
     mask,
+    architecture,
     withdrawn = NEVER,
   }: Program = {},
 ): StartRequest {
@@ -66,6 +69,7 @@ export function startRequest(
       nomig,
       ...(cpuBaseline && { cpuBaseline }),
       ...(mask && { mask }),
+      ...architecture,
       memoryBytes,
       lostTtlMs,
       publish: [{ port: 8080 }],

@@ -17,3 +17,13 @@ test('plumpos all selects this member and the living members that take guests', 
   const names = membersFor(nodes, places).map(({ name }) => name);
   t.deepEqual(names, ['head1', 'n1', 'n3'], 'n3 gave no answer, so it is included');
 });
+
+test('32-bit members run the command only with --needs, and only if their CPU has that level', (t) => {
+  const small = { state: 'alive', self: false, abi: 'i386' } as const;
+  const nodes = [
+    { ...small, overlay: 'pentium', cpuFlags: ['fpu'] },
+    { ...small, overlay: 'pentium3', cpuFlags: ['fpu', 'cmov'] },
+  ];
+  const chosen = (needs?: 'i586' | 'i686') => membersFor(nodes, [], needs).map(({ overlay }) => overlay);
+  t.deepEqual([chosen(), chosen('i686'), chosen('i586')], [[], ['pentium3'], ['pentium', 'pentium3']]);
+});

@@ -97,3 +97,11 @@ test('dead and unknown members are not stored', (t) => {
   view.forget(1);
   t.is(view.sample.slotOf(1), -1);
 });
+
+test('idle members that take no part in balancing do not lower the mean load', (t) => {
+  const view = viewOf();
+  view.merge(join(entry(1, 200), entry(2, 0), entry(3, 0)), 0, known);
+  const own = { work: 200, cpus: 1, speed: 10_000 };
+  t.like(estimateCluster(view, own, 4, 0, BALANCE.maxAgeMs), { mean: 100, members: 4 });
+  t.like(estimateCluster(view, own, 4, 0, BALANCE.maxAgeMs, new Set([2, 3])), { mean: 200, members: 2 });
+});

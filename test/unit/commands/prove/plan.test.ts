@@ -83,3 +83,12 @@ test('the ideal time divides the work by the total speed, but is at least one lo
   t.is(idealSeconds({ home, others: [machine('n2', 5000)] }, 3, 100), 200);
   t.is(idealSeconds({ home, others: [machine('n2', 20_000)] }, 1, 100), 50);
 });
+
+test('32-bit members take no part, and the report or the refusal says so', (t) => {
+  const [home, old] = [row('n1', { self: true }), row('old', { abi: 'i386' })];
+  const plan = planOf([home, row('n2'), old], open('n1', 'n2', 'old'), 1);
+  t.deepEqual(names(plan.others), ['n2']);
+  t.deepEqual(remarksOf(plan), ['32-bit members are left out, because jobs do not migrate to them: old']);
+  t.throws(() => planOf([home, old], open('n1', 'old'), 1), { message: /32-bit members are left out.*: old$/ });
+  t.throws(() => planOf([{ ...old, self: true }, row('n2')], [], 1), { message: /this machine is a 32-bit PC/ });
+});

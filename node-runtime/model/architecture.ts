@@ -1,0 +1,59 @@
+// The rules that decide which programs can start on a 32-bit member. docs/cpus.md explains them.
+
+/** The kind of programs that a member's kernel runs. An amd64 member runs i386 programs too. */
+export const ABIS = ['amd64', 'i386'] as const;
+export type Abi = (typeof ABIS)[number];
+
+/** The values of `run --needs`. A CPU of one level has the instructions of all earlier ones. */
+export const CPU_LEVELS = ['i586', 'i686', 'sse2'] as const;
+export type CpuLevel = (typeof CPU_LEVELS)[number];
+
+/** What is known about the instructions of a program. */
+export interface ProgramNeeds {
+  /** A program of unknown kind counts as amd64. */
+  readonly abi?: Abi;
+  /** The oldest CPU that can run it, as the user states it. An ELF header does not record that. */
+  readonly needs?: CpuLevel;
+  /** The job's placement. A list means that the user named the members. */
+  readonly where: string | readonly string[];
+}
+
+interface Member {
+  readonly name: string;
+  readonly self: boolean;
+  readonly abi?: Abi;
+  readonly cpuFlags: readonly string[];
+}
+
+/** Why no job migrates to or from a 32-bit member. It follows the member's name. */
+export const NO_CRIU_ON_32_BIT = 'is a 32-bit PC, on which CRIU does not run';
+
+export function is32Bit({ abi }: Pick<Member, 'abi'>): boolean {
+  return abi === 'i386';
+}
+
+/** The newest level whose instructions the member has. The K6 and the early VIA C3 lack CMOV, so they are i586. */
+export function cpuLevelOf({ cpuFlags }: Pick<Member, 'cpuFlags'>): CpuLevel {
+  if (!cpuFlags.includes('cmov')) return 'i586';
+  return cpuFlags.includes('sse2') ? 'sse2' : 'i686';
+}
+
+export function hasCpuLevel(member: Pick<Member, 'cpuFlags'>, level: CpuLevel): boolean {
+  return CPU_LEVELS.indexOf(cpuLevelOf(member)) >= CPU_LEVELS.indexOf(level);
+}
+
+/**
+ * Returns why the program cannot start on the member, or undefined if it can. A 32-bit program goes to a 32-bit member
+ * only at the user's request, because it may need a newer CPU or start 64-bit programs. Home always takes its own jobs.
+ */
+export function architectureBlocker({ abi, needs, where }: ProgramNeeds, member: Member): string | undefined {
+  if (!is32Bit(member) || member.self) return undefined;
+  if (abi !== 'i386') return `${member.name} is a 32-bit PC, and the program or its interpreter is not a 32-bit one`;
+  if (needs === undefined)
+    return typeof where === 'object'
+      ? undefined
+      : `${member.name} is a 32-bit PC, which takes jobs only with --on or --needs`;
+  return hasCpuLevel(member, needs)
+    ? undefined
+    : `the program needs ${needs}, and the CPU of ${member.name} is an ${cpuLevelOf(member)}`;
+}

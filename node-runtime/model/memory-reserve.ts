@@ -1,0 +1,9 @@
+// The memory that a host keeps free for itself and does not offer to guests.
+
+const MAX_RESERVE_MB = 48;
+const MIN_RESERVE_MB = 4;
+
+/** Rises from the minimum at 45 MB of RAM to the maximum at 192 MB, so that a PC with 64 MB can take a job. */
+export function hostReserveMB(totalMB: number): number {
+  return Math.min(MAX_RESERVE_MB, Math.max(MIN_RESERVE_MB, Math.round(0.3 * (totalMB - 32))));
+}
