@@ -38,6 +38,11 @@ test.serial(
   },
 );
 
+test.serial('a job on warm mounts sees every change that was made at home before its start', async (t) => {
+  const { stdout, stderr } = await asAlice(script('warm.sh'));
+  t.is(stdout, 'all seen\n', stderr);
+});
+
 test.serial("root's jobs stay at home, and --on another member is refused", async (t) => {
   const away = await lab.exec('head', ['plumpos', 'run', '--on', 'n2', '--', 'id']);
   t.is(away.status, 125);
