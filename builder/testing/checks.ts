@@ -15,6 +15,7 @@ export interface CheckResult {
 /** The linters from npm: the name of the check, then the command. */
 const NPM_CHECKS: readonly (readonly [string, string, ...string[]])[] = [
   ['the source type-checks (tsc)', 'tsc'],
+  ['the web page type-checks (tsc)', 'tsc', '-p', 'node-runtime/web/page'],
   ['source and tests follow the lint and import rules (oxlint)', 'oxlint', '--quiet'],
   ['the formatting is standard (biome)', 'biome', 'format', '--reporter=summary', '.'],
   ['no file, export or dependency is unused (knip)', 'knip', '--no-progress', '--no-config-hints'],

@@ -16,6 +16,8 @@ export interface OptionSpec {
   readonly min?: number;
   /** The value of the bare option. Another value can then be given only as `--name=VALUE`. */
   readonly implied?: string;
+  /** The environment cannot set the option, because its variable is meant for another command. */
+  readonly noEnvironment?: true;
 }
 
 /** The options of one command, by their long name (kebab-case, as typed). */
@@ -146,7 +148,7 @@ function splitAtPositional(table: OptionTable, argv: readonly string[]): [readon
 function fromEnvironment(name: string, spec: OptionSpec, env: ValueSources['env']): Raw {
   const variable = `PLUMPOS_${name.toUpperCase().replaceAll('-', '_')}`;
   const text = env[variable];
-  if (text === undefined || text === '') return undefined;
+  if (text === undefined || text === '' || spec.noEnvironment) return undefined;
   if (spec.type === 'flag') return toFlag(variable, text);
   return spec.type === 'list' ? text.split(',') : text;
 }

@@ -4,6 +4,12 @@ import { connect } from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '../base/errors.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { HistoryView } from '../model/history.ts';
+import {
+  type ControlRequest,
+  type ControlResult,
+  decodeControlResult,
+  SWEEP_TIMEOUT_MS,
+} from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
 import { PATHS } from '../model/paths.ts';
@@ -34,6 +40,8 @@ export interface AgentClient {
   /** Assigns numbers and peers from the text of a map file. Undefined removes the map. */
   setMap(text: string | undefined): Promise<void>;
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
+  /** Reads the settings of members or, with `set` or `sweep`, changes them. */
+  control(request: ControlRequest): Promise<ControlResult[]>;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   readonly jobs: JobsClient;
@@ -58,6 +66,14 @@ export function agentClient(signal?: AbortSignal): AgentClient {
     setMap: async (text) => void (await post('/v1/map', text === undefined ? {} : { map: text })),
     setAddress: async (nic, cidr, gateway) =>
       void (await post('/v1/address', { nic, cidr, ...(gateway === undefined ? {} : { gateway }) })),
+    async control(asked) {
+      const query = asked.on === 'all' ? '' : `?on=${encodeURIComponent(asked.on.join(','))}`;
+      const isRead = asked.set === undefined && asked.sweep === undefined;
+      const results = await (isRead
+        ? get(`/v1/members/ctl${query}`)
+        : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
+      return decodeAnswer(results, 'the results', (result) => decodeControlResult(result, 'a result'));
+    },
     metrics: async () => String(await get('/metrics')),
     history: historyClient((method, path, body) => call(method, path, { body, signal })),
     jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),

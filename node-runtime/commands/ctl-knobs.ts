@@ -12,7 +12,7 @@ type Args = readonly (string | undefined)[];
 export const CTL_KNOBS: Readonly<Record<string, (args: Args, show: Show) => Promise<void>>> = {
   async setspeed(args) {
     rejectExtraArgs('setspeed', args, 1);
-    await agentClient().jobs.change({ speed: speedOf(args[0]) });
+    await agentClient().jobs.change({ speed: args[0] === 'measured' ? null : speedOf(args[0]) });
   },
   async getyard(args, show) {
     rejectExtraArgs('getyard', args, 0);

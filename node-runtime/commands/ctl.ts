@@ -5,6 +5,7 @@ import { agentClient } from '../client/agent-client.ts';
 import type { SweepReport } from '../model/job.ts';
 import { withoutControls } from '../terminal/controls.ts';
 import { rejectExtraArgs, CTL_KNOBS } from './ctl-knobs.ts';
+import { ctlMembers } from './ctl-members.ts';
 import { commandText } from './ps.ts';
 import { ctlNode, isNodeQuery, NODE_QUERIES } from './ctl-node.ts';
 
@@ -18,6 +19,8 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, boolean>>>> = {
   nolstay: { lstay: false, brought: false },
   quiet: { quiet: true },
   noquiet: { quiet: false },
+  remote: { remote: true },
+  noremote: { remote: false },
 };
 
 /** Maps the names that `ctl set` accepts to the numeric settings. */
@@ -34,13 +37,14 @@ export const ctlVerb = defineVerb({
   name: 'ctl',
   aliases: ['mosctl'],
   group: 'Jobs',
-  summary: "show or change this member's settings for guests and its own jobs",
-  words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|expel|bring | ${NODE_QUERIES.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
+  summary: "show or change a member's settings for guests and its own jobs",
+  words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|remote|noremote|expel|bring | ${NODE_QUERIES.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
   maxWords: 4,
   details: `block, noblock      refuse or accept guests (a head refuses them until noblock)
 stay, nostay        disable or enable automatic migration
 lstay, nolstay      keep this member's own jobs at home, or let them leave
 quiet, noquiet      stop or resume exchanging load; no job arrives or leaves because of load while quiet
+remote, noremote    let other members change this head's settings with --on or --all, or refuse that (the default)
 expel               send all guests away now, and accept none automatically for a minute
 bring               bring this member's own jobs home now; they stay until nolstay
 status [NODE]       whether this member or NODE is up, and whether it takes guests
@@ -51,22 +55,30 @@ getspeed [NODE]     speed of one CPU; 10000 = the reference CPU
 getmem [NODE]       memory available to a program, in MB
 getfree [NODE]      memory that is not used at all, not even as a cache, in MB
 getutil [NODE]      demand for CPU time, in percent
-setspeed N          override the speed of one CPU until 'plumpos tune' measures it again
+setspeed N          override the speed of one CPU until 'setspeed measured' or 'plumpos tune'
 setyard NODE        scale the loads in getload and /run/hpc to the CPU speed of NODE ('this' for this member,
                     'standard' for the reference CPU); getyard prints that speed
 setdecay INTERVAL [SLOW FAST]
                     every INTERVAL seconds, multiply the recorded CPU use of slowdecay and fastdecay jobs by
                     SLOW/1000 and FAST/1000; getdecay prints the three values
 set NAME VALUE      set lost-ttl, orphan-ttl or linger (seconds), jobs, queue or moves
-Without arguments, ctl prints the current settings.`,
+Without arguments, ctl prints the current settings. --on and --all work with no arguments, the first four
+pairs, expel, bring and setspeed; the exit status is 3 if only some members succeeded.`,
   examples: [
     'sudo plumpos ctl noblock',
     'sudo plumpos ctl expel',
+    'sudo plumpos ctl --on n1,n2 block',
     'plumpos ctl getload 0x0210',
     'sudo plumpos ctl set lost-ttl 600',
   ],
-  options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
-  run: async ({ values, positionals: [subcommand, name, value, extra], io }) => {
+  options: {
+    on: { type: 'string', value: 'NODE,…', noEnvironment: true, help: 'act on these members instead of this one' },
+    all: { type: 'flag', noEnvironment: true, help: 'act on all members that are up' },
+    json: { type: 'flag', help: 'print the result as one JSON object, or one array for --on and --all' },
+  },
+  run: async ({ values, positionals, io }) => {
+    if (values.all || values.on !== undefined) return await ctlMembers(values, positionals, io);
+    const [subcommand, name, value, extra] = positionals;
     const { jobs } = agentClient(io.signal);
     const show = (answer: unknown, text: string) => io.out(values.json ? `${JSON.stringify(answer)}\n` : text);
     if (subcommand === undefined) {
@@ -130,6 +142,7 @@ function settingsText(settings: Readonly<Record<string, unknown>>): string {
     on('stay') ? 'stay: no automatic moves' : 'nostay: automatic moves',
     on('lstay') ? 'lstay: own jobs stay at home' : 'nolstay: own jobs may leave',
     on('quiet') ? 'quiet: load is neither told nor heard' : 'noquiet: load is told and heard',
+    ...(on('remote') ? ['remote: other members may change these settings'] : []),
     ...(on('brought') ? ['brought home: own jobs stay until nolstay'] : []),
     ...(settings['speed'] === undefined ? [] : [`speed ${settings['speed']}, set by hand`]),
     `yard ${settings['yard']}`,

@@ -6,7 +6,7 @@ import { findNode, numberText } from '../model/find-node.ts';
 import type { NodeView } from '../model/member.ts';
 import { durationText } from '../base/duration.ts';
 import { tableText } from '../terminal/table.ts';
-import { type TypedNode, withCpuTypes } from './cpu-types.ts';
+import { type TypedNode, withCpuTypes } from '../model/cpu-types.ts';
 
 export const nodesVerb = defineVerb({
   name: 'nodes',

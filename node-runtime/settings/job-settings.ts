@@ -19,6 +19,8 @@ const decodeJobSettings = object({
   quiet: optional(boolean),
   /** `bring` fetched this member's own jobs, and they stay until `nolstay`. */
   brought: optional(boolean),
+  /** A head accepts the settings of `plumpos ctl --on` from other members. A node always does. */
+  remote: optional(boolean),
   lostTtlSeconds: optional(integer(1, 2 ** 31)),
   orphanTtlSeconds: optional(integer(1, 2 ** 31)),
   /** How long a host keeps a user's access to this home's files after that user's last job there. */
@@ -72,7 +74,9 @@ export class SettingsFile {
 
   /** @throws PlumpError PLUMP_PROTOCOL if a value is invalid, PLUMP_USAGE if two values conflict */
   set(patch: unknown): JobSettings {
-    this.#save({ ...this.#settings, ...(patch as object) });
+    const merged = { ...this.#settings, ...(patch as { speed?: unknown }) };
+    // JSON cannot carry undefined, so null removes a manual speed.
+    this.#save({ ...merged, speed: merged.speed ?? undefined });
     this.onSet?.(Object.keys(patch as object));
     return this.get();
   }

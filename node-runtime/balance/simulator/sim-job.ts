@@ -2,7 +2,7 @@
 import type { JobFacts } from '../core/job-choice.ts';
 import type { Handle } from '../../model/load-message.ts';
 
-/** A job without hints, mask or terminal. */
+/** A job without hints or a terminal. Only the demo of `plumpos web` pins a job or gives it a mask. */
 export class SimJob implements JobFacts {
   readonly id: number;
   readonly home: Handle;
@@ -10,10 +10,10 @@ export class SimJob implements JobFacts {
   readonly memoryMB: number;
   readonly needMB: number;
   readonly hints = [];
-  readonly pinned = false;
+  pinned = false;
   readonly resting = false;
   readonly ttyMs = Number.NEGATIVE_INFINITY;
-  readonly mayBeOn = undefined;
+  mayBeOn: JobFacts['mayBeOn'] = undefined;
   /** When the user asked for the job, and when it began to run. */
   submittedMs = 0;
   startedMs = 0;

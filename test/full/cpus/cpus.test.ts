@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { cpuLevelArgument } from '#builder/plan/cpu-level.ts';
-import type { TypedNode } from '#runtime/commands/cpu-types.ts';
+import type { TypedNode } from '#runtime/model/cpu-types.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 import { HEALTHY, HOLDS_REGISTER, USES_AVX2 } from './programs.ts';
 

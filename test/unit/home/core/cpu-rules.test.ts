@@ -1,7 +1,7 @@
 // Which migrations between real CPUs are allowed: by default, with `--cpu-level` and with `--cpu-baseline`.
 import test from 'ava';
 import type { CpuLevel } from '#builder/plan/cpu-level.ts';
-import { withCpuTypes } from '#runtime/commands/cpu-types.ts';
+import { withCpuTypes } from '#runtime/model/cpu-types.ts';
 import { baselineFeatures, withBaselineTunables } from '#runtime/home/core/cpu-baseline.ts';
 import { placementBlockers } from '#runtime/home/core/placement.ts';
 import { decodeCpuid } from '#runtime/linux/cpuid.ts';

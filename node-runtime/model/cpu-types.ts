@@ -1,6 +1,6 @@
 // Groups the members by CPU, so that `plumpos nodes` can show which of them can exchange running jobs.
-import { isSameLayout, missingFeatures, registerTrouble } from '../model/cpu-compatibility.ts';
-import { isLiving, type NodeView } from '../model/member.ts';
+import { isSameLayout, missingFeatures, registerTrouble } from './cpu-compatibility.ts';
+import { isLiving, type NodeView } from './member.ts';
 
 /** A member with the fields that `plumpos nodes` adds. */
 export interface TypedNode extends NodeView {

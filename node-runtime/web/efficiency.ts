@@ -1,0 +1,32 @@
+// The balancing efficiency that the overview shows.
+import type { NodeView } from '../model/member.ts';
+import { STANDARD_SPEED } from '../model/speed.ts';
+
+type Loaded = Pick<NodeView, 'load' | 'speed' | 'cpus' | 'blocked'>;
+
+/** Whether the member's processes want at least half a CPU more than it has. */
+export function isOverloaded({ load = 0, speed = 0, cpus }: Loaded): boolean {
+  return (load * cpus * speed) / STANDARD_SPEED >= 100 * cpus + 50;
+}
+
+/**
+ * Returns how fast the jobs of the most overloaded member run, in percent of their speed under an even load. It is 100
+ * if no member is overloaded, since idle members are no fault when there is too little work. A member that takes no
+ * guests counts only while it is overloaded itself.
+ */
+export function efficiencyOf(members: readonly Loaded[]): number {
+  let capacity = 0;
+  let work = 0;
+  let worst = { load: 0, speed: STANDARD_SPEED };
+  for (const member of members) {
+    const { load, speed, cpus, blocked } = member;
+    if (load === undefined || speed === undefined || (blocked === true && !isOverloaded(member))) continue;
+    capacity += cpus * speed;
+    work += load * cpus * speed;
+    if (isOverloaded(member) && load > worst.load) worst = { load, speed };
+  }
+  if (worst.load === 0) return 100;
+  // A job gains nothing once it has a CPU to itself.
+  const evenLoad = Math.max(work / capacity, (100 * STANDARD_SPEED) / worst.speed);
+  return Math.min(100, Math.round((100 * evenLoad) / worst.load));
+}

@@ -1,0 +1,116 @@
+// What a user can do to jobs and members. The map's drag and the menus call the same functions.
+import { messageOf } from '../../base/errors.ts';
+import type { MoveReport } from '../../model/job.ts';
+import type { ControlRequest, ControlResult } from '../../model/member-control.ts';
+import type { RunRow, Snapshot } from '../wire.ts';
+import { download, post } from './api.ts';
+import { countText, millisecondsText } from './format.ts';
+
+/** The outcome of the last action. */
+export interface Notice {
+  readonly kind: 'busy' | 'done' | 'failed';
+  readonly text: string;
+}
+
+/** The open dialog: the details of the job with this PID, or the form that starts a job. */
+export type DialogName = number | 'start' | undefined;
+
+/** The properties of every view. */
+export interface ViewProps {
+  readonly snapshot: Snapshot;
+  readonly actions: Actions;
+}
+
+const SIGNAL_TEXTS = {
+  SIGSTOP: ['stop', 'is stopped'],
+  SIGCONT: ['continue', 'continues'],
+  SIGTERM: ['kill', 'was told to end'],
+  SIGKILL: ['kill', 'was killed'],
+} as const;
+const MAX_FAILURES_SHOWN = 3;
+
+/** No action rejects: each reports its outcome as a notice. */
+export class Actions {
+  readonly notify: (notice: Notice | undefined) => void;
+  readonly open: (dialog: DialogName) => void;
+
+  constructor(notify: Actions['notify'], open: Actions['open']) {
+    this.notify = notify;
+    this.open = open;
+  }
+
+  /** @param to a member's id, `home` or `best` */
+  migrate(pid: number, to: string): void {
+    this.notify({ kind: 'busy', text: `Moving job ${pid}…` });
+    void this.#run(`move job ${pid}`, async () => {
+      const { from, to: host, frozenMs } = await post<MoveReport>('jobs/migrate', { pid, to });
+      return `Job ${pid} moved from ${from} to ${host}. It was frozen for ${millisecondsText(frozenMs)}.`;
+    });
+  }
+
+  signal(pid: number, signal: keyof typeof SIGNAL_TEXTS): void {
+    const [verb, outcome] = SIGNAL_TEXTS[signal];
+    void this.#run(`${verb} job ${pid}`, () =>
+      post('jobs/signal', { pid, signal }).then(() => `Job ${pid} ${outcome}.`),
+    );
+  }
+
+  lock(pid: number, locked: boolean): void {
+    const verb = locked ? 'lock' : 'unlock';
+    void this.#run(`${verb} job ${pid}`, () =>
+      post('jobs/lock', { pid, locked }).then(() => `Job ${pid} is ${verb}ed.`),
+    );
+  }
+
+  renice(pid: number, nice: number): void {
+    const done = `Job ${pid} has the nice value ${nice}.`;
+    void this.#run(`renice job ${pid}`, () => post('jobs/nice', { pid, nice }).then(() => done));
+  }
+
+  start(form: unknown): Promise<boolean> {
+    return this.#run('start the job', async () => {
+      const { pid } = await post<RunRow>('jobs/start', form);
+      this.open(pid);
+      return `Job ${pid} was submitted.`;
+    });
+  }
+
+  /** @param what the change in the words of `plumpos ctl` */
+  control(what: string, request: ControlRequest): void {
+    this.notify({ kind: 'busy', text: `Applying ${what}…` });
+    void this.#run(`apply ${what} everywhere`, async () => {
+      const results = await post<ControlResult[]>('members/ctl', request);
+      const failures = results.flatMap(({ name, error, report }) => [
+        ...(error === undefined ? [] : [`${name}: ${error}`]),
+        ...(report?.stayed.map(({ reason }) => `a job of ${name} stays: ${reason}`) ?? []),
+      ]);
+      const applied = results.filter(({ error }) => error === undefined);
+      const where = applied.length === 1 ? applied[0]?.name : countText(applied.length, 'member');
+      const moved = results.reduce((sum, { report }) => sum + (report?.moved ?? 0), 0);
+      const done = `Applied ${what} on ${where}${request.sweep ? `: ${countText(moved, 'job')} moved` : ''}.`;
+      if (failures.length === 0) return done;
+      const more = failures.length > MAX_FAILURES_SHOWN ? `; and ${failures.length - MAX_FAILURES_SHOWN} more` : '';
+      const text = `${applied.length > 0 ? `${done} Failed` : `Cannot apply ${what}`}: `;
+      return { kind: 'failed', text: `${text}${failures.slice(0, MAX_FAILURES_SHOWN).join('; ')}${more}` };
+    });
+  }
+
+  mark(text: string): Promise<boolean> {
+    return this.#run('add the mark', () => post('history/marks', { text }).then(() => 'The mark was added.'));
+  }
+
+  save(path: string, name: string): void {
+    void this.#run('export the history', () => download(path, name).then(() => `Exported ${name}.`));
+  }
+
+  async #run(what: string, action: () => Promise<string | Notice>): Promise<boolean> {
+    try {
+      const outcome = await action();
+      this.notify(typeof outcome === 'string' ? { kind: 'done', text: outcome } : outcome);
+      return true;
+    } catch (error) {
+      this.notify({ kind: 'failed', text: `Cannot ${what}: ${messageOf(error)}` });
+      return false;
+    }
+  }
+}

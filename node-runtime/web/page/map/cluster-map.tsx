@@ -1,0 +1,202 @@
+// Draws members with their jobs around them. The live map and the map of the past both use it.
+import type { RefObject } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { isLiving } from '../../../model/member.ts';
+import type { JobRow, LogEntry, MapMember } from '../../wire.ts';
+import { countText } from '../format.ts';
+import { memo, useSize } from '../hooks.ts';
+import { distance, layoutMembers, type MapLayout, orbitsOf, type Point, Seating } from './layout.ts';
+
+const MIN_HEIGHT = 420;
+
+interface MapProps {
+  /** Receives the element that holds the map. */
+  readonly area: RefObject<HTMLDivElement | null>;
+  readonly members: readonly MapMember[];
+  readonly jobs: readonly JobRow[];
+  /** The height of the window that the map leaves to other things. */
+  readonly margin: number;
+  /** Recent migrations, which are drawn as arcs. */
+  readonly moves?: readonly LogEntry[];
+  /** The job that the Tab key reaches. Without it the jobs are only a picture. */
+  readonly focusPid?: number | undefined;
+  readonly drag?: DragMarks | undefined;
+}
+
+/** How a drag changes the map. */
+export interface DragMarks {
+  readonly pid: number;
+  /** The id of the member under the pointer. */
+  readonly over: string | undefined;
+  /** Returns why a member cannot take the job, or undefined. */
+  reasonAt(member: MapMember): string | undefined;
+}
+
+export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, drag }: MapProps) {
+  const [width, windowHeight] = useSize(area);
+  const height = Math.max(MIN_HEIGHT, windowHeight - margin);
+  const layout = useMemo(() => layoutMembers(members.length, width, height), [members.length, width, height]);
+  const orbits = useMemo(() => orbitsOf(layout), [layout]);
+  const { seats, needed } = useMemo(() => new Seating(), []).assign(jobs);
+  // A rebooted machine can be listed twice under one name, and its jobs are on the living one.
+  const indexes = members
+    .map((member, at) => ({ member, at }))
+    .toSorted((a, b) => Number(isLiving(a.member)) - Number(isLiving(b.member)));
+  const centres = new Map(indexes.map(({ member, at }) => [member.name, layout.centres[at] as Point]));
+  const counts = Map.groupBy(jobs, ({ host }) => host);
+  const dot = (job: JobRow) => {
+    const centre = centres.get(job.host);
+    const orbit = orbits.find(({ places }) => places.length >= (needed.get(job.host) ?? 0)) ?? orbits.at(-1);
+    const place = orbit?.places[(seats.get(job.pid)?.seat ?? 0) % orbit.places.length];
+    if (centre === undefined || orbit === undefined || place === undefined) return null;
+    const kind = `dot ${job.state}${job.atHome ? ' home' : ''}${job.locked ? ' locked' : ''}${job.pid === drag?.pid ? ' dragged' : ''}`;
+    const label = `Job ${job.pid} on ${job.host}, ${job.state}${job.locked ? ', locked' : ''}: ${job.command}`;
+    const tabIndex = focusPid === undefined ? undefined : job.pid === focusPid ? 0 : -1;
+    return (
+      <Dot
+        key={job.pid}
+        pid={job.pid}
+        x={centre.x + place.x}
+        y={centre.y + place.y}
+        size={orbit.size}
+        kind={kind}
+        label={label}
+        tabIndex={tabIndex}
+      />
+    );
+  };
+  return (
+    <div ref={area} class="map" style={{ height: `${layout.height}px` }}>
+      {width > 0 && (
+        <>
+          <Lines
+            layout={layout}
+            width={width}
+            centres={centres}
+            moves={moves}
+            busy={members.map(({ name }) => counts.has(name))}
+          />
+          <ul>
+            {members.map((member, at) => (
+              <Member
+                key={member.id}
+                member={member}
+                centre={layout.centres[at] as Point}
+                layout={layout}
+                jobs={counts.get(member.name)?.length ?? 0}
+                reason={drag?.reasonAt(member)}
+                isOver={drag?.over === member.id}
+              />
+            ))}
+          </ul>
+          <div>{jobs.map(dot)}</div>
+        </>
+      )}
+    </div>
+  );
+}
+
+interface MemberProps {
+  readonly member: MapMember;
+  readonly centre: Point;
+  readonly layout: MapLayout;
+  readonly jobs: number;
+  readonly reason: string | undefined;
+  readonly isOver: boolean;
+}
+
+function Member({ member, centre, layout: { radius, disc }, jobs, reason, isOver }: MemberProps) {
+  const { id, name, state, load, utilisation = 0, closed } = member;
+  const kinds = [
+    ['member', true],
+    ['down', !isLiving(member)],
+    ['closed', closed !== undefined],
+    ['overloaded', member.overloaded],
+    ['refuses', reason !== undefined],
+    ['over', isOver],
+  ];
+  const box = {
+    left: `${centre.x - radius}px`,
+    top: `${centre.y - radius}px`,
+    width: `${2 * radius}px`,
+    height: `${2 * radius}px`,
+  };
+  const face = {
+    width: `${2 * disc}px`,
+    height: `${2 * disc}px`,
+    fontSize: `${Math.max(10, disc / 3.5)}px`,
+    '--use': `${utilisation}%`,
+  };
+  return (
+    <li class={kinds.flatMap(([kind, applies]) => (applies ? [kind] : [])).join(' ')} data-member={id} style={box}>
+      <div class="disc" style={face} title={closed === undefined ? name : `${name} ${closed}`}>
+        <strong class="cut">{name}</strong>
+        <small>{isLiving(member) ? `load ${load ?? '–'}` : state}</small>
+        {isLiving(member) && disc > 36 && (
+          <small>{closed !== undefined && jobs === 0 ? 'takes no jobs' : countText(jobs, 'job')}</small>
+        )}
+      </div>
+      {reason !== undefined && <p class="why">{reason}</p>}
+    </li>
+  );
+}
+
+interface DotProps extends Point {
+  readonly pid: number;
+  readonly size: number;
+  readonly kind: string;
+  readonly label: string;
+  readonly tabIndex: number | undefined;
+}
+
+/** A change of the transform is animated, which shows a migration as a flight between two members. */
+const Dot = memo(({ pid, x, y, size, kind, label, tabIndex }: DotProps) => {
+  const style = {
+    width: `${size}px`,
+    height: `${size}px`,
+    transform: `translate(${x - size / 2}px, ${y - size / 2}px)`,
+  };
+  if (tabIndex === undefined) return <span class={kind} style={style} title={label} />;
+  return (
+    <button
+      type="button"
+      class={kind}
+      style={style}
+      title={label}
+      aria-haspopup="dialog"
+      tabIndex={tabIndex}
+      data-pid={pid}
+    />
+  );
+});
+
+interface LinesProps {
+  readonly layout: MapLayout;
+  readonly width: number;
+  readonly centres: ReadonlyMap<string, Point>;
+  readonly moves: readonly LogEntry[];
+  /** Whether each member hosts a job. */
+  readonly busy: readonly boolean[];
+}
+
+/** The spokes from home to its hosts, and an arc for each recent migration. */
+function Lines({ layout, width, centres, moves, busy }: LinesProps) {
+  const [home, ...others] = layout.centres;
+  const spoke = (to: Point, at: number) => (
+    <line key={at} x1={home?.x} y1={home?.y} x2={to.x} y2={to.y} class={busy[at + 1] ? 'spoke busy' : 'spoke'} />
+  );
+  const arc = ({ key, move }: LogEntry) => {
+    const [from, to] = [centres.get(move?.from ?? ''), centres.get(move?.to ?? '')];
+    if (from === undefined || to === undefined) return null;
+    const bend = 1.4 * distance(from, to);
+    return (
+      <path key={key} class="arc" pathLength={1} d={`M${from.x},${from.y} A${bend},${bend} 0 0 1 ${to.x},${to.y}`} />
+    );
+  };
+  return (
+    <svg width={width} height={layout.height} aria-hidden="true">
+      <g>{layout.isRing && others.map(spoke)}</g>
+      <g>{moves.map(arc)}</g>
+    </svg>
+  );
+}

@@ -1,0 +1,7 @@
+// The entry point of the page.
+import { render } from 'preact';
+import { takeToken } from './api.ts';
+import { App } from './app.tsx';
+
+takeToken();
+render(<App />, document.body);

@@ -1,0 +1,127 @@
+// The settings of each member, and of all members at once, as `plumpos ctl` changes them.
+import type { ControlRequest, MemberSettings } from '../../../model/member-control.ts';
+import { isLiving } from '../../../model/member.ts';
+import { MAX_SPEED, MIN_SPEED } from '../../../model/speed.ts';
+import type { MemberRow } from '../../wire.ts';
+import type { Actions, ViewProps } from '../actions.ts';
+import { sentence } from '../format.ts';
+import { memo } from '../hooks.ts';
+
+const SWITCHES = ['block', 'stay', 'lstay', 'quiet'] as const;
+const MEANINGS = {
+  block: 'The member takes no guests.',
+  stay: 'No job leaves it automatically.',
+  lstay: 'Its own jobs stay at home.',
+  quiet: 'It exchanges no load with others.',
+  speed: 'A higher speed attracts more jobs. Empty means measured.',
+  expel: 'Sends its guests away now.',
+  bring: 'Brings its own jobs home now, and sets lstay.',
+} as const;
+
+interface RowProps {
+  readonly name: string;
+  readonly on: ControlRequest['on'];
+  /** The settings of the members that the row stands for. */
+  readonly settings: readonly MemberSettings[];
+  readonly placeholder: string;
+  /** Why the row cannot be changed. */
+  readonly note: string | undefined;
+  readonly isDisabled: boolean;
+  readonly actions: Actions;
+}
+
+export function SettingsView({ snapshot: { members, refusals }, actions }: ViewProps) {
+  const living = members.filter(isLiving);
+  const common = { actions, isDisabled: refusals.settings !== undefined };
+  const open = living.filter((member) => noteOf(member) === undefined).flatMap(({ settings }) => settings ?? []);
+  return (
+    <>
+      {refusals.settings !== undefined && <p class="warning">{sentence(refusals.settings)}</p>}
+      <div class="settings">
+        <div class="panel">
+          <Row {...common} name="All members" on="all" settings={open} placeholder="speed" note={undefined} />
+          {living.map((member) => (
+            <Row
+              {...common}
+              key={member.id}
+              name={member.name}
+              on={[member.id]}
+              settings={member.settings ? [member.settings] : []}
+              placeholder={`${member.speed ?? ''}`}
+              note={noteOf(member)}
+            />
+          ))}
+        </div>
+        <dl class="panel meanings">
+          {Object.entries(MEANINGS).map(([name, meaning]) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd>{meaning}</dd>
+            </div>
+          ))}
+        </dl>
+      </div>
+    </>
+  );
+}
+
+function noteOf({ settings, self }: MemberRow): string | undefined {
+  if (settings === undefined) return 'Its settings are not known yet.';
+  return settings.remote || self ? undefined : "Its owner can allow changes with 'plumpos ctl remote'.";
+}
+
+const Row = memo(
+  ({ name, on, settings, placeholder, note, isDisabled, actions }: RowProps) => {
+    const toggle = (key: (typeof SWITCHES)[number]) => {
+      const count = settings.filter((member) => member[key]).length;
+      const state = count === 0 ? false : count === settings.length ? true : 'mixed';
+      const change = () => actions.control(state === true ? `no${key}` : key, { on, set: { [key]: state !== true } });
+      return (
+        <button key={key} type="button" class="switch" aria-pressed={state} onClick={change}>
+          {key}
+        </button>
+      );
+    };
+    const setSpeed = (event: SubmitEvent) => {
+      event.preventDefault();
+      const speed = Number(new FormData(event.target as HTMLFormElement).get('speed')) || 'measured';
+      actions.control(`setspeed ${speed}`, { on, set: { speed } });
+    };
+    const manual = on === 'all' ? undefined : settings[0]?.speed;
+    return (
+      <fieldset
+        class={on === 'all' ? 'setting all' : 'setting'}
+        aria-label={name}
+        disabled={isDisabled || note !== undefined}
+      >
+        <div class="name">
+          <strong class="cut">{name}</strong>
+          {note !== undefined && <small class="muted">{note}</small>}
+        </div>
+        <div class="buttons">{SWITCHES.map(toggle)}</div>
+        <div class="buttons">
+          <form class="joined" onSubmit={setSpeed}>
+            <input
+              key={manual}
+              name="speed"
+              type="number"
+              aria-label="Speed"
+              min={MIN_SPEED}
+              max={MAX_SPEED}
+              placeholder={placeholder}
+              defaultValue={`${manual ?? ''}`}
+            />
+            <button type="submit">Set speed</button>
+          </form>
+          <button type="button" onClick={() => actions.control('expel', { on, sweep: 'expel' })}>
+            Expel
+          </button>
+          <button type="button" onClick={() => actions.control('bring', { on, sweep: 'bring' })}>
+            Bring
+          </button>
+        </div>
+      </fieldset>
+    );
+  },
+  (before, after) => JSON.stringify(before) === JSON.stringify(after),
+);
