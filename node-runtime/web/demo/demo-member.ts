@@ -74,6 +74,7 @@ export class DemoMember extends SimMember {
       ...{ id: overlay, overlay, name, number: handle + 1, mapped: false, endpoints: [], addresses: [], macs: [] },
       ...{ incarnation: 1, version: 1, protocol: PROTOCOL, booted: 0, role: 'single', image: VERSION, kernel: '' },
       ...{ criu: '4.1', cpus, memoryMB, cpuFlags, xsave: XSAVE, xsaveDisabled: 0 },
+      abi: 'amd64',
       kind: handle === 0 ? 'head' : 'node',
       self: handle === 0,
       state: this.on ? 'alive' : 'dead',
