@@ -1,4 +1,5 @@
 // `plumpos nodes` lists the members of the cluster.
+import { cpuLevelOf, is32Bit } from '../model/architecture.ts';
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -16,13 +17,17 @@ export const nodesVerb = defineVerb({
   details: `NODE is a name, a number as showmap prints it, or an address. This member is marked with *.
 LOAD: 100 is one CPU-bound process per CPU of standard speed. SPEED: of one CPU, 10000 is the reference.
 CPU: members of one type can exchange running jobs. MOVES-TO: the types to which a job that started there can move.
-A job that was started with --cpu-baseline can move between all types with the same letter (the same XSAVE layout).`,
+A job that was started with --cpu-baseline can move between all types with the same letter (the same XSAVE layout).
+For a 32-bit member, CPU is the newest level of 'plumpos run --needs' that it has. Its jobs do not migrate.`,
   examples: ['plumpos nodes', 'plumpos nodes --json'],
   options: { json: { type: 'flag', help: 'print all fields as one JSON array' } },
   run: async ({ values, positionals, io }) => {
     const all = withCpuTypes(await agentClient().nodes('missing'));
     const chosen = positionals.length === 0 ? all : positionals.map((arg) => findNode(all, arg));
     io.out(values.json ? `${JSON.stringify(chosen)}\n` : nodesText(chosen));
+    const small = chosen.filter(is32Bit).map(({ name }) => name);
+    if (!values.json && small.length > 0)
+      io.err(`32-bit: ${small.join(', ')} (only for 32-bit programs, with --on or --needs; their jobs do not migrate)`);
     return EXIT.done;
   },
 });
@@ -39,7 +44,7 @@ function nodesText(nodes: readonly TypedNode[]): string {
       node.addresses.join(' ') || '-',
       node.kernel || '-',
       node.criu === '' ? '-' : node.criu,
-      node.cpuType || '-',
+      is32Bit(node) ? cpuLevelOf(node) : node.cpuType || '-',
       node.migratesTo.join(',') || '-',
     ]);
   return tableText([
