@@ -46,8 +46,11 @@ export class ArgumentLists implements Disposable {
     for (const [index, source] of sources.entries()) {
       const name = 'file' in source && source.file !== STDIN ? textOf(source.file) : 'stdin';
       const list = 'words' in source ? listOf(source.words) : new LineReader(inputs[index] ?? stdin(), name, delimiter);
-      if (source.linked) this.#groups.at(-1)?.push(list);
-      else this.#groups.push([list]);
+      // In a pair of lists, dropping a line would shift all later ones against their partners.
+      const isPaired = source.linked || sources[index + 1]?.linked === true;
+      const used = 'file' in source && delimiter === '\n' && !isPaired ? withoutBlankLines(list) : list;
+      if (source.linked) this.#groups.at(-1)?.push(used);
+      else this.#groups.push([used]);
     }
   }
 
@@ -98,6 +101,23 @@ function* combinations(prefix: string[], [rows, ...rest]: readonly string[][][])
 function listOf(words: readonly string[]): List {
   let next = 0;
   return { count: words.length, next: () => Promise.resolve(words[next++]), close: () => {} };
+}
+
+/** Editors leave blank lines behind, and an empty argument would turn `rm -r out/{}` into `rm -r out/`. */
+function withoutBlankLines(list: List): List {
+  let skipped = 0;
+  return {
+    get count() {
+      return list.count === undefined ? undefined : list.count - skipped;
+    },
+    async next() {
+      for (; ; skipped++) {
+        const line = await list.next();
+        if (line === undefined || /[^ \t]/.test(line)) return line;
+      }
+    },
+    close: () => list.close(),
+  };
 }
 
 function open(file: string): Readable {

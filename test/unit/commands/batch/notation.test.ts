@@ -51,8 +51,9 @@ test('an empty list gives no job', async (t) => {
   t.deepEqual(await commands(['echo'], ''), []);
 });
 
-test('lines may have a BOM, CRLF and no final newline', async (t) => {
-  t.deepEqual(await commands(['echo'], '\ufeffa\r\n\r\n b\nc'), ['echo a', "echo ''", "echo ' b'", 'echo c']);
+test('lines may have a BOM, CRLF and no final newline, and blank ones count only in a pair of lists', async (t) => {
+  t.deepEqual(await commands(['echo'], '\ufeffa\r\n\r\n b\nc'), ['echo a', "echo ' b'", 'echo c']);
+  t.deepEqual(await commands('echo :::: - :::+ 1 2'.split(' '), '\nb\n'), ["echo '' 1", 'echo b 2']);
 });
 
 test('mistakes in the command line or a list name their cause', async (t) => {
