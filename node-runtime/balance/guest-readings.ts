@@ -11,6 +11,8 @@ import { ARRIVING_STATES, type Guest } from '../host/guest.ts';
 export interface GuestReading extends JobReading {
   readonly ref: GuestRef;
   readonly traits: JobTraits;
+  /** Its user and the name of its program. */
+  readonly program?: string;
   readonly memoryMB: number;
   /** The memory limit that the user gave, or 0. Every target must have this much free. */
   readonly maxMB: number;
@@ -61,6 +63,7 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     key: guestKey(ref),
     ref,
     traits,
+    program: `${spec?.user.uid} ${spec?.argv[0]}`,
     runs,
     coming,
     inTransit: coming || GOING.includes(state),

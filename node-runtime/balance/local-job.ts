@@ -30,6 +30,7 @@ export function localJob(reading: GuestReading, weight: number, cooldown: Cooldo
     reading,
     id: Number.parseInt(ref.id, 16),
     home: book.at(ref.home) ?? UNKNOWN_HOME,
+    program: reading.program,
     weight,
     memoryMB,
     needMB: Math.max(memoryMB, maxMB) + imageCapacity(memoryMB * MB) / MB,

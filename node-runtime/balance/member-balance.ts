@@ -119,8 +119,10 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   /** Records that a guest ended here or is being removed, which frees its slot. It may be called repeatedly. */
   ended(ref: GuestRef): void {
-    const arrived = this.#arrivals.end(guestKey(ref));
-    if (this.#meters.remove(guestKey(ref), arrived) && !this.#closed) this.#balancer.emptier();
+    const key = guestKey(ref);
+    const job = this.jobs().find(({ reading }) => reading.key === key);
+    if (job !== undefined) this.#balancer.finished(job);
+    if (this.#meters.remove(key, this.#arrivals.end(key)) && !this.#closed) this.#balancer.emptier();
   }
 
   /** A quiet member knows nothing about the CPUs of the others, so its jobs do not wait. */

@@ -9,6 +9,8 @@ const MIN_MBS = 1;
 const MAX_MBS = 1000;
 /** The initial estimate of the fixed part of a migration, and its bounds (s). */
 const INITIAL_S = 1;
+/** The initial estimate is at least this many seconds of the reference CPU. */
+const INITIAL_CPU_S = 0.15;
 const MIN_S = 0.2;
 const MAX_S = 30;
 /** The minimum CPU cost in reference CPU seconds. Emulated PCs need half of this when idle and more when busy. */
@@ -22,7 +24,7 @@ export class MoveCosts {
   readonly #clock: Clock;
   #fixedS = INITIAL_S;
   #secondsPerMB = 1 / LINK_MBS;
-  #observedMs = 0;
+  #observedMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,11 +33,14 @@ export class MoveCosts {
   /** Returns the cost on a member of this speed. During the fixed part, one CPU at either end is busy. */
   at(speed: number): MoveCost {
     const times = this.now;
-    return { ...times, cpuS: Math.max(MIN_CPU_S, (times.fixedS * speed) / STANDARD_SPEED) };
+    const weight = this.#weight();
+    // Until migrations have been observed, a slow PC must not assume that they are as quick as on a fast one.
+    const fixedS = times.fixedS + (1 - weight) * Math.max(0, (INITIAL_CPU_S * STANDARD_SPEED) / speed - INITIAL_S);
+    return { ...times, fixedS, cpuS: Math.max(MIN_CPU_S, (times.fixedS * speed) / STANDARD_SPEED) };
   }
 
   get now(): Omit<MoveCost, 'cpuS'> {
-    const weight = 0.5 ** ((this.#clock.now() - this.#observedMs) / HALF_LIFE_MS);
+    const weight = this.#weight();
     const secondsPerMB = weight * this.#secondsPerMB + (1 - weight) / LINK_MBS;
     return { fixedS: weight * this.#fixedS + (1 - weight) * INITIAL_S, linkMBs: 1 / secondsPerMB };
   }
@@ -51,6 +56,11 @@ export class MoveCosts {
     if (Math.max(transferS, memoryMB / LINK_MBS) > fixedS)
       this.#secondsPerMB = mean(this.#secondsPerMB, (seconds - fixedS) / memoryMB, 1 / MAX_MBS, 1 / MIN_MBS);
     else this.#fixedS = mean(fixedS, seconds - transferS, MIN_S, MAX_S);
+  }
+
+  /** Returns how much the observations still count, from 1 down to 0. */
+  #weight(): number {
+    return 0.5 ** ((this.#clock.now() - this.#observedMs) / HALF_LIFE_MS);
   }
 }
 

@@ -16,6 +16,7 @@ import { type Knobs, OPEN_KNOBS } from './knobs.ts';
 import { LoadMeter } from './load-meter.ts';
 import { LoadView } from './load-view.ts';
 import { Reservations } from './reservations.ts';
+import { RunTimes } from './run-times.ts';
 import type { BalanceSettings } from './settings.ts';
 import type { CpuDemand } from './slowness.ts';
 import { PeerBackoff } from './peer-backoff.ts';
@@ -43,6 +44,7 @@ export class BalanceContext {
   readonly view: LoadView;
   readonly meter = new LoadMeter();
   readonly backoff: PeerBackoff;
+  readonly runTimes = new RunTimes();
   readonly reservations = new Reservations();
   /** Members that recently refused a request or declined an offer, and until when they are skipped. */
   readonly refused = new Map<Handle, number>();

@@ -2,6 +2,7 @@
 import { type Handle, isSlot, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { LoadProber } from './load-prober.ts';
 import { BalanceContext, type BalancerDeps, demandIn, takesOnlyOwn } from './balance-context.ts';
+import type { JobFacts } from './job-choice.ts';
 import type { Knobs } from './knobs.ts';
 import { Offloader } from './offloader.ts';
 import { SlotQueue } from './slot-queue.ts';
@@ -98,6 +99,11 @@ export class Balancer implements Disposable {
     const { reservations } = this.#context;
     const reservation = reservations.claim(from, seq);
     return reservation && (() => reservations.finishArrival(reservation.weight, reservation.memoryMB));
+  }
+
+  /** Records the run time of a job that has ended here. */
+  finished(job: JobFacts): void {
+    this.#context.runTimes.ended(job, this.#context.clock.now());
   }
 
   /** Handles a job that ended or left. Its slot goes to a queued job. A member that stays idle advertises that. */

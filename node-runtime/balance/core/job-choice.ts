@@ -7,6 +7,8 @@ import type { BalanceSettings } from './settings.ts';
 export interface JobFacts {
   readonly id: number;
   readonly home: Handle;
+  /** Jobs of one home with the same user and program are taken for one batch. */
+  readonly program?: string | undefined;
   /** Smoothed CPU use; 100 is one CPU (see `decayedUse`). */
   readonly weight: number;
   readonly memoryMB: number;

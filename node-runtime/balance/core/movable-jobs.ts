@@ -3,7 +3,7 @@ import type { AskReason } from '../../model/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
 import { type JobFacts, MIN_WEIGHT, mayLeave } from './job-choice.ts';
 import { movePays, moveSeconds } from './move-cost.ts';
-import { betterOff, type CpuDemand } from './slowness.ts';
+import { betterOff, hasOneTooMany, type CpuDemand } from './slowness.ts';
 import { type KnownCapacity, knownCapacity } from './targets.ts';
 
 /**
@@ -45,9 +45,19 @@ export function gains(context: BalanceContext, job: JobFacts, from: CpuDemand, t
   return betterOff(from, there, job.weight, context.settings) && pays(context, job, from, there);
 }
 
-function pays({ clock, host, settings }: BalanceContext, job: JobFacts, from: CpuDemand, there: CpuDemand): boolean {
-  const cost = host.moveCost();
-  const ageS = (clock.now() - job.startedMs) / 1000;
+function pays(context: BalanceContext, job: JobFacts, from: CpuDemand, there: CpuDemand): boolean {
+  const cost = context.host.moveCost();
   const moveS = moveSeconds(job.memoryMB, cost);
-  return movePays(from, there, { weight: job.weight, ageS, moveS, cpuS: cost.cpuS }, settings);
+  return movePays(from, there, { weight: job.weight, leftS: secondsLeft(context, job, from), moveS, cpuS: cost.cpuS });
+}
+
+/**
+ * A job is expected to live as long again as it has lived (Harchol-Balter and Downey 1996). If it shares its CPU, even
+ * a young job is worth moving, because the other jobs gain too. If not, its predecessors are the better guide.
+ */
+function secondsLeft({ clock, settings, runTimes }: BalanceContext, job: JobFacts, from: CpuDemand): number {
+  const now = clock.now();
+  const ageS = (now - job.startedMs) / 1000;
+  if (hasOneTooMany(from, job.weight)) return Math.max(settings.minHorizonS, ageS);
+  return runTimes.secondsLeft(job, now) ?? ageS;
 }

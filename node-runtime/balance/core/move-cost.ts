@@ -18,21 +18,19 @@ export function moveSeconds(memoryMB: number, { fixedS, linkMBs }: Omit<MoveCost
 }
 
 /**
- * Returns whether a migration pays off. A job is expected to live as long again as it has lived (Harchol-Balter and
- * Downey 1996). In that time it must make more progress at the target, including the migration, than here. A migration
- * between two busy CPUs adds no throughput, so the job must then also gain the CPU time that the others lose.
+ * Returns whether a migration pays off. In its expected remaining life (`leftS`) the job must make more progress at the
+ * target, including the migration, than here. A migration between two busy CPUs adds no throughput, so the job must
+ * then also gain the CPU time that the others lose.
  * @param from the source's demand with the job; `to` is the target's demand without it
  */
 export function movePays(
   from: CpuDemand,
   to: CpuDemand,
-  job: { readonly weight: number; readonly ageS: number; readonly moveS: number; readonly cpuS: number },
-  { minHorizonS }: Pick<BalanceSettings, 'minHorizonS'>,
+  job: { readonly weight: number; readonly leftS: number; readonly moveS: number; readonly cpuS: number },
 ): boolean {
-  const horizon = Math.max(minHorizonS, job.ageS);
   const here = 100 / slowness(from.work, from.cpus, from.speed);
   const there = 100 / slowness(to.work + job.weight, to.cpus, to.speed);
-  const gainedS = (((horizon - job.moveS) * there - horizon * here) * job.weight) / 100;
+  const gainedS = (((job.leftS - job.moveS) * there - job.leftS * here) * job.weight) / 100;
   return gainedS > (hasIdleCpu(to, 100) ? 0 : job.cpuS);
 }
 

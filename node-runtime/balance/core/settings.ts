@@ -23,7 +23,7 @@ export interface BalanceSettings {
   /** The minimum time before a job may migrate: after its start, and after each migration. */
   readonly residencyStartMs: number;
   readonly residencyMoveMs: number;
-  /** A job's expected remaining life is its age (Harchol-Balter and Downey 1996), but at least this many seconds. */
+  /** A job that shares its CPU is expected to live for at least this many more seconds. */
   readonly minHorizonS: number;
   /** Concurrent outgoing migrations: `outgoing` or this share of the jobs, whichever is more, up to `maxOutgoing`. */
   readonly outgoing: number;

@@ -1,5 +1,6 @@
 // The interface between a simulated member and its balancing policy.
 import type { BalanceHost } from '../core/balance-host.ts';
+import type { JobFacts } from '../core/job-choice.ts';
 import type { NewJob, StartPlace } from '../core/starter.ts';
 import type { WaitingJob } from '../core/waiting-jobs.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -13,6 +14,7 @@ export interface MemberAgent extends Disposable {
   enqueue?(job: WaitingJob): Disposable;
   place(job: NewJob, done: (place: StartPlace) => void): void;
   arriving(from: Handle, seq: number): (() => void) | undefined;
+  finished?(job: JobFacts): void;
   emptier(): void;
   moveEnded(to: Handle, done: boolean): void;
   starved(by: Handle): void;

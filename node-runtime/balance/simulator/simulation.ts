@@ -218,6 +218,7 @@ export class Simulation implements SimWorld {
         this.measures.ended(next.job, this.clock.now());
         this.#members[next.job.home]?.ownJobs.delete(next.job);
         this.#replan(member);
+        member.agent?.finished?.(next.job);
         member.agent?.emptier();
       }),
     );

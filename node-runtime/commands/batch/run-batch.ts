@@ -1,5 +1,6 @@
 // The main loop of a batch: keeps a bounded number of jobs submitted, and prints and logs each one when it ends.
 import type { ArgumentLists } from './argument-lists.ts';
+import { garbageCollector } from './collect-garbage.ts';
 import type { CommandTemplate } from './command-template.ts';
 import type { JobExit, JobLog } from './job-log.ts';
 import type { Attempt, JobRunner } from './job-runner.ts';
@@ -28,6 +29,7 @@ export class Batch {
   readonly #parts: BatchParts;
   /** The values of {%} that are in use. */
   readonly #slots = new Set<number>();
+  readonly #collectGarbage = garbageCollector();
   #unprinted = 0;
   /** Settles when the output of all jobs that have their place in the order of printing is printed. */
   #printed: Promise<void> = Promise.resolve();
@@ -82,6 +84,7 @@ export class Batch {
     while (this.#slots.has(slot)) slot++;
     this.#slots.add(slot);
     this.#unprinted++;
+    this.#collectGarbage();
     const ended = runner
       .run(template.argv({ ...input, slot }))
       .catch((error: unknown) => this.#fail(error))

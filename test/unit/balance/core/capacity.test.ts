@@ -91,21 +91,21 @@ test('a reservation counts until it is used, released or expired', (t) => {
 });
 
 test('a migration pays off if the job makes more progress on the target in its expected life', (t) => {
-  const job = { weight: 100, ageS: 1, moveS: 1, cpuS: 0 };
-  t.true(movePays(pc(300), pc(100), job, BALANCE));
-  t.false(movePays(pc(300), pc(100), { ...job, moveS: 6 }, BALANCE), 'a slow transfer does not pay off');
-  t.true(movePays(pc(300), pc(100), { ...job, moveS: 6, ageS: 60 }, BALANCE), 'it does for an old job');
+  const job = { weight: 100, leftS: 10, moveS: 1, cpuS: 0 };
+  t.true(movePays(pc(300), pc(100), job));
+  t.false(movePays(pc(300), pc(100), { ...job, moveS: 6 }), 'a slow transfer does not pay off');
+  t.true(movePays(pc(300), pc(100), { ...job, moveS: 6, leftS: 60 }), 'it does for an old job');
   t.is(moveSeconds(200, { fixedS: 0.3, linkMBs: 100 }), 2.3);
 });
 
 test('a migration must recover its CPU cost between busy CPUs, but not to an idle CPU', (t) => {
   const slow = (work: number) => pc(work, 1, 500);
-  const job = { weight: 100, ageS: 60, moveS: 10, cpuS: 0.5 };
-  t.true(movePays(slow(600), slow(300), { ...job, cpuS: 0 }, BALANCE));
-  t.false(movePays(slow(600), slow(300), job, BALANCE));
-  t.true(movePays(slow(600), slow(300), { ...job, ageS: 300 }, BALANCE), 'a long-lived job recovers it');
-  t.true(movePays(pc(600), pc(300), { ...job, moveS: 0.5 }, BALANCE), 'so does a job on fast PCs');
-  t.true(movePays(slow(200), slow(0), { ...job, cpuS: 100 }, BALANCE));
+  const job = { weight: 100, leftS: 60, moveS: 10, cpuS: 0.5 };
+  t.true(movePays(slow(600), slow(300), { ...job, cpuS: 0 }));
+  t.false(movePays(slow(600), slow(300), job));
+  t.true(movePays(slow(600), slow(300), { ...job, leftS: 300 }), 'a long-lived job recovers it');
+  t.true(movePays(pc(600), pc(300), { ...job, moveS: 0.5 }), 'so does a job on fast PCs');
+  t.true(movePays(slow(200), slow(0), { ...job, cpuS: 100 }));
 });
 
 test('concurrent migrations are limited by number and by transfer time', (t) => {

@@ -88,6 +88,22 @@ test('in the evening scenario no job bounces, slowdown is low, and at most two j
   t.true((evening.slowdown ?? 9) < 1.1);
 });
 
+test('on unequal PCs, migrations end a batch sooner than a queue alone could', (t) => {
+  // With one slot per PC and no migration, the slowest PC ends its last job at 606.5 s and at 125.3 s.
+  t.true((playPlumpos(shipped('batch'), 1).makespan_s ?? 999) < 570);
+  t.true((playPlumpos(shipped('tail'), 1).makespan_s ?? 999) < 110);
+});
+
+test('a job that is nearly done, judging by its predecessors, is not migrated', (t) => {
+  const { members, jobs, ...batch } = shipped('batch');
+  const [fast, , , slow] = members;
+  const [group] = jobs;
+  if (fast === undefined || slow === undefined || group === undefined) throw new Error('the scenario has changed');
+  // The fast PC runs out of jobs when the slow one has 10 s left, which is less than a migration takes.
+  const pair = { members: [fast, { ...slow, speed: 4800 }], jobs: [{ ...group, count: 6 }] };
+  t.like(playPlumpos({ ...batch, ...pair, move: { fixedS: 15, linkMBs: 100 } }, 1), { moves: 0, finished: 6 });
+});
+
 test('simulated CPUs are shared evenly, and a job ends when it has received its CPU time', (t) => {
   const cpu = new SimCpu(1, 20_000);
   const job = (id: number, wholeS: number) => new SimJob(id, 0, { weight: 100, memoryMB: 1, wholeS });
