@@ -5,6 +5,7 @@ import { build, type Plugin } from 'esbuild';
 import { bundleOptions } from './bundle-runtime.ts';
 
 const layer = (file: string) => `require('./node/${file}.ts')`;
+const missing = (name: string) => `require('./missing-module.ts').missingModule('node:${name}')`;
 
 /** An expression for each module that the layer replaces. It is evaluated in node-runtime/engine. */
 const MODULES: Readonly<Record<string, string>> = {
@@ -29,6 +30,7 @@ const MODULES: Readonly<Record<string, string>> = {
   'timers/promises': layer('timers-promises'),
   tty: layer('tty'),
   util: layer('util'),
+  zlib: `Object.assign(${missing('zlib')}, ${layer('zlib')})`,
   // Packages that readable-stream and node-ssdp load although the engine has what they use. They would add 300 kB.
   'process/': 'process',
   'abort-controller': 'globalThis',
@@ -51,7 +53,7 @@ function replaceModules(root: string): Plugin {
         return isReplaced ? { path: name, namespace: 'engine' } : undefined;
       });
       bundler.onLoad({ filter: /./, namespace: 'engine' }, ({ path: name }) => ({
-        contents: `module.exports = ${MODULES[name] ?? `require('./missing-module.ts').missingModule('node:${name}')`};`,
+        contents: `module.exports = ${MODULES[name] ?? missing(name)};`,
         resolveDir: path.join(root, 'node-runtime/engine'),
       }));
     },

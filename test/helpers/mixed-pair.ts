@@ -9,7 +9,7 @@ import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { openTools } from '#builder/host/open-tools.ts';
 import { readMounts } from '#runtime/linux/mount-table.ts';
 import { encodeJoinCode } from '#runtime/model/join-code.ts';
-import { programs32 } from './engine.ts';
+import { engineProgram, programs32 } from './engine.ts';
 import { Lan, type LanHost } from './lan.ts';
 import { bundledRuntime, nativePrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
@@ -97,7 +97,10 @@ export class MixedPair implements AsyncDisposable {
     const lib = path.join(directory, 'upper/plumpos');
     for (const source of programs) cpSync(source, lib, { recursive: true });
     chmodSync(lib, 0o755);
-    if (name === 'new') cpSync(process.execPath, path.join(lib, 'node'));
+    if (name === 'new') {
+      cpSync(process.execPath, path.join(lib, 'node'));
+      cpSync(await engineProgram(), path.join(lib, 'engine'));
+    }
     const nft = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
     const scripts = {
       ...STAND_INS,

@@ -27,6 +27,15 @@ export async function open(path: fs.Path, flags?: string | number, mode?: number
     fd,
     readFile: async (encoding?: BufferEncoding) => fs.readFileSync(fd, encoding),
     writeFile: async (data: string | Uint8Array, encoding?: BufferEncoding) => fs.writeFileSync(fd, data, encoding),
+    read: async (buffer: Uint8Array, ...range: [number?, number?, number?]) => ({
+      bytesRead: fs.readSync(fd, buffer, ...range),
+      buffer,
+    }),
+    write: async (buffer: Uint8Array, ...range: number[]) => ({
+      bytesWritten: fs.writeSync(fd, buffer, ...range),
+      buffer,
+    }),
+    truncate: async (length = 0) => fs.ftruncateSync(fd, length),
     stat: async () => fs.fstatSync(fd),
     sync: async () => fs.fsyncSync(fd),
     datasync: async () => fs.fdatasyncSync(fd),

@@ -1,4 +1,5 @@
 // node:fs: the synchronous functions.
+import type { Readable } from 'node:stream';
 import { EEXIST, ENOENT, ENOTDIR, O_CLOEXEC, OPEN_FLAGS } from '../constants.ts';
 import { codedError, fileError } from '../errors.ts';
 import { type CFunction, errno, libc } from '../host.ts';
@@ -135,6 +136,18 @@ export function readFileSync(file: Path | number, options?: Encoding | Options):
       chunks.push(copyOf(scratch.subarray(0, length)));
   });
   return decoded(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks), encoding);
+}
+
+/** Reads a whole file. The streams are loaded on first use, because most programs that use this module need none. */
+export function createReadStream(path: Path, { fd = openSync(path) }: { readonly fd?: number } = {}): Readable {
+  return new (require('./stream.ts') as typeof import('./stream.ts')).Readable({
+    read() {
+      const length = libc.read(fd, scratch, scratch.length);
+      if (length < 0) this.destroy(fileError('read'));
+      else this.push(length === 0 ? null : copyOf(scratch.subarray(0, length)));
+    },
+    destroy: (error, done) => close(fd, () => done(error)),
+  });
 }
 
 export function writeFileSync(file: Path | number, data: string | ArrayBufferView, options?: Encoding | Options): void {

@@ -83,6 +83,8 @@ class ClientRequest extends OutgoingMessage {
     if (timeout !== undefined) this.socket.setTimeout(timeout).on('timeout', () => this.emit('timeout'));
     this.#awaitResponse();
     if (signal === undefined) return;
+    // As in Node.js, a request with a signal needs no listener for the error that aborts it.
+    this.on('error', () => {});
     const abort = () => void this.destroy(abortError(signal));
     if (signal.aborted) abort();
     signal.addEventListener('abort', abort);

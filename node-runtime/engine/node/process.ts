@@ -3,6 +3,7 @@ import { ERRNO, SIGNALS } from '../constants.ts';
 import { checked, codedError, fileError } from '../errors.ts';
 import { host, libc, stringIn } from '../host.ts';
 import { nextTick, now } from '../loop.ts';
+import { missingModule } from '../missing-module.ts';
 import { handleSignal } from '../signals.ts';
 import { EventEmitter } from './events.ts';
 import { readFileSync } from './fs.ts';
@@ -65,6 +66,11 @@ class EngineProcess extends EventEmitter {
 
   get stderr() {
     return tty().standardOutput(2);
+  }
+
+  /** The agent loads modules this way that only heads and migrations need. */
+  getBuiltinModule(name: string): object {
+    return missingModule(name);
   }
 
   cwd(): string {
