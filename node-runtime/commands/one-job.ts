@@ -40,7 +40,7 @@ export const waitVerb = defineVerb({
     for (;;) {
       const job = await retryWhileAgentRestarts(() => agentClient(io.signal).jobs.wait(pid), io.signal);
       io.signal.throwIfAborted();
-      if (job.state !== 'ended' || job.status === undefined) continue;
+      if (job.status === undefined) continue;
       if (job.text !== undefined) io.err(`plumpos: ${job.text}`);
       if (values.json) io.out(`${JSON.stringify(job)}\n`);
       return job.status;

@@ -64,6 +64,16 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
     detach: { type: 'flag', help: "print the job's PID and leave it running; 'plumpos wait PID' returns its status" },
     net: { type: 'string', value: 'host', help: "use this PC's own network; the job then stays on this PC" },
     publish: { type: 'list', value: '[ADDR:]PORT', help: 'forward this local port to the job, wherever it runs' },
+    forward: {
+      type: 'list',
+      value: 'PORT',
+      help: 'let the job reach this port of 127.0.0.1 here even if it is not yours',
+    },
+    'ssh-agent': { type: 'flag', help: 'let the job use your ssh-agent, wherever it runs' },
+    scratch: {
+      type: 'flag',
+      help: "set TMPDIR to a private directory in the host's memory, which migrates with the job",
+    },
     'lost-ttl': {
       type: 'string',
       value: 'TIME',

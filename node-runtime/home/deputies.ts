@@ -2,7 +2,7 @@
 import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import type { Home } from './core/home.ts';
-import type { Job } from '../job/core/job.ts';
+import { currentDeputy, type Job } from '../job/core/job.ts';
 import { processState } from '../linux/process-state.ts';
 
 const POLL_INTERVAL_MS = 500;
@@ -65,7 +65,8 @@ export class Deputies implements Disposable {
 }
 
 /** Returns undefined if the deputy is gone. `stopped` is false if the deputy stopped itself to mirror its job. */
-function deputyState({ deputy }: Job): { readonly stopped: boolean } | undefined {
+function deputyState(job: Job): { readonly stopped: boolean } | undefined {
+  const deputy = currentDeputy(job);
   const state = processState(deputy.pid);
   return state?.start === deputy.start ? { stopped: state.stopped && state.blocksChild } : undefined;
 }

@@ -19,6 +19,10 @@ import { readLimits, readNice } from '../job/linux/process-limits.ts';
 import { programRemarks } from './linux/program-remarks.ts';
 import { firstUserPort } from './linux/user-ports.ts';
 import type { PassableMounts } from '../exports/passable-mounts.ts';
+import { allowedMembers, placeWithDatabases } from './database-placement.ts';
+import { findHomeNeeds } from './home-needs.ts';
+import type { SharedFiles } from './shared-files.ts';
+import type { StartRequest } from './core/new-job.ts';
 import type { Say } from './run-server.ts';
 
 export interface RunDeps {
@@ -28,6 +32,7 @@ export interface RunDeps {
   readonly members: readonly NodeView[];
   readonly hostName: string;
   readonly passable: PassableMounts;
+  readonly shared?: SharedFiles;
   /** The caller is an ordinary process that is to be captured. */
   readonly isCapture?: boolean;
 }
@@ -57,7 +62,7 @@ export async function runProgram(
     for (const remark of programRemarks(request.program.argv[0] ?? '', file, programMount.path)) say('note', remark);
   const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
-  return deps.home.start({
+  return startAsAtHome(deps, request, followed, say, {
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec: {
       ...request.program,
@@ -85,6 +90,31 @@ export async function runProgram(
     onQueued: (ahead) =>
       say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
   });
+}
+
+/** Adjusts the job's placement to what its command needs of home, and starts it. */
+async function startAsAtHome(
+  deps: RunDeps,
+  request: RunRequest,
+  followed: readonly HomeMount[],
+  say: Say,
+  start: StartRequest,
+): Promise<StartAnswer> {
+  const { spec, wish } = start;
+  const isSentAway = typeof wish.where === 'object' || !allowedMembers(deps.members, wish).some(({ self }) => self);
+  const needs = findHomeNeeds(request, { cwd: spec.cwd, uid: spec.user.uid, followed, isSentAway });
+  const database = deps.shared && placeWithDatabases({ ...deps, shared: deps.shared }, needs, wish);
+  for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
+  using _reserved = database && deps.shared?.reserve(database.wish.databases, database.wish.where);
+  const { mask: _mask, ...unmasked } = wish;
+  const appends = needs.appends.length > 0 && { appends: needs.appends };
+  const answer = await deps.home.start({
+    ...start,
+    used: [...start.used, ...needs.used, ...(database?.used ?? [])],
+    wish: { ...(database ? { ...unmasked, ...database.wish } : wish), ...appends },
+  });
+  if (appends) deps.shared?.check();
+  return answer;
 }
 
 /** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
@@ -133,7 +163,13 @@ function checkPorts({ user }: Caller, { publish }: RunRequest): void {
 }
 
 /** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */
-function pathsOf(cwd: string, { program: { argv, stdio }, files }: RunRequest): string[] {
+function pathsOf(cwd: string, { program: { argv, stdio, extras = [] }, files }: RunRequest): string[] {
   const args = argv.filter((arg) => !arg.startsWith('-')).map((arg) => path.resolve(cwd, arg));
-  return [cwd, ...files, ...args, ...stdio.flatMap((fd) => (typeof fd === 'object' && 'path' in fd ? [fd.path] : []))];
+  const descriptors = [...stdio, ...extras.map(({ kind }) => kind)];
+  return [
+    cwd,
+    ...files,
+    ...args,
+    ...descriptors.flatMap((fd) => (typeof fd === 'object' && 'path' in fd ? [fd.path] : [])),
+  ];
 }

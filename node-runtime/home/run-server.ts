@@ -13,8 +13,11 @@ export interface RunServerDeps {
   readonly socketPath: string;
   /** @param say sends the deputy a line before the answer */
   run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
-  /** Returns a message for the user, if there is one. */
-  ended(id: string, token: string, status: number): string | undefined;
+  /**
+   * Returns a message for the user, if there is one.
+   * @param successor the job's new deputy, if background processes of the job run on
+   */
+  ended(id: string, token: string, status: number, successor?: Caller): string | undefined;
 }
 
 /** Sends a line for the user's terminal. `waiting` has no text, and lets `--detach` return before the job starts. */
@@ -114,8 +117,8 @@ async function perform(
   say: (kind: string, text: string) => void,
 ): Promise<void> {
   if ('ended' in request) {
-    const { id, token, waitStatus } = request.ended;
-    return say('ok', deps.ended(id, token, shellStatus(waitStatus)) ?? '');
+    const { id, token, waitStatus, isOutlived } = request.ended;
+    return say('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
   }
   const answer = await deps.run(caller, request.run, withdrawn, say);
   if ('job' in answer) return say('ok', `${answer.job.id} ${answer.job.deputy.token}`);

@@ -2,10 +2,11 @@
 import { mkdirSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { mayRunAway } from './core/host-rules.ts';
+import { descriptorText, environmentRecords } from './core/job-environment.ts';
 import { launchMounts, mountRecord } from './core/job-mounts.ts';
 import { clonedMounts } from './core/session-mounts.ts';
 import type { Started } from '../model/guest.ts';
-import type { JobSpec, Stdio } from '../model/job-spec.ts';
+import type { JobSpec } from '../model/job-spec.ts';
 import { makeGuestDev, removeMounts } from './linux/guest-dev.ts';
 import { runShim, type ShimRecord } from '../linux/shim.ts';
 import { findLaunchedInit } from './launched-init.ts';
@@ -95,15 +96,10 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
     ...siblings.map((cgroup) => ['sibling', cgroup] as const),
     ...spec.user.groups.map((group) => ['group', String(group)] as const),
     ...spec.rlimits.map(({ resource, soft, hard }) => ['rlimit', `${resource}:${soft}:${hard}`] as const),
-    ...spec.stdio.map((stdio, fd) => ['fd', `${fd}:${stdioText(stdio)}`] as const),
+    ...spec.stdio.map((stdio, fd) => ['fd', `${fd}:${descriptorText(stdio)}`] as const),
     ...(terminal ? [['tty', `${terminal.rows}:${terminal.columns}:${terminal.termios}`] as const] : []),
     ...(spec.ignore === undefined ? [] : [['ignore', spec.ignore] as const]),
     ...spec.argv.map((argument) => ['arg', argument] as const),
-    ...spec.env.map((variable) => ['env', variable] as const),
+    ...environmentRecords(spec),
   ];
-}
-
-function stdioText(stdio: Stdio): string {
-  if (typeof stdio === 'string') return stdio;
-  return 'same' in stdio ? `same:${stdio.same}` : `file:${stdio.flags}:${stdio.offset}:${stdio.path}`;
 }

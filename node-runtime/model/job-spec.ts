@@ -35,6 +35,22 @@ const sameStdio = object({ same: integer(0, 1) });
 const decodeStdio = either(choice('pipe', 'null', 'tty', 'closed'), either(sameStdio, fileStdio));
 export type Stdio = Decoded<typeof decodeStdio>;
 
+/**
+ * An inherited descriptor above 2. `in` and `out` are pipes. `real` is the caller's own descriptor, for a job that stays
+ * at home; the number is that of the deputy's socket from which the shim takes it (native/shim/borrow.c).
+ */
+const decodeExtra = object({
+  fd: integer(3, 2 ** 20),
+  kind: either(
+    choice('in', 'out', 'null', 'tty'),
+    either(either(object({ same: integer(0, 2 ** 20) }), object({ real: integer(0, 2 ** 20) })), fileStdio),
+  ),
+});
+export type Extra = Decoded<typeof decodeExtra>;
+/** The limits of native/common/stream.h and tunnel.h. */
+export const MAX_EXTRAS = 64;
+export const MAX_FORWARDED_PORTS = 64;
+
 /** A resource limit from getrlimit. The values are decimal strings, because 2^64 - 1 means unlimited. */
 const rlimit = object({
   resource: integer(0, 31),
@@ -118,6 +134,12 @@ export const decodeJobSpec = object({
   argv: list(bytes(), 200_000),
   env: list(bytes(), 200_000),
   stdio: list(decodeStdio, 3),
+  extras: optional(list(decodeExtra, MAX_EXTRAS)),
+  /** The ports of home's 127.0.0.1 that the job can reach from its start. The deputy adds and removes others later. */
+  forward: optional(list(integer(1, 65_535), MAX_FORWARDED_PORTS)),
+  /** `run --ssh-agent` and `run --scratch`. */
+  sshAgent: optional(boolean),
+  scratch: optional(boolean),
   terminal: optional(terminal),
   /** Signals that the caller ignores, as a hexadecimal mask in which bit n - 1 is signal n. */
   ignore: optional(text({ max: 16, pattern: /^[0-9a-f]+$/ })),

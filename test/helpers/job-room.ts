@@ -34,7 +34,7 @@ export type Request = ReadonlyMap<string, readonly string[]>;
 const LEAKED_FD = openSync('/', 'r');
 
 /** The request keys that are copied into the shim's specification. */
-const SHARED = ['umask', 'nice', 'rlimit', 'fd', 'tty', 'ignore', 'arg', 'env'];
+const SHARED = ['umask', 'nice', 'rlimit', 'fd', 'extra', 'forward', 'tty', 'ignore', 'arg', 'env'];
 
 /** Commands run in a mount namespace in which the rig's directory is /run/plumpos. */
 export class JobRig implements AsyncDisposable {
@@ -48,6 +48,8 @@ export class JobRig implements AsyncDisposable {
   refusal: string | undefined;
   /** The advice with which the agent answers the report of a job's end. */
   advice = '';
+  /** Further records for the shim's specification of each job. */
+  records: readonly string[] = [];
   #server: Server | undefined;
   #relay: ChildProcess | undefined;
   readonly #jobs = new Map<string, number>();
@@ -198,6 +200,7 @@ export class JobRig implements AsyncDisposable {
       `gid=${peer.gid}`,
       `group=${peer.gid}`,
       `cwd=${readlinkSync(`/proc/${peer.pid}/cwd`, 'latin1')}`,
+      ...this.records,
       ...SHARED.flatMap((key) => (request.get(key) ?? []).map((value) => `${key}=${value}`)),
     ]);
     const words = line.split(' ');

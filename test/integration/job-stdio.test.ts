@@ -78,9 +78,10 @@ test.serial('jobs that write to one file at once overwrite nothing', async (t) =
   t.is(`${(await rig.sh(`${nameless}; cat /proc/$$/fd/3`)).stdout}`, 'header\njob\nfooter\n');
 });
 
-test.serial('a job has only its three standard descriptors, even if the agent leaks others', async (t) => {
+test.serial('a job has only the descriptors of its caller, even if the agent leaks others', async (t) => {
   const inspect = 'for fd in $(seq 3 300); do [ ! -e /proc/self/fd/$fd ] || echo $fd; done; echo no other';
-  t.is(`${(await rig.sh(`plumpos run sh -c '${inspect}'`)).stdout}`, 'no other\n');
+  const plain = `${(await rig.sh(`sh -c '${inspect}'`)).stdout}`;
+  t.is(`${(await rig.sh(`plumpos run sh -c '${inspect}'`)).stdout}`, plain);
 });
 
 test.serial('/dev/null, closed descriptors and devices are the same inside the job', async (t) => {
@@ -137,10 +138,7 @@ test.serial("the shell's filters finish their work after the program has exited"
   t.is(`${(await rig.sh("plumpos run sh -c 'yes & sleep 0.1' | { sleep 2; head -1; }")).stdout}`, 'y\n');
 });
 
-test.serial('a path that only local processes can see keeps the program at home, with a notice', async (t) => {
-  const { stdout, stderr, status } = await rig.sh("bash -c 'plumpos run diff <(echo a) <(echo b)'");
-  t.deepEqual([`${stdout}`, status], ['1c1\n< a\n---\n> b\n', 1]);
-  t.regex(stderr, /\/dev\/fd\/\d+ is visible only on this machine, so diff runs here/);
+test.serial("output that is redirected to a file in /dev/shm reaches home's file", async (t) => {
   const memory = `/dev/shm/plumpos-test-${process.pid}`;
   t.is(`${(await rig.sh(`plumpos run echo here >${memory}; cat ${memory}; rm ${memory}`)).stdout}`, 'here\n');
 });

@@ -62,10 +62,10 @@ export class JobTable {
     return this.#jobs.get(id) ?? this.#ended.get(id);
   }
 
-  /** Finds the live job with this deputy pid, or else the last ended job that had it. */
+  /** Finds the newest live job with this deputy pid, or else the last ended job that had it. */
   byPid(pid: number): Job | undefined {
     const own = (job: Job) => job.deputy.pid === pid;
-    return this.live().find(own) ?? this.ended().findLast(own);
+    return this.live().findLast(own) ?? this.ended().findLast(own);
   }
 
   byDeputy(pid: number, start: string): Job | undefined {

@@ -2,7 +2,7 @@
 import type { JobState, JobView } from '../../model/job.ts';
 import { numberText } from '../../model/find-node.ts';
 import type { HostLiveness } from './host-liveness.ts';
-import type { Job } from '../../job/core/job.ts';
+import { type Job, statusOf } from '../../job/core/job.ts';
 import { LOCKED } from './placement.ts';
 import type { HostReports } from './watch.ts';
 
@@ -18,6 +18,7 @@ interface QueuedProgram {
 
 export function viewOf(job: Job, self: string, liveness: HostLiveness, lastReports: HostReports): JobView {
   const seen = job.end === undefined ? lastReports.get(job.id) : undefined;
+  const status = statusOf(job);
   return {
     pid: job.deputy.pid,
     id: job.id,
@@ -34,7 +35,7 @@ export function viewOf(job: Job, self: string, liveness: HostLiveness, lastRepor
     ...(job.pinned.includes(LOCKED) ? { locked: true } : {}),
     ...maskView(job, liveness),
     argv: job.spec.argv,
-    ...(job.end?.status === undefined ? {} : { status: job.end.status }),
+    ...(status === undefined ? {} : { status }),
     ...(job.end === undefined || job.end.text === '' ? {} : { text: job.end.text }),
   };
 }

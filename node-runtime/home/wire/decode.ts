@@ -2,7 +2,7 @@
 import { PlumpError } from '../../base/errors.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
 import type { JobHint } from '../../model/job.ts';
-import type { JobSpec, Stdio } from '../../model/job-spec.ts';
+import { type Extra, type JobSpec, MAX_EXTRAS, MAX_FORWARDED_PORTS, type Stdio } from '../../model/job-spec.ts';
 
 /** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
 export interface RunRequest {
@@ -22,14 +22,26 @@ export interface RunRequest {
   readonly publish: readonly PublishedPort[];
   /** The resolved paths of the program and its script interpreters. The agent does not verify them. */
   readonly files: readonly string[];
-  readonly program: Pick<JobSpec, 'umask' | 'nice' | 'rlimits' | 'argv' | 'env' | 'stdio' | 'terminal' | 'ignore'>;
+  /** Lines of the program's script that may tell what it needs (core/clues.ts). */
+  readonly clues: readonly string[];
+  /** The FIFOs and sockets among the arguments. */
+  readonly specials: readonly string[];
+  /** The inherited descriptors that the deputy left out, because they cannot follow the job to where it was sent. */
+  readonly dropped: readonly number[];
+  readonly program: Pick<JobSpec, 'umask' | 'nice' | 'rlimits' | 'argv' | 'env' | 'stdio' | 'terminal' | 'ignore'> &
+    HomeLinks;
 }
+
+/** What connects a job to its home besides stdio. */
+type HomeLinks = Pick<JobSpec, 'extras' | 'forward' | 'sshAgent' | 'scratch'>;
 
 /** A deputy's final message, with the wait(2) status of its job. */
 export interface EndedRequest {
   readonly id: string;
   readonly token: string;
   readonly waitStatus: number;
+  /** Background processes of the job run on, and the sender is their deputy from now on. */
+  readonly isOutlived?: true;
 }
 
 export type DeputyRequest = { readonly run: RunRequest } | { readonly ended: EndedRequest };
@@ -46,12 +58,19 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   if (verb === 'run') return { run: runOf(records) };
   if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
-  return { ended: { id: required(records, 'id'), token: required(records, 'token'), waitStatus } };
+  return {
+    ended: {
+      id: required(records, 'id'),
+      token: required(records, 'token'),
+      waitStatus,
+      ...(records.has('outlived') && { isOutlived: true }),
+    },
+  };
 }
 
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
-  umask nice rlimit fd tty ignore file arg env`.split(/\s+/),
+  umask nice rlimit fd tty ignore file arg env extra dropped forward sshagent scratch clue special`.split(/\s+/),
 );
 
 function runOf(records: Records): RunRequest {
@@ -76,6 +95,9 @@ function runOf(records: Records): RunRequest {
     lostTtlMs: seconds === undefined ? undefined : seconds * 1000,
     publish: (records.get('publish') ?? []).map(portOf),
     files: records.get('file') ?? [],
+    clues: (records.get('clue') ?? []).slice(0, MAX_CLUES),
+    specials: (records.get('special') ?? []).slice(0, MAX_CLUES),
+    dropped: numbers(records, 'dropped', MAX_FD, MAX_EXTRAS),
     program: {
       umask: Number.parseInt(required(records, 'umask'), 8),
       nice: number(records, 'nice', -20, 19) ?? 0,
@@ -83,10 +105,44 @@ function runOf(records: Records): RunRequest {
       argv,
       env: records.get('env') ?? [],
       stdio: stdioOf(records.get('fd') ?? []),
+      ...homeLinksOf(records),
       ...(tty === undefined ? {} : { terminal: terminalOf(tty) }),
       ...(ignore === undefined ? {} : { ignore }),
     },
   };
+}
+
+const MAX_CLUES = 32;
+const MAX_FD = 2 ** 20;
+
+function homeLinksOf(records: Records): HomeLinks {
+  const extras = (records.get('extra') ?? []).map(extraOf);
+  const forward = numbers(records, 'forward', 65_535, MAX_FORWARDED_PORTS);
+  if (extras.length > MAX_EXTRAS) throw invalid(`more than ${MAX_EXTRAS} descriptors`);
+  return {
+    ...(extras.length > 0 && { extras }),
+    ...(forward.length > 0 && { forward }),
+    ...(records.has('sshagent') && { sshAgent: true }),
+    ...(records.has('scratch') && { scratch: true }),
+  };
+}
+
+function extraOf(text: string): Extra {
+  const [, number, kind = ''] = /^(\d{1,6}):([^]+)$/.exec(text) ?? [];
+  const fd = Number(number);
+  if (!(fd > 2)) throw invalid(`extra '${text.slice(0, 40)}'`);
+  if (kind === 'in' || kind === 'out' || kind === 'null' || kind === 'tty') return { fd, kind };
+  const [, name, other] = /^(same|real):(\d{1,6})$/.exec(kind) ?? [];
+  if (name === undefined) return { fd, kind: fileOf(kind) };
+  return { fd, kind: name === 'same' ? { same: Number(other) } : { real: Number(other) } };
+}
+
+/** The distinct values of a repeated key, each from 1 to `max`. */
+function numbers(records: Records, key: string, max: number, maxCount: number): number[] {
+  const values = [...new Set(records.get(key))].map((text) => (/^\d{1,7}$/.test(text) ? Number(text) : 0));
+  if (values.some((value) => value < 1 || value > max)) throw invalid(`a value of '${key}' is not from 1 to ${max}`);
+  if (values.length > maxCount) throw invalid(`more than ${maxCount} values of '${key}'`);
+  return values;
 }
 
 const DECAYS: ReadonlyMap<string, JobHint> = new Map([
@@ -132,7 +188,10 @@ function stdioOf(texts: readonly string[]): Stdio[] {
 function kindOf(text: string): Stdio {
   if (text === 'pipe' || text === 'null' || text === 'tty' || text === 'closed') return text;
   const same = /^same:([01])$/.exec(text);
-  if (same) return { same: Number(same[1]) };
+  return same ? { same: Number(same[1]) } : fileOf(text);
+}
+
+function fileOf(text: string): Extract<Stdio, { path: string }> {
   const file = /^file:(\d{1,10}):(-?\d{1,16}):([^]+)$/.exec(text);
   if (!file) throw invalid(`a descriptor of kind '${text.slice(0, 40)}'`);
   return { flags: Number(file[1]), offset: Math.max(0, Number(file[2])), path: file[3] as string };

@@ -10,6 +10,8 @@ export interface ResourceTraits {
   readonly elsewhere?: 'mqueue' | 'outside';
   /** Set for a unix socket whose peer is outside the job: the peer's path, or empty if it has none. */
   readonly peer?: string;
+  /** Set if it has a flock that NFS cannot carry. */
+  readonly hasLocalLock?: boolean;
 }
 
 /** The properties of a task that decide whether its guest can migrate. */
@@ -27,7 +29,7 @@ export interface TaskTraits {
 }
 
 /** The contents of a job's private /dev. */
-const PRIVATE_DEVICES = /^\/dev\/(null|zero|full|random|urandom|tty|ptmx|pts\/\w+|shm\/.*|\.plumpos\/.*)$/;
+const PRIVATE_DEVICES = /^\/dev\/(null|zero|full|random|urandom|tty|ptmx|pts\/\w+|(shm|scratch)(\/.*)?|\.plumpos\/.*)$/;
 /** The kinds of anonymous inode that CRIU supports. */
 const SUPPORTED_INODE_KINDS = new Set(['eventfd', 'eventpoll', 'inotify', 'signalfd', 'timerfd']);
 const SUPPORTED_SOCKETS = new Set(
@@ -51,8 +53,22 @@ function taskReasons(task: TaskTraits, host: string): string[] {
     ...(['', host].includes(task.userNamespace) ? [] : ['nested user namespace']),
     ...(task.cwd.endsWith(' (deleted)') ? [`its directory ${withoutDeletedSuffix(task.cwd)} was deleted`] : []),
     ...new Set(task.held.flatMap(resourceReason)),
+    ...task.held.flatMap(({ target, hasLocalLock }) =>
+      hasLocalLock === true ? [`its flock on ${target} would not hold on another member`] : [],
+    ),
+    ...walDatabases(task.held.map(({ target }) => target)).map(
+      (file) => `the SQLite database ${file} is open in WAL mode`,
+    ),
     ...task.refused,
   ];
+}
+
+/** Finds the SQLite databases in WAL mode among a task's open files, other than those in the job's own memory. */
+export function walDatabases(files: readonly string[]): string[] {
+  const indexed = files.flatMap((file) =>
+    file.endsWith('-shm') && !file.startsWith('/dev/') ? file.slice(0, -4) : [],
+  );
+  return [...new Set(indexed)].filter((database) => files.includes(`${database}-wal`));
 }
 
 function resourceReason({ target, protocol, elsewhere, peer }: ResourceTraits): string[] {

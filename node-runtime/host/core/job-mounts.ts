@@ -3,6 +3,7 @@ import { textOf } from '../../base/byte-text.ts';
 import type { GuestPaths } from '../../model/guest-paths.ts';
 import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
 import { CACHED_DIRECTORY, exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
+import { SCRATCH_DIRECTORY } from './job-environment.ts';
 
 /**
  * A mount for the shim to create. `target` is relative to the root that the shim is given. The special kinds are:
@@ -60,12 +61,28 @@ export function launchMounts(spec: JobSpec, paths: GuestPaths, addresses: NfsAdd
       flags: ['nosuid', 'noexec'],
       data: `newinstance,ptmxmode=0666,mode=0620,gid=${TTY_GROUP}`,
     },
-    { kind: 'tmpfs', source: 'shm', target: '/dev/shm', flags: ['nosuid', 'nodev'], data: 'mode=1777' },
+    ...memoryMounts(spec),
     { kind: 'sysfs', source: 'sysfs', target: '/sys', flags: ['ro', ...RESTRICTED] },
     ...MASKED.map((name) => plain('mask', `/proc/${name}`)),
     { kind: 'bind', source: `${paths.root}/proc/sys`, target: '/proc/sys', flags: ['ro', ...RESTRICTED] },
   ];
   return [...files, ...privateMounts];
+}
+
+/** A job that can never leave shares /dev/shm with the other programs at home. */
+function memoryMounts({ stays, scratch, user }: JobSpec): JobMount[] {
+  const flags = ['nosuid', 'nodev'] as const;
+  const tmpfs = (source: string, target: string, data: string): JobMount => ({
+    kind: 'tmpfs',
+    source,
+    target,
+    flags,
+    data,
+  });
+  return [
+    stays ? bind('/dev/shm', flags) : tmpfs('shm', '/dev/shm', 'mode=1777'),
+    ...(scratch === true ? [tmpfs('scratch', SCRATCH_DIRECTORY, `mode=700,uid=${user.uid},gid=${user.gid}`)] : []),
+  ];
 }
 
 function homeFiles({ nfs, mounts, stays }: JobSpec, addresses: NfsAddresses): JobMount[] {

@@ -25,6 +25,9 @@ export interface JobOptions {
   readonly memoryBytes: number;
   readonly lostTtlMs: number;
   readonly publish: readonly PublishedPort[];
+  /** The files that the command appears to append to, and its SQLite databases in WAL mode. */
+  readonly appends?: readonly string[];
+  readonly databases?: readonly string[];
 }
 
 /** The process that represents the job at home. */
@@ -70,6 +73,8 @@ export interface JobEnd {
 export interface Job {
   readonly id: string;
   readonly deputy: Deputy;
+  /** Set once the program has exited while background processes run on: their deputy, and the program's status. */
+  successor?: Pick<Deputy, 'pid' | 'start'> & { readonly status: number };
   spec: JobSpec;
   /** The user's options. The mask and the hints can change while the job runs. */
   wish: JobOptions;
@@ -110,6 +115,16 @@ export interface Job {
 /** Whether the job is running on its host, with no migration or abort in progress. */
 export function isSettled({ state, move, resuming }: Job): boolean {
   return state === 'running' && move === undefined && resuming === undefined;
+}
+
+/** The process that now represents the job at home. The job keeps the PID of its first deputy as its name. */
+export function currentDeputy(job: Job): Pick<Deputy, 'pid' | 'start'> {
+  return job.successor ?? job.deputy;
+}
+
+/** The exit status that the job's caller got, once there is one. */
+export function statusOf(job: Job): number | undefined {
+  return job.successor?.status ?? job.end?.status;
 }
 
 /** Identifies the job's current copy. */

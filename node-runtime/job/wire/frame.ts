@@ -29,6 +29,8 @@ const TYPES = {
   mode: 0x52,
   /** To the deputy. `offset` is the wait status. Payload: the file offsets of fds 0 to 2 as i64le, -1 for none. */
   exited: 0x58,
+  /** To the deputy: like `exited`, but other tasks of the job still run. */
+  outlived: 0x4f,
 } as const;
 
 export type JobFrameType = keyof typeof TYPES;

@@ -11,10 +11,12 @@
 
 static unsigned char in_bytes[128 * 1024], out_bytes[128 * 1024], err_bytes[64 * 1024], screen_bytes[64 * 1024];
 static unsigned char key_bytes[4096], signal_bytes[256];
+/* Only the pages that a job uses take up memory. */
+static unsigned char further_bytes[CHANNELS - CHANNEL_TUNNEL_OUT][64 * 1024];
 
 struct ring channel_ring(enum channel channel)
 {
-	static const struct ring rings[CHANNELS] = {
+	static const struct ring rings[CHANNEL_TUNNEL_OUT] = {
 		[CHANNEL_IN] = { .bytes = in_bytes, .size = sizeof in_bytes },
 		[CHANNEL_OUT] = { .bytes = out_bytes, .size = sizeof out_bytes },
 		[CHANNEL_ERR] = { .bytes = err_bytes, .size = sizeof err_bytes },
@@ -22,7 +24,9 @@ struct ring channel_ring(enum channel channel)
 		[CHANNEL_KEYS] = { .bytes = key_bytes, .size = sizeof key_bytes },
 		[CHANNEL_SIGNALS] = { .bytes = signal_bytes, .size = sizeof signal_bytes },
 	};
-	return rings[channel];
+	if (channel < CHANNEL_TUNNEL_OUT)
+		return rings[channel];
+	return (struct ring){ .bytes = further_bytes[channel - CHANNEL_TUNNEL_OUT], .size = sizeof further_bytes[0] };
 }
 
 void stream_open(struct stream *stream, int fd)

@@ -18,8 +18,8 @@ enum stream_type {
 	STREAM_TAKEN = 'A',  /* acknowledges that all bytes before offset were delivered */
 	STREAM_CLOSED = 'C', /* the reader is gone, so further writes raise SIGPIPE */
 	/*
-	 * 3 x u64le: the next offsets that the sender expects on its three incoming channels. A deputy's arg is a
-	 * stream_ask.
+	 * u64le each: the next offsets that the sender expects on its three incoming channels below CHANNEL_TUNNEL_OUT, and
+	 * then on each further channel (0 for those that it sends). A deputy's arg is a stream_ask.
 	 */
 	STREAM_HELLO = 'H',
 	/* Deputy to shim. */
@@ -32,10 +32,11 @@ enum stream_type {
 	STREAM_STOPPED = 'T', /* arg is the signal that stopped the program, or 0 if it continued */
 	STREAM_MODE = 'R',    /* arg is the terminal mode, as stream_mode bits */
 	/*
-	 * arg is the errno of a write that home refused, or 0. offset is the wait status. The payload is 3 x i64le: the
-	 * file offsets of descriptors 0, 1 and 2, or -1 if they are not regular files.
+	 * arg is the errno of a write that home refused, or 0. offset is the wait status. The payload has an i64le each
+	 * for descriptors 0, 1 and 2 and for the channels from CHANNEL_EXTRA on: a regular file's offset, or else -1.
 	 */
 	STREAM_EXITED = 'X',
+	STREAM_OUTLIVED = 'O', /* like EXITED, but other tasks of the job still run; EXITED follows when they are gone */
 };
 
 enum stream_ask {
@@ -50,6 +51,8 @@ enum stream_mode {
 	MODE_PLAIN = 8,  /* ISIG is off: ^C is an ordinary key */
 };
 
+enum { MAX_EXTRAS = 64 };
+
 enum channel {
 	CHANNEL_IN,      /* to the program */
 	CHANNEL_OUT,     /* from the program */
@@ -57,12 +60,16 @@ enum channel {
 	CHANNEL_SCREEN,  /* output of its terminal */
 	CHANNEL_KEYS,    /* input of its terminal */
 	CHANNEL_SIGNALS, /* one byte each: the signal number, +128 for the foreground process group */
-	CHANNELS,
+	CHANNEL_TUNNEL_OUT, /* the messages of tunnel.h, from the job and to it */
+	CHANNEL_TUNNEL_IN,
+	CHANNEL_EXTRA,   /* from here on, one for each pipe or file among the descriptors above 2, in their order */
+	CHANNELS = CHANNEL_EXTRA + MAX_EXTRAS,
 };
 
 enum {
 	STREAM_HEAD = 16,
 	STREAM_MAX_PAYLOAD = 65536,
+	EXACT_INPUT_BYTES = 256 * 1024, /* this much of an input is acknowledged only once the program has read it */
 	STREAM_CHUNK = 61440, /* the largest payload that we send; a relay forwards it in one write */
 };
 

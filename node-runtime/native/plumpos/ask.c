@@ -157,7 +157,9 @@ int no_agent(void)
 	return FAILED;
 }
 
-void ask_ended(const struct job *job, int wait_status, int keep_trying)
+static int is_handed_over;
+
+static void report_end(const struct job *job, int wait_status, int is_outlived, int keep_trying)
 {
 	struct text request = { 0 };
 	char line[MAX_LINE];
@@ -165,6 +167,8 @@ void ask_ended(const struct job *job, int wait_status, int keep_trying)
 	text_record(&request, "id=%s", job->id);
 	text_record(&request, "token=%s", job->token);
 	text_record(&request, "status=%d", wait_status);
+	if (is_outlived)
+		text_record(&request, "outlived=1");
 	for (int tries = keep_trying ? 150 : 1; tries > 0; tries--) {
 		int fd = unix_connect(RUN_SOCKET, 0);
 		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
@@ -178,4 +182,20 @@ void ask_ended(const struct job *job, int wait_status, int keep_trying)
 		pause_ms(MAX_RETRY_MS);
 	}
 	free(request.bytes);
+}
+
+void ask_ended(const struct job *job, int wait_status, int keep_trying)
+{
+	if (!is_handed_over)
+		report_end(job, wait_status, 0, keep_trying);
+}
+
+void ask_outlived(const struct job *job, int wait_status)
+{
+	report_end(job, wait_status, 1, 1);
+}
+
+void ask_hand_over(void)
+{
+	is_handed_over = 1;
 }

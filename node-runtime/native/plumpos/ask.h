@@ -26,4 +26,10 @@ int no_agent(void);
 /* Reports the raw wait status to the agent. With `keep_trying`, retries for up to five minutes. */
 void ask_ended(const struct job *job, int wait_status, int keep_trying);
 
+/* Reports the status of a program whose background processes run on. The calling process becomes the job's deputy. */
+void ask_outlived(const struct job *job, int wait_status);
+
+/* Makes ask_ended do nothing, because another process has become the deputy. */
+void ask_hand_over(void);
+
 #endif

@@ -1,186 +1,99 @@
-/* The deputy's event loop, which forwards stdio, signals and terminal state between the caller and the job. */
+/* The deputy's event loop, which forwards descriptors, signals and terminal state between the caller and the job. */
 #define _GNU_SOURCE
 #include "deputy.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "../common/channel-table.h"
 #include "../common/clock.h"
 #include "../common/io.h"
+#include "../common/tunnel.h"
+#include "extras.h"
+#include "inputs.h"
+#include "jobserver.h"
 #include "link.h"
+#include "outputs.h"
+#include "services.h"
 #include "signals.h"
-#include "stdin.h"
+#include "successor.h"
 #include "terminal.h"
+#include "witness.h"
 
 enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
-enum { POLL_SIGNALS = CHANNELS, POLL_LINK, POLL_COUNT, ATOMIC_WRITE_BYTES = 4096, PIPELINE_POLL_MS = 200, BACKGROUND_POLL_MS = 500, STDERR_GRACE_MS = 3000 };
+/* The entries of the tunnel follow those of the channels. */
+enum { POLL_SIGNALS, POLL_LINK, POLL_CHANNELS, POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_CONNECTIONS };
+enum { PIPELINE_POLL_MS = 200, BACKGROUND_POLL_MS = 500, WITNESS_DELAY_MS = 100 };
 
-static struct source sources[CHANNELS]; /* IN, KEYS, SIGNALS */
-static struct sink sinks[CHANNELS];     /* OUT, ERR, SCREEN */
 static struct link relay = { .stream = { .fd = -1 } };
 static struct local *local;
-static int greeted, window_due, exited, wait_status, bye_sent, is_incomplete;
-static long long stderr_deadline; /* stderr stays open after its end until then; -1 once that has passed */
-
-static int is_sink(int channel)
-{
-	return channel >= CHANNEL_OUT && channel <= CHANNEL_SCREEN;
-}
-
-static void reader_gone(struct sink *sink, int fd)
-{
-	sink->fd = -1;
-	sink->closed = !local_is_kind(fd, S_IFCHR); /* a terminal that hung up raises no SIGPIPE */
-	sink->ring.base = sink->taken = sink->ring.end;
-	if (fd != local->terminal)
-		local_replace_with_null(fd);
-}
-
-/* Reports once that output was lost. The job then cannot count as successful. */
-static void report_lost_output(int error)
-{
-	if (is_incomplete || error == EPIPE)
-		return;
-	is_incomplete = 1;
-	fprintf(stderr, "plumpos run: could not write all output of the job: %s\n", strerror(error));
-}
-
-static void write_output(struct sink *sink, short events)
-{
-	int is_nonblocking = fcntl(sink->fd, F_GETFL) & O_NONBLOCK;
-	size_t max = local_is_kind(sink->fd, S_IFREG) ? sink->ring.size : ATOMIC_WRITE_BYTES;
-	ssize_t n = 1;
-	if (events & (POLLERR | POLLHUP)) { /* POLLHUP comes from a socket or a terminal */
-		reader_gone(sink, sink->fd);
-		return;
-	}
-	for (int repeat = 1; repeat && n > 0 && ring_used(&sink->ring) > 0; repeat = is_nonblocking)
-		n = ring_write(&sink->ring, sink->fd, max);
-	if (n < 0 && errno != EAGAIN && errno != EINTR) {
-		report_lost_output(errno);
-		reader_gone(sink, sink->fd);
-	} else
-		sink->taken = sink->ring.base;
-}
-
-/* Whether SIGILL ended the program, or the last command of a shell. */
-static int ended_by_sigill(void)
-{
-	return exited && (WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : WEXITSTATUS(wait_status) - 128) == SIGILL;
-}
-
-/*
- * Whether stderr must stay open for a message of ours. The exit status follows right after the end of stderr, or once
- * the job's writes have reached home, and it may need an explanation.
- */
-static int keeps_stderr_open(int channel)
-{
-	if (!(channel == CHANNEL_ERR || (channel == CHANNEL_OUT && local->kind[2] == KIND_SAME)))
-		return 0;
-	if (ended_by_sigill()) /* stderr stays open for the agent's advice */
-		return 1;
-	if (stderr_deadline == 0)
-		stderr_deadline = monotonic_ms() + STDERR_GRACE_MS;
-	if (exited || monotonic_ms() >= stderr_deadline)
-		stderr_deadline = -1;
-	return stderr_deadline > 0;
-}
-
-static void end_output(int channel)
-{
-	struct sink *sink = &sinks[channel];
-	if (!sink->ended || sink->fd < 0 || ring_used(&sink->ring) > 0 || keeps_stderr_open(channel))
-		return;
-	if (channel != CHANNEL_SCREEN)
-		local_replace_with_null(sink->fd);
-	if (channel == CHANNEL_OUT && local->kind[2] == KIND_SAME)
-		local_replace_with_null(2);
-	sink->fd = -1;
-}
-
-static int handle_hello(const struct stream_frame *frame)
-{
-	static const int ours[] = { CHANNEL_IN, CHANNEL_KEYS, CHANNEL_SIGNALS };
-	if (frame->length != 24)
-		return -1;
-	for (int i = 0; i < 3; i++)
-		if (source_resume(&sources[ours[i]], get_u64le(frame->payload + 8 * i)) < 0)
-			return -1;
-	for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
-		sink_resume(&sinks[i]);
-	greeted = window_due = 1;
-	return 0;
-}
+static int greeted, window_due, wait_status, bye_sent;
+/* The program has exited, and all tasks of the job have. */
+static int program_exited, exited;
+static int is_successor, tried_successor;
+static long long witness_at; /* a short job that writes nothing never needs the witness; 0 once it has started */
 
 static void handle_exit(const struct stream_frame *frame)
 {
-	exited = 1;
-	wait_status = (int)frame->offset;
+	exited |= frame->type == STREAM_EXITED;
 	if (frame->arg != 0)
-		report_lost_output(frame->arg);
+		outputs_report_loss(frame->arg);
+	if (program_exited)
+		return;
+	program_exited = 1;
+	wait_status = (int)frame->offset;
+	outputs_mark();
+	outputs_keep_stderr(1);
 	for (int i = 0; i < 3; i++) {
 		int64_t offset = (int64_t)get_u64le(frame->payload + 8 * i);
 		/* Adopt the job's offset only if the job changed it, because other processes may have advanced ours. */
 		if (local->kind[i] == KIND_FILE && offset >= 0 && offset != local->offset[i])
 			lseek(i, offset, SEEK_SET);
 	}
+	extras_adopt_offsets(frame->payload + 24, frame->length - 24);
 }
 
-static int input_closed(struct source *source)
+static int receive_for_channel(const struct stream_frame *frame)
 {
-	if (source != &sources[CHANNEL_IN])
+	int channel = frame->arg;
+	if (channel >= channel_count)
 		return -1;
-	stdin_finish(source, 0);
-	source->fd = -1;
-	source->ended = 1;
-	source->ring.end = source->sent;
-	local_replace_with_null(0);
-	return 0;
+	if (channel == CHANNEL_TUNNEL_OUT)
+		return tunnel_frame(frame);
+	if (!channel_sends(channel))
+		return sink_frame(&sinks[channel], frame);
+	if (frame->type == STREAM_CLOSED && (channel == CHANNEL_IN || channel >= CHANNEL_EXTRA)) {
+		inputs_close(channel);
+		return 0;
+	}
+	int result = source_frame(&sources[channel], frame);
+	inputs_taken(channel);
+	return result;
 }
 
 static int receive(const struct stream_frame *frame)
 {
-	if (frame->type == STREAM_HELLO)
-		return handle_hello(frame);
-	if (frame->type == STREAM_STOPPED) {
+	if (frame->type == STREAM_HELLO) {
+		if (channels_resume(frame) < 0)
+			return -1;
+		greeted = window_due = 1;
+	} else if (frame->type == STREAM_STOPPED) {
 		if (frame->arg != 0)
 			signals_stop(frame->arg, &sources[CHANNEL_SIGNALS], local);
-		return 0;
-	}
-	if (frame->type == STREAM_MODE) {
+	} else if (frame->type == STREAM_MODE) {
 		terminal_mode(local, frame->arg);
-		return 0;
-	}
-	if (frame->type == STREAM_EXITED && frame->length == 24) {
+	} else if ((frame->type == STREAM_EXITED || frame->type == STREAM_OUTLIVED) && frame->length >= 24) {
 		handle_exit(frame);
-		return 0;
+	} else {
+		return receive_for_channel(frame);
 	}
-	if (frame->arg >= CHANNELS)
-		return -1;
-	if (is_sink(frame->arg))
-		return sink_frame(&sinks[frame->arg], frame);
-	if (frame->type == STREAM_CLOSED)
-		return input_closed(&sources[frame->arg]);
-	int result = source_frame(&sources[frame->arg], frame);
-	if (frame->arg == CHANNEL_IN)
-		stdin_taken(&sources[CHANNEL_IN]);
-	return result;
+	return 0;
 }
 
 static void send_hello(void)
 {
-	unsigned char wanted[24];
 	int ask = !local->owner ? 0 : local->on_demand || !(local->first.c_lflag & ICANON) ? ASK_READERS : ASK_MODE;
-	for (int i = 0; i < 3; i++)
-		put_u64le(wanted + 8 * i, sinks[CHANNEL_OUT + i].ring.end);
-	stream_send(&relay.stream, STREAM_HELLO, (uint8_t)ask, 0, wanted, sizeof wanted);
+	channels_send_hello(&relay.stream, (uint8_t)ask, SIZE_MAX);
 }
 
 static void send_window(void)
@@ -191,19 +104,15 @@ static void send_window(void)
 
 static int delivered(void)
 {
-	for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
-		if (ring_used(&sinks[i].ring) > 0)
+	for (int i = 0; exited && i < channel_count; i++)
+		if (outputs_include(i) && ring_used(&sinks[i].ring) > 0)
 			return 0;
-	return exited;
+	return exited && tunnel_is_delivered();
 }
 
 static void queue_due(void)
 {
-	for (int i = 0; i < CHANNELS; i++)
-		if (is_sink(i))
-			sink_pump(&sinks[i], &relay.stream, (uint8_t)i);
-		else
-			source_pump(&sources[i], &relay.stream, (uint8_t)i);
+	channels_pump(&relay.stream);
 	if (window_due)
 		send_window();
 	if (delivered() && !bye_sent)
@@ -238,75 +147,134 @@ static int serve_link(void)
 	return 0;
 }
 
+static struct pollfd poll_entry(int channel, int has_keys)
+{
+	if (!channel_sends(channel))
+		return (struct pollfd){ .fd = sinks[channel].fd, .events = ring_used(&sinks[channel].ring) > 0 ? POLLOUT : 0 };
+	int wanted = channel == CHANNEL_KEYS         ? has_keys && ring_space(&sources[channel].ring) > 0
+	             : jobserver_offers_on(channel) ? jobserver_wanted()
+	                                            : inputs_wanted(channel);
+	return (struct pollfd){ .fd = wanted ? sources[channel].fd : -1, .events = POLLIN };
+}
+
+/* Both are timeouts in ms, where -1 means none. */
+static long earlier(long a, long b)
+{
+	return a < 0 || (b >= 0 && b < a) ? b : a;
+}
+
+static long time_until(long long deadline)
+{
+	long long left = deadline - monotonic_ms();
+	return left < 0 ? 0 : left;
+}
+
 static void wait_for_work(struct pollfd fds[POLL_COUNT], int signals)
 {
-	long timeout = -1;
-	int readable = terminal_readable(local);
-	for (int i = 0; i < CHANNELS; i++) {
-		struct sink *sink = &sinks[i];
-		fds[i] = (struct pollfd){ .fd = -1 };
-		if (is_sink(i))
-			fds[i] = (struct pollfd){ .fd = sink->fd, .events = ring_used(&sink->ring) > 0 ? POLLOUT : 0 };
-		else if (i == CHANNEL_IN ? stdin_wanted(&sources[i]) : i == CHANNEL_KEYS && readable && ring_space(&sources[i].ring) > 0)
-			fds[i] = (struct pollfd){ .fd = sources[i].fd, .events = POLLIN };
-	}
+	long timeout = earlier(outputs_timeout(), services_refresh());
+	int readable = terminal_readable(local), count = POLL_CHANNELS;
+	for (int i = 0; i < channel_count; i++)
+		fds[count++] = poll_entry(i, readable);
+	count += tunnel_poll(fds + count);
 	fds[POLL_SIGNALS] = (struct pollfd){ .fd = signals, .events = POLLIN };
-	fds[POLL_LINK] = (struct pollfd){ .fd = relay.stream.fd, .events = POLLIN | (stream_has_pending(&relay.stream) ? POLLOUT : 0) };
+	int has_ports_to_send = greeted && sources[CHANNEL_TUNNEL_IN].sent < sources[CHANNEL_TUNNEL_IN].ring.end;
+	short writes = stream_has_pending(&relay.stream) || has_ports_to_send ? POLLOUT : 0;
+	fds[POLL_LINK] = (struct pollfd){ .fd = relay.stream.fd, .events = POLLIN | writes };
 	/* Poll for the terminal: a shell's fg sends no signal to a job that is already running. */
 	if (sources[CHANNEL_KEYS].fd >= 0 && !readable)
-		timeout = local->owner ? BACKGROUND_POLL_MS : PIPELINE_POLL_MS;
-	long long left = stderr_deadline - monotonic_ms();
-	if (stderr_deadline > 0 && (timeout < 0 || left < timeout))
-		timeout = left < 0 ? 0 : left;
-	if (stderr_deadline > 0 && left <= 0)
-		stderr_deadline = -1;
-	if (relay.stream.fd < 0 && !exited) {
-		timeout = relay.retry_at - monotonic_ms();
-		timeout = timeout < 0 ? 0 : timeout;
-	}
-	poll(fds, POLL_COUNT, (int)timeout);
+		timeout = earlier(timeout, local->owner ? BACKGROUND_POLL_MS : PIPELINE_POLL_MS);
+	if (relay.stream.fd < 0 && !exited)
+		timeout = earlier(timeout, time_until(relay.retry_at));
+	if (witness_at != 0)
+		timeout = earlier(timeout, time_until(witness_at));
+	poll(fds, (nfds_t)count, (int)timeout);
+}
+
+/* Whoever sees the job's first output may signal it next, so the witness must exist by then. */
+static void start_witness_if_due(void)
+{
+	int has_output = sinks[CHANNEL_OUT].ring.end + sinks[CHANNEL_ERR].ring.end + sinks[CHANNEL_SCREEN].ring.end > 0;
+	if (witness_at == 0 || (!has_output && monotonic_ms() < witness_at))
+		return;
+	witness_at = 0;
+	if (!program_exited)
+		witness_start();
 }
 
 static void serve_local(const struct pollfd fds[POLL_COUNT])
 {
-	if (fds[CHANNEL_IN].revents)
-		stdin_read(&sources[CHANNEL_IN]);
-	if (fds[CHANNEL_KEYS].revents)
-		terminal_read(local, &sources[CHANNEL_KEYS], fds[CHANNEL_KEYS].revents);
-	for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++) {
-		if (sinks[i].fd >= 0 && fds[i].revents)
-			write_output(&sinks[i], fds[i].revents);
-		end_output(i);
+	start_witness_if_due();
+	jobserver_settle();
+	for (int i = 0; i < channel_count; i++) {
+		short events = fds[POLL_CHANNELS + i].revents;
+		if (outputs_include(i))
+			outputs_serve(i, events, local);
+		else if (events != 0 && i == CHANNEL_KEYS)
+			terminal_read(local, &sources[i], events);
+		else if (events != 0 && jobserver_offers_on(i))
+			jobserver_read();
+		else if (events != 0)
+			inputs_read(i);
 	}
+	tunnel_move(fds + POLL_CHANNELS + channel_count);
 }
 
 static void open_local(const struct job *job)
 {
-	for (int i = 0; i < CHANNELS; i++) {
-		sources[i] = (struct source){ .ring = channel_ring(i), .fd = -1 };
-		sinks[i] = (struct sink){ .ring = channel_ring(i), .fd = -1 };
-	}
+	int fds[CHANNEL_EXTRA] = { -1, -1, -1, local->terminal, local->terminal, -1, -1, -1 };
 	for (int i = 0; i < 3; i++) {
 		if (job->pumped >> i & 1)
 			local->kind[i] = KIND_PIPE;
 		if (local->kind[i] != KIND_PIPE)
 			continue;
 		local_unblock(i);
-		if (i > 0)
-			sinks[i].fd = i;
-		else
-			stdin_open(&sources[CHANNEL_IN], 0);
+		fds[i] = i;
 	}
-	sources[CHANNEL_KEYS].fd = sinks[CHANNEL_SCREEN].fd = local->terminal;
+	for (int i = 0; i < CHANNEL_EXTRA; i++)
+		channel_add(!channel_leaves_job(i), fds[i]);
+	if (fds[CHANNEL_IN] >= 0)
+		inputs_open(CHANNEL_IN);
+	extras_open();
+	services_open();
 }
 
-int deputy(const struct job *job, struct local *caller, int *status)
+static int final_wait_status(void)
+{
+	return wait_status == 0 && outputs_are_incomplete() ? FAILED : wait_status;
+}
+
+/* Gives the caller back its terminal and its place in the input files. */
+static void release_local(void)
+{
+	witness_stop();
+	terminal_restore(local);
+	inputs_finish();
+}
+
+/* Returns 1 if a successor now serves the background processes, so that this process can exit as the program did. */
+static int hand_over(const struct job *job)
+{
+	if (!program_exited || exited || tried_successor || !outputs_reach_mark())
+		return 0;
+	tried_successor = 1;
+	release_local();
+	local->owner = 0;
+	sources[CHANNEL_KEYS].fd = -1; /* the keyboard is the shell's again */
+	int result = successor_fork(job, final_wait_status());
+	is_successor = result > 0;
+	if (is_successor)
+		outputs_keep_stderr(0);
+	return result == 0;
+}
+
+/* Returns the exit status if the relay reports that the job is over, and 0 if the program's own status counts. */
+static int serve(const struct job *job)
 {
 	struct pollfd fds[POLL_COUNT];
-	local = caller;
 	int signals = signals_open();
 	open_local(job);
-	while (!(delivered() && (bye_sent || relay.stream.fd < 0) && !stream_has_pending(&relay.stream))) {
+	witness_at = monotonic_ms() + WITNESS_DELAY_MS;
+	while (!(delivered() && (bye_sent || relay.stream.fd < 0) && !stream_has_pending(&relay.stream)) && !hand_over(job)) {
 		terminal_make_raw(local);
 		if (!exited) /* after the exit, all output has arrived and the host may be gone */
 			link_connect(&relay, job);
@@ -314,17 +282,25 @@ int deputy(const struct job *job, struct local *caller, int *status)
 		wait_for_work(fds, signals);
 		if (fds[POLL_SIGNALS].revents)
 			window_due |= signals_take(signals, &sources[CHANNEL_SIGNALS], local);
-		int final_status = relay.stream.fd >= 0 && fds[POLL_LINK].revents ? serve_link() : 0;
+		int final_status = relay.stream.fd >= 0 && fds[POLL_LINK].revents & ~POLLOUT ? serve_link() : 0;
 		serve_local(fds);
 		pump();
-		if (final_status > 0) {
-			terminal_restore(local);
-			*status = final_status;
-			return 0;
-		}
+		if (final_status > 0)
+			return final_status;
 	}
-	terminal_restore(local);
-	stdin_finish(&sources[CHANNEL_IN], 0);
-	*status = wait_status == 0 && is_incomplete ? FAILED : wait_status;
-	return 1;
+	return 0;
+}
+
+int deputy(const struct job *job, struct local *caller, int *status)
+{
+	local = caller;
+	int final_status = serve(job);
+	release_local();
+	*status = final_status > 0 ? final_status : final_wait_status();
+	if (is_successor) { /* nobody waits for it, and it must not signal its group as the deputy's exit may */
+		if (final_status == 0)
+			ask_ended(job, *status, 1);
+		_exit(0);
+	}
+	return final_status == 0;
 }

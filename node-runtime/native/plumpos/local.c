@@ -40,8 +40,7 @@ static int is_job_device(const struct stat *state)
 	return S_ISCHR(state->st_mode) && major(state->st_rdev) == 1 && (number == 5 || number == 7 || number == 8 || number == 9);
 }
 
-/* Finds a path by which the job can open the same file with its user's permissions. Returns 0 if there is none. */
-static int find_path(int fd, const struct stat *state, char *path, size_t capacity)
+int local_find_path(int fd, const struct stat *state, char *path, size_t capacity)
 {
 	char link[32];
 	struct stat there;
@@ -54,10 +53,11 @@ static int find_path(int fd, const struct stat *state, char *path, size_t capaci
 	path[length] = 0;
 	if (*path != '/' || stat(path, &there) < 0 || there.st_dev != state->st_dev || there.st_ino != state->st_ino)
 		return 0;
-	return (is_job_device(state) || (S_ISREG(state->st_mode) && !is_private(path))) && faccessat(AT_FDCWD, path, needed, AT_EACCESS) == 0;
+	int is_file = S_ISREG(state->st_mode) || (fd > 2 && S_ISDIR(state->st_mode));
+	return (is_job_device(state) || (is_file && !is_private(path))) && faccessat(AT_FDCWD, path, needed, AT_EACCESS) == 0;
 }
 
-static int is_null(const struct stat *state)
+int local_is_null(const struct stat *state)
 {
 	return S_ISCHR(state->st_mode) && state->st_rdev == makedev(1, 3);
 }
@@ -124,7 +124,7 @@ static int others_hold(const char *file)
  * by name would get its own offset, and NFS cannot append atomically, so the deputy does the writing. This always
  * applies under dash, which holds each command's redirection while the command runs.
  */
-static int is_shared(int fd, const struct stat *state)
+int local_is_shared(int fd, const struct stat *state)
 {
 	char link[32], file[4096];
 	if (fd == 0 || !S_ISREG(state->st_mode))
@@ -136,7 +136,7 @@ static int is_shared(int fd, const struct stat *state)
 }
 
 /* Only the controlling terminal counts, if there is one. Another terminal or a serial line is an ordinary device. */
-static int is_our_terminal(int fd)
+int local_is_our_terminal(int fd)
 {
 	if (!isatty(fd) || tcgetsid(fd) >= 0)
 		return isatty(fd);
@@ -152,15 +152,15 @@ static enum kind classify(int fd, int tty)
 	char path[4096];
 	if (fstat(fd, &state) < 0)
 		return KIND_CLOSED;
-	if (is_null(&state))
+	if (local_is_null(&state))
 		return KIND_NULL;
-	if (tty > 0 || (tty == 0 && is_our_terminal(fd)))
+	if (tty > 0 || (tty == 0 && local_is_our_terminal(fd)))
 		return KIND_TTY;
 	if (fd > 0 && same_as(fd, &state) >= 0)
 		return KIND_SAME;
-	if (is_shared(fd, &state))
+	if (local_is_shared(fd, &state))
 		return KIND_PIPE;
-	return find_path(fd, &state, path, sizeof path) ? KIND_FILE : KIND_PIPE;
+	return local_find_path(fd, &state, path, sizeof path) ? KIND_FILE : KIND_PIPE;
 }
 
 static long long offset_of(int fd)
@@ -246,7 +246,7 @@ void local_describe(const struct local *local, struct text *request)
 			text_record(request, "fd=%d:%s", i, names[kind]);
 		else if (fstat(i, &state) == 0 && kind == KIND_SAME)
 			text_record(request, "fd=%d:same:%d", i, same_as(i, &state));
-		else if (find_path(i, &state, path, sizeof path))
+		else if (local_find_path(i, &state, path, sizeof path))
 			text_record(request, "fd=%d:file:%d:%lld:%s", i, fcntl(i, F_GETFL), local->offset[i], path);
 		else
 			text_record(request, "fd=%d:null", i);

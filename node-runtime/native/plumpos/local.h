@@ -2,6 +2,7 @@
 #ifndef PLUMPOS_LOCAL_H
 #define PLUMPOS_LOCAL_H
 
+#include <sys/stat.h>
 #include <termios.h>
 
 #include "../common/text.h"
@@ -35,6 +36,15 @@ void local_describe(const struct local *local, struct text *request);
 /* Whether the descriptor has the given S_IF… file type. */
 int local_is_kind(int fd, unsigned kind);
 
+int local_is_null(const struct stat *state);
+int local_is_our_terminal(int fd);
+
+/* Whether other processes may write to the same regular file, so that the deputy must do the writing. */
+int local_is_shared(int fd, const struct stat *state);
+
+/* Finds a path by which the job can open the same file with its user's permissions. Returns 0 if there is none. */
+int local_find_path(int fd, const struct stat *state, char *path, size_t capacity);
+
 /* Replaces a descriptor with /dev/null. Closing it would let the next connection become our stdin or stderr. */
 void local_replace_with_null(int fd);
 
@@ -44,7 +54,7 @@ void local_replace_with_null(int fd);
  */
 void local_release_pipes(struct local *local, int now);
 
-/* Makes one of descriptors 0 to 2 non-blocking for this process only, if that is possible. */
+/* Makes a descriptor non-blocking for this process only, if that is possible. */
 void local_unblock(int fd);
 
 #endif

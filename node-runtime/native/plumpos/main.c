@@ -18,9 +18,14 @@
 #include "../common/exec.h"
 #include "../common/io.h"
 #include "../common/records.h"
+#include "../common/stream.h"
+#include "clues.h"
 #include "deputy.h"
+#include "extras.h"
 #include "files.h"
+#include "jobserver.h"
 #include "options.h"
+#include "services.h"
 
 /* Carries the request's records, one per line, across the exec that gives the deputy the program's own argv. */
 #define ENVIRONMENT "PLUMPOS_DEPUTY"
@@ -136,23 +141,16 @@ static int run_here(char **program)
 	return report_exec_failure(program, failure);
 }
 
-/*
- * Adds the environment without make's jobserver FIFO (make 4.4 and later). On another PC the FIFO has no other end, so
- * opening it would block forever.
- */
-static void add_environment(struct text *request)
+/* Adds the user's options, which are one record per line. Returns whether they send the job to other members. */
+static int add_options(struct text *request, char *lines)
 {
-	static const char fifo[] = "--jobserver-auth=fifo:", none[] = "--jobserver-auth=-2,-2";
-	for (char **entry = environ; *entry != NULL; entry++) {
-		char *auth = strncmp(*entry, "MAKEFLAGS=", 10) == 0 ? strstr(*entry, fifo) : NULL;
-		text_add(request, "env=", 4);
-		if (auth != NULL) {
-			text_add(request, *entry, (size_t)(auth - *entry));
-			text_add(request, none, strlen(none));
-		}
-		const char *rest = auth == NULL ? *entry : strchrnul(auth, ' ');
-		text_add(request, rest, strlen(rest) + 1);
+	int is_sent_away = 0;
+	for (char *next; (next = cut_at(lines, '\n')) != NULL; lines = next) {
+		text_record(request, "%s", lines);
+		services_option(lines);
+		is_sent_away |= strncmp(lines, "on=", 3) == 0 || strncmp(lines, "only=", 5) == 0;
 	}
+	return is_sent_away;
 }
 
 /* The process that waits for a detached job to start. `fd` is -1 if there is none, or once it has been notified. */
@@ -183,15 +181,14 @@ static int run_deputy(char *options, char **program)
 	struct text request = { 0 };
 	struct local local;
 	const char *name = strrchr(program[0], '/');
-	char *next;
 	int status;
 	int starter = (int)strtol(options, &options, 10), tty = (int)strtol(options, &options, 10), shell = (int)strtol(options, &options, 10);
 	struct starter pending = { starter, &local };
 	struct job job = { .on_wait = release_starter, .context = &pending };
 	prctl(PR_SET_NAME, name == NULL ? program[0] : name + 1);
 	text_record(&request, "verb=run");
-	for (options += *options == '\n'; (next = cut_at(options, '\n')) != NULL; options = next)
-		text_record(&request, "%s", options);
+	int is_sent_away = add_options(&request, options + (*options == '\n'));
+	fcntl(starter, F_SETFD, FD_CLOEXEC);
 	if (local_inspect(&local, tty, shell) < 0) {
 		fprintf(stderr, "plumpos: --tty: there is no terminal here (PLUMP_USAGE)\n");
 		return 2;
@@ -201,10 +198,19 @@ static int run_deputy(char *options, char **program)
 	if (is_interactive(&local, tty, shell))
 		text_record(&request, "now=1");
 	local_describe(&local, &request);
+	clues_read(program);
+	jobserver_find();
+	if (extras_describe(&local, is_sent_away, &request) < 0) {
+		fprintf(stderr, "plumpos run: more than %d descriptors are inherited, so %s runs here\n", MAX_EXTRAS, program[0]);
+		notify_starter(starter, 0);
+		return run_here(program);
+	}
+	clues_describe(&request);
+	services_describe(&request);
 	describe_process(&request);
 	files_describe(program[0], &request);
 	add_args(&request, "arg=", program);
-	add_environment(&request);
+	add_args(&request, "env=", environ);
 	status = request.failed ? 125 : ask_run(&request, &job, !shell);
 	free(request.bytes);
 	if (status == ASK_NO_AGENT && shell)
@@ -235,6 +241,8 @@ static int detach(unsigned char default_status)
 		close(ends[0]);
 		setsid();
 		dup2(null, 0);
+		if (null > 0)
+			close(null);
 		return ends[1];
 	}
 	close(ends[1]);
@@ -254,18 +262,6 @@ static int detach(unsigned char default_status)
 static int is_job(void)
 {
 	return access("/dev/.plumpos/init", F_OK) == 0;
-}
-
-/* Finds an argument that names one of our descriptors, as in `diff <(sort a) <(sort b)`. A job would not have it. */
-static const char *find_fd_argument(char **args)
-{
-	static const char directory[] = "/dev/fd/";
-	for (; *args != NULL; args++) {
-		long number = strncmp(*args, directory, strlen(directory)) == 0 ? read_number(*args + strlen(directory), 1 << 20) : -1;
-		if (number > 2 && fcntl((int)number, F_GETFD) >= 0)
-			return *args;
-	}
-	return NULL;
 }
 
 /* Detaches a program that runs locally. The daemon reports a status only if the exec fails. */
@@ -305,10 +301,7 @@ static int start(const char *command, char **args)
 	options_parse(&options, command, args);
 	if (options.help)
 		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
-	const char *own = find_fd_argument(options.program);
-	if (own != NULL)
-		fprintf(stderr, "plumpos run: %s is visible only on this machine, so %s runs here\n", own, options.program[0]);
-	if (own != NULL || is_job())
+	if (is_job())
 		return options.detach ? detach_here(options.program) : run_here(options.program);
 	int starter = options.detach ? detach(125) : -1;
 	text_record(&line, "%d %d %d", starter, options.tty, strcmp(command, "sh") == 0);

@@ -54,6 +54,12 @@ static long long check_publish(const char *text)
 	return port < 1 || colon == text ? -1 : 0;
 }
 
+static long long read_port(const char *text)
+{
+	long long port = read_number(text, 65535);
+	return port < 1 ? -1 : port;
+}
+
 static long long check_any(const char *text)
 {
 	return *text == 0 || strpbrk(text, " \t\n") != NULL ? -1 : 0;
@@ -99,11 +105,20 @@ static const struct option {
 	{ "not", "not", "one or more NODEs, as n1 or n1,n3", check_any },
 	{ "cpu-baseline", "cpubaseline", NULL, NULL },
 	{ "now", "now", NULL, NULL },
+	{ "forward", "forward", "a port, as 5432", read_port },
+	{ "ssh-agent", "sshagent", NULL, NULL },
+	{ "scratch", "scratch", NULL, NULL },
 };
 
-enum { ON, HOME, BEST, NOMIG = 5, TTY, NO_TTY, DETACH, PUBLISH = 10, CPUJOB = 12, IOJOB, DECAY, OPTIONS = sizeof table / sizeof table[0] };
+enum { ON, HOME, BEST, NOMIG = 5, TTY, NO_TTY, DETACH, CPUJOB = 12, IOJOB, DECAY, OPTIONS = sizeof table / sizeof table[0] };
 
 static const char *given[OPTIONS];
+
+/* Whether the option may be repeated. Each of its ports is a record of its own. */
+static int is_list(const struct option *option)
+{
+	return option->check == check_publish || option->check == read_port;
+}
 
 static long long check(const char *command, const struct option *option, const char *value)
 {
@@ -153,7 +168,7 @@ static char **parse_args(struct options *options, const char *command, char **ar
 			usage(command, "--%s needs a value%s", option->name, "");
 		check(command, option, value);
 		given[option - table] = value == NULL ? "1" : value;
-		if (option == &table[PUBLISH])
+		if (is_list(option))
 			add_to_request(options, command, option, value);
 	}
 	return args;
@@ -200,7 +215,7 @@ static int is_boolean(const char *value)
 static void check_configured(const struct option *option, const char *value)
 {
 	char *copy = strdup(value), *rest = copy, *item;
-	while ((item = strsep(&rest, option == &table[PUBLISH] ? "," : "")) != NULL) {
+	while ((item = strsep(&rest, is_list(option) ? "," : "")) != NULL) {
 		if (option->check(item) >= 0)
 			continue;
 		config_print_location();
@@ -231,19 +246,20 @@ static void take_configured(const char *name, const char *value)
 }
 
 /* Ports from the environment or the configuration file come as one comma-separated list. */
-static void add_ports(struct options *options, const char *command, const char *list)
+static void add_ports(struct options *options, const char *command, const struct option *option, const char *list)
 {
 	char port[64];
 	for (; list != NULL; list = strchr(list, ',')) {
 		list += *list == ',';
 		snprintf(port, sizeof port, "%.*s", (int)strcspn(list, ","), list);
-		add_to_request(options, command, &table[PUBLISH], port);
+		add_to_request(options, command, option, port);
 	}
 }
 
 static void finish(struct options *options, const char *command)
 {
-	int ports_added = given[PUBLISH] != NULL;
+	const char *from_arguments[OPTIONS];
+	memcpy(from_arguments, given, sizeof given);
 	take_environment();
 	skip_placement = has_placement();
 	config_read(take_configured);
@@ -252,10 +268,10 @@ static void finish(struct options *options, const char *command)
 	if (given[CPUJOB] != NULL && given[IOJOB] != NULL)
 		usage(command, "--cpujob and --iojob exclude each other%s%s", "", "");
 	for (size_t i = 0; i < OPTIONS; i++)
-		if (given[i] != NULL && i != PUBLISH)
+		if (given[i] != NULL && !is_list(&table[i]))
 			add_to_request(options, command, &table[i], given[i]);
-	if (!ports_added)
-		add_ports(options, command, given[PUBLISH]);
+		else if (from_arguments[i] == NULL)
+			add_ports(options, command, &table[i], given[i]);
 	options->tty = given[NO_TTY] != NULL || given[DETACH] != NULL ? -1 : given[TTY] != NULL;
 	options->detach = given[DETACH] != NULL;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "terminal.h"
+#include "witness.h"
 
 static uint64_t continued; /* the offset after the last forwarded SIGCONT */
 
@@ -24,6 +25,12 @@ static void forward(struct source *to, int number, int to_group)
 static int is_own_pipe(const struct signalfd_siginfo *info)
 {
 	return info->ssi_signo == SIGPIPE && info->ssi_pid == (uint32_t)getpid();
+}
+
+/* ssi_code > 0 means that the kernel sent the signal, for a terminal key. */
+static int is_for_group(const struct signalfd_siginfo *info)
+{
+	return info->ssi_signo == SIGCONT || witness_saw((int)info->ssi_signo, (pid_t)info->ssi_pid) || info->ssi_code > 0;
 }
 
 int signals_open(void)
@@ -52,8 +59,7 @@ int signals_take(int fd, struct source *to, const struct local *local)
 		if (number == SIGWINCH && local->terminal >= 0)
 			resized = 1;
 		else if (!is_own_pipe(&info))
-			/* ssi_code > 0 means that the kernel sent it, for a terminal key */
-			forward(to, number, info.ssi_code > 0 || number == SIGCONT);
+			forward(to, number, is_for_group(&info));
 	}
 	return resized;
 }

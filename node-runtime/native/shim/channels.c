@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -15,15 +16,15 @@
 #include "others.h"
 
 enum {
-	EXACT_STDIN_BYTES = 256 * 1024, /* this much of stdin is acknowledged only once the program has read it */
+	TERMINAL_BYTES = 128 * 1024, /* more than a terminal buffers */
 	SMALL_PIPE = 4096,
 	LARGE_PIPE = 65536,
 	MODE_LASTS_MS = 2000,
 	MODE_POLL_MS = 200, /* the check reads /proc, so limit its rate */
 };
 
-struct source sources[CHANNELS];
-struct sink sinks[CHANNELS];
+/* For each output, the offset up to which the program may have written. Set when it exits. */
+static uint64_t program_end[CHANNELS];
 
 static int open_fd(int fd)
 {
@@ -32,34 +33,54 @@ static int open_fd(int fd)
 	return fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) < 0 ? -1 : fd;
 }
 
+static int is_output(int channel)
+{
+	return channel_sends(channel) && channel != CHANNEL_TUNNEL_OUT;
+}
+
+static int is_input_pipe(const struct sink *sink)
+{
+	return sink == &sinks[CHANNEL_IN] || sink >= &sinks[CHANNEL_EXTRA];
+}
+
+static void add_channel(int sends, int fd)
+{
+	int channel = channel_add(sends, fd < 0 ? -1 : open_fd(fd));
+	sources[channel].ended = is_output(channel) && sources[channel].fd < 0;
+	if (is_input_pipe(&sinks[channel]) && sinks[channel].fd >= 0)
+		fcntl(fd, F_SETPIPE_SZ, SMALL_PIPE);
+}
+
+/* A file's channel carries no data. It only gives the file a place among the offsets that are reported at the exit. */
 void channels_open(void)
 {
-	static const int fds[CHANNELS] = { FD_IN, FD_OUT, FD_ERR, FD_MASTER, FD_MASTER, FD_LISTEN };
-	for (int i = 0; i < CHANNELS; i++) {
-		int fd = open_fd(fds[i]);
-		sources[i] = (struct source){ .ring = channel_ring(i), .fd = fd, .ended = fd < 0 };
-		sinks[i] = (struct sink){ .ring = channel_ring(i), .fd = fd };
-	}
-	if (sinks[CHANNEL_IN].fd >= 0)
-		fcntl(FD_IN, F_SETPIPE_SZ, SMALL_PIPE);
+	static const int fds[CHANNEL_EXTRA] = { FD_IN, FD_OUT, FD_ERR, FD_MASTER, FD_MASTER, FD_LISTEN, -1, -1 };
+	struct stat state;
+	for (int i = 0; i < CHANNEL_EXTRA; i++)
+		add_channel(channel_leaves_job(i), fds[i]);
+	for (int fd = FD_EXTRA; fd < FD_SERVICE && fstat(fd, &state) == 0; fd++)
+		if (S_ISFIFO(state.st_mode))
+			add_channel((fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY, fd);
+		else
+			add_channel(1, -1);
 }
 
 static int is_exact(const struct sink *sink)
 {
-	return sink == &sinks[CHANNEL_IN] && sink->ring.base < EXACT_STDIN_BYTES;
+	return is_input_pipe(sink) && sink->ring.base < EXACT_INPUT_BYTES;
 }
 
-void channels_poll(struct pollfd fds[CHANNELS])
+void channels_poll(struct pollfd *fds)
 {
-	for (int i = 0; i < CHANNELS; i++) {
+	for (int i = 0; i < channel_count; i++) {
 		struct source *source = &sources[i];
 		struct sink *sink = &sinks[i];
 		fds[i] = (struct pollfd){ .fd = -1 };
-		if (is_source(i) && ring_space(&source->ring) > 0)
+		if (channel_sends(i) && ring_space(&source->ring) > 0)
 			fds[i] = (struct pollfd){ .fd = source->fd, .events = POLLIN };
-		else if (i == CHANNEL_IN || (i == CHANNEL_KEYS && ring_used(&sink->ring) > 0))
+		else if (is_input_pipe(sink) || (i == CHANNEL_KEYS && ring_used(&sink->ring) > 0))
 			fds[i] = (struct pollfd){ .fd = sink->fd };
-		if (!is_source(i) && (ring_used(&sink->ring) > 0 || sink->taken < sink->ring.base))
+		if (!channel_sends(i) && (ring_used(&sink->ring) > 0 || sink->taken < sink->ring.base))
 			fds[i].events = POLLOUT;
 	}
 }
@@ -74,7 +95,7 @@ static void count_taken(struct sink *in)
 
 static void reader_gone(struct sink *sink)
 {
-	if (sink == &sinks[CHANNEL_IN]) {
+	if (is_input_pipe(sink)) {
 		count_taken(sink);
 		close(sink->fd);
 		sink->closed = 1;
@@ -141,7 +162,9 @@ static void deliver_signals(struct sink *sink, const struct program *program)
 	while (ring_used(&sink->ring) > 0) {
 		ring_peek(&sink->ring, sink->ring.base, &bytes);
 		pid_t group = sinks[CHANNEL_KEYS].fd < 0 ? -1 : tcgetpgrp(FD_MASTER);
-		if (!program->exited)
+		if (program->exited) /* its background processes keep the group alive */
+			kill(-program->pid, *bytes & 127);
+		else
 			kill(*bytes < 128 ? program->pid : group > 0 ? -group : -program->pid, *bytes & 127);
 		/* a shell that was stopped while another group had its terminal */
 		if (!program->exited && (*bytes & 127) == SIGCONT)
@@ -167,28 +190,59 @@ static void drain_output(struct source *source)
 	}
 }
 
-void channels_move(const struct pollfd fds[CHANNELS], const struct program *program)
+/* A terminal does not tell reliably how much it holds, so the program's output there ends once it is found empty. */
+static void mark_program_output(void)
 {
-	for (int i = 0; i < CHANNELS; i++) {
+	static int is_marked;
+	struct source *screen = &sources[CHANNEL_SCREEN];
+	for (int i = 0; !is_marked && i < channel_count; i++) {
+		int unread = i == CHANNEL_SCREEN ? TERMINAL_BYTES : 0;
+		if (i != CHANNEL_SCREEN && sources[i].fd >= 0)
+			ioctl(sources[i].fd, FIONREAD, &unread);
+		program_end[i] = sources[i].ring.end + (uint64_t)unread;
+	}
+	is_marked = 1;
+	while (screen->ring.end < program_end[CHANNEL_SCREEN] && ring_space(&screen->ring) > 0)
+		if (screen->fd < 0 || ring_read(&screen->ring, screen->fd) <= 0)
+			program_end[CHANNEL_SCREEN] = screen->ring.end;
+}
+
+void channels_move(const struct pollfd *fds, const struct program *program)
+{
+	for (int i = 0; i < channel_count; i++) {
 		if (i == CHANNEL_SIGNALS)
 			deliver_signals(&sinks[i], program);
-		else if (is_source(i) && program->exited && program->alone && !sources[i].drained)
+		else if (is_output(i) && program->exited && program->alone && !sources[i].drained)
 			drain_output(&sources[i]);
-		else if (is_source(i) && (fds[i].revents || (sources[i].more && ring_space(&sources[i].ring) > 0)))
+		else if (is_output(i) && (fds[i].revents || (sources[i].more && ring_space(&sources[i].ring) > 0)))
 			read_output(&sources[i]);
-		else if (!is_source(i) && fds[i].revents)
+		else if (!channel_sends(i) && fds[i].revents)
 			write_input(&sinks[i], fds[i].revents);
+		if (!is_input_pipe(&sinks[i]))
+			continue;
+		end_input(&sinks[i]);
+		if (program->exited && is_exact(&sinks[i]))
+			count_taken(&sinks[i]);
 	}
-	end_input(&sinks[CHANNEL_IN]);
-	if (program->exited && is_exact(&sinks[CHANNEL_IN]))
-		count_taken(&sinks[CHANNEL_IN]);
+	if (program->exited && !program->alone)
+		mark_program_output();
 }
 
 int channels_drained(void)
 {
-	for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
-		if (!(sources[i].ended || sources[i].drained) || sources[i].sent < sources[i].ring.end)
+	for (int i = 0; i < channel_count; i++)
+		if ((is_output(i) && !(sources[i].ended || sources[i].drained)) || sources[i].sent < sources[i].ring.end)
 			return 0;
+	return 1;
+}
+
+int channels_sent_program_output(void)
+{
+	for (int i = 0; i < channel_count; i++) {
+		const struct source *source = &sources[i];
+		if (is_output(i) && source->sent < program_end[i] && !(source->ended && source->sent == source->ring.end))
+			return 0;
+	}
 	return 1;
 }
 

@@ -2,6 +2,8 @@
 #ifndef SHIM_FDS_H
 #define SHIM_FDS_H
 
+#include "listeners.h"
+
 enum {
 	FD_LISTEN = 3, /* unix socket of the job stream */
 	FD_IN,         /* our ends of the program's stdin, stdout and stderr, if they are pipes */
@@ -10,7 +12,9 @@ enum {
 	FD_MASTER,     /* the program's terminal */
 	FD_SLAVE,      /* never read: keeps the terminal from hanging up between programs */
 	FD_FILE,       /* plus 0, 1 or 2: the program's regular files, kept for their offsets */
-	FD_FREE = FD_FILE + 3,
+	FD_EXTRA = FD_FILE + 3, /* one for each channel from CHANNEL_EXTRA on, without gaps: a pipe or a file */
+	FD_SERVICE = FD_EXTRA + MAX_EXTRAS, /* the listeners for home's services, without gaps */
+	FD_FREE = FD_SERVICE + MAX_LISTENERS,
 };
 
 #endif

@@ -15,11 +15,14 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "../common/io.h"
 #include "../common/unix.h"
+#include "borrow.h"
+#include "extras.h"
 #include "fds.h"
 #include "mounts.h"
 #include "program.h"
@@ -73,6 +76,10 @@ static void open_as_user(const struct spec *spec, struct stdio *stdio)
 	const char *what = stdio_open(stdio, spec);
 	if (what != NULL)
 		fail(what);
+	if (extras_open(spec, stdio) < 0)
+		fail("inherited descriptors");
+	if (spec->runtime != NULL && mkdir(spec->runtime, 0700) < 0)
+		fail(spec->runtime);
 	if (files_as_root() < 0)
 		fail("user");
 }
@@ -82,7 +89,7 @@ static void install_fds(const struct stdio *stdio, int listener)
 {
 	const int fds[] = { listener, stdio->in, stdio->out, stdio->err, stdio->master, stdio->slave,
 		             stdio->files[0], stdio->files[1], stdio->files[2] };
-	int null = open("/dev/null", O_RDWR);
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	for (int i = 0; i < 3; i++)
 		if (dup2(null, i) < 0)
 			fail("/dev/null");
@@ -91,6 +98,8 @@ static void install_fds(const struct stdio *stdio, int listener)
 			close(FD_LISTEN + i);
 		else if (dup2(fds[i], FD_LISTEN + i) < 0)
 			fail("descriptors");
+	if (extras_install_in_init() < 0)
+		fail("descriptors");
 }
 
 static void set_up(const struct spec *spec)
@@ -129,6 +138,7 @@ static void run_init(const struct spec *spec)
 	int listener = fcntl(unix_listen(spec->socket, 0600), F_DUPFD_CLOEXEC, FD_FREE + 1);
 	if (listener < 0)
 		fail("socket");
+	extras_listen(spec);
 	open_as_user(spec, &stdio);
 	pid_t program = program_start(spec, &stdio, &report);
 	if (program < 0)
@@ -140,7 +150,7 @@ static void run_init(const struct spec *spec)
 	if (setrlimit(RLIMIT_RTPRIO, &(struct rlimit){ 0, 0 }) < 0 || drop_privileges(spec) < 0)
 		fail("rights");
 	snprintf(number, sizeof number, "%d", program);
-	char *argv[] = { "init", number, NULL }, *env[] = { NULL };
+	char *argv[] = { "init", number, NULL }, *env[] = { spec->netns == NULL ? NULL : OWN_NETWORK "=1", NULL };
 	execve(SHIM_INSIDE, argv, env);
 	fail(SHIM_INSIDE);
 }
@@ -157,6 +167,8 @@ int launch(struct spec *spec, char **args)
 		errno = EINVAL;
 		fail("specification");
 	}
+	if (borrow_descriptors(spec) < 0)
+		fail("descriptors of the caller");
 	join_cgroup(spec);
 	reset_oom_score_adj();
 	/* Home checks access with the user's own permissions, which include the supplementary groups. */

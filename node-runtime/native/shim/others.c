@@ -26,16 +26,6 @@ static int any_task(const char *directory, int (*is)(pid_t pid, int argument), i
 	return found;
 }
 
-static int is_in_session(pid_t pid, int session)
-{
-	return getsid(pid) == session;
-}
-
-int others_in_session(void)
-{
-	return any_task("/proc", is_in_session, getsid(0));
-}
-
 /* These calls do not show which descriptors they wait for, so stdin is assumed to be one of them. */
 static int waits_for_any(long call)
 {

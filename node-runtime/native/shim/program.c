@@ -21,6 +21,7 @@
 
 #include "../common/exec.h"
 #include "../common/io.h"
+#include "extras.h"
 #include "fds.h"
 
 /* For statx(2), which the C library lacks: fetch the attributes of stat(2) from the server. */
@@ -129,7 +130,7 @@ static int set_limits(const struct spec *spec)
  * Runs in the child. It gets its own process group in pid 1's session: in a new session the group would be orphaned,
  * and ^Z would not stop it. The working directory is entered as the user, because FUSE admits only its owner.
  */
-static enum start_stage prepare(const struct spec *spec, const struct stdio *stdio)
+static enum start_stage prepare(const struct spec *spec, const struct stdio *stdio, int *report)
 {
 	setpgid(0, 0);
 	if (stdio->slave >= 0) {
@@ -140,6 +141,8 @@ static enum start_stage prepare(const struct spec *spec, const struct stdio *std
 	for (int i = 0; i < 3; i++)
 		if ((stdio->child[i] < 0 ? close(i) : dup2(stdio->child[i], i)) < 0 && stdio->child[i] >= 0)
 			return START_STDIO;
+	if (extras_install_in_program(spec, report) < 0)
+		return START_STDIO;
 	if (set_limits(spec) < 0 || drop_privileges(spec) < 0 || reset_signals(spec->ignored) < 0)
 		return START_RIGHTS;
 	return chdir(spec->cwd == NULL ? "/" : spec->cwd) < 0 ? START_CWD : START_EXEC;
@@ -183,7 +186,7 @@ static int is_remote(const struct spec *spec)
 static void exec_child(const struct spec *spec, const struct stdio *stdio, int report)
 {
 	static char *nothing[] = { NULL };
-	struct start_failure failure = { .stage = prepare(spec, stdio) };
+	struct start_failure failure = { .stage = prepare(spec, stdio, &report) };
 	failure.reason.error = errno;
 	if (failure.stage == START_EXEC && is_remote(spec))
 		refresh_named_directories(spec->args.at);

@@ -15,6 +15,12 @@ struct stdio {
 /* Opens what fd= and tty= request, with the user's permissions. Returns NULL, or the name of what failed with errno. */
 const char *stdio_open(struct stdio *stdio, const struct spec *spec);
 
+/* Opens OFLAGS:OFFSET:PATH, where the flags are the kernel's values as fcntl reported them at home. */
+int stdio_open_file(char *text);
+
+/* Moves a descriptor above FD_FREE, because the lower numbers are assigned at the end of the setup. */
+int move_to_high_fd(int fd);
+
 /* The stage that the program's process reached. */
 enum start_stage { START_STDIO, START_RIGHTS, START_CWD, START_EXEC };
 

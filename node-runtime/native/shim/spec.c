@@ -53,6 +53,25 @@ static int set_fd(struct spec *spec, char *text)
 	return 0;
 }
 
+static int add_extra(struct spec *spec, char *text)
+{
+	char *kind = cut_at(text, ':');
+	long fd = read_number(text, 1 << 20);
+	if (kind == NULL || fd < 3 || spec->extra_count == MAX_EXTRAS)
+		return -1;
+	spec->extras[spec->extra_count++] = (struct extra){ (int)fd, kind, -1 };
+	return 0;
+}
+
+static int add_port(struct spec *spec, const char *text)
+{
+	long port = read_number(text, 65535);
+	if (port < 0 || spec->port_count == MAX_LISTENERS)
+		return -1;
+	spec->ports[spec->port_count++] = (unsigned)port;
+	return 0;
+}
+
 static int set_number(long *number, const char *text, long max)
 {
 	*number = read_number(text, max);
@@ -93,7 +112,8 @@ static int apply_record(struct spec *spec, char *key, char *value)
 		const char *key;
 		char **to;
 	} texts[] = { { "netns", &spec->netns },   { "overlayns", &spec->overlayns }, { "cgroup", &spec->cgroup }, { "root", &spec->root },
-		      { "host", &spec->host },     { "cwd", &spec->cwd },             { "socket", &spec->socket }, { "tty", &spec->tty } };
+		      { "host", &spec->host },     { "cwd", &spec->cwd },             { "socket", &spec->socket }, { "tty", &spec->tty },
+		      { "runtime", &spec->runtime } };
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
 		if (strcmp(key, texts[i].key) == 0) {
 			*texts[i].to = value;
@@ -104,6 +124,8 @@ static int apply_record(struct spec *spec, char *key, char *value)
 	       : strcmp(key, "mount") == 0 ? add(&spec->mounts, value)
 	       : strcmp(key, "sibling") == 0 ? add(&spec->siblings, value)
 	       : strcmp(key, "fd") == 0    ? set_fd(spec, value)
+	       : strcmp(key, "extra") == 0 ? add_extra(spec, value)
+	       : strcmp(key, "forward") == 0 ? add_port(spec, value)
 	       : strcmp(key, "group") == 0 ? add_group(spec, value)
 	       : strcmp(key, "rlimit") == 0 ? add_limit(spec, value)
 	       : strcmp(key, "uid") == 0   ? set_id(&spec->uid, value)

@@ -6,6 +6,8 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 
+#include "listeners.h"
+
 enum { MAX_GROUPS = 1024, MAX_LIMITS = 16, MAX_SPEC = 16 * 1024 * 1024 };
 
 struct string_list {
@@ -16,6 +18,13 @@ struct string_list {
 struct limit {
 	int resource;
 	struct rlimit value;
+};
+
+/* A descriptor of the program above 2. */
+struct extra {
+	int fd;
+	char *kind;
+	int borrowed; /* the caller's own descriptor once borrow.c has fetched it, or -1 */
 };
 
 struct spec {
@@ -29,6 +38,11 @@ struct spec {
 	int nice;
 	uint64_t ignored; /* bit n-1 is set if signal n is ignored, as under nohup */
 	char *fds[3];
+	struct extra extras[MAX_EXTRAS];
+	size_t extra_count;
+	unsigned ports[MAX_LISTENERS]; /* home's services that the job can reach */
+	size_t port_count;
+	char *runtime; /* a private directory to create for the user */
 	struct string_list mounts, args, env, siblings;
 };
 

@@ -14,8 +14,7 @@
 #include "../common/records.h"
 #include "fds.h"
 
-/* Moves a descriptor above FD_FREE, because the lower numbers are assigned at the end of the setup. */
-static int move_to_high_fd(int fd)
+int move_to_high_fd(int fd)
 {
 	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, FD_FREE + 1);
 	int error = errno;
@@ -36,8 +35,7 @@ static int open_pipe(struct stdio *stdio, int i)
 	return stdio->child[i] < 0 || *ours[i] < 0 ? -1 : 0;
 }
 
-/* `text` is OFLAGS:OFFSET:PATH. The flags are the kernel's values, as fcntl reported them at home. */
-static int open_file(struct stdio *stdio, int i, char *text)
+int stdio_open_file(char *text)
 {
 	char *offset = cut_at(text, ':');
 	char *path = offset == NULL ? NULL : cut_at(offset, ':');
@@ -48,8 +46,7 @@ static int open_file(struct stdio *stdio, int i, char *text)
 	}
 	flags &= O_ACCMODE | O_APPEND | O_NONBLOCK | O_DSYNC | O_SYNC | O_DIRECT | O_NOATIME;
 	int fd = move_to_high_fd(open(path, (int)flags | O_NOCTTY | O_CLOEXEC));
-	stdio->child[i] = stdio->files[i] = fd;
-	return fd < 0 || (lseek(fd, at, SEEK_SET) < 0 && errno != ESPIPE) ? -1 : 0;
+	return fd < 0 || (lseek(fd, at, SEEK_SET) < 0 && errno != ESPIPE) ? -1 : fd;
 }
 
 static int hex_digit(char digit)
@@ -111,7 +108,7 @@ static int open_descriptor(struct stdio *stdio, int i, char *kind)
 	if (strcmp(kind, "tty") == 0 && stdio->slave >= 0)
 		return stdio->child[i] = stdio->slave, 0;
 	if (strncmp(kind, "file:", 5) == 0)
-		return open_file(stdio, i, kind + 5);
+		return (stdio->child[i] = stdio->files[i] = stdio_open_file(kind + 5)) < 0 ? -1 : 0;
 	if (strncmp(kind, "same:", 5) == 0 && kind[5] >= '0' && kind[5] < '0' + i && kind[6] == 0)
 		return stdio->child[i] = stdio->child[kind[5] - '0'], 0;
 	errno = EINVAL;

@@ -1,0 +1,106 @@
+// Finds what a command needs that only its home has, so that the job gives the same result as the plain command.
+import { closeSync, constants, lstatSync, openSync, readSync, statSync } from 'node:fs';
+import { textOf } from '../base/byte-text.ts';
+import { mountOf } from '../job/core/home-mounts.ts';
+import type { UnfollowedMount } from '../model/guest-ops.ts';
+import type { HomeMount } from '../model/job-spec.ts';
+import { type Clues, findClues } from './core/clues.ts';
+import { withFileOn } from './linux/file-on-mount.ts';
+import type { RunRequest } from './wire/decode.ts';
+
+/** What a command needs of its home. */
+export interface HomeNeeds {
+  /** The things that it uses and that keep it at home, each with the reason. */
+  readonly used: readonly UnfollowedMount[];
+  /** Messages for the user. */
+  readonly notes: readonly string[];
+  readonly appends: readonly string[];
+  /** Its SQLite databases in WAL mode. `isOpen` means that some process appears to have one open. */
+  readonly databases: readonly { readonly path: string; readonly isOpen: boolean }[];
+}
+
+/** The circumstances of a request. */
+export interface NeedsContext {
+  readonly cwd: string;
+  readonly uid: number;
+  /** The mounts that the agent can inspect without the risk of hanging. */
+  readonly followed: readonly HomeMount[];
+  /** The user has chosen other members. That choice overrides a mere suspicion. */
+  readonly isSentAway: boolean;
+}
+
+export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
+const SHARED_MEMORY_REASON = 'it is in the memory of this machine';
+/** See "The Database Header" in SQLite's file format: the write version at this offset is 2 for WAL. */
+const WRITE_VERSION_OFFSET = 18;
+
+export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
+  const { argv, env, extras = [] } = request.program;
+  const clues = findClues({ cwd: context.cwd, argv, env, lines: request.clues });
+  const databases = clues.databases.flatMap((file) => walDatabase(file, clues, context) ?? []);
+  const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
+  const certain = [
+    ...extras.flatMap(({ fd, kind }) =>
+      typeof kind === 'object' && 'real' in kind ? [{ path: `descriptor ${fd}`, reason: cannotForward(fd) }] : [],
+    ),
+    ...inMemory.flatMap(({ path, exists, isArgument }) =>
+      exists && isArgument ? [{ path, reason: SHARED_MEMORY_REASON }] : [],
+    ),
+  ];
+  const suspected = [
+    ...inMemory.flatMap(({ path, exists, isArgument }) =>
+      exists === isArgument ? [] : [{ path, reason: SHARED_MEMORY_REASON }],
+    ),
+    ...request.specials.map((path) => ({ path, reason: 'a FIFO or socket connects only processes of one member' })),
+    // With --home the job takes its locks here, and the host refuses a migration that would change their effect.
+    ...(clues.callsFlock && request.where !== 'home'
+      ? [{ path: 'flock', reason: 'its locks do not exclude those of programs on other members' }]
+      : []),
+    ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
+  ];
+  return {
+    used: context.isSentAway ? certain : [...certain, ...suspected],
+    notes: request.dropped.map((fd) => `the job does not get descriptor ${fd}, which cannot reach other members`),
+    appends: clues.appends,
+    databases,
+  };
+}
+
+function cannotForward(fd: number): string {
+  return `it cannot be forwarded to other members (close it with ${fd}>&- if the program does not need it)`;
+}
+
+function isPresent(file: string): boolean {
+  try {
+    return lstatSync(file, { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+function walDatabase(file: string, { asksForWal }: Clues, { followed, uid }: NeedsContext) {
+  const mount = mountOf(followed, file);
+  if (mount === undefined) return undefined;
+  const inspect = <T>(name: string, use: (opened: string) => T) => withFileOn(textOf(mount.path), textOf(name), use);
+  if (!asksForWal && inspect(file, (opened) => isInWalMode(opened, uid)) !== true) return undefined;
+  return { path: file, isOpen: inspect(`${file}-shm`, () => true) === true };
+}
+
+/** The agent is root, so it reads only a file that the user may well be able to read too. */
+function isInWalMode(file: string, uid: number): boolean {
+  const status = statSync(file);
+  if (!status.isFile() || (status.uid !== uid && (status.mode & 0o044) === 0)) return false;
+  const header = Buffer.alloc(WRITE_VERSION_OFFSET + 1);
+  let fd: number | undefined;
+  try {
+    // Without O_NONBLOCK, the open would wait for the recall of an NFS delegation.
+    fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
+    readSync(fd, header);
+  } catch {
+    // A host has it open for writing, so assume the worse case.
+    return true;
+  } finally {
+    if (fd !== undefined) closeSync(fd);
+  }
+  return header.toString('latin1', 0, 15) === 'SQLite format 3' && header[WRITE_VERSION_OFFSET] === 2;
+}

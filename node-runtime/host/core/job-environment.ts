@@ -1,0 +1,39 @@
+// The parts of a job's environment that stand in for things of its home: directories, services and descriptors.
+import type { Extra, JobSpec } from '../../model/job-spec.ts';
+
+/** The mount point of `run --scratch`. */
+export const SCRATCH_DIRECTORY = '/dev/scratch';
+/** It is in the job's private /dev/shm, so it migrates with the job. */
+const RUNTIME_DIRECTORY = '/dev/shm/runtime';
+/** Must match native/shim/listeners.c. */
+const SSH_AGENT_SOCKET = '/dev/.plumpos/ssh-agent';
+/** The port that stands for the ssh-agent in a `forward` record. */
+const SSH_AGENT_PORT = 0;
+
+/** Returns the shim's records for the job's descriptors above 2, its forwarded services and its variables. */
+export function environmentRecords(spec: JobSpec): (readonly [key: string, value: string])[] {
+  const valueOf = (key: string) => spec.env.find((entry) => entry.startsWith(`${key}=`))?.slice(key.length + 1);
+  // Only a job that stays at home sees /run.
+  const lacksRuntime = !spec.stays && /^(?:\/var)?\/run\//.test(valueOf('XDG_RUNTIME_DIR') ?? '');
+  const hasAgent = spec.sshAgent === true && valueOf('SSH_AUTH_SOCK') !== undefined;
+  const replaced = Object.entries({
+    ...(lacksRuntime && { XDG_RUNTIME_DIR: RUNTIME_DIRECTORY }),
+    ...(hasAgent && { SSH_AUTH_SOCK: SSH_AGENT_SOCKET }),
+    ...(spec.scratch === true && { TMPDIR: SCRATCH_DIRECTORY }),
+  });
+  const kept = spec.env.filter((entry) => !replaced.some(([key]) => entry.startsWith(`${key}=`)));
+  const ports = [...(spec.forward ?? []), ...(hasAgent ? [SSH_AGENT_PORT] : [])];
+  return [
+    ...(spec.extras ?? []).map(({ fd, kind }) => ['extra', `${fd}:${descriptorText(kind)}`] as const),
+    ...ports.map((port) => ['forward', String(port)] as const),
+    ...(lacksRuntime ? [['runtime', RUNTIME_DIRECTORY] as const] : []),
+    ...[...kept, ...replaced.map(([key, value]) => `${key}=${value}`)].map((variable) => ['env', variable] as const),
+  ];
+}
+
+/** Encodes the kind of a descriptor for the shim. */
+export function descriptorText(kind: Extra['kind'] | JobSpec['stdio'][number]): string {
+  if (typeof kind === 'string') return kind;
+  if ('real' in kind) return `real:${kind.real}`;
+  return 'same' in kind ? `same:${kind.same}` : `file:${kind.flags}:${kind.offset}:${kind.path}`;
+}

@@ -1,0 +1,25 @@
+/* Forwards the caller's stdin, and its other input descriptors, to the job. */
+#ifndef PLUMPOS_INPUTS_H
+#define PLUMPOS_INPUTS_H
+
+/*
+ * Starts reading the channel's descriptor. At first a pipe is consumed only as far as the job reads it, so that the
+ * first job of a shell loop does not swallow the loop's input.
+ */
+void inputs_open(int channel);
+
+/* Whether the channel's descriptor should be polled now. */
+int inputs_wanted(int channel);
+
+void inputs_read(int channel);
+
+/* Removes from the pipe what the job has acknowledged. */
+void inputs_taken(int channel);
+
+/* Closes the input, because the job has closed its end. */
+void inputs_close(int channel);
+
+/* Moves the offset of each file to where the job stopped reading. Only the first call acts. */
+void inputs_finish(void);
+
+#endif
