@@ -11,6 +11,11 @@ type Action = (...args: unknown[]) => void;
 const bound = (action: Action, args: unknown[]) => (args.length === 0 ? action : () => action(...args));
 const clearTimer = (timer: Timer | null | undefined) => timer?.close();
 
+function getRandomValues(bytes: Uint8Array): Uint8Array {
+  bytes.set((require('./node/crypto.ts') as typeof import('./node/crypto.ts')).randomBytes(bytes.length));
+  return bytes;
+}
+
 Object.assign(globalThis, {
   global: globalThis,
   process: engineProcess,
@@ -18,6 +23,7 @@ Object.assign(globalThis, {
   AbortController: EngineAbortController,
   AbortSignal: EngineAbortSignal,
   performance: { now },
+  crypto: { getRandomValues },
   setTimeout: (action: Action, ms?: number, ...args: unknown[]) =>
     new Timer(bound(action, args), timerDelay(ms), false),
   setInterval: (action: Action, ms?: number, ...args: unknown[]) =>

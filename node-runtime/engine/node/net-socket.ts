@@ -1,5 +1,6 @@
 // `Socket` of node:net: a duplex stream on a non-blocking descriptor.
 import type { AddressInfo } from 'node:net';
+import type { DuplexOptions } from 'node:stream';
 import { CLOEXEC_NONBLOCK, EAGAIN, EINPROGRESS, OPEN_FLAGS } from '../constants.ts';
 import { checked, codedError, systemError } from '../errors.ts';
 import { errno, libc } from '../host.ts';
@@ -43,7 +44,7 @@ export class Socket extends Duplex {
   #pending: { retry(): void; readonly done: Done } | undefined;
 
   constructor({ fd, readable = true, writable = true, allowHalfOpen = false, signal }: SocketOptions = {}) {
-    super({ allowHalfOpen, ...{ readable, writable }, ...(signal && { signal }) });
+    super({ allowHalfOpen, readable, writable, signal } as DuplexOptions);
     if (fd === undefined) return;
     libc.fcntl(fd, F_SETFL, checked(libc.fcntl(fd, F_GETFL), 'fcntl') | OPEN_FLAGS.O_NONBLOCK);
     this._handle = new Watcher(fd);

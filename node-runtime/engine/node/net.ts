@@ -33,8 +33,6 @@ export function connect(...args: unknown[]): Socket {
   return connected ? socket.once('connect', connected) : socket;
 }
 
-export const createConnection = connect;
-
 interface ServerOptions {
   readonly allowHalfOpen?: boolean;
   readonly noDelay?: boolean;
