@@ -22,11 +22,12 @@ const FEATURES = [
   'balance',
   'capture',
   'history',
+  'admit',
   'agent',
   'hpc',
 ];
 /** The command-line tools, which reach the agent only through its HTTP API. */
-const TOOLS = ['client', 'terminal', 'web', 'commands'];
+const TOOLS = ['client', 'terminal', 'web', 'serve', 'commands'];
 const IO_MODULES = [
   'node:fs*',
   'node:fs/*',
@@ -113,6 +114,13 @@ export default defineConfig({
     restrict(
       'node-runtime/commands/join.ts',
       only('commands', ['base', 'model', 'linux', 'head', 'client', 'overlay']),
+    ),
+    restrict('node-runtime/commands/admit.ts', only('commands', ['base', 'model', 'linux', 'admit'])),
+    restrict('node-runtime/admit/run-admit.ts', only('admit', ['base', 'model', 'linux', 'terminal'])),
+    restrict('node-runtime/commands/serve.ts', only('commands', ['base', 'model', 'serve'])),
+    restrict(
+      'node-runtime/serve/*.ts',
+      only('serve', ['base', 'model', 'linux', 'head', 'nic', 'overlay', 'admit', 'client', 'terminal']),
     ),
     restrict('node-runtime/commands/sim.ts', only('commands', ['base', 'model', 'terminal', 'balance'])),
     restrict('node-runtime/commands/web.ts', only('commands', ['base', 'model', 'web'])),

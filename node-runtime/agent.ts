@@ -1,6 +1,7 @@
 // The entry point of the agent, the daemon that runs on every member. It starts each service in turn.
 import path from 'node:path';
 import { openAgentContext } from './agent/agent-context.ts';
+import { awaitAdmission } from './agent/await-admission.ts';
 import { Cluster } from './agent/cluster.ts';
 import { createAgentApi } from './agent/create-agent-api.ts';
 import { followHeads } from './agent/follow-heads.ts';
@@ -50,12 +51,13 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const firewall = new OwnFirewall(clock, () => lanPorts(cluster.session?.overlay.self.port));
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));
   const history = isHead ? services.use(startHistory(stateDirectory, cluster, events, clock)) : undefined;
+  const admission = services.use(await awaitAdmission({ identity, cluster, nics, clock, log }));
 
   // The local interfaces: log files, a node's screen, the HTTP API, phase events and /run/hpc.
   const parts = { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock, history };
   const api = createAgentApi(parts, stop);
   services.use(new LogCut([`${PATHS.run}/agent.log`, `${PATHS.run}/relay.log`], clock));
-  const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()));
+  const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()), admission?.code);
   const screen = isHead ? undefined : services.use(new Screen(PATHS.screen, clock, renderScreen));
   services.use(await startHttp({ api, socketPath: PATHS.agentSocket, peerUid, log }, stop));
   const testMigration = testMigrationOnJoin(migration, { phase: () => api.phase(), cluster, events });

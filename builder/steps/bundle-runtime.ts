@@ -1,6 +1,7 @@
 // Bundles the agent and the command-line tools with esbuild.
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { build, type BuildOptions, version as esbuildVersion } from 'esbuild';
 import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
@@ -57,6 +58,8 @@ export async function bundleOptions(root: string, faults: boolean) {
     legalComments: 'eof',
     metafile: true,
     logLevel: 'silent',
+    // The package exports only its index, whose side effects would add 500 kB that the key exchange does not need.
+    alias: { '@matter/general': fileURLToPath(new URL('crypto/Spake2p.js', import.meta.resolve('@matter/general'))) },
     define: { PLUMPOS_FAULTS: `${faults}` },
   } as const satisfies BuildOptions;
 }

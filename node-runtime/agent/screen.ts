@@ -16,8 +16,14 @@ const LOAD_STEP = 10;
 /**
  * Returns the screen as plain text of at most 20 lines by 78 columns: this member, the loads and the latest migrations.
  * The script boot/screen in rootfs displays it and adds the key bindings.
+ * @param code the short code of a node that waits for `plumpos admit`
  */
-export function screenText(status: Status, nodes: readonly NodeView[], moves: readonly string[] = []): string {
+export function screenText(
+  status: Status,
+  nodes: readonly NodeView[],
+  moves: readonly string[] = [],
+  code?: string,
+): string {
   const lines = [
     `PlumpOS ${status.version}   image ${status.image}   kernel ${status.kernel}`,
     '',
@@ -27,7 +33,7 @@ export function screenText(status: Status, nodes: readonly NodeView[], moves: re
     `  state     ${stateText(status)}`,
     `  members   ${memberText(status, nodes)}`,
     '',
-    ...problemLines(status),
+    ...problemLines(status, code),
   ];
   const moved = moves.slice(-MAX_MOVES_SHOWN).map((line, i) => `  ${(i === 0 ? 'moves' : '').padEnd(8)}  ${line}`);
   return `${[...lines, ...loadLines(nodes, ROWS - lines.length - moved.length), ...moved]
@@ -68,7 +74,7 @@ function memberText({ members }: Status, nodes: readonly NodeView[]): string {
   return `${members}${names.length > 1 ? `: ${shown}${names.length > 6 ? ' …' : ''}` : ''}`;
 }
 
-function problemLines({ checks, hasSecret }: Status): string[] {
+function problemLines({ checks, hasSecret }: Status, code: string | undefined): string[] {
   const problems = checks.filter((check) => !check.ok && !(check.name === 'key' && !hasSecret));
   const key = hasSecret
     ? []
@@ -76,7 +82,8 @@ function problemLines({ checks, hasSecret }: Status): string[] {
         "  No cluster secret. Press j and type the join code ('./plumpos key show' on",
         '  the PC that made this image prints it), or boot with plumpos.join=CODE.',
       ];
-  return [...key, ...problems.flatMap((check) => wrap(`  ! ${check.text}`))];
+  const admit = code === undefined ? [] : [`  To let this PC join, run on a head:   sudo plumpos admit ${code}`, ''];
+  return [...admit, ...key, ...problems.flatMap((check) => wrap(`  ! ${check.text}`))];
 }
 
 function wrap(text: string): string[] {

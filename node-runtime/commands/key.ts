@@ -1,4 +1,4 @@
-// `plumpos key` shows the cluster secret as a join code, or creates a new one.
+// `plumpos key` shows the cluster secret as a join code, creates a new one, or encrypts a file with it.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { pasteable } from '../base/called.ts';
@@ -12,12 +12,13 @@ import { readNodeConfig } from '../linux/node-config-file.ts';
 export const keyVerb = defineVerb({
   name: 'key',
   group: 'Cluster',
-  summary: "show the cluster's join code, or create a new key",
-  words: 'show|new',
+  summary: "show the cluster's join code, create a new key, or seal a file with it",
+  words: 'show|new|seal|unseal',
   maxWords: 1,
   details: `The key is ./cluster.key, which the first build creates. On a member, it is the key that the member joined
-with. Anyone who has the key can join the cluster.`,
-  examples: ['plumpos key show', 'plumpos key new'],
+with. Anyone who has the key can join the cluster. seal encrypts standard input with the key, so that an image
+can carry a secret, and unseal decrypts it on a member.`,
+  examples: ['plumpos key show', 'plumpos key new', 'plumpos key seal <munge.key >munge.key.sealed'],
   options: {
     file: { type: 'string', value: 'FILE', help: 'the key file (default: ./cluster.key)' },
     json: { type: 'flag', help: 'print the code or the result as one JSON object' },
@@ -36,7 +37,11 @@ with. Anyone who has the key can join the cluster.`,
       if (values.json) io.out(`${JSON.stringify(made)}\n`);
       return EXIT.done;
     }
-    throw new PlumpError('PLUMP_USAGE', "key takes 'show' or 'new'");
+    if (positionals[0] === 'seal' || positionals[0] === 'unseal') {
+      await (await import('./key-seal.ts')).filterSealed(positionals[0], findKey(given, here));
+      return EXIT.done;
+    }
+    throw new PlumpError('PLUMP_USAGE', "key takes 'show', 'new', 'seal' or 'unseal'");
   },
 });
 

@@ -1,5 +1,6 @@
 // The list of commands that are available on a member.
 import type { Verb } from '../base/verb.ts';
+import { admitVerb } from './admit.ts';
 import { allVerb } from './all.ts';
 import { batchVerb } from './batch.ts';
 import { completionVerb } from './completion.ts';
@@ -20,6 +21,7 @@ import { forgetVerb, reniceVerb, waitVerb } from './one-job.ts';
 import { proveVerb } from './prove.ts';
 import { psVerb } from './ps.ts';
 import { runVerb, shVerb } from './run.ts';
+import { serveVerb } from './serve.ts';
 import { showmapVerb } from './showmap.ts';
 import { simVerb } from './sim.ts';
 import { lockVerb, maskVerb, unlockVerb } from './steer.ts';
@@ -63,6 +65,8 @@ export const toolVerbs: readonly Verb[] = [
   joinVerb,
   leaveVerb,
   keyVerb,
+  serveVerb,
+  admitVerb,
   consoleVerb,
   completionVerb,
   manVerb,

@@ -70,7 +70,7 @@ export async function stageHeadTree(source: HeadTreeSource, target: string = HEA
   const tree = path.join(staging, 'plumpos');
   const remove = () => rmSync(staging, { recursive: true, force: true });
   try {
-    if ('archive' in source) await unpack(source.archive, staging);
+    if ('archive' in source) await unpackHeadTree(source.archive, staging);
     else cpSync(source.directory, tree, { recursive: true, verbatimSymlinks: true });
     const missing = REQUIRED_FILES.find((file) => !existsSync(path.join(tree, file)));
     if (missing !== undefined) {
@@ -110,7 +110,7 @@ function flushTree(tree: string): void {
 }
 
 /** Uses the machine's tar. The machine may lack zstd, so Node.js decompresses. */
-async function unpack(archive: string, into: string): Promise<void> {
+export async function unpackHeadTree(archive: string, into: string): Promise<void> {
   const tar = spawn('tar', ['-x', '--no-same-owner', '-p', '-f', '-', '-C', into], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });

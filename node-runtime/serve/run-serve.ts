@@ -1,0 +1,152 @@
+// Carries out `plumpos serve`: checks everything, opens the ports, drops root and follows the PCs until it is stopped.
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { offerBootRecord } from '../admit/boot-record-socket.ts';
+import { newKeyPair } from '../admit/key-exchange.ts';
+import { LanClient } from '../admit/lan-client.ts';
+import { EXIT, PlumpError } from '../base/errors.ts';
+import type { Io } from '../base/verb.ts';
+import { agentClient } from '../client/agent-client.ts';
+import { isEthernetLike } from '../linux/ethernet-like.ts';
+import { type LanInterface, lanInterfaces } from '../linux/lan-interfaces.ts';
+import { isLiving } from '../model/member.ts';
+import { BOOT_PORTS } from '../model/boot-ports.ts';
+import { blockingFirewall } from '../overlay/linux/firewall.ts';
+import { BootTree, GRUB_SCRIPT, grubScript, IPXE_SCRIPT, ipxeScript, type TreeFile, tftpFiles } from './boot-tree.ts';
+import { NOBODY, startDnsmasq } from './dnsmasq.ts';
+import { CHAIN_SCRIPT, DnsmasqLog, dnsmasqOptions } from './dnsmasq-options.ts';
+import { startFileServer } from './file-server.ts';
+import { type AddressRange, chooseInterface, parseMacs, parseRange } from './network-choice.ts';
+import { otherDhcpServer } from './other-dhcp-server.ts';
+import { PcTable } from './pc-table.ts';
+import { dnsmasqCommand, mountPrivateDirectory, PRIVATE_DIRECTORY, writeTftpRoot } from './private-files.ts';
+import { serveDisplay } from './serve-display.ts';
+
+/** The options of the command. */
+export interface ServeOptions {
+  readonly interface: string | undefined;
+  readonly dhcp: string | undefined;
+  readonly only: readonly string[];
+  readonly from: string;
+  readonly port: number;
+  readonly json: boolean;
+}
+
+/** DHCP, TFTP and PXE's second DHCP port. */
+const UDP_PORTS = [67, 69, 4011];
+
+/** Returns the exit status when `io.signal` aborts. */
+export async function runServe(options: ServeOptions, io: Io): Promise<number> {
+  const range = options.dhcp === undefined ? undefined : parseRange(options.dhcp);
+  const only = parseMacs(options.only);
+  const out = path.resolve(io.cwd, options.from);
+  using tree = new BootTree(out);
+  const lan = chooseInterface(
+    { addressed: lanInterfaces(), names: interfaceNames(), isWired },
+    options.interface,
+    range,
+  );
+  const keys = newKeyPair();
+  const table: PcTable = new PcTable(
+    only,
+    serveDisplay(io, options.json, () => table.pcs),
+  );
+  using _record = await offerBootRecord(() => ({ keys, macs: table.served }));
+  const args = `plumpos.admit=${keys.public}`;
+  const script = Buffer.from(ipxeScript(tree.read(IPXE_SCRIPT).toString(), args));
+  if (range !== undefined) await refuseBesideOtherServer(lan, io);
+  mountPrivateDirectory();
+  const tftpRoot = writeTftpRoot(tftpContent(tree, range !== undefined, args, `http://${lan.address}:${options.port}`));
+  const plan = { lan, range, only, tftpRoot, leaseFile: `${PRIVATE_DIRECTORY}/leases`, user: NOBODY.name };
+  const command = [...(await dnsmasqCommand(out)), ...dnsmasqOptions(plan)];
+  await warn(tree, options.port, io);
+  using _http = await startFileServer({
+    address: lan.address,
+    port: options.port,
+    files: new Map<string, TreeFile | Buffer>([...tree.files, [IPXE_SCRIPT, script]]),
+    admit: (client, name) => table.download(macOf(client), client, name),
+  });
+  const log = new DnsmasqLog();
+  await using dnsmasq = await startDnsmasq(command, (line) => {
+    const request = log.read(line);
+    if (request !== undefined) table.asked(request);
+  });
+  dropRoot();
+  io.err(startText(out, lan, range));
+  const stop = new AbortController();
+  void dnsmasq.failure.then((error) => stop.abort(error));
+  await followNodes(table, lan, AbortSignal.any([io.signal, stop.signal])).catch((error: unknown) => {
+    if (!io.signal.aborted) throw stop.signal.reason ?? error;
+  });
+  return EXIT.done;
+}
+
+function isWired(name: string): boolean {
+  return isEthernetLike(name) && !existsSync(`/sys/class/net/${name}/wireless`);
+}
+
+function interfaceNames(): string[] {
+  return readFileSync('/proc/net/dev', 'latin1').match(/(?<=^ *)[^\s:|]+(?=:)/gm) ?? [];
+}
+
+/** A client on this LAN has just sent packets, so the ARP table has it. */
+function macOf(address: string): string | undefined {
+  const rows = readFileSync('/proc/net/arp', 'latin1').split('\n');
+  return rows.map((row) => row.split(/\s+/)).find(([known]) => known === address)?.[3];
+}
+
+async function refuseBesideOtherServer(lan: LanInterface, io: Io): Promise<void> {
+  io.err(`checking that ${lan.name} has no other DHCP server`);
+  const other = await otherDhcpServer(lan, io.signal);
+  if (other !== undefined)
+    throw new PlumpError('PLUMP_BUSY', `${other} already hands out addresses on ${lan.name}`, {
+      hint: 'leave --dhcp out: the PCs then get their addresses from that server and their system from this one',
+    });
+}
+
+function tftpContent(tree: BootTree, withGrub: boolean, args: string, url: string): Map<string, Uint8Array | string> {
+  const files = new Map<string, Uint8Array | string>(tftpFiles(tree, withGrub).map((name) => [name, tree.read(name)]));
+  if (withGrub) files.set(GRUB_SCRIPT, grubScript(tree.read(GRUB_SCRIPT).toString(), args, url));
+  return files.set(CHAIN_SCRIPT, `#!ipxe\nchain ${url}/${IPXE_SCRIPT}\n`);
+}
+
+async function warn(tree: BootTree, port: number, io: Io): Promise<void> {
+  if (tree.containsKey)
+    io.err('warning: these files contain the cluster key (--pxe-key), so anyone on this network can read it and join');
+  const blocking = await blockingFirewall(UDP_PORTS);
+  if (blocking === undefined) return;
+  io.err(`warning: ${blocking.text}. To open them: ${blocking.command}`);
+  io.err(`  Also let in TCP port ${port}, and UDP from the nodes' port ${BOOT_PORTS.admit}.`);
+}
+
+function dropRoot(): void {
+  process.chdir('/');
+  process.setgroups?.([]);
+  process.setgid?.(NOBODY.id);
+  process.setuid?.(NOBODY.id);
+}
+
+function startText(out: string, { name, address }: LanInterface, range: AddressRange | undefined): string {
+  const mode =
+    range === undefined
+      ? "beside the network's own DHCP server (Secure Boot must be off)"
+      : `with the addresses ${range.first} to ${range.last}`;
+  return `serving ${out}/pxe on ${name} (${address}), ${mode}\nSwitch the PCs on and let them boot from the network. Ctrl-C stops serving.`;
+}
+
+/** Asks which PCs wait for the key, and this machine's agent, if it has one, which are members. */
+async function followNodes(table: PcTable, { broadcast }: LanInterface, signal: AbortSignal): Promise<never> {
+  using client = await LanClient.open(signal);
+  for (;;) {
+    const isBooting = table.pcs.some(({ state }) => state === 'booting' || state === 'booted');
+    table.running(await client.search(isBooting ? [broadcast] : []), 'booted');
+    if (!isBooting) continue;
+    const members = await agentClient(signal)
+      .nodes()
+      .catch(() => []);
+    table.running(
+      members.filter(isLiving).map(({ name, macs, addresses }) => ({ name, macs, address: addresses[0] })),
+      'joined',
+    );
+  }
+}
