@@ -4,7 +4,19 @@ import { benchVerb, soakVerb } from './bench.ts';
 import { bootVerb } from './boot.ts';
 import { buildVerb } from './build.ts';
 import { checkVerb } from './check.ts';
+import { inspectVerb } from './inspect.ts';
 import { labVerb } from './lab.ts';
+import { packageVerb } from './package.ts';
 import { testVerb } from './test.ts';
 
-export const builderVerbs: readonly Verb[] = [buildVerb, bootVerb, labVerb, checkVerb, testVerb, benchVerb, soakVerb];
+export const builderVerbs: readonly Verb[] = [
+  buildVerb,
+  packageVerb,
+  inspectVerb,
+  bootVerb,
+  labVerb,
+  checkVerb,
+  testVerb,
+  benchVerb,
+  soakVerb,
+];

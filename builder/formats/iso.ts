@@ -11,6 +11,8 @@ export interface IsoImage {
   readonly size: number;
   /** Returns the start of a file, 64 KiB by default, or undefined if the file does not exist. */
   file(path: string, maxBytes?: number): Promise<Buffer | undefined>;
+  /** Returns the position of a file's bytes in the image, or undefined if the file does not exist. */
+  locate(path: string): Promise<{ readonly start: number; readonly length: number } | undefined>;
 }
 
 const SECTOR = 2048;
@@ -33,23 +35,21 @@ export async function openIso(read: ReadAt): Promise<IsoImage | undefined> {
   return {
     volume: head.toString('latin1', 40, 72).trimEnd(),
     size: head.readUInt32LE(80) * SECTOR,
-    file: (path, maxBytes = DEFAULT_MAX_BYTES) => readFileAt(read, root, path.split('/'), maxBytes),
+    async file(path, maxBytes = DEFAULT_MAX_BYTES) {
+      const at = await findFile(read, root, path);
+      return at && Buffer.from(await read(at.start, Math.min(at.length, maxBytes)));
+    },
+    locate: (path) => findFile(read, root, path),
   };
 }
 
-async function readFileAt(
-  read: ReadAt,
-  root: Extent,
-  names: readonly string[],
-  maxBytes: number,
-): Promise<Buffer | undefined> {
+async function findFile(read: ReadAt, root: Extent, path: string): Promise<Extent | undefined> {
   let at: Extent | undefined = root;
-  for (const name of names) {
+  for (const name of path.split('/')) {
     if (!at?.isDirectory || at.length > MAX_DIRECTORY_BYTES) return undefined;
     at = findEntry(Buffer.from(await read(at.start, at.length)), name);
   }
-  if (at === undefined || at.isDirectory) return undefined;
-  return Buffer.from(await read(at.start, Math.min(at.length, maxBytes)));
+  return at?.isDirectory ? undefined : at;
 }
 
 /** Records never cross a sector boundary. A length of zero means that the next record starts in the next sector. */

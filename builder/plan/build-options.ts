@@ -41,6 +41,7 @@ export const BUILD_OPTIONS = {
     choices: CPU_LEVELS,
     help: 'let jobs move between unlike CPUs: nodes disable the registers beyond SSE (v2) or beyond AVX2 (v3)',
   },
+  firmware: { type: 'flag', help: 'add the non-free firmware that the network drivers name' },
   'all-modules': { type: 'flag', help: 'include every module of the kernel' },
   'no-icu-trim': { type: 'flag', help: 'keep the language data and the TypeScript compiler of Node.js (10 MB)' },
   'console-password': {

@@ -24,6 +24,13 @@ export interface BuildPlan {
 
 /** @throws PlumpError for every problem that can be found without opening a kernel or a tarball. */
 export function makeBuildPlan(options: BuildOptions, root: string, cwd: string): BuildPlan {
+  const base = makeBasePlan(options, root, cwd);
+  const kernels = findKernels(options.kernel, cwd, options.arch);
+  return { ...base, kernels, addons: findAddons(cwd, options.packages, options.overlay) };
+}
+
+/** The plan of the base system alone, without kernels and add-ons. */
+export function makeBasePlan(options: BuildOptions, root: string, cwd: string): BuildPlan {
   checkRootShell(options);
   const is32Bit = options.arch === 'i586';
   if (is32Bit && options['cpu-level'] !== undefined)
@@ -37,8 +44,8 @@ export function makeBuildPlan(options: BuildOptions, root: string, cwd: string):
     out: path.resolve(cwd, options.out),
     list,
     suite: list.suite,
-    kernels: findKernels(options.kernel, cwd, options.arch),
-    addons: findAddons(cwd, options.packages, options.overlay),
+    kernels: [],
+    addons: { tarballs: [], overlay: undefined, list: '' },
     keyFile: path.join(cwd, 'cluster.key'),
     options: is32Bit ? { ...options, 'no-secure-boot': true } : options,
   };

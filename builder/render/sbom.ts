@@ -10,8 +10,8 @@ export function renderSbom(manifest: Manifest): string {
   const image = 'SPDXRef-Image';
   const packages = withIds(manifest.packages);
   const contains = packages.map(({ id }) => relation(image, 'CONTAINS', id));
-  const head = describeHeadCriu(manifest);
-  const headHashes = (manifest.headCriu?.packages ?? []).map((pkg) => pkg.hash);
+  const head = describeHead(manifest);
+  const headHashes = headPackages(manifest).map((pkg) => pkg.hash);
   const document = {
     spdxVersion: 'SPDX-2.3',
     dataLicense: 'CC0-1.0',
@@ -32,12 +32,17 @@ export function renderSbom(manifest: Manifest): string {
   return `${JSON.stringify(document, null, 1)}\n`;
 }
 
-/** The newer CRIU is not on the ISO, so the document describes it as the content of a second artifact. */
-function describeHeadCriu(manifest: Manifest) {
-  if (manifest.headCriu === undefined) return { packages: [], relationships: [] };
-  const { suite, packages } = manifest.headCriu;
+function headPackages({ headCriu, headPackages: own = [], suite }: Manifest): ManifestPackage[] {
+  const criu = headCriu?.packages.map((pkg) => ({ ...pkg, suite: headCriu.suite })) ?? [];
+  return [...criu, ...own.map((pkg) => ({ ...pkg, suite }))];
+}
+
+/** The newer CRIU and dnsmasq are not on the ISO, so the document describes them as the content of a second artifact. */
+function describeHead(manifest: Manifest) {
+  const packages = headPackages(manifest);
+  if (packages.length === 0) return { packages: [], relationships: [] };
   const head = 'SPDXRef-Head';
-  const parts = withIds(packages).map(({ id, pkg }) => describe(pkg, `${id}-${suite}`, suite));
+  const parts = withIds(packages).map(({ id, pkg }) => describe(pkg, `${id}-head`, pkg.suite ?? manifest.suite));
   const archive = { ...imagePackage(manifest, head), name: 'head.tar.zst', primaryPackagePurpose: 'ARCHIVE' };
   return {
     packages: [archive, ...parts],

@@ -2,12 +2,13 @@
 import type { StepCache } from '../cache/step-cache.ts';
 import type { AptRoot } from '../host/apt-root.ts';
 import type { Tools } from '../host/tool-tree.ts';
+import type { AddonSource } from '../plan/addon-sources.ts';
 import type { BuildPlan } from '../plan/build-plan.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
 import type { KernelSource } from '../plan/kernel-sources.ts';
-import type { NewerCriu } from './newer-criu.ts';
+import type { HeadProgram } from './head-program.ts';
 import type { ModuleFile } from './pack-modules.ts';
 import type { PreparedKernel } from './prepare-kernels.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
@@ -51,10 +52,14 @@ export interface BuildContext {
   tree?: RootTree;
   /** root.squashfs */
   root?: string;
+  /** The add-on that `--firmware` makes. */
+  firmware?: AddonSource;
   /** addons.squashfs, if there are add-ons or an overlay. */
   addons?: string | undefined;
   /** The second CRIU in head.tar.zst, if it has one. */
-  newerCriu?: NewerCriu | undefined;
+  newerCriu?: HeadProgram | undefined;
+  /** The dnsmasq in head.tar.zst, for `plumpos serve`. */
+  dnsmasq?: HeadProgram;
   /** head.tar.zst */
   head?: string;
   /** The hash of all inputs of the image. Its first 16 hexadecimal digits are the image id. */
@@ -76,4 +81,9 @@ export function made<K extends keyof BuildContext>(context: BuildContext, field:
 /** Returns the cache's name for a step. Each architecture has its own, so that a rebuild reports what really changed. */
 export function stepName({ plan }: BuildContext, name: string): string {
   return plan.options.arch === 'amd64' ? name : `${name}-${plan.options.arch}`;
+}
+
+/** The add-on tarballs in the order of installation. */
+export function allTarballs({ plan, firmware }: BuildContext): AddonSource[] {
+  return [...(firmware ? [firmware] : []), ...plan.addons.tarballs];
 }

@@ -12,6 +12,7 @@ import { type BuildContext, type KernelPart, made } from './build-context.ts';
 import { bundledPackages, bundleRuntime } from './bundle-runtime.ts';
 import { collectSources } from './collect-sources.ts';
 import { compileNative } from './compile-native.ts';
+import { unpackHeadProgram } from './head-program.ts';
 import { imageCriuVersion } from './image-criu.ts';
 import { makeKernelPart } from './kernel-part.ts';
 import { makeAddons } from './make-addons.ts';
@@ -41,6 +42,11 @@ export function buildList(context: BuildContext): Step[] {
       : []),
     step('Putting the results in place', (report) => publish(context, report)),
   ];
+}
+
+/** Runs only the steps that lead to `context.tree`, the files of the base system. */
+export async function assembleBase(context: BuildContext, report: StepReport): Promise<void> {
+  for (const step of [openTools, makeNode, makeNative, makeBundle, makeTree]) await step(context, report);
 }
 
 async function openTools(context: BuildContext, report: StepReport): Promise<string | undefined> {
@@ -82,6 +88,7 @@ async function makeHeadTree(context: BuildContext, report: StepReport): Promise<
   const { plan, cacheFolder: cache, signal } = context;
   const options = { cache, signal, sources: newerCriuSources(plan.options), fresh: plan.options['no-cache'] };
   context.newerCriu = await fetchNewerCriu(await imageCriuVersion(made(context, 'apt')), options, report);
+  context.dnsmasq = await unpackHeadProgram(cache, made(context, 'apt'), 'dnsmasq-base', 'dnsmasq');
   return await makeHead(context);
 }
 

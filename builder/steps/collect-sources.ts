@@ -21,7 +21,7 @@ const MISSING = 'MISSING';
 export async function collectSources(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache, cacheFolder, signal } = context;
   const text = await readFile(path.join(made(context, 'media'), OUTPUTS[plan.options.arch].manifest), 'utf8');
-  const { packages, headCriu } = JSON.parse(text) as Manifest;
+  const { packages, headCriu, headPackages = [] } = JSON.parse(text) as Manifest;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const notice = (line: string) => report.notice(line);
   const open = async (sources: readonly AptSource[], binaries: readonly ManifestPackage[]) => ({
@@ -29,7 +29,7 @@ export async function collectSources(context: BuildContext, report: StepReport):
     sources: wantedSources(binaries),
   });
   const archives = [];
-  for (const [suite, binaries] of Map.groupBy(packages, (pkg) => pkg.suite ?? plan.suite))
+  for (const [suite, binaries] of Map.groupBy([...packages, ...headPackages], (pkg) => pkg.suite ?? plan.suite))
     archives.push(await open(debianSources({ suite, mirror, keyring }), binaries));
   if (headCriu) archives.push(await open(newerCriuSources(plan.options), headCriu.packages));
   const wanted = archives.flatMap(({ apt, sources }) => sources.map((source) => ({ apt, source })));

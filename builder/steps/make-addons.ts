@@ -3,9 +3,11 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { readAddonRecord } from '../addons/addon-record.ts';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
 import type { StepReport } from '../progress/build-progress.ts';
-import { type BuildContext, made, stepName } from './build-context.ts';
+import { allTarballs, type BuildContext, made, stepName } from './build-context.ts';
+import { collectFirmware } from './collect-firmware.ts';
 import { FILE_LIST } from './kernel-part.ts';
 import { packAddons } from './pack-addons.ts';
 import { addonIdentity, overlayIdentity } from './read-addons.ts';
@@ -17,7 +19,10 @@ const WARNINGS_FILE = 'warnings.json';
 /** Merges the add-on tarballs and the overlay into addons.squashfs, if there are any. */
 export async function makeAddons(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
-  const { tarballs, overlay } = plan.addons;
+  if (plan.options.firmware) context.firmware = await collectFirmware(context, report);
+  const addons = { ...plan.addons, tarballs: allTarballs(context) };
+  const { tarballs, overlay } = addons;
+  await warnOfOtherSystems(context, report);
   if (tarballs.length === 0 && overlay === undefined) return 'none';
   const base = made(context, 'tree').kinds();
   const files = await Promise.all(tarballs.map(addonIdentity));
@@ -37,7 +42,7 @@ export async function makeAddons(context: BuildContext, report: StepReport): Pro
     const out = path.join(directory, 'addons.squashfs');
     const packed = await packAddons(
       createMediaContext(context, directory),
-      plan.addons,
+      addons,
       { suite: plan.suite, paths: base },
       out,
     );
@@ -49,4 +54,15 @@ export async function makeAddons(context: BuildContext, report: StepReport): Pro
   const file = path.join(result.folder, 'addons.squashfs');
   context.addons = existsSync(file) ? file : undefined;
   return result.why;
+}
+
+/** The libraries in an add-on of `package add` fit only the image that it was made for. */
+async function warnOfOtherSystems({ plan }: BuildContext, report: StepReport): Promise<void> {
+  for (const { path: tarball, where } of plan.addons.tarballs) {
+    const record = await readAddonRecord(tarball);
+    if (record === undefined || (record.suite === plan.suite && plan.options.arch === 'amd64')) continue;
+    const advice =
+      plan.options.arch === 'amd64' ? `add it again with --suite ${plan.suite}` : 'use another --packages DIR';
+    report.warn(`${where}: ${record.name} was made for the 64-bit image of Debian ${record.suite}; ${advice}`);
+  }
 }

@@ -1,6 +1,8 @@
 // Lays out the files of the ISO, with the boot loaders for BIOS and UEFI, and writes it.
+import { createReadStream } from 'node:fs';
 import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { CONTENTS_FILE, contentsChecksum, type IsoContents } from '../formats/iso-contents.ts';
 import { writeFatImage } from '../host/fat-image.ts';
 import { writeGrubImage } from '../host/grub-image.ts';
 import { writeIso } from '../host/xorriso.ts';
@@ -47,7 +49,12 @@ export interface MediumParts {
 }
 
 /** Assembles the ISO's directory tree in the step's work directory and writes the image to `out`. */
-export async function makeIso(media: MediaContext, parts: MediumParts, out: string): Promise<void> {
+export async function makeIso(
+  media: MediaContext,
+  parts: MediumParts,
+  contents: Omit<IsoContents, 'files'>,
+  out: string,
+): Promise<void> {
   const tree = new TreeWriter(path.join(media.folder, 'iso'));
   await addBiosLoader(media, tree, parts);
   const uefi = media.arch !== 'i586';
@@ -55,12 +62,15 @@ export async function makeIso(media: MediaContext, parts: MediumParts, out: stri
   else await tree.text('plumpos/arch', 'i586\n');
   await addKernels(tree, parts.kernels);
   await addSystem(tree, parts);
+  await addContents(tree, contents);
   await writeIso(media.tools, { tree: tree.root, out, volume: VOLUME, uefi, epoch: media.epoch, signal: media.signal });
 }
 
 /** Writes files of a medium with modes that do not depend on the umask. */
 class TreeWriter {
   readonly root: string;
+  /** The paths that have been written. */
+  readonly files: string[] = [];
 
   constructor(root: string) {
     this.root = root;
@@ -77,6 +87,7 @@ class TreeWriter {
   }
 
   async #place(file: string): Promise<string> {
+    this.files.push(file);
     for (let dir = this.root, rest = path.dirname(file).split('/'); ; dir = path.join(dir, rest.shift() ?? '')) {
       await mkdir(dir, { recursive: true });
       await chmod(dir, 0o755);
@@ -135,4 +146,12 @@ async function addSystem(tree: TreeWriter, parts: MediumParts): Promise<void> {
   await tree.text('plumpos/config.json', parts.config);
   await tree.text('plumpos/id', `${parts.id}\n`);
   await tree.text('packages/list', parts.list);
+}
+
+async function addContents(tree: TreeWriter, contents: Omit<IsoContents, 'files'>): Promise<void> {
+  const files = tree.files.toSorted().map(async (file) => ({
+    path: file,
+    sha256: await contentsChecksum(file, createReadStream(path.join(tree.root, file))),
+  }));
+  await tree.text(CONTENTS_FILE, `${JSON.stringify({ ...contents, files: await Promise.all(files) }, null, 1)}\n`);
 }

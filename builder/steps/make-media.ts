@@ -12,6 +12,7 @@ import { OUTPUTS } from '../plan/arch.ts';
 import { makeBootMenu } from '../plan/boot-menu.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made, stepName } from './build-context.ts';
+import { describeContents } from './describe-contents.ts';
 import { findBusybox } from './find-busybox.ts';
 import { makeInitrd } from './make-initrd.ts';
 import { makeIso, type MediumKernel, type MediumParts } from './make-iso.ts';
@@ -39,7 +40,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     inPxe: plan.options['pxe-key'],
     secureBoot: !plan.options['no-secure-boot'],
     cpuLevel: plan.options['cpu-level'] ?? '',
-    recipe: 6,
+    recipe: 8,
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
@@ -76,7 +77,7 @@ async function writeMedia(context: BuildContext, code: string | undefined, direc
   };
   const media = createMediaContext(context, path.join(work, 'media'));
   await mkdir(media.folder, { recursive: true });
-  await makeIso(media, parts, path.join(directory, names.iso));
+  await makeIso(media, parts, await describeContents(context, parts), path.join(directory, names.iso));
   await makePxe(media, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(directory, names.pxe));
   if (context.head !== undefined) await copyFile(context.head, path.join(directory, 'head.tar.zst'));
   // A TFTP server reads as an unprivileged user. An ISO that contains the cluster secret must stay private.

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { ManifestPackage } from '#runtime/model/manifest.ts';
 import { hashFile } from '../cache/hash-files.ts';
-import { type BuildContext, made } from './build-context.ts';
+import { allTarballs, type BuildContext, made } from './build-context.ts';
 import { bundledPackages } from './bundle-runtime.ts';
 import type { KernelPart } from './build-context.ts';
 import { shippedTools, SIGNED_LOADERS } from './licences.ts';
@@ -12,7 +12,6 @@ import { debianPackage, loaderPackages, npmPackages } from './source-packages.ts
 
 /** Returns every package that contributes a file: Debian and npm packages, kernels, add-ons and PlumpOS itself. */
 export async function allPackages(context: BuildContext, parts: MediumParts): Promise<ManifestPackage[]> {
-  const { plan } = context;
   return [
     {
       name: 'plumpos',
@@ -25,7 +24,7 @@ export async function allPackages(context: BuildContext, parts: MediumParts): Pr
     },
     ...(context.compiled?.packages ?? (await amd64Packages(context))),
     ...(await Promise.all(
-      plan.addons.tarballs.map(async (addon) => addonPackage(addon.file, await hashFile(addon.path))),
+      allTarballs(context).map(async (addon) => addonPackage(addon.file, await hashFile(addon.path))),
     )),
   ];
 }

@@ -7,6 +7,7 @@ import { hashFile } from '../cache/hash-files.ts';
 import { MIN_RAM_BY_ARCH, OUTPUTS } from '../plan/arch.ts';
 import { renderSbom } from '../render/sbom.ts';
 import { type BuildContext, made } from './build-context.ts';
+import type { HeadProgram } from './head-program.ts';
 import type { MediumParts } from './make-iso.ts';
 import { mediumFiles, nodeFiles } from './manifest-files.ts';
 import { allPackages } from './manifest-packages.ts';
@@ -35,7 +36,7 @@ export async function writeRecords(
     sizes: await partSizes(parts, path.join(directory, names.iso)),
     minimumRamMB: MIN_RAM_BY_ARCH[arch],
     packages: await allPackages(context, parts),
-    ...(await headCriuRecord(context)),
+    ...(await headRecords(context)),
     files: [
       ...(await nodeFiles(context)),
       ...(await mediumFiles(tree, path.join(directory, names.iso), context)),
@@ -46,10 +47,13 @@ export async function writeRecords(
   await writeFile(path.join(directory, names.checksums), await checksums(directory));
 }
 
-async function headCriuRecord({ newerCriu }: BuildContext): Promise<Pick<Manifest, 'headCriu'>> {
-  if (newerCriu === undefined) return {};
-  const packages = newerCriu.packages.map(({ name, version, hash, deb }) => debianPackage(name, version, hash, deb));
-  return { headCriu: { suite: NEWER_CRIU_SUITE, packages: await Promise.all(packages) } };
+async function headRecords({ newerCriu, dnsmasq }: BuildContext): Promise<Pick<Manifest, 'headCriu' | 'headPackages'>> {
+  const describe = ({ packages }: HeadProgram) =>
+    Promise.all(packages.map(({ name, version, hash, deb }) => debianPackage(name, version, hash, deb)));
+  return {
+    ...(newerCriu && { headCriu: { suite: NEWER_CRIU_SUITE, packages: await describe(newerCriu) } }),
+    ...(dnsmasq && { headPackages: await describe(dnsmasq) }),
+  };
 }
 
 function byPath(a: ManifestFile, b: ManifestFile): number {

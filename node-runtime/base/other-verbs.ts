@@ -3,6 +3,9 @@
 /** The commands of the program that runs on a workstation. */
 export const WORKSTATION_VERBS = [
   'build',
+  'package',
+  ...['add', 'list', 'remove'].map((verb) => `package ${verb}`),
+  'inspect',
   'boot',
   'lab',
   ...['up', 'add', 'list', 'exec', 'copy', 'console', 'cut', 'mend', 'kill', 'off', 'start', 'down'].map(
@@ -16,6 +19,6 @@ export const WORKSTATION_VERBS = [
 
 /** The commands of the program that runs on members. */
 export const MEMBER_VERBS =
-  'run sh all ps top migrate kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map status events join leave key console prove sim completion man'.split(
+  'run sh all ps top migrate kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map status events join leave key serve admit console prove sim completion man'.split(
     ' ',
   );

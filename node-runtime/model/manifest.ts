@@ -46,6 +46,8 @@ export interface Manifest {
   readonly packages: readonly ManifestPackage[];
   /** The packages of the newer CRIU, which are in head.tar.zst but not on the media. */
   readonly headCriu?: { readonly suite: string; readonly packages: readonly ManifestPackage[] };
+  /** The packages of dnsmasq, from the image's suite. They too are only in head.tar.zst. */
+  readonly headPackages?: readonly ManifestPackage[];
   readonly files: readonly ManifestFile[];
 }
 

@@ -1,0 +1,74 @@
+// `plumpos inspect`: prints what an image contains, and verifies its checksums.
+import path from 'node:path';
+import { EXIT, PlumpError } from '#runtime/base/errors.ts';
+import { defineVerb } from '#runtime/base/verb.ts';
+import { withoutControls } from '../formats/printable.ts';
+import { type Inspection, inspectIso } from '../host/inspect-iso.ts';
+
+const ROOT_SHELL = { none: 'none', open: 'open to anyone at the console', password: 'with a password' } as const;
+
+export const inspectVerb = defineVerb({
+  name: 'inspect',
+  group: 'On the workstation',
+  summary: 'show what an image contains, and verify its checksums',
+  words: '[ISO]',
+  maxWords: 1,
+  details: `\
+ISO is final/plumpos.iso by default, and may be a USB stick or a CD drive. The exit status is 78 if it is damaged or
+is no PlumpOS image. The checksums detect damage, not tampering. The cluster key is never printed.`,
+  examples: ['plumpos inspect', 'sudo plumpos inspect /dev/sdb'],
+  options: { json: { type: 'flag', help: 'print one JSON object' } },
+  async run({ values, positionals: [file = 'final/plumpos.iso'], io }) {
+    const found = await inspectIso(path.resolve(io.cwd, file));
+    io.out(values.json ? `${JSON.stringify(found)}\n` : inspectionText(found));
+    if (found.damaged.length === 0) return EXIT.done;
+    throw new PlumpError('PLUMP_IMAGE', `${file} is damaged: ${withoutControls(found.damaged.join(', '))}`, {
+      hint: 'copy or build it again',
+    });
+  },
+});
+
+function inspectionText(found: Inspection): string {
+  const { minimumRamMB: ram, arch, suite, secureBoot } = found;
+  const components = (list: NonNullable<Inspection['versions']>) =>
+    list.map(({ name, version }) => `${name} ${version}`);
+  const addons = found.addons.map(({ file, packages }) =>
+    [file, components(packages).join(', ')].filter(Boolean).join(': '),
+  );
+  const uefi = ram?.uefi === undefined ? '' : `, ${ram.uefi} MB with UEFI`;
+  const rows: readonly (readonly [string, readonly string[]])[] = [
+    ['image', [`PlumpOS ${found.version}, image ${found.image}, ${(found.bytes / 1e6).toFixed(1)} MB`]],
+    [
+      'system',
+      arch === undefined
+        ? []
+        : [`${arch}, Debian ${suite}, ${secureBoot ? 'boots' : 'does not boot'} with Secure Boot`],
+    ],
+    ['kernels', found.kernels.map(({ name, release }) => `${name}: Linux ${release}`)],
+    ['add-ons', addons.length > 0 ? addons : ['none']],
+    ['versions', components(found.versions ?? [])],
+    [
+      'least RAM',
+      ram === undefined ? [] : [`${ram.cd} MB from CD or USB stick, ${ram.pxe} MB from the network${uefi}`],
+    ],
+    ['key', [found.key ? 'inside: anyone who has this medium can join the cluster' : 'not inside']],
+    ['root shell', [ROOT_SHELL[found.rootShell]]],
+    ['checksums', [checksumText(found)]],
+  ];
+  return rows
+    .flatMap(([label, lines]) =>
+      lines.map((line, i) => `${(i === 0 ? label : '').padEnd(12)}${withoutControls(line)}\n`),
+    )
+    .join('');
+}
+
+function checksumText({ filesChecked, checksumFile, damaged }: Inspection): string {
+  if (damaged.length > 0) return `WRONG for ${damaged.join(', ')}`;
+  const checked = [
+    ...(filesChecked > 0 ? [`all ${filesChecked} files`] : []),
+    ...(checksumFile === null ? [] : [`the whole image (${path.basename(checksumFile)})`]),
+  ];
+  return checked.length > 0
+    ? `correct for ${checked.join(' and ')}`
+    : 'not verified: it has none, and no SHA256SUMS is beside it';
+}

@@ -1,0 +1,82 @@
+// Implements `build --firmware`: packs the firmware that the image's network drivers name as an add-on.
+import { globSync, readFileSync, realpathSync, statSync, createReadStream, existsSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { writeTarball } from '../addons/write-tarball.ts';
+import { elfSection } from '../formats/elf-section.ts';
+import { AptRoot } from '../host/apt-root.ts';
+import { debianSources } from '../host/debian-sources.ts';
+import type { AddonSource } from '../plan/addon-sources.ts';
+import type { StepReport } from '../progress/build-progress.ts';
+import { type BuildContext, made } from './build-context.ts';
+import { type UnpackedPackage, unpackPackages } from './unpack-packages.ts';
+
+/** Debian's packages with firmware for wired NICs, in both Debian 12 and 13. */
+const PACKAGES = ['realtek', 'misc-nonfree', 'linux-free', 'bnx2', 'bnx2x', 'qlogic', 'myricom', 'netxen'].map(
+  (vendor) => `firmware-${vendor}`,
+);
+const TARBALL = 'firmware.tar.zst';
+const SUMMARY = 'summary.txt';
+
+/** Returns the tarball, to be installed before the user's add-ons. */
+export async function collectFirmware(context: BuildContext, report: StepReport): Promise<AddonSource> {
+  const { plan, cache, cacheFolder, signal } = context;
+  const { mirror, keyring, 'no-cache': fresh } = plan.options;
+  const components = ['main', 'non-free-firmware'];
+  const sources = debianSources({ suite: plan.suite, mirror, keyring }).map((source) => ({ ...source, components }));
+  const apt = await AptRoot.open({ cache: cacheFolder, sources, signal, fresh, notice: (text) => report.notice(text) });
+  const debs = await apt.exact(PACKAGES);
+  const kernels = made(context, 'kernels').map(({ identity }) => identity);
+  const inputs = { kernels, packages: debs.map(({ hash }) => hash), epoch: plan.list.epoch, recipe: 1 };
+  const { folder } = await cache.result('firmware', inputs, async (directory) => {
+    const wanted = await namedFirmware(context, path.join(directory, 'modules'));
+    const summary = await pack(wanted, await unpackPackages(cacheFolder, apt, debs), directory, plan.list.epoch);
+    await writeFile(path.join(directory, SUMMARY), summary);
+  });
+  report.notice(await readFile(path.join(folder, SUMMARY), 'utf8'));
+  return { file: TARBALL, path: path.join(folder, TARBALL), where: '--firmware', line: 0, replace: false };
+}
+
+/** Returns the `firmware=` entries of the network drivers among the image's modules. They may contain wildcards. */
+async function namedFirmware(context: BuildContext, scratch: string): Promise<string[]> {
+  const names = new Set<string>();
+  for (const { modules, release } of made(context, 'kernels')) {
+    const drivers = `usr/lib/modules/${release}/kernel/drivers/net`;
+    await made(context, 'tools').run('unsquashfs', ['-quiet', '-no-progress', '-dest', scratch, modules, drivers]);
+    for (const file of globSync('**/*.ko', { cwd: scratch })) {
+      const info = elfSection(readFileSync(path.join(scratch, file)), '.modinfo')?.bytes?.toString('latin1') ?? '';
+      for (const entry of info.split('\0'))
+        if (entry.startsWith('firmware=')) names.add(entry.slice('firmware='.length));
+    }
+    await rm(scratch, { recursive: true, force: true });
+  }
+  return [...names].filter((name) => !name.split('/').includes('..')).toSorted();
+}
+
+/** Writes the tarball, with the licence of each package that contributes, and returns a line for the user. */
+async function pack(
+  wanted: readonly string[],
+  packages: readonly UnpackedPackage[],
+  directory: string,
+  mtime: number,
+): Promise<string> {
+  const files = new Map<string, string>();
+  const found = new Set<string>();
+  for (const { name, folder } of packages) {
+    const cwd = ['usr/lib/firmware', 'lib/firmware'].map((part) => path.join(folder, part)).find(existsSync) ?? folder;
+    for (const pattern of wanted)
+      for (const file of globSync(pattern, { cwd }).filter((match) => existsSync(path.join(cwd, match)))) {
+        found.add(pattern);
+        files.set(`usr/lib/firmware/${file}`, realpathSync(path.join(cwd, file)));
+        files.set(`usr/share/licenses/${name}/copyright`, path.join(folder, 'usr/share/doc', name, 'copyright'));
+      }
+  }
+  await writeTarball(path.join(directory, TARBALL), async (tar) => {
+    for (const [file, source] of [...files].toSorted(([a], [b]) => (a < b ? -1 : 1)))
+      await tar.file(file, { mode: 0o644, mtime }, statSync(source).size, createReadStream(source));
+  });
+  const missing = wanted.filter((name) => !found.has(name));
+  const rest =
+    missing.length === 0 ? '' : `; not found: ${missing.slice(0, 8).join(' ')}${missing.length > 8 ? ' …' : ''}`;
+  return `added ${found.size} of the ${wanted.length} firmware files that the network drivers name${rest}`;
+}
