@@ -1,8 +1,11 @@
-// Tests dump-pipes.so, which protects a job from SIGPIPE when CRIU dies during a dump.
+// Tests dump-pipes.so, which protects a job from SIGPIPE when CRIU dies during a dump, and the shortcut for
+// empty archives that it shares with restore-tty.so.
 
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
+import { folderWith } from '../helpers/folder-with.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 
 /** Plays both CRIU and a task: passes a pipe to the task, closes CRIU's ends and then writes to it. */
@@ -24,4 +27,24 @@ test('a task that writes its memory to a killed CRIU gets no SIGPIPE', async (t)
   t.like(await run({}), { stdout: 'memory', signal: 'SIGPIPE' });
   const library = path.join(await nativePrograms(), 'dump-pipes.so');
   t.like(await run({ LD_PRELOAD: library }), { stdout: 'memory', stderr: '', exitCode: 0 });
+});
+
+test('an empty directory is archived and restored without tar, and any other one with it', async (t) => {
+  const [directory, work] = [folderWith(t, []), folderWith(t, [])];
+  const archive = path.join(work, 'tmpfs.tar.gz');
+  const programs = await nativePrograms();
+  // env(1) calls execvp, as CRIU does. Without a PATH, it fails if it needs the real tar.
+  const tar = async (library: string, search: string, args: string) => {
+    const script = `LD_PRELOAD=${path.join(programs, library)} /usr/bin/env PATH=${search} tar ${args}`;
+    return (await execa('sh', ['-c', script], { reject: false })).exitCode;
+  };
+  const create = (search: string) =>
+    tar('dump-pipes.so', search, `--create --gzip --directory /proc/self/fd/0 . <${directory} >${archive}`);
+  const extract = (search: string) => tar('restore-tty.so', search, `--extract --gzip --directory ${work} <${archive}`);
+  t.deepEqual([await create('/none'), await extract('/none')], [0, 0]);
+  t.is((await execa('tar', ['-tzf', archive])).stdout, '');
+  writeFileSync(path.join(directory, 'a'), 'kept');
+  t.deepEqual([await create('/none'), await create('/usr/bin'), await extract('/none')], [127, 0, 127]);
+  t.is(await extract('/usr/bin'), 0);
+  t.is((await execa('cat', [path.join(work, 'a')])).stdout, 'kept');
 });

@@ -3,6 +3,7 @@
  * If CRIU is killed at that moment, the pipe has no reader, so the task gets SIGPIPE and dies when it resumes
  * (pipe(7)). This library passes the pipe opened for reading and writing instead, which makes the task itself a reader
  * for as long as it holds the pipe.
+ * It also archives an empty tmpfs without running tar.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "../common/empty-archive.h"
 #include "../common/raw-call.h"
 
 #define OWN_FDS "/proc/self/fd/"
@@ -58,4 +60,25 @@ ssize_t sendmsg(int socket, const struct msghdr *message, int flags)
 	*fd = given;
 	call(SYS_close, both, 0, 0, 0);
 	return or_errno(sent);
+}
+
+/* A directory that belongs to root has the mode of its mount options, so an empty archive loses nothing of it. */
+static int is_empty_and_roots(int directory)
+{
+	enum { TWO_ENTRIES = 48 }; /* the size of the records for `.` and `..` */
+	char entries[512] __attribute__((aligned(8)));
+	struct stat state;
+	long fd = call(SYS_openat, directory, (long)".", O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
+	if (fd < 0 || call(SYS_fstat, fd, (long)&state, 0, 0) < 0 || state.st_uid != 0)
+		return 0;
+	return call(SYS_getdents64, fd, (long)entries, sizeof entries, 0) == TWO_ENTRIES &&
+	       call(SYS_getdents64, fd, (long)entries, sizeof entries, 0) == 0;
+}
+
+/* CRIU gives tar the tmpfs as its standard input and the image as its standard output (criu/filesystems.c). */
+int execvp(const char *file, char *const argv[])
+{
+	if (is_tar(file, argv, "--create") && is_empty_and_roots(0))
+		call(SYS_exit_group, call(SYS_write, 1, (long)EMPTY_ARCHIVE, sizeof EMPTY_ARCHIVE, 0) != sizeof EMPTY_ARCHIVE, 0, 0, 0);
+	return execvpe(file, argv, environ);
 }

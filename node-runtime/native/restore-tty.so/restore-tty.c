@@ -6,7 +6,7 @@
  * This library makes pid 1 acquire the terminal earlier, when CRIU opens its transport socket there: all mounts exist
  * by then, and no task has been forked. The terminal is opened at that point, and handed to CRIU when it asks for it
  * later.
- * It works with any C library, from which it needs only errno and the environment.
+ * It works with any C library, from which it needs only errno, execvpe and the environment.
  */
 #define _GNU_SOURCE
 #include <asm/ioctls.h>
@@ -18,6 +18,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../common/empty-archive.h"
 #include "../common/raw-call.h"
 #include "../shim/launch.h"
 
@@ -135,4 +136,23 @@ int ioctl(int fd, unsigned long request, ...)
 	if (request == TIOCSCTTY && is_pid_1())
 		close_fd(&slave);
 	return (int)or_errno(result);
+}
+
+static int holds_empty_archive(int fd)
+{
+	unsigned char bytes[sizeof EMPTY_ARCHIVE + 1];
+	if (call(SYS_pread64, fd, (long)bytes, sizeof bytes, 0) != sizeof EMPTY_ARCHIVE)
+		return 0;
+	for (size_t i = 0; i < sizeof EMPTY_ARCHIVE; i++)
+		if (bytes[i] != EMPTY_ARCHIVE[i])
+			return 0;
+	return 1;
+}
+
+/* CRIU gives tar the image of a tmpfs as its standard input (criu/filesystems.c). */
+int execvp(const char *file, char *const argv[])
+{
+	if (is_tar(file, argv, "--extract") && holds_empty_archive(0))
+		call(SYS_exit_group, 0, 0, 0, 0);
+	return execvpe(file, argv, environ);
 }
