@@ -11,6 +11,7 @@ import type { GuestView } from '../model/guest.ts';
 import type {
   HostedView,
   JobView,
+  MoveProgress,
   MoveReport,
   PlaceView,
   JobPolicyRequest,
@@ -80,6 +81,10 @@ export class JobsApi {
     const queued = this.#queued(uid, pid);
     if (queued) return { reasons: [queued.waitsFor === 'limit' ? AT_LIMIT : 'it waits for a free CPU'], members: [] };
     return await this.#jobs().home.why(this.#find(uid, pid));
+  }
+
+  async progress(uid: number, pid: number): Promise<MoveProgress> {
+    return await this.#jobs().home.progress(this.#find(uid, pid));
   }
 
   async migrate(uid: number, pid: number, to: string): Promise<MoveReport> {

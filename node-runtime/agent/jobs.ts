@@ -35,6 +35,7 @@ import { startBalance, type StartBalanceDeps } from '../balance/start-balance.ts
 import { startHomeKernel } from '../exports/home-kernel.ts';
 import type { Guests } from '../host/guests.ts';
 import { type GuestsOptions, startGuests } from '../host/start-guests.ts';
+import { ImageClient } from '../rpc/image-client.ts';
 import { MemberClient } from '../rpc/member-client.ts';
 import { type MemberServerDeps, startMemberServer } from '../rpc/member-server.ts';
 import { OVERLAY_NAMESPACE, type Overlay } from '../overlay/overlay.ts';
@@ -52,6 +53,7 @@ import { inhibitSleep, StayAwake } from '../home/stay-awake.ts';
 import { runProgram } from '../home/run-program.ts';
 import { startRunServer } from '../home/run-server.ts';
 import { withFaults } from '../rpc/faults.ts';
+import { lanPaths } from './lan-paths.ts';
 import { expelGuests } from './sweep.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
 
@@ -106,6 +108,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const nameOf = (member: string) => deps.members().find((view) => view.overlay === member)?.name ?? member;
   const connectTcp = (address: string, port: number) => overlay.connectTcp(address, port);
   const client = services.use(new MemberClient({ connectTcp, nameOf }));
+  const images = services.use(new ImageClient({ connectTcp, nameOf, lanPathTo: lanPaths(deps), log }));
   const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, self));
   const common = { network, run: PATHS.run, clock };
   const kernel = services.use(
@@ -114,7 +117,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const homeOf = (member: string) => (member === self ? home.opsFor(self) : client.home(member));
   const ended = (ref: GuestRef) => balance.ended(ref);
   const hosting = { ...hostingOf(deps), homeOf, ended, moved: guestMoves(deps.events, self, nameOf) };
-  const guests = services.use(startGuests({ ...common, ...hosting, send: client.sendImages }));
+  const guests = services.use(startGuests({ ...common, ...hosting, send: images.send }));
   let leaving = false;
   const host = withReservations(withFaults('guests', guests), () => balance);
   const guard = new HostRequestGuard(host, (home) => {
@@ -302,9 +305,9 @@ function serveMembers(
   guard: HostRequestGuard,
   { guests, load, keep }: Pick<MemberServerDeps, 'load' | 'keep'> & { readonly guests: ImageReceiver },
 ): AsyncDisposable {
-  const unlessDiscarded = async (ref: GuestRef, receive: () => Promise<void>) => {
+  const unlessDiscarded = async <T>(ref: GuestRef, receive: () => Promise<T>) => {
     if (guard.gone(ref)) throw discardedError(ref);
-    await receive();
+    return await receive();
   };
   return startMemberServer({
     listenTcp: (server, port) => deps.overlay.listenTcp(server, port),
@@ -313,7 +316,11 @@ function serveMembers(
     load,
     wall: () => deps.clock.wall(),
     keep,
+    lanPathTo: lanPaths(deps),
     images: withFaults<ImageReceiver>('host', {
+      admit: (ref, ...rest) => unlessDiscarded(ref, () => guests.admit(ref, ...rest)),
+      receiveShim: (ref, ...rest) => unlessDiscarded(ref, () => guests.receiveShim(ref, ...rest)),
+      receiveRound: (ref, ...rest) => unlessDiscarded(ref, () => guests.receiveRound(ref, ...rest)),
       receiveMemory: (ref, ...rest) => unlessDiscarded(ref, () => guests.receiveMemory(ref, ...rest)),
       receive: (ref, ...rest) => unlessDiscarded(ref, () => guests.receive(ref, ...rest)),
     }),

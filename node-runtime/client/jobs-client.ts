@@ -5,6 +5,7 @@ import { PlumpError } from '../base/errors.ts';
 import type {
   HostedView,
   JobView,
+  MoveProgress,
   MoveReport,
   PlaceView,
   JobPolicyRequest,
@@ -21,6 +22,7 @@ export interface JobsClient {
   places(): Promise<readonly PlaceView[]>;
   why(pid: number): Promise<WhyView>;
   migrate(pid: number, to: string): Promise<MoveReport>;
+  progress(pid: number): Promise<MoveProgress>;
   signal(pid: number, signal: number): Promise<void>;
   nice(pid: number, nice: number): Promise<void>;
   /** Changes a job's lock, mask or balancer hints. */
@@ -91,6 +93,14 @@ const decodeMove: Decoder<MoveReport> = object({
   steps: list(object({ name: text(), ms: amount })),
 });
 
+const decodeProgress: Decoder<MoveProgress> = object({
+  to: optional(text()),
+  step: optional(text()),
+  round: optional(integer()),
+  sentBytes: optional(integer()),
+  dueBytes: optional(integer()),
+});
+
 const stayed = object({ id: text(), pid: optional(integer()), command: displayText, reason: text() });
 const decodeSweep: Decoder<SweepReport> = object({ moved: integer(), stayed: list(stayed) });
 const decodeWhy: Decoder<WhyView> = object({
@@ -110,6 +120,7 @@ export function jobsClient(request: SendRequest): JobsClient {
     why: async (pid) => decodeWhy(await post('/v1/jobs/why', { pid }), 'the reasons'),
     migrate: async (pid, to) =>
       decodeMove(await post('/v1/jobs/migrate', { pid, to }, MIGRATION_TIMEOUT_MS), 'the move'),
+    progress: async (pid) => decodeProgress(await post('/v1/jobs/progress', { pid }), 'the progress'),
     signal: async (pid, signal) => void (await post('/v1/jobs/signal', { pid, signal })),
     nice: async (pid, nice) => void (await post('/v1/jobs/nice', { pid, nice })),
     steer: async (pid, change) => void (await post('/v1/jobs/steer', { pid, ...change })),

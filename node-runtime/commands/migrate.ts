@@ -4,6 +4,7 @@ import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { MoveReport } from '../model/job.ts';
 import { bytesText } from '../terminal/bytes.ts';
+import { withProgress } from './migrate-progress.ts';
 import { pidOf } from './pid-word.ts';
 
 export const migrateVerb = defineVerb({
@@ -13,15 +14,17 @@ export const migrateVerb = defineVerb({
   words: 'PID NODE|home|best',
   maxWords: 2,
   details: `Returns when the job runs on the target. If the balancer is moving the job, the command waits for that
-migration first. A job that cannot move keeps running where it is, and the reason is printed. With --json, stillMs is
-the time for which the job did not run, and frozenMs is CRIU's part of that time, in which the memory is transferred.`,
+migration first. A job that cannot move keeps running where it is, and the reason is printed. The job keeps running while
+most of its memory is copied, and a terminal shows the progress. With --json, stillMs is the time for which the job did
+not run, and frozenMs is CRIU's part of that time, in which the rest of the memory is transferred.`,
   examples: ['plumpos migrate 4711 n2', 'plumpos migrate 4711 home'],
   options: { json: { type: 'flag', help: 'print the migration report as one JSON object' } },
   run: async ({ values, positionals: [pidArg, to], io }) => {
     const pid = pidOf(pidArg, 'migrate');
     if (to === undefined)
       throw new PlumpError('PLUMP_USAGE', 'plumpos migrate: a target is required: NODE, home or best');
-    const move = await agentClient(io.signal).jobs.migrate(pid, to === 'balance' ? 'best' : to);
+    const { jobs } = agentClient(io.signal);
+    const move = await withProgress(io, () => jobs.progress(pid), jobs.migrate(pid, to === 'balance' ? 'best' : to));
     io.out(values.json ? `${JSON.stringify(move)}\n` : moveText(move));
     return EXIT.done;
   },

@@ -1,6 +1,10 @@
 // Builds the command lines with which CRIU dumps and restores a job.
 /** The parameters of a dump. */
 export interface DumpRequest {
+  /** A pre-dump takes only the memory, and lets the tasks continue before it sends the pages. */
+  readonly kind: 'dump' | 'pre-dump';
+  /** The directory of the previous pre-dump, relative to `images`. Only pages that were written since are sent. */
+  readonly parent: string | undefined;
   readonly pid: number;
   readonly images: string;
   readonly externals: readonly string[];
@@ -38,13 +42,14 @@ const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --gho
 /** The descriptor on which the shim passes the page server's socket to a dump. */
 const PAGES_FD = 3;
 
-/** Returns CRIU's arguments for a dump that sends the memory to the page server and leaves the tasks stopped. */
-export function dumpArgs({ pid, images, externals, netInode, atHome }: DumpRequest): string[] {
+/** Returns CRIU's arguments for a dump that sends the memory to the page server. A final one leaves the tasks stopped. */
+export function dumpArgs({ kind, parent, pid, images, externals, netInode, atHome }: DumpRequest): string[] {
   const net = netInode === undefined ? [] : [`net[${netInode}]:${NET}`];
+  const final = `${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables${atHome ? '' : ` ${REMAP}`}`;
   return [
-    ...splitArgs(`dump -t ${pid} -o dump.log ${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables`),
+    ...splitArgs(`${kind} -t ${pid} -o dump.log ${kind === 'dump' ? final : '-v2 --manage-cgroups=ignore'}`),
     ...splitArgs(`--page-server --ps-socket ${PAGES_FD}`),
-    ...(atHome ? [] : [REMAP]),
+    ...(parent === undefined ? [] : ['--track-mem', '--prev-images-dir', parent]),
     '-D',
     images,
     ...externalArgs([...net, ...externals]),

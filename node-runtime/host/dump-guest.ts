@@ -1,32 +1,31 @@
 // The source's `dump` and `send` steps: checkpoints a guest with CRIU and sends its images to the target.
-import { closeSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
 import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
-import { dumpExternals } from './core/job-mounts.ts';
 import type { DumpRecord, ImageTarget } from '../model/guest.ts';
 import type { SendImages } from '../model/guest-ops.ts';
 import { encodeFiles, type StreamedFile } from '../criu/wire/image-stream.ts';
-import { dumpArgs } from '../criu/criu-args.ts';
+import { RESET_ENTRY } from '../criu/wire/memory-copy.ts';
+import { WHOLE_IMAGES } from '../criu/wire/page-server.ts';
+import { fileOf } from '../criu/wire/pagemap.ts';
+import type { PrecopyChain } from '../criu/wire/precopy-chain.ts';
 import { readFrozenMs } from '../criu/dump-statistics.ts';
 import { keepWipeOnFork } from '../criu/keep-wipe-on-fork.ts';
-import { summarizeErrors } from '../criu/log-errors.ts';
 import { mountImageTmpfs, removeMounts } from './linux/guest-dev.ts';
+import { hugeZeroPages } from './linux/page-flags.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
-import { runShim, type ShimEnd } from '../linux/shim.ts';
-import { namespaceInode, readHeldPaths } from '../linux/task-facts.ts';
+import { readHeldPaths } from '../linux/task-facts.ts';
+import { type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
-import { PageSender } from './page-sender.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
-/** CRIU is killed if it produces no memory pages for this long. */
-const DUMP_IDLE_TIMEOUT_MS = 120_000;
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
 const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;
 const FREEZE_TIMEOUT_MS = 1000;
 const POLL_INTERVAL_MS = 5;
-const CHUNK_BYTES = 256 * 1024;
 
 /** The target and the host services that a dump needs. */
 export interface DumpOptions {
@@ -41,34 +40,13 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   if (guest.record.state === 'dumped' && guest.record.dump) return guest.record.dump;
   const shortage = options.imageMemoryShortage();
   if (shortage !== undefined) throw new PlumpError('PLUMP_REFUSED', shortage);
-  const { paths, names, spec } = guest;
-  guest.update({ state: 'dumping' });
+  const { paths } = guest;
+  guest.update({ state: 'dumping', images: false });
   removeMounts([paths.images]);
   mountImageTmpfs(paths.images, guest.cgroup.memoryBytes + EXTRA_IMAGE_BYTES);
-  const request = {
-    pid: guest.record.pid ?? 0,
-    images: paths.images,
-    externals: dumpExternals(spec),
-    netInode: guest.address === undefined ? undefined : namespaceInode(names.namespace),
-    atHome: spec.nfs === undefined,
-  };
-  const { signal } = guest.stop;
-  const groups = spec.user.groups.map((group) => ['group', String(group)] as const);
   await restopWithSigstop(guest);
   await nameSharedFiles(guest.cgroup.pids());
-  const memory = new PageSender(guest, options);
-  const end = await guest.cgroup.boosted(guest.limits, () =>
-    runShim({
-      args: ['criu', '--', guest.context.criu(), ...dumpArgs(request)],
-      records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
-      timeoutMs: DUMP_IDLE_TIMEOUT_MS,
-      signal,
-      channel: (stream, alive) => memory.begin(stream, alive),
-    }),
-  );
-  const memoryBytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
-  if (end.status !== 0)
-    throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump the job: ${whyFailed(end, `${paths.images}/dump.log`)}`);
+  const memoryBytes = await dumpMemory(guest, options);
   await keepWipeOnFork(paths.images, tasksOf(guest));
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);
@@ -78,6 +56,42 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   guest.cgroup.freeze();
   guest.update({ state: 'dumped', images: true, dump, target: options.to.overlay });
   return dump;
+}
+
+/** Runs CRIU, and returns the size of the memory images on the target. */
+async function dumpMemory(guest: Guest, { to, send }: DumpOptions): Promise<number> {
+  const departure = guest.departureTo(to);
+  const chain =
+    to.rounds !== undefined && to.rounds > 0 && to.rounds === departure.rounds.length ? departure.chain : undefined;
+  // The dump resets the dirty bits, so a repeated one cannot use the chain.
+  departure.chain = undefined;
+  departure.isIncremental = chain !== undefined;
+  const run: DumpRun = {
+    kind: 'dump',
+    directory: guest.paths.images,
+    parent: chain && path.relative(guest.paths.images, `${guest.paths.rounds}/${to.rounds}`),
+    layout: chain ? changesOnly(guest, chain) : WHOLE_IMAGES,
+    send: (images) => send(guest.ref, to, 'memory', encodeFiles(chain ? images : afterReset(images))),
+    progress: departure,
+  };
+  const { bytes, failure } = await guest.cgroup.boosted(guest.limits, () => runDump(guest, run));
+  if (failure !== undefined) throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump the job: ${failure}`);
+  return chain ? chain.storedBytes + bytes - chain.lastSentBytes : bytes;
+}
+
+function changesOnly(guest: Guest, chain: PrecopyChain): DumpRun['layout'] {
+  let hostPids: ReadonlyMap<number, number> | undefined;
+  return chain.final((pid, clean) => {
+    // The tasks are listed only now, when CRIU has frozen them.
+    hostPids ??= new Map(tasksOf(guest).map((task) => [task.pid, task.hostPid]));
+    return clean.length === 0 ? [] : hugeZeroPages(hostPids.get(pid) ?? 0, clean);
+  });
+}
+
+/** A full dump needs the memory that a void or abandoned pre-copy occupies on the target. */
+async function* afterReset(images: AsyncIterable<StreamedFile>): AsyncGenerator<StreamedFile> {
+  yield fileOf(RESET_ENTRY);
+  yield* images;
 }
 
 /**
@@ -100,20 +114,6 @@ async function restopWithSigstop(guest: Guest): Promise<void> {
   }
 }
 
-/** Returns one line that says why CRIU failed, preferably from its log file. */
-export function whyFailed({ status, err }: ShimEnd, log: string): string {
-  if (status === undefined) return 'it was killed or timed out';
-  return errorsOf(log) || err || `it ended with status ${status}`;
-}
-
-function errorsOf(log: string): string {
-  try {
-    return summarizeErrors(readFileSync(log, 'latin1'));
-  } catch {
-    return '';
-  }
-}
-
 async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
   const tasks = tasksOf(guest);
   const { stopped } = guest.record;
@@ -130,35 +130,16 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
   };
 }
 
-/** The `send` step: sends the remaining images and the exact shim executable that PID 1 runs. */
+/** The `send` step: sends the remaining images, and the shim's executable unless the `link` step has sent it. */
 export async function sendGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<void> {
   if (!guest.record.images)
     throw new PlumpError('PLUMP_REFUSED', `cannot send job ${guest.ref.id}: it has not been dumped`);
   guest.update({ sent: true });
-  await send(guest.ref, to, 'rest', encodeFiles(imageFiles(guest)));
-}
-
-/** Reads synchronously, because the images are on a tmpfs. */
-async function* readChunks(path: string): AsyncGenerator<Uint8Array> {
-  const file = openSync(path, 'r');
-  try {
-    for (;;) {
-      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-      const length = readSync(file, chunk);
-      if (length === 0) return;
-      yield chunk.subarray(0, length);
-    }
-  } finally {
-    closeSync(file);
-  }
+  const files = imageFiles(guest).filter(({ name }) => name !== 'init' || !guest.departureTo(to).hasSentInit);
+  await send(guest.ref, to, 'rest', encodeFiles(files));
 }
 
 function imageFiles({ paths }: Guest): StreamedFile[] {
-  const file = (name: string, path: string): StreamedFile => ({
-    name,
-    size: statSync(path).size,
-    content: () => readChunks(path),
-  });
   const images = readdirSync(paths.images).filter((name) => name.endsWith('.img'));
-  return [file('init', paths.init), ...images.map((name) => file(name, `${paths.images}/${name}`))];
+  return [streamedFile('init', paths.init), ...images.map((name) => streamedFile(name, `${paths.images}/${name}`))];
 }

@@ -6,16 +6,17 @@ import { PlumpError } from '../base/errors.ts';
 import { writeError } from '../base/write-error.ts';
 import type { Log } from '../base/log.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
-import type { GuestRef } from '../model/guest.ts';
+import type { GuestRef, ImageTarget } from '../model/guest.ts';
 import { type GuestPaths, guestPaths } from '../model/guest-paths.ts';
 import { type JobSpec, MAX_TASKS } from '../model/job-spec.ts';
 import { type CgroupLimits, GuestCgroup } from './linux/guest-cgroup.ts';
-import { removeMounts } from './linux/guest-dev.ts';
+import { removeMounts, usedBytes } from './linux/guest-dev.ts';
 import { type JobLinkNames, jobLinkNames, type JobLinks } from '../job/linux/job-links.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { saveState } from '../linux/state-file.ts';
+import { Departure } from './departure.ts';
 import type { GuestRecord } from './guest-record.ts';
 import type { NfsSessions } from './nfs-sessions.ts';
 
@@ -65,6 +66,10 @@ export class Guest {
   stop = new AbortController();
   /** The clock time at which the reservation was made or renewed or, once the guest runs, at which it began here. */
   since: number;
+  /** The migration away from this host, once it has begun. */
+  departure: Departure | undefined;
+  /** A migration with pre-copied memory was aborted. In case that was the cause, the next ones use a full dump. */
+  hasFailedPrecopy = false;
   #record: GuestRecord;
   #removed = false;
   #isUnkillable = false;
@@ -94,7 +99,10 @@ export class Guest {
   /** Reserved memory that the guest does not use yet: the reservation until it runs, then the rest of `run --mem`. */
   get promisedBytes(): number {
     const { state, want, spec } = this.#record;
-    if (state === 'reserved' || state === 'receiving') return want.memoryBytes + want.imageBytes;
+    if (state === 'reserved' || state === 'receiving')
+      return (
+        want.memoryBytes + Math.max(0, want.imageBytes - (state === 'reserved' ? 0 : usedBytes(this.paths.images)))
+      );
     if (ARRIVING_STATES.includes(state)) return Math.max(0, want.memoryBytes - this.cgroup.memoryBytes);
     const maxBytes = state === 'running' ? spec?.limits.memoryBytes : undefined;
     return maxBytes === undefined ? 0 : Math.max(0, maxBytes - this.cgroup.memoryBytes);
@@ -131,6 +139,16 @@ export class Guest {
   reportMove(from: string | undefined, to: string | undefined): void {
     if (this.atHome || from === undefined || to === undefined) return;
     this.context.moved?.({ home: this.ref.home, pid: this.spec.pid, from, to });
+  }
+
+  departureTo({ token }: ImageTarget): Departure {
+    if (this.departure?.token !== token) this.departure = new Departure(token);
+    return this.departure;
+  }
+
+  abandonDeparture(): void {
+    this.hasFailedPrecopy ||= this.departure?.isIncremental === true;
+    this.departure = undefined;
   }
 
   /** Aborts the current operation. Later operations are not affected. */

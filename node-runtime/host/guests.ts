@@ -17,8 +17,9 @@ import { cantMove } from './cant-move.ts';
 import { dumpGuest, sendGuest } from './dump-guest.ts';
 import { unlockGuest } from './guest-locks.ts';
 import { quiesceGuest } from './quiesce-guest.ts';
-import { receiveMemory, receiveRest } from './receive-images.ts';
-import { activateGuest, preparedGuest, restoreGuest } from './restore-guest.ts';
+import { linkGuest, precopyGuest } from './precopy-guest.ts';
+import { prepareGuest, receiveMemory, receiveRest } from './receive-images.ts';
+import { activateGuest, freeImagesSoon, preparedGuest, restoreGuest } from './restore-guest.ts';
 import { resumeGuest, signalGuest } from './resume-guest.ts';
 import { startGuest } from './start-guest.ts';
 
@@ -52,6 +53,7 @@ export class Guests implements HostOps, ImageReceiver {
       const record = readState(`${GUESTS_FOLDER}/${name}/record.json`, decodeGuestRecord);
       if (record) this.#guests.set(name, new Guest(context, record));
     }
+    for (const guest of this.#guests.values()) freeImagesSoon(guest);
   }
 
   /**
@@ -105,6 +107,12 @@ export class Guests implements HostOps, ImageReceiver {
       return [...(shortage === undefined ? [] : [shortage]), ...(await cantMove(guest))];
     });
 
+  prepare: HostOps['prepare'] = (ref, spec) => this.#enqueue(ref, (guest) => prepareGuest(guest, spec));
+
+  link: HostOps['link'] = (ref, to) => this.#enqueue(ref, (guest) => linkGuest(guest, to, this.#send));
+
+  precopy: HostOps['precopy'] = (ref, to) => this.#enqueue(ref, (guest) => precopyGuest(guest, to, this.#send));
+
   quiet: HostOps['quiet'] = (ref) => this.#enqueue(ref, quiesceGuest);
 
   dump: HostOps['dump'] = (ref, to) =>
@@ -116,6 +124,13 @@ export class Guests implements HostOps, ImageReceiver {
 
   receiveMemory: ImageReceiver['receiveMemory'] = (ref, sender, token, images) =>
     this.#enqueue(ref, (guest) => receiveMemory(checkSender(guest, sender, token), images));
+
+  /** These streams are stored like the memory of the dump. They have their own names for the sake of fault points. */
+  receiveShim = this.receiveMemory;
+  receiveRound = this.receiveMemory;
+
+  admit: ImageReceiver['admit'] = async (ref, sender, token) =>
+    checkSender(this.#guest(ref), sender, token).stop.signal;
 
   receive: ImageReceiver['receive'] = (ref, sender, token, images) =>
     this.#enqueue(ref, (guest) => receiveRest(checkSender(guest, sender, token), images));
@@ -205,6 +220,7 @@ export class Guests implements HostOps, ImageReceiver {
         imageBytes: imageBytes(pids),
         cpuMs,
         waitedMs: Math.round(waitedMs),
+        ...(guest.departure && { transfer: guest.departure.transfer }),
       };
     });
   }

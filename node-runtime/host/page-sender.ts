@@ -1,25 +1,27 @@
-// The source's page server: forwards a guest's memory to the target during the `dump` step.
+// The source's page server: forwards a guest's memory to the target during a dump or pre-dump.
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '../base/errors.ts';
 import { freeNow } from '../base/free-now.ts';
-import type { ImageTarget } from '../model/guest.ts';
-import type { SendImages } from '../model/guest-ops.ts';
-import { encodeFiles, type StreamedFile } from '../criu/wire/image-stream.ts';
-import { pageImages } from '../criu/wire/page-server.ts';
-import type { Guest } from './guest.ts';
+import type { StreamedFile } from '../criu/wire/image-stream.ts';
+import { pageImages, type PageLayout } from '../criu/wire/page-server.ts';
+
+/** Where the memory of one dump goes. */
+export interface PageDestination {
+  readonly layout: PageLayout;
+  /** Resolves when the receiver has stored all files. */
+  send(images: AsyncIterable<StreamedFile>): Promise<void>;
+  /** Counts the bytes while they are sent. */
+  readonly progress: { sentBytes: number };
+}
 
 /** Streams the memory pages to the target as CRIU reads them, so that the source never holds a second copy. */
 export class PageSender {
-  readonly #guest: Guest;
-  readonly #to: ImageTarget;
-  readonly #send: SendImages;
+  readonly #destination: PageDestination;
   #sent: Promise<unknown> = Promise.resolve();
   #bytes = 0;
 
-  constructor(guest: Guest, { to, send }: { readonly to: ImageTarget; readonly send: SendImages }) {
-    this.#guest = guest;
-    this.#to = to;
-    this.#send = send;
+  constructor(destination: PageDestination) {
+    this.#destination = destination;
   }
 
   /** Starts to serve CRIU's page server channel. `alive` is called for each chunk, as a heartbeat. */
@@ -55,8 +57,12 @@ export class PageSender {
   }
 
   #forward(stream: Duplex, alive: () => void): Promise<void> {
-    const images = pageImages(withHeartbeat(stream, alive), (bytes) => void stream.write(bytes));
-    return this.#send(this.#guest.ref, this.#to, 'memory', encodeFiles(this.#counted(images)));
+    const { layout, send, progress } = this.#destination;
+    const chunks = withHeartbeat(stream, ({ length }) => {
+      progress.sentBytes += length;
+      alive();
+    });
+    return send(this.#counted(pageImages(chunks, (bytes) => void stream.write(bytes), layout)));
   }
 
   async *#counted(images: AsyncIterable<StreamedFile>): AsyncGenerator<StreamedFile> {
@@ -67,10 +73,13 @@ export class PageSender {
   }
 }
 
-/** Calls `alive` for each chunk, and frees the chunk when the next one is requested. */
-async function* withHeartbeat(stream: AsyncIterable<Uint8Array>, alive: () => void): AsyncGenerator<Uint8Array> {
+/** Calls `onChunk` for each chunk, and frees the chunk when the next one is requested. */
+async function* withHeartbeat(
+  stream: AsyncIterable<Uint8Array>,
+  onChunk: (chunk: Uint8Array) => void,
+): AsyncGenerator<Uint8Array> {
   for await (const chunk of stream) {
-    alive();
+    onChunk(chunk);
     yield chunk;
     // A chunk that is a view of a larger buffer may share it with the next chunk.
     if (chunk.length === chunk.buffer.byteLength) freeNow(chunk);

@@ -1,8 +1,9 @@
-// The target's side of the `dump` and `send` steps: receives the images into the reserved memory.
+// The target's side of the steps from `prepare` to `send`: sets the guest up and receives its images.
 import { mkdirSync } from 'node:fs';
-import { settleBoth } from '../base/settle-both.ts';
 import { withIdleTimeout } from '../base/idle-timeout.ts';
 import { PlumpError } from '../base/errors.ts';
+import type { JobSpec } from '../model/job-spec.ts';
+import { mayRunAway } from './core/host-rules.ts';
 import { makeGuestDev, mountImageTmpfs, removeMounts, resizeImageTmpfs } from './linux/guest-dev.ts';
 import type { Guest } from './guest.ts';
 import { storeImages } from './image-sink.ts';
@@ -12,26 +13,42 @@ const EXTRA_IMAGE_BYTES = 4 * 2 ** 20;
 const MEMORY_IDLE_TIMEOUT_MS = 140_000;
 const IDLE_TIMEOUT_MS = 30_000;
 
-/** Mounts the image tmpfs and receives the memory images. The guest's network is created concurrently. */
+/** The `prepare` step: does everything that needs no images, while the job still runs on the source. */
+export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
+  const { context, ref } = guest;
+  if (!mayRunAway(spec))
+    throw new PlumpError('PLUMP_REFUSED', `cannot prepare for job ${ref.id}: it may run only at its home`);
+  await expectImages(guest);
+  if (!guest.atHome && spec.network !== 'host') await context.links.tunnel(ref.home);
+  using _session = await context.sessions.open(ref.home, spec);
+}
+
+/** Receives memory: a round of a pre-copy, or that of the dump. */
 export async function receiveMemory(guest: Guest, stream: AsyncIterable<Uint8Array>): Promise<void> {
-  const { paths, record } = guest;
-  guest.update({ state: 'receiving', images: false });
-  removeMounts([paths.dev, paths.images]);
-  mkdirSync(paths.root, { recursive: true });
-  makeGuestDev(paths.dev);
-  mountImageTmpfs(paths.images, imageTmpfsBytes(guest));
-  const { address, ownResolver } = record.want;
-  await settleBoth(store(guest, stream, MEMORY_IDLE_TIMEOUT_MS), guest.makeNetwork(address, ownResolver));
+  await expectImages(guest);
+  await store(guest, stream, MEMORY_IDLE_TIMEOUT_MS);
 }
 
 /** Receives the remaining images, which follow the memory. */
 export async function receiveRest(guest: Guest, stream: AsyncIterable<Uint8Array>): Promise<void> {
   if (guest.record.state !== 'receiving')
     throw new PlumpError('PLUMP_REFUSED', `the memory images of job ${guest.ref.id} have not arrived`);
-  // The `widen` step may have enlarged the reservation.
-  resizeImageTmpfs(guest.paths.images, imageTmpfsBytes(guest));
   await store(guest, stream, IDLE_TIMEOUT_MS);
   guest.update({ images: true });
+}
+
+/** Creates the guest's /dev, image tmpfs and network, unless that is done. */
+async function expectImages(guest: Guest): Promise<void> {
+  const { paths, record } = guest;
+  if (record.state === 'receiving' && !record.images) return;
+  if (record.state !== 'reserved')
+    throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} expects no more memory in the state ${record.state}`);
+  removeMounts([paths.dev, paths.images]);
+  mkdirSync(paths.root, { recursive: true });
+  makeGuestDev(paths.dev);
+  mountImageTmpfs(paths.images, imageTmpfsBytes(guest));
+  await guest.makeNetwork(record.want.address, record.want.ownResolver);
+  guest.update({ state: 'receiving' });
 }
 
 function imageTmpfsBytes({ record }: Guest): number {
@@ -39,7 +56,10 @@ function imageTmpfsBytes({ record }: Guest): number {
 }
 
 /** The timeout and the signal ensure that a silent source cannot block the removal of this guest. */
-function store({ paths, record, stop }: Guest, stream: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
+function store(guest: Guest, stream: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
+  const { paths, record, stop } = guest;
+  // The `widen` step may have enlarged the reservation.
+  resizeImageTmpfs(paths.images, imageTmpfsBytes(guest));
   const incoming = withIdleTimeout(stream, { idleMs, signal: stop.signal });
   return storeImages({ images: paths.images, init: paths.init, bytes: record.want.imageBytes }, incoming);
 }

@@ -16,13 +16,15 @@ import { removeMounts } from './linux/guest-dev.ts';
 import { openNamespace } from '../linux/netns.ts';
 import { runShim, type ShimRecord } from '../linux/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
-import { whyFailed } from './dump-guest.ts';
+import { whyFailed } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
 import { isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
+/** Long enough for the deputy to reconnect. */
+const FREE_DELAY_MS = 500;
 /** The job's terminal, which is the first in its private devpts. */
 const TERMINAL = '/dev/pts/0';
 
@@ -129,9 +131,20 @@ export async function activateGuest(guest: Guest): Promise<void> {
   setWindowScaling(guest.names.namespace, true);
   guest.openRelay();
   continueTasks(guest);
-  removeMounts([guest.paths.images]);
-  guest.update({ state: 'running', images: false });
+  guest.update({ state: 'running' });
+  freeImagesSoon(guest);
   guest.reportMove(guest.record.want.source, guest.context.self);
+}
+
+/** Frees the images of a guest that has arrived. That takes long for a large job, so it is not done during its pause. */
+export function freeImagesSoon(guest: Guest): void {
+  const free = async () => {
+    if (guest.record.state !== 'running' || !guest.record.images) return;
+    removeMounts([guest.paths.images]);
+    guest.update({ images: false });
+  };
+  // If the record cannot be saved now, the watcher retries.
+  if (guest.record.images) guest.context.clock.after(FREE_DELAY_MS, () => void guest.queue.run(free).catch(() => {}));
 }
 
 /** Sends SIGCONT to all tasks except those that were already stopped before the migration. */

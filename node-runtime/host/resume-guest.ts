@@ -9,6 +9,7 @@ import { openNamespace } from '../linux/netns.ts';
 import { runCommand } from '../linux/run-command.ts';
 import type { Guest } from './guest.ts';
 import { relockGuest } from './guest-locks.ts';
+import { removeRounds } from './precopy-guest.ts';
 import { tasksOf } from './quiesce-guest.ts';
 import { continueTasks } from './restore-guest.ts';
 
@@ -19,6 +20,8 @@ const MAX_SIGNAL_TOKENS = 16;
 /** The Relock, Repair and Resume steps of an abort: the job continues on the source. */
 export async function resumeGuest(guest: Guest): Promise<void> {
   const { state } = guest.record;
+  guest.abandonDeparture();
+  await removeRounds(guest);
   if (state === 'running') return;
   // CRIU may still be running if the previous agent was killed during the dump.
   await killStrayCriu(guest.paths.images, guest.context.clock);

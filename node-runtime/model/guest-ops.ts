@@ -7,6 +7,7 @@ import type {
   GuestRef,
   GuestView,
   ImageTarget,
+  PrecopyRecord,
   QuiesceRecord,
   Reservation,
   Started,
@@ -27,6 +28,12 @@ export interface HostOps {
   start(ref: GuestRef, spec: JobSpec, token: string): Promise<Started>;
   /** Inspects the guest now and returns the reasons why it cannot migrate; empty if it can. */
   cantmove(ref: GuestRef): Promise<readonly string[]>;
+  /** Sets up what a migrating job needs on the target, apart from its images. */
+  prepare(ref: GuestRef, spec: JobSpec): Promise<void>;
+  /** Connects the source to the target and sends the shim's executable. */
+  link(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord>;
+  /** Sends the memory that the running guest has written since the last round. */
+  precopy(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord>;
   /** Closes the guest's byte stream and takes its network down. The guest keeps running. */
   quiet(ref: GuestRef, move: number): Promise<QuiesceRecord>;
   /** Dumps the guest and streams its memory to the target. The guest then stays stopped until home decides. */
@@ -64,15 +71,21 @@ export interface HostOps {
   list(): Promise<readonly GuestView[]>;
 }
 
-/** Receives images from another member: first those of the memory, then the rest. */
+/** Receives images from another member: the shim, the rounds of a pre-copy, the memory of the dump and the rest. */
 export interface ImageReceiver {
-  /** @param sender overlay address that the images come from; it must match the reservation */
+  /**
+   * Checks that images are expected. The returned signal aborts when the copy is discarded.
+   * @param sender overlay address that the images come from; it must match the reservation
+   */
+  admit(ref: GuestRef, sender: string, token: string): Promise<AbortSignal>;
+  receiveShim(ref: GuestRef, sender: string, token: string, images: AsyncIterable<Uint8Array>): Promise<void>;
+  receiveRound(ref: GuestRef, sender: string, token: string, images: AsyncIterable<Uint8Array>): Promise<void>;
   receiveMemory(ref: GuestRef, sender: string, token: string, images: AsyncIterable<Uint8Array>): Promise<void>;
   receive(ref: GuestRef, sender: string, token: string, images: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** The images travel in two streams. */
-export type ImagePart = 'memory' | 'rest';
+/** The kinds of image stream. */
+export type ImagePart = 'shim' | 'round' | 'memory' | 'rest';
 
 /** Sends one stream of images to another member. Rejects if the target refuses it or is unreachable. */
 export type SendImages = (

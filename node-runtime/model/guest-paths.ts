@@ -17,6 +17,8 @@ export interface GuestPaths {
   readonly mounts: string;
   /** Directory of the CRIU images. It is a tmpfs while they exist. */
   readonly images: string;
+  /** Directory of CRIU's small files from each round of a pre-copy. */
+  readonly rounds: string;
   readonly record: string;
   /** The file that admits the connection from home's relay. */
   readonly relay: string;
@@ -32,6 +34,7 @@ export function guestPaths({ id, generation }: Pick<GuestRef, 'id' | 'generation
     root: `${folder}/root`,
     mounts: `${folder}/m`,
     images: `${folder}/img`,
+    rounds: `${folder}/rounds`,
     record: `${folder}/record.json`,
     relay: `${PATHS.run}/relay/in-${id}`,
   };

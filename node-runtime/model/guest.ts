@@ -128,6 +128,8 @@ export const decodeGuestView = object({
   cpuMs: integer(),
   /** Time that its tasks waited for a CPU on this host; 0 if the kernel does not report it. */
   waitedMs: integer(),
+  /** While it migrates away: the memory that was sent, and an estimate of that figure at the end of this round. */
+  transfer: optional(object({ sentBytes: integer(), dueBytes: integer() })),
 });
 export type GuestView = Decoded<typeof decodeGuestView>;
 
@@ -164,12 +166,26 @@ export const decodeOffloadResult = object({
 });
 export type OffloadResult = Decoded<typeof decodeOffloadResult>;
 
+/** The maximum number of pre-copy rounds in one migration. */
+export const MAX_ROUNDS = 8;
+
+/** The source's report after a round of pre-copy. */
+export const decodePrecopyRecord = object({
+  /** Another round would shorten the pause. */
+  more: boolean,
+  /** The size that the memory images on the target would have after the next round or the dump. */
+  imageBytes: integer(),
+});
+export type PrecopyRecord = Decoded<typeof decodePrecopyRecord>;
+
 /** The receiver of a guest's images. */
 export const decodeImageTarget = object({
   overlay: overlayAddressText,
   generation: integer(1, 999_999),
   /** Token of that generation. */
   token: tokenText,
+  /** For `precopy`, the number of the round. For `dump`, the rounds on which it may build. */
+  rounds: optional(integer(0, MAX_ROUNDS)),
 });
 export type ImageTarget = Decoded<typeof decodeImageTarget>;
 

@@ -86,6 +86,18 @@ export interface MoveStep {
   readonly ms: number;
 }
 
+/** How far a job's migration has come. It is empty while none is under way. */
+export interface MoveProgress {
+  /** The name of the target. */
+  readonly to?: string;
+  readonly step?: string;
+  /** The number of the pre-copy round, from 1. */
+  readonly round?: number;
+  /** While memory is sent: the total so far, and an estimate of that figure at the end of this step. */
+  readonly sentBytes?: number;
+  readonly dueBytes?: number;
+}
+
 /** The record of a finished migration. */
 export interface MoveReport {
   readonly id: string;

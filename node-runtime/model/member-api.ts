@@ -9,6 +9,7 @@ import {
   decodeGuestView,
   decodeImageTarget,
   decodeMemberLoad,
+  decodePrecopyRecord,
   decodeQuiesceRecord,
   decodeReasons,
   decodeReservation,
@@ -34,8 +35,11 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   reserve: { args: tuple(ref, decodeReservation), ...done, ms: 5000 },
   start: { args: tuple(ref, decodeJobSpec, tokenText), value: decodeStarted, ms: 30_000 },
   cantmove: { args: tuple(ref), value: decodeReasons, ms: 30_000 },
+  prepare: { args: tuple(ref, decodeJobSpec), ...done, ms: 90_000 },
   quiet: { args: tuple(ref, move), value: decodeQuiesceRecord, ms: 20_000 },
   // These may run as long as the images make progress: a large job takes a long time on a slow network.
+  link: { args: tuple(ref, decodeImageTarget), value: decodePrecopyRecord, ms: 180_000 },
+  precopy: { args: tuple(ref, decodeImageTarget), value: decodePrecopyRecord, ms: 21_600_000 },
   dump: { args: tuple(ref, decodeImageTarget), value: decodeDumpRecord, ms: 21_600_000 },
   send: { args: tuple(ref, decodeImageTarget), ...done, ms: 21_600_000 },
   restore: {
@@ -72,6 +76,3 @@ export const TIME_CALL: MemberCall = { args: tuple(), value: integer(), ms: 2000
 export function callPath(name: string): string {
   return `/v1/${name}`;
 }
-
-/** The URL path to which images are sent. The receiver identifies the sender by its address. */
-export const IMAGES_PATH = '/v1/images';

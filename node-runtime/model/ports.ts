@@ -1,6 +1,6 @@
 // The network ports of a member.
 
-/** Only the first two are visible on the LAN, besides DHCP's standard ports 67 and 68. */
+/** Only the first two and `images` are visible on the LAN, besides DHCP's standard ports 67 and 68. */
 export const PORTS = {
   /** UDP, LAN: signed SSDP. */
   ssdp: 1900,
@@ -15,7 +15,7 @@ export const PORTS = {
   api: 7902,
   /** UDP, overlay only: the balancers' messages. */
   load: 7903,
-  /** TCP, overlay only: the images of migrations. */
+  /** TCP: the images of migrations. On the LAN it is open only while a migration waits for its TLS connection. */
   images: 7905,
   /** TCP, overlay only: the relays' byte streams of jobs. */
   relay: 51822,

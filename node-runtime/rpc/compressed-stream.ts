@@ -3,12 +3,13 @@ import { setImmediate as letOthersRun } from 'node:timers/promises';
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { PlumpError } from '../base/errors.ts';
 import { freeNow } from '../base/free-now.ts';
-import { ChunkReader } from '../base/chunk-reader.ts';
 
 /** The uncompressed size of a block. The last block may be shorter. */
 const BLOCK_BYTES = 256 * 1024;
 /** A block header: the payload length (u32le), then 1 for a zstd frame (RFC 8878) or 0 for raw bytes (u8). */
 const HEADER_BYTES = 5;
+/** An empty block ends a stream. */
+export const END_BLOCK = Buffer.alloc(HEADER_BYTES);
 /** zstd's output for one block fits into a single chunk of this size. */
 const OUTPUT_CHUNK_BYTES = BLOCK_BYTES + 4096;
 /** Level 1 compresses typical process memory to a quarter, at more than twice the speed of gigabit Ethernet. */
@@ -70,21 +71,21 @@ function compressInPlace(block: Buffer): number {
 }
 
 /**
- * Reverses {@link writeCompressed}. A chunk is valid only until the next one is requested.
- * @throws PlumpError PLUMP_PROTOCOL if the stream is malformed or ends inside a block
+ * Reverses {@link writeCompressed}, up to {@link END_BLOCK}. A chunk is valid only until the next one is requested.
+ * @param read returns exactly this many bytes in a buffer of their own, which is freed after use
+ * @throws PlumpError PLUMP_PROTOCOL if the stream is malformed
  */
-export async function* decompressed(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const reader = new ChunkReader(stream, () => malformed('it ends inside a block'));
-  while (!(await reader.ended())) {
-    const header = await reader.exactly(HEADER_BYTES);
+export async function* decompressed(read: (length: number) => Promise<Buffer>): AsyncGenerator<Uint8Array> {
+  for (;;) {
+    const header = await read(HEADER_BYTES);
     const [length, kind] = [header.readUInt32LE(0), header.readUInt8(4)];
     if (length > BLOCK_BYTES || kind > 1) throw malformed(`invalid block header (length ${length}, kind ${kind})`);
-    if (kind === 0) yield* reader.pieces(length);
-    else {
-      const block = decompressBlock(await reader.exactly(length));
-      yield block;
-      freeNow(block);
-    }
+    if (length === 0) return;
+    const payload = await read(length);
+    const block = kind === 0 ? payload : decompressBlock(payload);
+    if (block !== payload) freeNow(payload);
+    yield block;
+    freeNow(block);
     await letOthersRun();
   }
 }

@@ -1,98 +1,119 @@
-// Uploads the images of a migration to another member, as one HTTP request on the overlay.
-import { type ClientRequest, request } from 'node:http';
+// The source's end of an image connection. All image streams of one migration share one connection.
 import type { Socket } from 'node:net';
-import { PlumpError } from '../base/errors.ts';
-import { writeCompressed } from './compressed-stream.ts';
-import { decodeRefusal } from './rpc-line.ts';
+import { messageOf, PlumpError } from '../base/errors.ts';
+import type { Log } from '../base/log.ts';
+import type { GuestRef, ImageTarget } from '../model/guest.ts';
+import type { ImagePart, SendImages } from '../model/guest-ops.ts';
+import { PORTS } from '../model/ports.ts';
+import { END_BLOCK, writeCompressed } from './compressed-stream.ts';
+import { ImageLink } from './image-link.ts';
+import { type LanPath, negotiateDirect, receiveAnswer } from './image-protocol.ts';
 
-const MAX_RESPONSE_BYTES = 2 ** 20;
-/** An image stream that is blocked for this long is aborted. */
-const STALLED_MS = 20_000;
-/** The idle timeout of the memory stream. CRIU sends nothing while it archives the job's /dev/shm. */
-const MEMORY_IDLE_TIMEOUT_MS = 120_000;
-
-/** One upload. */
-export interface ImageUpload {
-  connect(): Socket;
-  /** Identifies the job, the migration and the part. */
-  readonly query: URLSearchParams;
-  readonly images: AsyncIterable<Uint8Array>;
-  readonly signal: AbortSignal;
+export interface ImageClientDeps {
+  /** Connects through the overlay. */
+  connectTcp(address: string, port: number): Socket;
+  lanPathTo(member: string): LanPath;
+  /** Returns the display name of the member at an overlay address. */
+  nameOf(member: string): string;
+  readonly log: Log;
+  /** How long the target may send no heartbeat, or accept no bytes, in ms. */
+  readonly timeoutMs?: number;
 }
 
-/** Resolves when the target has stored the images. @throws PlumpError if it refuses them, or the connection's error */
-export async function uploadImages({ connect, query, images, signal }: ImageUpload): Promise<void> {
-  const sent = request({ createConnection: connect, method: 'POST', path: `/?${query}`, signal });
-  endWhenStalled(sent, query.get('part') === 'memory' ? MEMORY_IDLE_TIMEOUT_MS : STALLED_MS);
-  const answered = responseOf(sent);
-  // Both outcomes of the upload end the request, and `answered` then reports the result.
-  writeCompressed(images, (bytes) => written(sent, bytes)).then(
-    () => sent.end(),
-    (error: Error) => sent.destroy(error),
-  );
-  // A target that refuses the images responds before the upload is complete.
-  await answered.finally(() => sent.destroy());
+const TIMEOUT_MS = 20_000;
+/** After a direct connection has broken, the overlay is used this long. The path may drop only large packets. */
+const AVOID_DIRECT_MS = 600_000;
+
+interface Connection {
+  readonly link: ImageLink;
+  readonly isDirect: boolean;
 }
 
-/** Resolves when the kernel has accepted the bytes. A closed request does not always call the write callback. */
-function written(sent: ClientRequest, bytes: Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const closed = () => reject(new Error('the connection was closed during the upload'));
-    sent.once('close', closed).write(bytes, (error) => {
-      sent.off('close', closed);
-      if (error) reject(error);
-      else resolve();
-    });
-  });
-}
+/** Sends images to other members. */
+export class ImageClient implements Disposable {
+  readonly #deps: ImageClientDeps;
+  readonly #timeoutMs: number;
+  /** By the target's address and the token of the migration. */
+  readonly #connections = new Map<string, Connection>();
+  /** When a direct connection to each member last broke. */
+  readonly #brokenAt = new Map<string, number>();
 
-function responseOf(sent: ReturnType<typeof request>): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    sent.on('error', reject);
-    sent.on('response', (response) => {
-      const chunks: Buffer[] = [];
-      let length = 0;
-      response.on('data', (chunk: Buffer) => {
-        length += chunk.length;
-        if (length > MAX_RESPONSE_BYTES) sent.destroy(new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`));
-        chunks.push(chunk);
-      });
-      response.on('error', reject);
-      response.on('end', () => {
-        try {
-          const answer = JSON.parse(Buffer.concat(chunks).toString('utf8')) as { value?: unknown; error?: unknown };
-          if (response.statusCode === 200) resolve(answer.value);
-          else reject(decodeRefusal(answer.error));
-        } catch (cause) {
-          reject(
-            new PlumpError('PLUMP_PROTOCOL', `a member's response (HTTP ${response.statusCode}) is not valid JSON`, {
-              cause,
-            }),
-          );
-        }
-      });
-    });
-  });
-}
+  constructor(deps: ImageClientDeps) {
+    this.#deps = deps;
+    this.#timeoutMs = deps.timeoutMs ?? TIMEOUT_MS;
+  }
 
-/** Aborts a request whose pending bytes make no progress, or that has had nothing to send for `maxIdleMs`. */
-function endWhenStalled(sent: ClientRequest, maxIdleMs: number): void {
-  let idleMs = 0;
-  let before = 0;
-  const checkProgress = () => {
-    const { bytesWritten = 0 } = sent.socket ?? {};
-    if (bytesWritten > before) idleMs = 0;
-    before = bytesWritten;
-    const isStuck = sent.writableLength > 0 || (sent.socket?.writableLength ?? 0) > 0;
-    idleMs += STALLED_MS;
-    if (isStuck || idleMs >= maxIdleMs)
-      sent.destroy(new Error(`the image stream made no progress for ${idleMs / 1000} s`));
+  readonly send: SendImages = async (ref, to, part, images) => {
+    let connection: Connection | undefined;
+    try {
+      connection = this.#connections.get(keyOf(to)) ?? (await this.#connect(ref, to));
+      await this.#upload(connection.link, part, images);
+      if (part === 'rest') connection.link[Symbol.dispose]();
+    } catch (cause) {
+      connection?.link[Symbol.dispose]();
+      if (cause instanceof PlumpError) throw cause;
+      if (connection?.isDirect === true) this.#brokenAt.set(to.overlay, performance.now());
+      const message = `${this.#deps.nameOf(to.overlay)} does not answer (${messageOf(cause)})`;
+      throw new PlumpError('PLUMP_UNREACHABLE', message, { cause });
+    }
   };
-  // The timeout is set on the socket, because a request with `createConnection` ignores its `timeout` option.
-  sent.on('socket', (socket) => {
-    socket.setTimeout(STALLED_MS).on('timeout', () => {
-      checkProgress();
-      socket.setTimeout(STALLED_MS);
+
+  [Symbol.dispose](): void {
+    for (const { link } of this.#connections.values()) link[Symbol.dispose]();
+  }
+
+  async #connect(ref: GuestRef, to: ImageTarget): Promise<Connection> {
+    const { connectTcp, nameOf, log } = this.#deps;
+    const overlay = this.#watched(connectTcp(to.overlay, PORTS.images));
+    let direct: Socket | undefined;
+    try {
+      overlay.send({ ref: { ...ref, generation: to.generation }, token: to.token });
+      await receiveAnswer(overlay);
+      direct = await negotiateDirect(overlay, 'source', this.#lanPathTo(to.overlay));
+    } catch (error) {
+      overlay[Symbol.dispose]();
+      throw error;
+    }
+    // The target closes the overlay connection, so that the last message of the negotiation is not cut off.
+    if (direct) void overlay.closed.then(() => overlay[Symbol.dispose]());
+    else log.warn('no direct connection: the images take the slower overlay', { to: nameOf(to.overlay) });
+    const connection = { link: direct ? this.#watched(direct) : overlay, isDirect: direct !== undefined };
+    this.#connections.set(keyOf(to), connection);
+    void connection.link.closed.then(() => {
+      connection.link[Symbol.dispose]();
+      this.#connections.delete(keyOf(to));
     });
-  });
+    return connection;
+  }
+
+  /** Bytes that the kernel accepted may never arrive. The missing heartbeat shows a target that has lost power. */
+  #watched(socket: Socket): ImageLink {
+    const link = new ImageLink(socket);
+    link.limitSilence(this.#timeoutMs);
+    return link;
+  }
+
+  #lanPathTo(member: string): LanPath {
+    const path = this.#deps.lanPathTo(member);
+    const isAvoided = performance.now() - (this.#brokenAt.get(member) ?? -Infinity) < AVOID_DIRECT_MS;
+    return isAvoided ? { ...path, addresses: [] } : path;
+  }
+
+  /** A target that refuses the images answers before the upload is complete, so the answer decides the outcome. */
+  async #upload(link: ImageLink, part: ImagePart, images: AsyncIterable<Uint8Array>): Promise<void> {
+    const stalled = () => link.destroy(new Error(`the image stream made no progress for ${this.#timeoutMs / 1000} s`));
+    const write = async (bytes: Uint8Array) => {
+      const timer = setTimeout(stalled, this.#timeoutMs);
+      await link.write(bytes).finally(() => clearTimeout(timer));
+    };
+    link.send({ part });
+    writeCompressed(images, write)
+      .then(() => write(END_BLOCK))
+      .catch((error: Error) => link.destroy(error));
+    await receiveAnswer(link);
+  }
+}
+
+function keyOf({ overlay, token }: ImageTarget): string {
+  return `${overlay} ${token}`;
 }

@@ -1,12 +1,11 @@
 // The client side of RPC between members: one held connection to each, with timeouts and heartbeats.
 import type { Socket } from 'node:net';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import type { HomeOps, HostOps, SendImages } from '../model/guest-ops.ts';
+import type { HomeOps, HostOps } from '../model/guest-ops.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
 import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
 import { PORTS } from '../model/ports.ts';
-import { uploadImages } from './image-client.ts';
 import { MemberConnection, type SentCall } from './member-connection.ts';
 
 export interface MemberClientDeps {
@@ -62,23 +61,6 @@ export class MemberClient implements Disposable {
   async keep(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined> {
     return (await this.#call(member, 'keep', REPLICATE_CALL, [own])) as SettingsReplica | undefined;
   }
-
-  /** Streams images to the member that expects them. */
-  readonly sendImages: SendImages = async (ref, to, part, images) => {
-    const query = new URLSearchParams({ ...ref, generation: `${to.generation}`, token: to.token, part });
-    const stop = new AbortController();
-    // Bytes that the kernel accepted may never arrive, and the job is frozen meanwhile. The heartbeat detects a target
-    // that has lost power.
-    const heartbeat = this.#heartbeat(to.overlay, (reason) => stop.abort(reason));
-    const connect = () => this.#deps.connectTcp(to.overlay, PORTS.images);
-    try {
-      await uploadImages({ connect, query, images, signal: stop.signal });
-    } catch (cause) {
-      throw this.#unreachable(to.overlay, stop.signal.aborted ? stop.signal.reason : cause);
-    } finally {
-      clearInterval(heartbeat);
-    }
-  };
 
   [Symbol.dispose](): void {
     this.#disposed = true;

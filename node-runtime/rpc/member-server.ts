@@ -1,19 +1,18 @@
 // The server side of RPC between members: decodes each request and dispatches it to the host or home operations.
 import { createServer, type Server, type Socket } from 'node:net';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import type { HomeOps, HostOps, ImageReceiver } from '../model/guest-ops.ts';
+import type { HomeOps, HostOps } from '../model/guest-ops.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
 import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
 import { PORTS } from '../model/ports.ts';
-import { createImageServer } from './image-server.ts';
+import { createImageServer, type ImageServerDeps } from './image-server.ts';
 import { LineReader } from './line-reader.ts';
 import { encodeRefusal, formatLine, MAX_LINE_BYTES, parseLine, type RpcLine, valueOf } from './rpc-line.ts';
 import { SenderBounds } from './sender-bounds.ts';
 
 /** The operations that a member offers. `sender` is the caller's overlay address, which WireGuard authenticates. */
-export interface MemberServerDeps {
+export interface MemberServerDeps extends ImageServerDeps {
   listenTcp(server: Server, port: number): void;
   host(sender: string): HostOps;
   home(sender: string): HomeOps;
@@ -22,8 +21,6 @@ export interface MemberServerDeps {
   wall(): number;
   /** Stores a replica of the settings of a diskless member. */
   keep(sender: string, given: SettingsReplica): SettingsReplica | undefined;
-  readonly images: ImageReceiver;
-  readonly log: Log;
 }
 
 const MAX_CONNECTIONS = 1024;
@@ -45,7 +42,7 @@ export function startMemberServer(deps: MemberServerDeps): AsyncDisposable {
     return server;
   };
   const calls = createServer((socket) => serve(deps, bounds, socket));
-  const servers = [listen(calls, PORTS.api), listen(createImageServer(deps.images, deps.log), PORTS.images)];
+  const servers = [listen(calls, PORTS.api), listen(createImageServer(deps), PORTS.images)];
   return {
     async [Symbol.asyncDispose]() {
       const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));

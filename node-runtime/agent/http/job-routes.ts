@@ -39,6 +39,13 @@ export const JOB_ROUTES: readonly Route[] = [
   },
   {
     method: 'POST',
+    path: '/v1/jobs/progress',
+    run: async (api, { uid, body }) => ({
+      json: await api.jobs.progress(requireUid(uid), decodeBody(decodePid, body).pid),
+    }),
+  },
+  {
+    method: 'POST',
     path: '/v1/jobs/signal',
     run: async (api, { uid, body }) => {
       const { pid: job, signal } = decodeBody(decodeSignal, body);

@@ -2,7 +2,8 @@
 import { PlumpError } from '../../base/errors.ts';
 import { ChunkReader } from '../../base/chunk-reader.ts';
 import type { StreamedFile } from './image-stream.ts';
-import { imageOf, varintField } from './encode.ts';
+import { PAGE_BYTES } from './page-ranges.ts';
+import { fileOf, type PageRun, pagemapImage, PRESENT } from './pagemap.ts';
 
 /** Command numbers (criu/page-xfer.c; unchanged from 3.12 to 4.2). */
 const OPEN = 4;
@@ -17,34 +18,55 @@ const FLAG_BITS = 16;
 const NARROW_BYTES = 24;
 /** From CRIU 4.2 on, the page count is a u64 that follows four bytes of padding. */
 const WIDE_BYTES = 32;
-/** This flag means that the page contents follow the command. */
-const PRESENT = 4;
-const PAGE_BYTES = 4096;
 /** The low byte of a target tells a task's private memory from shared memory. */
-const KINDS: Readonly<Record<number, string>> = { 1: 'pagemap', 2: 'pagemap-shmem' };
+const KINDS = { task: 1, shared: 2 } as const;
 const KIND_BITS = 8n;
 /** CRIU numbers the pages files that it writes itself from 1, so ours start well above that. */
 const FIRST_PAGES_ID = 0x1_0001;
-const PAGEMAP_MAGIC = 0x5608_4025;
 
-interface Command {
+interface Command extends PageRun {
   readonly command: number;
-  readonly flags: number;
-  readonly pages: number;
-  readonly address: bigint;
   readonly target: bigint;
 }
 
-/** The pagemap that is being received. */
-interface Pagemap {
-  readonly name: string;
-  readonly pagesName: string;
-  readonly entries: Buffer[];
+/** A task, by its PID inside the job, or a piece of shared memory. */
+export interface MemoryOwner {
+  readonly isShared: boolean;
+  readonly id: bigint;
 }
 
+/** Collects the pages of one owner. CRIU sends them in the order of their addresses. */
+export interface MemoryImage {
+  /** Returns the name under which the contents of these pages are sent, or undefined to drop them. */
+  add(run: PageRun): string | undefined;
+  /** Returns the files that follow the pages. */
+  finish(): readonly StreamedFile[];
+}
+
+/** Decides which files the pages of a dump become. */
+export interface PageLayout {
+  /** Whether CRIU may leave out the pages that this owner has not written since the previous dump. */
+  hasParent(owner: MemoryOwner): boolean;
+  open(owner: MemoryOwner, pagesId: number): MemoryImage;
+}
+
+/** The images that CRIU's own page server would write for a dump without a parent. */
+export const WHOLE_IMAGES: PageLayout = {
+  hasParent: () => false,
+  open({ isShared, id }, pagesId) {
+    const runs: PageRun[] = [];
+    return {
+      add(run) {
+        runs.push(run);
+        return `pages-${pagesId}.img`;
+      },
+      finish: () => [fileOf(`pagemap-${isShared ? 'shmem-' : ''}${id}.img`, pagemapImage(pagesId, runs))],
+    };
+  },
+};
+
 /**
- * Yields the images that CRIU's own page server would write. Pages are yielded as they arrive, so the job's memory is
- * never held twice.
+ * Yields the memory of a dump as files. Pages are yielded as they arrive, so the job's memory is never held twice.
  * @param stream what the dump sends
  * @param answer sends a reply to CRIU
  * @throws PlumpError PLUMP_PROTOCOL if the stream is truncated or uses an unknown protocol
@@ -52,31 +74,35 @@ interface Pagemap {
 export async function* pageImages(
   stream: AsyncIterable<Uint8Array>,
   answer: (bytes: Uint8Array) => void,
+  layout: PageLayout = WHOLE_IMAGES,
 ): AsyncGenerator<StreamedFile> {
   const reader = new ChunkReader(stream, () => invalidStream('the stream is truncated'));
   const nextCommand = commandReader(reader);
-  let current: Pagemap | undefined;
+  let current: MemoryImage | undefined;
   for (let id = FIRST_PAGES_ID; ; ) {
     const request = await nextCommand();
     switch (request.command) {
       case PARENT:
-        // The reply is an int. Zero means that there is no parent dump.
-        answer(Buffer.alloc(4));
+        // The reply is an int.
+        answer(Buffer.of(Number(layout.hasParent(ownerOf(request))), 0, 0, 0));
         break;
       case OPEN:
-        if (current) yield pagemapFile(current);
-        current = openPagemap(request.target, id++);
+        yield* current?.finish() ?? [];
+        current = layout.open(ownerOf(request), id++);
         // The same reply, as a single byte.
-        answer(Buffer.alloc(1));
+        answer(Buffer.of(Number(layout.hasParent(ownerOf(request)))));
         break;
-      case ADD:
+      case ADD: {
         if (current === undefined) throw invalidStream('pages arrived before a pagemap was opened');
-        current.entries.push(entryOf(request));
-        if ((request.flags & PRESENT) !== 0) yield pagesFile(current, request.pages * PAGE_BYTES, reader);
+        const name = current.add(request);
+        const size = (request.flags & PRESENT) === 0 ? 0 : request.pages * PAGE_BYTES;
+        if (name === undefined) await skip(reader, size);
+        else if (size > 0) yield { name, size, content: () => reader.pieces(size) };
         break;
+      }
       case CLOSE:
       case FORCE_CLOSE:
-        if (current) yield pagemapFile(current);
+        yield* current?.finish() ?? [];
         answer(Buffer.alloc(4));
         return;
       default:
@@ -111,31 +137,15 @@ function decodeCommand(bytes: Buffer): Command {
   };
 }
 
-function openPagemap(target: bigint, id: number): Pagemap {
-  const kind = KINDS[Number(BigInt.asUintN(Number(KIND_BITS), target))];
-  if (kind === undefined) throw invalidStream(`unknown kind of memory ${target}`);
-  const header = varintField(1, BigInt(id));
-  return { name: `${kind}-${target >> KIND_BITS}.img`, pagesName: `pages-${id}.img`, entries: [header] };
+function ownerOf({ target }: Command): MemoryOwner {
+  const kind = Number(BigInt.asUintN(Number(KIND_BITS), target));
+  if (kind !== KINDS.task && kind !== KINDS.shared) throw invalidStream(`unknown kind of memory ${target}`);
+  return { isShared: kind === KINDS.shared, id: target >> KIND_BITS };
 }
 
-/** Encodes a pagemap_entry (pagemap.proto) with the 32-bit page count, which every CRIU version reads. */
-function entryOf({ address, pages, flags }: Command): Buffer {
-  return Buffer.concat([varintField(1, address), varintField(2, BigInt(pages)), varintField(4, BigInt(flags))]);
-}
-
-function pagemapFile({ name, entries }: Pagemap): StreamedFile {
-  const image = imageOf(PAGEMAP_MAGIC, entries);
-  return {
-    name,
-    size: image.length,
-    async *content() {
-      yield image;
-    },
-  };
-}
-
-function pagesFile({ pagesName: name }: Pagemap, size: number, reader: ChunkReader): StreamedFile {
-  return { name, size, content: () => reader.pieces(size) };
+async function skip(reader: ChunkReader, size: number): Promise<void> {
+  const pieces = reader.pieces(size);
+  while ((await pieces.next()).done !== true);
 }
 
 function invalidStream(reason: string): PlumpError {

@@ -3,7 +3,7 @@ import { sleep } from '../../base/clock.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import type { HomeOps } from '../../model/guest-ops.ts';
-import type { JobView, MoveReport, PlaceView, WhyView } from '../../model/job.ts';
+import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../model/job.ts';
 import { offload } from './migration/offload.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { Starvation } from './migration/starvation.ts';
@@ -196,6 +196,10 @@ export class Home implements Disposable {
     return this.#mover.why(job);
   }
 
+  progress(job: Job): Promise<MoveProgress> {
+    return this.#mover.progress(job);
+  }
+
   /** The job's resources that prevent a migration. */
   held(job: Job): Promise<readonly string[]> {
     return this.#mover.held(job);
@@ -261,11 +265,7 @@ export class Home implements Disposable {
           text: exit.text ?? '',
         });
       },
-      takeAway: async (ref) => {
-        const job = this.#hosted(sender, ref, { coming: true });
-        const away = (to: Destination) => this.#mover.moveAfter(job, () => (job.host === sender ? to : undefined));
-        await away('best').catch(() => away({ member: this.#context.self }));
-      },
+      takeAway: async (ref) => this.#mover.takeAway(this.#hosted(sender, ref, { coming: true }), sender),
       giveAway: async (ref, place) => offload(this.#context, this.#mover, this.#hosted(sender, ref), place),
     };
   }

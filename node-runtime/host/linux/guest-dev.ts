@@ -1,5 +1,5 @@
 // The tmpfs mounts of a guest: its private /dev and the space for its checkpoint images.
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, statfsSync, symlinkSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import { PlumpError } from '../../base/errors.ts';
 import { mount, MOUNT, unmount } from '../../linux/mounts.ts';
@@ -54,6 +54,16 @@ export function mountImageTmpfs(directory: string, bytes: number): void {
 /** Resizes the image tmpfs. @throws PlumpError PLUMP_SYSTEM if its contents are larger than the new size */
 export function resizeImageTmpfs(directory: string, bytes: number): void {
   mount({ ...IMAGES, target: directory, flags: IMAGES.flags | MOUNT.remount, data: `size=${bytes}` });
+}
+
+/** Returns the memory that the files of an image tmpfs use, or 0 if it is gone. */
+export function usedBytes(directory: string): number {
+  try {
+    const { blocks, bfree, bsize } = statfsSync(directory);
+    return (blocks - bfree) * bsize;
+  } catch {
+    return 0;
+  }
 }
 
 /** Unmounts each directory that is mounted. */

@@ -6,11 +6,16 @@ import { jobsOf } from '../loops.ts';
 import type { Trial } from './trial.ts';
 import type { Outcome } from './verdict.ts';
 
-/** Both programs count until the file `go` exists. The second also holds a lock on its output file. */
+/**
+ * Both programs count until the file `go` exists. The second also holds a lock on its output file, and
+ * enough memory for a round of pre-copy.
+ */
 const SHELL = `sh -c 'i=0; until [ -e go ]; do i=$((i+1)); echo $i; echo $i >>count; sleep 1; done; exit 7'`;
 const WITH_LOCK = `use Fcntl;
 open my $file, '>>', 'count' or die $!;
 fcntl $file, F_SETLKW, my $whole = pack('s x30', F_WRLCK) or die $!;
+my $memory = 'x';
+$memory x= 6_000_000;
 for (my $number = 1; !-e 'go'; $number++) {
     syswrite $_, "$number\\n" or die $! for *STDOUT, $file;
     sleep 1;

@@ -4,8 +4,16 @@ import type { Clock } from '#runtime/base/clock.ts';
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { isAbandoned } from '#runtime/host/core/abandoned.ts';
-import type { DumpRecord, GuestExit, GuestRef, GuestView, ImageTarget, Reservation } from '#runtime/model/guest.ts';
-import type { HostOps } from '#runtime/model/guest-ops.ts';
+import type {
+  DumpRecord,
+  GuestExit,
+  GuestRef,
+  GuestView,
+  ImageTarget,
+  PrecopyRecord,
+  Reservation,
+} from '#runtime/model/guest.ts';
+import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
 import type { HomeFiles } from './home-files.ts';
 
@@ -30,6 +38,8 @@ export interface MemoryGuest {
   image: MemoryImage | undefined;
   spec: JobSpec | undefined;
   since: number;
+  /** The pre-copy rounds that the target has stored. */
+  rounds?: number;
 }
 
 /** The state that a checkpoint contains. */
@@ -37,7 +47,7 @@ type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'>;
 
 /** A failure of the next call of an operation. */
 export interface HostFault {
-  readonly on: keyof HostOps | 'receive' | 'receiveMemory';
+  readonly on: keyof HostOps | keyof ImageReceiver;
   /** `hangs` fails at the watchdog's timeout, and `is slow` succeeds after minutes. */
   readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow' | 'has no room';
 }
@@ -77,6 +87,8 @@ export class MemoryHost implements HostOps {
   held: readonly string[] = [];
   /** How often home has asked it to unmount a user's files. */
   unmounts = 0;
+  /** The number of rounds after which the stop rule ends a pre-copy, and the size of the copy on the target. */
+  precopies = { rounds: 1, imageBytes: USED_BYTES };
   /** If true, guests are runnable but get no CPU time. */
   starves = false;
   /** The balancer's reservation id in each `reserve` call. */
@@ -137,6 +149,31 @@ export class MemoryHost implements HostOps {
     return spec?.argv[0] === 'io_uring' ? ['io_uring'] : [];
   }
 
+  async prepare(ref: GuestRef): Promise<void> {
+    this.#guest(ref);
+    await this.#work('prepare');
+    const guest = this.#guest(ref);
+    if (guest.state === 'reserved') guest.state = 'receiving';
+  }
+
+  link(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord> {
+    return this.precopy(ref, to);
+  }
+
+  async precopy(ref: GuestRef, { overlay, generation, token, rounds = 0 }: ImageTarget): Promise<PrecopyRecord> {
+    this.#guest(ref);
+    await this.#work(rounds === 0 ? 'link' : 'precopy');
+    const { state } = this.#guest(ref);
+    if (state !== 'running') throw refused(`it is ${state}`);
+    await this.#world.carry(this.overlay, overlay, async (host) => {
+      if (host.#guest({ ...ref, generation }).token !== token) throw refused('a wrong token');
+      await host.#work(rounds === 0 ? 'receiveShim' : 'receiveRound');
+      const target = host.#guest({ ...ref, generation });
+      target.rounds = Math.max(rounds, target.rounds ?? 0);
+    });
+    return { more: rounds < this.precopies.rounds, imageBytes: this.precopies.imageBytes };
+  }
+
   async quiet(ref: GuestRef): Promise<{ stopped: number[]; locks: [] }> {
     const guest = this.#guest(ref);
     await this.#work('quiet');
@@ -151,7 +188,7 @@ export class MemoryHost implements HostOps {
     this.#guest(ref);
     if (guest.state !== 'quiet' && guest.state !== 'dumped') throw refused(`it is ${guest.state}`);
     await this.#world.carry(this.overlay, to.overlay, (host) =>
-      host.#receiveMemory({ ...ref, generation: to.generation }, to.token),
+      host.#receiveMemory({ ...ref, generation: to.generation }, to),
     );
     this.#guest(ref);
     if (guest.state === 'quiet') guest.image = { memory: guest.memory, heard: guest.heard, stopped: guest.stopped };
@@ -174,9 +211,10 @@ export class MemoryHost implements HostOps {
     this.#guest(ref);
   }
 
-  async #receiveMemory(ref: GuestRef, token: string): Promise<void> {
+  async #receiveMemory(ref: GuestRef, { token, rounds = 0 }: ImageTarget): Promise<void> {
     const target = this.#guest(ref);
     if (target.token !== token) throw refused('a wrong token');
+    if (rounds > (target.rounds ?? 0)) throw refused('the dump builds on a round that has not arrived');
     target.state = 'receiving';
     await this.#work('receiveMemory');
     this.#guest(ref);

@@ -17,6 +17,11 @@ export interface Case extends Trial {
 /** The requests of a migration from n1 to n2, in order, with their receivers. The commit point follows `prepared`. */
 const STEPS: readonly (readonly [string, Machine])[] = [
   ['reserve', 'n2'],
+  ['prepare', 'n2'],
+  ['link', 'n1'],
+  ['receiveShim', 'n2'],
+  ['precopy', 'n1'],
+  ['receiveRound', 'n2'],
   ['quiet', 'n1'],
   ['dump', 'n1'],
   ['receiveMemory', 'n2'],
@@ -25,8 +30,8 @@ const STEPS: readonly (readonly [string, Machine])[] = [
   ['restore', 'n2'],
   ['unlock', 'n1'],
   ['prepared', 'n2'],
-  ['discard', 'n1'],
   ['go', 'n2'],
+  ['discard', 'n1'],
 ];
 const AFTER_COMMIT = ['discard', 'go'];
 /** The requests of an abort: the target discards its copy and the source resumes. */
@@ -90,6 +95,7 @@ function criu(): Case[] {
   const at = (machine: Machine, operation: string, after: number) =>
     makeCase({ machine, operation }, { kind: 'criu', machine, after });
   return [
+    ...[0, 0.3].map((after) => at('n1', 'host.precopy', after)),
     ...[0, 0.3, 1].map((after) => at('n1', 'host.dump', after)),
     ...[0, 0.5, 2].map((after) => at('n2', 'host.restore', after)),
   ];

@@ -8,6 +8,7 @@ import { makeLog } from '#runtime/base/log.ts';
 import { HOME_CALLS, HOST_CALLS } from '#runtime/model/member-api.ts';
 import { PORTS } from '#runtime/model/ports.ts';
 import { startMemberServer } from '#runtime/rpc/member-server.ts';
+import { NO_IMAGES } from '../../helpers/no-images.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 import { MoveRoom } from '../../helpers/move-room/move-room.ts';
 
@@ -19,8 +20,6 @@ interface Answer {
   readonly code: string | undefined;
   readonly value: unknown;
 }
-
-const unexpected = () => Promise.reject(new Error('this test expects no images'));
 
 /** Starts the server under test. It serves both the host n1 and the home of one running job. */
 async function victim(t: ExecutionContext) {
@@ -35,7 +34,7 @@ async function victim(t: ExecutionContext) {
     wall: () => 0,
     load: async () => ({ runnable: 1, cpus: 2, freeBytes: 3 }),
     keep: () => undefined,
-    images: { receiveMemory: unexpected, receive: unexpected },
+    ...NO_IMAGES,
     log,
   });
   if (listening?.listening !== true) await once(listening as Server, 'listening');
@@ -76,6 +75,9 @@ const ARGUMENTS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list' | 'unmo
   reserve: [want],
   start: [jobSpec({ user: { uid: 0, gid: 0, groups: [] } }), TOKEN],
   cantmove: [],
+  prepare: [jobSpec()],
+  link: [target],
+  precopy: [target],
   quiet: [2],
   dump: [target],
   send: [target],

@@ -1,12 +1,13 @@
 // Tests the RPC client and server together over the loopback interface.
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import test from 'ava';
 import { makeLog } from '#runtime/base/log.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { HomeOps, HostOps } from '#runtime/model/guest-ops.ts';
 import { MemberClient } from '#runtime/rpc/member-client.ts';
 import { startMemberServer } from '#runtime/rpc/member-server.ts';
+import { NO_IMAGES } from '../../helpers/no-images.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 
 const FIGURES = { work: 250, speed: 5000, cpus: 2, freeMB: 300, blocked: false, pressed: true, unusedMB: 7 };
@@ -15,10 +16,8 @@ const log = makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: 
 const ref = { home: '::1', id: '0badcafe', generation: 2 };
 const token = 'a'.repeat(32);
 
-type Receive = (images: AsyncIterable<Uint8Array>) => Promise<void>;
-
 /** Starts a server that records the calls it receives, and a client for it. */
-async function member({ receive, ...operations }: Partial<HostOps> & { receive?: Receive }) {
+async function member(operations: Partial<HostOps>) {
   const calls: unknown[][] = [];
   const record =
     (name: string) =>
@@ -26,7 +25,6 @@ async function member({ receive, ...operations }: Partial<HostOps> & { receive?:
       void calls.push([name, ...args]);
   const names = ['reserve', 'start', 'go', 'discard', 'list'];
   const host = { ...Object.fromEntries(names.map((name) => [name, record(name)])), ...operations };
-  const received: string[] = [];
   const listening = new Map<number, Server>();
   const server = startMemberServer({
     listenTcp: (listener, port) => void listening.set(port, listener.listen(0, '::1')),
@@ -35,16 +33,7 @@ async function member({ receive, ...operations }: Partial<HostOps> & { receive?:
     load: async () => ({ runnable: 1, cpus: 2, freeBytes: 3, figures: FIGURES }),
     wall: () => 1_234_567_890_123,
     keep: (sender, given) => ({ ...given, version: given.version + 1, settings: sender }),
-    images: {
-      receiveMemory: async (_ref, sender) => void received.push(`memory of ${sender}`),
-      receive: async (_ref, sender, given, images) => {
-        if (given !== token) throw new PlumpError('PLUMP_REFUSED', 'nobody announced these images');
-        if (receive) return receive(images);
-        let text = sender;
-        for await (const chunk of images) text += ` ${Buffer.from(chunk).toString()}`;
-        received.push(text);
-      },
-    },
+    ...NO_IMAGES,
     log,
   });
   await Promise.all([...listening.values()].map((listener) => once(listener, 'listening')));
@@ -56,7 +45,7 @@ async function member({ receive, ...operations }: Partial<HostOps> & { receive?:
     return socket;
   };
   const client = new MemberClient({ connectTcp, nameOf: () => 'n1' });
-  return { calls, received, client, server, sockets };
+  return { calls, client, server, sockets };
 }
 
 test("calls arrive with their arguments and the sender's address", async (t) => {
@@ -145,55 +134,4 @@ test('a source that cannot reach the target is reported as a timeout, and is not
   t.is(tries, 1);
   client[Symbol.dispose]();
   await server[Symbol.asyncDispose]();
-});
-
-test('images are streamed to the target, and a wrong token is refused', async (t) => {
-  const { received, client, server } = await member({});
-  async function* images() {
-    yield Buffer.from('one');
-    yield Buffer.from('two');
-  }
-  const target = { overlay: '::1', generation: 3, token };
-  await client.sendImages(ref, target, 'memory', images());
-  await client.sendImages(ref, target, 'rest', images());
-  t.is(received.length, 2);
-  t.is(received[0], 'memory of ::1');
-  t.regex(received[1] as string, /^::1 one ?two$/);
-  const wrong = { overlay: '::1', generation: 3, token: 'b'.repeat(32) };
-  await t.throwsAsync(client.sendImages(ref, wrong, 'rest', images()), { code: 'PLUMP_REFUSED' });
-  client[Symbol.dispose]();
-  await server[Symbol.asyncDispose]();
-});
-
-test("the sender of images receives the target's refusal during the upload", async (t) => {
-  const { client, server } = await member({
-    receive: async (images) => {
-      let left = 1_000_000;
-      for await (const chunk of images)
-        if ((left -= chunk.length) < 0) throw new PlumpError('PLUMP_REFUSED', 'more images come than were announced');
-    },
-  });
-  async function* endless() {
-    for (;;) yield Buffer.alloc(100_000);
-  }
-  await t.throwsAsync(client.sendImages(ref, { overlay: '::1', generation: 3, token }, 'rest', endless()), {
-    code: 'PLUMP_REFUSED',
-    message: 'more images come than were announced',
-  });
-  client[Symbol.dispose]();
-  await server[Symbol.asyncDispose]();
-});
-
-test('the heartbeat aborts an upload whose target stops responding, even after all bytes were sent', async (t) => {
-  await using silent = createServer((socket) => void socket.on('error', () => {}).resume()).listen(0, '::1');
-  await once(silent, 'listening');
-  const { port } = silent.address() as AddressInfo;
-  using client = new MemberClient({ connectTcp: () => connect(port, '::1'), nameOf: () => 'n1', pingMs: 50 });
-  async function* images() {
-    yield Buffer.from('all of it');
-  }
-  await t.throwsAsync(client.sendImages(ref, { overlay: '::1', generation: 3, token }, 'memory', images()), {
-    code: 'PLUMP_UNREACHABLE',
-    message: 'n1 does not answer (2 heartbeats were missed)',
-  });
 });

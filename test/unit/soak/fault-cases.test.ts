@@ -18,6 +18,11 @@ test('fault case names are unique', (t) => {
 test('the table has agent kills, power cuts and link cuts before and after every migration request', (t) => {
   const steps = [
     'reserve',
+    'prepare',
+    'link',
+    'receiveShim',
+    'precopy',
+    'receiveRound',
     'quiet',
     'dump',
     'receiveMemory',

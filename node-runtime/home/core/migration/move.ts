@@ -1,8 +1,8 @@
 // Coordinates one migration up to its commit point. See "Steps" in docs/migration-protocol.md.
 import { textOf } from '../../../base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
-import type { DumpRecord, Reservation } from '../../../model/guest.ts';
-import type { HomeMount } from '../../../model/job-spec.ts';
+import type { DumpRecord, ImageTarget, Reservation } from '../../../model/guest.ts';
+import type { HomeMount, JobSpec } from '../../../model/job-spec.ts';
 import type { MoveReport } from '../../../model/job.ts';
 import { markStale } from '../stale-copies.ts';
 import type { HomeContext } from '../home-context.ts';
@@ -13,24 +13,34 @@ import { specFor, untilCleared } from '../start.ts';
 import { abortMove } from './abort.ts';
 import { finishMove } from './finish.ts';
 import { imageCapacity } from './image-capacity.ts';
-import { Steps } from './steps.ts';
+import { precopy } from './precopy.ts';
+import type { Steps } from './steps.ts';
+
+/** How a migration is carried out. */
+export interface MoveOptions {
+  /** Records the steps as they happen. */
+  readonly steps: Steps;
+  /** The reservation that the target's balancer has made for the job, if any. */
+  readonly reservationId: number | undefined;
+  /** Whether the source must be free as early as possible, which ends the pre-copy. */
+  readonly isUrgent: () => boolean;
+}
 
 /**
  * Migrates a running job, and resolves when it runs on the target. Any failure before {@link commit} leads to
  * {@link abortMove}, and the job continues on the source. Nothing is undone after the commit.
- * @param reservationId the reservation that the target's balancer has made for the job, if any
  * @throws PlumpError that says why the job stayed, or how it ended
  */
-export async function moveJob(home: HomeContext, job: Job, to: string, reservationId?: number): Promise<MoveReport> {
+export async function moveJob(home: HomeContext, job: Job, to: string, options: MoveOptions): Promise<MoveReport> {
   const startedAt = home.clock.now();
   const from = home.liveness.name(job.host);
-  const steps = new Steps(home.clock);
+  const { steps } = options;
   const move = await begin(home, job, to);
   let record: DumpRecord;
   try {
-    const { dump, mounts } = await prepare(home, job, move, { steps, reservationId });
-    record = dump;
-    await steps.time('decide', commit(home, job, move, mounts));
+    const prepared = await prepare(home, job, move, options);
+    record = await transfer(home, job, move, { ...prepared, steps });
+    await steps.time('decide', commit(home, job, move, prepared.spec.mounts));
   } catch (error) {
     await abortMove(home, job, move);
     throw error;
@@ -64,21 +74,6 @@ async function blameTarget<T>(job: Job, move: Move, step: Promise<T>): Promise<T
   }
 }
 
-/** Must be shorter than the time for which a host keeps an unused reservation (host/core/abandoned.ts). */
-const RENEW_INTERVAL_MS = 30_000;
-
-/** Renews the target's reservation periodically until the work finishes. If a renewal fails, the next step shows it. */
-async function withRenewal<T>({ clock }: HomeContext, work: Promise<T>, renew: () => Promise<void>): Promise<T> {
-  let timer: Disposable;
-  const schedule = () =>
-    (timer = clock.after(RENEW_INTERVAL_MS, () => {
-      schedule();
-      renew().catch(() => {});
-    }));
-  schedule();
-  return await work.finally(() => timer[Symbol.dispose]());
-}
-
 /** The `begin` step: assigns the generation and token, and writes the open migration to the journal. */
 async function begin(home: HomeContext, job: Job, to: string): Promise<Move> {
   const move: Move = { phase: 'open', to, generation: ++job.lastGeneration, token: home.newToken() };
@@ -94,39 +89,68 @@ async function begin(home: HomeContext, job: Job, to: string): Promise<Move> {
   return move;
 }
 
-/** The steps from `clear` to `lock`. Afterwards the source and the target each have a complete, stopped copy. */
-async function prepare(
+/** What the steps before the freeze leave for those after it. */
+interface Prepared {
+  readonly spec: JobSpec;
+  readonly images: ImageTarget;
+  /** The `widen` step: makes the target reserve `capacity`, unless images of this size already fit. */
+  readonly widen: (imageBytes: number, capacity: number) => Promise<void>;
+}
+
+function stepRunner(job: Job, move: Move, steps: Steps) {
+  return <T>(name: string, step: Promise<T>) => steps.time(name, step).then((value) => (checkActive(job, move), value));
+}
+
+/** The steps from `clear` to `precopy`, during which the job runs undisturbed. */
+async function prepare(home: HomeContext, job: Job, move: Move, options: MoveOptions): Promise<Prepared> {
+  const { steps, reservationId, isUrgent } = options;
+  const { to, generation, token } = move;
+  const target = home.host(to);
+  const targetRef = refOf(home.self, job, generation);
+  const runStep = stepRunner(job, move, steps);
+
+  await runStep('clear', untilCleared(home, job, to));
+  const spec = await runStep('grant', specFor(home, job, to));
+  let want = {
+    ...(await runStep('look', reservationFor(home, job, move))),
+    ...(reservationId === undefined ? {} : { room: reservationId }),
+  };
+  const widen = async (imageBytes: number, capacity: number) => {
+    if (imageBytes <= want.imageBytes) return;
+    await runStep('widen', target.reserve(targetRef, { ...want, imageBytes: capacity }));
+    want = { ...want, imageBytes: capacity };
+  };
+  await runStep('reserve', blameTarget(job, move, target.reserve(targetRef, want)));
+  await runStep('prepare', blameTarget(job, move, target.prepare(targetRef, spec)));
+  const images = { overlay: to, generation, token };
+  const [source, sourceRef] = [home.host(job.host), currentRef(home.self, job)];
+  const linked = await runStep('link', source.link(sourceRef, images));
+  const round = (rounds: number) => runStep('precopy', source.precopy(sourceRef, { ...images, rounds }));
+  // The reservation is widened when the job has used half of its allowance for growth.
+  const fit = (bytes: number) => widen((bytes + imageCapacity(bytes)) / 2, imageCapacity(bytes));
+  return { spec, widen, images: { ...images, rounds: await precopy(linked, { round, fit, isUrgent }) } };
+}
+
+/** The steps from `hold` to `lock`. Afterwards the source and the target each have a complete, stopped copy. */
+async function transfer(
   home: HomeContext,
   job: Job,
   move: Move,
-  { steps, reservationId }: { readonly steps: Steps; readonly reservationId: number | undefined },
-): Promise<{ readonly dump: DumpRecord; readonly mounts: readonly HomeMount[] }> {
+  { spec, images, widen, steps }: Prepared & { readonly steps: Steps },
+): Promise<DumpRecord> {
   const { to, generation, token } = move;
   const source = home.host(job.host);
   const target = home.host(to);
   const sourceRef = currentRef(home.self, job);
   const targetRef = refOf(home.self, job, generation);
-  const runStep = <T>(name: string, step: Promise<T>) =>
-    steps.time(name, step).then((value) => (checkActive(job, move), value));
+  const runStep = stepRunner(job, move, steps);
 
-  await runStep('clear', untilCleared(home, job, to));
-  const spec = await runStep('grant', specFor(home, job, to));
-  const reservation = {
-    ...(await runStep('look', reservationFor(home, job, move))),
-    ...(reservationId === undefined ? {} : { room: reservationId }),
-  };
-  await runStep('reserve', blameTarget(job, move, target.reserve(targetRef, reservation)));
   await runStep('hold', home.relay.wait(job));
   await runStep('quiet', source.quiet(sourceRef, generation));
-  const images = { overlay: to, generation, token };
-  const record = await runStep(
-    'dump',
-    withRenewal(home, source.dump(sourceRef, images), () => target.reserve(targetRef, reservation)),
-  );
+  const record = await runStep('dump', source.dump(sourceRef, images));
   checkMounts(home, job, spec.mounts, record);
   // The images can exceed the estimate, because they also contain deleted files that are still open.
-  if (record.bytes > reservation.imageBytes)
-    await runStep('widen', target.reserve(targetRef, { ...reservation, imageBytes: record.bytes }));
+  await widen(record.bytes, record.bytes);
   await runStep('send', source.send(sourceRef, images));
   const restored = target.restore(targetRef, spec, token, record);
   // The target is not to blame if restore fails because the job watches a disk that home has unmounted.
@@ -135,7 +159,7 @@ async function prepare(
     await runStep('unlock', source.unlock(sourceRef, generation));
     await runStep('lock', blameTarget(job, move, target.prepared(targetRef)));
   }
-  return { dump: record, mounts: spec.mounts };
+  return record;
 }
 
 /** How long a job is assumed to keep using an unmounted disk. Checking again costs a whole dump. */

@@ -2,7 +2,7 @@
 import { sleep } from '../../../base/clock.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { OffloadRequest } from '../../../model/guest.ts';
-import type { MoveReport, WhyView } from '../../../model/job.ts';
+import type { MoveProgress, MoveReport, WhyView } from '../../../model/job.ts';
 import type { HomeContext } from '../home-context.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
 import { bestCandidates, placementBlockers, type Need, type Candidate } from '../placement.ts';
@@ -10,6 +10,7 @@ import { FairSemaphore } from '../fair-semaphore.ts';
 import { maskBlocker, mayBeOn } from '../constraints.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
 import { moveJob } from './move.ts';
+import { Steps } from './steps.ts';
 
 /** The maximum number of waiting migrations per member, and of stored reports. */
 const MAX_WAITING = 256;
@@ -28,6 +29,10 @@ export class Mover {
   readonly #inProgress = new Set<string>();
   /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
   readonly #requested = new Set<string>();
+  /** The steps of each job's current or last migration. */
+  readonly #steps = new WeakMap<Job, Steps>();
+  /** Jobs whose host is waiting to be rid of them. */
+  readonly #urgent = new WeakSet<Job>();
   /** The reports of the latest migrations, oldest first. */
   readonly reports: MoveReport[] = [];
 
@@ -92,6 +97,29 @@ export class Mover {
       await sleep(clock, POLL_INTERVAL_MS, stop);
     const to = job.end === undefined ? where() : undefined;
     if (to !== undefined) await this.move(job, to);
+  }
+
+  /** Takes a job off a host that expels it or shuts down: to the best member, or else home. */
+  async takeAway(job: Job, host: string): Promise<void> {
+    const away = (to: Destination) => this.moveAfter(job, () => (job.host === host ? to : undefined));
+    this.#urgent.add(job);
+    try {
+      await away('best').catch(() => away({ member: this.#home.self }));
+    } finally {
+      this.#urgent.delete(job);
+    }
+  }
+
+  /** Returns how far the job's migration has come. It has no step while none is under way. */
+  async progress(job: Job): Promise<MoveProgress> {
+    const steps = this.#steps.get(job);
+    if (steps === undefined || job.move === undefined) return {};
+    const { current: step, done } = steps;
+    const round = done.filter(({ name }) => name === 'precopy').length + 1;
+    const to = this.#home.liveness.name(job.move.to);
+    const views = step === 'precopy' || step === 'dump' ? await this.#home.host(job.host).list() : [];
+    const seen = views.find(({ ref }) => ref.id === job.id && ref.generation === job.generation);
+    return { to, step, ...(step === 'precopy' && { round }), ...seen?.transfer };
   }
 
   #isTaken(job: Job): boolean {
@@ -197,7 +225,10 @@ export class Mover {
       while (job.end === undefined && job.signals.length > 0)
         await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
       checkRunning(job);
-      const report = await moveJob(this.#home, job, to, given?.room);
+      const steps = new Steps(this.#home.clock);
+      this.#steps.set(job, steps);
+      const isUrgent = () => this.#urgent.has(job) || (given !== undefined && given.why !== 'load');
+      const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.room, isUrgent });
       this.reports.push(report);
       if (this.reports.length > MAX_WAITING) this.reports.shift();
       const text = `job ${report.pid} moved from ${report.from} to ${report.to}`;

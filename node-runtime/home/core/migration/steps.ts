@@ -4,6 +4,8 @@ import type { MoveStep } from '../../../model/job.ts';
 
 export class Steps {
   readonly done: MoveStep[] = [];
+  /** The step that began last. */
+  current = 'begin';
   readonly #clock: Clock;
   readonly #begins = new Map<string, number>();
   readonly #ends = new Map<string, number>();
@@ -20,6 +22,7 @@ export class Steps {
   /** Measures a step that has just been started. */
   async time<T>(name: string, step: Promise<T>): Promise<T> {
     const start = this.#clock.now();
+    this.current = name;
     this.#begins.set(name, start);
     const value = await step;
     const end = this.#clock.now();

@@ -6,8 +6,18 @@ import { MIGRATION_CASES, type MigrationCase, sceneOf } from '../../../helpers/m
 import type { HostFault } from '../../../helpers/move-room/memory-host.ts';
 import type { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
-const SOURCE = ['cantmove', 'list', 'quiet', 'dump', 'send', 'unlock', 'discard'] as const;
-const TARGET = ['reserve', 'receiveMemory', 'receive', 'restore', 'prepared', 'go'] as const;
+const SOURCE = ['cantmove', 'list', 'link', 'precopy', 'quiet', 'dump', 'send', 'unlock', 'discard'] as const;
+const TARGET = [
+  'reserve',
+  'prepare',
+  'receiveShim',
+  'receiveRound',
+  'receiveMemory',
+  'receive',
+  'restore',
+  'prepared',
+  'go',
+] as const;
 /** These steps come after the commit point, so the migration is not undone. */
 const LATE = new Set(['discard', 'go']);
 

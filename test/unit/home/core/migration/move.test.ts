@@ -1,5 +1,6 @@
 // Migrations without faults in a simulated cluster, and the CPU and mount conditions that prevent one.
 import test from 'ava';
+import type { MoveReport } from '#runtime/model/job.ts';
 import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
 
 for (const [from, to] of [
@@ -31,7 +32,7 @@ test('a job can migrate before its host has reported on it', async (t) => {
   t.is(report.to, 'n1');
 });
 
-test("the target's reservation is renewed during a dump that takes minutes", async (t) => {
+test('the target keeps its reservation during a dump that takes minutes', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   room.member('n1').host.faults.push({ on: 'dump', what: 'is slow' });
@@ -73,4 +74,51 @@ test('a disk that home has unmounted pins a job that uses it, and is dropped fro
     job.spec.mounts.map(({ gone }) => gone === true),
     [false, true, false],
   );
+});
+
+const stepsOf = ({ steps }: MoveReport) => steps.map(({ name }) => name).join(' ');
+
+test('a job keeps running during the pre-copy, whose progress home can report', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1');
+  const { host } = room.member('n1');
+  host.precopies.rounds = 2;
+  host.faults.push({ on: 'precopy', what: 'is slow' });
+  const move = room.home.move(job, { member: room.member('n2').host.overlay });
+  const before = room.files.written(job.id).length;
+  await room.clock.passGently(100_000);
+  t.true(room.files.written(job.id).length > before + 50);
+  t.deepEqual(await room.outcome(room.home.progress(job)), { to: 'n2', step: 'precopy', round: 1 });
+  const report = await room.outcome(move);
+  t.regex(stepsOf(report), /reserve prepare link precopy precopy hold quiet dump .* go connect discard$/);
+  t.true(report.stillMs < 5000 && report.totalMs > 200_000);
+  t.deepEqual(await room.outcome(room.home.progress(job)), {});
+});
+
+test('home ends a pre-copy that its source would continue forever', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1');
+  room.member('n1').host.precopies.rounds = Infinity;
+  const report = await room.outcome(room.home.move(job, { member: room.member('n2').host.overlay }));
+  t.regex(stepsOf(report), /link( precopy){8} hold/);
+});
+
+test('a job moves by a full dump if its pre-copied memory outgrows what the target can reserve', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1');
+  const [source, target] = [room.member('n1').host, room.member('n2').host];
+  source.precopies = { rounds: 3, imageBytes: 2 ** 30 };
+  source.faults.push({ on: 'precopy', what: 'is slow' });
+  const move = room.home.move(job, { member: target.overlay });
+  await room.clock.passGently(100_000);
+  target.faults.push({ on: 'reserve', what: 'is refused' });
+  t.regex(stepsOf(await room.outcome(move)), /link precopy hold/);
+  t.deepEqual(room.files.violations, []);
+});
+
+test('a host that expels its guests does not wait for a pre-copy', async (t) => {
+  const room = new MoveRoom();
+  await room.run('n1');
+  await room.outcome(room.expel('n1'));
+  t.regex(room.home.reports.map(stepsOf).join(), /link hold/);
 });

@@ -1,0 +1,18 @@
+// Finds the LAN addresses at which a migration can reach another member without the overlay.
+import type { NodeView } from '../model/member.ts';
+import { PORTS } from '../model/ports.ts';
+import type { Overlay } from '../overlay/overlay.ts';
+import type { LanPath } from '../rpc/image-protocol.ts';
+
+/** Returns the lookup by overlay address. A member whose overlay endpoint is unknown has no addresses. */
+export function lanPaths(deps: {
+  readonly overlay: Pick<Overlay, 'paths'>;
+  members(): readonly NodeView[];
+}): (member: string) => LanPath {
+  return (member) => {
+    const view = deps.members().find(({ overlay }) => overlay === member);
+    const endpoint = deps.overlay.paths().find(({ id }) => id === view?.id)?.endpoint;
+    const current = /^([\d.]+):\d+$/.exec(endpoint ?? '')?.[1];
+    return { addresses: view && current ? [current, ...view.addresses] : [], port: PORTS.images };
+  };
+}

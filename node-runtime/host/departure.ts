@@ -1,0 +1,26 @@
+// What a source remembers between the steps of one migration.
+import type { PrecopyChain } from '../criu/wire/precopy-chain.ts';
+import type { Round } from './core/precopy-rule.ts';
+
+/** It is not saved. A restarted agent has no chain, and sends everything in the final dump. */
+export class Departure {
+  /** The token of the migration. */
+  readonly token: string;
+  readonly rounds: Round[] = [];
+  /** Undefined if there is no pre-copy, while a round runs, and after a round has failed. */
+  chain: PrecopyChain | undefined;
+  /** Whether the final dump has used the chain. */
+  isIncremental = false;
+  hasSentInit = false;
+  /** The memory that was sent in all rounds, and an estimate of that figure at the end of the current one. */
+  sentBytes = 0;
+  dueBytes = 0;
+
+  constructor(token: string) {
+    this.token = token;
+  }
+
+  get transfer(): { readonly sentBytes: number; readonly dueBytes: number } {
+    return { sentBytes: this.sentBytes, dueBytes: Math.max(this.sentBytes, this.dueBytes) };
+  }
+}
