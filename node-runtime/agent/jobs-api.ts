@@ -3,7 +3,7 @@ import os from 'node:os';
 import { sleep, type Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Queued } from '../home/core/job-queue.ts';
-import type { Job } from '../job/core/job.ts';
+import { currentDeputy, type Job, statusOf } from '../job/core/job.ts';
 import { maskOfNames } from '../home/core/job-mask.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
 import { queuedView } from '../home/core/views.ts';
@@ -102,16 +102,17 @@ export class JobsApi {
     if (queued) return signalProcess(pid, queued.request.deputy.start, signal);
     const job = this.#find(uid, pid);
     await this.#jobs().home.signal(job, signal);
-    if (signal === os.constants.signals.SIGCONT) signalProcess(pid, job.deputy.start, signal);
+    const deputy = currentDeputy(job);
+    if (signal === os.constants.signals.SIGCONT) signalProcess(deputy.pid, deputy.start, signal);
   }
 
   async nice(uid: number, pid: number, nice: number): Promise<void> {
     const job = this.#find(uid, pid);
     // The deputy has its job's nice value, so that ps and top show it at home and a user cannot lower it again.
-    if (uid !== 0 && nice < os.getPriority(pid))
+    if (uid !== 0 && nice < os.getPriority(currentDeputy(job).pid))
       throw new PlumpError('PLUMP_DENIED', 'only root may make a job less nice');
     await this.#jobs().home.nice(job, nice);
-    os.setPriority(pid, nice);
+    os.setPriority(currentDeputy(job).pid, nice);
   }
 
   /** Changes a job's placement policy: its lock, its mask of members and its hints. */
@@ -142,7 +143,7 @@ export class JobsApi {
     }
     const job = this.#find(uid, pid, { ended: true });
     for (let waited = 0; waited < WAIT_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
-      if (job.end?.status !== undefined) break;
+      if (statusOf(job) !== undefined) break;
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
     }
     return home.view(job);

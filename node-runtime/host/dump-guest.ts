@@ -20,6 +20,7 @@ import { type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
+import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
@@ -47,6 +48,7 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   await restopWithSigstop(guest);
   await nameSharedFiles(guest.cgroup.pids());
   const memoryBytes = await dumpMemory(guest, options);
+  await relocateGhosts(guest);
   await keepWipeOnFork(paths.images, tasksOf(guest));
   const dump = await recordOf(guest, memoryBytes);
   await flushGuest(guest);

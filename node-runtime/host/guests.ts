@@ -8,6 +8,7 @@ import type { GuestExit, GuestRef, GuestView, Reservation } from '../model/guest
 import type { JobTraits, JobUser } from '../model/job-spec.ts';
 import { GUESTS_FOLDER } from '../model/guest-paths.ts';
 import { imageBytes } from './linux/image-bytes.ts';
+import { readSharedFiles } from './linux/nfs-hazards.ts';
 import { readState } from '../linux/state-file.ts';
 import { flushKilled } from './flush-guest.ts';
 import { Guest, type HostContext } from './guest.ts';
@@ -20,7 +21,8 @@ import { quiesceGuest } from './quiesce-guest.ts';
 import { linkGuest, precopyGuest } from './precopy-guest.ts';
 import { prepareGuest, receiveMemory, receiveRest } from './receive-images.ts';
 import { activateGuest, freeImagesSoon, preparedGuest, restoreGuest } from './restore-guest.ts';
-import { resumeGuest, signalGuest } from './resume-guest.ts';
+import { resumeGuest } from './resume-guest.ts';
+import { signalGuest } from './signal-guest.ts';
 import { startGuest } from './start-guest.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
@@ -209,7 +211,8 @@ export class Guests implements HostOps, ImageReceiver {
     return [...this.#guests.values()].map((guest) => {
       const { memoryBytes, cpuMs, waitedMs } = guest.cgroup;
       const pids = guest.cgroup.pids();
-      const { spec, want } = guest.record;
+      const { spec, want, state, pid: init } = guest.record;
+      const sharedFiles = spec?.nfs && state === 'running' ? readSharedFiles(pids.filter((pid) => pid !== init)) : [];
       return {
         ref: guest.ref,
         uid: want.uid,
@@ -220,6 +223,7 @@ export class Guests implements HostOps, ImageReceiver {
         imageBytes: imageBytes(pids),
         cpuMs,
         waitedMs: Math.round(waitedMs),
+        ...(sharedFiles.length > 0 && { sharedFiles }),
         ...(guest.departure && { transfer: guest.departure.transfer }),
       };
     });

@@ -10,12 +10,9 @@ import { runCommand } from '../linux/run-command.ts';
 import type { Guest } from './guest.ts';
 import { relockGuest } from './guest-locks.ts';
 import { removeRounds } from './precopy-guest.ts';
-import { tasksOf } from './quiesce-guest.ts';
 import { continueTasks } from './restore-guest.ts';
 
 const REPAIR_TIMEOUT_MS = 20_000;
-/** A short history is enough, because a retry follows soon after the original request. */
-const MAX_SIGNAL_TOKENS = 16;
 
 /** The Relock, Repair and Resume steps of an abort: the job continues on the source. */
 export async function resumeGuest(guest: Guest): Promise<void> {
@@ -48,13 +45,4 @@ async function unlockNetwork(guest: Guest): Promise<void> {
   if (guest.spec.ownResolver === true) return await redirectNameLookups(namespace);
   using inside = openNamespace(namespace);
   await nftProgram((file, args, options) => inside.run(() => runCommand(file, args, options)))('flush ruleset\n');
-}
-
-/** Signals the job's program, as kill(1) would at home. A retry with the same token is ignored. */
-export function signalGuest(guest: Guest, signal: number, token: string): void {
-  const { signalled = [] } = guest.record;
-  if (signalled.includes(token)) return;
-  const program = tasksOf(guest).find(({ pid }) => pid === guest.spec.pid);
-  if (program) process.kill(program.hostPid, signal);
-  guest.update({ signalled: [...signalled, token].slice(-MAX_SIGNAL_TOKENS) });
 }

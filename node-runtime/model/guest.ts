@@ -13,6 +13,7 @@ import {
 } from '../base/decoder.ts';
 import { overlayAddressText, tokenText } from './job-spec.ts';
 import { decodeLoadFigures } from './load-figures.ts';
+import { decodeSharedFile, MAX_SHARED_FILES } from './shared-file.ts';
 
 /** Text that is shown to users must not contain terminal control characters. */
 const NO_CONTROLS = /^\P{Cc}*$/u;
@@ -128,6 +129,7 @@ export const decodeGuestView = object({
   cpuMs: integer(),
   /** Time that its tasks waited for a CPU on this host; 0 if the kernel does not report it. */
   waitedMs: integer(),
+  sharedFiles: optional(list(decodeSharedFile, MAX_SHARED_FILES)),
   /** While it migrates away: the memory that was sent, and an estimate of that figure at the end of this round. */
   transfer: optional(object({ sentBytes: integer(), dueBytes: integer() })),
 });

@@ -2,6 +2,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { killAgent } from '../helpers/agents.ts';
+import { expectAsAtHome } from '../helpers/as-at-home.ts';
 import { WORST } from '../helpers/faulty-move/worst.ts';
 import { testWorstCase } from '../helpers/faulty-move/worst-test.ts';
 import { withoutMoves, COUNTER, expectedCounterOutput } from '../helpers/job-output.ts';
@@ -71,6 +72,19 @@ test.serial(
     t.deepEqual(withoutMoves(lines), ['holds 22', 'looked 0', 'looked 1', 'looked 2', 'looked 3'], stderr);
     t.is(lines.length, 3 + 5, 'three moves');
   },
+);
+
+test.serial("a desktop login's job keeps its descriptors, home's services and its background process", (t) =>
+  expectAsAtHome(t, lab, 'links', [
+    'status 3',
+    'echo one',
+    'echo two',
+    'The agent has no identities.',
+    'kept',
+    'echo one',
+    'echo two',
+    'background',
+  ]),
 );
 
 /** The resident memory of each process, in kB. The peak would be that of CRIU, which turns into the restored task. */

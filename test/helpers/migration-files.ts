@@ -20,7 +20,7 @@ export const FILES: readonly MigrationRow[] = [
   {
     what: 'files that are read, written, appended to, mapped or renamed',
     moves: 'yes',
-    how: "every host uses home's files; see the [caveats](run.md#files), especially for concurrent appends",
+    how: "every host uses home's files; see the [caveats](run.md#files-on-other-members)",
     openMosix: 'yes: through home, or oMFS with DFSA',
     test: KINDS,
   },
@@ -38,7 +38,27 @@ export const FILES: readonly MigrationRow[] = [
     openMosix: '',
     test: KINDS,
   },
-  { what: 'a deleted file that is still open', moves: 'yes', how: 'up to 128 MB', openMosix: '', test: KINDS },
+  {
+    what: 'a flock on a directory, or an exclusive one on a read-only descriptor, before the first migration',
+    moves: 'no',
+    how: '`its flock on PATH would not hold on another member`',
+    openMosix: '',
+    test: 'a flock on a read-only descriptor or a directory keeps the job at home, where it holds',
+  },
+  {
+    what: 'a SQLite database in WAL mode',
+    moves: 'no',
+    how: '`the SQLite database PATH is open in WAL mode`',
+    openMosix: '',
+    test: 'jobs with one WAL database run on one member, or the second ends with the cause',
+  },
+  {
+    what: 'a deleted file that is still open',
+    moves: 'yes',
+    how: 'up to 128 MB, even if its directory was removed too',
+    openMosix: '',
+    test: 'open files of removed directories migrate, and leave no file behind',
+  },
   {
     what: 'a deleted open file above 128 MB',
     moves: 'no',

@@ -187,7 +187,7 @@ const OTHERS: readonly MigrationRow[] = [
   {
     what: 'timers, eventfd, epoll, signalfd, timerfd',
     moves: 'yes',
-    how: 'only the wall clock shows the pause',
+    how: 'only the wall clock shows the pause; CPU clocks and the start time of a process restart',
     openMosix: '',
     test: KINDS,
   },

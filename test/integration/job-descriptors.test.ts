@@ -78,24 +78,23 @@ test.serial("a lock that the job takes on an inherited descriptor is the caller'
   t.is(await bash('exec 9>guard; plumpos run flock 9; flock -n guard echo free || echo held'), 'held\n');
 });
 
-/** Each recipe waits until all three run, so the make finishes only if it really gets two tokens. */
-const MAKEFILE = `\
-all: a b c
-a b c:
-\t@touch $@.runs; until [ -e a.runs ] && [ -e b.runs ] && [ -e c.runs ]; do sleep 0.05; done
+/** A client of the jobserver that holds two tokens at once, as a parallel make does, and then returns them. */
+const CLIENT = `
+IFS=, read -r from to <<<"\${MAKEFLAGS##*--jobserver-auth=}"
+read -rN1 -u "$from" one && read -rN1 -u "$from" two && printf %s "$one$two" >&"$to"
 `;
 
-test.serial("make inside a job takes tokens from its caller's jobserver and returns all of them", async (t) => {
+test.serial("a job takes tokens from its caller's jobserver and returns all of them", async (t) => {
   const pipe = `
     mkfifo slots; exec 9<>slots 3<slots 4>slots; printf +++ >&4
-    MAKEFLAGS='-j4 --jobserver-auth=3,4' plumpos run timeout 20 make 9>&-; echo $?
+    MAKEFLAGS='-j4 --jobserver-auth=3,4' plumpos run bash client 9>&-; echo $?
     echo . >&4; head -1 <&3`;
-  t.is(await bash(pipe, { Makefile: MAKEFILE }), '0\n+++.\n');
+  t.is(await bash(pipe, { client: CLIENT }), '0\n+++.\n');
   const named = `
     mkfifo slots; exec 9<>slots; printf ++ >&9
-    MAKEFLAGS="-j3 --jobserver-auth=fifo:$PWD/slots" plumpos run timeout 20 make 9>&-; echo $?
+    MAKEFLAGS="-j3 --jobserver-auth=fifo:$PWD/slots" plumpos run bash client 9>&-; echo $?
     echo . >&9; head -1 <&9`;
-  t.is(await bash(named, { Makefile: MAKEFILE }), '0\n++.\n');
+  t.is(await bash(named, { client: CLIENT }), '0\n++.\n');
 });
 
 test.serial('a job that needs no token takes none from the jobserver', async (t) => {

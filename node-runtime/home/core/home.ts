@@ -4,6 +4,7 @@ import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import type { HomeOps } from '../../model/guest-ops.ts';
 import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../model/job.ts';
+import type { SharedFile } from '../../model/shared-file.ts';
 import { offload } from './migration/offload.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { Starvation } from './migration/starvation.ts';
@@ -144,14 +145,25 @@ export class Home implements Disposable {
   }
 
   /** Records the status that the deputy reports. Returns a message for the user if there is advice about it. */
-  ended(id: string, deputyToken: string, status: number): string | undefined {
+  ended(id: string, deputyToken: string, status: number, successor?: Omit<Job['deputy'], 'token'>): string | undefined {
     const job = this.#context.table.known(id);
     if (job === undefined || job.deputy.token !== deputyToken) return undefined;
-    if (job.end === undefined) this.#inBackground(endJob(this.#context, job, { status, text: '' }));
+    if (job.end === undefined && successor !== undefined) {
+      job.successor = { pid: successor.pid, start: successor.start, status };
+      this.#inBackground(this.#context.table.update(job));
+    } else if (job.end === undefined) this.#inBackground(endJob(this.#context, job, { status, text: '' }));
     else this.#inBackground(this.#context.table.recordStatus(job, status));
     // The host's report of the exit may have come first, and it does not say that the job was killed.
     if (status > SIGNALLED_STATUS) this.#inBackground(this.#context.access.killed(job));
     return sigillAdvice(job, status, this.#context.members());
+  }
+
+  sharedFiles(job: Job): readonly SharedFile[] {
+    return this.#context.seen(job)?.sharedFiles ?? [];
+  }
+
+  fail(job: Job, text: string): void {
+    this.#inBackground(endJob(this.#context, job, { status: FAILURE_STATUS, text }));
   }
 
   jobs(): readonly Job[] {

@@ -38,7 +38,7 @@ export function makeGuestDev(directory: string): void {
       throw new PlumpError('PLUMP_SYSTEM', `cannot create the device ${file}`);
   }
   for (const [name, target] of Object.entries(LINKS)) symlinkSync(target, `${directory}/${name}`);
-  for (const name of ['pts', 'shm', '.plumpos']) mkdirSync(`${directory}/${name}`, { mode: 0o755 });
+  for (const name of ['pts', 'shm', 'scratch', '.plumpos']) mkdirSync(`${directory}/${name}`, { mode: 0o755 });
 }
 
 const IMAGES = { source: 'images', type: 'tmpfs', flags: MOUNT.noSuid | MOUNT.noDevices | MOUNT.noExec } as const;

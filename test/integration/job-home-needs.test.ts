@@ -1,0 +1,76 @@
+// Tests the jobs that need something that only their home has, and the detection of local writers to a shared file.
+
+import { once } from 'node:events';
+import { appendFileSync, chmodSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { DatabaseSync } from 'node:sqlite';
+import test from 'ava';
+import { watchLocalWrites } from '#runtime/home/linux/local-writes.ts';
+import { HomeRig } from '../helpers/home-room.ts';
+
+// Set up in a hook, so that a run that matches no test of this file does not pay for it.
+let rig: HomeRig;
+test.before(async () => {
+  rig = await HomeRig.open();
+});
+test.after.always(() => rig[Symbol.asyncDispose]());
+
+const file = (name: string) => rig.path(`work-here/${name}`);
+
+async function output(command: string): Promise<string> {
+  const { stdout, stderr } = await rig.sh(command);
+  return `${stdout}${stderr}`;
+}
+
+/** Runs a script with these arguments as a job, and returns what `ps --why` says about it. */
+function whyOf(script: string, args = ''): Promise<string> {
+  writeFileSync(file('job.sh'), `touch ready; until [ -e go ]; do sleep 0.05; done; exit\n${script}\n`);
+  const awaitReady = 'until [ -e ready ] || ! kill -0 $!; do sleep 0.05; done';
+  return output(`rm -f ready go; plumpos run sh job.sh ${args} & ${awaitReady}; plumpos ps --why; touch go; wait`);
+}
+
+test.serial('ps --why names the flock, FIFO or descriptor that keeps a job at home', async (t) => {
+  t.regex(await whyOf('flock guard true'), /it uses flock: /);
+  await rig.sh('mkfifo fifo');
+  t.regex(await whyOf('', '--input=fifo'), /it uses \S+\/fifo: a FIFO or socket connects only/);
+  t.regex(await whyOf('read x <&5', '5<>fifo'), /it uses descriptor 5: it cannot be forwarded/);
+  t.notRegex(await whyOf('# flock is only mentioned here', '5>>log'), /it uses (flock|descriptor 5)/);
+});
+
+test.serial('a SQLite database keeps a job at home only if it is in WAL mode', async (t) => {
+  for (const mode of ['wal', 'delete']) {
+    using database = new DatabaseSync(file(`${mode}.db`));
+    database.exec(`pragma journal_mode=${mode}; create table results(n)`);
+  }
+  t.regex(await whyOf('', 'wal.db'), /it uses \S+\/wal\.db: a SQLite database in WAL mode/);
+  t.notRegex(await whyOf('', 'delete.db'), /SQLite/);
+});
+
+test.serial("a job that stays at home reads and writes home's /dev/shm", async (t) => {
+  const name = `/dev/shm/plumpos-test-${process.pid}`;
+  t.is(await output(`echo in >${name}; plumpos run mv ${name} ${name}.out; cat ${name}.out; rm ${name}.out`), 'in\n');
+});
+
+test.serial('--scratch sets TMPDIR to a private directory that ends with the job', async (t) => {
+  const job = "plumpos run --scratch sh -c 'ls -A $TMPDIR; touch $TMPDIR/file && stat -c %a $TMPDIR'";
+  t.is(await output(`${job}; ${job}`), '700\n700\n');
+});
+
+test.serial('--ssh-agent connects a job to the socket of its caller', async (t) => {
+  await using server = createServer((connection) => connection.end('from the agent\n')).listen(file('agent'));
+  await once(server, 'listening');
+  chmodSync(file('agent'), 0o666);
+  const client = 'require("net").connect(process.env.SSH_AUTH_SOCK).pipe(process.stdout)';
+  const job = `sh -c '[ $SSH_AUTH_SOCK != $PWD/agent ] && exec "$@"' sh ${rig.path('tools/node')} -e '${client}'`;
+  t.is(await output(`SSH_AUTH_SOCK=$PWD/agent plumpos run --ssh-agent ${job}`), 'from the agent\n');
+});
+
+test.serial('a write by a local process is noticed once, even if the process has exited', async (t) => {
+  writeFileSync(file('watched'), '', { mode: 0o666 });
+  using watch = watchLocalWrites(file('watched'));
+  t.is(watch?.happened(), false);
+  await rig.sh('echo line >>watched', { uid: 0 });
+  t.deepEqual([watch?.happened(), watch?.happened()], [true, false]);
+  appendFileSync(file('other'), 'line\n');
+  t.is(watch?.happened(), false);
+});
