@@ -2,10 +2,12 @@
 import os from 'node:os';
 import { sleep, type Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
+import type { Processes } from '../capture/processes.ts';
 import type { Queued } from '../home/core/job-queue.ts';
 import { currentDeputy, type Job, statusOf } from '../job/core/job.ts';
 import { maskOfNames } from '../home/core/job-mask.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
+import type { Destination } from '../home/core/migration/mover.ts';
 import { queuedView } from '../home/core/views.ts';
 import type { GuestView } from '../model/guest.ts';
 import type {
@@ -77,7 +79,19 @@ export class JobsApi {
     return this.#jobs().home.places();
   }
 
+  /** The processes that are not jobs. */
+  processes(): Processes {
+    return this.#jobs().processes;
+  }
+
+  /** Turns an ordinary process into a job without migrating it. */
+  async capture(uid: number, pid: number): Promise<JobView> {
+    const { home, processes } = this.#jobs();
+    return home.view(processes.handles(pid) ? await processes.capture(uid, pid) : this.#find(uid, pid));
+  }
+
   async why(uid: number, pid: number): Promise<WhyView> {
+    if (this.processes().handles(pid)) return await this.processes().why(uid, pid);
     const queued = this.#queued(uid, pid);
     if (queued) return { reasons: [queued.waitsFor === 'limit' ? AT_LIMIT : 'it waits for a free CPU'], members: [] };
     return await this.#jobs().home.why(this.#find(uid, pid));
@@ -88,12 +102,16 @@ export class JobsApi {
   }
 
   async migrate(uid: number, pid: number, to: string): Promise<MoveReport> {
-    const job = this.#find(uid, pid);
-    const { home } = this.#jobs();
-    if (to === 'home' || to === 'best') return await home.move(job, to);
+    const { home, processes } = this.#jobs();
+    if (processes.handles(pid)) return await processes.migrate(uid, pid, () => this.#destination(to));
+    return await home.move(this.#find(uid, pid), this.#destination(to));
+  }
+
+  #destination(to: string): Destination | 'home' {
+    if (to === 'home' || to === 'best') return to;
     const member = findNode(this.#deps.members(), to);
     if (member.state !== 'alive') throw new PlumpError('PLUMP_REFUSED', `${member.name} is ${member.state}`);
-    return await home.move(job, { member: member.overlay });
+    return { member: member.overlay };
   }
 
   /** For a queued job the deputy gets the signal. SIGCONT also goes to the deputy, which stops with its job. */
@@ -125,6 +143,9 @@ export class JobsApi {
 
   /** Like {@link steer}, but the mask is already in its stored form. */
   async steerTo(uid: number, pid: number, change: JobPolicyChange): Promise<void> {
+    const { locked, ...others } = change;
+    if (locked !== undefined && Object.keys(others).length === 0 && this.processes().handles(pid))
+      return this.processes().lock(uid, pid, locked);
     await this.#jobs().home.steer(this.#find(uid, pid), change);
   }
 

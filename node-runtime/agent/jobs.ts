@@ -1,20 +1,14 @@
 // Wires up this member's two roles for jobs, home and host, with the balancer and the servers that they need.
-import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { textOf } from '../base/byte-text.ts';
 import { type Clock, sleep } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import type { MigrationSupport } from '../criu/migration-support.ts';
 import { HostLiveness } from '../home/core/host-liveness.ts';
 import { discardedError, HostRequestGuard } from '../host/core/host-request-guard.ts';
-import type { HomeDeps } from '../home/core/home-context.ts';
-import { Home } from '../home/core/home.ts';
-import type { Job } from '../job/core/job.ts';
+import type { Home } from '../home/core/home.ts';
 import type { GuestRef, MemberLoad } from '../model/guest.ts';
-import type { HomeKernel, HostOps, ImageReceiver } from '../model/guest-ops.ts';
+import type { HomeKernel, HomeOps, HostOps, ImageReceiver } from '../model/guest-ops.ts';
 import type { SweepReport } from '../model/job.ts';
 import type { NodeView } from '../model/member.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
@@ -23,7 +17,6 @@ import { PORTS } from '../model/ports.ts';
 import { bootId } from '../linux/boot-id.ts';
 import { machineLoad } from '../linux/load.ts';
 import { unusedMB } from '../linux/memory-state.ts';
-import type { EventRing } from '../events/events.ts';
 import { openJobNetwork } from '../job/linux/job-network.ts';
 import { readMounts } from '../linux/mount-table.ts';
 import { runCommand } from '../linux/run-command.ts';
@@ -31,7 +24,7 @@ import { nodeLoad } from '../balance/core/node-load.ts';
 import type { MemberBalance } from '../balance/member-balance.ts';
 import { MemberLoads } from '../balance/member-loads.ts';
 import { withReservations } from '../balance/reserved-capacity.ts';
-import { startBalance, type StartBalanceDeps } from '../balance/start-balance.ts';
+import { startBalance } from '../balance/start-balance.ts';
 import { startHomeKernel } from '../exports/home-kernel.ts';
 import type { Guests } from '../host/guests.ts';
 import { type GuestsOptions, startGuests } from '../host/start-guests.ts';
@@ -41,43 +34,27 @@ import { type MemberServerDeps, startMemberServer } from '../rpc/member-server.t
 import { OVERLAY_NAMESPACE, type Overlay } from '../overlay/overlay.ts';
 import { Deputies } from '../home/deputies.ts';
 import { DiskWatch } from '../home/disk-watch.ts';
-import type { SettingsFile } from '../settings/job-settings.ts';
 import { SettingsReplication } from '../settings/settings-replication.ts';
 import { guestMoves } from '../host/guest-moves.ts';
-import { JobFiles, readFormerAddresses } from '../home/journal.ts';
 import { PassableMounts } from '../exports/passable-mounts.ts';
-import { Candidates } from '../home/candidates.ts';
-import { RelayFiles } from '../home/relay-files.ts';
-import { memberFile } from '../home/member-file.ts';
 import { inhibitSleep, StayAwake } from '../home/stay-awake.ts';
 import { runProgram } from '../home/run-program.ts';
 import { startRunServer } from '../home/run-server.ts';
 import { withFaults } from '../rpc/faults.ts';
 import { lanPaths } from './lan-paths.ts';
+import type { Processes } from '../capture/processes.ts';
+import type { JobsDeps } from './jobs-deps.ts';
+import { makeHome, memberFileOf } from './make-home.ts';
 import { expelGuests } from './sweep.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
-
-/** What a member needs to be a home and a host. */
-export interface JobsDeps {
-  readonly overlay: Overlay;
-  members(): readonly NodeView[];
-  readonly settings: SettingsFile;
-  /** The directory for persistent state. It is on a disk if the member has one. */
-  readonly stateDirectory: string;
-  readonly speed: StartBalanceDeps['speed'];
-  /** Returns the reason why this member cannot accept guests now, regardless of its settings, or undefined. */
-  unfit(): string | undefined;
-  readonly migration: Pick<MigrationSupport, 'status' | 'program'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly events: EventRing;
-}
 
 /** The running job services of a member. */
 export interface Jobs extends AsyncDisposable {
   readonly home: Home;
   /** All jobs that run here, including this home's own. */
   readonly guests: Pick<HostOps, 'list'> & Pick<Guests, 'all'>;
+  /** The processes of this machine that are not jobs. */
+  readonly processes: Processes;
   /** The known loads of the members. */
   readonly loads: MemberLoads;
   /** Reads the wall clock of the member with this overlay address, in milliseconds since 1970. */
@@ -88,7 +65,6 @@ export interface Jobs extends AsyncDisposable {
 
 /** Syncing a USB stick can take minutes. */
 const SYNC_TIMEOUT_MS = 10 * 60_000;
-const MAX_LOST_SHOWN = 5;
 const LEAVING_REASON = 'leaves the cluster';
 
 /** Asks the member with this overlay address for its load. */
@@ -114,7 +90,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const kernel = services.use(
     startHomeKernel({ ...common, state: stateDirectory, log: log.child({ service: 'exports' }) }),
   );
-  const homeOf = (member: string) => (member === self ? home.opsFor(self) : client.home(member));
+  const homeOf = (member: string): HomeOps => (member === self ? home.opsFor(self) : client.home(member));
   const ended = (ref: GuestRef) => balance.ended(ref);
   const hosting = { ...hostingOf(deps), homeOf, ended, moved: guestMoves(deps.events, self, nameOf) };
   const guests = services.use(startGuests({ ...common, ...hosting, send: images.send }));
@@ -130,8 +106,9 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const unfit = () => (leaving ? LEAVING_REASON : deps.unfit());
   const loadAt = async (member: string) =>
     member === self ? ownLoad({ ...deps, unfit }, balance, self) : await client.load(member);
-  const home: Home = services.use(makeHome(deps, client, guard, { kernel, balance, loadAt }));
-  home.begin();
+  const { home, processes } = makeHome(deps, { client, guard, guests, kernel, balance, loadAt });
+  services.use(home).begin();
+  services.use(processes);
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
   services.use(new Deputies(clock, home, logFailure));
   services.use(listenForRelay(self));
@@ -147,12 +124,14 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   return {
     home,
     guests,
+    processes,
     loads: loadsOf(balance, loadAt, clock),
     timeAt: (member) => client.time(member),
     expel: () => (balance.keepClear(), expelGuests(self, guests, client)),
     async [Symbol.asyncDispose]() {
       leaving = true;
       balance.close();
+      processes[Symbol.dispose]();
       await Promise.race([expelGuests(self, guests, client).catch(logFailure), sleep(clock, LEAVE_TIMES.guests)]);
       const ending = home.endAll('its home left the cluster').catch(logFailure);
       await Promise.race([ending, sleep(clock, LEAVE_TIMES.ownJobs)]);
@@ -182,59 +161,8 @@ function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' |
   };
 }
 
-function makeHome(
-  deps: JobsDeps,
-  client: MemberClient,
-  guard: HostRequestGuard,
-  { loadAt, ...parts }: Pick<HomeDeps, 'kernel' | 'balance'> & { readonly loadAt: LoadAt },
-): Home {
-  const { overlay, clock, events, settings, members } = deps;
-  const self = overlay.self.overlay;
-  const journal = new JobFiles(path.join(deps.stateDirectory, 'jobs'), self);
-  const places = new Candidates({
-    members,
-    load: ({ overlay: member }) => loadAt(member),
-    jobs: () => home.jobs(),
-    now: () => clock.now(),
-  });
-  const recovered = journal.load(readFormerAddresses());
-  if (journal.lost.length > 0) events.publish('job.lost', lostText(journal.lost));
-  const home: Home = new Home(
-    {
-      self,
-      clock,
-      random: Math.random,
-      ...parts,
-      journal,
-      memory: memberFileOf(deps),
-      relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
-      host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
-      ping: async (member) => (member === self ? undefined : client.ping(member)),
-      members,
-      places: () => places.get(),
-      settings: () => settings.forHome(),
-      number: () => members().find((member) => member.self)?.number ?? 1,
-      newToken: () => randomBytes(16).toString('hex'),
-      event: (type, text, fields) => events.publish(type, text, fields),
-    },
-    recovered,
-  );
-  return home;
-}
-
-/** Names the jobs that were running at the last shutdown. Their deputies are gone and cannot report them. */
-function lostText(jobs: readonly Job[]): string {
-  const names = jobs.slice(0, MAX_LOST_SHOWN).map(({ spec }) => textOf(spec.argv.join(' ').slice(0, 60)));
-  const more = jobs.length > names.length ? ` and ${jobs.length - names.length} more` : '';
-  return `these jobs ended when this machine shut down: ${names.join(', ')}${more}`;
-}
-
 function hostsOf(home: Home): Set<string> {
   return new Set(home.away().map(({ host }) => host));
-}
-
-function memberFileOf({ log }: JobsDeps) {
-  return memberFile(path.join(PATHS.run, 'members.json'), log);
 }
 
 /** Returns a function that gives a home's time of silence. It is infinite once the home has left or rebooted. */

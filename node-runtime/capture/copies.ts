@@ -5,6 +5,7 @@ import type { CaptureOps, CapturedProgram } from '../home/core/capture.ts';
 import type { Guests } from '../host/guests.ts';
 import type { Job } from '../job/core/job.ts';
 import { PLUMPOS } from '../linux/native-program.ts';
+import { signalProcess } from '../linux/process-state.ts';
 import { readText } from '../linux/read-text.ts';
 import { readTask } from '../linux/task-facts.ts';
 import type { HomeKernel } from '../model/guest-ops.ts';
@@ -90,6 +91,10 @@ export class Copies implements CaptureOps {
     const copier = this.#copiers.get(job);
     this.#copiers.delete(job);
     await copier?.[Symbol.asyncDispose]();
+  }
+
+  async signal({ deputy }: Job, signal: number): Promise<void> {
+    signalProcess(deputy.pid, deputy.start, signal);
   }
 
   #attachStep({ id, generation, spec }: Job): Step {

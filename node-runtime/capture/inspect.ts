@@ -10,6 +10,7 @@ import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
 import { aboutDescendant, captureReasons } from './core/eligibility.ts';
 import { controlsTerminal, type TerminalState } from './core/job-request.ts';
 import { accessMode, OPEN, type ProcessId, type ProcessStat, type ProcessTree, writesThrough } from './core/process.ts';
+import type { Surroundings } from './core/surroundings.ts';
 import { findOutsiders } from './linux/outsiders.ts';
 import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
 import { readConfinement, readDescendants, readProcess } from './linux/read-process.ts';
@@ -38,6 +39,7 @@ export interface InspectOptions {
   readonly copier?: number;
 }
 
+const CAN_CAPTURE = process.arch === 'x64';
 /** The limit of native/capture/freeze.c. */
 const MAX_PROCESSES = 256;
 const MAX_REASONS = 32;
@@ -45,6 +47,7 @@ const MAX_REASON_LENGTH = 500;
 
 /** @throws PlumpError PLUMP_REFUSED if the process has exited */
 export async function inspect(process: OwnedProcess, options: InspectOptions): Promise<Inspection> {
+  if (!CAN_CAPTURE) return { reasons: ['only x86-64 members can capture processes'] };
   const stats = readDescendants(stillThere(process), MAX_PROCESSES);
   const confined = treeConfinement(stats, process.uid, options.copier);
   const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, options);
@@ -86,11 +89,17 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   ]);
   const processes = states.map((state, index) => ({ ...state, descriptors: descriptors[index] ?? [] }));
   const tree = processes as unknown as ProcessTree;
+  // The remaining checks read every process or start a program, and most processes have a reason by now.
+  const early = judge(tree, { unexported, outsiders: new Map(), denied: new Set() });
+  if ('reasons' in early) return early;
   const [outsiders, denied] = await Promise.all([
     findOutsiders(tree, !isQuick),
     isQuick ? new Set<string>() : findDenied(tree, unexported),
   ]);
-  const around = { unexported, outsiders, denied };
+  return judge(tree, { unexported, outsiders, denied });
+}
+
+function judge(tree: ProcessTree, around: Surroundings): Inspection {
   const plan = planDescriptors(tree, around);
   const onTerminal = plan.forwarded.find(({ as }) => as === 'tty')?.descriptor;
   const terminal = onTerminal && readTerminal(onTerminal);

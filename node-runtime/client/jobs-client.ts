@@ -13,11 +13,16 @@ import type {
   SweepReport,
   WhyView,
 } from '../model/job.ts';
+import { type AutoView, decodeAutoView, decodeProcessView, type ProcessView } from '../model/process.ts';
 
 /** The operations on jobs. All of them go through this machine's agent. */
 export interface JobsClient {
   list(): Promise<readonly JobView[]>;
   queue(): Promise<QueueView>;
+  /** The caller's processes that are not jobs. */
+  processes(): Promise<readonly ProcessView[]>;
+  /** Returns the caller's `plumpos auto` switch, after changing it if `on` is given. */
+  auto(on?: boolean): Promise<AutoView>;
   guests(): Promise<readonly HostedView[]>;
   places(): Promise<readonly PlaceView[]>;
   why(pid: number): Promise<WhyView>;
@@ -115,6 +120,9 @@ export function jobsClient(request: SendRequest): JobsClient {
   return {
     list: async () => list(decodeJob)(await request('GET', '/v1/jobs'), 'jobs'),
     queue: async () => decodeQueue(await request('GET', '/v1/queue'), 'the queue'),
+    processes: async () => list(decodeProcessView)(await request('GET', '/v1/processes'), 'processes'),
+    auto: async (on) =>
+      decodeAutoView(await (on === undefined ? request('GET', '/v1/auto') : post('/v1/auto', { on })), 'the switch'),
     guests: async () => list(decodeHosted)(await request('GET', '/v1/guests'), 'guests'),
     places: async () => list(decodePlace)(await request('GET', '/v1/places'), 'places'),
     why: async (pid) => decodeWhy(await post('/v1/jobs/why', { pid }), 'the reasons'),

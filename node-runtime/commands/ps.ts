@@ -4,6 +4,7 @@ import { EXIT, messageOf } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { HostedView, JobView, QueueView, WhyView } from '../model/job.ts';
+import type { ProcessView } from '../model/process.ts';
 import { bytesText } from '../terminal/bytes.ts';
 import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
@@ -18,10 +19,12 @@ export const psVerb = defineVerb({
   group: 'Jobs',
   summary: 'list your jobs and their hosts (root sees all jobs)',
   details: `PID is the PID at home, which the program also sees as its own. NMIGS counts migrations. --why inspects each
-job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux and -ef are accepted and ignored.`,
+job now; docs/migration.md explains the reasons, and docs/capture.md those of ordinary processes. Arguments of ps(1)
+such as aux and -ef are accepted and ignored.`,
   rewrite: (args) => args.filter((arg) => !PS_LETTERS.test(arg)),
-  examples: ['plumpos ps', 'plumpos ps --why', 'plumpos ps --guests --json'],
+  examples: ['plumpos ps', 'plumpos ps --all --why', 'plumpos ps --guests --json'],
   options: {
+    all: { type: 'flag', help: 'also list your ordinary processes, with the state plain' },
     guests: { type: 'flag', help: 'list the guests on this member and their homes' },
     why: { type: 'flag', help: 'show why jobs cannot move' },
     json: { type: 'flag', help: 'print all fields as one JSON array' },
@@ -33,7 +36,8 @@ job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux 
       io.out(values.json ? `${JSON.stringify(guests)}\n` : guestsText(guests));
       return EXIT.done;
     }
-    const all = await jobs.list();
+    const plain = values.all ? (await jobs.processes()).filter(({ pid }) => pid !== process.pid) : [];
+    const all = [...(await jobs.list()), ...plain];
     if (!values.why) {
       io.out(values.json ? `${JSON.stringify(all)}\n` : jobsText(all));
       if (!values.json && io.terminal && all.some(({ state }) => state === 'queued'))
@@ -51,12 +55,12 @@ job now; docs/migration.md explains the reasons. Arguments of ps(1) such as aux 
 });
 
 /** Returns the table of jobs. `use` adds their current CPU percentage. */
-export function jobsText(jobs: readonly JobView[], { use = false } = {}): string {
+export function jobsText(jobs: readonly (JobView | ProcessView)[], { use = false } = {}): string {
   const rows = jobs.map((job) => [
     String(job.pid),
     job.host || '-',
     job.state,
-    ...(use ? [String(job.cpuPercent ?? '-')] : []),
+    ...(use ? [String(('cpuPercent' in job ? job.cpuPercent : undefined) ?? '-')] : []),
     cpuText(job.cpuMs),
     bytesText(job.memoryBytes),
     startText(job.started),
@@ -75,14 +79,15 @@ export function queueText({ length, running, jobs }: QueueView): string {
 
 /** A job with the reasons that it cannot move: its own (`why`) and those of each other member. */
 type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv'> & {
+  readonly notAutomatic?: string;
   readonly why: readonly string[];
   readonly members: WhyView['members'];
 };
 
 /** Returns the table of `ps --why`, with one line per reason. */
 export function whyText(jobs: readonly ExplainedJob[]): string {
-  const rows = jobs.flatMap(({ pid, host, argv, why, members }) =>
-    linesOf({ reasons: why, members }).map((reason) => [
+  const rows = jobs.flatMap(({ pid, host, argv, why, members, notAutomatic }) =>
+    linesOf({ reasons: why, members }, notAutomatic).map((reason) => [
       String(pid),
       host,
       withoutControls(reason),
@@ -92,11 +97,12 @@ export function whyText(jobs: readonly ExplainedJob[]): string {
   return tableText([['PID', 'HOST', 'WHY', 'COMMAND'], ...rows]);
 }
 
-function linesOf({ reasons, members }: WhyView): readonly string[] {
+function linesOf({ reasons, members }: WhyView, notAutomatic: string | undefined): readonly string[] {
   if (reasons.length > 0) return reasons;
   const free = members.filter((member) => member.reasons.length === 0).map(({ name }) => name);
   const first = free.length > 0 ? `can move to ${free.join(', ')}` : 'cantmove: no other member can take it';
-  return [first, ...members.flatMap((member) => member.reasons)];
+  const manual = notAutomatic === undefined ? [] : [`does not move by itself: ${notAutomatic}`];
+  return [first, ...manual, ...members.flatMap((member) => member.reasons)];
 }
 
 function guestsText(guests: readonly HostedView[]): string {

@@ -8,10 +8,11 @@ import { pidOf } from './pid-word.ts';
 export const lockVerb = defineVerb({
   name: 'lock',
   group: 'Jobs',
-  summary: 'keep a job where it is: neither the balancer nor migrate moves it',
+  summary: 'keep a job or a process where it is: neither the balancer nor migrate moves it',
   words: 'PID',
   maxWords: 1,
-  details: "Like 'run --nomig', for a running job. /run/hpc/PID/lock does the same, like openMosix's /proc/PID/lock.",
+  details: `Like 'run --nomig', for a running job. The lock of an ordinary process also covers its descendants.
+/run/hpc/PID/lock does the same, like openMosix's /proc/PID/lock.`,
   examples: ['plumpos lock 4711'],
   options: {},
   run: ({ positionals: [pidArg] }) => lock(pidArg, true),
@@ -20,7 +21,7 @@ export const lockVerb = defineVerb({
 export const unlockVerb = defineVerb({
   name: 'unlock',
   group: 'Jobs',
-  summary: 'let a locked job be moved again',
+  summary: 'let a locked job or process be moved again',
   words: 'PID',
   maxWords: 1,
   examples: ['plumpos unlock 4711'],

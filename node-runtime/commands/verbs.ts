@@ -2,6 +2,7 @@
 import type { Verb } from '../base/verb.ts';
 import { admitVerb } from './admit.ts';
 import { allVerb } from './all.ts';
+import { autoVerb } from './auto.ts';
 import { batchVerb } from './batch.ts';
 import { completionVerb } from './completion.ts';
 import { consoleVerb } from './console.ts';
@@ -41,6 +42,7 @@ export const toolVerbs: readonly Verb[] = [
   psVerb,
   topVerb,
   migrateVerb,
+  autoVerb,
   killVerb,
   stopVerb,
   contVerb,

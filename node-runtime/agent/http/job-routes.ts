@@ -1,4 +1,4 @@
-// The routes of the local HTTP API for jobs, guests and `plumpos ctl`.
+// The routes of the local HTTP API for jobs, ordinary processes, guests and `plumpos ctl`.
 import { boolean, choice, integer, type Decoder, list, object, optional, text } from '../../base/decoder.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { JOB_HINTS } from '../../model/job.ts';
@@ -15,6 +15,7 @@ const decodeSteer = object({
   mask: optional(object({ only: nodes, not: nodes })),
   hints: optional(list(choice(...JOB_HINTS), 8)),
 });
+const decodeSwitch = object({ on: boolean });
 const decodeNice = object({ pid, nice: integer(-20, 19) });
 
 /** The caller's uid decides which jobs it may see and control. */
@@ -85,6 +86,26 @@ export const JOB_ROUTES: readonly Route[] = [
       await api.jobs.forget(requireUid(uid), decodeBody(decodePid, body).pid);
       return { json: {} };
     },
+  },
+  {
+    method: 'GET',
+    path: '/v1/processes',
+    run: async (api, { uid }) => ({ json: await api.jobs.processes().list(requireUid(uid)) }),
+  },
+  {
+    method: 'POST',
+    path: '/v1/processes/capture',
+    run: async (api, { uid, body }) => ({
+      json: await api.jobs.capture(requireUid(uid), decodeBody(decodePid, body).pid),
+    }),
+  },
+  { method: 'GET', path: '/v1/auto', run: (api, { uid }) => ({ json: api.jobs.processes().auto(requireUid(uid)) }) },
+  {
+    method: 'POST',
+    path: '/v1/auto',
+    run: (api, { uid, body }) => ({
+      json: api.jobs.processes().auto(requireUid(uid), decodeBody(decodeSwitch, body).on),
+    }),
   },
   { method: 'GET', path: '/v1/ctl', run: (api) => ({ json: api.jobs.settings() }) },
   { method: 'POST', path: '/v1/ctl', mutates: true, run: (api, { body }) => ({ json: api.jobs.change(body) }) },

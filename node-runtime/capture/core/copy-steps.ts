@@ -26,9 +26,10 @@ export function copySteps(tree: ProcessTree, plan: DescriptorPlan): Step[] {
     ...tree.flatMap((process) => [
       ...memorySteps(process),
       ...descriptors.place(process),
-      ...settingSteps(process),
+      ...settingSteps(process, tree[0]),
       step(`restoring the threads of process ${process.pid}`, 'state', process.pid, process.handledSignals),
     ]),
+    ...plan.forwarded.map(({ descriptor }) => step('preparing the deputy', 'keep', descriptor.fd)),
   ];
 }
 
@@ -75,12 +76,13 @@ function mappingSteps(pid: number, mapping: Mapping): Step[] {
   ];
 }
 
-function settingSteps({ pid, cwd, umask, limits }: ProcessFacts): Step[] {
+/** The job was started with the limits of the first process, and a copy cannot raise them. */
+function settingSteps({ pid, cwd, umask, limits }: ProcessFacts, first: ProcessFacts): Step[] {
   const call = callsOf(pid, `restoring the directory and limits of process ${pid}`);
   return [
     call('chdir', cwd),
     call('umask', umask),
-    ...jobLimits([], limits).map(({ resource, soft, hard }) =>
+    ...jobLimits(limits, first.limits).map(({ resource, soft, hard }) =>
       call('setrlimit', resource, littleEndian(8, BigInt(soft), BigInt(hard))),
     ),
   ];

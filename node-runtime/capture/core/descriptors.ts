@@ -1,4 +1,5 @@
 // Decides what each descriptor of a captured process becomes in the job.
+import { MAX_EXTRAS } from '../../model/job-spec.ts';
 import { fieldOf } from './confinement.ts';
 import { accessMode, type Descriptor, OPEN, type ProcessTree } from './process.ts';
 import { JOB_DEVICES, pathReason, type Surroundings } from './surroundings.ts';
@@ -23,10 +24,12 @@ export interface DescriptorPlan {
 const STDERR = 2;
 
 export function planDescriptors(tree: ProcessTree, around: Surroundings): DescriptorPlan {
-  const forwarded = tree[0].descriptors.flatMap((descriptor) => {
-    const as = descriptor.fd <= STDERR ? stdioForwarding(descriptor, tree, around) : undefined;
-    return as === undefined ? [] : [{ descriptor, as }];
-  });
+  const forwarded: Forwarded[] = [];
+  for (const descriptor of tree[0].descriptors) {
+    const isExtra = () => forwarded.length < MAX_EXTRAS && needsForwarding(descriptor, forwarded, tree, around);
+    const as = descriptor.fd <= STDERR ? stdioForwarding(descriptor, tree, around) : isExtra() ? 'pipe' : undefined;
+    if (as !== undefined) forwarded.push({ descriptor, as });
+  }
   const origins = new Map<Descriptor, Origin>();
   const refused = new Map<Descriptor, string>();
   for (const descriptor of tree.flatMap(({ descriptors }) => descriptors)) {
@@ -50,6 +53,21 @@ function stdioForwarding(descriptor: Descriptor, tree: ProcessTree, around: Surr
   const isShared = fd > 0 && ((flags & OPEN.append) !== 0 || around.outsiders.has(description));
   const canReopen = kind === 'file' && !/^\/(proc|sys)\//.test(target) && !pathReason(target, tree, around);
   return canReopen && !isShared ? 'file' : 'pipe';
+}
+
+/** Whether a descriptor above stderr leads one way to processes outside, as after `3>log` or `<(command)`. */
+function needsForwarding(
+  descriptor: Descriptor,
+  earlier: readonly Forwarded[],
+  tree: ProcessTree,
+  { outsiders }: Surroundings,
+): boolean {
+  const { kind, target, description, flags } = descriptor;
+  const mode = accessMode(descriptor);
+  if (mode === OPEN.readWrite || (flags & OPEN.path) !== 0 || forwardedTwin(descriptor, earlier) !== undefined)
+    return false;
+  if (kind === 'pipe') return outsiders.has(target) && !hasBothEnds(descriptor, tree);
+  return kind === 'fifo' || (kind === 'file' && mode === OPEN.write && outsiders.has(description));
 }
 
 /** Whether the tree both reads and writes this unnamed pipe. */

@@ -1,6 +1,6 @@
 // Describes a process to be captured as its deputy would, and tells the later deputy what it needs to know.
 import type { Forwarded } from './descriptors.ts';
-import type { ProcessFacts } from './process.ts';
+import { accessMode, OPEN, type ProcessFacts } from './process.ts';
 
 /** A terminal's size and its struct termios. */
 export interface TerminalState {
@@ -28,10 +28,14 @@ export function requestRecords(
 ): string[] {
   return [
     'verb=run',
-    'home=',
+    'home=1',
+    'now=1',
     `umask=${process.umask.toString(8)}`,
     `nice=${process.nice}`,
     ...[0, 1, 2].map((fd) => `fd=${fd}:${stdioText(forwarded.find(({ descriptor }) => descriptor.fd === fd))}`),
+    ...forwarded.flatMap(({ descriptor }) =>
+      descriptor.fd > 2 ? `extra=${descriptor.fd}:${accessMode(descriptor) === OPEN.read ? 'in' : 'out'}` : [],
+    ),
     ...(terminal === undefined ? [] : [`tty=${terminalText(process, terminal)}`]),
     ...PLACEHOLDER.map((argument) => `arg=${argument}`),
   ];

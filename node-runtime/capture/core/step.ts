@@ -20,11 +20,11 @@ function encode(argument: Argument): string {
 
 /** The numbers of system calls on x86-64. */
 const SYSTEM_CALLS = {
+  write: 1,
   open: 2,
   close: 3,
   lseek: 8,
   mmap: 9,
-  write: 1,
   madvise: 28,
   dup2: 33,
   fcntl: 72,

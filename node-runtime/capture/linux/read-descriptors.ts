@@ -10,7 +10,8 @@ import { fieldOf } from '../core/confinement.ts';
 import type { TerminalState } from '../core/job-request.ts';
 import type { Descriptor, DescriptorKind, ProcessStat } from '../core/process.ts';
 
-const SYSTEM_CALL = { ioctl: 16, kcmp: 312, pidfdOpen: 434, pidfdGetfd: 438 } as const;
+/** The numbers on x86-64. */
+const SYSTEM_CALL = { kcmp: 312, pidfdOpen: 434, pidfdGetfd: 438 } as const;
 const KCMP_FILE = 0;
 const TCGETS = 0x5401;
 const TIOCGWINSZ = 0x5413;
@@ -18,22 +19,13 @@ const TIOCGWINSZ = 0x5413;
 const TERMIOS_BYTES = 60;
 const TERMINAL_NAME = /^\/dev\/(pts\/\d+|tty\w+|console)$/;
 
-/** The C functions are bound on first use, because members that cannot capture have other system call numbers. */
-const bind = () => ({
-  numbers: dlopen(null, { syscall: { arguments: ['i64', 'i64', 'i64', 'i64', 'i64', 'i64'], return: 'i32' } })
-    .functions,
-  buffer: dlopen(null, { syscall: { arguments: ['i64', 'i64', 'i64', 'pointer'], return: 'i32' } }).functions,
+const { functions: libc } = dlopen(null, {
+  syscall: { arguments: ['i64', 'i64', 'i64', 'i64', 'i64', 'i64'], return: 'i32' },
+  ioctl: { arguments: ['i32', 'u32', 'pointer'], return: 'i32' },
 });
-let libc: ReturnType<typeof bind> | undefined;
 
 function systemCall(number: number, a: number, b = 0, c = 0, d = 0, e = 0): number {
-  libc ??= bind();
-  return libc.numbers.syscall(BigInt(number), BigInt(a), BigInt(b), BigInt(c), BigInt(d), BigInt(e));
-}
-
-function ioctl(fd: number, request: number, result: Uint8Array): boolean {
-  libc ??= bind();
-  return libc.buffer.syscall(BigInt(SYSTEM_CALL.ioctl), BigInt(fd), BigInt(request), result) === 0;
+  return libc.syscall(BigInt(number), BigInt(a), BigInt(b), BigInt(c), BigInt(d), BigInt(e));
 }
 
 /** A descriptor of some process. */
@@ -104,7 +96,7 @@ export function readTerminal({ pid, fd }: Held): TerminalState | undefined {
   const process = systemCall(SYSTEM_CALL.pidfdOpen, pid);
   const own = process < 0 ? -1 : systemCall(SYSTEM_CALL.pidfdGetfd, process, fd);
   const [termios, size] = [Buffer.alloc(TERMIOS_BYTES), Buffer.alloc(8)];
-  const isTerminal = own >= 0 && ioctl(own, TCGETS, termios) && ioctl(own, TIOCGWINSZ, size);
+  const isTerminal = own >= 0 && libc.ioctl(own, TCGETS, termios) === 0 && libc.ioctl(own, TIOCGWINSZ, size) === 0;
   for (const opened of [process, own]) if (opened >= 0) closeSync(opened);
   return isTerminal ? { rows: size.readUInt16LE(0), columns: size.readUInt16LE(2), termios } : undefined;
 }

@@ -24,6 +24,8 @@ export interface CaptureOps {
   handOver(job: Job): Promise<void>;
   /** Kills the copy and resumes the process, unless it has been handed over. */
   release(job: Job): Promise<void>;
+  /** Sends a signal to the process. */
+  signal(job: Job, signal: number): Promise<void>;
 }
 
 /**
@@ -42,12 +44,19 @@ export async function captureInto(home: HomeContext, job: Job): Promise<undefine
     }
     home.event('job.captured', `process ${job.deputy.pid} became a job`, { pid: job.deputy.pid, id: job.id });
   } catch (error) {
-    // No text, because nothing was lost and no deputy would print it.
-    home.withoutDeputy.add(job);
-    await endJob(home, job, { status: FAILURE_STATUS, text: '' });
+    await abandon(home, job, captures);
     const code = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
     throw new PlumpError(code, `cannot capture process ${job.deputy.pid}: ${messageOf(error)}`, { cause: error });
   }
+}
+
+/** Ends the job without a text, because nothing was lost. The process gets the signals that were held for the job. */
+async function abandon(home: HomeContext, job: Job, captures: CaptureOps): Promise<void> {
+  job.capture = 'open';
+  home.withoutDeputy.add(job);
+  await endJob(home, job, { status: FAILURE_STATUS, text: '' });
+  for (const { signal } of job.signals) await captures.signal(job, signal);
+  await home.relay.remove(job);
 }
 
 /** The process keeps running while its job starts, and is frozen only for the copy. */

@@ -14,6 +14,18 @@
 #include "process.h"
 #include "state.h"
 
+enum { MAX_KEPT = 128 };
+
+static uint64_t kept[MAX_KEPT];
+static size_t kept_count;
+
+void hand_over_keep(int fd)
+{
+	if (kept_count == MAX_KEPT)
+		fail("too many descriptors", EMFILE);
+	kept[kept_count++] = (uint64_t)fd;
+}
+
 /* Fails while the originals are still whole if a copy has been killed, for example for lack of memory. */
 static void check_copies(void)
 {
@@ -57,17 +69,17 @@ static void end_descendant(struct process *process)
 
 static void become_deputy(struct task *task, const char *deputy, char *const *args, const char *variable)
 {
-	long flags[3];
+	long flags[MAX_KEPT];
 	scratch_map(task, 0);
-	for (uint64_t fd = 0; fd < 3; fd++)
-		if ((flags[fd] = task_call(task, SYS_fcntl, fd, F_GETFD)) > 0)
-			task_call(task, SYS_fcntl, fd, F_SETFD, 0);
+	for (size_t i = 0; i < kept_count; i++)
+		if ((flags[i] = task_call(task, SYS_fcntl, kept[i], F_GETFD)) > 0)
+			task_call(task, SYS_fcntl, kept[i], F_SETFD, 0);
 	long result = task_exec(task, deputy, args, variable);
 	if (result == 0)
 		return;
-	for (uint64_t fd = 0; fd < 3; fd++)
-		if (flags[fd] > 0)
-			task_call(task, SYS_fcntl, fd, F_SETFD, (uint64_t)flags[fd]);
+	for (size_t i = 0; i < kept_count; i++)
+		if (flags[i] > 0)
+			task_call(task, SYS_fcntl, kept[i], F_SETFD, (uint64_t)flags[i]);
 	scratch_unmap(task);
 	fail(deputy, (int)-result);
 }

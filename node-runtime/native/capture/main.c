@@ -7,6 +7,7 @@
  * - call PID NUMBER ARGUMENT…: makes the copy execute a system call. Bytes are passed by their address.
  * - fork PID CHILD, exec PID =PATH SPARE, pages PID START END ANONYMOUS, pipe PID FROM TO, state PID HANDLED: see process.h.
  * - report: prints `ok PID:HOSTPID…`, with the host's pid of each copy.
+ * - keep FD: makes this descriptor of the first process survive its exec of the deputy.
  * - prepare =JOURNAL =MARK =DEPUTY =VARIABLE =NAME =ARGUMENT…: stores what `commit` needs.
  * - commit: hands over, prints `ok` and exits.
  * - abort: exits, so that the originals resume.
@@ -145,6 +146,8 @@ static void run(char *line)
 		attach_placeholder((pid_t)words[0].number, words[1].number, (uid_t)words[2].number);
 	else if (strcmp(command, "report") == 0)
 		report();
+	else if (strcmp(command, "keep") == 0)
+		hand_over_keep((int)words[0].number);
 	else if (strcmp(command, "prepare") == 0)
 		prepare(words);
 	else if (strcmp(command, "commit") == 0)

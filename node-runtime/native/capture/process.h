@@ -37,6 +37,9 @@ void state_copy_pipe(struct process *process, int from, int to);
 /* state.c: copies the threads and the kernel's remaining state. Bit n-1 of `handled` is set if signal n has an action. */
 void state_copy(struct process *process, uint64_t handled);
 
+/* hand-over.c: notes a descriptor of the first original that the deputy needs. */
+void hand_over_keep(int fd);
+
 /* hand-over.c: turns the first original into the deputy, kills the others and lets the copies run. */
 void hand_over(const char *deputy, char *const *args, const char *variable, const char *name);
 

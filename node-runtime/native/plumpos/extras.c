@@ -219,6 +219,15 @@ int extras_describe(const struct local *local, int is_sent_away, struct text *re
 	return 0;
 }
 
+int extras_add(int fd)
+{
+	if (extra_count == MAX_EXTRAS)
+		return -1;
+	enum role role = (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? ROLE_INPUT : ROLE_OUTPUT;
+	extras[extra_count++] = (struct extra){ .fd = fd, .role = role, .pair = -1 };
+	return 0;
+}
+
 void extras_open(void)
 {
 	for (struct extra *extra = extras; extra < extras + extra_count; extra++) {

@@ -12,6 +12,9 @@
  */
 int extras_describe(const struct local *local, int is_sent_away, struct text *request);
 
+/* Forwards a descriptor of a captured process, which the agent has described. Returns -1 if there are too many. */
+int extras_add(int fd);
+
 /* Adds the channels of the descriptors, and closes our copies of those that need none. */
 void extras_open(void);
 

@@ -20,6 +20,7 @@
 #include "../common/records.h"
 #include "../common/stream.h"
 #include "clues.h"
+#include "captured.h"
 #include "deputy.h"
 #include "extras.h"
 #include "files.h"
@@ -226,6 +227,22 @@ static int run_deputy(char *options, char **program)
 	return exit_like_job(status, &local);
 }
 
+/* A captured process starts here, with its job already running. */
+static int run_captured(const char *description)
+{
+	struct job job = { .pumped = 0 };
+	struct local local;
+	int status;
+	if (captured_adopt(description, &job, &local) < 0) {
+		fprintf(stderr, "plumpos: " CAPTURED_VARIABLE " is invalid; only the agent sets it\n");
+		return 125;
+	}
+	if (!deputy(&job, &local, &status))
+		return status;
+	ask_ended(&job, status, 0);
+	return exit_like_job(status, &local);
+}
+
 /*
  * Forks the daemon for --detach, because its pid is the one to print. Returns only in the daemon. The parent exits with
  * `default_status` if the daemon reports none.
@@ -320,6 +337,8 @@ int main(int argc, char **argv)
 	char *options = take_options();
 	const char *name = strrchr(argv[0], '/');
 	name = name == NULL ? argv[0] : name + 1;
+	if (getenv(CAPTURED_VARIABLE) != NULL)
+		return run_captured(getenv(CAPTURED_VARIABLE));
 	if (options != NULL && argc > 0)
 		return run_deputy(options, argv);
 	if (options_is_ours(name) && strcmp(name, "sh") != 0 && strcmp(name, "run") != 0)

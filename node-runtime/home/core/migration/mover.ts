@@ -20,8 +20,11 @@ const POLL_INTERVAL_MS = 100;
 /** The suffix of the `job.moved` event for each of the balancer's reasons. */
 const REASON_SUFFIX = { load: ' for load', memory: ' for memory', leave: ' for leaving' } as const;
 
+/** Why the balancer wants a migration. It has reserved no capacity for a process that it has just captured. */
+type Automatic = Pick<OffloadRequest, 'why'> & Partial<Pick<OffloadRequest, 'room'>>;
+
 /** The target of a migration. `given` is the balancer's request if the migration is automatic. */
-export type Destination = 'best' | { readonly member: string; readonly given?: OffloadRequest };
+export type Destination = 'best' | { readonly member: string; readonly given?: Automatic };
 
 export class Mover {
   readonly #home: HomeContext;
@@ -79,7 +82,7 @@ export class Mover {
       const targets = await this.#targets(job, to);
       if (to === 'best' || to.given === undefined) return await this.#tryTargets(job, targets);
       // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
-      if (this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull()))
+      if (to.given.room !== undefined && this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull()))
         throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
       return await this.#tryTargets(job, targets, to.given);
     } finally {
@@ -196,7 +199,7 @@ export class Mover {
     return [candidate];
   }
 
-  async #tryTargets(job: Job, targets: readonly Candidate[], given?: OffloadRequest): Promise<MoveReport> {
+  async #tryTargets(job: Job, targets: readonly Candidate[], given?: Automatic): Promise<MoveReport> {
     const errors: unknown[] = [];
     for (const target of targets) {
       try {
@@ -213,7 +216,7 @@ export class Mover {
   }
 
   /** Takes a migration slot for both members and migrates. Slots are taken in sorted order to prevent deadlock. */
-  async #moveWithSlots(job: Job, to: string, given?: OffloadRequest): Promise<MoveReport> {
+  async #moveWithSlots(job: Job, to: string, given?: Automatic): Promise<MoveReport> {
     const semaphores = this.#slotsFor(job.host, to);
     const entered: FairSemaphore[] = [];
     try {

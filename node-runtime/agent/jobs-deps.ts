@@ -1,0 +1,25 @@
+// The dependencies of a member's job services.
+import type { StartBalanceDeps } from '../balance/start-balance.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Log } from '../base/log.ts';
+import type { MigrationSupport } from '../criu/migration-support.ts';
+import type { EventRing } from '../events/events.ts';
+import type { NodeView } from '../model/member.ts';
+import type { Overlay } from '../overlay/overlay.ts';
+import type { SettingsFile } from '../settings/job-settings.ts';
+
+/** What a member needs to be a home and a host. */
+export interface JobsDeps {
+  readonly overlay: Overlay;
+  members(): readonly NodeView[];
+  readonly settings: SettingsFile;
+  /** The directory for persistent state. It is on a disk if the member has one. */
+  readonly stateDirectory: string;
+  readonly speed: StartBalanceDeps['speed'];
+  /** Returns the reason why this member cannot accept guests now, regardless of its settings, or undefined. */
+  unfit(): string | undefined;
+  readonly migration: Pick<MigrationSupport, 'status' | 'program'>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly events: EventRing;
+}

@@ -1,0 +1,87 @@
+// Creates this member's home from the journal, together with the service that captures ordinary processes for it.
+import { randomBytes } from 'node:crypto';
+import os from 'node:os';
+import path from 'node:path';
+import type { MemberBalance } from '../balance/member-balance.ts';
+import { textOf } from '../base/byte-text.ts';
+import { Copies, type CopiesDeps } from '../capture/copies.ts';
+import { Processes } from '../capture/processes.ts';
+import { PassableMounts } from '../exports/passable-mounts.ts';
+import { Candidates } from '../home/candidates.ts';
+import { Home } from '../home/core/home.ts';
+import { JobFiles, readFormerAddresses } from '../home/journal.ts';
+import { memberFile } from '../home/member-file.ts';
+import { RelayFiles } from '../home/relay-files.ts';
+import type { HostRequestGuard } from '../host/core/host-request-guard.ts';
+import type { Job } from '../job/core/job.ts';
+import type { HomeKernel } from '../model/guest-ops.ts';
+import type { MemberLoad } from '../model/guest.ts';
+import { PATHS } from '../model/paths.ts';
+import { withFaults } from '../rpc/faults.ts';
+import type { MemberClient } from '../rpc/member-client.ts';
+import type { JobsDeps } from './jobs-deps.ts';
+
+/** The services that a home works with. */
+export interface HomeParts extends Pick<CopiesDeps, 'guests'> {
+  readonly client: MemberClient;
+  readonly guard: HostRequestGuard;
+  readonly kernel: HomeKernel;
+  readonly balance: MemberBalance;
+  /** Asks the member with this overlay address for its load. */
+  loadAt(member: string): Promise<MemberLoad>;
+}
+
+const MAX_LOST_SHOWN = 5;
+
+/** The caller disposes of both. */
+export function makeHome(deps: JobsDeps, parts: HomeParts): { readonly home: Home; readonly processes: Processes } {
+  const { client, guard, guests, kernel, balance, loadAt } = parts;
+  const { overlay, clock, events, settings, members } = deps;
+  const self = overlay.self.overlay;
+  const journal = new JobFiles(path.join(deps.stateDirectory, 'jobs'), self);
+  const places = new Candidates({
+    members,
+    load: ({ overlay: member }) => loadAt(member),
+    jobs: () => home.jobs(),
+    now: () => clock.now(),
+  });
+  const copies = new Copies({ guests, kernel, clock, journalFile: (id) => journal.fileOf(id) });
+  const recovered = journal.load(readFormerAddresses());
+  if (journal.lost.length > 0) events.publish('job.lost', lostText(journal.lost));
+  const home: Home = new Home(
+    {
+      self,
+      clock,
+      random: Math.random,
+      kernel,
+      balance,
+      captures: withFaults('home', copies),
+      journal,
+      memory: memberFileOf(deps),
+      relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
+      host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
+      ping: async (member) => (member === self ? undefined : client.ping(member)),
+      members,
+      places: () => places.get(),
+      settings: () => settings.forHome(),
+      number: () => members().find((member) => member.self)?.number ?? 1,
+      newToken: () => randomBytes(16).toString('hex'),
+      event: (type, text, fields) => events.publish(type, text, fields),
+    },
+    recovered,
+  );
+  const fixed = { home, kernel, passable: new PassableMounts(clock) };
+  const run = () => ({ ...fixed, settings: settings.forHome(), members: members(), hostName: os.hostname() });
+  return { home, processes: new Processes({ ...deps, balance, copies, run, places: () => places.get() }) };
+}
+
+/** Names the jobs that were running at the last shutdown. Their deputies are gone and cannot report them. */
+function lostText(jobs: readonly Job[]): string {
+  const names = jobs.slice(0, MAX_LOST_SHOWN).map(({ spec }) => textOf(spec.argv.join(' ').slice(0, 60)));
+  const more = jobs.length > names.length ? ` and ${jobs.length - names.length} more` : '';
+  return `these jobs ended when this machine shut down: ${names.join(', ')}${more}`;
+}
+
+export function memberFileOf({ log }: JobsDeps) {
+  return memberFile(path.join(PATHS.run, 'members.json'), log);
+}

@@ -1,0 +1,52 @@
+// Decides which ordinary processes the balancer may capture, and where one would run faster.
+import { BALANCE } from '../../balance/core/settings.ts';
+import { betterOff, type CpuDemand, slowness } from '../../balance/core/slowness.ts';
+
+/** What identifies a kind of program. */
+export interface ProgramTraits {
+  /** The base name of its executable. */
+  readonly executable: string;
+  readonly environment: readonly string[];
+  /** The base names of the files that it has mapped. */
+  readonly libraries: readonly string[];
+  readonly isService: boolean;
+}
+
+const SHELL = /^(r?bash|a?sh|dash|zsh|m?ksh|t?csh|fish|yash|nu|elvish|xonsh|pwsh|tmux|screen)([-.\d].*)?$/;
+const EDITOR = /^([gn]?vim?|view|emacs|nano|pico|joe|jed|mg|ne|ed|micro|hx|helix|kak|mcedit|mc)([-.\d].*)?$/;
+/** Toolkits rather than libX11, which many batch programs link without opening a window. */
+const DESKTOP_LIBRARY = /^lib(gtk-|Qt\dWidgets|Qt\dQuick)/;
+/** The environment's form of `plumpos run --nomig`. */
+export const NOMIG_VARIABLE = 'PLUMPOS_NOMIG';
+
+/** Returns the reason why this program is never captured automatically, or undefined. */
+export function autoExclusion({ executable, environment, libraries, isService }: ProgramTraits): string | undefined {
+  if (environment.some((entry) => entry === `${NOMIG_VARIABLE}=1` || entry === `${NOMIG_VARIABLE}=true`))
+    return `${NOMIG_VARIABLE} is set`;
+  if (SHELL.test(executable)) return 'it is a shell';
+  if (EDITOR.test(executable)) return 'it is an editor';
+  if (libraries.some((name) => DESKTOP_LIBRARY.test(name))) return 'it is a desktop program';
+  return isService ? 'it is a service' : undefined;
+}
+
+/** A member that accepts guests. */
+export interface Target extends CpuDemand {
+  readonly overlay: string;
+}
+
+/** The members on which a process of this weight (100 is one CPU) would run clearly faster, best first. */
+export function fasterTargets(here: CpuDemand, targets: readonly Target[], weight: number): Target[] {
+  const slownessWith = ({ work, cpus, speed }: Target) => slowness(work + weight, cpus, speed);
+  return targets
+    .filter((target) => betterOff(here, target, weight, BALANCE))
+    .toSorted((a, b) => slownessWith(a) - slownessWith(b));
+}
+
+const MIN_BUSY_MS = 3000;
+/** A process tends to run as long again as it has run, so a larger one must have run longer to repay its migration. */
+const BYTES_PER_BUSY_MS = (32 * 2 ** 20) / 1000;
+
+/** Whether a process has been CPU-bound for long enough that its migration is likely to pay off. */
+export function hasRunLongEnough(busyMs: number, cpuMs: number, residentBytes: number): boolean {
+  return busyMs >= MIN_BUSY_MS && Math.max(busyMs, cpuMs) >= residentBytes / BYTES_PER_BUSY_MS;
+}

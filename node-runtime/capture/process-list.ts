@@ -1,0 +1,102 @@
+// Keeps the list of ordinary processes that /run/hpc shows, with the reasons why they cannot migrate.
+import type { Clock } from '../base/clock.ts';
+import type { OwnedProcess } from './inspect.ts';
+import { numbersIn, readAgain, readOwner, readStat } from './linux/read-stat.ts';
+
+/** An ordinary process with the result of its last inspection. */
+export interface ListedProcess extends OwnedProcess {
+  readonly cantmove: readonly string[];
+}
+
+export interface ProcessListDeps {
+  readonly clock: Clock;
+  /** Whether the process is neither a deputy nor a task of a job. */
+  isOrdinary(process: OwnedProcess): boolean;
+  reasonsOf(process: OwnedProcess): Promise<readonly string[]>;
+}
+
+interface Entry extends ListedProcess {
+  readonly inspectedMs: number;
+  /** Its CPU time at the inspection. A process that has not run since has not changed. */
+  readonly cpuMs: number;
+}
+
+const POLL_INTERVAL_MS = 1000;
+/** Debian's first uid for people. The processes of system accounts are listed only once somebody asks about them. */
+const FIRST_USER = 1000;
+const NOBODY = 65_534;
+const MAX_LISTED = 64;
+const INSPECTION_INTERVAL_MS = 60_000;
+
+/** A poll reads the names in /proc and inspects at most one process, so its cost hardly depends on their number. */
+export class ProcessList implements Disposable {
+  readonly #deps: ProcessListDeps;
+  /** The pids of the last poll. A pid is false until it has been seen twice, which leaves out short-lived processes. */
+  #seen = new Map<number, boolean>();
+  /** The processes that wait for their first inspection, oldest first. */
+  #waiting: OwnedProcess[] = [];
+  readonly #entries = new Map<number, Entry>();
+  #isInspecting = false;
+  #timer: Disposable;
+
+  constructor(deps: ProcessListDeps) {
+    this.#deps = deps;
+    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer[Symbol.dispose]();
+  }
+
+  all(): readonly ListedProcess[] {
+    return [...this.#entries.values()];
+  }
+
+  /** Stores the result of an inspection, and drops the process that was inspected longest ago if the list is full. */
+  record({ pid, start, uid }: OwnedProcess, cantmove: readonly string[]): void {
+    const cpuMs = readAgain({ pid, start })?.cpuMs;
+    this.#entries.delete(pid);
+    if (cpuMs === undefined) return;
+    this.#entries.set(pid, { pid, start, uid, cantmove, cpuMs, inspectedMs: this.#deps.clock.now() });
+    for (const oldest of this.#entries.keys()) if (this.#entries.size > MAX_LISTED) this.#entries.delete(oldest);
+  }
+
+  #poll(): void {
+    this.#timer = this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    const pids = numbersIn('/proc');
+    const added = pids.filter((pid) => this.#seen.get(pid) === false).flatMap(ofPerson);
+    this.#seen = new Map(pids.map((pid) => [pid, this.#seen.has(pid)]));
+    this.#waiting = [...this.#waiting, ...added].filter(({ pid }) => this.#seen.has(pid)).slice(-MAX_LISTED);
+    for (const pid of this.#entries.keys()) if (!this.#seen.has(pid)) this.#entries.delete(pid);
+    if (this.#isInspecting) return;
+    let next = this.#waiting.pop();
+    while (next !== undefined && !this.#deps.isOrdinary(next)) next = this.#waiting.pop();
+    next ??= this.#nextChanged();
+    if (next !== undefined) void this.#inspect(next);
+  }
+
+  /** Looks only at the entry that was inspected longest ago. */
+  #nextChanged(): OwnedProcess | undefined {
+    const [oldest] = this.#entries.values();
+    if (oldest === undefined || this.#deps.clock.now() - oldest.inspectedMs < INSPECTION_INTERVAL_MS) return undefined;
+    const hasRun = readAgain(oldest)?.cpuMs !== oldest.cpuMs;
+    this.record(oldest, oldest.cantmove);
+    return hasRun && this.#deps.isOrdinary(oldest) ? oldest : undefined;
+  }
+
+  async #inspect(process: OwnedProcess): Promise<void> {
+    this.#isInspecting = true;
+    try {
+      this.record(process, await this.#deps.reasonsOf(process));
+    } catch {
+      // The process has exited.
+    }
+    this.#isInspecting = false;
+  }
+}
+
+function ofPerson(pid: number): OwnedProcess[] {
+  const uid = readOwner(pid) ?? 0;
+  const stat = uid >= FIRST_USER && uid !== NOBODY ? readStat(pid) : undefined;
+  return stat === undefined ? [] : [{ pid, start: stat.start, uid }];
+}

@@ -1,0 +1,14 @@
+/* Sets up a deputy that a captured process has become by an injected exec (docs/capture.md). */
+#ifndef PLUMPOS_CAPTURED_H
+#define PLUMPOS_CAPTURED_H
+
+#include "ask.h"
+#include "local.h"
+
+/* Holds `ID TOKEN FD:KIND…` with ascending descriptors. The agent looks for this variable during recovery. */
+#define CAPTURED_VARIABLE "PLUMPOS_CAPTURED"
+
+/* Fills in the job and the descriptors as the agent has described them to the shim. Returns -1 if `text` is invalid. */
+int captured_adopt(const char *text, struct job *job, struct local *local);
+
+#endif
