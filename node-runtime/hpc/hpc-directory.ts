@@ -107,15 +107,15 @@ export class HpcDirectory implements Disposable {
     }
   }
 
-  #write({ path: name, text, owner }: HpcFile, fresh: boolean): void {
+  #write({ path: name, text, owner, isPrivate }: HpcFile, fresh: boolean): void {
     const at = `${this.#root}/${name}`;
     // Only root can write to a read-only file.
     if (!IS_ROOT && !fresh) chmodSync(at, 0o644);
     const fd = openSync(at, O_WRONLY | O_CREAT | O_NOFOLLOW, 0o600);
     try {
       if (fresh || !IS_ROOT) {
-        fchmodSync(fd, owner === undefined ? 0o444 : 0o644);
-        if (owner !== undefined && IS_ROOT) fchownSync(fd, owner, -1);
+        fchmodSync(fd, isPrivate === true ? 0o400 : owner === undefined ? 0o444 : 0o644);
+        if (IS_ROOT) fchownSync(fd, owner ?? 0, -1);
       }
       ftruncateSync(fd, writeSync(fd, text));
       this.#shown.set(name, { text, owner, writtenMs: fstatSync(fd).mtimeMs });

@@ -54,6 +54,7 @@ export class HpcFactsSource {
       version: VERSION,
       nodes: all,
       jobs: living.map((job) => this.#job(job, numbers)),
+      processes: jobs.processes.listed().filter(({ pid }) => !living.some(({ deputy }) => deputy.pid === pid)),
       guests: this.#guestsOf(jobs, all),
     };
   }

@@ -8,6 +8,8 @@ export interface HpcFile {
   readonly text: string;
   /** The UID that may write the file. Without it the file is read-only. */
   readonly owner?: number;
+  /** Only its owner and root can read it. */
+  readonly isPrivate?: boolean;
 }
 
 /** Returns the files of one directory, one for each value. */

@@ -2,8 +2,18 @@
 import { PlumpError } from '../../base/errors.ts';
 import { adminFiles, type AdminRequest, adminRequest, type HpcSettings } from './admin-files.ts';
 import { filesIn, type HpcFile } from './hpc-file.ts';
-import { decayFiles, decayRequest, type HpcJob, jobFiles, type JobRequest, jobRequest } from './job-files.ts';
+import {
+  decayFiles,
+  decayRequest,
+  type HpcJob,
+  type HpcProcess,
+  jobFiles,
+  type JobRequest,
+  jobRequest,
+  processFiles,
+} from './job-files.ts';
 import { nodeFiles } from './node-files.ts';
+import { NO_MASK } from '../../model/job-mask.ts';
 import type { NodeView } from '../../model/member.ts';
 
 /** A guest from another home. */
@@ -29,6 +39,8 @@ export interface HpcFacts {
   readonly version: string;
   readonly nodes: readonly NodeView[];
   readonly jobs: readonly HpcJob[];
+  /** Ordinary processes. None of them has the PID of a job. */
+  readonly processes?: readonly HpcProcess[];
   readonly guests: readonly HpcGuest[];
 }
 
@@ -39,15 +51,18 @@ const PAGE_BYTES = 4096;
 /** The maximum length of a value, except in `mignodes`, which takes long bit lists and lists of names. */
 const MAX_VALUE_LENGTH = 256;
 const TICK_MS = 10;
+/** What an ordinary process would show in the other files of a job. */
+const AT_HOME = { where: 0, goingTo: undefined, moves: 0, mask: NO_MASK, hints: [] };
 
 /** Returns every file below /run/hpc. */
-export function hpcFiles({ settings, speed, version, nodes, jobs, guests }: HpcFacts): HpcFile[] {
+export function hpcFiles({ settings, speed, version, nodes, jobs, processes = [], guests }: HpcFacts): HpcFile[] {
   const number = nodes.find(({ self }) => self)?.number ?? 0;
   return [
     ...adminFiles(settings, speed, number, version),
     ...decayFiles(),
     ...nodeFiles(nodes, settings.yard, settings),
     ...jobs.flatMap(jobFiles),
+    ...processes.flatMap(processFiles),
     ...guests.flatMap(guestFiles),
   ];
 }
@@ -56,7 +71,7 @@ export function hpcFiles({ settings, speed, version, nodes, jobs, guests }: HpcF
  * Parses a value that was written to a file.
  * @throws PlumpError PLUMP_USAGE if the value is invalid or the file is read-only
  */
-export function hpcRequest(path: string, value: string, { jobs, nodes }: HpcFacts): HpcRequest {
+export function hpcRequest(path: string, value: string, { jobs, processes = [], nodes }: HpcFacts): HpcRequest {
   const [directory = '', name = ''] = path.split('/');
   if (value.length > MAX_VALUE_LENGTH && name !== 'mignodes')
     throw new PlumpError('PLUMP_USAGE', `the value is longer than ${MAX_VALUE_LENGTH} characters`);
@@ -65,7 +80,9 @@ export function hpcRequest(path: string, value: string, { jobs, nodes }: HpcFact
     const request = decayRequest(name, value, jobs);
     return { ...request, uid: 0 };
   }
-  const job = jobs.find(({ pid }) => `${pid}` === directory);
+  const isNamed = ({ pid }: HpcProcess) => `${pid}` === directory;
+  const plain = processes.find(isNamed);
+  const job = jobs.find(isNamed) ?? (plain && { ...plain, ...AT_HOME });
   if (job === undefined) throw new PlumpError('PLUMP_USAGE', `${path} is read-only`);
   return { ...jobRequest(name, value, job, nodes), pid: job.pid, uid: job.uid };
 }

@@ -1,4 +1,4 @@
-// The files in /run/hpc/PID and /run/hpc/decay, which show and control the jobs of this home.
+// The files in /run/hpc/PID and /run/hpc/decay, which show and control the jobs and processes of this home.
 import { PlumpError } from '../../base/errors.ts';
 import { findNode } from '../../model/find-node.ts';
 import type { JobHint } from '../../model/job.ts';
@@ -21,6 +21,9 @@ export interface HpcJob {
   readonly hints: readonly JobHint[];
   readonly cantmove: readonly string[];
 }
+
+/** An ordinary process, as its files show it. */
+export type HpcProcess = Pick<HpcJob, 'pid' | 'uid' | 'locked' | 'cantmove'>;
 
 /** The action that a write to a job's file requests. */
 export type JobRequest = { readonly goto: string } | { readonly steer: JobPolicyChange };
@@ -45,6 +48,15 @@ export function jobFiles(job: HpcJob): HpcFile[] {
   const masked = { migfilter: Number(mask.filter), migpolicy: Number(mask.allow), mignodes: bitsOf(mask.nodes) };
   const written = { lock: Number(locked), goto: goingTo, migrate: goingTo, decay: hints.join(' '), ...masked };
   return [...filesIn(`${pid}`, seen), ...filesIn(`${pid}`, written, uid)];
+}
+
+/** Returns the files of an ordinary process. Its `cantmove` is private, because /proc hides its files' names too. */
+export function processFiles({ pid, uid, locked, cantmove }: HpcProcess): HpcFile[] {
+  return [
+    ...filesIn(`${pid}`, { where: 0, nmigs: 0 }),
+    ...filesIn(`${pid}`, { cantmove: cantmove.join('\n') }, uid).map((file) => ({ ...file, isPrivate: true })),
+    ...filesIn(`${pid}`, { lock: Number(locked), goto: '', migrate: '' }, uid),
+  ];
 }
 
 /** Returns the files of decay/. A plain file cannot identify its writer as openMosix did, so root writes a PID. */
