@@ -13,11 +13,16 @@ Runs two equal awk loops three times: held on this member, left to the balancer,
 more CPUs runs one loop per CPU, plus one for each CPU that other members contribute. A last run starts --per-cpu loops
 for each CPU of the cluster. The speed-up is held ÷ balanced, and the ceiling is held ÷ by hand. The exit status is 1 if
 a loop prints a wrong result. The command takes about five times --seconds. docs/balance.md explains the output.`,
-  examples: ['plumpos prove', 'sudo plumpos prove --user alice --seconds 300', 'plumpos prove --seconds 30 --json'],
+  examples: [
+    'plumpos prove --plain',
+    'sudo plumpos prove --user alice --seconds 300',
+    'plumpos prove --seconds 30 --json',
+  ],
   options: {
     seconds: { type: 'integer', value: 'S', min: 1, default: 120, help: 'run time of one loop alone on a local CPU' },
     'per-cpu': { type: 'integer', value: 'K', min: 0, default: 1, help: 'loops per CPU in the last run; 0 skips it' },
     user: { type: 'string', value: 'NAME', help: 'run as this user (for root, whose own programs stay at home)' },
+    plain: { type: 'flag', help: "start the loops as the article did, without 'plumpos run'; needs 'auto on'" },
     json: { type: 'flag', help: 'print the figures as one JSON object' },
   },
   run: async ({ values, io }) => {
@@ -28,7 +33,7 @@ a loop prints a wrong result. The command takes about five times --seconds. docs
     const as = whoRuns(values.user, process.getuid?.() ?? 0, kind, 'plumpos prove --user NAME');
     const { prove } = await import('./prove/prove.ts');
     const report = await prove(
-      { agent, views: { nodes, places }, settings, as, io },
+      { agent, views: { nodes, places }, settings, as, io, isPlain: values.plain },
       values.seconds,
       values['per-cpu'],
     );

@@ -1,15 +1,17 @@
 // Runs `plumpos prove`: plans, calibrates, measures and builds the report.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import { PlumpError } from '../../base/errors.ts';
 import type { Io } from '../../base/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
+import { decodeAutoView } from '../../model/process.ts';
 import { asUser, type RunAs } from '../who-runs.ts';
 import { runExperiment } from './experiment.ts';
 import { loopCommand, loopResult, roundsFor } from './loop.ts';
 import { checkKnobs, type ClusterViews, planOf } from './plan.ts';
 import { type ProveReport, reportOf } from './report.ts';
-import { runLoops } from './run-loops.ts';
+import { type LoopStart, runLoops, wrapperOf } from './run-loops.ts';
 
 /** The home member's agent and state, and the user who runs the loops. */
 export interface ProveDeps {
@@ -17,6 +19,8 @@ export interface ProveDeps {
   readonly views: ClusterViews;
   readonly settings: Readonly<Record<string, unknown>>;
   readonly as: RunAs;
+  /** The loops are ordinary processes, which the balancer must capture. */
+  readonly isPlain: boolean;
   readonly io: Pick<Io, 'err' | 'signal'>;
 }
 
@@ -26,8 +30,9 @@ export interface ProveDeps {
  * @throws PlumpError PLUMP_REFUSED if jobs cannot migrate, PLUMP_TOOL if awk cannot be run.
  */
 export async function prove(deps: ProveDeps, seconds: number, perCpu: number): Promise<ProveReport> {
-  const { agent, as, io } = deps;
+  const { agent, as, io, isPlain } = deps;
   checkKnobs(deps.settings);
+  if (isPlain) await checkAuto(as);
   const plan = planOf(deps.views, perCpu);
   const all = [plan.home, ...plan.others].map(({ name, cpus, speed }) => `${name} (${cpus} CPU, speed ${speed})`);
   io.err(`home and members that take guests: ${all.join(', ')}`);
@@ -36,24 +41,37 @@ export async function prove(deps: ProveDeps, seconds: number, perCpu: number): P
   const loop = {
     agent,
     as,
+    home: plan.home.name,
     command: (name: string) => loopCommand(rounds, name),
     result: `${loopResult(rounds)}`,
     signal: io.signal,
   };
   let nth = 0;
-  const experiment = await runExperiment(plan, async (what, starts) => {
+  const measure = async (what: string, starts: readonly LoopStart[]) => {
     io.err(what);
     const run = await runLoops(`${process.pid}-${++nth}`, starts, loop);
     io.err(`  ${run.seconds.toFixed(1)} s, ${run.moves} moves`);
     return run;
-  });
-  return reportOf(plan, seconds, rounds, experiment);
+  };
+  return reportOf(plan, seconds, rounds, await runExperiment(plan, measure, isPlain));
+}
+
+/** Asks as the loops' user, because the switch is that user's own. @throws PlumpError PLUMP_REFUSED if it is off */
+async function checkAuto(as: RunAs): Promise<void> {
+  const { file, args, options } = asUser(as, ['plumpos', 'auto', 'status', '--json']);
+  const child = spawn(file, args, { ...options, cwd: '/', stdio: ['ignore', 'pipe', 'inherit'] });
+  const [answer, [status]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  if (status !== 0) throw new PlumpError('PLUMP_TOOL', "'plumpos auto status' failed for the user who runs the loops");
+  if (!decodeAutoView(JSON.parse(answer), 'the switch').on)
+    throw new PlumpError('PLUMP_REFUSED', 'ordinary processes of this user do not migrate', {
+      hint: 'plumpos auto on',
+    });
 }
 
 /** Runs a loop as a plain local process and returns its seconds. @throws PlumpError PLUMP_TOOL if it fails. */
 async function timed(rounds: number, as: RunAs, signal: AbortSignal): Promise<number> {
   signal.throwIfAborted();
-  const { file, args, options } = asUser(as, loopCommand(rounds, 'trial'));
+  const { file, args, options } = asUser(as, [...wrapperOf('plain, held'), ...loopCommand(rounds, 'trial')]);
   const begun = performance.now();
   const child = spawn(file, args, { ...options, cwd: '/', signal, stdio: 'ignore' });
   try {

@@ -1,4 +1,4 @@
-// Runs a group of loops as jobs, and records their times, hosts and results.
+// Runs a group of loops, and records their times, hosts and results.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -6,6 +6,9 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { AgentClient } from '../../client/agent-client.ts';
 import type { ClusterEvent } from '../../model/event.ts';
 import { asUser, type RunAs } from '../who-runs.ts';
+
+/** The options of `plumpos run`, or a start as an ordinary process that the balancer may or may not capture. */
+export type LoopStart = readonly string[] | 'plain' | 'plain, held';
 
 /** The outcome of one loop. */
 export interface LoopRun {
@@ -29,6 +32,8 @@ export interface PhaseRun {
 export interface LoopDeps {
   readonly agent: Pick<AgentClient, 'events'> & { readonly jobs: Pick<AgentClient['jobs'], 'list'> };
   readonly as: RunAs;
+  /** The name of this member, on which an ordinary process runs. */
+  readonly home?: string;
   /** Returns a loop's command line, which contains `name`. */
   command(name: string): readonly string[];
   /** The expected output of each loop. */
@@ -44,14 +49,9 @@ const KILL_GRACE_MS = 10_000;
 /**
  * Starts all loops at once and waits for them to end.
  * @param phase a prefix for the loops' names that is unique to this run.
- * @param starts the `plumpos run` options of each loop.
  * @throws the signal's reason, after all loops have ended.
  */
-export async function runLoops(
-  phase: string,
-  starts: readonly (readonly string[])[],
-  deps: LoopDeps,
-): Promise<PhaseRun> {
+export async function runLoops(phase: string, starts: readonly LoopStart[], deps: LoopDeps): Promise<PhaseRun> {
   const { agent, signal } = deps;
   const before = (await agent.events()).at(-1)?.seq ?? 0;
   signal.throwIfAborted();
@@ -77,11 +77,17 @@ export async function runLoops(
   }
 }
 
+/** The arguments before the loop's own. */
+export function wrapperOf(start: LoopStart): string[] {
+  if (start === 'plain') return [];
+  return start === 'plain, held' ? ['env', 'PLUMPOS_NOMIG=1'] : ['plumpos', 'run', ...start, '--no-tty', '--'];
+}
+
 function isNamed(argv: readonly string[], name: string): boolean {
   return argv.includes(`loop=${name}`);
 }
 
-/** One loop and its deputy process. */
+/** One loop and its process, which may be a deputy. */
 class Loop {
   readonly name: string;
   /** Resolves to the elapsed seconds when the loop ends, whether or not it succeeded. */
@@ -93,10 +99,11 @@ class Loop {
   #seconds = 0;
   #wrong: string | undefined;
 
-  constructor(name: string, start: readonly string[], { as, command, result }: LoopDeps, since: () => number) {
+  constructor(name: string, start: LoopStart, { as, home, command, result }: LoopDeps, since: () => number) {
     this.name = name;
     this.#result = result;
-    const { file, args, options } = asUser(as, ['plumpos', 'run', ...start, '--no-tty', '--', ...command(name)]);
+    if (typeof start === 'string') this.#first = home;
+    const { file, args, options } = asUser(as, [...wrapperOf(start), ...command(name)]);
     const child = spawn(file, args, { ...options, cwd: '/', stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
     this.ended = this.#awaitExit(text(child.stdout), text(child.stderr), since);

@@ -25,7 +25,7 @@ const measured: Experiment = {
 test('the runs are held, balanced, by hand, and then for all CPUs', async (t) => {
   const seen: unknown[] = [];
   const { idealSeconds } = await runExperiment(plan, async (_what, starts) => {
-    seen.push(starts.map((options) => options.join(' ')));
+    seen.push(starts.map((options) => [options].flat().join(' ')));
     return phase(200);
   });
   t.deepEqual(seen, [
