@@ -272,7 +272,7 @@ export class MoveRoom {
       clock: this.clock,
       members: this.members,
       hears: (name: string) => this.reaches('home', name),
-      point: (label: string) => this.#point(label),
+      point: (label: string) => this.point(label),
       takeFault: () => this.#takeFault(),
     };
     return {
@@ -296,20 +296,22 @@ export class MoveRoom {
       settings: () => this.settings,
       number: () => 1,
       ...(this.#options.balance && { balance: this.#options.balance.home }),
+      ...(this.#options.captures && { captures: this.#options.captures(alive) }),
       newToken: () => Array.from({ length: 32 }, () => Math.floor(this.random() * 16).toString(16)).join(''),
       event: (type, text) => void this.events.push(`${type}: ${text}`),
     };
   }
 
   async #put(job: Job, durable: boolean): Promise<void> {
-    this.#point(`the ${durable ? 'durable ' : ''}journal write begins`);
+    this.point(`the ${durable ? 'durable ' : ''}journal write begins`);
     if (!this.member('home').power) await NEVER;
     if (this.diskFull) throw new PlumpError('PLUMP_DISK', 'no space left');
     this.journal.set(job.id, JSON.stringify(job));
-    this.#point('the journal write has finished');
+    this.point('the journal write has finished');
   }
 
-  #point(label: string): void {
+  /** Records a point at which a fault can be injected, and injects it if it is due. */
+  point(label: string): void {
     this.points.push(label);
     if (this.strike?.at !== this.points.length - 1) return;
     const { act } = this.strike;

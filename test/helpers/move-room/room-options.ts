@@ -1,4 +1,5 @@
 // The options of a MoveRoom.
+import type { CaptureOps } from '#runtime/home/core/capture.ts';
 import type { HomeBalance } from '#runtime/home/core/home-context.ts';
 import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { MemoryHost } from './memory-host.ts';
@@ -14,4 +15,6 @@ export interface RoomOptions {
   readonly locks?: boolean;
   readonly hosts?: readonly string[];
   readonly balance?: RoomBalance;
+  /** Returns the capture steps of one agent of home. `alive` is false once that agent has been killed. */
+  captures?(alive: () => boolean): CaptureOps;
 }

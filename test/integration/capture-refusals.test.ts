@@ -1,0 +1,184 @@
+// Checks which processes are not captured, that they are left untouched, and the switches that users have.
+import { execFileSync } from 'node:child_process';
+import { chmodSync, chownSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import test from 'ava';
+import { step } from '#runtime/capture/core/step.ts';
+import { inspect } from '#runtime/capture/inspect.ts';
+import { readStat } from '#runtime/capture/linux/read-stat.ts';
+import { HomeRig } from '../helpers/home-room.ts';
+import { afterCount, capture, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';
+
+const [USER, OTHER] = [1234, 1235];
+
+let rig: HomeRig;
+test.before(async () => {
+  rig = await HomeRig.open();
+});
+test.after.always(() => rig[Symbol.asyncDispose]());
+
+async function plumpos(args: string, uid = USER): Promise<string> {
+  const { status, stdout, stderr } = await rig.sh(`plumpos ${args}`, { uid });
+  return `${status} ${stdout}${stderr}`;
+}
+
+/** A command that runs some Python, and then count.py in the same process. */
+function countAfter(code: string): string {
+  return `python3 -c 'import ctypes, fcntl, mmap, os, socket, time; libc = ctypes.CDLL(None)\n${code}\nexec(open("count.py").read())'`;
+}
+
+const WAIT_FOR_STOP = 'while not os.path.exists("stop"): time.sleep(0.02)';
+const AS_USER = `setpriv --reuid=${USER} --regid=${USER} --clear-groups`;
+/** A filter of one instruction, which allows every call. */
+const SECCOMP = `libc.prctl(38, 1, 0, 0, 0); code = ctypes.c_uint64(0x7fff000000000006)
+libc.prctl(22, 2, (ctypes.c_uint64 * 2)(1, ctypes.addressof(code)))`;
+
+const CASES: readonly (readonly [what: string, command: string, reason: RegExp, startedBy?: number])[] = [
+  ['shared memory', countAfter('memory = mmap.mmap(-1, 4096)'), /shared memory \(\/dev\/zero\)/],
+  [
+    'a file that another process has mapped',
+    countAfter(`with open("f", "w+") as f: f.truncate(4096); memory = mmap.mmap(f.fileno(), 0)
+if os.fork():\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)`),
+    /shared memory \(.*\/f\) with process \d+/,
+  ],
+  ['a socket', countAfter('s = socket.socket(); s.bind(("127.0.0.1", 0))'), /descriptor 3 is a socket/],
+  ['a device', countAfter('d = os.open("/dev/ptmx", os.O_RDWR)'), /device \/dev\/ptmx/],
+  ['a file lock', countAfter('f = open("f", "w"); fcntl.flock(f, fcntl.LOCK_EX)'), /it holds a lock on .*\/f/],
+  ['a deleted file', countAfter('f = open("f", "w"); os.unlink("f")'), /\/f was deleted or replaced/],
+  ['a file that it could not reopen', countAfter('f = open("f", "w"); os.chmod("f", 0)'), /could not be opened again/],
+  ['a tracer', countAfter('libc.ptrace(0, 0, 0, 0)'), /ptrace: process \d+ traces it/],
+  ['the dumpable flag cleared', countAfter('libc.prctl(4, 0, 0, 0, 0)'), /it is not dumpable/],
+  ['a seccomp filter', countAfter(SECCOMP), /confined by seccomp/],
+  ['no_new_privs', 'setpriv --no-new-privs python3 count.py', /Landlock/],
+  ['a namespace', `unshare --uts ${AS_USER} python3 count.py`, /namespaces of its own \(uts\)/, 0],
+  [
+    'a chroot',
+    countAfter(`os.chroot("."); os.setgid(${USER}); os.setuid(${USER})
+libc.prctl(4, 1, 0, 0, 0)`),
+    /it runs in a chroot/,
+    0,
+  ],
+];
+
+for (const [what, command, reason, startedBy] of CASES)
+  test.serial(`a process with ${what} is refused with the reason and runs on`, async (t) => {
+    using plain = await PlainProcess.start(rig, command, startedBy);
+    t.regex(await plumpos(`migrate ${plain.pid} best`), new RegExp(`^1 .*cantmove: .*${reason.source}`));
+    t.is(afterCount(await plain.finish()), 'end\n');
+  });
+
+test.serial('ps --all --why lists ordinary processes with their reasons, and plain ps does not', async (t) => {
+  using plain = await PlainProcess.start(rig, `${countAfter('s = socket.socket()')} >/dev/null`);
+  using other = await PlainProcess.start(rig, 'python3 count.py >/dev/null', OTHER);
+  t.regex(await plumpos('ps --all --why'), new RegExp(`^${plain.pid} +here +cantmove: descriptor 3 is a socket `, 'm'));
+  t.regex(await plumpos('ps --all'), new RegExp(`^${plain.pid} +here +plain `, 'm'));
+  t.notRegex(await plumpos('ps --all'), new RegExp(`^${other.pid} `, 'm'));
+  t.is(await plumpos('ps --json'), '0 []\n');
+});
+
+test.serial('a process is not captured if no other member could take it', async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 count.py >/dev/null');
+  t.regex(await plumpos(`migrate ${plain.pid} best`), /^1 .*cantmove: no other member can take it/);
+  t.regex(await plumpos(`migrate ${plain.pid} home`), /^1 .*it is on here already/);
+  t.false(isDeputy(plain.pid));
+});
+
+test.serial("nobody captures, inspects or locks another user's process, and root's stay at home", async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 count.py >/dev/null');
+  using roots = await PlainProcess.start(rig, 'python3 count.py >/dev/null', 0);
+  for (const args of [`migrate ${plain.pid} best`, `lock ${plain.pid}`, `migrate ${roots.pid} best`])
+    t.regex(await plumpos(args, OTHER), /is not yours/);
+  t.regex(await capture(rig, plain.pid, OTHER), /is not yours/);
+  t.regex(await capture(rig, roots.pid, 0), /root's programs stay at home/);
+  t.deepEqual([isDeputy(plain.pid), isDeputy(roots.pid)], [false, false]);
+});
+
+/** Starts a copy of sleep that is set-user-ID to the other test user, as the child of the user's shell. */
+async function startSetuid(): Promise<PlainProcess> {
+  const program = rig.path('setuid-sleep');
+  copyFileSync('/bin/sleep', program);
+  chownSync(program, OTHER, OTHER);
+  chmodSync(program, 0o4755);
+  const plain = await PlainProcess.start(rig, `${program} 1000 & echo $! >pid; wait`);
+  await until('it has its new uid', () => readFileSync(`/proc/${plain.pid}/status`, 'utf8').includes(`\t${OTHER}\t`));
+  return plain;
+}
+
+test.serial('neither its starter, its owner nor root captures a set-user-ID process, or its parent', async (t) => {
+  using plain = await startSetuid();
+  t.regex(await capture(rig, plain.pid, USER), /cantmove: it runs set-user-ID/);
+  t.regex(await capture(rig, plain.pid, OTHER), /is not yours/);
+  t.regex(await capture(rig, plain.pid, 0), /cantmove: it runs set-user-ID/);
+  t.regex(await capture(rig, plain.shell.pid ?? 0), /it runs set-user-ID \(its child setuid-sleep, pid \d+\)/);
+  process.kill(plain.pid, 'SIGKILL');
+  await plain.finish();
+});
+
+/** Asks the capture program to freeze a process that the agent has checked as (pid, start, uid). */
+function freeze(pid: number, start: bigint, uid: number): string {
+  const input = `${step('', 'freeze', pid, start, uid).line}\nreport\n`;
+  try {
+    return execFileSync(rig.path('upper/plumpos/capture'), { input, encoding: 'utf8' });
+  } catch (error) {
+    return (error as { stdout: string }).stdout;
+  }
+}
+
+test.serial('a pid that is reused after its check is neither inspected nor frozen', async (t) => {
+  using others = await PlainProcess.start(rig, 'python3 count.py', OTHER);
+  using setuid = await startSetuid();
+  const startOf = ({ pid }: PlainProcess) => BigInt(readStat(pid)?.start ?? 0);
+  const earlier = startOf(others) - 1n;
+  const checked = { pid: others.pid, start: String(earlier), uid: USER };
+  await t.throwsAsync(inspect(checked, { unexported: [] }), { message: /has exited/ });
+  t.regex(freeze(others.pid, earlier, OTHER), /^failed 1 the process has exited/);
+  // Start times count in hundredths of a second, so a successor can have the same one.
+  t.regex(freeze(others.pid, startOf(others), USER), /^failed 1 checking its owner/);
+  t.regex(freeze(setuid.pid, startOf(setuid), USER), /^failed 1 checking its owner/);
+  t.regex(freeze(others.pid, startOf(others), OTHER), /^ok /);
+  process.kill(setuid.pid, 'SIGKILL');
+  t.is(afterCount(await others.finish()), 'end\n');
+});
+
+test.serial(
+  "a capture does not touch another user's process that takes over the pid while the job starts",
+  async (t) => {
+    using first = await PlainProcess.start(rig, 'exec python3 count.py');
+    writeFileSync(rig.path('run/fault'), 'home.copy hold\n');
+    const answer = capture(rig, first.pid);
+    await until('the capture is held', () => readFileSync(rig.path('run/fault'), 'utf8') === '');
+    await first.finish();
+    const withPid = countAfter(`arguments = (ctypes.c_uint64 * 11)(0, 0, 0, 0, 17, 0, 0, 0, 0, 1, 0)
+wanted = ctypes.c_int(${first.pid}); arguments[8] = ctypes.addressof(wanted)
+if libc.syscall(435, arguments, 88): os.wait(); os._exit(0)
+os.setgid(${OTHER}); os.setuid(${OTHER}); libc.prctl(4, 1, 0, 0, 0)`);
+    using successor = await PlainProcess.start(rig, withPid, 0);
+    t.is(successor.pid, first.pid);
+    writeFileSync(rig.path('run/fault.go'), '');
+    t.regex(await answer, /cannot capture process \d+/);
+    t.false(isDeputy(successor.pid));
+    t.is(afterCount(await successor.finish()), 'end\n');
+  },
+);
+
+test.serial('plumpos lock protects a process and its children, also after a restart of the agent', async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 count.py; true');
+  t.is(await plumpos(`lock ${plain.shell.pid}`), '0 ');
+  await rig.killAgent();
+  await rig.startAgent();
+  t.regex(await capture(rig, plain.pid), new RegExp(`cantmove: process ${plain.shell.pid} is locked`));
+  t.is(await plumpos(`unlock ${plain.shell.pid}`), '0 ');
+  t.is(await capture(rig, plain.pid), 'captured');
+  t.is(afterCount(await plain.finish()), 'end\n');
+});
+
+test.serial("plumpos auto is each user's own switch, warns of power cuts, and is stored", async (t) => {
+  t.regex(await plumpos('auto status'), /^0 auto is off/);
+  t.regex(await plumpos('auto on'), /^0 auto is on.*\nIf a node loses power, the processes on it end/);
+  await rig.killAgent();
+  await rig.startAgent();
+  t.is(await plumpos('auto status --json'), `0 {"uid":${USER},"on":true}\n`);
+  t.regex(await plumpos('auto', OTHER), /^0 auto is off/);
+  t.regex(await plumpos('auto on', 0), /root's programs stay at home/);
+  t.regex(await plumpos('auto maybe'), /^2 .*expected on, off or status/);
+  t.regex(await plumpos('auto off'), /^0 auto is off/);
+});

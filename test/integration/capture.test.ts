@@ -1,0 +1,174 @@
+// Captures ordinary processes on a single member, and checks that they and their shells notice nothing.
+import { readFileSync, writeFileSync } from 'node:fs';
+import test from 'ava';
+import { readStat } from '#runtime/capture/linux/read-stat.ts';
+import { HomeRig } from '../helpers/home-room.ts';
+import { afterCount, capture, fixtureDirectory, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';
+
+let rig: HomeRig;
+test.before(async () => {
+  rig = await HomeRig.open();
+});
+test.after.always(() => rig[Symbol.asyncDispose]());
+
+const PIPELINE = "sh -c 'python3 count.py; echo status $?' | tee out";
+
+/** Waits until the program has written more to `out`, which shows that it runs. */
+async function untilItCounts(plain: PlainProcess): Promise<void> {
+  const before = plain.read('out').length;
+  await until('the program counts', () => plain.read('out').length > before + 20);
+}
+
+for (const which of ['program', 'shell'])
+  test.serial(`a pipeline whose ${which} is captured gives its whole output in order`, async (t) => {
+    using plain = await PlainProcess.start(rig, PIPELINE);
+    const pid = which === 'program' ? plain.pid : (readStat(plain.pid)?.parent ?? 0);
+    await untilItCounts(plain);
+    t.is(await capture(rig, pid), 'captured');
+    await untilItCounts(plain);
+    t.true(isDeputy(pid));
+    t.is(afterCount(await plain.finish()), 'end\nstatus 7\n');
+  });
+
+for (const [what, command] of Object.entries({
+  'its own file': 'exec python3 count.py >out 2>&1',
+  "its script's file": '{ python3 count.py; echo after; } >out',
+  'a file that it appends to': 'exec python3 count.py >>out',
+}))
+  test.serial(`a captured process goes on writing to ${what}`, async (t) => {
+    using plain = await PlainProcess.start(rig, command);
+    await untilItCounts(plain);
+    t.is(await capture(rig, plain.pid), 'captured');
+    await untilItCounts(plain);
+    await plain.finish();
+    t.is(afterCount(plain.read('out')), command.includes('after') ? 'end\nafter\n' : 'end\n');
+  });
+
+test.serial('a captured process keeps its memory, threads, descriptors, signals, timer and child', async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 state.py');
+  const before = readStat(plain.pid);
+  t.is(await capture(rig, plain.pid), 'captured');
+  const after = readStat(plain.pid);
+  t.like(after, { name: 'python3', parent: before?.parent, start: before?.start });
+  t.true(Number(after?.residentBytes) < 4 * 2 ** 20, 'the deputy has freed the memory');
+  t.is(readFileSync(`/proc/${plain.pid}/cmdline`, 'utf8'), 'python3\0state.py\0');
+  t.regex(
+    `${(await rig.sh('plumpos ps')).stdout}`,
+    new RegExp(`^${plain.pid} +here +running .* python3 state.py$`, 'm'),
+  );
+  t.is(await plain.finish(), 'checked\n');
+});
+
+test.serial('input that a captured process has not read yet still reaches it', async (t) => {
+  const reader = `sh -c 'read first; echo $$ >pid; exec python3 -c "import os, shutil, sys, time
+while not os.path.exists(\\"stop\\"): time.sleep(0.02)
+shutil.copyfileobj(sys.stdin, sys.stdout)"'`;
+  using plain = await PlainProcess.start(rig, `seq 0 50000 | ${reader}`);
+  await until('Python runs', () => readStat(plain.pid)?.name === 'python3' && readStat(plain.pid)?.state === 'S');
+  t.is(await capture(rig, plain.pid), 'captured');
+  const output = await plain.finish();
+  t.deepEqual([afterCount(output), output.split('\n').at(-2)], ['', '50000']);
+});
+
+test.serial('a captured process keeps the pipes and files that it shares with its shell above stderr', async (t) => {
+  const program =
+    "exec(open('count.py').read().replace('sys.exit(7)', 'os.write(4, os.read(3, 99)); os.write(5, b\\\"x\\\")'))";
+  const script = `{ echo in; until [ -e stop ]; do sleep 0.1; done; } | python3 -c "${program}" 3<&0 4>&1 </dev/null >/dev/null | cat`;
+  using plain = await PlainProcess.start(rig, `exec 5>log; printf a >&5; ${script}; printf b >&5`);
+  t.is(await capture(rig, plain.pid), 'captured');
+  t.is(await plain.finish(), 'in\n');
+  t.is(plain.read('log'), 'axb');
+});
+
+test.serial('kill and wait work on a captured process that sleeps', async (t) => {
+  using plain = await PlainProcess.start(rig, 'sleep 1000 & echo $! >pid; wait $! 2>/dev/null; echo status $?');
+  await until('sleep runs', () => readStat(plain.pid)?.name === 'sleep' && readStat(plain.pid)?.state === 'S');
+  t.is(await capture(rig, plain.pid), 'captured');
+  process.kill(plain.pid, 'SIGTERM');
+  t.is(await plain.finish(), 'status 143\n');
+});
+
+/** An interactive bash on a terminal, in which `count.py` runs in the foreground. */
+async function countAtPrompt() {
+  const directory = fixtureDirectory(rig);
+  const shell = rig.start(`cd ${directory}; PS1='$ ' TERM=dumb exec script -qec 'bash --norc -i' /dev/null`);
+  let screen = '';
+  shell.stdout?.setEncoding('utf8').on('data', (text: string) => (screen += text.replaceAll('\r', '')));
+  const type = async (keys: string, expected: RegExp) => {
+    const from = screen.length;
+    shell.stdin?.write(keys);
+    await until(`the terminal shows ${expected}`, () => expected.test(screen.slice(from)));
+  };
+  await type('python3 count.py\n', /^20$/m);
+  const pid = Number(readFileSync(`${directory}/pid`, 'utf8'));
+  const stop = () => writeFileSync(`${directory}/stop`, '');
+  return { pid, type, stop, screen: () => screen, [Symbol.dispose]: () => void (stop(), shell.kill('SIGKILL')) };
+}
+
+test.serial('the shell does not see the capture of its foreground job, and ^Z, fg and ^C then work', async (t) => {
+  using prompt = await countAtPrompt();
+  t.is(await capture(rig, prompt.pid), 'captured');
+  await prompt.type('', /(^\d+\n){20}/m);
+  t.notRegex(prompt.screen(), /Stopped/);
+  await prompt.type('\x1a', /Stopped +python3 count.py\n[^]*\$ $/);
+  await prompt.type('fg\n', /(^\d+\n){20}/m);
+  await prompt.type('\x03', /KeyboardInterrupt[^]*\$ $/);
+  await prompt.type('echo status $?\n', /status 130/);
+});
+
+test.serial('a process that was stopped with ^Z stays stopped when it is captured, until fg', async (t) => {
+  using prompt = await countAtPrompt();
+  await prompt.type('\x1a', /Stopped +python3 count.py\n[^]*\$ $/);
+  t.is(await capture(rig, prompt.pid), 'captured');
+  await prompt.type('plumpos ps\n', /stopped .*count.py\n\$ $/);
+  await prompt.type('fg\n', /(^\d+\n){20}/m);
+  t.true(isDeputy(prompt.pid));
+  prompt.stop();
+  await prompt.type('', /^end\n\$ $/m);
+  await prompt.type('echo status $?\n', /status 7/);
+});
+
+for (const [point, isCommitted] of [
+  ['copy', false],
+  ['copy.done', false],
+  ['handOver', true],
+  ['handOver.done', true],
+] as const)
+  test.serial(`a process whose agent is killed at ${point} ${isCommitted ? 'is captured' : 'resumes'}`, async (t) => {
+    using plain = await PlainProcess.start(rig, PIPELINE);
+    writeFileSync(rig.path('run/fault'), `home.${point} kill\n`);
+    t.is(await capture(rig, plain.pid), '');
+    await rig.killAgent();
+    await rig.startAgent();
+    await untilItCounts(plain);
+    const states = async () => JSON.parse(`${(await rig.sh('plumpos ps --json')).stdout}`) as { state: string }[];
+    await until('recovery has finished', async () => (await states()).every(({ state }) => state === 'running'));
+    t.deepEqual([isDeputy(plain.pid), (await states()).length], [isCommitted, Number(isCommitted)]);
+    t.is(afterCount(await plain.finish()), 'end\nstatus 7\n');
+  });
+
+test.serial('a process resumes if its capture fails after the copy, and can then be captured', async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 state.py');
+  writeFileSync(rig.path('run/fault'), 'home.copy.done fail\n');
+  t.regex(await capture(rig, plain.pid), /cannot capture process \d+: a test wants this to fail/);
+  t.false(isDeputy(plain.pid));
+  t.is(await capture(rig, plain.pid), 'captured');
+  t.is(await plain.finish(), 'checked\n');
+});
+
+test.serial('a process survives the death of the capture program in the middle of the copy', async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 state.py');
+  const tracer = () => Number(/^TracerPid:\s*(\d+)/m.exec(readFileSync(`/proc/${plain.pid}/status`, 'utf8'))?.[1]);
+  // The process blocks all signals only while it executes an injected call.
+  const isInCall = () => /^SigBlk:\s*fffffffffff/m.test(readFileSync(`/proc/${plain.pid}/status`, 'utf8'));
+  writeFileSync(rig.path('run/fault'), 'home.copy.done hold\n');
+  const answer = capture(rig, plain.pid);
+  const isHeld = () => readFileSync(rig.path('run/fault'), 'utf8') === '';
+  await until('it is frozen', () => tracer() !== 0);
+  while (!isInCall() && !isHeld());
+  process.kill(tracer(), 'SIGKILL');
+  writeFileSync(rig.path('run/fault.go'), '');
+  t.regex(await answer, /capture was killed/);
+  writeFileSync(rig.path('run/fault'), '');
+  t.is(await plain.finish(), 'in a job\nchecked\n');
+});
