@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
+import { CACHED_DIRECTORY, isWithin } from '../job/core/home-mounts.ts';
 import type { ShimRecord } from '../linux/shim.ts';
 import type { JobSpec, JobUser, NfsAccess } from '../model/job-spec.ts';
 import { type JobMount, mountRecord } from './core/job-mounts.ts';
@@ -39,6 +40,8 @@ interface Session extends SessionMounts {
 
 /** Home closes a session when its linger ends. If that request is lost, the host does so this much later. */
 const IDLE_MARGIN_MS = 5000;
+/** A little more than the mount option `actimeo`. */
+const CACHE_EXPIRY_MS = 1050;
 /** An unmount waits for home, which may not answer. */
 const UNMOUNT_TIMEOUT_MS = 10_000;
 
@@ -55,8 +58,9 @@ export class NfsSessions implements AsyncDisposable {
   }
 
   /**
-   * Mounts home's files for a job, unless its user's session has them. The session stays open after the result is
-   * disposed, so a migration's target can call this before the job is frozen. Returns undefined for a job without NFS.
+   * Mounts home's files for a job, unless its user's session has them, and makes earlier changes at home visible. The
+   * session stays open after the result is disposed, so a migration's target can also call this before the job is
+   * frozen. Returns undefined for a job without NFS.
    * @throws PlumpError PLUMP_REFUSED if the files cannot be mounted
    */
   async open(home: string, spec: JobSpec): Promise<OpenSession | undefined> {
@@ -70,13 +74,14 @@ export class NfsSessions implements AsyncDisposable {
       found.users++;
       return found;
     });
+    await this.#refresh(session, spec);
     const { namespace, mounts } = session;
     const release = () => {
       session.users--;
       if (!this.#closing.has(session)) this.#closeWhenIdle(key, session);
       else if (session.users === 0) session.process.stop();
     };
-    return { namespace, mounts, cgroups: this.#deps.cgroupsOf(home, user), [Symbol.dispose]: release };
+    return { namespace, mounts, cgroups: [], [Symbol.dispose]: release };
   }
 
   /** Restarts the idle time of a session, because one of its jobs has ended. */
@@ -100,6 +105,18 @@ export class NfsSessions implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const key of this.#sessions.keys()) this.#retire(key);
     await this.#exits(() => true);
+  }
+
+  /**
+   * A refresh waits for the pending writes of the user's other jobs, which can take minutes. The job goes ahead without
+   * it once everything that was cached has expired. A job that works below /usr needs fresh names there too.
+   */
+  async #refresh({ home, user, process }: Session, { cwd }: JobSpec): Promise<void> {
+    const fresh = Promise.withResolvers<void>();
+    using _timer = this.#deps.clock.after(CACHE_EXPIRY_MS, fresh.resolve);
+    const refreshed = process.refresh(this.#deps.cgroupsOf(home, user), isWithin(cwd, CACHED_DIRECTORY));
+    void refreshed.then((done) => done && fresh.resolve());
+    await fresh.promise;
   }
 
   /** A new identifier means that home has fenced this host since, and new fsids that it exports other file systems. */

@@ -1,5 +1,5 @@
 // Splits a job's NFS mounts into those that its session holds, and the clones that the job gets of them.
-import { CACHED_DIRECTORY, isWithin, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
+import { JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
 import type { JobSpec, JobUser } from '../../model/job-spec.ts';
 import { type JobMount, type NfsAddresses, restoreMounts } from './job-mounts.ts';
 
@@ -27,16 +27,16 @@ export function holdsAll(held: readonly JobMount[], wanted: readonly JobMount[])
   return wanted.every((mount) => held.some((other) => isSame(mount, other)));
 }
 
-/**
- * Replaces each NFS mount by a clone of the session's. Every clone drops its cached names, except that of /usr. A job
- * that works below /usr gets no such exception, because the files that it waits for are there.
- */
-export function clonedMounts(mounts: readonly JobMount[], session: SessionMounts | undefined, cwd: string): JobMount[] {
+/** Replaces each NFS mount by a clone of the session's. */
+export function clonedMounts(
+  mounts: readonly JobMount[],
+  session: SessionMounts | undefined,
+  _cwd?: string,
+): JobMount[] {
   return mounts.map((mount) => {
     const held = mount.kind === 'nfs4' ? session?.mounts.find((other) => isSame(mount, other)) : undefined;
     if (session === undefined || held === undefined) return mount;
-    const keepsNames = mount.data?.includes('lookupcache=all') === true && !isWithin(cwd, CACHED_DIRECTORY);
-    return { ...mount, kind: keepsNames ? 'clone' : 'refresh', source: held.target, data: session.namespace };
+    return { ...mount, kind: 'clone', source: held.target, data: session.namespace };
   });
 }
 

@@ -1,4 +1,5 @@
 // Starts the process that holds a session's NFS mounts in a mount namespace of its own (native/shim/session.c).
+import type { Duplex } from 'node:stream';
 import { PlumpError } from '../../base/errors.ts';
 import { runShim, type ShimRecord } from '../../linux/shim.ts';
 
@@ -8,9 +9,16 @@ export interface SessionProcess {
   readonly mounted: Promise<string>;
   /** Resolves when the process is gone. If no job has the mounts, their writes have been flushed or dropped by then. */
   readonly exited: Promise<void>;
+  /**
+   * Drops the cached names, and resolves to false if that has failed.
+   * @param cgroups those of the jobs that share the mounts
+   * @param all whether to include the mount that caches failed lookups
+   */
+  refresh(cgroups: readonly string[], all: boolean): Promise<boolean>;
   stop(): void;
 }
 
+const DONE = 'y'.charCodeAt(0);
 const MOUNT_TIMEOUT_MS = 60_000;
 /** The longest delay that a timer accepts, which is 24 days. */
 const MAX_LIFETIME_MS = 2 ** 31 - 1;
@@ -25,12 +33,17 @@ export function startSessionProcess(records: readonly ShimRecord[]): SessionProc
     stop.abort();
   }, MOUNT_TIMEOUT_MS);
   let output = '';
+  let requests: Duplex | undefined;
+  const unanswered: ((done: boolean) => void)[] = [];
   const exited = runShim({
     args: ['session'],
     records,
     timeoutMs: MAX_LIFETIME_MS,
     signal: stop.signal,
-    channel: (stream) => void stream.on('error', () => {}).resume(),
+    channel: (stream) => {
+      requests = stream.on('error', () => {});
+      stream.on('data', (answers: Buffer) => [...answers].forEach((answer) => unanswered.shift()?.(answer === DONE)));
+    },
     heard: (text) => {
       const pid = /^mounted (\d+)\n/.exec((output += text))?.[1];
       if (pid === undefined) return;
@@ -40,5 +53,10 @@ export function startSessionProcess(records: readonly ShimRecord[]): SessionProc
   })
     .then(({ out, err }) => fail((out || err).trim().slice(0, 500) || 'the shim was killed'), mounted.reject)
     .finally(() => clearTimeout(timer));
-  return { mounted: mounted.promise, exited, stop: () => stop.abort() };
+  const refresh: SessionProcess['refresh'] = (cgroups, all) =>
+    new Promise((resolve) => {
+      unanswered.push(resolve);
+      requests?.write(`${all ? 'a' : '-'}${cgroups.join('\t')}\n`);
+    });
+  return { mounted: mounted.promise, exited, refresh, stop: () => stop.abort() };
 }

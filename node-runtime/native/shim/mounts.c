@@ -145,8 +145,8 @@ static int mount_by_kind(const struct spec *spec, const char *kind, const char *
 		return mask(spec, at);
 	if (strcmp(kind, "empty") == 0)
 		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0 : cover_with_empty(at);
-	if (strcmp(kind, "clone") == 0 || strcmp(kind, "refresh") == 0)
-		return session_clone(data, source, at, flags, *kind == 'r');
+	if (strcmp(kind, "clone") == 0)
+		return session_clone(data, source, at);
 	if (strcmp(kind, "nfs4") == 0)
 		return mount_nfs(spec, source, at, flags, data);
 	if (strcmp(kind, "proc") == 0 || strcmp(kind, "sysfs") == 0 || strcmp(kind, "devpts") == 0 || strcmp(kind, "tmpfs") == 0)

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <mntent.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,26 +32,39 @@ static int state_of(int directory, const char *path, int flags, struct file_stat
 	return (int)syscall(SYS_statx, directory, path, flags, TYPE_MODE_INODE_SIZE, state);
 }
 
-int refresh_mount(int top, unsigned long flags)
+static int refresh_mount(const struct mntent *entry)
 {
-	char path[32];
 	struct file_state state;
-	snprintf(path, sizeof path, "/proc/self/fd/%d", top);
+	unsigned long flags = (strncmp(entry->mnt_opts, "ro", 2) == 0 ? MS_RDONLY : 0) | (strstr(entry->mnt_opts, ",noexec") ? MS_NOEXEC : 0);
 	/* A remount that changes nothing still empties the dentry cache (reconfigure_super in fs/super.c). */
-	if (mount(NULL, path, NULL, MS_REMOUNT | MS_NOSUID | MS_NODEV | flags, NULL) < 0)
+	if (mount(NULL, entry->mnt_dir, NULL, MS_REMOUNT | MS_NOSUID | MS_NODEV | flags, NULL) < 0)
 		return -1;
 	/* The top directory stays cached. It is skipped if it is read-only, because a home can have dozens of snaps. */
-	return flags & MS_RDONLY ? 0 : state_of(top, "", AT_EMPTY_PATH | FORCE_SYNC, &state);
+	return flags & MS_RDONLY ? 0 : state_of(AT_FDCWD, entry->mnt_dir, FORCE_SYNC, &state);
 }
+
+int refresh_mounts(int all)
+{
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	if (mounts == NULL)
+		return -1;
+	int result = 0;
+	for (struct mntent *entry; (entry = getmntent(mounts)) != NULL;)
+		if (strcmp(entry->mnt_type, "nfs4") == 0 && (all || strstr(entry->mnt_opts, ",lookupcache=pos")))
+			result |= refresh_mount(entry);
+	endmntent(mounts);
+	return result;
+}
+
+static struct {
+	uint64_t inode;
+	uint32_t major, minor;
+} seen[MAX_REFRESHED];
+static size_t count;
 
 /* Returns 0 if the file was already fetched, or if the limit is reached. */
 static int fetch_once(const char *path)
 {
-	static struct {
-		uint64_t inode;
-		uint32_t major, minor;
-	} seen[MAX_REFRESHED];
-	static size_t count;
 	struct file_state state;
 	if (count == MAX_REFRESHED || state_of(AT_FDCWD, path, DONT_SYNC, &state) < 0)
 		return 0;
@@ -113,11 +127,13 @@ static int is_inside_job(int pid)
 	return access(path, F_OK) == 0;
 }
 
-void refresh_siblings(const struct spec *spec)
+void refresh_held(char *cgroups)
 {
 	char path[PATH_MAX];
-	for (size_t i = 0; i < spec->siblings.count; i++) {
-		snprintf(path, sizeof path, "%s/cgroup.procs", spec->siblings.at[i]);
+	count = 0;
+	for (char *cgroup = strtok(cgroups, "\t\n"); cgroup != NULL; cgroup = strtok(NULL, "\t\n")) {
+		/* The cgroups are mounted only in the agent's namespace. */
+		snprintf(path, sizeof path, "/proc/%d/root%s/cgroup.procs", getppid(), cgroup);
 		FILE *processes = fopen(path, "re");
 		for (int pid; processes != NULL && fscanf(processes, "%d", &pid) == 1;)
 			if (is_inside_job(pid))

@@ -4,13 +4,21 @@
 
 #include "spec.h"
 
-/* Drops the cached names of the mount that `top` refers to. Cached file contents stay. Returns -1 with errno. */
-int refresh_mount(int top, unsigned long flags);
+/*
+ * Drops the cached names of this mount namespace's NFS mounts. Cached file contents stay. Mounts that cache failed
+ * lookups are left alone unless `all` is set. Returns -1 if a mount could not be refreshed.
+ */
+int refresh_mounts(int all);
 
 /*
- * Fetches the attributes of what the jobs in the `sibling=` cgroups keep in use, because refresh_mount cannot
- * drop those names. It needs the host's /proc, and must come first.
+ * Fetches the attributes of what the processes in these cgroups keep in use, because refresh_mounts cannot drop those
+ * names. It must come first. `cgroups` are directories, separated by tabs.
  */
-void refresh_siblings(const struct spec *spec);
+void refresh_held(char *cgroups);
+
+static inline void refresh_siblings(const struct spec *spec)
+{
+	(void)spec;
+}
 
 #endif

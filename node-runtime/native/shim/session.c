@@ -71,10 +71,22 @@ static void pin_names(const struct spec *spec)
 			open(links[i], O_PATH | O_NOFOLLOW);
 }
 
+static int serve_refreshes(void)
+{
+	FILE *requests = fdopen(FD_AGENT, "r");
+	char *line = NULL;
+	size_t capacity = 0;
+	while (requests != NULL && getline(&line, &capacity, requests) > 0) {
+		refresh_held(line + 1);
+		if (write_all(FD_AGENT, refresh_mounts(line[0] == 'a') < 0 ? "n" : "y", 1) < 0)
+			break;
+	}
+	return 0;
+}
+
 int session_hold(struct spec *spec, char **args)
 {
 	(void)args;
-	char byte;
 	/* Home checks access with the user's own permissions, which include the supplementary groups. */
 	if (setgroups(spec->group_count, spec->groups) < 0)
 		return fail("groups");
@@ -84,15 +96,15 @@ int session_hold(struct spec *spec, char **args)
 	for (size_t i = 0; i < spec->mounts.count; i++)
 		if (mount_numbered(spec, i) < 0)
 			return fail("nfs4");
+	if (mkdir(SESSION_ROOT "/proc", 0700) < 0 || mount("proc", SESSION_ROOT "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
+		return fail("/proc");
 	/* The copies of this machine's mounts would keep its disks busy. */
 	if (mounts_enter(SESSION_ROOT) < 0)
 		return fail("root");
 	pin_names(spec);
 	if (printf("mounted %d\n", getpid()) < 0 || fflush(stdout) != 0)
 		return 1;
-	while (read_some(FD_AGENT, &byte, 1) > 0)
-		;
-	return 0;
+	return serve_refreshes();
 }
 
 /* Only a process in a mount's namespace may clone it. Returns the detached clone, or -1 with errno. */
@@ -116,14 +128,12 @@ static int clone_from(const char *namespace, const char *source)
 	return tree;
 }
 
-int session_clone(const char *namespace, const char *source, const char *at, unsigned long flags, int refresh)
+int session_clone(const char *namespace, const char *source, const char *at)
 {
 	int tree = clone_from(namespace, source);
 	if (tree < 0)
 		return -1;
 	int result = (int)syscall(MOVE_MOUNT, tree, "", AT_FDCWD, at, FROM_DESCRIPTOR | TO_LINK_TARGET);
-	if (result == 0 && refresh)
-		result = refresh_mount(tree, flags);
 	int error = errno;
 	close(tree);
 	errno = error;

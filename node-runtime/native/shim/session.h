@@ -5,15 +5,15 @@
 #include "spec.h"
 
 /*
- * Implements `shim session`. Makes the `mount=` records in a private mount namespace, prints `mounted PID`, and exits
- * when descriptor 3 is closed. The `arg=` records name directories that jobs mount over.
+ * Implements `shim session`. Makes the `mount=` records in a private mount namespace and prints `mounted PID`. The
+ * `arg=` records name directories that jobs mount over.
+ *
+ * It then serves requests for a refresh on descriptor 3, and exits when that is closed. A request is one line: `a` for
+ * all mounts or `-`, followed by the tab-separated cgroups of the user's jobs. The answer is `y`, or `n` after an error.
  */
 int session_hold(struct spec *spec, char **args);
 
-/*
- * Attaches a clone of the mount at `source` in a session's mount namespace to `at`. With `refresh`, the clone shows the
- * present state of home's files instead of cached names and attributes. Returns -1 with errno.
- */
-int session_clone(const char *namespace, const char *source, const char *at, unsigned long flags, int refresh);
+/* Attaches a clone of the mount at `source` in a session's mount namespace to `at`. Returns -1 with errno. */
+int session_clone(const char *namespace, const char *source, const char *at);
 
 #endif

@@ -15,7 +15,13 @@ const spec = jobSpec({ mounts, nfs });
 
 /** Sessions whose processes record their mounts and unmounts. */
 function host() {
-  const state = { log: [] as string[], guests: [] as string[], hangs: false };
+  const state = {
+    log: [] as string[],
+    guests: [] as string[],
+    hangs: false,
+    isBusy: false,
+    refreshed: [] as boolean[],
+  };
   const clock = new VirtualClock();
   let count = 0;
   const sessions = new NfsSessions({
@@ -32,7 +38,11 @@ function host() {
         state.log.push(`unmount ${number}`);
         if (!state.hangs) exit.resolve();
       };
-      return { mounted: Promise.resolve(`ns${number}`), exited: exit.promise, stop };
+      const refresh = (_: unknown, all: boolean) => {
+        state.refreshed.push(all);
+        return state.isBusy ? new Promise<never>(() => {}) : Promise.resolve(true);
+      };
+      return { refresh, mounted: Promise.resolve(`ns${number}`), exited: exit.promise, stop };
     },
   });
   const launch = async (change: Partial<JobSpec> = {}, home = HOME) => {
@@ -90,13 +100,30 @@ test('an unmount that waits for home fails on every attempt until it has finishe
   }
 });
 
-test('a job gets fresh names everywhere except in /usr, unless it works there', async (t) => {
+test('every job gets fresh names everywhere except in /usr, unless it works there', async (t) => {
+  const { launch, state } = host();
+  for (const cwd of ['/home/alice', '/usr2', '/usr/local/src']) await launch({ cwd });
+  t.deepEqual(state.refreshed, [false, false, true]);
+});
+
+test("a job waits for the cache to expire, and no longer, if other jobs' writes delay the refresh", async (t) => {
+  const { launch, state, clock } = host();
+  await launch();
+  state.isBusy = true;
+  let isOpen = false;
+  void launch().then(() => (isOpen = true));
+  await clock.passGently(1000);
+  t.false(isOpen);
+  await clock.passGently(200);
+  t.true(isOpen);
+});
+
+test("a job's NFS mounts are clones of the session's", async (t) => {
   using session = await host().sessions.open(HOME, spec);
   const wanted = launchMounts(spec, guestPaths({ id: '0a1b2c3d', generation: 1 }), { home: HOME, self: 'fd00::2' });
-  const kinds = (cwd: string) =>
-    clonedMounts(wanted, session, cwd)
-      .slice(0, 2)
-      .map(({ kind, source, target }) => `${kind} ${source} ${target}`);
-  t.deepEqual(kinds('/home/alice'), ['refresh /0 /', 'clone /1 /usr']);
-  t.deepEqual(kinds('/usr/local/src'), ['refresh /0 /', 'refresh /1 /usr']);
+  t.like(clonedMounts(wanted, session), [
+    { kind: 'clone', source: '/0', target: '/', data: 'ns1' },
+    { kind: 'clone', source: '/1', target: '/usr', data: 'ns1' },
+    { kind: 'proc' },
+  ]);
 });
