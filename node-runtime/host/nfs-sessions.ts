@@ -24,8 +24,7 @@ export interface NfsSessionsDeps {
 
 /** An open session. Its mounts can be cloned until this is disposed. */
 export interface OpenSession extends SessionMounts, Disposable {
-  /** The cgroups of the guests that share its caches. */
-  readonly cgroups: readonly string[];
+  readonly launch: SessionProcess['launch'];
 }
 
 interface Session extends SessionMounts {
@@ -81,7 +80,7 @@ export class NfsSessions implements AsyncDisposable {
       if (!this.#closing.has(session)) this.#closeWhenIdle(key, session);
       else if (session.users === 0) session.process.stop();
     };
-    return { namespace, mounts, cgroups: [], [Symbol.dispose]: release };
+    return { namespace, mounts, launch: session.process.launch, [Symbol.dispose]: release };
   }
 
   /** Restarts the idle time of a session, because one of its jobs has ended. */
@@ -134,6 +133,8 @@ export class NfsSessions implements AsyncDisposable {
     const session = await this.#deps.identifiers.use(nfs.identifier, async (): Promise<Session> => {
       const process = this.#deps.start([
         ['overlayns', this.#deps.namespaceFile],
+        ['uid', String(user.uid)],
+        ['gid', String(user.gid)],
         ...user.groups.map((group) => ['group', String(group)] as const),
         ...mounts.map((mount) => ['mount', mountRecord(mount)] as const),
         ...coveredDirectories(spec).map((path) => ['arg', path] as const),

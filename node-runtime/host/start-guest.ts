@@ -30,14 +30,20 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   await guest.connect();
   guest.openRelay();
   using session = await guest.context.sessions.open(guest.ref.home, spec);
-  const end = await runShim({ args: ['launch'], records: records(guest, spec, session), timeoutMs: LAUNCH_TIMEOUT_MS });
-  const started = parseAnswer(end.out || end.err);
+  const request = records(guest, spec, session);
+  const started = parseAnswer(await (session?.launch(request, LAUNCH_TIMEOUT_MS) ?? launchHere(request)));
   if (started.pid === undefined) {
     await guest.clear();
     guest.update({ started: started.started, state: 'over' });
     return started.started;
   }
   return markRunning(guest, started.pid);
+}
+
+/** Launches a job that uses home's files directly. Returns the shim's answer. */
+async function launchHere(records: readonly ShimRecord[]): Promise<string> {
+  const { out, err } = await runShim({ args: ['launch'], records, timeoutMs: LAUNCH_TIMEOUT_MS });
+  return out || err;
 }
 
 /** The program runs now, so a failed save must not fail the request: home would start the job again elsewhere. */
@@ -74,7 +80,6 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
   const ends = { home: ref.home, self: context.self };
   const fixed: Record<string, string> = {
     id: ref.id,
-    overlayns: context.namespaceFile,
     cgroup: guest.cgroup.directory,
     root: paths.root,
     host: spec.hostName,
@@ -87,13 +92,11 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
     socket: '/dev/.plumpos/shim',
   };
   const { terminal } = spec;
-  const mounts = clonedMounts(launchMounts(spec, paths, ends), session, spec.cwd);
-  const siblings = session?.cgroups.filter((cgroup) => cgroup !== guest.cgroup.directory) ?? [];
+  const mounts = clonedMounts(launchMounts(spec, paths, ends), session);
   return [
     ...Object.entries(fixed),
     ...(guest.address === undefined ? [] : [['netns', names.namespace] as const]),
     ...mounts.map((mount) => ['mount', mountRecord(mount)] as const),
-    ...siblings.map((cgroup) => ['sibling', cgroup] as const),
     ...spec.user.groups.map((group) => ['group', String(group)] as const),
     ...spec.rlimits.map(({ resource, soft, hard }) => ['rlimit', `${resource}:${soft}:${hard}`] as const),
     ...spec.stdio.map((stdio, fd) => ['fd', `${fd}:${descriptorText(stdio)}`] as const),

@@ -1,4 +1,5 @@
 // Starts the process that holds a session's NFS mounts in a mount namespace of its own (native/shim/session.c).
+import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '../../base/errors.ts';
 import { runShim, type ShimRecord } from '../../linux/shim.ts';
@@ -15,6 +16,8 @@ export interface SessionProcess {
    * @param all whether to include the mount that caches failed lookups
    */
   refresh(cgroups: readonly string[], all: boolean): Promise<boolean>;
+  /** Does what `shim launch` does and returns its answer, which is empty after a timeout. */
+  readonly launch: (records: readonly ShimRecord[], timeoutMs: number) => Promise<string>;
   stop(): void;
 }
 
@@ -26,6 +29,7 @@ const MAX_LIFETIME_MS = 2 ** 31 - 1;
 export function startSessionProcess(records: readonly ShimRecord[]): SessionProcess {
   const stop = new AbortController();
   const mounted = Promise.withResolvers<string>();
+  let socketPath = '';
   const fail = (reason: string) =>
     mounted.reject(new PlumpError('PLUMP_REFUSED', `cannot mount the files of the job's home: ${reason}`));
   const timer = setTimeout(() => {
@@ -48,6 +52,7 @@ export function startSessionProcess(records: readonly ShimRecord[]): SessionProc
       const pid = /^mounted (\d+)\n/.exec((output += text))?.[1];
       if (pid === undefined) return;
       clearTimeout(timer);
+      socketPath = `/proc/${pid}/root/launch`;
       mounted.resolve(`/proc/${pid}/ns/mnt`);
     },
   })
@@ -58,5 +63,26 @@ export function startSessionProcess(records: readonly ShimRecord[]): SessionProc
       unanswered.push(resolve);
       requests?.write(`${all ? 'a' : '-'}${cgroups.join('\t')}\n`);
     });
-  return { mounted: mounted.promise, exited, refresh, stop: () => stop.abort() };
+  return {
+    mounted: mounted.promise,
+    exited,
+    refresh,
+    launch: (...args) => launchAt(socketPath, ...args),
+    stop: () => stop.abort(),
+  };
+}
+
+function launchAt(socketPath: string, records: readonly ShimRecord[], timeoutMs: number): Promise<string> {
+  return new Promise((resolve) => {
+    let answer = '';
+    const socket = connect(socketPath);
+    const timer = setTimeout(() => socket.destroy(), timeoutMs);
+    const finish = () => {
+      clearTimeout(timer);
+      resolve(answer);
+    };
+    socket.on('data', (chunk: Buffer) => (answer += chunk.toString('latin1')).endsWith('\n') && finish());
+    socket.on('error', (error) => (answer ||= `the session's launcher failed: ${error.message}`)).on('close', finish);
+    socket.end(Buffer.from(records.map(([key, value]) => `${key}=${value}\0`).join(''), 'latin1'));
+  });
 }

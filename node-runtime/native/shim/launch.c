@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/capability.h>
+#include <linux/sched.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,6 +17,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,7 +28,6 @@
 #include "fds.h"
 #include "mounts.h"
 #include "program.h"
-#include "refresh.h"
 #include "seal.h"
 
 enum { FD_RESTORE_NET = 9 }; /* must match criu/criu-args.ts */
@@ -69,6 +70,7 @@ static int open_netns(const struct spec *spec)
 	return net;
 }
 
+/* Pid 1 keeps the user's file credentials from here on, for the reason in launcher.h. */
 static void open_as_user(const struct spec *spec, struct stdio *stdio)
 {
 	if (files_as_user(spec) < 0)
@@ -80,8 +82,6 @@ static void open_as_user(const struct spec *spec, struct stdio *stdio)
 		fail("inherited descriptors");
 	if (spec->runtime != NULL && mkdir(spec->runtime, 0700) < 0)
 		fail(spec->runtime);
-	if (files_as_root() < 0)
-		fail("user");
 }
 
 /* Moves the descriptors that pid 1 keeps to the numbers in fds.h. The exec closes all others. */
@@ -155,6 +155,17 @@ static void run_init(const struct spec *spec)
 	fail(SHIM_INSIDE);
 }
 
+/* Moving a process into a cgroup would wait for an RCU grace period, so pid 1 is created inside it. */
+static pid_t fork_into(int cgroup)
+{
+	struct clone_args args = { .exit_signal = SIGCHLD };
+	if (cgroup >= 0) {
+		args.flags = CLONE_INTO_CGROUP;
+		args.cgroup = (uint64_t)cgroup;
+	}
+	return (pid_t)syscall(SYS_clone3, &args, sizeof args);
+}
+
 int launch(struct spec *spec, char **args)
 {
 	(void)args;
@@ -169,28 +180,32 @@ int launch(struct spec *spec, char **args)
 	}
 	if (borrow_descriptors(spec) < 0)
 		fail("descriptors of the caller");
-	join_cgroup(spec);
+	int cgroup = spec->cgroup == NULL ? -1 : open(spec->cgroup, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (spec->cgroup != NULL && cgroup < 0)
+		fail("cgroup");
 	reset_oom_score_adj();
 	/* Home checks access with the user's own permissions, which include the supplementary groups. */
 	if (setgroups(spec->group_count, spec->groups) < 0)
 		fail("groups");
-	refresh_siblings(spec);
 	int net = open_netns(spec);
 	if (net >= 0 && setns(net, CLONE_NEWNET) < 0)
 		fail("netns");
 	if (unshare(CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS) < 0 || pipe2(ends, O_CLOEXEC) < 0)
 		fail("unshare");
-	pid_t first = fork();
+	pid_t first = fork_into(cgroup);
 	if (first == 0) {
 		report_to = ends[1];
 		run_init(spec);
 	}
+	if (first < 0)
+		fail("pid 1");
 	close(ends[1]);
-	while (first > 0 && (n = read_some(ends[0], line + length, sizeof line - length)) > 0)
+	files_as_user(spec); /* see launcher.h */
+	while ((n = read_some(ends[0], line + length, sizeof line - length)) > 0)
 		length += (size_t)n;
 	if (length > 0)
 		return write_all(STDOUT_FILENO, line, length) < 0 ? 1 : 0;
-	if (first < 0 || waitpid(first, NULL, WNOHANG) != 0)
+	if (waitpid(first, NULL, WNOHANG) != 0)
 		fail("pid 1");
 	return printf("started %d\n", first) < 0;
 }

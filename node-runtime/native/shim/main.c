@@ -3,7 +3,7 @@
  * - launch <SPEC: prints `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`.
  * - criu -- PROGRAM… <SPEC: runs CRIU in the job's cgroup, groups and mounts, with the job's network namespace as
  *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
- * - session <SPEC: holds home's NFS mounts for a user's jobs until descriptor 3 is closed. Prints `mounted PID`.
+ * - session <SPEC: holds home's NFS mounts for a user's jobs and launches them. Prints `mounted PID`.
  * - access <SPEC: prints which `arg=` files the job's user could not reopen.
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
@@ -17,10 +17,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../common/io.h"
 #include "access.h"
 #include "cpu.h"
 #include "flush.h"
@@ -28,20 +26,7 @@
 #include "serve.h"
 #include "session.h"
 #include "tasks.h"
-
-/* Closes all descriptors above `last_fd` first, so that one that the agent leaked never reaches a job. */
-static int with_spec(int (*run)(struct spec *spec, char **args), char **args, unsigned last_fd)
-{
-	static struct spec spec;
-	size_t length;
-	syscall(SYS_close_range, last_fd + 1, ~0U, 0);
-	char *text = read_whole(STDIN_FILENO, MAX_SPEC, &length);
-	const char *invalid_key = text == NULL ? "(too long)" : spec_parse(&spec, text, length);
-	if (invalid_key == NULL)
-		return run(&spec, args);
-	printf("failed specification:%.100s 22 Invalid argument\n", invalid_key);
-	return 1;
-}
+#include "with-spec.h"
 
 int main(int argc, char **argv)
 {

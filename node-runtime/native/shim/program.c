@@ -24,10 +24,6 @@
 #include "extras.h"
 #include "fds.h"
 
-/* For statx(2), which the C library lacks: fetch the attributes of stat(2) from the server. */
-enum { FORCE_SYNC = 0x2000, BASIC_STATS = 0x7ff, STATX_BYTES = 256 };
-enum { MAX_REFRESHED_ARGS = 256, LEADING_ARGS = 5 };
-
 int files_as_user(const struct spec *spec)
 {
 	if (setgroups(spec->group_count, spec->groups) < 0)
@@ -148,48 +144,11 @@ static enum start_stage prepare(const struct spec *spec, const struct stdio *std
 	return chdir(spec->cwd == NULL ? "/" : spec->cwd) < 0 ? START_CWD : START_EXEC;
 }
 
-static void refresh_attributes(const char *path)
-{
-	uint64_t state[STATX_BYTES / sizeof(uint64_t)];
-	syscall(SYS_statx, AT_FDCWD, path, FORCE_SYNC, BASIC_STATS, state);
-}
-
-/*
- * Refreshes the NFS attributes of the directories that the command line names. Those cached by an earlier job of this
- * user stay valid for a second (actimeo), so a file created elsewhere meanwhile would be missing from a listing.
- */
-static void refresh_named_directories(char *const *args)
-{
-	char directory[4096] = "";
-	refresh_attributes(".");
-	for (int i = 0; args[i] != NULL && i < MAX_REFRESHED_ARGS; i++) {
-		const char *slash = strrchr(args[i], '/');
-		size_t length = slash == NULL ? 0 : (size_t)(slash - args[i]);
-		if (*args[i] == '-')
-			continue;
-		/* Consecutive arguments are usually in the same directory, so skip repeats. */
-		if (length > 0 && length < sizeof directory && (strncmp(directory, args[i], length) != 0 || directory[length] != 0)) {
-			memcpy(directory, args[i], length);
-			directory[length] = 0;
-			refresh_attributes(directory);
-		}
-		if (i > 0 && i < LEADING_ARGS) /* as in `ls results` */
-			refresh_attributes(args[i]);
-	}
-}
-
-static int is_remote(const struct spec *spec)
-{
-	return spec->mounts.count > 0 && (strcmp(spec->mounts.at[0], "refresh") == 0 || strcmp(spec->mounts.at[0], "nfs4") == 0);
-}
-
 static void exec_child(const struct spec *spec, const struct stdio *stdio, int report)
 {
 	static char *nothing[] = { NULL };
 	struct start_failure failure = { .stage = prepare(spec, stdio, &report) };
 	failure.reason.error = errno;
-	if (failure.stage == START_EXEC && is_remote(spec))
-		refresh_named_directories(spec->args.at);
 	if (failure.stage == START_EXEC)
 		exec_program(spec->args.at, spec->env.at == NULL ? nothing : spec->env.at, &failure.reason);
 	write_all(report, &failure, sizeof failure);

@@ -2,8 +2,6 @@
 #ifndef SHIM_REFRESH_H
 #define SHIM_REFRESH_H
 
-#include "spec.h"
-
 /*
  * Drops the cached names of this mount namespace's NFS mounts. Cached file contents stay. Mounts that cache failed
  * lookups are left alone unless `all` is set. Returns -1 if a mount could not be refreshed.
@@ -15,10 +13,5 @@ int refresh_mounts(int all);
  * names. It must come first. `cgroups` are directories, separated by tabs.
  */
 void refresh_held(char *cgroups);
-
-static inline void refresh_siblings(const struct spec *spec)
-{
-	(void)spec;
-}
 
 #endif

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "../common/io.h"
+#include "launcher.h"
 #include "mounts.h"
 #include "refresh.h"
 
@@ -87,6 +88,7 @@ static int serve_refreshes(void)
 int session_hold(struct spec *spec, char **args)
 {
 	(void)args;
+	int machine = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
 	/* Home checks access with the user's own permissions, which include the supplementary groups. */
 	if (setgroups(spec->group_count, spec->groups) < 0)
 		return fail("groups");
@@ -101,6 +103,8 @@ int session_hold(struct spec *spec, char **args)
 	/* The copies of this machine's mounts would keep its disks busy. */
 	if (mounts_enter(SESSION_ROOT) < 0)
 		return fail("root");
+	if (launcher_start(spec, machine, "/launch") < 0)
+		return fail("launcher");
 	pin_names(spec);
 	if (printf("mounted %d\n", getpid()) < 0 || fflush(stdout) != 0)
 		return 1;

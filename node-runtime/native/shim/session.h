@@ -8,6 +8,8 @@
  * Implements `shim session`. Makes the `mount=` records in a private mount namespace and prints `mounted PID`. The
  * `arg=` records name directories that jobs mount over.
  *
+ * Jobs are launched through the socket /launch in that namespace (launcher.h).
+ *
  * It then serves requests for a refresh on descriptor 3, and exits when that is closed. A request is one line: `a` for
  * all mounts or `-`, followed by the tab-separated cgroups of the user's jobs. The answer is `y`, or `n` after an error.
  */

@@ -43,7 +43,7 @@ struct spec {
 	unsigned ports[MAX_LISTENERS]; /* home's services that the job can reach */
 	size_t port_count;
 	char *runtime; /* a private directory to create for the user */
-	struct string_list mounts, args, env, siblings;
+	struct string_list mounts, args, env;
 };
 
 /* Fills `spec` with pointers into `text`. Returns NULL, or the key of the invalid record. */

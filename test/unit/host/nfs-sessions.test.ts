@@ -42,7 +42,7 @@ function host() {
         state.refreshed.push(all);
         return state.isBusy ? new Promise<never>(() => {}) : Promise.resolve(true);
       };
-      return { refresh, mounted: Promise.resolve(`ns${number}`), exited: exit.promise, stop };
+      return { refresh, launch: async () => '', mounted: Promise.resolve(`ns${number}`), exited: exit.promise, stop };
     },
   });
   const launch = async (change: Partial<JobSpec> = {}, home = HOME) => {
