@@ -157,9 +157,8 @@ export function continueTasks(guest: Guest): void {
 function records(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimRecord[] {
   const { paths, names, ref, context } = guest;
   const ends = { home: ref.home, self: context.self };
-  const mounts = spec.nfs ? clonedMounts(restoreMounts(spec, spec.nfs, ends), session, spec.cwd) : [];
+  const mounts = spec.nfs ? clonedMounts(restoreMounts(spec, spec.nfs, ends), session) : [];
   return [
-    ['overlayns', context.namespaceFile],
     ['cgroup', guest.cgroup.directory],
     ['netns', names.namespace],
     ['root', paths.folder],

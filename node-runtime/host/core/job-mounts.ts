@@ -10,7 +10,6 @@ import { SCRATCH_DIRECTORY } from './job-environment.ts';
  * - `tree`: a recursive bind that also receives later mounts
  * - `detach`: removes what is mounted at the target
  * - `clone`: a copy of the mount `source` in the session whose mount namespace is `data`
- * - `refresh`: like `clone`, and drops the names that the NFS client has cached
  * - `mask`: covers a file with /dev/null
  * - `empty`: covers a directory, if it exists, with an empty read-only one
  */
@@ -21,7 +20,6 @@ export interface JobMount {
     | 'detach'
     | 'nfs4'
     | 'clone'
-    | 'refresh'
     | 'proc'
     | 'sysfs'
     | 'devpts'

@@ -28,11 +28,7 @@ export function holdsAll(held: readonly JobMount[], wanted: readonly JobMount[])
 }
 
 /** Replaces each NFS mount by a clone of the session's. */
-export function clonedMounts(
-  mounts: readonly JobMount[],
-  session: SessionMounts | undefined,
-  _cwd?: string,
-): JobMount[] {
+export function clonedMounts(mounts: readonly JobMount[], session: SessionMounts | undefined): JobMount[] {
   return mounts.map((mount) => {
     const held = mount.kind === 'nfs4' ? session?.mounts.find((other) => isSame(mount, other)) : undefined;
     if (session === undefined || held === undefined) return mount;
