@@ -4,9 +4,14 @@ import { STANDARD_SPEED } from '../model/speed.ts';
 
 type Loaded = Pick<NodeView, 'load' | 'speed' | 'cpus' | 'blocked'>;
 
+/** Returns the CPU time that the member's processes want, in percent of all its CPUs. */
+export function demandOf({ load = 0, speed = 0 }: Loaded): number {
+  return (load * speed) / STANDARD_SPEED;
+}
+
 /** Whether the member's processes want at least half a CPU more than it has. */
-export function isOverloaded({ load = 0, speed = 0, cpus }: Loaded): boolean {
-  return (load * cpus * speed) / STANDARD_SPEED >= 100 * cpus + 50;
+function isOverloaded(member: Loaded): boolean {
+  return demandOf(member) >= 100 + 50 / member.cpus;
 }
 
 /**

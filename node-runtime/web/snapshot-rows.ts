@@ -4,17 +4,20 @@ import type { TypedNode } from '../model/cpu-types.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { JobView } from '../model/job.ts';
 import type { MemberSettings } from '../model/member-control.ts';
-import { isOverloaded } from './efficiency.ts';
+import { demandOf } from './efficiency.ts';
 import type { JobRow, LogEntry, MemberRow } from './wire.ts';
 
 const MAX_COMMAND = 500;
+/** A member is shown as crowded from this demand, in percent of its CPUs. */
+const CROWDED_PERCENT = 140;
 
 export function memberRow(node: TypedNode, settings: MemberSettings | undefined, trend: readonly number[]): MemberRow {
   const { overlay, name, self, kind, state, cpus, memoryMB, load, utilisation, speed, freeMB } = node;
   return {
     ...{ id: overlay, name, self, kind, state, cpus, memoryMB, load, utilisation, speed, settings, trend },
     usedMB: freeMB === undefined ? undefined : Math.max(0, memoryMB - freeMB),
-    overloaded: isOverloaded(node),
+    demand: utilisation === 100 ? Math.max(100, Math.round(demandOf(node))) : utilisation,
+    crowded: demandOf(node) >= CROWDED_PERCENT,
     cpuType: node.cpuType,
     migratesTo: node.migratesTo,
     closed: closedReason(node, settings),

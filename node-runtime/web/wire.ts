@@ -14,8 +14,8 @@ export interface MapMember {
   readonly state: MemberState;
   readonly load?: number | undefined;
   readonly utilisation?: number | undefined;
-  /** Its processes want at least half a CPU more than it has. */
-  readonly overloaded?: boolean;
+  /** Its processes want much more CPU time than it has. */
+  readonly crowded?: boolean;
   /** Why it takes no jobs. */
   readonly closed?: string | undefined;
 }
@@ -24,6 +24,8 @@ export interface MemberRow extends MapMember {
   readonly kind: 'node' | 'head';
   readonly cpus: number;
   readonly memoryMB: number;
+  /** The CPU time that its processes want, in percent of all its CPUs. Unlike `utilisation`, it can exceed 100. */
+  readonly demand: number | undefined;
   readonly usedMB: number | undefined;
   readonly speed: number | undefined;
   readonly cpuType: string;

@@ -78,8 +78,8 @@ function Header({ current, feed: { snapshot, problem } }: { readonly current: st
       <div class="brand">
         <img src="icon.svg" alt="" width="28" height="28" />
         <strong>PlumpOS</strong>
-        {snapshot && <span class="muted who">{`${snapshot.user} on ${snapshot.home}`}</span>}
-        {snapshot?.isDemo && <span class="tag">demo</span>}
+        {snapshot?.isDemo === false && <span class="muted who">{`${snapshot.user} on ${snapshot.home}`}</span>}
+        {snapshot?.isDemo && <span class="tag">simulated cluster</span>}
         {snapshot?.refusals.change !== undefined && <span class="tag">read-only</span>}
       </div>
       <nav aria-label="Views">

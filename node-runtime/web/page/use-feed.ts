@@ -24,9 +24,7 @@ export function useFeed(): FeedState {
       clearTimeout(staleTimer);
       if (name === 'problem') return report(JSON.parse(data) as string);
       staleTimer = setTimeout(() => report('the server has stopped sending'), STALE_MS);
-      const start = performance.now();
       setState({ snapshot: JSON.parse(data) as Snapshot });
-      dispatchEvent(new CustomEvent('plumpos-snapshot', { detail: start }));
     };
     void (async () => {
       for (;;) {

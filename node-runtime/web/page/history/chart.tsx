@@ -136,14 +136,14 @@ function drawMarks(plot: uPlot, { summary, moment }: ChartProps): void {
   };
   ctx.save();
   if (moment !== undefined) lineAt(moment, COLOURS.grey, bbox.height);
-  Object.assign(ctx, { font: `${11 * scale}px system-ui, sans-serif`, textAlign: 'right', textBaseline: 'top' });
-  let freeFrom = bbox.left;
-  for (const { time, text } of summary.marks) {
+  Object.assign(ctx, { font: `${11 * scale}px system-ui, sans-serif`, textAlign: 'left', textBaseline: 'top' });
+  let freeUntil = ctx.canvas.width;
+  for (const { time, text } of summary.marks.toReversed()) {
     const x = lineAt(time, COLOURS.blue, 3 * scale);
     const shown = text.length > 24 ? `${text.slice(0, 23)}…` : text;
-    if (x - ctx.measureText(shown).width - 8 * scale >= freeFrom)
-      ctx.fillText(shown, x - 4 * scale, bbox.top - 6 * scale);
-    freeFrom = x;
+    if (x + ctx.measureText(shown).width + 8 * scale <= freeUntil)
+      ctx.fillText(shown, x + 4 * scale, bbox.top - 6 * scale);
+    freeUntil = x;
   }
   ctx.restore();
 }

@@ -57,7 +57,7 @@ export function Past({ summary, moment, home, onPick }: PastProps) {
             area={area}
             members={data.members}
             jobs={data.jobs.toSorted((a, b) => a.pid - b.pid)}
-            margin={330}
+            margin={22}
           />
           <div class="scroll">
             {data.jobs.length === 0 ? (

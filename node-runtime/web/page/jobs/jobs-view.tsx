@@ -41,10 +41,10 @@ export function JobsView({ snapshot, actions }: ViewProps) {
           onInput={(event) => setFilter(event.currentTarget.value)}
         />
         <span class="muted">{`${shown.length < total ? `${shown.length} of ` : ''}${countText(total, 'job')}`}</span>
-        <span class="muted end">{refusals.start !== undefined && sentence(refusals.start)}</span>
+        {refusals.start !== undefined && <span class="tag wraps">{sentence(refusals.start)}</span>}
         <button
           type="button"
-          class="primary"
+          class="primary end"
           disabled={refusals.start !== undefined}
           onClick={() => actions.open('start')}
         >

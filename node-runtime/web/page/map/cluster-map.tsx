@@ -14,7 +14,7 @@ interface MapProps {
   readonly area: RefObject<HTMLDivElement | null>;
   readonly members: readonly MapMember[];
   readonly jobs: readonly JobRow[];
-  /** The height of the window that the map leaves to other things. */
+  /** The height of the window that the map leaves to other things, in rem. */
   readonly margin: number;
   /** Recent migrations, which are drawn as arcs. */
   readonly moves?: readonly LogEntry[];
@@ -34,7 +34,8 @@ export interface DragMarks {
 
 export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, drag }: MapProps) {
   const [width, windowHeight] = useSize(area);
-  const height = Math.max(MIN_HEIGHT, windowHeight - margin);
+  const rem = useMemo(() => Number.parseFloat(getComputedStyle(document.documentElement).fontSize), [width]);
+  const height = Math.max(MIN_HEIGHT, Math.floor(windowHeight - margin * rem));
   const layout = useMemo(() => layoutMembers(members.length, width, height), [members.length, width, height]);
   const orbits = useMemo(() => orbitsOf(layout), [layout]);
   const { seats, needed } = useMemo(() => new Seating(), []).assign(jobs);
@@ -111,7 +112,7 @@ function Member({ member, centre, layout: { radius, disc }, jobs, reason, isOver
     ['member', true],
     ['down', !isLiving(member)],
     ['closed', closed !== undefined],
-    ['overloaded', member.overloaded],
+    ['crowded', member.crowded],
     ['refuses', reason !== undefined],
     ['over', isOver],
   ];
@@ -124,7 +125,7 @@ function Member({ member, centre, layout: { radius, disc }, jobs, reason, isOver
   const face = {
     width: `${2 * disc}px`,
     height: `${2 * disc}px`,
-    fontSize: `${Math.max(10, disc / 3.5)}px`,
+    fontSize: `${Math.max(11, disc / 3.3)}px`,
     '--use': `${utilisation}%`,
   };
   return (
@@ -132,7 +133,7 @@ function Member({ member, centre, layout: { radius, disc }, jobs, reason, isOver
       <div class="disc" style={face} title={closed === undefined ? name : `${name} ${closed}`}>
         <strong class="cut">{name}</strong>
         <small>{isLiving(member) ? `load ${load ?? '–'}` : state}</small>
-        {isLiving(member) && disc > 36 && (
+        {isLiving(member) && disc > 40 && (
           <small>{closed !== undefined && jobs === 0 ? 'takes no jobs' : countText(jobs, 'job')}</small>
         )}
       </div>

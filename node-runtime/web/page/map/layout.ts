@@ -17,18 +17,18 @@ export interface MapLayout {
   readonly isRing: boolean;
 }
 
-const MAX_RADIUS = 170;
+const MAX_RADIUS = 260;
 const MIN_RING_RADIUS = 76;
 const MIN_RADIUS = 52;
-const MIN_DISC = 30;
+const MIN_DISC = 31;
 /** A small cluster scrolls before its members shrink below this radius. */
-const COMFORTABLE_RADIUS = 78;
+const COMFORTABLE_RADIUS = 56;
 const MAX_COMFORTABLE_MEMBERS = 40;
-const DOT_SIZES = [26, 22, 18, 15, 12, 10, 8, 6, 4];
+const DOT_SIZES = [40, 32, 26, 22, 18, 15, 12, 10, 8, 6, 4];
 
 /** Arranges the members in a ring if they fit, and otherwise in a grid that may be higher than `height`. */
 export function layoutMembers(count: number, width: number, height: number): MapLayout {
-  const sized = (radius: number) => ({ radius, disc: Math.max(MIN_DISC, Math.round(0.52 * radius)) });
+  const sized = (radius: number) => ({ radius, disc: Math.max(MIN_DISC, Math.round(0.58 * radius)) });
   for (
     let radius = MAX_RADIUS;
     count > 3 && count <= MAX_COMFORTABLE_MEMBERS && radius >= MIN_RING_RADIUS;
@@ -86,7 +86,7 @@ export interface Orbit {
 
 /** Returns the orbits for each size of a job's dot, largest dots first. Places run clockwise from the top. */
 export function orbitsOf({ radius, disc }: MapLayout): Orbit[] {
-  return DOT_SIZES.filter((size) => size <= Math.max(12, radius / 6)).map((size) => {
+  return DOT_SIZES.filter((size) => size <= Math.max(12, radius / 5.5)).map((size) => {
     const pitch = 1.22 * size;
     const places: Point[] = [];
     for (let r = disc + 0.3 * size + pitch / 2; r + size / 2 <= radius - 1; r += pitch) {

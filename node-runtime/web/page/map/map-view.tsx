@@ -56,7 +56,7 @@ export function MapView({ snapshot, actions }: ViewProps) {
       <Legend queued={snapshot.queued} canDrag={refusals.change === undefined} />
       <ClusterMap
         {...{ area, members, jobs }}
-        margin={165}
+        margin={8.7}
         moves={log.filter((entry) => time - entry.time < ARC_MS).toReversed()}
         focusPid={(jobs.find(({ pid }) => pid === focused) ?? jobs[0])?.pid}
         drag={drag && { ...drag, reasonAt }}

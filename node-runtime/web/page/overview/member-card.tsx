@@ -21,7 +21,7 @@ export function MemberCard({ member, jobs, scale }: CardProps) {
     .join(' ')
     .trim();
   return (
-    <li class={`panel card ${isLiving(member) ? '' : 'down'} ${member.overloaded ? 'overloaded' : ''}`}>
+    <li class={`panel card ${isLiving(member) ? '' : 'down'} ${member.crowded ? 'crowded' : ''}`}>
       <div class="title">
         <span class={`lamp ${state}`} />
         <h3 class="cut" title={name}>
@@ -38,20 +38,20 @@ export function MemberCard({ member, jobs, scale }: CardProps) {
 }
 
 function Figures({ member, scale }: Omit<CardProps, 'jobs'>) {
-  const { load, utilisation, usedMB, memoryMB, cpus, speed, cpuType, migratesTo, trend } = member;
+  const { load, demand, usedMB, memoryMB, cpus, speed, cpuType, migratesTo, trend } = member;
   return (
     <>
       <div class="load">
         <span class="figure">
           <strong>{load ?? '–'}</strong>
-          {member.overloaded ? ' overloaded' : ' load'}
+          {' load'}
         </span>
         {scale !== undefined && <Trend trend={trend} scale={scale} />}
       </div>
       <div class="gauges">
         <span>{countText(cpus, 'CPU')}</span>
-        <Bar share={(utilisation ?? 0) / 100} kind={member.overloaded ? 'hot' : 'cpu'} />
-        <span>{utilisation === undefined ? '–' : `${utilisation} %`}</span>
+        <Bar share={(demand ?? 0) / 100} kind={member.crowded ? 'hot' : 'cpu'} />
+        <span>{demand === undefined ? '–' : `${demand} %`}</span>
         <span>{megabytesText(memoryMB)}</span>
         <Bar share={(usedMB ?? 0) / memoryMB} kind="memory" />
         <span>{usedMB === undefined ? '–' : `${Math.round((100 * usedMB) / memoryMB)} %`}</span>
@@ -63,7 +63,7 @@ function Figures({ member, scale }: Omit<CardProps, 'jobs'>) {
         }
       >
         <span>{`speed ${speed ?? '–'}`}</span>
-        <span class="cut">{cpuType === '' ? 'no migration' : `CPU ${cpuType} → ${migratesTo.join(' ')}`}</span>
+        <span class="cut">{cpuType === '' ? 'no migration' : `CPU ${cpuType}, moves to ${migratesTo.join(' ')}`}</span>
       </p>
     </>
   );

@@ -77,10 +77,11 @@ function Totals({ snapshot: { members, jobs, queued, efficiency } }: { readonly 
   const [memory, used] = [total((m) => m.memoryMB), total((m) => m.usedMB ?? 0)];
   const running = jobs.filter(({ state }) => state !== 'queued');
   const down = members.length - living.length;
+  const open = living.filter(({ closed }) => closed === undefined).length;
   return (
     <dl class="totals">
       <Tile name="Members" value={living.length} unit={down > 0 ? `of ${members.length}` : 'up'}>
-        {`${living.filter(({ closed }) => closed === undefined).length} take jobs`}
+        {`${open} take${open === 1 ? 's' : ''} jobs`}
       </Tile>
       <Tile name="CPUs busy" value={Math.round(busy)} unit={`of ${cpus}`}>
         <Bar share={busy / cpus} kind="cpu" />
