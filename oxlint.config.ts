@@ -125,7 +125,10 @@ export default defineConfig({
     restrict('node-runtime/commands/sim.ts', only('commands', ['base', 'model', 'terminal', 'balance'])),
     restrict('node-runtime/commands/web.ts', only('commands', ['base', 'model', 'web'])),
     restrict('node-runtime/web/*.ts', only('web', ['base', 'model', 'client'])),
-    restrict('node-runtime/web/demo/*.ts', only('web', ['base', 'model', 'balance', 'history', 'events', 'settings'])),
+    restrict(
+      'node-runtime/web/demo/*.ts',
+      only('web', ['base', 'model', 'balance', 'history', 'home', 'events', 'settings']),
+    ),
     restrict('node-runtime/web/page/**', only('web', ['base', 'model'])),
     restrict('builder/**/*.ts', {
       group: ['#runtime/**', '!#runtime/base/*', '!#runtime/model/*', '**/test/**'],

@@ -6,6 +6,7 @@ import { build, type BuildOptions, version as esbuildVersion } from 'esbuild';
 import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
 import { dependencyHash } from '../host/npm-lock.ts';
+import { bundleWeb, WEB_BUNDLE } from './bundle-web.ts';
 
 /** The entry points in node-runtime. */
 export const ENTRIES = ['agent', 'tools'] as const;
@@ -15,36 +16,40 @@ const NPM_LIST = 'npm.json';
  * Bundles the agent and the tools into one CommonJS file each, which needs a third of the start-up time and RAM of
  * separate files. Names are not minified, so that stack traces from a node stay readable.
  * @param root the repository.
- * @returns the directory with agent.cjs, tools.cjs and the list of the bundled npm packages.
+ * @returns the directory with agent.cjs, tools.cjs, web.cjs and the list of the bundled npm packages.
  */
 export async function bundleRuntime(cache: StepCache, root: string): Promise<StepResult> {
   const runtime = path.join(root, 'node-runtime');
   const inputs = {
-    sources: await hashFolder(runtime, '**/*.ts'),
+    sources: await hashFolder(runtime, '**/*.{ts,tsx,css,html,svg}'),
     lock: await dependencyHash(root),
     esbuild: esbuildVersion,
-    recipe: 3,
+    recipe: 4,
   };
   return cache.result('bundle', inputs, async (folder) => {
-    const result = await bundle(root, folder, false);
-    await writeNpmList(root, Object.keys(result.metafile.inputs), folder);
+    await writeNpmList(root, await bundle(root, folder, false), folder);
   });
 }
 
 /**
- * @param out the directory for agent.cjs and tools.cjs.
+ * @param out the directory for agent.cjs, tools.cjs and web.cjs.
  * @param faults enables fault injection for tests (node-runtime/rpc/faults.ts).
+ * @returns the source files that the bundles contain.
  */
-export async function bundle(root: string, out: string, faults: boolean) {
-  return build({
+export async function bundle(root: string, out: string, faults: boolean): Promise<string[]> {
+  const options = {
     ...(await bundleOptions(root, faults)),
-    entryPoints: ENTRIES.map((name) => `node-runtime/${name}.ts`),
-    outdir: out,
-    outExtension: { '.js': '.cjs' },
     platform: 'node',
     target: 'node26',
     format: 'cjs',
+  } as const;
+  const { metafile } = await build({
+    ...options,
+    entryPoints: ENTRIES.map((name) => `node-runtime/${name}.ts`),
+    outdir: out,
+    outExtension: { '.js': '.cjs' },
   });
+  return [...Object.keys(metafile.inputs), ...(await bundleWeb(root, out, options))];
 }
 
 /** The options that the bundles for Node.js and for the engine share. */
@@ -60,7 +65,7 @@ export async function bundleOptions(root: string, faults: boolean) {
     logLevel: 'silent',
     // The package exports only its index, whose side effects would add 500 kB that the key exchange does not need.
     alias: { '@matter/general': fileURLToPath(new URL('crypto/Spake2p.js', import.meta.resolve('@matter/general'))) },
-    define: { PLUMPOS_FAULTS: `${faults}` },
+    define: { PLUMPOS_FAULTS: `${faults}`, PLUMPOS_WEB_BUNDLE: JSON.stringify(WEB_BUNDLE) },
   } as const satisfies BuildOptions;
 }
 

@@ -11,6 +11,7 @@ import { packTree } from '../host/pack-tree.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
+import { WEB_BUNDLE } from './bundle-web.ts';
 import { nativePrograms } from './compile-native.ts';
 import { selectLibraries } from './select-libraries.ts';
 
@@ -124,7 +125,7 @@ async function addNewerCriu(tree: RootTree, context: BuildContext, work: string)
 
 function addRuntime(tree: RootTree, context: BuildContext): void {
   const { plan } = context;
-  for (const name of ['agent.cjs', 'tools.cjs'])
+  for (const name of ['agent.cjs', 'tools.cjs', WEB_BUNDLE])
     tree.add(`plumpos/${name}`, {
       kind: 'file',
       mode: 0o644,

@@ -42,7 +42,7 @@ export function gateStages({ kinds, isRoot, includeFullTier }: GateRequest): rea
     ? [stage(6, suite('integration'), suite('build', 19))]
     : [stage(14, suite('integration')), stage(2, suite('build'))];
   return [
-    stage(3, [...suite('lint'), ...suite('unit'), ...suite('fuzz')]),
+    stage(3, [...suite('lint'), ...suite('unit'), ...suite('fuzz'), ...suite('web')]),
     ...middle,
     stage(2, suite('boot')),
     stage(11, suite('cluster')),

@@ -13,6 +13,7 @@ export const KINDS = {
   lint: { concurrency: 1, hangMinutes: 5, needsImage: false },
   unit: { concurrency: 2, hangMinutes: 3, needsImage: false },
   fuzz: { concurrency: 2, hangMinutes: 5, needsImage: false },
+  web: { concurrency: 1, hangMinutes: 5, needsImage: false },
   integration: { concurrency: 1, hangMinutes: 5, needsImage: false },
   build: { concurrency: 1, hangMinutes: 15, needsImage: true },
   boot: { concurrency: 1, hangMinutes: 15, needsImage: true },

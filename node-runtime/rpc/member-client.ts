@@ -5,6 +5,7 @@ import type { HomeOps, HostOps } from '../model/guest-ops.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
 import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
+import { CONTROL_CALLS, type ControlOps } from '../model/member-control.ts';
 import { PORTS } from '../model/ports.ts';
 import { MemberConnection, type SentCall } from './member-connection.ts';
 
@@ -40,6 +41,10 @@ export class MemberClient implements Disposable {
 
   home(member: string): HomeOps {
     return this.#stub<HomeOps>(member, HOME_CALLS);
+  }
+
+  control(member: string): ControlOps {
+    return this.#stub<ControlOps>(member, CONTROL_CALLS);
   }
 
   async load(member: string): Promise<MemberLoad> {

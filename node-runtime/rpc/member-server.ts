@@ -5,6 +5,7 @@ import type { HomeOps, HostOps } from '../model/guest-ops.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
 import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
+import { CONTROL_CALLS, type ControlOps } from '../model/member-control.ts';
 import { PORTS } from '../model/ports.ts';
 import { createImageServer, type ImageServerDeps } from './image-server.ts';
 import { LineReader } from './line-reader.ts';
@@ -16,6 +17,8 @@ export interface MemberServerDeps extends ImageServerDeps {
   listenTcp(server: Server, port: number): void;
   host(sender: string): HostOps;
   home(sender: string): HomeOps;
+  /** Without it, the member refuses the calls of `plumpos ctl --on`. */
+  readonly control?: (sender: string) => ControlOps;
   load(): Promise<MemberLoad>;
   /** Returns the wall-clock time in ms since 1970. */
   wall(): number;
@@ -100,5 +103,8 @@ type Operation = (...args: readonly unknown[]) => Promise<unknown>;
 function callOf(deps: MemberServerDeps, sender: string, name: string): readonly [MemberCall, () => object] {
   if (Object.hasOwn(HOST_CALLS, name)) return [HOST_CALLS[name as keyof HostOps], () => deps.host(sender)];
   if (Object.hasOwn(HOME_CALLS, name)) return [HOME_CALLS[name as keyof HomeOps], () => deps.home(sender)];
+  const { control } = deps;
+  if (control && Object.hasOwn(CONTROL_CALLS, name))
+    return [CONTROL_CALLS[name as keyof ControlOps], () => control(sender)];
   throw new PlumpError('PLUMP_PROTOCOL', `unknown RPC operation '${name}'`);
 }

@@ -99,6 +99,7 @@ export class HomeRig implements AsyncDisposable {
     mkdirSync(this.path('tools'));
     cpSync(process.execPath, node);
     cpSync(path.join(await bundledRuntime(), 'tools.cjs'), script);
+    cpSync(path.join(await bundledRuntime(), 'web.cjs'), this.path('tools/web.cjs'));
     writeFileSync(path.join(programs, 'plumpos-tools'), tools, { mode: 0o755 });
   }
 

@@ -22,13 +22,20 @@ async function cpuMsOf(work: () => Promise<unknown>): Promise<number> {
 async function measure(file: string, memberCount: number, jobCount: number): Promise<string[]> {
   const clock = new VirtualClock();
   const figures = { load: 123, utilisation: 100, freeMB: 4321, memoryMB: 16_384 };
-  const members = Array.from({ length: memberCount }, (_, at) => ({ name: `plump-${1000 + at}`, ...figures }) as NodeView);
+  const members = Array.from(
+    { length: memberCount },
+    (_, at) => ({ name: `plump-${1000 + at}`, ...figures }) as NodeView,
+  );
   const job = { uid: 1000, host: 'plump-1000', moves: 0, cpuMs: 0, memoryBytes: 2 ** 27, argv: ['./fold', 'a.pdb'] };
   const jobs = Array.from({ length: jobCount }, (_, pid) => ({ ...job, pid, id: `job-${pid}` }) as unknown as JobView);
   let offsetMs = 0;
   using history = new History({
     file,
-    clock: { now: () => clock.now(), wall: () => clock.wall() + offsetMs, after: (ms, action) => clock.after(ms, action) },
+    clock: {
+      now: () => clock.now(),
+      wall: () => clock.wall() + offsetMs,
+      after: (ms, action) => clock.after(ms, action),
+    },
     members: () => members,
     jobs: () => jobs.map((view) => ({ ...view, cpuMs: clock.now() })),
     queuedUsers: () => [],
@@ -43,7 +50,13 @@ async function measure(file: string, memberCount: number, jobCount: number): Pro
   for (let hour = 0; hour < 750; hour++, offsetMs += HOUR_MS) await turn(clock.pass(5000));
   const megabytes = (statSync(file).size + statSync(`${file}-wal`).size) / 1e6;
   const percent = (100 * recordMs) / (MINUTES * 60_000);
-  return [`${memberCount}`, `${jobCount}`, `${percent.toFixed(3)} %`, `${queryMs.toFixed(0)} ms`, `${megabytes.toFixed(1)} MB`];
+  return [
+    `${memberCount}`,
+    `${jobCount}`,
+    `${percent.toFixed(3)} %`,
+    `${queryMs.toFixed(0)} ms`,
+    `${megabytes.toFixed(1)} MB`,
+  ];
 }
 
 const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-bench-'));
