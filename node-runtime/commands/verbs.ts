@@ -29,6 +29,7 @@ import { lockVerb, maskVerb, unlockVerb } from './steer.ts';
 import { statusVerb } from './status.ts';
 import { topVerb } from './top.ts';
 import { tuneVerb } from './tune.ts';
+import { webVerb } from './web.ts';
 
 /**
  * A module that only one command needs is imported when that command runs. On a slow PC, loading them all would take a
@@ -56,6 +57,7 @@ export const toolVerbs: readonly Verb[] = [
   tuneVerb,
   nodesVerb,
   monVerb,
+  webVerb,
   showmapVerb,
   mapVerb,
   statusVerb,

@@ -60,7 +60,7 @@ async function measure(page: Page, view: string): Promise<string[]> {
   };
   const awaitUpdates = async (count: number) => {
     await page.evaluate('times.length = 0');
-    await page.waitForFunction(`times.length >= ${count}`, undefined, { polling: 200, timeout: 0 });
+    while ((await page.evaluate<number>('times.length')) < count) await page.waitForTimeout(1000);
     return (await page.evaluate<number[]>('times')).toSorted((a, b) => a - b);
   };
   await page.getByRole('link', { name: view }).click();

@@ -1,7 +1,7 @@
 // The routes of the local HTTP API for jobs, ordinary processes, guests and `plumpos ctl`.
-import { boolean, choice, integer, type Decoder, list, object, optional, text } from '../../base/decoder.ts';
-import { PlumpError } from '../../base/errors.ts';
+import { boolean, choice, integer, list, object, optional, text } from '../../base/decoder.ts';
 import { JOB_HINTS } from '../../model/job.ts';
+import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';
 
 const pid = integer(1, 2 ** 22);
@@ -112,16 +112,3 @@ export const JOB_ROUTES: readonly Route[] = [
   { method: 'POST', path: '/v1/ctl/expel', mutates: true, run: async (api) => ({ json: await api.jobs.expel() }) },
   { method: 'POST', path: '/v1/ctl/bring', mutates: true, run: async (api) => ({ json: await api.jobs.bring() }) },
 ];
-
-function requireUid(uid: number | undefined): number {
-  if (uid === undefined) throw new PlumpError('PLUMP_DENIED', 'cannot determine the uid of the caller');
-  return uid;
-}
-
-function decodeBody<T>(decode: Decoder<T>, body: unknown): T {
-  try {
-    return decode(body, 'the request');
-  } catch (error) {
-    throw new PlumpError('PLUMP_USAGE', (error as Error).message);
-  }
-}
