@@ -1,0 +1,32 @@
+// Tests how the source of a migration reads the state of a real task's pages.
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import test from 'ava';
+import { execa } from 'execa';
+import { hugeZeroPages, samplePages } from '#runtime/host/linux/page-flags.ts';
+
+const HUGE = 2 * 2 ** 20;
+/** Writes four huge pages, releases the second and third, reads the second, and prints the address of the first. */
+const TASK = `
+import ctypes, mmap, sys
+H = ${HUGE}
+memory = mmap.mmap(-1, 5 * H, mmap.MAP_PRIVATE)
+address = ctypes.addressof(ctypes.c_char.from_buffer(memory))
+at = -address % H
+memory.madvise(mmap.MADV_HUGEPAGE)
+memory[at:at + 4 * H] = b'x' * 4 * H
+memory.madvise(mmap.MADV_DONTNEED, at + H, 2 * H)
+memory[at + H:at + 2 * H]
+print(address + at, flush=True)
+sys.stdin.read()
+`;
+
+test('released memory is found, whether it is absent or mapped to the huge zero page', async (t) => {
+  const task = execa('python3', ['-c', TASK], { reject: false });
+  t.teardown(() => void task.kill());
+  const start = Number(String((await once(task.stdout, 'data'))[0]));
+  const [pid, ranges] = [task.pid ?? 0, [[start, start + 4 * HUGE]] as const];
+  const hasHugePages = !readFileSync('/sys/kernel/mm/transparent_hugepage/enabled', 'utf8').includes('[never]');
+  t.deepEqual(hugeZeroPages(pid, ranges), hasHugePages ? [[start + HUGE, start + 2 * HUGE]] : []);
+  t.is(samplePages(pid, ranges).keptBytes, 3 * HUGE);
+});
