@@ -280,7 +280,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     }
     this.#leaving.delete(key);
     if (result.outcome === 'moved') {
-      this.#past.succeeded(ref, place, (clock.now() - begun) / 1000, memoryMB);
+      this.#past.succeeded(ref, place, (clock.now() - begun) / 1000, memoryMB, result.stillMs);
       this.#meters.remove(key);
       return result;
     }

@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 
-/** The initial estimate of the throughput of a wired LAN through WireGuard, and its bounds (MB/s). */
+/** The initial estimate of the throughput of a wired LAN, including the repeats of a pre-copy, and its bounds (MB/s). */
 const LINK_MBS = 50;
 const MIN_MBS = 1;
 const MAX_MBS = 1000;
@@ -24,6 +24,7 @@ export class MoveCosts {
   readonly #clock: Clock;
   #fixedS = INITIAL_S;
   #secondsPerMB = 1 / LINK_MBS;
+  #runningShare = 0;
   #observedMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
@@ -36,7 +37,8 @@ export class MoveCosts {
     const weight = this.#weight();
     // Until migrations have been observed, a slow PC must not assume that they are as quick as on a fast one.
     const fixedS = times.fixedS + (1 - weight) * Math.max(0, (INITIAL_CPU_S * STANDARD_SPEED) / speed - INITIAL_S);
-    return { ...times, fixedS, cpuS: Math.max(MIN_CPU_S, (times.fixedS * speed) / STANDARD_SPEED) };
+    const cpuS = Math.max(MIN_CPU_S, (times.fixedS * speed) / STANDARD_SPEED);
+    return { ...times, fixedS, cpuS, runningShare: this.#runningShare };
   }
 
   get now(): Omit<MoveCost, 'cpuS'> {
@@ -45,17 +47,21 @@ export class MoveCosts {
     return { fixedS: weight * this.#fixedS + (1 - weight) * INITIAL_S, linkMBs: 1 / secondsPerMB };
   }
 
-  /** Records a migration. Its deviation from the estimate is attributed to the part that was expected to dominate. */
-  record(seconds: number, memoryMB: number): void {
+  /**
+   * Records a migration. Its deviation from the estimate is attributed to the part that was expected to dominate.
+   * @param stillS the part of `seconds` in which the job stood still
+   */
+  record(seconds: number, memoryMB: number, stillS = seconds): void {
     const { fixedS, linkMBs } = this.now;
     this.#observedMs = this.#clock.now();
     this.#fixedS = fixedS;
     this.#secondsPerMB = 1 / linkMBs;
     const transferS = memoryMB / linkMBs;
     // For a large job that is the transfer, however fast the link has been so far.
-    if (Math.max(transferS, memoryMB / LINK_MBS) > fixedS)
+    if (Math.max(transferS, memoryMB / LINK_MBS) > fixedS) {
       this.#secondsPerMB = mean(this.#secondsPerMB, (seconds - fixedS) / memoryMB, 1 / MAX_MBS, 1 / MIN_MBS);
-    else this.#fixedS = mean(fixedS, seconds - transferS, MIN_S, MAX_S);
+      this.#runningShare = mean(this.#runningShare, (seconds - stillS) / Math.max(MIN_S, seconds - fixedS), 0, 1);
+    } else this.#fixedS = mean(fixedS, seconds - transferS, MIN_S, MAX_S);
   }
 
   /** Returns how much the observations still count, from 1 down to 0. */

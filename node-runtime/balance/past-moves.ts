@@ -28,8 +28,8 @@ export class PastMoves {
     return this.#cooldowns.of(jobKey(ref), this.#clock.now());
   }
 
-  succeeded(ref: GuestRef, { to }: OffloadRequest, seconds: number, memoryMB: number): void {
-    this.#costs.record(seconds, memoryMB);
+  succeeded(ref: GuestRef, { to }: OffloadRequest, seconds: number, memoryMB: number, stillMs?: number): void {
+    this.#costs.record(seconds, memoryMB, stillMs === undefined ? seconds : stillMs / 1000);
     this.#cooldowns.forget(jobKey(ref));
     this.#aborted.delete(to);
   }

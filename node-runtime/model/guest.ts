@@ -164,6 +164,8 @@ export const decodeOffloadResult = object({
   outcome: choice('moved', 'stays', 'busy', 'failed', 'aborted'),
   /** The migration began, so it has consumed the reservation. */
   begun: optional(boolean),
+  /** After `moved`: how long the job stood still. */
+  stillMs: optional(amount),
   text: optional(text({ max: 1024, pattern: NO_CONTROLS })),
 });
 export type OffloadResult = Decoded<typeof decodeOffloadResult>;

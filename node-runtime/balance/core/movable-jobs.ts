@@ -2,7 +2,7 @@
 import type { AskReason } from '../../model/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
 import { type JobFacts, MIN_WEIGHT, mayLeave } from './job-choice.ts';
-import { movePays, moveSeconds } from './move-cost.ts';
+import { movePays, moveSeconds, runningSeconds } from './move-cost.ts';
 import { betterOff, hasOneTooMany, type CpuDemand } from './slowness.ts';
 import { type KnownCapacity, knownCapacity } from './targets.ts';
 
@@ -48,7 +48,9 @@ export function gains(context: BalanceContext, job: JobFacts, from: CpuDemand, t
 function pays(context: BalanceContext, job: JobFacts, from: CpuDemand, there: CpuDemand): boolean {
   const cost = context.host.moveCost();
   const moveS = moveSeconds(job.memoryMB, cost);
-  return movePays(from, there, { weight: job.weight, leftS: secondsLeft(context, job, from), moveS, cpuS: cost.cpuS });
+  const runningS = runningSeconds(job.memoryMB, cost, from.cpus);
+  const leftS = secondsLeft(context, job, from);
+  return movePays(from, there, { weight: job.weight, leftS, moveS, runningS, cpuS: cost.cpuS });
 }
 
 /**

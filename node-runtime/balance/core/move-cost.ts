@@ -10,11 +10,28 @@ export interface MoveCost {
   readonly linkMBs: number;
   /** The CPU time that both ends spend together, in seconds of the reference CPU. */
   readonly cpuS: number;
+  /** The share of the transfer time in which recent jobs kept running, thanks to pre-copy. The default is 0. */
+  readonly runningShare?: number;
 }
 
-/** Returns the duration of a migration in seconds. The job makes no progress in that time. */
+/** Returns the duration of a migration in seconds. */
 export function moveSeconds(memoryMB: number, { fixedS, linkMBs }: Omit<MoveCost, 'cpuS'>): number {
   return fixedS + memoryMB / linkMBs;
+}
+
+/** Returns for how many seconds of a migration the job still makes progress on its source. Sending takes one CPU. */
+export function runningSeconds(memoryMB: number, { linkMBs, runningShare = 0 }: MoveCost, cpus: number): number {
+  return (runningShare * (memoryMB / linkMBs) * Math.max(0, cpus - 1)) / Math.max(1, cpus);
+}
+
+/** A job and what its migration would cost. */
+interface MovingJob {
+  readonly weight: number;
+  readonly leftS: number;
+  readonly moveS: number;
+  /** The part of `moveS` in which it keeps running. */
+  readonly runningS?: number;
+  readonly cpuS: number;
 }
 
 /**
@@ -23,14 +40,12 @@ export function moveSeconds(memoryMB: number, { fixedS, linkMBs }: Omit<MoveCost
  * then also gain the CPU time that the others lose.
  * @param from the source's demand with the job; `to` is the target's demand without it
  */
-export function movePays(
-  from: CpuDemand,
-  to: CpuDemand,
-  job: { readonly weight: number; readonly leftS: number; readonly moveS: number; readonly cpuS: number },
-): boolean {
+export function movePays(from: CpuDemand, to: CpuDemand, job: MovingJob): boolean {
   const here = 100 / slowness(from.work, from.cpus, from.speed);
   const there = 100 / slowness(to.work + job.weight, to.cpus, to.speed);
-  const gainedS = (((job.leftS - job.moveS) * there - job.leftS * here) * job.weight) / 100;
+  // A job that ends during the pre-copy gains nothing.
+  if (job.leftS <= job.moveS) return false;
+  const gainedS = (((job.leftS - job.moveS) * there - (job.leftS - (job.runningS ?? 0)) * here) * job.weight) / 100;
   return gainedS > (hasIdleCpu(to, 100) ? 0 : job.cpuS);
 }
 

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { movePays, moveSeconds, runningSeconds } from '#runtime/balance/core/move-cost.ts';
 import { MoveCosts } from '#runtime/balance/move-costs.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
@@ -43,4 +44,19 @@ test('the CPU cost of a migration has a minimum, and rises with slow migrations'
   t.is(costs.at(500).cpuS, 1);
   for (let i = 0; i < 20; i++) costs.record(25, 1);
   t.true(about(costs.at(1000).cpuS, 2.5));
+});
+
+test('a large job migrates sooner if such jobs have kept running, and its host has a CPU to spare', (t) => {
+  const pays = (stillS: number, cpus: number) => {
+    const costs = new MoveCosts(new VirtualClock());
+    for (let i = 0; i < 20; i++) costs.record(21, 1000, stillS);
+    const cost = costs.at(10_000);
+    const times = { moveS: moveSeconds(1000, cost), runningS: runningSeconds(1000, cost, cpus) };
+    const [busy, idle] = [
+      { work: 200 * cpus, cpus, speed: 10_000 },
+      { work: 0, cpus, speed: 10_000 },
+    ];
+    return movePays(busy, idle, { weight: 100, leftS: 35, cpuS: 1, ...times });
+  };
+  t.deepEqual([pays(21, 4), pays(1, 4), pays(1, 1)], [false, true, false]);
 });

@@ -36,8 +36,8 @@ export async function offload(
     return { outcome: 'busy', text: `its home avoids ${home.liveness.name(request.to)} after a recent failure` };
   const before = job.lastGeneration;
   try {
-    await mover.move(job, { member: request.to, given: request });
-    return { outcome: 'moved' };
+    const { stillMs } = await mover.move(job, { member: request.to, given: request });
+    return { outcome: 'moved', stillMs };
   } catch (error) {
     home.stop.throwIfAborted();
     const text = sanitise(messageOf(error));

@@ -30,7 +30,7 @@ for (const target of ['n2', 'home'])
   test(`migrate to ${target} waits for the balancer's migration and then moves the job there`, async (t) => {
     const { room, job, balanced } = await jobInTransit();
     t.like(await room.outcome(room.home.move(job, member(room, target))), { from: 'n1', to: target });
-    t.deepEqual(await room.outcome(balanced), { outcome: 'moved' });
+    t.like(await room.outcome(balanced), { outcome: 'moved' });
     t.deepEqual(room.copies(), [{ on: target, runs: true, state: 'running' }]);
   });
 

@@ -27,7 +27,7 @@ test('home migrates a job to the member that the balancer chose, and logs the re
   const room = new MoveRoom();
   const job = await room.run('n1');
   Object.assign(job.wish, { where: 'best' });
-  t.deepEqual(await offload(room, job, 'n2'), { outcome: 'moved' });
+  t.like(await offload(room, job, 'n2'), { outcome: 'moved' });
   t.deepEqual(room.copies(), [{ on: 'n2', runs: true, state: 'running' }]);
   t.true(room.events.includes('job.moved: job 4711 moved from n1 to n2 for load'), room.events.join('\n'));
   t.is(room.member('n2').host.promised.at(-1), RESERVATION_ID, 'the target receives the id of its reservation');
@@ -87,7 +87,7 @@ test('a job can go to another member at once if its home avoids the first target
   const room = new MoveRoom({ balance: { home, wrapHost: (host) => host } });
   const job = await room.run('home');
   t.deepEqual(await offload(room, job, 'n1'), { outcome: 'busy', text: 'its home avoids n1 after a recent failure' });
-  t.deepEqual(await offload(room, job, 'n2'), { outcome: 'moved' });
+  t.like(await offload(room, job, 'n2'), { outcome: 'moved' });
 });
 
 test('only the host of a job may request its migration', async (t) => {
@@ -105,5 +105,5 @@ test("a balancer's request does not wait for a free migration slot", async (t) =
   room.settings = { ...room.settings, movesPerMember: 1 };
   const [first, second] = [await room.run('home', { pid: 1001 }), await room.run('home', { pid: 1002 })];
   const both = await Promise.all([offload(room, first, 'n1'), offload(room, second, 'n2')]);
-  t.deepEqual(both, [{ outcome: 'moved' }, { outcome: 'busy', text: 'too many migrations are in progress' }]);
+  t.like(both, [{ outcome: 'moved' }, { outcome: 'busy', text: 'too many migrations are in progress' }]);
 });
