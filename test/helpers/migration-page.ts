@@ -24,7 +24,8 @@ where they do not say.
 
 ## Limits
 
-- There is no pre-copy, so a job is frozen while its memory is transferred ([measured](benchmarks.md#migration)).
+- A job keeps running while most of its memory is copied ([measured](benchmarks.md#migration)). It stands still for its
+  shared memory, and for all of its memory if [pre-copy](migration-protocol.md#pre-copy) cannot keep up or is not possible.
 - If a dump fails despite the checks, the job continues where it is.
 - Killing CRIU with SIGKILL during a dump [occasionally](soak.md#cases-by-fault) ends the job with SIGTRAP, because a
   task briefly runs CRIU's code and only CRIU can restore its registers. The agent kills only a dump that hangs, and the

@@ -17,7 +17,7 @@ export interface WorstCase extends Disaster {
   readonly title: string;
 }
 
-/** The fourteen worst pairs of a fault and a migration step, grouped by fault. `soak faults` runs every pair. */
+/** The worst pairs of a fault and a migration step, grouped by fault. `soak faults` runs every pair. */
 export const WORST = {
   sourceLosesPower: {
     title: 'the source loses power before the dump, before the transfer or after the commit',
@@ -42,6 +42,13 @@ export const WORST = {
     blow: { kind: 'cut', of: ['n1', 'n2'], seconds: 20 },
     options: USUAL,
     moments: [at('n1', 'host.dump'), at('n1', 'host.send'), at('n2', 'host.restore')],
+  },
+  sourceAgentKilledInPrecopy: {
+    title: "the source's agent is killed before, during or after a round of pre-copy",
+    blow: { kind: 'agent', machine: 'n1' },
+    options: PATIENT,
+    locks: true,
+    moments: [at('n1', 'host.precopy'), at('n2', 'host.receiveRound'), at('head', 'home.precopy.done')],
   },
   // When the target asks for one lock, the NFS server revokes the source's locks for all of these jobs.
   sourceIsolated: {
