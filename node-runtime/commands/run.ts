@@ -1,4 +1,5 @@
 // The help and option tables of `plumpos run` and `plumpos sh`. native/plumpos implements both without Node.js.
+import { CPU_LEVELS } from '../model/architecture.ts';
 import { defineVerb } from '../base/verb.ts';
 import { noAgent } from '../client/no-agent.ts';
 
@@ -57,6 +58,12 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
     'cpu-baseline': {
       type: 'flag',
       help: 'promise that the job selects CPU instructions only through glibc, so it can move between unlike CPUs',
+    },
+    needs: {
+      type: 'choice',
+      value: CPU_LEVELS.join('|'),
+      choices: CPU_LEVELS,
+      help: 'the oldest CPU that runs this 32-bit program; 32-bit members with such a CPU may then take the job',
     },
     nomig: { type: 'flag', help: 'never migrate the job' },
     tty: { type: 'flag', help: 'give the job a terminal even if none of its descriptors is one' },

@@ -1,6 +1,7 @@
 // Validates a deputy's run request and turns it into a start request for the home.
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
+import { is32Bit } from '../model/architecture.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { HomeSettings } from './core/home-context.ts';
 import { checkMask, maskOfNames } from './core/job-mask.ts';
@@ -37,6 +38,9 @@ export interface RunDeps {
   readonly isCapture?: boolean;
 }
 
+/** The 32-bit image has neither an NFS server nor the NAT for a job's own network, so its own jobs stay on it. */
+const NOT_EXPORTED: UnfollowedMount = { path: '/', reason: 'a 32-bit member does not export its files' };
+
 /** The caller's identity and working directory come from the kernel. Only the options come from the request. */
 export async function runProgram(
   deps: RunDeps,
@@ -49,7 +53,11 @@ export async function runProgram(
   if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
   const { followed, unfollowed } = await deps.kernel.homeMounts();
   const mounts = await deps.passable.of(caller.user, followed, unfollowed);
-  const used = [...touchedMounts(unfollowed, pathsOf(cwd, request)), ...excessMounts(mounts)];
+  const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
+  const used = [
+    ...touchedMounts(unfollowed, pathsOf(cwd, request)),
+    ...(isSmallHome ? [NOT_EXPORTED] : excessMounts(mounts)),
+  ];
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
   const mask = maskFor(deps, where, request);
   checkRoot(caller, where, deps);
@@ -81,8 +89,18 @@ export async function runProgram(
       orphanMs: Math.max(deps.settings.orphanTtlMs, lostTtlMs),
     },
     used,
-    hostNetwork: request.hostNetwork,
-    wish: { where, nomig, cpuBaseline, hints, ...(mask.filter ? { mask } : {}), memoryBytes, lostTtlMs, publish },
+    hostNetwork: request.hostNetwork || isSmallHome,
+    wish: {
+      where,
+      ...architectureOf(request, say),
+      nomig,
+      cpuBaseline,
+      hints,
+      ...(mask.filter ? { mask } : {}),
+      memoryBytes,
+      lostTtlMs,
+      publish,
+    },
     now: request.now,
     isCapture: deps.isCapture === true,
     withdrawn,
@@ -115,6 +133,14 @@ async function startAsAtHome(
   });
   if (appends) deps.shared?.check();
   return answer;
+}
+
+function architectureOf({ architecture, files }: RunRequest, say: Say): RunRequest['architecture'] {
+  // A program that does not exist may go anywhere, so that the error says that and not that it is 64-bit.
+  if (files.length === 0) return { ...architecture, abi: 'i386' };
+  if (architecture.needs !== undefined && architecture.abi === undefined)
+    say('note', '--needs has no effect: the program or its interpreter is not a 32-bit one');
+  return architecture;
 }
 
 /** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */

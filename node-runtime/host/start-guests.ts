@@ -1,4 +1,5 @@
 // Starts the host service: the guest table, its admission rules and the watcher.
+import os from 'node:os';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
@@ -90,5 +91,5 @@ function cgroupsInSession(guests: readonly Guest[], key: string): string[] {
 }
 
 function hostState({ cpuFlags }: GuestsOptions): HostState {
-  return { cpuFlags, availableBytes: availableBytes() };
+  return { cpuFlags, availableBytes: availableBytes(), totalBytes: os.totalmem() };
 }

@@ -2,7 +2,17 @@
 // A veth pair stands in for WireGuard. There is no NFS, so jobs run only at home.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, cpSync, globSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
@@ -20,6 +30,8 @@ const MEMBER = path.resolve(import.meta.dirname, '../fixtures/engine/member');
 const LIB = '/usr/lib/plumpos';
 const NODE = `${LIB}/node --disable-warning=ExperimentalWarning`;
 const POLL_INTERVAL_MS = 200;
+/** Generous, because the agents may run in an emulated PC. */
+const TIMEOUT_MS = 240_000;
 /** Both ends of the pair have this address and no ARP, so that they carry IP packets as a tunnel does. */
 const TUNNEL = 'address 02:00:00:00:00:09';
 
@@ -31,7 +43,8 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin exec ip "$@"`,
 };
 
 export class MixedPair implements AsyncDisposable {
-  readonly #directory = mkdtempSync('/tmp/plumpos-pair-');
+  /** A temporary directory that both nodes see. */
+  readonly directory = mkdtempSync('/tmp/plumpos-pair-');
   readonly #cgroup = path.join(readMounts().find(({ type }) => type === 'cgroup2')?.path ?? '', this.#name());
   readonly #lan: Lan;
   readonly #nodes = new Map<Name, ChildProcess>();
@@ -40,7 +53,7 @@ export class MixedPair implements AsyncDisposable {
 
   private constructor(lan: Lan) {
     this.#lan = lan;
-    chmodSync(this.#directory, 0o755);
+    chmodSync(this.directory, 0o755);
   }
 
   static async start(): Promise<MixedPair> {
@@ -68,10 +81,11 @@ export class MixedPair implements AsyncDisposable {
 
   /** Repeats a command until its output matches. */
   async until(name: Name, command: string, pattern: RegExp): Promise<string> {
-    for (;;) {
+    for (const deadline = performance.now() + TIMEOUT_MS; ; ) {
       if (this.#nodes.get(name)?.exitCode !== null) throw new Error(`the agent of ${name} has exited:\n${this.log}`);
       const out = String((await this.sh(name, command)).stdout);
       if (pattern.test(out)) return out;
+      if (performance.now() > deadline) throw new Error(`${command} on ${name} still prints:\n${out}\n${this.log}`);
       await wait(POLL_INTERVAL_MS);
     }
   }
@@ -84,7 +98,7 @@ export class MixedPair implements AsyncDisposable {
   }
 
   #name(): string {
-    return path.basename(this.#directory);
+    return path.basename(this.directory);
   }
 
   async #boot(
@@ -93,7 +107,7 @@ export class MixedPair implements AsyncDisposable {
     programs: readonly string[],
     command: (file: string) => string,
   ): Promise<void> {
-    const directory = path.join(this.#directory, name);
+    const directory = path.join(this.directory, name);
     const lib = path.join(directory, 'upper/plumpos');
     for (const source of programs) cpSync(source, lib, { recursive: true });
     chmodSync(lib, 0o755);
@@ -124,6 +138,11 @@ export class MixedPair implements AsyncDisposable {
     const child = host.namespace.run(() => spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] }));
     child.stderr.setEncoding('utf8').on('data', (text: string) => void (this.log += `${name}: ${text}`));
     this.#nodes.set(name, child);
+    // Commands must not enter the namespaces before those are set up.
+    while (!existsSync(path.join(directory, 'run/plumpos/agent.pid'))) {
+      if (child.exitCode !== null) throw new Error(`${name} did not start:\n${this.log}`);
+      await wait(POLL_INTERVAL_MS);
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -131,6 +150,6 @@ export class MixedPair implements AsyncDisposable {
     await this.#lan[Symbol.asyncDispose]();
     for (const cgroup of globSync(`${this.#cgroup}/**/cgroup.procs`).toSorted((a, b) => b.length - a.length))
       rmdirSync(path.dirname(cgroup));
-    rmSync(this.#directory, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }

@@ -1,4 +1,5 @@
 // Decodes the requests that deputies send over run.sock.
+import { type Abi, CPU_LEVELS, type CpuLevel } from '../../model/architecture.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
 import type { JobHint } from '../../model/job.ts';
@@ -11,6 +12,8 @@ export interface RunRequest {
   readonly now: boolean;
   readonly nomig: boolean;
   readonly cpuBaseline: boolean;
+  /** Whether the program and its interpreters are 32-bit, as the deputy reports it, and the value of `--needs`. */
+  readonly architecture: { readonly abi?: Abi; readonly needs?: CpuLevel };
   /** The members of `--only` and `--not`, as the user named them. */
   readonly only: readonly string[] | undefined;
   readonly not: readonly string[] | undefined;
@@ -70,7 +73,9 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
 
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
-  umask nice rlimit fd tty ignore file arg env extra dropped forward sshagent scratch clue special`.split(/\s+/),
+  umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special`.split(
+    /\s+/,
+  ),
 );
 
 function runOf(records: Records): RunRequest {
@@ -86,6 +91,7 @@ function runOf(records: Records): RunRequest {
     now: records.has('now'),
     nomig: records.has('nomig'),
     cpuBaseline: records.has('cpubaseline'),
+    architecture: architectureOf(records),
     only: optional(records, 'only')?.split(','),
     not: optional(records, 'not')?.split(','),
     hints: hintsOf(records),
@@ -143,6 +149,13 @@ function numbers(records: Records, key: string, max: number, maxCount: number): 
   if (values.some((value) => value < 1 || value > max)) throw invalid(`a value of '${key}' is not from 1 to ${max}`);
   if (values.length > maxCount) throw invalid(`more than ${maxCount} values of '${key}'`);
   return values;
+}
+
+function architectureOf(records: Records): RunRequest['architecture'] {
+  const name = optional(records, 'needs');
+  const needs = CPU_LEVELS.find((level) => level === name);
+  if (name !== undefined && needs === undefined) throw invalid(`needs=${name.slice(0, 40)}`);
+  return { ...(records.has('i386') && { abi: 'i386' }), ...(needs && { needs }) };
 }
 
 const DECAYS: ReadonlyMap<string, JobHint> = new Map([

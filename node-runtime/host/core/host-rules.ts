@@ -1,4 +1,5 @@
 // A host's admission rules: memory, CPU features, and which jobs may run away from their home at all.
+import { hostReserveMB } from '../../model/memory-reserve.ts';
 import { missingFeatures } from '../../model/cpu-compatibility.ts';
 import type { Reservation } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
@@ -8,11 +9,10 @@ import { mayBeRealTime } from '../../job/core/job-limits.ts';
 export interface HostState {
   /** The kernel's estimate of available memory. */
   readonly availableBytes: number;
+  readonly totalBytes: number;
   readonly cpuFlags: readonly string[];
 }
 
-/** Memory that is kept free for the host itself. */
-const RESERVE_BYTES = 48 * 2 ** 20;
 /** Memory that CRIU needs for a dump, including its metadata images. */
 const CRIU_BYTES = 12 * 2 ** 20;
 
@@ -26,7 +26,7 @@ export function refusal(reservation: Reservation, promised: number, host: HostSt
   return memoryShortage(
     'not enough memory',
     reservation.memoryBytes + reservation.imageBytes,
-    host.availableBytes - promised - RESERVE_BYTES,
+    host.availableBytes - promised - hostReserveMB(host.totalBytes / 2 ** 20) * 2 ** 20,
   );
 }
 

@@ -1,4 +1,5 @@
 // A job as its home records it. The journal stores these objects as JSON, so their property names must not change.
+import { type ProgramNeeds } from '../../model/architecture.ts';
 import type { XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import type { PublishedPort } from '../../model/guest-ops.ts';
@@ -10,7 +11,7 @@ import type { JobSpec } from '../../model/job-spec.ts';
 export const FAILURE_STATUS = 125;
 
 /** The options of `plumpos run` that home needs after the start. */
-export interface JobOptions {
+export interface JobOptions extends ProgramNeeds {
   /** Where the job should start. A list holds the overlay addresses of the members in `--on`. */
   readonly where: 'best' | 'home' | readonly string[];
   /** Whether the job was locked at its start. */

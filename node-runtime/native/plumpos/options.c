@@ -81,6 +81,11 @@ static long long check_decay(const char *text)
 	return strcmp(text, "no") == 0 || strcmp(text, "slow") == 0 || strcmp(text, "fast") == 0 ? 0 : -1;
 }
 
+static long long check_needs(const char *text)
+{
+	return strcmp(text, "i586") == 0 || strcmp(text, "i686") == 0 || strcmp(text, "sse2") == 0 ? 0 : -1;
+}
+
 static const struct option {
 	const char *name, *key, *takes;
 	/* NULL for a flag. Returns the number to send, 0 to send the text itself, or -1 if it is invalid. */
@@ -108,6 +113,7 @@ static const struct option {
 	{ "forward", "forward", "a port, as 5432", read_port },
 	{ "ssh-agent", "sshagent", NULL, NULL },
 	{ "scratch", "scratch", NULL, NULL },
+	{ "needs", "needs", "'i586', 'i686' or 'sse2'", check_needs },
 };
 
 enum { ON, HOME, BEST, NOMIG = 5, TTY, NO_TTY, DETACH, CPUJOB = 12, IOJOB, DECAY, OPTIONS = sizeof table / sizeof table[0] };

@@ -61,11 +61,18 @@ test('each obstacle to migration is reported with the name and PID of its task',
 });
 
 test('a host refuses a reservation that exceeds its memory or needs a missing CPU feature', (t) => {
-  const host = { availableBytes: 200 * 2 ** 20, cpuFlags: ['sse2', 'avx'] };
+  const host = { availableBytes: 200 * 2 ** 20, totalBytes: 256 * 2 ** 20, cpuFlags: ['sse2', 'avx'] };
   const want = { token: '', uid: 1, memoryBytes: 100 * 2 ** 20, imageBytes: 0, cpuFlags: ['sse2'] };
   t.is(refusal(want, 0, host), undefined);
   t.regex(refusal(want, 100 * 2 ** 20, host) ?? '', /not enough memory: 100 MB are wanted, 52 MB are free/);
   t.regex(refusal({ ...want, cpuFlags: ['avx', 'avx2'] }, 0, host) ?? '', /CPU lacks avx2/);
+});
+
+test('a host with 64 MB takes a small job, and still keeps some memory for itself', (t) => {
+  const host = { availableBytes: 30 * 2 ** 20, totalBytes: 56 * 2 ** 20, cpuFlags: [] };
+  const want = (mb: number) => ({ token: '', uid: 1, memoryBytes: mb * 2 ** 20, imageBytes: 0, cpuFlags: [] });
+  t.is(refusal(want(16), 0, host), undefined);
+  t.is(refusal(want(28), 0, host), 'not enough memory: 28 MB are wanted, 23 MB are free');
 });
 
 test('a dump is refused in advance if the source lacks memory for the images', (t) => {
