@@ -11,6 +11,7 @@ import { onlyJob } from '../helpers/jobs-room.ts';
 import { lastSeq, movesAfter } from '../helpers/lab-events.ts';
 import { labForJobs, testNothingLeftBehind } from '../helpers/lab-fixtures.ts';
 import { endLoops, startLoops } from '../helpers/loops.ts';
+import { migratePipeline } from '../helpers/plain-lab.ts';
 
 const { lab, disks } = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
@@ -161,6 +162,27 @@ test.serial('four loops started at home spread to the nodes by themselves, and e
   await endLoops(lab);
   t.is(await output, 'whole\n'.repeat(4));
   t.deepEqual([...new Set((await movesAfter(lab, seq)).map(({ fields }) => fields['why']))], ['load']);
+});
+
+test.serial('with auto on, four plain awk loops spread to the nodes and end with the right output and status', async (t) => {
+  const seq = await lastSeq(lab);
+  await lab.answer('head', '/v1/ctl', { body: { stay: false } });
+  t.teardown(() => lab.answer('head', '/v1/ctl', { body: { stay: true } }));
+  const loops = asAlice(script('plain-loops.sh'));
+  t.teardown(() => asAlice('touch plain-over'));
+  await lab.until(
+    () => movesAfter(lab, seq),
+    (moves) => ['n1', 'n2'].every((name) => moves.some(({ fields }) => fields['to'] === name)),
+    300,
+  );
+  await asAlice('touch plain-over');
+  const { stdout, stderr } = await loops;
+  t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n', stderr);
+});
+
+test.serial('a process in a plain pipeline migrates on request, and its output is whole and in order', async (t) => {
+  const { stdout, stderr } = await migratePipeline(lab, 'n1');
+  t.is(stdout, 'end\nstatus 7\n', stderr);
 });
 
 test.serial('a batch runs on several members through the queue, and its results are whole and in order', async (t) => {

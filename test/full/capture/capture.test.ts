@@ -1,0 +1,29 @@
+// Ordinary processes migrate between real members: on request, through /run/hpc, and by themselves on a node.
+import test from 'ava';
+import type { ProveReport } from '#runtime/commands/prove/report.ts';
+import { script } from '../../helpers/job-scripts.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { copyProgram, migratePipeline } from '../../helpers/plain-lab.ts';
+
+const { lab } = labForJobs();
+
+test.serial('a process in a pipeline migrates twice and comes home, and its output is whole', async (t) => {
+  const { stdout, stderr } = await migratePipeline(lab, 'best', 'home', 'n2');
+  t.is(stdout, 'end\nstatus 7\n', stderr);
+});
+
+test.serial('/run/hpc explains, locks and migrates ordinary processes, which keep their state', async (t) => {
+  await copyProgram(lab, 'state.py');
+  const { stdout, stderr } = await lab.as('head', 'alice', script('plain-hpc.sh'));
+  t.is(stdout, 'device /dev/ptmx\nlocked (--nomig, plumpos lock)\naway\nchecked\n', stderr);
+});
+
+test.serial("prove --plain spreads loops from a node, where the account's processes migrate by default", async (t) => {
+  const { status, stdout, stderr } = await lab.exec('n1', 'plumpos prove --plain --seconds 25 --per-cpu 0 --json'.split(' '));
+  t.is(status, 0, `${stderr}${stdout}`);
+  const { right, runs } = JSON.parse(stdout) as ProveReport;
+  const membersOf = (name: string) => [...new Set(runs[name]?.jobs.flatMap(({ ran }) => ran))].toSorted();
+  t.deepEqual([right, membersOf('held'), membersOf('balanced')], [true, ['n1'], ['n1', 'n2']]);
+});
+
+testNothingLeftBehind(lab, ['n1', 'n2']);
