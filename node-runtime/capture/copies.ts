@@ -1,7 +1,7 @@
 // The steps of a capture that act on the process: freezing and copying it, and turning it into the deputy.
 import { type Clock, sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
-import type { CaptureOps, CapturedProgram } from '../home/core/capture.ts';
+import type { CaptureOps, CapturedProgram } from '../home/core/capture-ops.ts';
 import type { Guests } from '../host/guests.ts';
 import type { Job } from '../job/core/job.ts';
 import { PLUMPOS } from '../linux/native-program.ts';

@@ -1,7 +1,7 @@
 // Keeps the list of ordinary processes that /run/hpc shows, with the reasons why they cannot migrate.
 import type { Clock } from '../base/clock.ts';
 import type { OwnedProcess } from './inspect.ts';
-import { numbersIn, readAgain, readOwner, readStat } from './linux/read-stat.ts';
+import { numbersIn, ownerOfFile, readAgain, readOwner, readStat } from './linux/read-stat.ts';
 
 /** An ordinary process with the result of its last inspection. */
 export interface ListedProcess extends OwnedProcess {
@@ -26,17 +26,24 @@ const POLL_INTERVAL_MS = 1000;
 const FIRST_USER = 1000;
 const NOBODY = 65_534;
 const MAX_LISTED = 64;
+/** The names in /proc are read less often where there are many, so that this costs at most 0.1 % of a CPU. */
+const NAMES_PER_POLL = 300;
+/** Inspections are limited to one in this many polls, after a burst. */
+const POLLS_PER_INSPECTION = 5;
+const MAX_BURST = 10;
 const INSPECTION_INTERVAL_MS = 60_000;
 
-/** A poll reads the names in /proc and inspects at most one process, so its cost hardly depends on their number. */
+/** The work is spread over the polls, so that its cost does not grow with the number of processes. */
 export class ProcessList implements Disposable {
   readonly #deps: ProcessListDeps;
-  /** The pids of the last poll. A pid is false until it has been seen twice, which leaves out short-lived processes. */
+  /** The pids of the last scan. A pid is false until it has been seen twice, which leaves out short-lived processes. */
   #seen = new Map<number, boolean>();
   /** The processes that wait for their first inspection, oldest first. */
   #waiting: OwnedProcess[] = [];
   readonly #entries = new Map<number, Entry>();
   #isInspecting = false;
+  #pollsUntilScan = 0;
+  #allowedInspections = MAX_BURST;
   #timer: Disposable;
 
   constructor(deps: ProcessListDeps) {
@@ -63,16 +70,24 @@ export class ProcessList implements Disposable {
 
   #poll(): void {
     this.#timer = this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
-    const pids = numbersIn('/proc');
-    const added = pids.filter((pid) => this.#seen.get(pid) === false).flatMap(ofPerson);
-    this.#seen = new Map(pids.map((pid) => [pid, this.#seen.has(pid)]));
-    this.#waiting = [...this.#waiting, ...added].filter(({ pid }) => this.#seen.has(pid)).slice(-MAX_LISTED);
-    for (const pid of this.#entries.keys()) if (!this.#seen.has(pid)) this.#entries.delete(pid);
-    if (this.#isInspecting) return;
+    if (--this.#pollsUntilScan <= 0) this.#scan();
+    this.#allowedInspections = Math.min(MAX_BURST, this.#allowedInspections + 1 / POLLS_PER_INSPECTION);
+    if (this.#isInspecting || this.#allowedInspections < 1) return;
     let next = this.#waiting.pop();
     while (next !== undefined && !this.#deps.isOrdinary(next)) next = this.#waiting.pop();
     next ??= this.#nextChanged();
     if (next !== undefined) void this.#inspect(next);
+  }
+
+  #scan(): void {
+    const pids = numbersIn('/proc');
+    this.#pollsUntilScan = Math.ceil(pids.length / NAMES_PER_POLL);
+    const added = pids.filter((pid) => this.#seen.get(pid) === false).filter(mayBeOfPerson);
+    this.#seen = new Map(pids.map((pid) => [pid, this.#seen.has(pid)]));
+    this.#waiting = [...this.#waiting, ...added.slice(-MAX_LISTED).flatMap(identify)]
+      .filter(({ pid }) => this.#seen.has(pid))
+      .slice(-MAX_LISTED);
+    for (const pid of this.#entries.keys()) if (!this.#seen.has(pid)) this.#entries.delete(pid);
   }
 
   /** Looks only at the entry that was inspected longest ago. */
@@ -86,6 +101,7 @@ export class ProcessList implements Disposable {
 
   async #inspect(process: OwnedProcess): Promise<void> {
     this.#isInspecting = true;
+    this.#allowedInspections--;
     try {
       this.record(process, await this.#deps.reasonsOf(process));
     } catch {
@@ -95,8 +111,13 @@ export class ProcessList implements Disposable {
   }
 }
 
-function ofPerson(pid: number): OwnedProcess[] {
-  const uid = readOwner(pid) ?? 0;
-  const stat = uid >= FIRST_USER && uid !== NOBODY ? readStat(pid) : undefined;
-  return stat === undefined ? [] : [{ pid, start: stat.start, uid }];
+/** The directory belongs to the effective user, and is much cheaper to check than the real one. */
+function mayBeOfPerson(pid: number): boolean {
+  const uid = ownerOfFile(`/proc/${pid}`) ?? 0;
+  return uid >= FIRST_USER && uid !== NOBODY;
+}
+
+function identify(pid: number): OwnedProcess[] {
+  const [stat, uid = 0] = [readStat(pid), readOwner(pid)];
+  return stat === undefined || uid === 0 ? [] : [{ pid, start: stat.start, uid }];
 }

@@ -164,21 +164,24 @@ test.serial('four loops started at home spread to the nodes by themselves, and e
   t.deepEqual([...new Set((await movesAfter(lab, seq)).map(({ fields }) => fields['why']))], ['load']);
 });
 
-test.serial('with auto on, four plain awk loops spread to the nodes and end with the right output and status', async (t) => {
-  const seq = await lastSeq(lab);
-  await lab.answer('head', '/v1/ctl', { body: { stay: false } });
-  t.teardown(() => lab.answer('head', '/v1/ctl', { body: { stay: true } }));
-  const loops = asAlice(script('plain-loops.sh'));
-  t.teardown(() => asAlice('touch plain-over'));
-  await lab.until(
-    () => movesAfter(lab, seq),
-    (moves) => ['n1', 'n2'].every((name) => moves.some(({ fields }) => fields['to'] === name)),
-    300,
-  );
-  await asAlice('touch plain-over');
-  const { stdout, stderr } = await loops;
-  t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n', stderr);
-});
+test.serial(
+  'with auto on, four plain awk loops spread to the nodes and end with the right output and status',
+  async (t) => {
+    const seq = await lastSeq(lab);
+    await lab.answer('head', '/v1/ctl', { body: { stay: false } });
+    t.teardown(() => lab.answer('head', '/v1/ctl', { body: { stay: true } }));
+    const loops = asAlice(script('plain-loops.sh'));
+    t.teardown(() => asAlice('touch plain-over'));
+    await lab.until(
+      () => movesAfter(lab, seq),
+      (moves) => ['n1', 'n2'].every((name) => moves.some(({ fields }) => fields['to'] === name)),
+      300,
+    );
+    await asAlice('touch plain-over');
+    const { stdout, stderr } = await loops;
+    t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n', stderr);
+  },
+);
 
 test.serial('a process in a plain pipeline migrates on request, and its output is whole and in order', async (t) => {
   const { stdout, stderr } = await migratePipeline(lab, 'n1');

@@ -1,32 +1,10 @@
 // Coordinates the capture of an ordinary process into a job that has just started at home. See docs/capture.md.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { FAILURE_STATUS, type Job } from '../../job/core/job.ts';
+import type { CapturedProgram, CaptureOps } from './capture-ops.ts';
 import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
 import { startJob } from './start.ts';
-
-/** What the job's record takes over from the captured process. */
-export interface CapturedProgram {
-  readonly argv: readonly string[];
-  readonly cwd: string;
-  readonly ageMs: number;
-}
-
-/** The steps that act on the process, which is the job's `deputy`. */
-export interface CaptureOps {
-  /** Freezes the process, and turns the job's placeholder into a frozen copy of it. */
-  copy(job: Job): Promise<CapturedProgram>;
-  /**
-   * Turns the process into the deputy and lets the copy run. If the agent dies, this happens without it provided that
-   * the journal has the commit, and the next agent's call only waits for the result.
-   * @throws PlumpError if the process is still the original. The copy has then never run.
-   */
-  handOver(job: Job): Promise<void>;
-  /** Kills the copy and resumes the process, unless it has been handed over. */
-  release(job: Job): Promise<void>;
-  /** Sends a signal to the process. */
-  signal(job: Job, signal: number): Promise<void>;
-}
 
 /**
  * Starts the job and fills it with the process. After a failure the job has ended, and the process runs as before.

@@ -4,7 +4,7 @@ import type { GuestView } from '../../model/guest.ts';
 import type { HomeKernel, HostOps } from '../../model/guest-ops.ts';
 import type { NodeView } from '../../model/member.ts';
 import type { Access } from './access.ts';
-import type { CaptureOps } from './capture.ts';
+import type { CaptureOps } from './capture-ops.ts';
 import type { HostLiveness, MemberMemory } from './host-liveness.ts';
 import type { JobTable, Journal } from './job-table.ts';
 import type { Job, StaleCopy } from '../../job/core/job.ts';

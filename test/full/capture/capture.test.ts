@@ -19,7 +19,10 @@ test.serial('/run/hpc explains, locks and migrates ordinary processes, which kee
 });
 
 test.serial("prove --plain spreads loops from a node, where the account's processes migrate by default", async (t) => {
-  const { status, stdout, stderr } = await lab.exec('n1', 'plumpos prove --plain --seconds 25 --per-cpu 0 --json'.split(' '));
+  const { status, stdout, stderr } = await lab.exec(
+    'n1',
+    'plumpos prove --plain --seconds 25 --per-cpu 0 --json'.split(' '),
+  );
   t.is(status, 0, `${stderr}${stdout}`);
   const { right, runs } = JSON.parse(stdout) as ProveReport;
   const membersOf = (name: string) => [...new Set(runs[name]?.jobs.flatMap(({ ran }) => ran))].toSorted();

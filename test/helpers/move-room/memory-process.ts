@@ -1,7 +1,7 @@
 // An ordinary process on the home of a MoveRoom, with the behaviour of the capture program that holds it.
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import type { CaptureOps } from '#runtime/home/core/capture.ts';
+import type { CaptureOps } from '#runtime/home/core/capture-ops.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 import { MoveRoom } from './move-room.ts';
 import { jobsIn, startRequest } from './start-request.ts';
