@@ -31,7 +31,7 @@ export async function runAdmit(request: AdmitRequest): Promise<number> {
   const nodes = await lan.search([...new Set(lanInterfaces().map(({ broadcast }) => broadcast))]);
   if (secret === undefined) return list(nodes, json, io);
   if (record === undefined)
-    return report(
+    return await report(
       codes.map((code) => admitByCode(lan, nodes, code, secret)),
       request,
     );
@@ -47,7 +47,7 @@ export async function runAdmit(request: AdmitRequest): Promise<number> {
     );
   io.err(nodeTable(invited).trimEnd());
   if (!request.yes) await confirm(invited.length, io);
-  return report(
+  return await report(
     invited.map((node) => admitBooted(lan, node, record.keys, secret).then(() => node)),
     request,
   );

@@ -1,7 +1,6 @@
 // Finds out whether a network already has a DHCP server that hands out addresses.
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import { openDeviceSocket } from '../linux/device-socket.ts';
 import type { LanInterface } from '../linux/lan-interfaces.ts';
@@ -15,7 +14,7 @@ const PROBE_SECONDS = 5;
 /** Sends DHCPDISCOVER, and returns the address of the first server that makes an offer. It never accepts one. */
 export async function otherDhcpServer({ name, mac }: LanInterface, signal: AbortSignal): Promise<string | undefined> {
   await using socket = createSocket('udp4');
-  await once(socket.bind({ fd: openDeviceSocket(name, CLIENT_PORT) }), 'listening');
+  socket.bind({ fd: openDeviceSocket(name, CLIENT_PORT) });
   const xid = randomInt(2 ** 32);
   const offer = Promise.withResolvers<string>();
   socket.on('message', (bytes, { address }) => {

@@ -1,0 +1,87 @@
+// A test LAN with a machine that can run `plumpos serve` from a small PXE tree, and PCs that boot from it.
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { writeTarball } from '#builder/addons/write-tarball.ts';
+import { endsWithUs } from '#builder/host/ends-with-us.ts';
+import { openTools } from '#builder/host/open-tools.ts';
+import { writeKeyFile } from '#runtime/linux/key-file.ts';
+import { Lan, type LanHost } from './lan.ts';
+
+const root = path.resolve(import.meta.dirname, '../..');
+export const ROOT_BYTES = 3_000_000;
+
+/** Creates the LAN. The server is 10.9.0.1, and everything ends with the test. */
+export async function bootRoom(t: ExecutionContext) {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-serve-'));
+  const lan = await Lan.make();
+  t.teardown(async () => {
+    await lan[Symbol.asyncDispose]();
+    rmSync(directory, { recursive: true });
+  });
+  await writeFinal(path.join(directory, 'final'));
+  const secret = randomBytes(32);
+  writeKeyFile(path.join(directory, 'cluster.key'), secret);
+
+  const host = async (number: number) => {
+    const machine = lan.host(`host${number}`);
+    await machine.plug('eth0', 0, `10.9.0.${number}/24`);
+    await machine.run('ip', ['link', 'set', 'eth0', 'address', macOf(number)]);
+    return machine;
+  };
+  const start = (on: LanHost, script: string, args: readonly string[], input = '') => {
+    const all = ['--disable-warning=ExperimentalWarning', path.join(root, script), ...args];
+    const [program, ...rest] = endsWithUs([process.execPath, ...all], 'KILL');
+    const child = on.namespace.run(() => spawn(program, rest, { cwd: directory }));
+    child.stdin.on('error', () => {}).end(input);
+    const output = { text: '' };
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => child.emit('output', (output.text += chunk.toString())));
+    const ended = once(child, 'close').then(([status]) => ({ status: status as number | null, text: output.text }));
+    t.teardown(() => (child.kill('SIGKILL'), ended.then(() => {})));
+    const prints = async (pattern: RegExp): Promise<string[]> => {
+      while (!pattern.test(output.text))
+        if ('status' in (await Promise.race([once(child, 'output'), ended])) && !pattern.test(output.text))
+          throw new Error(`${args.join(' ')} ended without ${pattern}: ${output.text}`);
+      return pattern.exec(output.text) ?? [];
+    };
+    return { child, output, ended, prints };
+  };
+  const server = await host(1);
+  return {
+    directory,
+    secret: secret.toString('hex'),
+    server,
+    host,
+    plumpos: (args: readonly string[], input?: string) => start(server, 'node-runtime/tools.ts', args, input),
+    pc: async (number: number, medium: 'pxe' | 'cd') =>
+      start(await host(number), 'test/fixtures/pxe-pc.ts', [macOf(number), medium]),
+  };
+}
+
+export function macOf(number: number): string {
+  return `52:54:00:09:00:${String(number).padStart(2, '0')}`;
+}
+
+/** The head's programs are links to the real dnsmasq of the tool tree and its libraries. */
+async function writeFinal(final: string): Promise<void> {
+  mkdirSync(path.join(final, 'pxe/plumpos'), { recursive: true });
+  const files = {
+    'plumpos.ipxe': '#!ipxe\nset append\n',
+    'undionly.kpxe': 'loader',
+    'root.cpio': randomBytes(ROOT_BYTES),
+  };
+  for (const [name, content] of Object.entries(files)) writeFileSync(path.join(final, 'pxe', name), content);
+  const tools = await openTools('vm', { env: process.env, notice: () => {} });
+  await writeTarball(path.join(final, 'head.tar.zst'), async (tar) => {
+    const link = (name: string, file: string) =>
+      tar.link(`plumpos/${name}`, 'link', tools.path(file), { mode: 0o777, mtime: 0 });
+    link('bin/dnsmasq', 'usr/sbin/dnsmasq');
+    for (const file of globSync('{lib,usr/lib}/x86_64-linux-gnu/*.so.?{,?}', { cwd: tools.root }))
+      link(`lib/${path.basename(file)}`, file);
+  });
+}
