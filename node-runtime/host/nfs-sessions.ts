@@ -41,6 +41,8 @@ interface Session extends SessionMounts {
 const IDLE_MARGIN_MS = 5000;
 /** A little more than the mount option `actimeo`. */
 const CACHE_EXPIRY_MS = 1050;
+/** Homes are not trusted, and one could name any number of users. Closing a session does not affect its jobs. */
+const MAX_SESSIONS = 64;
 /** An unmount waits for home, which may not answer. */
 const UNMOUNT_TIMEOUT_MS = 10_000;
 
@@ -143,6 +145,7 @@ export class NfsSessions implements AsyncDisposable {
     });
     this.#retire(key);
     this.#sessions.set(key, session);
+    for (const oldest of [...this.#sessions.keys()].slice(0, -MAX_SESSIONS)) this.#retire(oldest);
     void session.process.exited.then(() => this.#forget(key, session));
     return session;
   }

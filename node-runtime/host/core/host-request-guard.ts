@@ -82,10 +82,7 @@ export class HostRequestGuard {
           this.#discarded.add(keyOf(ref));
           return ops.discard(ref);
         }),
-      unmount: async (home, user) => {
-        if (home !== sender) throw new PlumpError('PLUMP_DENIED', 'a member may unmount only its own files');
-        await ops.unmount(home, user);
-      },
+      unmount: (_home, user) => ops.unmount(sender, user),
       list: async () => (await ops.list()).filter(({ ref }) => ref.home === sender),
     };
   }

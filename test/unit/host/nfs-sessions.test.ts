@@ -127,3 +127,9 @@ test("a job's NFS mounts are clones of the session's", async (t) => {
     { kind: 'proc' },
   ]);
 });
+
+test('a host keeps at most 64 sessions, and closes the oldest', async (t) => {
+  const { launch, state } = host();
+  for (let uid = 1; uid <= 65; uid++) await launch({ user: { ...spec.user, uid } });
+  t.deepEqual(state.log.slice(-3), ['mount 64', 'mount 65', 'unmount 1']);
+});
