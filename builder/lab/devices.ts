@@ -59,9 +59,15 @@ export function nicParts(nic: Nic, index: number): DeviceParts & { readonly netd
     mac: nic.mac,
     ...(nic.mtu === undefined ? {} : { host_mtu: nic.mtu }),
     ...(nic.bootIndex === undefined ? {} : { bootindex: nic.bootIndex }),
-    ...((nic.rom ?? nic.bootIndex !== undefined) ? {} : { romfile: '' }),
+    ...busProperties(nic),
   };
   return { netdev: { id: `net-${id}`, ...netdevProperties(nic, index) }, devices: [device] };
+}
+
+/** An ISA card has no ROM. Its default interrupt belongs to ACPI, so it gets that of the absent second serial port. */
+function busProperties(nic: Nic): Properties {
+  if (nic.model === 'ne2k_isa') return { irq: 3 };
+  return (nic.rom ?? nic.bootIndex !== undefined) ? {} : { romfile: '' };
 }
 
 function netdevProperties(nic: Nic, index: number): Properties {

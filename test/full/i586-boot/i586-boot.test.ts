@@ -60,7 +60,8 @@ test('a 32-bit image with an add-on from packages/list joins from a USB stick', 
   });
 });
 
-test('pxelinux gives a Pentium with the minimum RAM the 32-bit image', async (t) => {
+// The boot ROM of QEMU's NICs hangs on its Pentium, before it loads any file.
+test('pxelinux gives a Pentium III with the minimum RAM the 32-bit image', async (t) => {
   using _turn = await turn();
   await using root = await mkdtempDisposable(path.join(largeTmp(), 'plumpos-pxelinux-'));
   const is64BitSystem = (file: string) => /\/pxe\/(root\.cpio|plumpos|linux\d+)$/.test(file);
@@ -69,6 +70,7 @@ test('pxelinux gives a Pentium with the minimum RAM the 32-bit image', async (t)
   await writeFile(path.join(root.path, 'plumpos.ipxe'), '#!ipxe\nchain pxelinux.0\n');
   const request: BootRequest = {
     ...PENTIUM,
+    cpu: 'pentium3',
     firmware: 'bios',
     medium: 'pxe',
     memoryMB: MIN_RAM_BY_ARCH.i586.pxe,
