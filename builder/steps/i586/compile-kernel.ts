@@ -1,6 +1,6 @@
 // Compiles the kernel of the 32-bit image from Debian's linux-source package.
 import { existsSync, globSync } from 'node:fs';
-import { appendFile, copyFile, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { appendFile, copyFile, mkdir, readFile, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -62,6 +62,8 @@ export async function compileKernel(
     for (const link of globSync('lib/modules/*/{build,source}', { cwd: out })) await rm(path.join(out, link));
     await copyFile(path.join(tree, 'arch/x86/boot/bzImage'), path.join(out, 'bzImage'));
     await copyFile(path.join(tree, '.config'), path.join(out, 'config'));
+    // The image id depends on the times of unpacked modules (hashKernelSource), and must be the same on every machine.
+    for (const file of globSync('lib/**', { cwd: out })) await utimes(path.join(out, file), 0, 0);
   });
 }
 
