@@ -33,10 +33,6 @@ export function makeBuildPlan(options: BuildOptions, root: string, cwd: string):
 export function makeBasePlan(options: BuildOptions, root: string, cwd: string): BuildPlan {
   checkRootShell(options);
   const is32Bit = options.arch === 'i586';
-  if (is32Bit && options['cpu-level'] !== undefined)
-    throw new PlumpError('PLUMP_USAGE', '--cpu-level and --arch i586 exclude each other', {
-      hint: 'the level lets jobs migrate between unlike CPUs, and jobs on 32-bit nodes do not migrate',
-    });
   const list = readImagePackages(path.join(root, 'rootfs'), is32Bit ? CROSS_SUITE : options.suite);
   return {
     root,
@@ -47,7 +43,8 @@ export function makeBasePlan(options: BuildOptions, root: string, cwd: string): 
     kernels: [],
     addons: { tarballs: [], overlay: undefined, list: '' },
     keyFile: path.join(cwd, 'cluster.key'),
-    options: is32Bit ? { ...options, 'no-secure-boot': true } : options,
+    // A configuration file applies to both images, so options that only the 64-bit image has are no error.
+    options: is32Bit ? { ...options, 'no-secure-boot': true, 'cpu-level': undefined } : options,
   };
 }
 
