@@ -39,6 +39,7 @@ import { guestMoves } from '../host/guest-moves.ts';
 import { PassableMounts } from '../exports/passable-mounts.ts';
 import { inhibitSleep, StayAwake } from '../home/stay-awake.ts';
 import { runProgram } from '../home/run-program.ts';
+import { SharedFiles } from '../home/shared-files.ts';
 import { startRunServer } from '../home/run-server.ts';
 import { withFaults } from '../rpc/faults.ts';
 import { lanPaths } from './lan-paths.ts';
@@ -119,7 +120,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const replication = services.use(startSettingsReplication(deps, client));
   const parts = { guests: host, load: () => loadAt(self), keep: replication.exchange.bind(replication) };
   services.use(serveMembers(deps, home, guard, parts));
-  services.use(await serveDeputies(deps, home, kernel));
+  await serveDeputies(services, deps, home, kernel);
   const owned = services.move();
   return {
     home,
@@ -256,18 +257,21 @@ function serveMembers(
   });
 }
 
-function serveDeputies(deps: JobsDeps, home: Home, kernel: HomeKernel): Promise<AsyncDisposable> {
+async function serveDeputies(services: AsyncDisposableStack, deps: JobsDeps, home: Home, kernel: HomeKernel) {
   const passable = new PassableMounts(deps.clock);
-  return startRunServer({
+  const shared = services.use(new SharedFiles(home, deps.clock, (text) => deps.events.publish('job.trouble', text)));
+  const parts = { home, kernel, passable, shared };
+  const server = await startRunServer({
     socketPath: path.join(PATHS.run, 'run.sock'),
     run: (caller, request, withdrawn, notify) =>
       runProgram(
-        { home, kernel, settings: deps.settings.forHome(), members: deps.members(), hostName: os.hostname(), passable },
+        { ...parts, settings: deps.settings.forHome(), members: deps.members(), hostName: os.hostname() },
         caller,
         request,
         withdrawn,
         notify,
       ),
-    ended: (id, token, status) => home.ended(id, token, status),
+    ended: (id, token, ...end) => shared.withWarning(token, home.ended(id, token, ...end)),
   });
+  services.use(server);
 }

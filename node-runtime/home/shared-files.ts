@@ -28,6 +28,7 @@ export type DatabaseHost = 'home' | readonly string[];
 const POLL_INTERVAL_MS = 500;
 /** Each watch is a fanotify group, of which a user may have 128. */
 const MAX_WATCHES = 64;
+const MAX_WARNINGS = 1000;
 
 /**
  * Processes of one member share a page cache, so their appends are atomic and SQLite's shared memory works. A job that
@@ -38,7 +39,7 @@ export class SharedFiles implements Disposable {
   readonly #clock: Clock;
   readonly #onWarning: (text: string) => void;
   readonly #watches = new Map<string, LocalWrites>();
-  /** The warnings by job id, until the job's deputy has asked for them. */
+  /** The warnings by the token of the job's deputy, until the job's deputy has asked for them. */
   readonly #warnings = new Map<string, string>();
   /** The databases of requests that are not jobs yet. */
   readonly #starting = new Set<{ readonly databases: readonly string[]; readonly where: DatabaseHost }>();
@@ -71,11 +72,11 @@ export class SharedFiles implements Disposable {
     return { [Symbol.dispose]: () => this.#starting.delete(entry) };
   }
 
-  /** Returns the warning for a job whose program has exited, and forgets it. */
-  takeWarning(id: string): string | undefined {
-    const warning = this.#warnings.get(id);
-    this.#warnings.delete(id);
-    return warning;
+  /** Adds a job's warning, if it has one, to the advice for its deputy. Each warning is returned once. */
+  withWarning(deputyToken: string, advice: string | undefined): string | undefined {
+    const warning = this.#warnings.get(deputyToken);
+    this.#warnings.delete(deputyToken);
+    return warning === undefined || advice === undefined ? (warning ?? advice) : `${advice}; ${warning}`;
   }
 
   /** Looks for conflicts now. A short job could begin and end between two polls. */
@@ -133,10 +134,12 @@ export class SharedFiles implements Disposable {
     const text =
       `warning: lines of ${shown(path)} may be lost, because it was written on several members at once ` +
       '(put the >> outside plumpos run, or use one file per job)';
-    for (const job of jobs.filter(({ id }) => !this.#warnings.has(id))) {
-      this.#warnings.set(job.id, text);
+    for (const job of jobs.filter(({ deputy }) => !this.#warnings.has(deputy.token))) {
+      this.#warnings.set(job.deputy.token, text);
       this.#onWarning(`job ${job.deputy.pid}: ${text}`);
     }
+    // A deputy that was killed never asks.
+    for (const token of [...this.#warnings.keys()].slice(0, -MAX_WARNINGS)) this.#warnings.delete(token);
   }
 
   /** A writer at home keeps the database, because it may not be a job. Otherwise the member of the oldest job does. */

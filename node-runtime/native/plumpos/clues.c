@@ -17,6 +17,16 @@ enum { MAX_SCRIPT_BYTES = 128 * 1024, MAX_CLUES = 32, MAX_CLUE_BYTES = 300, LEAD
 static char **args;
 static char script[MAX_SCRIPT_BYTES + 1];
 
+static void blank_comment_lines(void)
+{
+	for (char *line = script; *line != 0;) {
+		size_t length = strcspn(line, "\n");
+		if (line[strspn(line, " \t")] == '#')
+			memset(line, ' ', length);
+		line += length + (line[length] != 0);
+	}
+}
+
 /* Returns 1 if the file is text that starts with `prefix`. */
 static int load(const char *path, const char *prefix)
 {
@@ -30,6 +40,7 @@ static int load(const char *path, const char *prefix)
 	close(fd);
 	int is_text = n >= 0 && memchr(script, 0, (size_t)n) == NULL;
 	script[is_text ? n : 0] = 0;
+	blank_comment_lines();
 	return is_text;
 }
 
@@ -69,8 +80,6 @@ int clues_mention(const char *text)
 static int is_clue(const char *line, size_t length)
 {
 	static const char *const marks[] = { "flock", ">>", "tee -a", "'a", "\"a", ".db", ".sqlite", "journal_mode", "JOURNAL_MODE", "/dev/shm/" };
-	if (line[strspn(line, " \t")] == '#')
-		return 0;
 	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
 		/* A quoted `a` matters only as the mode of a file. */
 		int needs_open = marks[i][1] == 'a';

@@ -67,7 +67,7 @@ static void write_output(struct sink *sink, short events, const struct local *lo
 void outputs_keep_stderr(int keeps)
 {
 	keeps_stderr = keeps;
-	stderr_deadline = -1;
+	stderr_deadline = keeps ? -1 : 1; /* a deadline in the past wakes the event loop, which then closes stderr */
 }
 
 /*

@@ -11,7 +11,7 @@ enum {
 	LINGER_MS = 1000, /* for filters that write at the end of their input: `make 2> >(grep -v warning >&2)` */
 };
 
-static int ends_with_program = 1;
+static int ends_with_program;
 
 void lifetime_end_with_program(void)
 {

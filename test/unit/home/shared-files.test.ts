@@ -16,7 +16,7 @@ function homeWith(...entries: readonly { host: string; files: SharedFile[]; uid?
   const jobs = entries.map(({ host, uid = 1000, wish = {} }, index) => {
     const spec = jobSpec({ user: { uid, gid: uid, groups: [] }, mounts: [] });
     const state = { state: 'running', local: host === 'head', startedAt: index };
-    return { id: `${index}`, deputy: { pid: index }, host, spec, wish, ...state } as Job;
+    return { id: `${index}`, deputy: { pid: index, token: `${index}` }, host, spec, wish, ...state } as Job;
   });
   const failed: string[] = [];
   const home = {
@@ -25,7 +25,11 @@ function homeWith(...entries: readonly { host: string; files: SharedFile[]; uid?
     fail: ({ id }: Job) => void failed.push(id),
   };
   const shared = new SharedFiles(home, new VirtualClock(), () => {});
-  return { shared, failed, warned: jobs.flatMap(({ id }) => (shared.takeWarning(id) === undefined ? [] : id)) };
+  return {
+    shared,
+    failed,
+    warned: jobs.flatMap(({ id }) => (shared.withWarning(id, undefined) === undefined ? [] : id)),
+  };
 }
 
 test('appends warn only if they come from different members', (t) => {
