@@ -33,6 +33,7 @@ export interface RunDeps {
   readonly members: readonly NodeView[];
   readonly hostName: string;
   readonly passable: PassableMounts;
+  /** Missing for a capture, because the open files of a running process are inspected instead. */
   readonly shared?: SharedFiles;
   /** The caller is an ordinary process that is to be captured. */
   readonly isCapture?: boolean;
@@ -62,14 +63,10 @@ export async function runProgram(
   const mask = maskFor(deps, where, request);
   checkRoot(caller, where, deps);
   checkPorts(caller, request);
-  const [file] = request.files;
-  // Inspect the program only on an exportable local mount. Any other might hang the agent.
-  const programMount =
-    file !== undefined && touchedMounts(unfollowed, [file]).length === 0 ? mountOf(followed, file) : undefined;
-  if (file !== undefined && programMount !== undefined)
-    for (const remark of programRemarks(request.program.argv[0] ?? '', file, programMount.path)) say('note', remark);
+  for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
   const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
+  const wish = { where, nomig, cpuBaseline, hints, memoryBytes, lostTtlMs, publish };
   return startAsAtHome(deps, request, followed, say, {
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec: {
@@ -90,17 +87,7 @@ export async function runProgram(
     },
     used,
     hostNetwork: request.hostNetwork || isSmallHome,
-    wish: {
-      where,
-      ...architectureOf(request, say),
-      nomig,
-      cpuBaseline,
-      hints,
-      ...(mask.filter ? { mask } : {}),
-      memoryBytes,
-      lostTtlMs,
-      publish,
-    },
+    wish: { ...wish, ...architectureOf(request, say), ...(mask.filter ? { mask } : {}) },
     now: request.now,
     isCapture: deps.isCapture === true,
     withdrawn,
@@ -108,6 +95,17 @@ export async function runProgram(
     onQueued: (ahead) =>
       say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
   });
+}
+
+/** Inspects the program only on an exportable local mount, because any other might hang the agent. */
+function remarksOn(
+  { files: [file], program }: RunRequest,
+  followed: readonly HomeMount[],
+  unfollowed: readonly UnfollowedMount[],
+): readonly string[] {
+  if (file === undefined || touchedMounts(unfollowed, [file]).length > 0) return [];
+  const mount = mountOf(followed, file);
+  return mount === undefined ? [] : programRemarks(program.argv[0] ?? '', file, mount.path);
 }
 
 /** Adjusts the job's placement to what its command needs of home, and starts it. */

@@ -26,7 +26,7 @@ export interface Clues {
 const MAX_ARGS = 256;
 const MAX_TEXT_BYTES = 32 * 1024;
 /** The maximum number of paths of each kind. */
-export const MAX_CLUE_PATHS = 16;
+const MAX_CLUE_PATHS = 16;
 
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
 const DATABASE = /.\.(?:db3?|sqlite3?)$/;

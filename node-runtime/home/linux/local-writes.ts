@@ -25,7 +25,10 @@ export interface LocalWrites extends Disposable {
 export function watchLocalWrites(file: string): LocalWrites | undefined {
   const fd = libc.fanotify_init(INIT_FLAGS, 0);
   if (fd < 0) return undefined;
-  if (libc.fanotify_mark(fd, FAN_MARK_ADD, FAN_MODIFY, AT_FDCWD, file) !== 0) return void closeSync(fd);
+  if (libc.fanotify_mark(fd, FAN_MARK_ADD, FAN_MODIFY, AT_FDCWD, file) !== 0) {
+    closeSync(fd);
+    return undefined;
+  }
   return {
     // A writer that has already exited has no name, and cannot have been one of the server's threads.
     happened: () => readWriters(fd).some((pid) => pid > 0 && readText(`/proc/${pid}/comm`) !== 'nfsd\n'),
