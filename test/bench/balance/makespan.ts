@@ -25,7 +25,9 @@ const WATCH_MS = 15_000;
 
 /** Runs both tools in turn on the same four heads. GNU parallel gets one slot on each, over open ssh connections. */
 export async function makespan(): Promise<void> {
+  console.error(`starting ${PCS} heads`);
   await using headsLab = await HeadsLab.open(PCS, { hostMB: HEAD_MB, balanced: true });
+  console.error('setting up ssh');
   const agents = await prepare(headsLab);
   const trial = Number(await run(headsLab, 'alone', TRIAL_ROUNDS, 1));
   const rounds = (seconds: number) => Math.round((TRIAL_ROUNDS / trial) * seconds);
@@ -73,6 +75,7 @@ async function prepare(headsLab: HeadsLab): Promise<AgentCpu> {
   await headsLab.setUpSsh();
   await run(headsLab, 'connect', 0, 0);
   const agents = await AgentCpu.of(lab, Object.keys(SPEEDS));
+  console.error('slowing the heads down and measuring their speeds');
   for (const [name, speed] of Object.entries(SPEEDS)) await lab.ok('speed', `${speed}`, name);
   await Promise.all(Object.keys(SPEEDS).map((name) => lab.on(name, 'plumpos', 'tune')));
   return agents;
@@ -90,7 +93,7 @@ async function moves({ lab, home }: HeadsLab): Promise<readonly MoveReport[]> {
 /** Returns the agents' CPU use while jobs that do not end fill all CPUs and the queue. */
 async function withFullQueue(headsLab: HeadsLab, agents: AgentCpu): Promise<number[]> {
   const { lab, home } = headsLab;
-  const endless = "plumpos run awk 'BEGIN { for (;;); }' >/dev/null 2>&1 & echo $!";
+  const endless = "setsid plumpos run awk 'BEGIN { for (;;); }' >/dev/null 2>&1 & echo $!";
   const pids = await headsLab.as(home.name, `for i in $(seq ${BATCH_JOBS}); do ${endless}; done | xargs`);
   await lab.pause(SETTLE_MS);
   const [, use] = await agents.during(() => lab.pause(WATCH_MS));
