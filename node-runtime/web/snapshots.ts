@@ -8,7 +8,7 @@ import type { ControlResult, MemberSettings } from '../model/member-control.ts';
 import { efficiencyOf } from './efficiency.ts';
 import { jobRow, logEntries, memberRow } from './snapshot-rows.ts';
 import type { WebCluster } from './web-cluster.ts';
-import type { LogEntry, Refusals, Snapshot } from './wire.ts';
+import { type LogEntry, MAX_MEMBERS_WITH_TRENDS, type Refusals, type Snapshot } from './wire.ts';
 
 const MAX_LOG_ENTRIES = 50;
 const MAX_QUEUED_ROWS = 2000;
@@ -100,7 +100,8 @@ export class Snapshots {
   #refreshAll(members: number): void {
     const cluster = this.#cluster;
     this.#refresh('status', STATUS_INTERVAL_MS, async () => void (this.#status = await cluster.status()));
-    this.#refresh('trends', TREND_INTERVAL_MS, () => this.#readTrends());
+    if (members > MAX_MEMBERS_WITH_TRENDS) this.#trends.clear();
+    else this.#refresh('trends', TREND_INTERVAL_MS, () => this.#readTrends());
     this.#refresh('settings', Math.max(MIN_SETTINGS_INTERVAL_MS, SETTINGS_MS_PER_MEMBER * members), async () => {
       const changes = this.#changes;
       const results = await cluster.control({ on: 'all' });

@@ -5,6 +5,9 @@ import type { JobState } from '../model/job.ts';
 import type { MemberSettings } from '../model/member-control.ts';
 import type { MemberState } from '../model/member.ts';
 
+/** In a larger cluster the overview has no room for charts, so the members' trends are not sent. */
+export const MAX_MEMBERS_WITH_TRENDS = 40;
+
 /** What the map shows of a member. The figures are absent while they are unknown. */
 export interface MapMember {
   /** The overlay address. */

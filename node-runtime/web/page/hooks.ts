@@ -73,6 +73,11 @@ export function memo<P extends object>(
   };
 }
 
+/** Compares properties by their content. Functions and objects without public data count as equal. */
+export function haveSameJson<P>(before: P, after: P): boolean {
+  return JSON.stringify(before) === JSON.stringify(after);
+}
+
 function haveSameValues<P extends object>(before: P, after: P): boolean {
   for (const key in after) if (before[key] !== after[key]) return false;
   return true;

@@ -43,10 +43,16 @@ export const JOB_COLUMNS = {
   },
 } as const satisfies Record<string, Column<JobRow>>;
 
-export function JobState({ job: { state, atHome, locked } }: { readonly job: JobRow }) {
+/** Returns the CSS classes of a job's dot. */
+export function dotClass({ state, atHome, locked }: JobRow): string {
+  return `dot ${state}${atHome ? ' home' : ''}${locked ? ' locked' : ''}`;
+}
+
+export function JobState({ job }: { readonly job: JobRow }) {
+  const { state, locked } = job;
   return (
     <span class="state">
-      <span class={`dot ${state}${atHome ? ' home' : ''}${locked ? ' locked' : ''}`} />
+      <span class={dotClass(job)} />
       {locked ? `${state}, locked` : state}
     </span>
   );

@@ -4,7 +4,8 @@ import { useMemo } from 'preact/hooks';
 import { isLiving } from '../../../model/member.ts';
 import type { JobRow, LogEntry, MapMember } from '../../wire.ts';
 import { countText } from '../format.ts';
-import { memo, useSize } from '../hooks.ts';
+import { haveSameJson, memo, useSize } from '../hooks.ts';
+import { dotClass } from '../jobs/job-columns.tsx';
 import { distance, layoutMembers, type MapLayout, orbitsOf, type Point, Seating } from './layout.ts';
 
 const MIN_HEIGHT = 420;
@@ -50,18 +51,15 @@ export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, 
     const orbit = orbits.find(({ places }) => places.length >= (needed.get(job.host) ?? 0)) ?? orbits.at(-1);
     const place = orbit?.places[(seats.get(job.pid)?.seat ?? 0) % orbit.places.length];
     if (centre === undefined || orbit === undefined || place === undefined) return null;
-    const kind = `dot ${job.state}${job.atHome ? ' home' : ''}${job.locked ? ' locked' : ''}${job.pid === drag?.pid ? ' dragged' : ''}`;
-    const label = `Job ${job.pid} on ${job.host}, ${job.state}${job.locked ? ', locked' : ''}: ${job.command}`;
     const tabIndex = focusPid === undefined ? undefined : job.pid === focusPid ? 0 : -1;
     return (
       <Dot
         key={job.pid}
-        pid={job.pid}
+        job={job}
         x={centre.x + place.x}
         y={centre.y + place.y}
         size={orbit.size}
-        kind={kind}
-        label={label}
+        isDragged={job.pid === drag?.pid}
         tabIndex={tabIndex}
       />
     );
@@ -83,7 +81,8 @@ export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, 
                 key={member.id}
                 member={member}
                 centre={layout.centres[at] as Point}
-                layout={layout}
+                radius={layout.radius}
+                disc={layout.disc}
                 jobs={counts.get(member.name)?.length ?? 0}
                 reason={drag?.reasonAt(member)}
                 isOver={drag?.over === member.id}
@@ -100,13 +99,14 @@ export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, 
 interface MemberProps {
   readonly member: MapMember;
   readonly centre: Point;
-  readonly layout: MapLayout;
+  readonly radius: number;
+  readonly disc: number;
   readonly jobs: number;
   readonly reason: string | undefined;
   readonly isOver: boolean;
 }
 
-function Member({ member, centre, layout: { radius, disc }, jobs, reason, isOver }: MemberProps) {
+const Member = memo(({ member, centre, radius, disc, jobs, reason, isOver }: MemberProps) => {
   const { id, name, state, load, utilisation = 0, closed } = member;
   const kinds = [
     ['member', true],
@@ -140,18 +140,20 @@ function Member({ member, centre, layout: { radius, disc }, jobs, reason, isOver
       {reason !== undefined && <p class="why">{reason}</p>}
     </li>
   );
-}
+}, haveSameJson);
 
 interface DotProps extends Point {
-  readonly pid: number;
+  readonly job: JobRow;
   readonly size: number;
-  readonly kind: string;
-  readonly label: string;
+  readonly isDragged: boolean;
   readonly tabIndex: number | undefined;
 }
 
 /** A change of the transform is animated, which shows a migration as a flight between two members. */
-const Dot = memo(({ pid, x, y, size, kind, label, tabIndex }: DotProps) => {
+const Dot = memo(({ job, x, y, size, isDragged, tabIndex }: DotProps) => {
+  const { pid, host, state, locked, command } = job;
+  const kind = `${dotClass(job)}${isDragged ? ' dragged' : ''}`;
+  const label = `Job ${pid} on ${host}, ${state}${locked ? ', locked' : ''}: ${command}`;
   const style = {
     width: `${size}px`,
     height: `${size}px`,
@@ -169,7 +171,24 @@ const Dot = memo(({ pid, x, y, size, kind, label, tabIndex }: DotProps) => {
       data-pid={pid}
     />
   );
-});
+}, looksSame);
+
+/** Every snapshot has new job objects, but few of thousands of dots change. */
+function looksSame(a: DotProps, b: DotProps): boolean {
+  const isSameJob =
+    a.job.host === b.job.host &&
+    a.job.state === b.job.state &&
+    a.job.locked === b.job.locked &&
+    a.job.command === b.job.command;
+  return (
+    isSameJob &&
+    a.x === b.x &&
+    a.y === b.y &&
+    a.size === b.size &&
+    a.isDragged === b.isDragged &&
+    a.tabIndex === b.tabIndex
+  );
+}
 
 interface LinesProps {
   readonly layout: MapLayout;

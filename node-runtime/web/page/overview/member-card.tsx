@@ -2,6 +2,7 @@
 import { isLiving } from '../../../model/member.ts';
 import type { MemberRow } from '../../wire.ts';
 import { countText, megabytesText, sentence } from '../format.ts';
+import { haveSameJson, memo } from '../hooks.ts';
 
 /** The number of samples that fill the width of the chart. */
 const TREND_POINTS = 60;
@@ -15,7 +16,7 @@ interface CardProps {
   readonly scale: number | undefined;
 }
 
-export function MemberCard({ member, jobs, scale }: CardProps) {
+export const MemberCard = memo(({ member, jobs, scale }: CardProps) => {
   const { name, state, self, kind, closed, immobile, settings } = member;
   const tags = [self ? 'home' : kind === 'head' ? 'head' : '', ...SWITCHES.filter((key) => settings?.[key])]
     .join(' ')
@@ -35,7 +36,7 @@ export function MemberCard({ member, jobs, scale }: CardProps) {
       {immobile !== undefined && <p class="reason">{`No migration: it ${immobile}.`}</p>}
     </li>
   );
-}
+}, haveSameJson);
 
 function Figures({ member, scale }: Omit<CardProps, 'jobs'>) {
   const { load, demand, usedMB, memoryMB, cpus, speed, cpuType, migratesTo, trend } = member;

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { durationText } from '../../../base/duration.ts';
 import { isLiving } from '../../../model/member.ts';
-import type { LogEntry, MemberRow, Snapshot } from '../../wire.ts';
+import { type LogEntry, MAX_MEMBERS_WITH_TRENDS, type MemberRow, type Snapshot } from '../../wire.ts';
 import type { ViewProps } from '../actions.ts';
 import { clockText, countText, megabytesText, millisecondsText, MOVE_REASONS, sentence } from '../format.ts';
 import { memo } from '../hooks.ts';
@@ -10,13 +10,11 @@ import { Bar, MemberCard } from './member-card.tsx';
 
 const MAX_QUEUE_SHOWN = 5;
 const MAX_LOG_SHOWN = 20;
-/** With more members than this, the cards leave out their charts. */
-const MAX_FULL_CARDS = 40;
 
 export function Overview({ snapshot, actions }: ViewProps) {
   const { members, jobs } = snapshot;
   const jobsOn = Map.groupBy(jobs, ({ host }) => host);
-  const isCompact = members.length > MAX_FULL_CARDS;
+  const isCompact = members.length > MAX_MEMBERS_WITH_TRENDS;
   // One scale for all charts makes them comparable.
   const scale = Math.max(150, ...members.map(({ trend }) => Math.max(...trend)));
   return (

@@ -5,7 +5,7 @@ import { MAX_SPEED, MIN_SPEED } from '../../../model/speed.ts';
 import type { MemberRow } from '../../wire.ts';
 import type { Actions, ViewProps } from '../actions.ts';
 import { sentence } from '../format.ts';
-import { memo } from '../hooks.ts';
+import { haveSameJson, memo } from '../hooks.ts';
 
 const SWITCHES = ['block', 'stay', 'lstay', 'quiet'] as const;
 const MEANINGS = {
@@ -70,58 +70,55 @@ function noteOf({ settings, self }: MemberRow): string | undefined {
   return settings.remote || self ? undefined : "Its owner can allow changes with 'plumpos ctl remote'.";
 }
 
-const Row = memo(
-  ({ name, on, settings, placeholder, note, isDisabled, actions }: RowProps) => {
-    const toggle = (key: (typeof SWITCHES)[number]) => {
-      const count = settings.filter((member) => member[key]).length;
-      const state = count === 0 ? false : count === settings.length ? true : 'mixed';
-      const change = () => actions.control(state === true ? `no${key}` : key, { on, set: { [key]: state !== true } });
-      return (
-        <button key={key} type="button" class="switch" aria-pressed={state} onClick={change}>
-          {key}
-        </button>
-      );
-    };
-    const setSpeed = (event: SubmitEvent) => {
-      event.preventDefault();
-      const speed = Number(new FormData(event.target as HTMLFormElement).get('speed')) || 'measured';
-      actions.control(`setspeed ${speed}`, { on, set: { speed } });
-    };
-    const manual = on === 'all' ? undefined : settings[0]?.speed;
+const Row = memo(({ name, on, settings, placeholder, note, isDisabled, actions }: RowProps) => {
+  const toggle = (key: (typeof SWITCHES)[number]) => {
+    const count = settings.filter((member) => member[key]).length;
+    const state = count === 0 ? false : count === settings.length ? true : 'mixed';
+    const change = () => actions.control(state === true ? `no${key}` : key, { on, set: { [key]: state !== true } });
     return (
-      <fieldset
-        class={on === 'all' ? 'setting all' : 'setting'}
-        aria-label={name}
-        disabled={isDisabled || note !== undefined}
-      >
-        <div class="name">
-          <strong class="cut">{name}</strong>
-          {note !== undefined && <small class="muted">{note}</small>}
-        </div>
-        <div class="buttons">{SWITCHES.map(toggle)}</div>
-        <div class="buttons">
-          <form class="joined" onSubmit={setSpeed}>
-            <input
-              key={manual}
-              name="speed"
-              type="number"
-              aria-label="Speed"
-              min={MIN_SPEED}
-              max={MAX_SPEED}
-              placeholder={placeholder}
-              defaultValue={`${manual ?? ''}`}
-            />
-            <button type="submit">Set speed</button>
-          </form>
-          <button type="button" onClick={() => actions.control('expel', { on, sweep: 'expel' })}>
-            Expel
-          </button>
-          <button type="button" onClick={() => actions.control('bring', { on, sweep: 'bring' })}>
-            Bring
-          </button>
-        </div>
-      </fieldset>
+      <button key={key} type="button" class="switch" aria-pressed={state} onClick={change}>
+        {key}
+      </button>
     );
-  },
-  (before, after) => JSON.stringify(before) === JSON.stringify(after),
-);
+  };
+  const setSpeed = (event: SubmitEvent) => {
+    event.preventDefault();
+    const speed = Number(new FormData(event.target as HTMLFormElement).get('speed')) || 'measured';
+    actions.control(`setspeed ${speed}`, { on, set: { speed } });
+  };
+  const manual = on === 'all' ? undefined : settings[0]?.speed;
+  return (
+    <fieldset
+      class={on === 'all' ? 'setting all' : 'setting'}
+      aria-label={name}
+      disabled={isDisabled || note !== undefined}
+    >
+      <div class="name">
+        <strong class="cut">{name}</strong>
+        {note !== undefined && <small class="muted">{note}</small>}
+      </div>
+      <div class="buttons">{SWITCHES.map(toggle)}</div>
+      <div class="buttons">
+        <form class="joined" onSubmit={setSpeed}>
+          <input
+            key={manual}
+            name="speed"
+            type="number"
+            aria-label="Speed"
+            min={MIN_SPEED}
+            max={MAX_SPEED}
+            placeholder={placeholder}
+            defaultValue={`${manual ?? ''}`}
+          />
+          <button type="submit">Set speed</button>
+        </form>
+        <button type="button" onClick={() => actions.control('expel', { on, sweep: 'expel' })}>
+          Expel
+        </button>
+        <button type="button" onClick={() => actions.control('bring', { on, sweep: 'bring' })}>
+          Bring
+        </button>
+      </div>
+    </fieldset>
+  );
+}, haveSameJson);
