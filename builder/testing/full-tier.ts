@@ -90,6 +90,13 @@ export const FULL_PARTS: readonly Part[] = [
   part('i586-boot', 'boot', 'the 32-bit image with little RAM, ISA cards, USB and pxelinux', ...BUILD, ...I586),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', ...BALANCE),
   part('hpc', 'cluster', 'masks, locks and /run/hpc', ...BALANCE, ...runtime('hpc/')),
+  part(
+    'web',
+    'cluster',
+    'a job is dragged in the web page; history; ctl --on',
+    ...BALANCE,
+    ...runtime('web/', 'history/'),
+  ),
   part('spread', 'cluster', 'prove, unequal members, a node that joins', ...BALANCE),
   part('trouble', 'cluster', 'balancing with refusals, starvation, low memory and faults', ...BALANCE),
 ];

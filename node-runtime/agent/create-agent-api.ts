@@ -1,14 +1,17 @@
 // Implements AgentApi on top of the running services.
 import type { Speed } from '../balance/speed.ts';
 import type { Clock } from '../base/clock.ts';
+import { PlumpError } from '../base/errors.ts';
 import type { EventRing } from '../events/events.ts';
 import type { History } from '../history/history.ts';
 import { type JobCounts, JobMetrics } from '../model/job-metrics.ts';
+import type { ControlOps } from '../model/member-control.ts';
 import { type NodeView, withoutPredecessors } from '../model/member.ts';
 import type { Nics } from '../nic/nics.ts';
 import type { ObservedNics } from '../nic/observed-nics.ts';
 import type { OwnFirewall } from '../overlay/own-firewall.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
+import { controlMembers } from '../settings/member-control.ts';
 import type { Cluster } from './cluster.ts';
 import { serviceCounters } from './counters.ts';
 import type { AgentApi } from './http/agent-api.ts';
@@ -49,6 +52,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     events,
     speed,
     jobs: createJobsApi(cluster, settings, clock),
+    control: async (request) => controlMembers(withoutPredecessors(cluster.views()), controlOf(cluster), request),
     leave: () => cluster.leave(),
     join: (code) => cluster.join(code),
     setMap: (text) => cluster.setMap(text),
@@ -57,6 +61,12 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     jobMetrics: () => jobMetrics.lines(jobCounts(cluster)),
     history: services.history,
   };
+}
+
+function controlOf({ session }: Cluster): (member: string) => ControlOps {
+  if (session?.jobs === undefined)
+    throw new PlumpError('PLUMP_REFUSED', 'this member cannot reach others because it is not in a cluster');
+  return session.jobs.controlAt;
 }
 
 function jobCounts({ session }: Cluster): JobCounts {

@@ -10,6 +10,7 @@ import type { Home } from '../home/core/home.ts';
 import type { GuestRef, MemberLoad } from '../model/guest.ts';
 import type { HomeKernel, HomeOps, HostOps, ImageReceiver } from '../model/guest-ops.ts';
 import type { SweepReport } from '../model/job.ts';
+import type { ControlOps } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
 import { PATHS } from '../model/paths.ts';
@@ -34,6 +35,7 @@ import { type MemberServerDeps, startMemberServer } from '../rpc/member-server.t
 import { OVERLAY_NAMESPACE, type Overlay } from '../overlay/overlay.ts';
 import { Deputies } from '../home/deputies.ts';
 import { DiskWatch } from '../home/disk-watch.ts';
+import { controlFor } from '../settings/member-control.ts';
 import { SettingsReplication } from '../settings/settings-replication.ts';
 import { guestMoves } from '../host/guest-moves.ts';
 import { PassableMounts } from '../exports/passable-mounts.ts';
@@ -46,7 +48,7 @@ import { lanPaths } from './lan-paths.ts';
 import type { Processes } from '../capture/processes.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { makeHome, memberFileOf } from './make-home.ts';
-import { expelGuests } from './sweep.ts';
+import { bringHome, expelGuests } from './sweep.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
 
 /** The running job services of a member. */
@@ -62,6 +64,8 @@ export interface Jobs extends AsyncDisposable {
   timeAt(member: string): Promise<number>;
   /** Asks the homes of other members' guests to move them away. */
   expel(): Promise<SweepReport>;
+  /** Returns the operations on the settings of the member with this overlay address. */
+  readonly controlAt: (member: string) => ControlOps;
 }
 
 /** Syncing a USB stick can take minutes. */
@@ -118,7 +122,9 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   services.use(sweepTunnels(deps, network.links, () => [...deps.members().map((view) => view.overlay), ...others()]));
   services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock }));
   const replication = services.use(startSettingsReplication(deps, client));
-  const parts = { guests: host, load: () => loadAt(self), keep: replication.exchange.bind(replication) };
+  const expel = () => (balance.keepClear(), expelGuests(self, guests, client));
+  const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
+  const parts = { guests: host, control, load: () => loadAt(self), keep: replication.exchange.bind(replication) };
   services.use(serveMembers(deps, home, guard, parts));
   await serveDeputies(services, deps, home, kernel);
   const owned = services.move();
@@ -128,7 +134,8 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
     processes,
     loads: loadsOf(balance, loadAt, clock),
     timeAt: (member) => client.time(member),
-    expel: () => (balance.keepClear(), expelGuests(self, guests, client)),
+    expel,
+    controlAt: (member) => (member === self ? control(self) : client.control(member)),
     async [Symbol.asyncDispose]() {
       leaving = true;
       balance.close();
@@ -232,7 +239,7 @@ function serveMembers(
   deps: JobsDeps,
   home: Home,
   guard: HostRequestGuard,
-  { guests, load, keep }: Pick<MemberServerDeps, 'load' | 'keep'> & { readonly guests: ImageReceiver },
+  { guests, ...operations }: Pick<MemberServerDeps, 'load' | 'keep' | 'control'> & { readonly guests: ImageReceiver },
 ): AsyncDisposable {
   const unlessDiscarded = async <T>(ref: GuestRef, receive: () => Promise<T>) => {
     if (guard.gone(ref)) throw discardedError(ref);
@@ -242,9 +249,8 @@ function serveMembers(
     listenTcp: (server, port) => deps.overlay.listenTcp(server, port),
     host: (sender) => withFaults('host', guard.for(sender)),
     home: (sender) => home.opsFor(sender),
-    load,
+    ...operations,
     wall: () => deps.clock.wall(),
-    keep,
     lanPathTo: lanPaths(deps),
     images: withFaults<ImageReceiver>('host', {
       admit: (ref, ...rest) => unlessDiscarded(ref, () => guests.admit(ref, ...rest)),

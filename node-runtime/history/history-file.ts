@@ -67,8 +67,8 @@ export class HistoryFile implements Disposable {
   async sync(): Promise<void> {
     if (this.#path === IN_MEMORY) return;
     // SQLite holds no lock on the write-ahead log, so closing another descriptor of it releases none.
-    const log = await open(`${this.#path}-wal`, 'r');
-    await log.sync().finally(() => log.close());
+    await using log = await open(`${this.#path}-wal`, 'r');
+    await log.sync();
   }
 
   [Symbol.dispose](): void {

@@ -13,6 +13,7 @@ import type {
   SweepName,
 } from '../model/member-control.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
+import type { MigrationStatus } from '../model/status.ts';
 import type { JobSettings } from './job-settings.ts';
 
 export interface MemberControlDeps extends Readonly<Record<SweepName, () => Promise<SweepReport>>> {
@@ -20,7 +21,7 @@ export interface MemberControlDeps extends Readonly<Record<SweepName, () => Prom
   readonly events: Pick<EventRing, 'publish'>;
   members(): readonly NodeView[];
   unfit(): string | undefined;
-  immobile(): string | undefined;
+  readonly migration: { readonly status: Pick<MigrationStatus, 'reason'> };
 }
 
 const MAX_CONCURRENT_MEMBERS = 32;
@@ -41,7 +42,7 @@ export function controlFor(deps: MemberControlDeps, sender: string): ControlOps 
   };
   const show = (): MemberSettings => {
     const { block = false, stay = false, lstay = false, brought = false, quiet = false, speed } = deps.settings.get();
-    const [unfit, immobile] = [deps.unfit(), deps.immobile()];
+    const [unfit, immobile] = [deps.unfit(), deps.migration.status.reason];
     const optional = { ...(speed && { speed }), ...(unfit && { unfit }), ...(immobile && { immobile }) };
     return { block, stay, lstay: lstay || brought, quiet, remote: isOpen(), ...optional };
   };

@@ -14,9 +14,9 @@ const TOKEN = /^[\w-]{22,256}$/;
 export function tokenFrom(file: string | undefined): string {
   const fresh = randomBytes(24).toString('base64url');
   if (file === undefined) return fresh;
-  const { token, uid, mode } = orInputError(`cannot use the token file ${file}`, () => {
+  const [token, { uid, mode }] = orInputError(`cannot use the token file ${file}`, () => {
     if (!existsSync(file)) createWhole(file, `${fresh}\n`);
-    return { ...statSync(file), token: readFileSync(file, 'utf8').trim() };
+    return [readFileSync(file, 'utf8').trim(), statSync(file)] as const;
   });
   if (uid !== process.getuid?.() || (mode & 0o077) !== 0)
     throw new PlumpError('PLUMP_INPUT', `other users can access the token file ${file}`, {

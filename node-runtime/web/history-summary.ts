@@ -32,8 +32,17 @@ export async function momentAt(history: HistoryView, time: number, home: string)
   const members = (sample?.members ?? []).map(([name, load, , utilisation]) => ({ name, load, utilisation }));
   const jobs = (await allRecords(history, 'jobs', period)).map(
     ({ job: id, pid, uid, host, moves, memoryBytes, cpuMs, since, command }): JobRow => ({
-      ...{ id, pid, uid, host, moves, memoryBytes, cpuMs, command },
-      ...{ state: 'running', atHome: host === home, started: since },
+      id,
+      pid,
+      uid,
+      host,
+      moves,
+      memoryBytes,
+      cpuMs,
+      command,
+      state: 'running',
+      atHome: host === home,
+      started: since,
     }),
   );
   // A host whose load was unknown is not in the sample.

@@ -14,7 +14,18 @@ const CROWDED_PERCENT = 140;
 export function memberRow(node: TypedNode, settings: MemberSettings | undefined, trend: readonly number[]): MemberRow {
   const { overlay, name, self, kind, state, cpus, memoryMB, load, utilisation, speed, freeMB } = node;
   return {
-    ...{ id: overlay, name, self, kind, state, cpus, memoryMB, load, utilisation, speed, settings, trend },
+    id: overlay,
+    name,
+    self,
+    kind,
+    state,
+    cpus,
+    memoryMB,
+    load,
+    utilisation,
+    speed,
+    settings,
+    trend,
     usedMB: freeMB === undefined ? undefined : Math.max(0, memoryMB - freeMB),
     demand: utilisation === 100 ? Math.max(100, Math.round(demandOf(node))) : utilisation,
     crowded: demandOf(node) >= CROWDED_PERCENT,
@@ -42,7 +53,17 @@ export function jobRow(job: JobView): JobRow {
   const { pid, id, uid, state, host, atHome, moves, memoryBytes, cpuMs, cpuPercent, locked } = job;
   const command = job.argv.join(' ');
   return {
-    ...{ pid, id, uid, state, host, atHome, moves, memoryBytes, cpuMs, cpuPercent, locked },
+    pid,
+    id,
+    uid,
+    state,
+    host,
+    atHome,
+    moves,
+    memoryBytes,
+    cpuMs,
+    cpuPercent,
+    locked,
     started: Date.parse(job.started),
     command: command.length > MAX_COMMAND ? `${command.slice(0, MAX_COMMAND)}…` : command,
   };

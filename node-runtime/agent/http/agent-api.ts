@@ -1,4 +1,5 @@
 // The interface between the agent's services and its local HTTP API (docs/api.md).
+import type { ControlRequest, ControlResult } from '../../model/member-control.ts';
 import type { NodeView } from '../../model/member.ts';
 import type { Phase, Status } from '../../model/status.ts';
 import type { EventRing } from '../../events/events.ts';
@@ -23,12 +24,14 @@ export interface AgentApi {
   /** Sets member numbers and peers from the text of a map file. Undefined removes the map. */
   setMap(text: string | undefined): void;
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
+  /** Reads or changes the settings of members, this one included. */
+  control(request: ControlRequest): Promise<ControlResult[]>;
   readonly jobs: JobsApi;
   readonly speed: Pick<Speed, 'view' | 'tune'>;
   /** Returns the service counters by metric name, without the `plumpos_` prefix. */
   counters(): Readonly<Record<string, number>>;
   /** Returns the lines of the metrics on this home's jobs and migrations. */
-  jobMetrics?(): readonly string[];
+  jobMetrics(): readonly string[];
   /** Only a head has a history. */
-  readonly history?: Pick<History, 'viewFor'> | undefined;
+  readonly history: Pick<History, 'viewFor'> | undefined;
 }

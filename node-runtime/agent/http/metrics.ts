@@ -43,7 +43,7 @@ export function metricsText(api: AgentApi): string {
     ...Object.entries(api.counters()).flatMap(([name, value]) =>
       metric(name, 'counter', 'Count since the service started', [['', value]]),
     ),
-    ...(api.jobMetrics?.() ?? []),
+    ...api.jobMetrics(),
     '',
   ].join('\n');
 }

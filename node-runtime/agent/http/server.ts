@@ -8,6 +8,7 @@ import type { Log } from '../../base/log.ts';
 import type { AgentApi } from './agent-api.ts';
 import { HISTORY_ROUTES } from './history-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
+import { MEMBER_ROUTES } from './member-routes.ts';
 import { type Answer, ROUTES, type Route } from './routes.ts';
 
 /** What the server needs. */
@@ -93,7 +94,9 @@ async function answer(deps: HttpDeps, request: IncomingMessage, response: Server
 }
 
 function findRoute(method: string, path: string): Route {
-  const samePath = [...ROUTES, ...JOB_ROUTES, ...HISTORY_ROUTES].filter((route) => route.path === path);
+  const samePath = [...ROUTES, ...JOB_ROUTES, ...MEMBER_ROUTES, ...HISTORY_ROUTES].filter(
+    (route) => route.path === path,
+  );
   const route = samePath.find((candidate) => candidate.method === method);
   if (route !== undefined) return route;
   throw new HttpError(samePath.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);

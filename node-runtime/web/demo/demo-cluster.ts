@@ -137,7 +137,7 @@ export class DemoCluster implements WebCluster, Disposable {
       events: { publish: () => {} },
       members: () => [{ ...member.view(0), self: true }],
       unfit: () => undefined,
-      immobile: () => undefined,
+      migration: { status: {} },
       expel: () => jobs.sweep(({ host }) => host === member.handle, 'best'),
       bring: () => jobs.sweep(() => member === world.home, 'home'),
     };

@@ -5,7 +5,8 @@ import { type DemoJobSpec, HOME } from './demo-job.ts';
 const MINUTE_MS = 60_000;
 /** The demo begins with up to this much history. A large cluster gets less, so that it starts within seconds. */
 const MAX_PAST_MS = 21 * MINUTE_MS;
-const MEMBER_MS_OF_PAST = 260 * MINUTE_MS;
+const MIN_PAST_MS = 10_000;
+const MAX_MEMBERS_WITH_FULL_PAST = 16;
 const SWEEP_INTERVAL_MS = 4 * MINUTE_MS;
 const BURST_INTERVAL_MS = 25_000;
 const OUTAGE_INTERVAL_MS = 9 * MINUTE_MS;
@@ -19,12 +20,18 @@ const SWEEPS = [
 ] as const;
 
 export function startDemo(members: number): DemoCluster {
-  const cluster = new DemoCluster(members, Math.round(Math.min(MAX_PAST_MS, MEMBER_MS_OF_PAST / members)));
+  const pastMs = MAX_PAST_MS * Math.min(1, MAX_MEMBERS_WITH_FULL_PAST / members) ** 2;
+  const cluster = new DemoCluster(members, Math.max(MIN_PAST_MS, Math.round(pastMs)));
   const { world } = cluster;
   const { clock, random } = world;
   const cpus = world.all.reduce((sum, { kind }) => sum + kind.cpus, 0);
-  const every = (intervalMs: number, firstMs: number, action: (round: number) => void, round = 0) =>
-    clock.after(firstMs, () => (action(round), every(intervalMs, intervalMs, action, round + 1)));
+  const every = (intervalMs: number, firstMs: number, action: (round: number) => void) => {
+    const repeat = (round: number) => {
+      action(round);
+      clock.after(intervalMs, () => repeat(round + 1));
+    };
+    clock.after(firstMs, () => repeat(0));
+  };
   const submit = (argv: readonly string[], memoryMB: number, seconds: number, start: DemoJobSpec['start']) => {
     // The limit keeps a demo whose members are all blocked from growing forever.
     if (world.jobs.size > 3 * cpus) return;

@@ -32,7 +32,7 @@ function room() {
       events: { publish: (_: string, text: string) => void log.push(`${overlay}: ${text}`) },
       members: () => views.map((view) => ({ ...view, self: view.overlay === overlay })),
       unfit: () => undefined,
-      immobile: () => undefined,
+      migration: { status: {} },
       expel: sweep('expel'),
       bring: sweep('bring'),
     };

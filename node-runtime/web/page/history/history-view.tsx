@@ -75,32 +75,14 @@ const History = memo(({ home, memberCount, isReadOnly, actions }: HistoryProps) 
   );
   const moment = summary && picked !== undefined && picked >= summary.from && picked <= summary.to ? picked : undefined;
   const zoomTo = ({ from, to }: Period) => setZoom({ from: Math.min(from, to - MIN_ZOOM_MS), to });
-  const zoomIn = ({ from, to }: Period, centre = to) =>
-    zoomTo({ from: Math.round((from + centre) / 2), to: Math.round((to + centre) / 2) });
-  const range = ([name, ms]: [string, number]) => (
-    <button
-      key={name}
-      type="button"
-      aria-pressed={zoom === undefined && ms === last}
-      onClick={() => (setLast(ms), setZoom(undefined))}
-    >
-      {name}
-    </button>
-  );
+  const addMark = (text: string) => actions.mark(text).finally(() => setMarksAdded((count) => count + 1));
+  const pick = (time: number) => setPicked(Math.round(time));
+  const choose = (ms: number) => (setLast(ms), setZoom(undefined));
+  const zoomIn = () => summary && zoomTo(halved(summary, moment));
   return (
     <>
       <div class="toolbar">
-        <div class="joined" role="group" aria-label="Period">
-          {Object.entries(RANGES).map(range)}
-        </div>
-        <div class="joined">
-          <button type="button" onClick={() => summary && zoomIn(summary, moment)}>
-            Zoom in
-          </button>
-          <button type="button" disabled={zoom === undefined} onClick={() => setZoom(undefined)}>
-            Reset zoom
-          </button>
-        </div>
+        <PeriodButtons last={last} isZoomed={zoom !== undefined} onChoose={choose} onZoomIn={zoomIn} />
         <select aria-label="Member to plot" value={member} onChange={(event) => setMember(event.currentTarget.value)}>
           <option value="">Plot a member…</option>
           {summary?.members.map(({ name }) => (
@@ -116,12 +98,7 @@ const History = memo(({ home, memberCount, isReadOnly, actions }: HistoryProps) 
         <>
           <div class="charts">
             {chartsOf(summary, member).map(([title, lines]) => (
-              <Chart
-                key={title}
-                {...{ title, lines, summary, moment }}
-                onZoom={zoomTo}
-                onPick={(time) => setPicked(Math.round(time))}
-              />
+              <Chart key={title} {...{ title, lines, summary, moment }} onZoom={zoomTo} onPick={pick} />
             ))}
           </div>
           <Past summary={summary} moment={moment} home={home} onPick={setPicked} />
@@ -130,19 +107,48 @@ const History = memo(({ home, memberCount, isReadOnly, actions }: HistoryProps) 
               <h2 id="statistics-title">{`Members from ${dateText(summary.from)} to ${dateText(summary.to)}`}</h2>
               <SortedTable label="Statistics" columns={STATISTICS} rows={summary.members} keyOf={({ name }) => name} />
             </section>
-            <Marks
-              summary={summary}
-              onPick={setPicked}
-              onAdd={
-                isReadOnly ? undefined : (text) => actions.mark(text).finally(() => setMarksAdded((count) => count + 1))
-              }
-            />
+            <Marks summary={summary} onPick={setPicked} onAdd={isReadOnly ? undefined : addMark} />
           </div>
         </>
       )}
     </>
   );
 });
+
+/** Returns half of a period, around a moment or at its end. */
+function halved({ from, to }: Period, centre = to): Period {
+  return { from: Math.round((from + centre) / 2), to: Math.round((to + centre) / 2) };
+}
+
+interface PeriodProps {
+  readonly last: number;
+  readonly isZoomed: boolean;
+  /** Shows the last `ms` milliseconds, without zoom. */
+  onChoose(ms: number): void;
+  onZoomIn(): void;
+}
+
+function PeriodButtons({ last, isZoomed, onChoose, onZoomIn }: PeriodProps) {
+  return (
+    <>
+      <div class="joined" role="group" aria-label="Period">
+        {Object.entries(RANGES).map(([name, ms]) => (
+          <button key={name} type="button" aria-pressed={!isZoomed && ms === last} onClick={() => onChoose(ms)}>
+            {name}
+          </button>
+        ))}
+      </div>
+      <div class="joined">
+        <button type="button" onClick={onZoomIn}>
+          Zoom in
+        </button>
+        <button type="button" disabled={!isZoomed} onClick={() => onChoose(last)}>
+          Reset zoom
+        </button>
+      </div>
+    </>
+  );
+}
 
 function chartsOf(summary: HistorySummary, member: string): (readonly [title: string, lines: readonly Line[]])[] {
   const spread = ({ mean, max, chosen }: Spread, colour: string): Line[] => [

@@ -36,7 +36,7 @@ export function JobsView({ snapshot, actions }: ViewProps) {
         <input
           type="search"
           aria-label="Filter"
-          placeholder="Filter by command, host or state"
+          placeholder="Command, host or state"
           value={filter}
           onInput={(event) => setFilter(event.currentTarget.value)}
         />

@@ -8,6 +8,13 @@ import { useFetched } from '../hooks.ts';
 /** The options that are shown at once. The others are folded away. */
 const COMMON: ReadonlySet<string> = new Set(['on', 'home', 'mem', 'nomig', 'now']);
 const PREFIX = '--';
+const VERBATIM = {
+  class: 'mono',
+  required: true,
+  autocomplete: 'off',
+  autocapitalize: 'off',
+  spellcheck: false,
+} as const;
 
 export function StartDialog({ snapshot, actions }: ViewProps) {
   const { data, error } = useFetched<StartForm>('jobs/start');
@@ -16,13 +23,8 @@ export function StartDialog({ snapshot, actions }: ViewProps) {
   useLayoutEffect(() => command.current?.focus(), [data]);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    const form = new FormData(event.target as HTMLFormElement);
-    const given = [...form].filter(([name, value]) => name.startsWith(PREFIX) && value !== '');
-    const options = given.map(([name, value]) => ({ name: name.slice(PREFIX.length), value }));
     setSending(true);
-    void actions
-      .start({ command: form.get('command'), directory: form.get('directory'), options })
-      .then(() => setSending(false));
+    void actions.start(requestOf(new FormData(event.target as HTMLFormElement))).then(() => setSending(false));
   };
   const fields = (areCommon: boolean) =>
     Object.entries(data?.options ?? {})
@@ -36,26 +38,11 @@ export function StartDialog({ snapshot, actions }: ViewProps) {
         <form class="start" onSubmit={submit}>
           <label class="field">
             <span>Command, as in a shell</span>
-            <input
-              ref={command}
-              name="command"
-              class="mono"
-              required
-              autocomplete="off"
-              autocapitalize="off"
-              spellcheck={false}
-            />
+            <input ref={command} name="command" {...VERBATIM} />
           </label>
           <label class="field">
             <span>Directory</span>
-            <input
-              name="directory"
-              class="mono"
-              required
-              defaultValue={data.directory}
-              autocapitalize="off"
-              spellcheck={false}
-            />
+            <input name="directory" defaultValue={data.directory} {...VERBATIM} />
           </label>
           {fields(true)}
           <details>
@@ -74,6 +61,12 @@ export function StartDialog({ snapshot, actions }: ViewProps) {
       )}
     </>
   );
+}
+
+function requestOf(form: FormData): unknown {
+  const given = [...form].filter(([name, value]) => name.startsWith(PREFIX) && value !== '');
+  const options = given.map(([name, value]) => ({ name: name.slice(PREFIX.length), value }));
+  return { command: form.get('command'), directory: form.get('directory'), options };
 }
 
 function OptionField({

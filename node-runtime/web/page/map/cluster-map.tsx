@@ -40,11 +40,7 @@ export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, 
   const layout = useMemo(() => layoutMembers(members.length, width, height), [members.length, width, height]);
   const orbits = useMemo(() => orbitsOf(layout), [layout]);
   const { seats, needed } = useMemo(() => new Seating(), []).assign(jobs);
-  // A rebooted machine can be listed twice under one name, and its jobs are on the living one.
-  const indexes = members
-    .map((member, at) => ({ member, at }))
-    .toSorted((a, b) => Number(isLiving(a.member)) - Number(isLiving(b.member)));
-  const centres = new Map(indexes.map(({ member, at }) => [member.name, layout.centres[at] as Point]));
+  const centres = centresByName(members, layout);
   const counts = Map.groupBy(jobs, ({ host }) => host);
   const dot = (job: JobRow) => {
     const centre = centres.get(job.host);
@@ -94,6 +90,14 @@ export function ClusterMap({ area, members, jobs, margin, moves = [], focusPid, 
       )}
     </div>
   );
+}
+
+/** A rebooted machine can be listed twice under one name, and its jobs are on the living one. */
+function centresByName(members: readonly MapMember[], { centres }: MapLayout): Map<string, Point> {
+  const byName = new Map<string, Point>();
+  for (const [at, member] of members.entries())
+    if (isLiving(member) || !byName.has(member.name)) byName.set(member.name, centres[at] as Point);
+  return byName;
 }
 
 interface MemberProps {

@@ -10,6 +10,7 @@ import { type Drag, pidAt, useDrag } from './use-drag.ts';
 
 /** How long a migration stays on the map. The CSS animation of its arc is as long. */
 const ARC_MS = 6000;
+const MAX_ARCS = 12;
 const STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
 const LEGEND = [
   ['running home', 'at home'],
@@ -57,7 +58,10 @@ export function MapView({ snapshot, actions }: ViewProps) {
       <ClusterMap
         {...{ area, members, jobs }}
         margin={8.7}
-        moves={log.filter((entry) => time - entry.time < ARC_MS).toReversed()}
+        moves={log
+          .filter((entry) => time - entry.time < ARC_MS)
+          .slice(0, MAX_ARCS)
+          .toReversed()}
         focusPid={(jobs.find(({ pid }) => pid === focused) ?? jobs[0])?.pid}
         drag={drag && { ...drag, reasonAt }}
       />
