@@ -3,16 +3,18 @@
 #include "stream.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "io.h"
 
+enum { FURTHER_RING_BYTES = 64 * 1024 };
+
 static unsigned char in_bytes[128 * 1024], out_bytes[128 * 1024], err_bytes[64 * 1024], screen_bytes[64 * 1024];
 static unsigned char key_bytes[4096], signal_bytes[256];
-/* Only the pages that a job uses take up memory. */
-static unsigned char further_bytes[CHANNELS - CHANNEL_TUNNEL_OUT][64 * 1024];
+static unsigned char tunnel_bytes[2][FURTHER_RING_BYTES];
 
 struct ring channel_ring(enum channel channel)
 {
@@ -26,7 +28,11 @@ struct ring channel_ring(enum channel channel)
 	};
 	if (channel < CHANNEL_TUNNEL_OUT)
 		return rings[channel];
-	return (struct ring){ .bytes = further_bytes[channel - CHANNEL_TUNNEL_OUT], .size = sizeof further_bytes[0] };
+	/* A static array for all extras could be backed by a huge page, even in a job that has none. */
+	unsigned char *bytes = channel < CHANNEL_EXTRA ? tunnel_bytes[channel - CHANNEL_TUNNEL_OUT] : malloc(FURTHER_RING_BYTES);
+	if (bytes == NULL)
+		abort();
+	return (struct ring){ .bytes = bytes, .size = FURTHER_RING_BYTES };
 }
 
 void stream_open(struct stream *stream, int fd)
