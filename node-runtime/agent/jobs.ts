@@ -70,6 +70,7 @@ export interface Jobs extends AsyncDisposable {
 
 /** Syncing a USB stick can take minutes. */
 const SYNC_TIMEOUT_MS = 10 * 60_000;
+const HOME_LEFT = 'its home left the cluster';
 const LEAVING_REASON = 'leaves the cluster';
 
 /** Asks the member with this overlay address for its load. */
@@ -116,16 +117,12 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   services.use(processes);
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
   services.use(new Deputies(clock, home, logFailure));
-  services.use(listenForRelay(self));
-  services.use(watchDisks(deps, home));
-  const others = () => partnersOf(home, guests).filter((member) => member !== self);
-  services.use(sweepTunnels(deps, network.links, () => [...deps.members().map((view) => view.overlay), ...others()]));
-  services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock }));
+  startUpkeep(services, deps, { home, guests, links: network.links });
   const replication = services.use(startSettingsReplication(deps, client));
+  const keep = replication.exchange.bind(replication);
   const expel = () => (balance.keepClear(), expelGuests(self, guests, client));
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
-  const parts = { guests: host, control, load: () => loadAt(self), keep: replication.exchange.bind(replication) };
-  services.use(serveMembers(deps, home, guard, parts));
+  services.use(serveMembers(deps, home, guard, { guests: host, control, load: () => loadAt(self), keep }));
   await serveDeputies(services, deps, home, kernel);
   const owned = services.move();
   return {
@@ -141,11 +138,24 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
       balance.close();
       processes[Symbol.dispose]();
       await Promise.race([expelGuests(self, guests, client).catch(logFailure), sleep(clock, LEAVE_TIMES.guests)]);
-      const ending = home.endAll('its home left the cluster').catch(logFailure);
-      await Promise.race([ending, sleep(clock, LEAVE_TIMES.ownJobs)]);
+      await Promise.race([home.endAll(HOME_LEFT).catch(logFailure), sleep(clock, LEAVE_TIMES.ownJobs)]);
       await owned.disposeAsync();
     },
   };
+}
+
+/** Starts the small services that keep this machine fit for its jobs: the relay's address, disks, tunnels and sleep. */
+function startUpkeep(
+  services: AsyncDisposableStack,
+  deps: JobsDeps,
+  { home, guests, links }: Pick<Jobs, 'home' | 'guests'> & { readonly links: Parameters<typeof sweepTunnels>[1] },
+): void {
+  const self = deps.overlay.self.overlay;
+  const others = () => partnersOf(home, guests).filter((member) => member !== self);
+  services.use(listenForRelay(self));
+  services.use(watchDisks(deps, home));
+  services.use(sweepTunnels(deps, links, () => [...deps.members().map((view) => view.overlay), ...others()]));
+  services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock: deps.clock }));
 }
 
 function startSettingsReplication(deps: JobsDeps, client: MemberClient): SettingsReplication {

@@ -12,6 +12,7 @@ import { type LogEntry, MAX_MEMBERS_WITH_TRENDS, type Refusals, type Snapshot } 
 
 const MAX_LOG_ENTRIES = 50;
 const MAX_QUEUED_ROWS = 2000;
+const QUEUE_INTERVAL_MS = 5000;
 const TREND_MS = 300_000;
 const TREND_INTERVAL_MS = 5000;
 /** A head runs nft to check its firewall for every status. */
@@ -27,6 +28,7 @@ export class Snapshots {
   readonly #refreshed = new Map<string, number>();
   readonly #settings = new Map<string, MemberSettings>();
   #changes = 0;
+  #othersQueued = 0;
   #status: Awaited<ReturnType<WebCluster['status']>> | undefined;
   #samples: readonly HistorySample[] = [];
   #trends = new Map<string, number[]>();
@@ -60,6 +62,8 @@ export class Snapshots {
       members,
       jobs: [...jobs.filter(({ state }) => state !== 'queued'), ...queued.slice(0, MAX_QUEUED_ROWS)].map(jobRow),
       queued: queued.length,
+      waitsFor: queued[0]?.waitsFor,
+      othersQueued: this.#othersQueued,
       log: this.#log,
       runs: cluster.runs.list(),
     };
@@ -100,6 +104,10 @@ export class Snapshots {
   #refreshAll(members: number): void {
     const cluster = this.#cluster;
     this.#refresh('status', STATUS_INTERVAL_MS, async () => void (this.#status = await cluster.status()));
+    this.#refresh('queue', QUEUE_INTERVAL_MS, async () => {
+      const { length, jobs } = await cluster.jobs.queue();
+      this.#othersQueued = length - jobs.length;
+    });
     if (members > MAX_MEMBERS_WITH_TRENDS) this.#trends.clear();
     else this.#refresh('trends', TREND_INTERVAL_MS, () => this.#readTrends());
     this.#refresh('settings', Math.max(MIN_SETTINGS_INTERVAL_MS, SETTINGS_MS_PER_MEMBER * members), async () => {

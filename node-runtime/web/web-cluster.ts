@@ -1,7 +1,7 @@
 // The interface between the web server and the cluster that it shows. The local agent and the demo implement it.
 import type { ClusterEvent } from '../model/event.ts';
 import type { HistoryView } from '../model/history.ts';
-import type { JobPolicyRequest, JobView, MoveReport, WhyView } from '../model/job.ts';
+import type { JobPolicyRequest, JobView, MoveReport, QueueView, WhyView } from '../model/job.ts';
 import type { ControlRequest, ControlResult } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
 import type { Status } from '../model/status.ts';
@@ -43,6 +43,7 @@ export interface WebCluster {
   niceOf(pid: number): number | undefined;
   readonly jobs: {
     list(): Promise<readonly JobView[]>;
+    queue(): Promise<Pick<QueueView, 'length' | 'jobs'>>;
     why(pid: number): Promise<WhyView>;
     migrate(pid: number, to: string): Promise<MoveReport>;
     signal(pid: number, signal: number): Promise<void>;

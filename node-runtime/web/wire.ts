@@ -1,7 +1,7 @@
 // The JSON that the web server sends to its page. Times are milliseconds since 1970.
 import type { OptionTable } from '../base/options.ts';
 import type { HistoryMark, HistoryMove, Period } from '../model/history.ts';
-import type { JobState } from '../model/job.ts';
+import type { JobState, JobView } from '../model/job.ts';
 import type { MemberSettings } from '../model/member-control.ts';
 import type { MemberState } from '../model/member.ts';
 
@@ -104,8 +104,12 @@ export interface Snapshot {
   readonly members: readonly MemberRow[];
   /** All running jobs, and the front of the queue. */
   readonly jobs: readonly JobRow[];
-  /** The length of the whole queue. */
+  /** The number of all waiting jobs that the user sees. */
   readonly queued: number;
+  /** What the first of them waits for. */
+  readonly waitsFor: JobView['waitsFor'];
+  /** The number of waiting jobs of other users, which she does not see. */
+  readonly othersQueued: number;
   /** Newest first. */
   readonly log: readonly LogEntry[];
   readonly runs: readonly RunRow[];

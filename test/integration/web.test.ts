@@ -36,7 +36,7 @@ test.serial('a job from the page runs as the user, obeys only her, and outlives 
   await untilOutput(pid, new RegExp(`^${USER}\n${pid}\n$`));
   t.deepEqual(await ask('jobs/nice', { pid, nice: 5 }), {});
   const details = await ask<{ nice: number; reasons: string[] }>(`jobs/details?pid=${pid}`);
-  t.deepEqual([details.nice, details.reasons[0]], [5, 'locked (--nomig, plumpos lock)']);
+  t.deepEqual([details.nice, details.reasons.at(-1)], [5, 'locked (--nomig, plumpos lock)']);
   const other = await serve(t, OTHER);
   t.is((await other.ask('jobs/signal', { pid, signal: 'SIGKILL' })).error?.message, `${pid} is not yours`);
   t.regex((await other.ask(`jobs/output?pid=${pid}`)).error?.message ?? '', /was not started from this page/);

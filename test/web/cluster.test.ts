@@ -17,10 +17,12 @@ test.serial(
     cluster.world.setPower(cluster.world.member(5), false);
     for (let count = 0; count < 8; count++) addJob(cluster, 0, './crowd');
     addJob(cluster, 'queue', './waiting', { allowed: new Set([0]) });
+    cluster.jobs.queue = async () => ({ length: 3, jobs: [] });
     // The queue admits one more job after a while, so the simulation is held still.
     cluster.world.clock.pass = () => {};
     const { page } = await open(t, cluster);
     await card(page, 'lab-04').getByText('Takes no guests (block).').waitFor();
+    await page.getByText('Other users have 3 waiting jobs.').waitFor();
     t.deepEqual((await page.locator('.tile').allInnerTexts()).map(oneLine), [
       'Members 5 of 6 1 takes jobs',
       'CPUs busy 4 of 22',

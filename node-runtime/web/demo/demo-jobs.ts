@@ -2,7 +2,7 @@
 import os from 'node:os';
 import { PlumpError } from '../../base/errors.ts';
 import { findNode } from '../../model/find-node.ts';
-import type { JobPolicyRequest, JobView, MoveReport, SweepReport, WhyView } from '../../model/job.ts';
+import type { JobPolicyRequest, JobView, MoveReport, QueueView, SweepReport, WhyView } from '../../model/job.ts';
 import { type DemoJob, HOME } from './demo-job.ts';
 import type { DemoMember } from './demo-member.ts';
 import type { DemoWorld } from './demo-world.ts';
@@ -44,6 +44,11 @@ export class DemoJobs {
 
   async list(): Promise<JobView[]> {
     return this.views();
+  }
+
+  async queue(): Promise<Pick<QueueView, 'length' | 'jobs'>> {
+    const jobs = this.views().filter(({ state }) => state === 'queued');
+    return { length: jobs.length, jobs };
   }
 
   async why(pid: number): Promise<WhyView> {

@@ -68,7 +68,7 @@ function Problems({ snapshot: { problems, members, home } }: { readonly snapshot
   );
 }
 
-function Totals({ snapshot: { members, jobs, queued, efficiency } }: { readonly snapshot: Snapshot }) {
+function Totals({ snapshot: { members, jobs, queued, waitsFor, efficiency } }: { readonly snapshot: Snapshot }) {
   const living = members.filter(isLiving);
   const total = (of: (member: MemberRow) => number) => living.reduce((sum, member) => sum + of(member), 0);
   const [cpus, busy] = [total((m) => m.cpus), total((m) => (m.cpus * (m.utilisation ?? 0)) / 100)];
@@ -91,7 +91,11 @@ function Totals({ snapshot: { members, jobs, queued, efficiency } }: { readonly 
         {`${running.filter(({ atHome }) => !atHome).length} away from home`}
       </Tile>
       <Tile name="Queue" value={queued} unit="waiting">
-        {queued === 0 ? 'every job has a host' : 'for a free CPU'}
+        {queued === 0
+          ? 'your jobs all have a host'
+          : waitsFor === 'limit'
+            ? 'at the limit of running jobs'
+            : 'for a free CPU'}
       </Tile>
       <Tile name="Balancing efficiency" value={efficiency} unit="%">
         <Bar share={efficiency / 100} kind={efficiency < 70 ? 'hot' : 'good'} />
@@ -119,12 +123,12 @@ function Tile({ name, value, unit, children }: TileProps) {
   );
 }
 
-function Queue({ snapshot: { jobs, queued, time }, actions }: ViewProps) {
+function Queue({ snapshot: { jobs, queued, othersQueued, time }, actions }: ViewProps) {
   const shown = jobs.filter(({ state }) => state === 'queued').slice(0, MAX_QUEUE_SHOWN);
   return (
     <section class="panel" aria-labelledby="queue-title">
       <h2 id="queue-title">Queue</h2>
-      {queued === 0 && <p class="muted">No job is waiting.</p>}
+      {queued + othersQueued === 0 && <p class="muted">No job is waiting.</p>}
       <ol class="rows">
         {shown.map(({ pid, command, started }) => (
           <li key={pid}>
@@ -137,6 +141,7 @@ function Queue({ snapshot: { jobs, queued, time }, actions }: ViewProps) {
         ))}
       </ol>
       {queued > shown.length && <p class="muted">{`and ${countText(queued - shown.length, 'more job')}`}</p>}
+      {othersQueued > 0 && <p class="muted">{`Other users have ${countText(othersQueued, 'waiting job')}.`}</p>}
     </section>
   );
 }
