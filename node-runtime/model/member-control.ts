@@ -18,7 +18,7 @@ import { MAX_SPEED, MIN_SPEED } from './speed.ts';
 const speed = integer(MIN_SPEED, MAX_SPEED);
 
 /** The only settings that a member accepts from another one. The speed `measured` removes a manual speed. */
-export const decodeSettingsChange = object({
+const decodeSettingsChange = object({
   block: optional(boolean),
   stay: optional(boolean),
   lstay: optional(boolean),
@@ -44,7 +44,7 @@ const decodeMemberSettings = object({
 });
 export type MemberSettings = Decoded<typeof decodeMemberSettings>;
 
-export const decodeSweepName = choice('expel', 'bring');
+const decodeSweepName = choice('expel', 'bring');
 export type SweepName = Decoded<typeof decodeSweepName>;
 
 const stayed = object({
