@@ -13,7 +13,7 @@ interface Kinds {
 /** The fields of every request. An empty string means that the field is not set. */
 const REQUESTS = {
   list: {},
-  add: { nodes: 'number', heads: 'number', append: 'text', noJoin: 'flag' },
+  add: { nodes: 'number', heads: 'number', append: 'text', noJoin: 'flag', netboot: 'text' },
   exec: { name: 'text', argv: 'words', tty: 'flag', seconds: 'number' },
   console: { name: 'text' },
   cut: { name: 'text', other: 'text', carrier: 'flag' },

@@ -62,6 +62,8 @@ export interface Addition {
   readonly noJoin?: boolean;
   /** Additional kernel arguments for the nodes. A plumpos.join= here overrides the lab's join code. */
   readonly append?: string;
+  /** A firmware with which the nodes boot from a server that the lab does not run. They then wait for a key. */
+  readonly netboot?: string;
 }
 
 /** Booting is CPU-bound, so starting more machines at once is no faster on a typical workstation. */
@@ -93,7 +95,7 @@ export class Lab implements AsyncDisposable {
     const names = nodeNames(options.wiring);
     const kinds = new Map(names.map((name) => [`${options.arch(name)} ${options.medium(name)}`, name]));
     for (const name of kinds.values()) {
-      const { image, medium, kernel } = bootChoices(options, name);
+      const { image, medium, kernel } = bootChoices(options, name, undefined);
       checkJoins(image, medium);
       if (medium === 'kernel') kernelFiles(image.pxe, '', kernel);
     }
@@ -124,7 +126,7 @@ export class Lab implements AsyncDisposable {
     const seats = [...this.#freeSeats('head', heads), ...this.#freeSeats('node', nodes)];
     for (const { kind, name } of seats) {
       if (kind === 'head') continue;
-      checkChoices({ ...bootChoices(this.options, name), append });
+      checkChoices({ ...bootChoices(this.options, name, addition.netboot), append });
       checkFirmware(this.options.arch(name), this.options.firmware);
     }
     if (heads > 0) this.#debian ??= this.#headDisks();
@@ -167,13 +169,14 @@ export class Lab implements AsyncDisposable {
     return Array.from({ length: count }, (_, i) => seat(kind, taken + i + 1, this.options.wiring));
   }
 
-  async #createMachine(slot: Seat, { append = '', noJoin = false }: Addition): Promise<Machine> {
+  async #createMachine(slot: Seat, { append = '', noJoin = false, netboot }: Addition): Promise<Machine> {
     const { ports, nics: cables } = await this.#network.cables(slot, this.options.mtu(slot.name));
     const model = slot.kind === 'node' ? this.options.nicModel(slot.name) : undefined;
     const nics = model === undefined ? cables : cables.map((nic) => ({ ...nic, model }));
     const { image, supplies } = this.options;
-    const choices = this.#choices(slot, append);
+    const choices = this.#choices(slot, append, slot.kind === 'node' ? netboot : undefined);
     const debian = slot.kind === 'head' ? (this.#debian as Promise<HeadDisks>) : undefined;
+    const lacksKey = Boolean(netboot) || /\bplumpos\.join=(\s|$)/.test(append);
     const machine = new Machine({
       seat: slot,
       ports,
@@ -184,17 +187,17 @@ export class Lab implements AsyncDisposable {
       arrive: async (vm, watch, signal) => {
         if (debian && noJoin) return await waitForHead(vm, signal);
         if (debian) await joinHead(vm, image, signal);
-        await watch.until('joined', signal);
+        await watch.until(lacksKey && !debian ? 'ready' : 'joined', signal);
       },
     });
     this.#machines.set(slot.name, machine);
     return machine;
   }
 
-  #choices(slot: Seat, append: string): MachineChoices {
+  #choices(slot: Seat, append: string, netboot: string | undefined): MachineChoices {
     const { arch, memory, cpu, cpus, disk, supplies, lifeSeconds } = this.options;
     const { name } = slot;
-    const boot = bootChoices(this.options, name);
+    const boot = bootChoices(this.options, name, netboot);
     return {
       ...boot,
       memoryMB: memoryOf(slot, memory(name), boot),
@@ -227,9 +230,11 @@ export class Lab implements AsyncDisposable {
 function bootChoices(
   options: LabOptions,
   name: string,
+  netboot: string | undefined,
 ): Pick<MachineChoices, 'image' | 'firmware' | 'medium' | 'kernel'> {
-  const { image, image32, firmware, kernel } = options;
-  const medium = options.medium(name);
+  const { image, image32, kernel } = options;
+  const firmware = (['bios', 'uefi', 'secureboot'] as const).find((known) => known === netboot) ?? options.firmware;
+  const medium = netboot ? 'pxe' : options.medium(name);
   return image32 && options.arch(name) === 'i586'
     ? { image: image32, firmware, medium }
     : { image, firmware, medium, kernel };
