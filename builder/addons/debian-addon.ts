@@ -10,6 +10,7 @@ import { AddonBudget } from '../plan/addon-limits.ts';
 import type { BaseKind } from '../plan/addon-owners.ts';
 import { UsrMerger } from '../plan/merged-usr.ts';
 import { type AddonRecord, recordPath } from './addon-record.ts';
+import { alternativeLinks } from './alternatives.ts';
 import { IMPLIED, type Relations, runtimeDependencies } from './dependency-walk.ts';
 import { type PackageRole, placeOf } from './file-choice.ts';
 import { addText, writeTarball } from './write-tarball.ts';
@@ -45,6 +46,8 @@ export interface MadeAddon {
 
 interface Deb extends DebReference, Relations {
   readonly path: string;
+  /** The text of its preinst and postinst. */
+  readonly script: string;
 }
 
 /** @throws PlumpError PLUMP_PACKAGE for an unknown package, PLUMP_FETCH if the archive is unreachable */
@@ -65,8 +68,7 @@ export async function makeDebianAddon(request: AddonRequest, target: AddonTarget
       await addText(tar, file, { mode, mtime: target.epoch }, content);
     for (const deb of debs) await copier.copy(tar, deb, roleOf(deb));
   });
-  const withScripts: string[] = [];
-  for (const deb of debs) if (roleOf(deb) !== 'image' && (await hasInstallScript(deb))) withScripts.push(deb.name);
+  const withScripts = debs.filter((deb) => roleOf(deb) !== 'image' && deb.script !== '').map(({ name }) => name);
   return { record, withScripts, moved: copier.moved };
 }
 
@@ -84,7 +86,7 @@ async function fetchPackages(names: readonly string[], { apt, suite }: AddonTarg
     const path = paths[i] ?? '';
     const { stdout } = await run('dpkg-deb', ['--showformat=${Pre-Depends},${Depends}\t${Provides}', '--show', path]);
     const [depends = '', provides = ''] = stdout.split('\t');
-    debs.push({ ...reference, path, depends, provides });
+    debs.push({ ...reference, path, depends, provides, script: await installScripts(path) });
   }
   const needed = runtimeDependencies(names, debs);
   return debs.filter(({ name }) => needed.includes(name));
@@ -105,8 +107,9 @@ function ownFiles({ name, users, service }: AddonRequest, record: AddonRecord): 
   return files;
 }
 
-async function hasInstallScript({ path }: Deb): Promise<boolean> {
-  return /\b(preinst|postinst) +#!/.test((await run('dpkg-deb', ['--info', path])).stdout);
+async function installScripts(deb: string): Promise<string> {
+  const names = (await run('dpkg-deb', ['--info', deb])).stdout.match(/\b(preinst|postinst)(?= +#!)/g);
+  return names === null ? '' : (await run('dpkg-deb', ['--info', deb, ...names])).stdout;
 }
 
 /** Copies the chosen files of packages into one archive. The first package that has a path keeps it. */
@@ -138,6 +141,20 @@ class PackageCopier {
       if (entry.kind === 'folder') tar.folder(place, attributes);
       else if (entry.kind === 'file') await tar.file(place, attributes, entry.size, item.content());
       else if (target !== undefined) tar.link(place, entry.kind, target, attributes);
+    }
+    for (const [link, target] of alternativeLinks(deb.script)) {
+      const entry = {
+        path: link,
+        kind: 'link',
+        mode: 0o777,
+        uid: 0,
+        gid: 0,
+        mtime: this.#target.epoch,
+        size: 0,
+      } as const;
+      if (!places.has(target) || this.#written.has(link) || placeOf(entry, role, this.#target.base) !== link) continue;
+      this.#written.add(link);
+      tar.link(link, 'link', `/${places.get(target)}`, entry);
     }
   }
 }

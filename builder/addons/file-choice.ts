@@ -20,7 +20,10 @@ export type PackageRole = 'named' | 'dependency' | 'image';
 export function placeOf(entry: TarEntry, role: PackageRole, base: ReadonlyMap<string, BaseKind>): string | undefined {
   const file = entry.path;
   if (DOCUMENTATION.test(file) || HIDDEN.test(file)) return undefined;
-  if (role === 'image' && (entry.kind === 'folder' || !LIBRARY.test(file))) return undefined;
+  // The image stores libx.so.1.2.3 under the name libx.so.1.
+  const isNewLibrary =
+    entry.kind !== 'folder' && LIBRARY.test(file) && !base.has(file.replace(/(\.so\.\d+)\..*/, '$1'));
+  if (role === 'image' && !isNewLibrary) return undefined;
   for (let parent = path.posix.dirname(file); parent !== '.'; parent = path.posix.dirname(parent))
     if ((base.get(parent) ?? 'folder') !== 'folder') return undefined;
   const name = path.posix.basename(file);

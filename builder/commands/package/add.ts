@@ -114,7 +114,7 @@ async function openTarget(
 function report({ record, withScripts, moved }: MadeAddon, file: string, json: boolean, io: Io): void {
   if (withScripts.length > 0)
     io.err(
-      `warning: the install scripts of ${withScripts.join(', ')} were not run. Any accounts, links and settings that ` +
+      `warning: the install scripts of ${withScripts.join(', ')} were not run. Any accounts and settings that ` +
         'they would create are missing; --user, --service and overlay/ can supply them.',
     );
   if (moved.length > 0) io.err(`the image has programs of the same names, so these were moved: ${moved.join(' ')}`);

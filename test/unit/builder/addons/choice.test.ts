@@ -1,5 +1,6 @@
 // Tests which packages and files `plumpos package add` takes.
 import test from 'ava';
+import { alternativeLinks } from '#builder/addons/alternatives.ts';
 import { runtimeDependencies } from '#builder/addons/dependency-walk.ts';
 import { type PackageRole, placeOf } from '#builder/addons/file-choice.ts';
 
@@ -39,4 +40,18 @@ test('the base system keeps its files, and documentation other than licences is 
   }
   t.truthy(place('usr/lib/x86_64-linux-gnu/libnss_dns.so.2', 'image'));
   t.is(place('usr/lib/x86_64-linux-gnu/gconv/BIG5.so', 'image'), undefined);
+});
+
+test('the links of update-alternatives are read from an install script, unless they use variables', (t) => {
+  const script = [
+    '  update-alternatives --quiet --install /usr/sbin/d d /usr/sbin/d-wlm 50 \\',
+    '    --slave /bin/step step /bin/step-wlm',
+    'update-alternatives --install /usr/bin/$i $i /usr/bin/vim.tiny 10',
+    'update-alternatives --install /usr/bin/cc cc /usr/bin/gcc-$version 10',
+    '# update-alternatives --install /usr/bin/old old /usr/bin/older 10',
+  ].join('\n');
+  t.deepEqual(Object.fromEntries(alternativeLinks(script)), {
+    'usr/sbin/d': 'usr/sbin/d-wlm',
+    'usr/bin/step': 'usr/bin/step-wlm',
+  });
 });
