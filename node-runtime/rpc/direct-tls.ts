@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { ImageLink } from './image-link.ts';
 
 /** What the other member needs in order to connect. The key is secret, so an offer travels only in the overlay. */
 export interface DirectOffer {
@@ -14,7 +15,7 @@ export interface DirectOffer {
 export interface DirectListener extends Disposable {
   readonly offer: DirectOffer;
   /** Waits for the connection that has proved the key, and passes its ownership to the caller. */
-  take(): Promise<Socket>;
+  take(): Promise<ImageLink>;
 }
 
 const KEY_BYTES = 32;
@@ -22,6 +23,8 @@ const KEY_BYTES = 32;
 const CONNECT_TIMEOUT_MS = 1000;
 const HANDSHAKE_TIMEOUT_MS = 8000;
 const MAX_CONNECTIONS = 8;
+/** The maximum size of a TLS record (RFC 8446, section 5.1). */
+const RECORD_BYTES = 2 ** 14;
 /** ChaCha20 is fast on every CPU, while AES-GCM is five times slower without AES-NI. No certificate is trusted. */
 const TLS_OPTIONS = { minVersion: 'TLSv1.3' as const, ciphers: 'TLS_CHACHA20_POLY1305_SHA256', ca: [] };
 
@@ -57,7 +60,7 @@ export async function listenDirect(peers: readonly string[], port: number): Prom
       for (const socket of untaken)
         if (socket.remotePort === secure.remotePort && socket.remoteAddress === secure.remoteAddress)
           untaken.delete(socket);
-      return secure;
+      return new ImageLink(secure);
     },
     [Symbol.dispose]() {
       server.close();
@@ -71,20 +74,26 @@ async function listen(server: Server, port: number): Promise<void> {
 }
 
 /** Connects to a listener. @throws if the port is blocked, or the other end does not prove the key */
-export async function connectDirect(address: string, { key, port }: DirectOffer): Promise<Socket> {
+export async function connectDirect(address: string, { key, port }: DirectOffer): Promise<ImageLink> {
+  // Reading into one buffer halves the receiver's CPU time. Node.js offers that only to the end that connects.
+  const buffer = Buffer.allocUnsafe(RECORD_BYTES);
+  const callback = (length: number) => (
+    link.deliver(length === RECORD_BYTES ? buffer : buffer.subarray(0, length)), true
+  );
+  const options = { ...TLS_OPTIONS, onread: { buffer, callback } };
   const socket = tls().connect({
-    ...TLS_OPTIONS,
+    ...options,
     host: address,
     port,
     pskCallback: () => ({ psk: Buffer.from(key, 'hex'), identity: 'plumpos' }),
     // This is called only if the server has sent a certificate instead of proving the key.
     checkServerIdentity: () => new Error('the server does not know the key'),
   });
-  socket.on('error', () => {});
+  const link: ImageLink = new ImageLink(socket);
   const giveUp = () => socket.destroy(new Error(`connecting to ${address}:${port} timed out`));
   // The check follows the next poll for I/O, so that a busy event loop is not mistaken for a firewall.
   const checkConnected = () => setImmediate(() => socket.connecting && giveUp());
   const timers = [setTimeout(checkConnected, CONNECT_TIMEOUT_MS), setTimeout(giveUp, HANDSHAKE_TIMEOUT_MS)];
   await once(socket, 'secureConnect').finally(() => timers.forEach(clearTimeout));
-  return socket;
+  return link;
 }

@@ -64,8 +64,8 @@ export class ImageClient implements Disposable {
 
   async #connect(ref: GuestRef, to: ImageTarget): Promise<Connection> {
     const { connectTcp, nameOf, log } = this.#deps;
-    const overlay = this.#watched(connectTcp(to.overlay, PORTS.images));
-    let direct: Socket | undefined;
+    const overlay = this.#watched(new ImageLink(connectTcp(to.overlay, PORTS.images)));
+    let direct: ImageLink | undefined;
     try {
       overlay.send({ ref: { ...ref, generation: to.generation }, token: to.token });
       await receiveAnswer(overlay);
@@ -74,8 +74,7 @@ export class ImageClient implements Disposable {
       overlay[Symbol.dispose]();
       throw error;
     }
-    // The target closes the overlay connection, so that the last message of the negotiation is not cut off.
-    if (direct) void overlay.closed.then(() => overlay[Symbol.dispose]());
+    if (direct) overlay[Symbol.dispose]();
     else log.warn('no direct connection: the images take the slower overlay', { to: nameOf(to.overlay) });
     const connection = { link: direct ? this.#watched(direct) : overlay, isDirect: direct !== undefined };
     this.#connections.set(keyOf(to), connection);
@@ -87,8 +86,7 @@ export class ImageClient implements Disposable {
   }
 
   /** Bytes that the kernel accepted may never arrive. The missing heartbeat shows a target that has lost power. */
-  #watched(socket: Socket): ImageLink {
-    const link = new ImageLink(socket);
+  #watched(link: ImageLink): ImageLink {
     link.limitSilence(this.#timeoutMs);
     return link;
   }

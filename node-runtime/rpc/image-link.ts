@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { Decoder } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
+import { ByteRing } from './byte-ring.ts';
 
 /** A message is its length (u32le) followed by JSON. A length of 0 is a heartbeat. */
 const LENGTH_BYTES = 4;
@@ -12,8 +13,7 @@ const MAX_BUFFERED_BYTES = 2 ** 20;
 /** Reads exact byte counts from a socket. Only one read may be pending at a time. */
 export class ImageLink implements Disposable {
   readonly #socket: Socket;
-  readonly #chunks: Buffer[] = [];
-  #buffered = 0;
+  readonly #buffered = new ByteRing();
   #reader: { readonly length: number; readonly wake: () => void } | undefined;
   #failure: Error | undefined;
   #silence: NodeJS.Timeout | undefined;
@@ -22,7 +22,7 @@ export class ImageLink implements Disposable {
   constructor(socket: Socket) {
     this.#socket = socket;
     socket.setNoDelay(true);
-    socket.on('data', (chunk: Buffer) => this.#take(chunk));
+    socket.on('data', (chunk: Buffer) => this.deliver(chunk));
     socket.on('error', (error) => this.#fail(error));
     for (const event of ['end', 'close']) socket.on(event, () => this.#fail(new Error('the connection was closed')));
   }
@@ -41,21 +41,12 @@ export class ImageLink implements Disposable {
 
   /** Returns the next `length` bytes in a buffer of their own. Bytes that arrived before a failure can still be read. */
   async read(length: number): Promise<Buffer> {
-    while (this.#buffered < length) {
+    while (this.#buffered.length < length) {
       if (this.#failure) throw this.#failure;
-      this.#socket.resume();
+      if (this.#socket.isPaused()) this.#socket.resume();
       await new Promise<void>((wake) => void (this.#reader = { length, wake }));
     }
-    const bytes = Buffer.allocUnsafe(length);
-    for (let filled = 0; filled < length; ) {
-      const chunk = this.#chunks.shift() as Buffer;
-      const rest = length - filled;
-      if (chunk.length > rest) this.#chunks.unshift(chunk.subarray(rest));
-      bytes.set(chunk.length > rest ? chunk.subarray(0, rest) : chunk, filled);
-      filled += chunk.length;
-    }
-    this.#buffered -= length;
-    return bytes;
+    return this.#buffered.shift(length);
   }
 
   /** Resolves when the kernel has accepted the bytes. */
@@ -86,7 +77,7 @@ export class ImageLink implements Disposable {
     if (this.#socket.writableLength === 0) this.write(Buffer.alloc(LENGTH_BYTES)).catch(() => {});
   }
 
-  /** Closes the connection. Pending and later operations fail with this error. */
+  /** Closes the connection. The kernel still sends what it has accepted. Other operations fail with this error. */
   destroy(error: Error): void {
     this.#fail(error);
     this.#socket.destroy();
@@ -96,13 +87,13 @@ export class ImageLink implements Disposable {
     this.destroy(new Error('the connection was closed'));
   }
 
-  #take(chunk: Buffer): void {
+  /** Takes bytes from the socket. A socket with the `onread` option has no `data` events, and calls this instead. */
+  deliver(chunk: Uint8Array): void {
     this.#silence?.refresh();
-    this.#chunks.push(chunk);
-    this.#buffered += chunk.length;
-    if (this.#buffered >= MAX_BUFFERED_BYTES) this.#socket.pause();
+    this.#buffered.push(chunk);
+    if (this.#buffered.length >= MAX_BUFFERED_BYTES) this.#socket.pause();
     // TLS delivers 16 kB at a time, so the reader is woken only when all of its bytes are there.
-    if (this.#reader && this.#buffered >= this.#reader.length) this.#wake();
+    if (this.#reader && this.#buffered.length >= this.#reader.length) this.#wake();
   }
 
   #fail(error: Error): void {

@@ -1,6 +1,5 @@
 // The messages of an image connection, and the negotiation that moves it from the overlay to a direct TLS connection.
 // See "Image connection" in docs/migration-protocol.md.
-import type { Socket } from 'node:net';
 import { boolean, choice, integer, object, optional, text } from '../base/decoder.ts';
 import { decodeGuestRef } from '../model/guest.ts';
 import { tokenText } from '../model/job-spec.ts';
@@ -38,29 +37,29 @@ export interface LanPath {
 }
 
 /**
- * Tries to connect the two ends of an overlay connection directly. The target listens first. If its firewall blocks the
- * source, the source listens instead, because firewalls rarely block outgoing connections.
+ * Tries to connect the two ends of an overlay connection directly. The source listens first, because the end
+ * that connects reads faster. If its firewall blocks the target, the target listens instead.
  * @returns the direct connection, or undefined if both directions are blocked
  */
 export async function negotiateDirect(
   link: ImageLink,
   role: 'source' | 'target',
   lan: LanPath,
-): Promise<Socket | undefined> {
-  const [first, second] = role === 'target' ? [makeOffer, takeOffer] : [takeOffer, makeOffer];
+): Promise<ImageLink | undefined> {
+  const [first, second] = role === 'source' ? [makeOffer, takeOffer] : [takeOffer, makeOffer];
   return (await first(link, lan)) ?? (await second(link, lan));
 }
 
-async function makeOffer(link: ImageLink, { addresses, port }: LanPath): Promise<Socket | undefined> {
+async function makeOffer(link: ImageLink, { addresses, port }: LanPath): Promise<ImageLink | undefined> {
   using listener = addresses.length === 0 ? undefined : await listenDirect(addresses, port).catch(() => undefined);
   link.send({ offer: listener?.offer });
   const { connected } = await link.receive(decodeOutcome);
   return connected ? await listener?.take() : undefined;
 }
 
-async function takeOffer(link: ImageLink, { addresses: [address] }: LanPath): Promise<Socket | undefined> {
+async function takeOffer(link: ImageLink, { addresses: [address] }: LanPath): Promise<ImageLink | undefined> {
   const { offer } = await link.receive(decodeOffer);
-  const socket = offer && address ? await connectDirect(address, offer).catch(() => undefined) : undefined;
-  link.send({ connected: socket !== undefined });
-  return socket;
+  const direct = offer && address ? await connectDirect(address, offer).catch(() => undefined) : undefined;
+  link.send({ connected: direct !== undefined });
+  return direct;
 }

@@ -56,10 +56,9 @@ class ImageConnections {
       const admitted = { ...(await overlay.receive(decodeHello)), sender };
       const discarded = await this.#deps.images.admit(admitted.ref, sender, admitted.token);
       overlay.send({});
-      const socket = await negotiateDirect(overlay, 'target', this.#deps.lanPathTo(sender));
+      const direct = await negotiateDirect(overlay, 'target', this.#deps.lanPathTo(sender));
       overlay.limitSilence(undefined);
-      if (socket === undefined) return await this.#receiveStreams(overlay, admitted, discarded);
-      const direct = new ImageLink(socket);
+      if (direct === undefined) return await this.#receiveStreams(overlay, admitted, discarded);
       void this.#using(direct, () => this.#receiveStreams(direct, admitted, discarded));
     });
   }

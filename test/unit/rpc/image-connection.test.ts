@@ -63,7 +63,7 @@ const carries = test.macro(async (t, setup: Setup, isDirect: boolean) => {
 });
 
 test('images take a direct connection, not the overlay', carries, {}, true);
-test('the source listens if it cannot connect to the target', carries, { ofSource: [OTHER] }, true);
+test('the target listens if it cannot connect to the source', carries, { ofTarget: [OTHER] }, true);
 test('images take the overlay if neither end can connect', carries, { ofSource: [OTHER], ofTarget: [OTHER] }, false);
 test('images take the overlay if no LAN address is known', carries, { ofTarget: [] }, false);
 
@@ -138,13 +138,12 @@ test('a direct connection needs the fresh key and the expected address, and its 
   const listener = await listenDirect([LOCAL], other.offer.port);
   t.not(listener.offer.port, other.offer.port, 'a port that is taken is replaced');
   await t.throwsAsync(connectDirect(LOCAL, { ...listener.offer, key: other.offer.key }));
-  const client = await connectDirect(LOCAL, listener.offer);
-  const server = await listener.take();
+  using client = await connectDirect(LOCAL, listener.offer);
+  using server = await listener.take();
   listener[Symbol.dispose]();
   await t.throwsAsync(connectDirect(LOCAL, listener.offer), { code: 'ECONNREFUSED' });
-  client.end('still open');
-  t.is(String((await once(server, 'data'))[0]), 'still open');
-  server.destroy();
+  await client.write(Buffer.from('still open'));
+  t.is(String(await server.read(10)), 'still open');
 });
 
 test('a direct connection shows nothing of its contents on the wire', async (t) => {
@@ -159,10 +158,9 @@ test('a direct connection shows nothing of its contents on the wire', async (t) 
       .pipe(near);
   }).listen(0, LOCAL);
   await once(tap, 'listening');
-  const client = await connectDirect(LOCAL, { ...listener.offer, port: (tap.address() as AddressInfo).port });
-  const server = await listener.take();
-  client.end('a secret of the job');
-  t.is(String((await once(server, 'data'))[0]), 'a secret of the job');
+  using client = await connectDirect(LOCAL, { ...listener.offer, port: (tap.address() as AddressInfo).port });
+  using server = await listener.take();
+  await client.write(Buffer.from('a secret of the job'));
+  t.is(String(await server.read(19)), 'a secret of the job');
   t.false(Buffer.concat(seen).includes('secret'));
-  server.destroy();
 });
