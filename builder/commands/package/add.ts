@@ -32,7 +32,7 @@ export const addVerb = defineVerb({
   details: `\
 The packages come from the image's Debian suite, and their install scripts are not run. Adding an add-on again
 replaces it with the current versions. It is for the 64-bit image only.`,
-  examples: ['plumpos package add htop', "plumpos package add chrony --user _chrony --service 'chronyd -d'"],
+  examples: ['plumpos package add htop', "plumpos package add iperf3 --service 'exec iperf3 --server'"],
   options: {
     name: { type: 'string', value: 'NAME', help: 'name of the add-on and its service (default: the first package)' },
     user: {
