@@ -36,14 +36,16 @@ test.serial('a dragged job migrates, and impossible targets are greyed out with 
   await page.mouse.up();
   t.deepEqual([job.state, job.moves], ['running', 0], 'Escape cancels the drag');
 
-  await page.evaluate(
-    'void (window.flown = new Promise((done) => (ontransitionrun = ({ target }) => done(target.title))))',
-  );
+  await page.evaluate(`{
+    const { animate } = Element.prototype;
+    window.flown = [];
+    Element.prototype.animate = function (...args) { flown.push(this.title); return animate.apply(this, args); };
+  }; undefined`);
   await holdOver(page, dotOf(page, job.id, 'lab-01'), 'lab-02');
   await page.mouse.up();
   t.regex(await notice(page, 'moved'), /moved from lab-01 to lab-02\. It was frozen for \d+ ms\./);
   await dotOf(page, job.id, 'lab-02').waitFor();
-  t.regex(await page.evaluate<string>('flown'), /^Job \d+ on lab-02/, 'the dot flies to its new host');
+  t.regex(await page.evaluate<string>('flown.join()'), /^Job \d+ on lab-02/, 'the dot flies to its new host');
   t.deepEqual([job.host, job.moves, await page.getByRole('dialog').count()], [2, 1, 0]);
   await page.getByRole('link', { name: 'Overview' }).click();
   t.regex(await page.locator('.log li').innerText(), /lab-01 → lab-02\s+job \d+, on request, frozen \d+ ms/);

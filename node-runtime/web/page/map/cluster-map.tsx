@@ -1,6 +1,6 @@
 // Draws members with their jobs around them. The live map and the map of the past both use it.
 import type { RefObject } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import { isLiving } from '../../../model/member.ts';
 import type { JobRow, LogEntry, MapMember } from '../../wire.ts';
 import { countText } from '../format.ts';
@@ -9,6 +9,7 @@ import { dotClass } from '../jobs/job-columns.tsx';
 import { distance, layoutMembers, type MapLayout, orbitsOf, type Point, Seating } from './layout.ts';
 
 const MIN_HEIGHT = 420;
+const FLIGHT = { duration: 900, easing: 'cubic-bezier(0.45, 0, 0.2, 1)' };
 
 interface MapProps {
   /** Receives the element that holds the map. */
@@ -153,7 +154,6 @@ interface DotProps extends Point {
   readonly tabIndex: number | undefined;
 }
 
-/** A change of the transform is animated, which shows a migration as a flight between two members. */
 const Dot = memo(({ job, x, y, size, isDragged, tabIndex }: DotProps) => {
   const { pid, host, state, locked, command } = job;
   const kind = `${dotClass(job)}${isDragged ? ' dragged' : ''}`;
@@ -161,11 +161,14 @@ const Dot = memo(({ job, x, y, size, isDragged, tabIndex }: DotProps) => {
   const style = {
     width: `${size}px`,
     height: `${size}px`,
-    transform: `translate(${x - size / 2}px, ${y - size / 2}px)`,
+    left: `${x - size / 2}px`,
+    top: `${y - size / 2}px`,
   };
-  if (tabIndex === undefined) return <span class={kind} style={style} title={label} />;
+  const ref = useFlight({ x, y });
+  if (tabIndex === undefined) return <span ref={ref} class={kind} style={style} title={label} />;
   return (
     <button
+      ref={ref}
       type="button"
       class={kind}
       style={style}
@@ -176,6 +179,21 @@ const Dot = memo(({ job, x, y, size, isDragged, tabIndex }: DotProps) => {
     />
   );
 }, looksSame);
+
+/**
+ * Returns a ref for an element that flies to its new place whenever that changes. A CSS transition would need a
+ * transform on every dot, and thousands of transforms make each frame several times slower.
+ */
+function useFlight(place: Point): (element: HTMLElement | null) => void {
+  const previous = useRef(place);
+  return (element) => {
+    if (element === null) return;
+    const [dx, dy] = [previous.current.x - place.x, previous.current.y - place.y];
+    previous.current = place;
+    if ((dx !== 0 || dy !== 0) && !matchMedia('(prefers-reduced-motion: reduce)').matches)
+      element.animate({ transform: [`translate(${dx}px, ${dy}px)`, 'none'] }, FLIGHT);
+  };
+}
 
 /** Every snapshot has new job objects, but few of thousands of dots change. */
 function looksSame(a: DotProps, b: DotProps): boolean {
