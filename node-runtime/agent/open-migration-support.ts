@@ -45,7 +45,7 @@ export async function openMigrationSupport(options: MigrationSupportOptions): Pr
     return result;
   };
   return new MigrationSupport({
-    installed: await findInstalledCriu(runCommand, kind),
+    installed: abi === 'i386' ? [] : await findInstalledCriu(runCommand, kind),
     machine: { kernel: os.release(), build: os.version(), cpuFlags },
     store: { read: () => readText(file), write },
     warmUp: ({ program }) => fillKernelCache(runCommand, program),

@@ -10,6 +10,7 @@ const original = {
   from: Buffer.from as Method,
   byteLength: Buffer.byteLength as Method,
   toString: prototype['toString'] as Method,
+  write: prototype['write'] as Method,
   copy: prototype['copy'] as Method,
   equals: prototype['equals'] as Method,
 };
@@ -42,6 +43,14 @@ Object.assign(prototype, {
     if (isLatin1Name(encoding)) return host.decodeLatin1(range());
     if (encoding !== 'base64url') return original.toString.call(this, encoding, start, end);
     return this.toString('base64', start, end).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  },
+  write(this: Buffer, text: string, offset: unknown = 0, ...rest: unknown[]) {
+    const bytes = typeof offset === 'number' && rest.length === 0 ? Buffer.from(text) : undefined;
+    // The package handles the other forms, and text that must be cut off between two characters.
+    if (bytes === undefined || (offset as number) + bytes.length > this.length)
+      return original.write.call(this, text, offset, ...rest);
+    this.set(bytes, offset as number);
+    return bytes.length;
   },
   // Node.js accepts any Uint8Array in these two, and the package only a Buffer.
   copy(this: Buffer, target: Uint8Array, ...range: unknown[]) {

@@ -23,6 +23,7 @@ interface Options {
 }
 
 const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DIRECTORY } = OPEN_FLAGS;
+const ASCII = /^[ -~]*$/;
 const [AT_FDCWD, AT_SYMLINK_NOFOLLOW, AT_EMPTY_PATH] = [-100, 0x100, 0x1000];
 
 export const constants = { ...OPEN_FLAGS, F_OK: 0, X_OK: 1, W_OK: 2, R_OK: 4 };
@@ -218,7 +219,8 @@ function childOf(directory: Path, latin1Name: string): Buffer {
 export function readdirSync(path: Path, options?: Encoding | Options): (string | Buffer | Dirent)[] {
   const { encoding = 'utf8', withFileTypes } = optionsOf(options);
   return directoryEntries(path).map(([bytes, mode]) => {
-    const name = decoded(Buffer.from(bytes, 'latin1'), encoding);
+    // The agent lists directories of /proc every second, and their names need no conversion.
+    const name = encoding === 'utf8' && ASCII.test(bytes) ? bytes : decoded(Buffer.from(bytes, 'latin1'), encoding);
     if (!withFileTypes) return name;
     // Some file systems do not report the type.
     return new Dirent(String(path), name as string, mode || (lstatSync(childOf(path, bytes)) as Stats).mode);
