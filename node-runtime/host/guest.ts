@@ -13,6 +13,7 @@ import { type CgroupLimits, GuestCgroup } from './linux/guest-cgroup.ts';
 import { removeMounts, usedBytes } from './linux/guest-dev.ts';
 import { type JobLinkNames, jobLinkNames, type JobLinks } from '../job/linux/job-links.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
+import type { NetworkUse } from '../job/linux/spare-networks.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { saveState } from '../linux/state-file.ts';
@@ -24,7 +25,6 @@ import type { NfsSessions } from './nfs-sessions.ts';
 export interface HostContext {
   /** Overlay address of this member. */
   readonly self: string;
-  readonly namespaceFile: string;
   readonly cgroups: string;
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
@@ -71,6 +71,8 @@ export class Guest {
   /** A migration with pre-copied memory was aborted. In case that was the cause, the next ones use a full dump. */
   hasFailedPrecopy = false;
   #record: GuestRecord;
+  /** Set while the guest's network is fit for another job. A migration leaves CRIU's rules in it. */
+  #networkUse: NetworkUse | undefined;
   #removed = false;
   #isUnkillable = false;
   #isSaved = true;
@@ -220,6 +222,16 @@ export class Guest {
     if (usesHomeResolver === true) await redirectNameLookups(this.names.namespace);
   }
 
+  /** Like {@link makeNetwork} for a new job, which may take over the network of its user's previous job. */
+  async makeOrReuseNetwork(): Promise<void> {
+    const { address, spec } = this;
+    if (address === undefined) return;
+    const use = { owner: `${this.ref.home} ${spec.user.uid} ${spec.ownResolver === true}`, address };
+    if (!(await this.context.links.reuse(this.names, use))) await this.makeNetwork(address, spec.ownResolver);
+    // Root's jobs have the capabilities to reconfigure it.
+    if (spec.user.uid !== 0) this.#networkUse = use;
+  }
+
   /** Admits the guest's address in the firewall and brings its veth up. */
   async connect(): Promise<void> {
     const { links, gate } = this.context;
@@ -231,6 +243,7 @@ export class Guest {
   }
 
   async disconnect(): Promise<void> {
+    this.#networkUse = undefined;
     if (this.address !== undefined) await this.context.links.linkDown(this.names);
   }
 
@@ -255,7 +268,7 @@ export class Guest {
       (error: unknown) => ({ error }),
     );
     await this.#removeFromFirewall();
-    await this.context.links.remove(this.names);
+    await this.context.links.remove(this.names, failure === undefined ? this.#networkUse : undefined);
     if (failure !== undefined) {
       this.update({ state: 'over' });
       this.#isUnkillable = true;

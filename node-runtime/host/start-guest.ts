@@ -25,7 +25,7 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   const launchedPid = guest.record.state === 'starting' ? await findLaunchedInit(guest) : undefined;
   if (launchedPid !== undefined) return markRunning(guest, launchedPid);
   guest.update({ spec, state: 'starting' });
-  await prepareEnvironment(guest, spec);
+  await prepareEnvironment(guest);
   // Connect first, so that a failure to connect means that the program never ran.
   await guest.connect();
   guest.openRelay();
@@ -59,12 +59,12 @@ function markRunning(guest: Guest, pid: number): Started {
   return {};
 }
 
-async function prepareEnvironment(guest: Guest, spec: JobSpec): Promise<void> {
+async function prepareEnvironment(guest: Guest): Promise<void> {
   mkdirSync(guest.paths.root, { recursive: true });
   removeMounts([guest.paths.dev]);
   makeGuestDev(guest.paths.dev);
   guest.cgroup.make(guest.limits);
-  await guest.makeNetwork(guest.address, spec.ownResolver);
+  await guest.makeOrReuseNetwork();
 }
 
 /** Parses the shim's answer: `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`. */

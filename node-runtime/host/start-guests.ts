@@ -57,7 +57,6 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
   const guests: Guests = new Guests(
     {
       self,
-      namespaceFile: namespace.path,
       cgroups,
       links,
       gate,

@@ -1,8 +1,7 @@
 // Lets jobs resolve host names when home uses a local DNS resolver, which a job cannot reach at 127.0.0.0/8.
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { openNamespace } from '../../linux/netns.ts';
-import { nftProgram, nftWithoutTools } from '../../linux/nft.ts';
-import { runCommand } from '../../linux/run-command.ts';
+import { runNftDirect } from '../../linux/nftables/nft-direct.ts';
 
 const FILE = '/etc/resolv.conf';
 /** Jobs see an empty directory here. */
@@ -55,6 +54,5 @@ export async function redirectNameLookups(namespace: string): Promise<void> {
   using inside = openNamespace(namespace);
   // Without this, the kernel drops replies to 127.0.0.1 that arrive on eth0 as martian packets.
   inside.run(() => writeFileSync('/proc/sys/net/ipv4/conf/eth0/route_localnet', '1'));
-  const program = nftProgram((file, args, options) => inside.run(() => runCommand(file, args, options)));
-  await (nftWithoutTools(inside) ?? program)(NAME_RULES);
+  runNftDirect(inside, NAME_RULES);
 }

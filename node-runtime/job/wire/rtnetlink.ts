@@ -10,6 +10,7 @@ export interface RouteRequest {
 }
 
 const RTM = { newLink: 16, delLink: 17, newAddress: 20, newRoute: 24, delRoute: 25, newNeighbour: 28 } as const;
+const RTM_DELADDR = 21;
 const RTM_NEWRULE = 32;
 const RTM_DELRULE = 33;
 const NLM_F_REPLACE = 0x100;
@@ -80,15 +81,24 @@ export function setLink(name: string, state: 'up' | 'down', mtu?: number): Route
   return request(`set link ${name} ${state}`, RTM.newLink, 0, header, attribute(IFLA.name, text(name)), ...size);
 }
 
+/** Renames the link with this index, which must be down. */
+export function renameLink(device: number, name: string): RouteRequest {
+  const header = linkHeader();
+  header.writeUInt32LE(device, 4);
+  return request(`rename a link to ${name}`, RTM.newLink, 0, header, attribute(IFLA.name, text(name)));
+}
+
 export function deleteLink(name: string): RouteRequest {
   return request(`delete link ${name}`, RTM.delLink, 0, linkHeader(), attribute(IFLA.name, text(name)));
 }
 
 /** Gives the interface with this index a /32 address. */
 export function addAddress(device: number, address: string): RouteRequest {
-  const header = Buffer.from([AF_INET, 32, 0, RT_SCOPE.universe]);
-  const local = attribute(IFA_LOCAL, ipv4Bytes(address));
-  return request(`add address ${address}`, RTM.newAddress, REPLACE, header, u32(device), local);
+  return request(`add address ${address}`, RTM.newAddress, REPLACE, ...addressOn(device, address));
+}
+
+export function deleteAddress(device: number, address: string): RouteRequest {
+  return request(`delete address ${address}`, RTM_DELADDR, 0, ...addressOn(device, address));
 }
 
 /** Sets a permanent ARP entry on the interface with this index. */
@@ -138,6 +148,11 @@ function linkHeader(): Buffer {
 
 function linkInfo(kind: string, ...data: Buffer[]): Buffer {
   return attribute(IFLA.linkInfo, attribute(IFLA_INFO.kind, text(kind)), attribute(IFLA_INFO.data, ...data));
+}
+
+/** A `struct ifaddrmsg` with a /32 address. */
+function addressOn(device: number, address: string): Buffer[] {
+  return [Buffer.from([AF_INET, 32, 0, RT_SCOPE.universe]), u32(device), attribute(IFA_LOCAL, ipv4Bytes(address))];
 }
 
 /** A `struct rtmsg` with the table and the destination. */
