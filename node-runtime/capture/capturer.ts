@@ -38,7 +38,7 @@ export class Capturer {
     this.#deps = deps;
   }
 
-  /** The reasons that lie in the process itself. It skips the checks that start a program. */
+  /** The reasons that can be seen in the process itself, which is cheap. */
   async quickReasons(process: OwnedProcess): Promise<readonly string[]> {
     const found = await this.#inspect(process, true);
     return 'reasons' in found ? found.reasons : [];

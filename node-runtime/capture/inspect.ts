@@ -33,7 +33,7 @@ export type Inspection = { readonly reasons: readonly string[] } | Capturable;
 
 export interface InspectOptions {
   readonly unexported: readonly UnfollowedMount[];
-  /** Skips the checks that start a program or that only decide how stdio is forwarded. */
+  /** Skips the checks that read other processes or start a program, and may therefore miss a reason. */
   readonly isQuick?: boolean;
   /** The pid of the program that has frozen the tree. */
   readonly copier?: number;
@@ -91,10 +91,10 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   const tree = processes as unknown as ProcessTree;
   // The remaining checks read every process or start a program, and most processes have a reason by now.
   const early = judge(tree, { unexported, outsiders: new Map(), denied: new Set() });
-  if ('reasons' in early) return early;
+  if ('reasons' in early || isQuick) return early;
   const [outsiders, denied] = await Promise.all([
-    findOutsiders(tree, !isQuick),
-    isQuick ? new Set<string>() : findDenied(tree, unexported),
+    findOutsiders(tree),
+    findDenied(tree, unexported),
   ]);
   return judge(tree, { unexported, outsiders, denied });
 }

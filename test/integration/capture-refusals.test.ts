@@ -40,6 +40,14 @@ const CASES: readonly (readonly [what: string, command: string, reason: RegExp, 
 if os.fork():\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)`),
     /shared memory \(.*\/f\) with process \d+/,
   ],
+  [
+    'a read-only view of a file that another process has mapped',
+    countAfter(`with open("f", "w+") as f: f.truncate(4096); memory = mmap.mmap(f.fileno(), 0)
+if os.fork():\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)
+memory.close()
+with open("f") as f: view = mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ)`),
+    /shared memory \(.*\/f\) with process \d+/,
+  ],
   ['a socket', countAfter('s = socket.socket(); s.bind(("127.0.0.1", 0))'), /descriptor 3 is a socket/],
   ['a device', countAfter('d = os.open("/dev/ptmx", os.O_RDWR)'), /device \/dev\/ptmx/],
   ['a file lock', countAfter('f = open("f", "w"); fcntl.flock(f, fcntl.LOCK_EX)'), /it holds a lock on .*\/f/],

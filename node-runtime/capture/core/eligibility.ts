@@ -1,6 +1,6 @@
 // Decides whether the state of a process tree can be copied into a job, and words the reasons if not.
 import type { DescriptorPlan } from './descriptors.ts';
-import { type Mapping, type ProcessFacts, type ProcessTree, writesThrough } from './process.ts';
+import { type Mapping, type ProcessFacts, type ProcessTree } from './process.ts';
 import { pathReason, type Surroundings } from './surroundings.ts';
 
 /** The mappings that the kernel provides to every process. */
@@ -54,6 +54,6 @@ function mappingReason(mapping: Mapping, tree: ProcessTree, around: Surroundings
   const reason = ofPath ?? flags.map((flag) => REFUSED_FLAGS[flag]).find(Boolean);
   if (reason !== undefined || file === undefined) return reason;
   if (!name.startsWith('/')) return `shared memory (${name})`;
-  const outsider = writesThrough(mapping) ? around.outsiders.get(file) : undefined;
+  const outsider = mapping.permissions.endsWith('s') ? around.outsiders.get(file) : undefined;
   return outsider === undefined ? undefined : `shared memory (${name}) with process ${outsider}`;
 }
