@@ -28,5 +28,5 @@ function isService(process: ProcessStat, uid: number): boolean {
   const cgroup = cgroupOf(process.pid);
   if (process.terminal !== 0 || !cgroup.endsWith('.service')) return false;
   const members = readText(`/sys/fs/cgroup${cgroup}/cgroup.procs`).split('\n').filter(Boolean).map(Number);
-  return members.every((pid) => (readOwner(pid) ?? uid) === uid);
+  return members.length > 0 && members.every((pid) => (readOwner(pid) ?? uid) === uid);
 }
