@@ -19,7 +19,7 @@ import { bootId } from '../linux/boot-id.ts';
 import { machineLoad } from '../linux/load.ts';
 import { unusedMB } from '../linux/memory-state.ts';
 import { openJobNetwork } from '../job/linux/job-network.ts';
-import { readMounts } from '../linux/mount-table.ts';
+import { mountsAtLastChange } from '../linux/mount-table.ts';
 import { runCommand } from '../linux/run-command.ts';
 import { nodeLoad } from '../balance/core/node-load.ts';
 import type { MemberBalance } from '../balance/member-balance.ts';
@@ -230,7 +230,7 @@ function watchDisks({ clock, log }: JobsDeps, home: Home): Disposable {
   const busy = () => (hadJobs ||= home.jobs().length > 0);
   return new DiskWatch({
     busy,
-    mounts: readMounts,
+    mounts: mountsAtLastChange,
     sync: () => runCommand('sync', [], { timeoutMs: SYNC_TIMEOUT_MS }),
     clock,
     log,

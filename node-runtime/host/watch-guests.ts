@@ -1,4 +1,4 @@
-// Polls the guests of this host: reports exits to their homes and removes abandoned guests.
+// Watches the guests of this host: reports exits to their homes and removes abandoned guests.
 import type { Clock } from '../base/clock.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { type GuestAges, isAbandoned, isOrphan } from './core/abandoned.ts';
@@ -10,6 +10,7 @@ import type { HomeOps } from '../model/guest-ops.ts';
 import type { Guest } from './guest.ts';
 import { exitOf } from './guest-exit.ts';
 import type { Guests } from './guests.ts';
+import { watchCgroup } from './linux/cgroup-events.ts';
 
 /** What the watcher needs. */
 export interface GuestWatchDeps {
@@ -26,6 +27,9 @@ export interface GuestWatchDeps {
   readonly log: Log;
 }
 
+/** The kernel reports exits, so the check is only for abandoned guests. */
+const CHECK_INTERVAL_MS = 2000;
+/** A guest without a watch is polled. It gets one at its first poll, which the shortest jobs never reach. */
 const POLL_INTERVAL_MS = 300;
 const REPORT_RETRY_MS = 2000;
 
@@ -37,30 +41,51 @@ export class GuestWatch implements Disposable {
   readonly #backoffMs = new WeakMap<Guest, number>();
   /** The homes whose NFS connection is being aborted. One abort covers all of a home's guests. */
   readonly #givingUp = new Set<string>();
-  #timer: Disposable | undefined;
+  readonly #watches = new Map<Guest, Disposable>();
+  #timer: (Disposable & { readonly ms: number }) | undefined;
   #closed = false;
 
   constructor(deps: GuestWatchDeps) {
     this.#deps = deps;
-    deps.guests.onAdded = () => this.#schedulePoll();
+    deps.guests.onAdded = () => this.#schedulePoll(POLL_INTERVAL_MS);
     this.#poll();
   }
 
   [Symbol.dispose](): void {
     this.#closed = true;
     this.#timer?.[Symbol.dispose]();
+    for (const watch of this.#watches.values()) watch[Symbol.dispose]();
   }
 
   /** Checks every guest, and keeps polling for as long as there are any. */
   #poll(): void {
     this.#timer = undefined;
     const all = this.#deps.guests.all();
+    this.#updateWatches(all);
     for (const guest of all) if (!this.#busy.has(guest)) this.#check(guest);
-    if (all.length > 0) this.#schedulePoll();
+    const areWatched = all.every((guest) => this.#watches.has(guest));
+    if (all.length > 0) this.#schedulePoll(areWatched ? CHECK_INTERVAL_MS : POLL_INTERVAL_MS);
   }
 
-  #schedulePoll(): void {
-    if (!this.#closed) this.#timer ??= this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+  #updateWatches(all: readonly Guest[]): void {
+    const running = new Set(all.filter(({ record }) => record.state === 'running'));
+    for (const [guest, watch] of this.#watches) {
+      if (running.has(guest)) continue;
+      watch[Symbol.dispose]();
+      this.#watches.delete(guest);
+    }
+    for (const guest of [...running].filter((each) => !this.#watches.has(each))) {
+      const watch = watchCgroup(guest.cgroup.directory, () => this.#schedulePoll(POLL_INTERVAL_MS));
+      if (watch !== undefined) this.#watches.set(guest, watch);
+    }
+  }
+
+  /** A pending poll is kept unless it has a longer delay. */
+  #schedulePoll(ms: number): void {
+    if (this.#closed || (this.#timer !== undefined && this.#timer.ms <= ms)) return;
+    this.#timer?.[Symbol.dispose]();
+    const timer = this.#deps.clock.after(ms, () => this.#poll());
+    this.#timer = { ms, [Symbol.dispose]: () => timer[Symbol.dispose]() };
   }
 
   #check(guest: Guest): void {

@@ -1,4 +1,6 @@
 // Parses /proc/PID/mountinfo.
+import { dlopen } from 'node:ffi';
+import { openSync } from 'node:fs';
 import { readBytes } from './read-text.ts';
 
 /** One line of mountinfo. Paths are byte strings (latin1). */
@@ -19,8 +21,14 @@ export interface MountEntry {
   readonly superOptions: readonly string[];
 }
 
+const POLLPRI = 2;
+const { functions: libc } = dlopen(null, { poll: { arguments: ['pointer', 'u32', 'i32'], return: 'i32' } });
+
 /** Caches the parsed lines of our own table, which is read several times per job and rarely changes. */
 let ownLines = new Map<string, MountEntry | undefined>();
+
+/** The descriptor on which the kernel reports changes, and the table after the last one. */
+let watched: { readonly fd: number; mounts: readonly MountEntry[] } | undefined;
 
 /** Returns the mounts of a process, oldest first. */
 export function readMounts(pid: number | 'self' = 'self'): MountEntry[] {
@@ -28,6 +36,17 @@ export function readMounts(pid: number | 'self' = 'self'): MountEntry[] {
   if (pid !== 'self') return parseMounts(text);
   ownLines = new Map(text.split('\n').map((line) => [line, ownLines.get(line) ?? parseLine(line)]));
   return [...ownLines.values()].filter((entry) => entry !== undefined);
+}
+
+/**
+ * Returns our own mounts, for periodic checks. It reads the table only after the kernel has reported a mount
+ * or an unmount, so it misses the renaming of a directory above a mount point.
+ */
+export function mountsAtLastChange(): readonly MountEntry[] {
+  watched ??= { fd: openSync('/proc/self/mountinfo', 'r'), mounts: readMounts() };
+  const request = new Uint8Array(Int32Array.of(watched.fd, POLLPRI).buffer);
+  if (libc.poll(request, 1, 0) !== 0) watched.mounts = readMounts();
+  return watched.mounts;
 }
 
 /** Parses the text of mountinfo and skips malformed lines. */

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
@@ -111,4 +114,27 @@ test('the NFS connection to a silent home is aborted once, and only when its las
   t.deepEqual([guests.length, givenUp], [2, []]);
   clock.pass(20_000);
   t.deepEqual([guests.length, givenUp], [0, [ref.home]]);
+});
+
+test('a guest is checked seldom while it runs, and soon after the kernel reports a change', async (t) => {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-cgroup-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  writeFileSync(`${directory}/cgroup.events`, 'populated 1');
+  const clock = new VirtualClock();
+  let checks = 0;
+  const guest = {
+    ref,
+    record: { state: 'running' },
+    atHome: true,
+    cgroup: { directory, populated: true },
+    retrySave: () => checks++,
+  };
+  using _ = new GuestWatch({ guests: { all: () => [guest] }, clock, log } as never);
+  clock.pass(10_000);
+  t.is(checks, 6);
+  const scheduled = clock.nextDue();
+  writeFileSync(`${directory}/cgroup.events`, 'populated 0');
+  while (clock.nextDue() === scheduled) await turn();
+  clock.pass(300);
+  t.is(checks, 7);
 });
