@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 
-/** The initial estimate of the throughput of a wired LAN, including the repeats of a pre-copy, and its bounds (MB/s). */
+/** The initial estimate of the throughput of a wired LAN, with the repeats of a pre-copy, and its bounds (MB/s). */
 const LINK_MBS = 50;
 const MIN_MBS = 1;
 const MAX_MBS = 1000;

@@ -42,7 +42,7 @@ const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --gho
 /** The descriptor on which the shim passes the page server's socket to a dump. */
 const PAGES_FD = 3;
 
-/** Returns CRIU's arguments for a dump that sends the memory to the page server. A final one leaves the tasks stopped. */
+/** Returns CRIU's arguments for a dump that sends the memory to the page server. A final one leaves the job stopped. */
 export function dumpArgs({ kind, parent, pid, images, externals, netInode, atHome }: DumpRequest): string[] {
   const net = netInode === undefined ? [] : [`net[${netInode}]:${NET}`];
   const final = `${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables${atHome ? '' : ` ${REMAP}`}`;

@@ -97,7 +97,7 @@ class ImageWriter implements Disposable {
   }
 }
 
-/** Opens a task's pre-copied memory. The target writes its pagemap itself, so the source supplies only page contents. */
+/** Opens a task's pre-copied memory. The target writes the pagemap, so the source supplies only page contents. */
 function openMemory(parent: string, pid: number): number {
   const pagemap = `${parent}/pagemap-${pid}.img`;
   if (!existsSync(pagemap)) {

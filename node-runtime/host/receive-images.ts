@@ -12,6 +12,7 @@ const EXTRA_IMAGE_BYTES = 4 * 2 ** 20;
 /** Idle timeouts for the memory and for the other images. They are longer than the sender's, so that it fails first. */
 const MEMORY_IDLE_TIMEOUT_MS = 140_000;
 const IDLE_TIMEOUT_MS = 30_000;
+const TOUCH_INTERVAL_MS = 2000;
 
 /** The `prepare` step: does everything that needs no images, while the job still runs on the source. */
 export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
@@ -21,6 +22,15 @@ export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
   await expectImages(guest);
   if (!guest.atHome && spec.network !== 'host') await context.links.tunnel(ref.home);
   using _session = await context.sessions.open(ref.home, spec);
+  keepMounted(guest, spec, guest.stop.signal);
+}
+
+/** A pre-copy can outlast the idle time of an NFS session. */
+function keepMounted(guest: Guest, spec: JobSpec, discarded: AbortSignal): void {
+  const { context, record, ref } = guest;
+  if (record.state !== 'receiving' || discarded.aborted) return;
+  context.sessions.touch(ref.home, spec.user);
+  context.clock.after(TOUCH_INTERVAL_MS, () => keepMounted(guest, spec, discarded));
 }
 
 /** Receives memory: a round of a pre-copy, or that of the dump. */

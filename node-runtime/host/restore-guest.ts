@@ -136,7 +136,7 @@ export async function activateGuest(guest: Guest): Promise<void> {
   guest.reportMove(guest.record.want.source, guest.context.self);
 }
 
-/** Frees the images of a guest that has arrived. That takes long for a large job, so it is not done during its pause. */
+/** Frees the images of a guest that has arrived. That is slow for a large job, so it waits until after the pause. */
 export function freeImagesSoon(guest: Guest): void {
   const free = async () => {
     if (guest.record.state !== 'running' || !guest.record.images) return;

@@ -39,7 +39,7 @@ export class ImageLink implements Disposable {
     this.#silence = ms === undefined || this.#failure ? undefined : setTimeout(expire, ms);
   }
 
-  /** Returns the next `length` bytes in a buffer of their own. Bytes that arrived before a failure can still be read. */
+  /** Returns the next `length` bytes in a buffer of their own. Bytes from before a failure can still be read. */
   async read(length: number): Promise<Buffer> {
     while (this.#buffered.length < length) {
       if (this.#failure) throw this.#failure;

@@ -6,7 +6,8 @@ import { makeLog } from '#runtime/base/log.ts';
 import { type GuestReading, guestKey } from '#runtime/balance/guest-readings.ts';
 import { MemberBalance } from '#runtime/balance/member-balance.ts';
 import { withReservations } from '#runtime/balance/reserved-capacity.ts';
-import type { MemoryGuest, MemoryHost } from './move-room/memory-host.ts';
+import type { MemoryGuest } from './move-room/memory-guest.ts';
+import type { MemoryHost } from './move-room/memory-host.ts';
 import { MoveRoom } from './move-room/move-room.ts';
 import { viewsOf } from './move-room/room-member.ts';
 

@@ -20,7 +20,8 @@ test.serial('a job that keeps changing its memory arrives whole after rounds of 
 
 test.serial("the images pass a head's firewall directly if they can, and otherwise through the overlay", async (t) => {
   const { stdout, stderr } = await lab.exec('head', ['sh', '-c', script('firewalled.sh')]);
-  t.is(stdout, 'open: direct direct\ninput closed: direct direct\nboth closed: overlay overlay\nnot listening\n', stderr);
+  const ways = ['open: direct direct', 'input closed: direct direct', 'both closed: overlay overlay', 'not listening'];
+  t.deepEqual(stdout.trim().split('\n'), ways, stderr);
 });
 
 testWorstCase(lab, WORST.sourceAgentKilledInPrecopy);

@@ -2,7 +2,8 @@
 import os from 'node:os';
 import { sleep } from '#runtime/base/clock.ts';
 import type { GuestRef } from '#runtime/model/guest.ts';
-import type { MemoryGuest, MemoryHost } from './memory-host.ts';
+import type { MemoryGuest } from './memory-guest.ts';
+import type { MemoryHost } from './memory-host.ts';
 import type { MoveRoom } from './move-room.ts';
 import type { RoomMember } from './room-member.ts';
 

@@ -1,7 +1,6 @@
 // An in-memory host for a MoveRoom. It follows the real host's guest states, and can inject failures.
 import os from 'node:os';
-import type { Clock } from '#runtime/base/clock.ts';
-import { sleep } from '#runtime/base/clock.ts';
+import { type Clock, sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { isAbandoned } from '#runtime/host/core/abandoned.ts';
 import type {
@@ -16,34 +15,7 @@ import type {
 import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
 import type { HomeFiles } from './home-files.ts';
-
-/** A copy of a job. `memory` is the program's counter, which must survive a migration. */
-export interface MemoryGuest {
-  readonly ref: GuestRef;
-  readonly uid: number;
-  readonly token: string;
-  /** The space that is reserved for its images. */
-  imageBytes: number;
-  state: GuestView['state'];
-  /** False while its tasks are stopped. */
-  runs: boolean;
-  /** It was stopped by a signal. */
-  stopped: boolean;
-  memory: number;
-  /** The signals that the program has received. */
-  heard: readonly number[];
-  /** The tokens of the signals that this host has delivered. */
-  readonly given: Set<string>;
-  /** Set after a dump on the source, or after the transfer on the target. */
-  image: MemoryImage | undefined;
-  spec: JobSpec | undefined;
-  since: number;
-  /** The pre-copy rounds that the target has stored. */
-  rounds?: number;
-}
-
-/** The state that a checkpoint contains. */
-type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'>;
+import type { MemoryGuest, MemoryImage } from './memory-guest.ts';
 
 /** A failure of the next call of an operation. */
 export interface HostFault {

@@ -1,0 +1,31 @@
+// The state of a guest on an in-memory host.
+import type { GuestRef, GuestView } from '#runtime/model/guest.ts';
+import type { JobSpec } from '#runtime/model/job-spec.ts';
+
+/** A copy of a job. `memory` is the program's counter, which must survive a migration. */
+export interface MemoryGuest {
+  readonly ref: GuestRef;
+  readonly uid: number;
+  readonly token: string;
+  /** The space that is reserved for its images. */
+  imageBytes: number;
+  state: GuestView['state'];
+  /** False while its tasks are stopped. */
+  runs: boolean;
+  /** It was stopped by a signal. */
+  stopped: boolean;
+  memory: number;
+  /** The signals that the program has received. */
+  heard: readonly number[];
+  /** The tokens of the signals that this host has delivered. */
+  readonly given: Set<string>;
+  /** Set after a dump on the source, or after the transfer on the target. */
+  image: MemoryImage | undefined;
+  spec: JobSpec | undefined;
+  since: number;
+  /** The pre-copy rounds that the target has stored. */
+  rounds?: number;
+}
+
+/** The state that a checkpoint contains. */
+export type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'>;
