@@ -6,8 +6,8 @@ import { hostText } from './host-text.ts';
 import { unpackPackages } from './unpack-packages.ts';
 
 const OPTIONS = {
-  hosts: { type: 'integer', min: 1, default: 2, help: 'number of PCs beside home' },
-  objects: { type: 'integer', min: 1, default: 34, help: "number of Lua's 34 objects to build" },
+  hosts: { type: 'integer', min: 1, default: 1, help: 'number of PCs beside home' },
+  objects: { type: 'integer', min: 1, default: 20, help: "number of Lua's 34 objects to build" },
 } as const;
 
 /** What test/fixtures/bench/builds.py prints. */
