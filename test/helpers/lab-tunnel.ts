@@ -6,10 +6,10 @@ import type { LabUnderTest } from './lab.ts';
 
 /** Connects its standard input and output to the port in its argument. */
 const RELAY_SCRIPT = [
-  'use IO::Socket::INET; my $server = IO::Socket::INET->new("127.0.0.1:$ARGV[0]") or die $!; $| = 1',
+  'use IO::Socket::INET; my $server = IO::Socket::INET->new("127.0.0.1:$ARGV[0]") or die $!; $| = 1;',
   'if (fork) { print $_ while sysread $server, $_, 65536 }',
   'else { print $server $_ while sysread STDIN, $_, 65536; shutdown $server, 2 }',
-].join('; ');
+].join(' ');
 const LIFE_SECONDS = 3600;
 
 export async function tunnelTo(lab: LabUnderTest, name: string, port: number): Promise<Disposable & { port: number }> {
