@@ -35,6 +35,7 @@ Prometheus can scrape /metrics with the token as its bearer token.`,
       noEnvironment: true,
       help: `the number of members in the demo (default: ${DEFAULT_DEMO_MEMBERS})`,
     },
+    json: { type: 'flag', help: 'print the address as one JSON object' },
   },
   run: async ({ values, io }) => {
     const { port, listen, demo, nodes = DEFAULT_DEMO_MEMBERS } = values;
@@ -51,6 +52,7 @@ Prometheus can scrape /metrics with the token as its bearer token.`,
       tlsKey: absolute(values['tls-key']),
       tokenFile: absolute(values['token-file']),
       demoMembers: demo ? nodes : undefined,
+      json: values.json,
       runOptions: runVerb.options,
     };
     const { serve } = await (typeof PLUMPOS_WEB_BUNDLE === 'undefined'

@@ -19,6 +19,7 @@ export interface ServeRequest {
   readonly tokenFile: string | undefined;
   /** The number of simulated members, or undefined for the real cluster. */
   readonly demoMembers: number | undefined;
+  readonly json: boolean;
   readonly runOptions: OptionTable;
 }
 
@@ -33,7 +34,7 @@ export async function serve(request: ServeRequest, io: Io): Promise<void> {
   const token = tokenFrom(request.tokenFile);
   const server = resources.use(await startWebServer({ ...request, cluster, token, tls, files: await pageFiles() }));
   const { change, start, settings } = server.refusals;
-  io.out(`${server.url}\n`);
+  io.out(`${request.json ? JSON.stringify({ url: server.url, readOnly: change !== undefined }) : server.url}\n`);
   io.err('Open this address in a browser, and keep it secret. Ctrl-C stops the server.');
   if ((change ?? start ?? settings) !== undefined) io.err(`Note: ${change ?? start ?? settings}.`);
   if (!io.signal.aborted) await once(io.signal, 'abort');

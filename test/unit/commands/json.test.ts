@@ -21,6 +21,7 @@ const WITHOUT = [
   'forget',
   'lock',
   'unlock',
+  'mark',
   'completion',
   'man',
 ];
