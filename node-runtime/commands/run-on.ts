@@ -18,7 +18,9 @@ export async function runOn(
 ): Promise<number> {
   const argv = [PLUMPOS, 'run', '--on', overlay, '--no-tty', '--', ...command];
   const { file, args, options } = asUser(as, argv);
-  const child = spawn(file, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+  // PLUMPOS_PARENT makes SIGTERM end the job's children too. It applies only if the deputy is our own child.
+  const env = { ...process.env, ...options.env, ...(file === PLUMPOS && { PLUMPOS_PARENT: String(process.pid) }) };
+  const child = spawn(file, args, { ...options, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = once(child, 'close') as Promise<[number | null]>;
   const end = () => void child.kill('SIGTERM');
   io.signal.addEventListener('abort', end, { once: true });

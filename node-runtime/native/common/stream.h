@@ -53,6 +53,9 @@ enum stream_mode {
 
 enum { MAX_EXTRAS = 64 };
 
+/* In CHANNEL_SIGNALS, in place of a signal: kill the job's other tasks once its program has exited. */
+enum { END_WITH_PROGRAM = 127 };
+
 enum channel {
 	CHANNEL_IN,      /* to the program */
 	CHANNEL_OUT,     /* from the program */

@@ -4,6 +4,7 @@
 
 #include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -33,6 +34,13 @@ static int is_for_group(const struct signalfd_siginfo *info)
 	return info->ssi_signo == SIGCONT || witness_saw((int)info->ssi_signo, (pid_t)info->ssi_pid) || info->ssi_code > 0;
 }
 
+/* Whether a tool such as `plumpos batch` has tied the job to itself. Its SIGTERM then means the whole job. */
+static int ends_with_parent(void)
+{
+	int number = 0;
+	return prctl(PR_GET_PDEATHSIG, &number) == 0 && number == SIGKILL;
+}
+
 int signals_open(void)
 {
 	sigset_t set;
@@ -56,6 +64,8 @@ int signals_take(int fd, struct source *to, const struct local *local)
 			terminal_continued(local);
 			resized = 1; /* size changes were not reported while we were stopped */
 		}
+		if (number == SIGTERM && ends_with_parent())
+			forward(to, END_WITH_PROGRAM, 0);
 		if (number == SIGWINCH && local->terminal >= 0)
 			resized = 1;
 		else if (!is_own_pipe(&info))

@@ -13,6 +13,7 @@
 
 #include "../common/clock.h"
 #include "fds.h"
+#include "lifetime.h"
 #include "others.h"
 
 enum {
@@ -162,7 +163,9 @@ static void deliver_signals(struct sink *sink, const struct program *program)
 	while (ring_used(&sink->ring) > 0) {
 		ring_peek(&sink->ring, sink->ring.base, &bytes);
 		pid_t group = sinks[CHANNEL_KEYS].fd < 0 ? -1 : tcgetpgrp(FD_MASTER);
-		if (program->exited) /* its background processes keep the group alive */
+		if (*bytes == END_WITH_PROGRAM)
+			lifetime_end_with_program();
+		else if (program->exited) /* its background processes keep the group alive */
 			kill(-program->pid, *bytes & 127);
 		else
 			kill(*bytes < 128 ? program->pid : group > 0 ? -group : -program->pid, *bytes & 127);

@@ -4,7 +4,10 @@
 
 #include "channels.h"
 
-/* Makes the job end with its program. The agent requests this with SIGUSR1 for `plumpos kill`. */
+/*
+ * Makes the job end with its program. The agent requests this with SIGUSR1 for `plumpos kill`, and the deputy with
+ * END_WITH_PROGRAM.
+ */
 void lifetime_end_with_program(void);
 
 /* Kills the remaining tasks if that is due. Returns the time in ms after which it must be called again, or -1. */
