@@ -43,6 +43,8 @@ test.serial('a SQLite database keeps a job at home only if it is in WAL mode', a
     database.exec(`pragma journal_mode=${mode}; create table results(n)`);
   }
   t.regex(await whyOf('', 'wal.db'), /it uses \S+\/wal\.db: a SQLite database in WAL mode/);
+  await rig.sh('cp wal.db results');
+  t.regex(await whyOf('', 'results'), /it uses \S+\/results: a SQLite database in WAL mode/);
   t.notRegex(await whyOf('', 'delete.db'), /SQLite/);
 });
 

@@ -29,6 +29,8 @@ export interface RunRequest {
   readonly clues: readonly string[];
   /** The FIFOs and sockets among the arguments. */
   readonly specials: readonly string[];
+  /** The SQLite databases among the arguments, whatever their names are. */
+  readonly databases: readonly string[];
   /** The inherited descriptors that the deputy left out, because they cannot follow the job to where it was sent. */
   readonly dropped: readonly number[];
   readonly program: Pick<JobSpec, 'umask' | 'nice' | 'rlimits' | 'argv' | 'env' | 'stdio' | 'terminal' | 'ignore'> &
@@ -73,7 +75,7 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
 
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
-  umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special`.split(
+  umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database`.split(
     /\s+/,
   ),
 );
@@ -103,6 +105,7 @@ function runOf(records: Records): RunRequest {
     files: records.get('file') ?? [],
     clues: (records.get('clue') ?? []).slice(0, MAX_CLUES),
     specials: (records.get('special') ?? []).slice(0, MAX_CLUES),
+    databases: (records.get('database') ?? []).slice(0, MAX_CLUES),
     dropped: numbers(records, 'dropped', MAX_FD, MAX_EXTRAS),
     program: {
       umask: Number.parseInt(required(records, 'umask'), 8),

@@ -11,8 +11,8 @@ void clues_read(char **program);
 int clues_mention(const char *text);
 
 /*
- * Adds a `clue=` record for each line of the script that home/core/clues.ts may find something in, and a `special=`
- * record for each argument that is a FIFO or a socket.
+ * Adds a `clue=` record for each line of the script that home/core/clues.ts may find something in, a `special=`
+ * record for each argument that is a FIFO or a socket, and a `database=` record for each that is a SQLite database.
  */
 void clues_describe(struct text *request);
 
