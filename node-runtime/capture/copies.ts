@@ -83,7 +83,8 @@ export class Copies implements CaptureOps {
     const isTraced = () => readAgain(job.deputy) !== undefined && readTask(pid)?.tracer !== 0;
     for (let waited = 0; isTraced() && waited < HAND_OVER_TIMEOUT_MS; waited += POLL_INTERVAL_MS)
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
-    if (!readStrings(pid, 'environ').some((variable) => variable.startsWith(`${DEPUTY_VARIABLE}=${job.id} `)))
+    const environment = await readStrings(pid, 'environ');
+    if (!environment.some((variable) => variable.startsWith(`${DEPUTY_VARIABLE}=${job.id} `)))
       throw new PlumpError('PLUMP_SYSTEM', 'it has not become the deputy');
   }
 

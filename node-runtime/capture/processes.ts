@@ -160,7 +160,7 @@ export class Processes implements Disposable {
 
   async #view(stat: ProcessStat, uid: number): Promise<ProcessView> {
     const { pid, name, cpuMs, residentBytes } = stat;
-    const argv = readStrings(pid, 'cmdline').slice(0, MAX_SHOWN_ARGS);
+    const argv = (await readStrings(pid, 'cmdline')).slice(0, MAX_SHOWN_ARGS);
     const notAutomatic = await this.#notAutomatic(stat, uid);
     return {
       pid,

@@ -116,7 +116,11 @@ test.serial("every command rejects a PID that is not one of the user's jobs", as
     'migrate PID home',
   ]) {
     const both = [said(verb, 1), said(verb, job.pid, 77)];
-    t.is(await both[0], '1 plumpos: process 1 is not a PlumpOS job (PLUMP_REFUSED)\n', verb);
+    // Only migrate also takes ordinary processes.
+    const refusal = verb.startsWith('migrate')
+      ? '1 is not yours (PLUMP_DENIED)'
+      : 'process 1 is not a PlumpOS job (PLUMP_REFUSED)';
+    t.is(await both[0], `1 plumpos: ${refusal}\n`, verb);
     t.is(await both[1], `1 plumpos: ${job.pid} is not yours (PLUMP_DENIED)\n`, verb);
   }
   t.deepEqual(await listed(77), []);

@@ -9,11 +9,11 @@ import { readOwner, readStrings } from './read-stat.ts';
 export async function readProgramTraits(process: ProcessStat, uid: number): Promise<ProgramTraits> {
   const { pid, name } = process;
   const executable = path.basename(readLink(`/proc/${pid}/exe`).replace(DELETED, ''));
+  const [calledAs = name] = await readStrings(pid, 'cmdline');
   return {
     // On a node, BusyBox is the shell, the editor and awk.
-    executable:
-      executable === 'busybox' ? path.basename(readStrings(pid, 'cmdline')[0] ?? name).replace(/^-/, '') : executable,
-    environment: readStrings(pid, 'environ'),
+    executable: executable === 'busybox' ? path.basename(calledAs).replace(/^-/, '') : executable,
+    environment: await readStrings(pid, 'environ'),
     libraries: (await readMappings(pid, 'maps')).map((mapping) => path.basename(mapping.name)),
     isService: isService(process, uid),
   };

@@ -53,7 +53,7 @@ export async function readProcess(stat: ProcessStat): Promise<Omit<ProcessFacts,
   return {
     ...stat,
     user: { uid: ids('Uid')[0] ?? 0, gid: ids('Gid')[0] ?? 0, groups: ids('Groups') },
-    argv: readStrings(pid, 'cmdline'),
+    argv: await readStrings(pid, 'cmdline'),
     executable: readLink(`/proc/${pid}/exe`),
     cwd: readLink(`/proc/${pid}/cwd`),
     umask: Number.parseInt(fieldOf(status, 'Umask') || '22', 8),

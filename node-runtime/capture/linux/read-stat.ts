@@ -1,5 +1,6 @@
 // Reads the cheap facts about processes from /proc.
 import { readdirSync, statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { readText } from '../../linux/read-text.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { ProcessId, ProcessStat } from '../core/process.ts';
@@ -65,9 +66,9 @@ export function ownerOfFile(file: string): number | undefined {
   }
 }
 
-/** The strings of /proc/PID/cmdline or environ. */
-export function readStrings(pid: number, name: 'cmdline' | 'environ'): string[] {
-  const text = readText(`/proc/${pid}/${name}`).replace(/\0+$/, '');
+/** The strings of /proc/PID/cmdline or environ. The read faults in the process's memory, so it can block. */
+export async function readStrings(pid: number, name: 'cmdline' | 'environ'): Promise<string[]> {
+  const text = (await readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '')).replace(/(?<!\0)\0+$/, '');
   return text === '' ? [] : text.split('\0');
 }
 
