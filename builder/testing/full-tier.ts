@@ -96,7 +96,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('moves', 'cluster', 'many kinds of jobs migrate', ...JOBS),
   part('at-home', 'cluster', 'deleted files, locks, appends, databases, background processes', ...JOBS),
   part('precopy', 'cluster', 'pre-copy, its faults, and firewalls between members', ...JOBS),
-  part('capture', 'cluster', 'ordinary processes migrate, prove --plain', ...JOBS, ...runtime('capture/', 'hpc/')),
+  part('capture', 'cluster', 'ordinary processes migrate, prove --plain', ...JOBS, ...runtime('capture/')),
   part('hosts', 'cluster', 'limits, lost homes, full disks, hostile hosts', ...JOBS),
   part('faults', 'cluster', 'power cuts during migrations', ...JOBS),
   part('aborts', 'cluster', 'partitions, failed restores, forged images', ...JOBS),
