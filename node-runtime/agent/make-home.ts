@@ -62,7 +62,7 @@ export function makeHome(deps: JobsDeps, parts: HomeParts): { readonly home: Hom
       host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
       ping: async (member) => (member === self ? undefined : client.ping(member)),
       members,
-      places: () => places.get(),
+      places: (among) => places.get(among),
       settings: () => settings.forHome(),
       number: () => members().find((member) => member.self)?.number ?? 1,
       newToken: () => randomBytes(16).toString('hex'),
