@@ -83,12 +83,12 @@ async function measure(megabytes: number, warmups: number): Promise<void> {
   const command = `cd bench && python3 moves.py ${megabytes} ${from} ${to} ${warmups} ${runs}`;
   const moves = JSON.parse(await heads.as(heads.home.name, command)) as Move[];
   console.error(JSON.stringify({ megabytes, moves }));
-  const bare: ManualMove[] = [];
-  for (let i = 0; i < runs; i++) bare.push(await manualMove(heads, 'bare.py', megabytes));
   const podman = await withPodman(runs, () => manualMove(heads, 'podman.py', megabytes));
-  console.error(JSON.stringify({ megabytes, bare, podman }));
+  console.error(JSON.stringify({ megabytes, podman }));
   const early = await withPodman(isLarge ? runs : 0, () => preCheckpointedMove(heads, megabytes));
   if (isLarge) console.error(JSON.stringify({ megabytes, preCheckpointed: early }));
+  const bare: ManualMove[] = [];
+  for (let i = 0; i < runs; i++) bare.push(await manualMove(heads, 'bare.py', megabytes));
   const minOf = <T>(list: readonly T[], of: (move: T) => number) => Math.min(...list.map(of));
   const pause = minOf(moves, (move) => move.seenMs) / 1000;
   const byPodman = [podman, early].map((list) => minOf(list, (move) => move.dump + move.copy + move.restore));

@@ -57,7 +57,8 @@ export class GuestCgroup {
     try {
       return await work();
     } finally {
-      this.make(limits);
+      // A restore that waited for a lock can end after its guest was removed.
+      if (this.exists) this.make(limits);
     }
   }
 
