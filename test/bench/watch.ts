@@ -1,4 +1,4 @@
-// `plumpos bench watch`: measures on this machine what it costs to watch idle processes for `plumpos auto` and /run/hpc.
+// `plumpos bench watch`: measures on the host what it costs to watch idle processes for `plumpos auto` and /run/hpc.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';

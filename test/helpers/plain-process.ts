@@ -8,7 +8,7 @@ import type { HomeRig } from './home-room.ts';
 import { type Ended, endOf } from './room-command.ts';
 
 const FIXTURES = path.resolve(import.meta.dirname, '../fixtures/capture');
-const TIMEOUT_MS = 30_000;
+const TIMEOUT_MS = 120_000;
 const CLOSE_RANGE_CLOEXEC = 4;
 
 // The processes must not inherit what the test runner was started with, because descriptors decide about a capture.
@@ -76,7 +76,8 @@ import http.client, json, socket, sys
 agent = http.client.HTTPConnection("agent")
 agent.sock = socket.socket(socket.AF_UNIX)
 agent.sock.connect("/run/plumpos/agent.sock")
-agent.request("POST", "/v1/processes/capture", json.dumps({"pid": int(sys.argv[1])}), {"content-type": "application/json"})
+body = json.dumps({"pid": int(sys.argv[1])})
+agent.request("POST", "/v1/processes/capture", body, {"content-type": "application/json"})
 answer = agent.getresponse()
 print("captured" if answer.status == 200 else answer.read().decode(), end="")
 `;

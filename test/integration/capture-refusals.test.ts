@@ -23,7 +23,8 @@ async function plumpos(args: string, uid = USER): Promise<string> {
 
 /** A command that runs some Python, and then count.py in the same process. */
 function countAfter(code: string): string {
-  return `python3 -c 'import ctypes, fcntl, mmap, os, socket, time; libc = ctypes.CDLL(None)\n${code}\nexec(open("count.py").read())'`;
+  const imports = 'import ctypes, fcntl, mmap, os, socket, time; libc = ctypes.CDLL(None)';
+  return `python3 -c '${imports}\n${code}\nexec(open("count.py").read())'`;
 }
 
 const WAIT_FOR_STOP = 'while not os.path.exists("stop"): time.sleep(0.02)';

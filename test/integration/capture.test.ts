@@ -73,7 +73,8 @@ shutil.copyfileobj(sys.stdin, sys.stdout)"'`;
 test.serial('a captured process keeps the pipes and files that it shares with its shell above stderr', async (t) => {
   const program =
     "exec(open('count.py').read().replace('sys.exit(7)', 'os.write(4, os.read(3, 99)); os.write(5, b\\\"x\\\")'))";
-  const script = `{ echo in; until [ -e stop ]; do sleep 0.1; done; } | python3 -c "${program}" 3<&0 4>&1 </dev/null >/dev/null | cat`;
+  const feeder = '{ echo in; until [ -e stop ]; do sleep 0.1; done; }';
+  const script = `${feeder} | python3 -c "${program}" 3<&0 4>&1 </dev/null >/dev/null | cat`;
   using plain = await PlainProcess.start(rig, `exec 5>log; printf a >&5; ${script}; printf b >&5`);
   t.is(await capture(rig, plain.pid), 'captured');
   t.is(await plain.finish(), 'in\n');

@@ -17,7 +17,7 @@ const EDITOR = /^([gn]?vim?|view|emacs|nano|pico|joe|jed|mg|ne|ed|micro|hx|helix
 /** Toolkits rather than libX11, which many batch programs link without opening a window. */
 const DESKTOP_LIBRARY = /^lib(gtk-|Qt\dWidgets|Qt\dQuick)/;
 /** The environment's form of `plumpos run --nomig`. */
-export const NOMIG_VARIABLE = 'PLUMPOS_NOMIG';
+const NOMIG_VARIABLE = 'PLUMPOS_NOMIG';
 
 /** Returns the reason why this program is never captured automatically, or undefined. */
 export function autoExclusion({ executable, environment, libraries, isService }: ProgramTraits): string | undefined {

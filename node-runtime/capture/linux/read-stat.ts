@@ -6,7 +6,7 @@ import { fieldOf } from '../core/confinement.ts';
 import type { ProcessId, ProcessStat } from '../core/process.ts';
 
 /** /proc counts CPU time in hundredths of a second, and memory in pages. */
-export const TICK_MS = 10;
+const TICK_MS = 10;
 const PAGE_BYTES = 4096;
 /** SCHED_FIFO, SCHED_RR and SCHED_DEADLINE. */
 const REAL_TIME = [1, 2, 6];

@@ -1,11 +1,12 @@
 /*
  * capture: copies running processes into a job, and turns the first of them into the job's deputy (docs/capture.md).
- * Only the agent calls it, and sends one command per line. Numbers are hexadecimal, `=HEX` is a string of bytes, and PID
- * names an original or its copy.
+ * Only the agent calls it, and sends one command per line. Numbers are hexadecimal, `=HEX` is a string of bytes, and
+ * PID names an original or its copy.
  * - freeze PID START UID: stops the process and its descendants.
  * - attach HOSTPID START UID: takes the job's placeholder as the copy of the first process.
  * - call PID NUMBER ARGUMENT…: makes the copy execute a system call. Bytes are passed by their address.
- * - fork PID CHILD, exec PID =PATH SPARE, pages PID START END ANONYMOUS, pipe PID FROM TO, state PID HANDLED: see process.h.
+ * - fork PID CHILD, exec PID =PATH SPARE, pages PID START END ANONYMOUS, pipe PID FROM TO and state PID HANDLED: see
+ *   process.h.
  * - report: prints `ok PID:HOSTPID…`, with the host's pid of each copy.
  * - keep FD: makes this descriptor of the first process survive its exec of the deputy.
  * - prepare =JOURNAL =MARK =DEPUTY =VARIABLE =NAME =ARGUMENT…: stores what `commit` needs.

@@ -34,7 +34,7 @@ void state_fork(struct process *parent, struct process *child);
 /* state.c: writes what is in the original's pipe `from` to the pipe `to` of the first copy. */
 void state_copy_pipe(struct process *process, int from, int to);
 
-/* state.c: copies the threads and the kernel's remaining state. Bit n-1 of `handled` is set if signal n has an action. */
+/* state.c: copies the threads and all remaining state. Bit n-1 of `handled` is set if signal n has an action. */
 void state_copy(struct process *process, uint64_t handled);
 
 /* hand-over.c: notes a descriptor of the first original that the deputy needs. */

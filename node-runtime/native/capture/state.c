@@ -66,7 +66,7 @@ static uint64_t scratch_value(const struct task *task)
 	return value;
 }
 
-/* Creates a task with this id inside the job, and returns its id on the host. Nothing else in the job runs meanwhile. */
+/* Creates a task with this id inside the job, and returns its id on the host. The rest of the job is frozen. */
 static pid_t clone_with_id(struct task *creator, uint64_t flags, pid_t id)
 {
 	int status = -1;
