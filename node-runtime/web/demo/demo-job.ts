@@ -15,6 +15,8 @@ export interface DemoJobSpec {
   readonly locked?: boolean;
   /** The members that it may be on. By default it may be on all. */
   readonly allowed?: ReadonlySet<number> | undefined;
+  /** `allowed` also binds the user's own migrations, as with `--only` and `--not` but not with `--on`. */
+  readonly isMask?: boolean;
 }
 
 export class DemoJob extends SimJob {

@@ -132,7 +132,7 @@ function ownReasons({ state, locked }: DemoJob): string[] {
 }
 
 function blockers(job: DemoJob, member: DemoMember): string[] {
-  const isMasked = member.handle !== HOME && job.spec.allowed?.has(member.handle) === false;
+  const isMasked = job.spec.isMask && member.handle !== HOME && job.spec.allowed?.has(member.handle) === false;
   return [
     ...(isMasked ? [`its mask keeps it from ${member.name}`] : []),
     ...member.blockers(job.memoryMB, job.cpuFlags),

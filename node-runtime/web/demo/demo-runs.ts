@@ -38,6 +38,7 @@ export class DemoRuns implements Runs {
       argv,
       start: start ?? (options.includes('--now') ? 'now' : 'queue'),
       locked: options.includes('--nomig'),
+      isMask: (only ?? not) !== undefined,
       allowed: (on ?? only ?? not) && new Set(members.map(({ handle }) => handle)),
     });
     job.lines.unshift(`The demo only simulates: ${['plumpos run', ...options, '--', ...argv].join(' ')}`);

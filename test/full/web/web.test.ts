@@ -40,6 +40,8 @@ test.serial('a job that was started in the page is dragged from n1 to n2 and run
   await page.getByRole('button', { name: 'Start a job' }).click();
   await page.getByLabel('Command').fill(COUNTER);
   await page.getByLabel('--on', { exact: true }).fill('n1');
+  await page.getByText('More options').click();
+  await page.getByLabel('--not', { exact: true }).fill('n2');
   await page.getByRole('button', { name: 'Start', exact: true }).click();
   const output = page.getByRole('region', { name: 'Output' });
   await output.filter({ hasText: '2' }).waitFor();
