@@ -56,7 +56,7 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
 }
 
 /**
- * Compiles the programs for the Pentium. CRIU does not run there, so its probe and its preloaded libraries are left out.
+ * Compiles the programs for the Pentium. CRIU does not run there, so its probe and libraries are left out.
  * @returns the directory that contains the programs.
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, native: string): Promise<StepResult> {

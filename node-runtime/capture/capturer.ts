@@ -7,6 +7,7 @@ import { type RunDeps, runProgram } from '../home/run-program.ts';
 import { decodeDeputyRequest } from '../home/wire/decode.ts';
 import type { Job } from '../job/core/job.ts';
 import { availableBytes } from '../linux/memory-state.ts';
+import { is32Bit } from '../model/architecture.ts';
 import type { MoveReport, WhyView } from '../model/job.ts';
 import type { Copies } from './copies.ts';
 import { requestRecords } from './core/job-request.ts';
@@ -29,6 +30,7 @@ export interface CapturerDeps {
 /** A process that changes between its inspection and its freeze is inspected again this often. */
 const MAX_ATTEMPTS = 3;
 const RETRY_DELAY_MS = 100;
+const NOT_ON_32_BIT = 'processes cannot be captured on a 32-bit member';
 
 export class Capturer {
   readonly #deps: CapturerDeps;
@@ -110,6 +112,8 @@ export class Capturer {
 
   async #inspect(process: OwnedProcess, isQuick = false): Promise<Inspection> {
     const { run, locks, inspected } = this.#deps;
+    // Both the inspection and the copy use amd64's system call numbers and registers.
+    if (run().members.some((member) => member.self && is32Bit(member))) return { reasons: [NOT_ON_32_BIT] };
     const { unfollowed } = await run().kernel.homeMounts();
     const found = await inspect(process, { unexported: unfollowed, isQuick });
     const own = 'reasons' in found ? found.reasons : memoryShortage(found);

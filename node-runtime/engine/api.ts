@@ -16,7 +16,7 @@ export const ENGINE_MODULES: Readonly<Record<string, readonly string[]>> = {
     fchmodSync fchownSync fdatasyncSync fstatSync fsyncSync ftruncateSync linkSync lstatSync mkdirSync openSync
     readdirSync readFileSync readlinkSync readSync realpathSync renameSync rmdirSync rmSync statfsSync statSync
     symlinkSync unlinkSync watch writeFileSync writeSync`),
-  'node:fs/promises': names('appendFile mkdir open readdir readFile readlink rename rm rmdir stat writeFile'),
+  'node:fs/promises': names('appendFile mkdir open readdir readFile readlink rename rm rmdir stat statfs writeFile'),
   'node:http': names('createServer request'),
   'node:net': names('connect createServer isIP isIPv4 isIPv6 Server Socket'),
   'node:os': names('default constants homedir'),
@@ -48,8 +48,8 @@ export const MISSING_GLOBALS = names(`atob Blob btoa console DOMException Event 
 /** Methods of recent ECMAScript that neither QuickJS nor language.ts has. */
 export const MISSING_METHODS =
   names(`fromBase64 fromHex getOrInsert getOrInsertComputed isDisjointFrom isError isSupersetOf
-  sumPrecise symmetricDifference toBase64 toHex transfer transferToFixedLength`);
+  sumPrecise symmetricDifference toBase64 toHex transferToFixedLength`);
 
 /** The layer itself, and the code that never runs on it because it serves heads, migrations or browsers. */
-export const NOT_ON_THE_ENGINE = names(`engine/** head/** web/** base/free-now.ts commands/installed-agent.ts
+export const NOT_ON_THE_ENGINE = names(`engine/** head/** serve/** web/** base/free-now.ts commands/installed-agent.ts
   rpc/compressed-stream.ts`).map((pattern) => `node-runtime/${pattern}`);

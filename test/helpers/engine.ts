@@ -19,7 +19,7 @@ export async function engineProgram(): Promise<string> {
   return (await compileEngine(await openCrossTools(options), options, root, 'i586')).program;
 }
 
-/** Returns the directories of what a 32-bit node has in /usr/lib/plumpos: the engine with its bytecode, and the C programs. */
+/** Returns the directories of the engine with its bytecode, and of the C programs. */
 export async function programs32(): Promise<readonly string[]> {
   const cross = await openCrossTools(options);
   const engine = await makeEngine(cross, options, root, 'i586');

@@ -62,6 +62,10 @@ test.serial('the tools of a node work on the engine', async (t) => {
   t.like(await output('old', 'plumpos batch -k echo ::: a b', USER), { status: 0, out: 'a\nb\n' });
   t.like(await output('old', 'plumpos all -- id -u'), { out: 'old: 1000\n' });
   t.like(await output('old', 'timeout --preserve-status 3 plumpos events --follow >/dev/null'), { err: '' });
+  t.regex(
+    (await output('old', 'sleep 9 >&- 2>&- & plumpos migrate $! new', USER)).err,
+    /cannot be captured on a 32-bit/,
+  );
   await output('old', 'echo 1 >/run/hpc/admin/block');
   await pair.until('new', 'plumpos ctl status old', /takes no guests/);
 });

@@ -24,7 +24,7 @@ interface SpawnOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Builds an array of pointers that ends with null. The strings follow it in the same buffer, which keeps them alive. */
+/** Builds an array of pointers that ends with null. The strings follow it in the same buffer. */
 function stringArray(strings: readonly string[]): Buffer {
   if (strings.some((text) => text.includes('\0'))) throw new TypeError('an argument must not contain a null byte');
   const texts = strings.map((text) => Buffer.from(`${text}\0`));

@@ -14,6 +14,7 @@ export const rename = promised(fs.renameSync);
 export const mkdir = promised(fs.mkdirSync);
 export const rmdir = promised(fs.rmdirSync);
 export const rm = promised(fs.rmSync);
+export const statfs = promised(fs.statfsSync);
 export const stat = promised(fs.statSync);
 
 export async function open(path: fs.Path, flags?: string | number, mode?: number) {

@@ -36,7 +36,8 @@ static int is_i386(const char line[LINE])
 {
 	Elf32_Ehdr header;
 	memcpy(&header, line, sizeof header);
-	return memcmp(header.e_ident, ELFMAG, SELFMAG) == 0 && header.e_ident[EI_CLASS] == ELFCLASS32 && header.e_machine == EM_386;
+	return memcmp(header.e_ident, ELFMAG, SELFMAG) == 0 && header.e_ident[EI_CLASS] == ELFCLASS32 &&
+	       header.e_machine == EM_386;
 }
 
 /* Returns the text after #!, or NULL if the file is not a script. */
