@@ -180,15 +180,20 @@ export class Processes implements Disposable {
   /** Children are left where they are, because their PIDs at home would stop working without anybody having asked. */
   async #notAutomatic(stat: ProcessStat, uid: number): Promise<string | undefined> {
     if (!this.#users.has(uid)) return "'plumpos auto' is off";
+    if (this.#isHeldHere()) return 'this member has stay, lstay, bring or quiet set (plumpos ctl)';
     const exclusion = autoExclusion(await readProgramTraits(stat, uid));
     return exclusion ?? (readDescendants(stat, 1).length > 1 ? 'it has child processes' : undefined);
   }
 
-  #loads(): ReturnType<AutoCaptureDeps['loads']> {
-    const { settings, balance, run } = this.#deps;
-    if (this.#users.isEmpty) return undefined;
+  #isHeldHere(): boolean {
+    const { settings } = this.#deps;
     const { stay, stayHome } = settings.forHome();
-    if (stay || stayHome || settings.get().quiet === true) return undefined;
+    return stay || stayHome || settings.get().quiet === true;
+  }
+
+  #loads(): ReturnType<AutoCaptureDeps['loads']> {
+    const { balance, run } = this.#deps;
+    if (this.#users.isEmpty || this.#isHeldHere()) return undefined;
     const known = run().members.flatMap(({ overlay, self, state }) => {
       const figures = state === 'alive' ? balance.loadOf(overlay)?.figures : undefined;
       return figures === undefined ? [] : { ...figures, overlay, self };

@@ -5,6 +5,7 @@ import test from 'ava';
 import { step } from '#runtime/capture/core/step.ts';
 import { inspect } from '#runtime/capture/inspect.ts';
 import { readStat } from '#runtime/capture/linux/read-stat.ts';
+import type { ProcessView } from '#runtime/model/process.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import { afterCount, capture, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';
 
@@ -178,6 +179,22 @@ test.serial('plumpos lock protects a process and its children, also after a rest
   t.is(await plumpos(`unlock ${plain.shell.pid}`), '0 ');
   t.is(await capture(rig, plain.pid), 'captured');
   t.is(afterCount(await plain.finish()), 'end\n');
+});
+
+test.serial('ps --all --why says why a process that could migrate does not do so by itself', async (t) => {
+  using plain = await PlainProcess.start(rig, 'python3 count.py; true');
+  using marked = await PlainProcess.start(rig, 'PLUMPOS_NOMIG=1 python3 count.py');
+  const reasons = async () => {
+    const all = JSON.parse((await plumpos('ps --all --why --json')).slice(2)) as ProcessView[];
+    return [plain.pid, plain.shell.pid, marked.pid].map((pid) => all.find((one) => one.pid === pid)?.notAutomatic);
+  };
+  t.is((await reasons())[0], "'plumpos auto' is off");
+  await plumpos('auto on');
+  t.teardown(() => plumpos('auto off'));
+  t.deepEqual(await reasons(), [undefined, 'it is a shell', 'PLUMPOS_NOMIG is set']);
+  await plumpos('ctl stay', 0);
+  t.teardown(() => plumpos('ctl nostay', 0));
+  t.regex((await reasons())[0] ?? '', /has stay/);
 });
 
 test.serial("plumpos auto is each user's own switch, warns of power cuts, and is stored", async (t) => {
