@@ -13,10 +13,12 @@ import { AgentCpu } from './agent-cpu.ts';
 const SPEEDS: Readonly<Record<string, number>> = { head: 0.6, head2: 0.45, head3: 0.35, head4: 0.3 };
 const PCS = Object.keys(SPEEDS).length;
 const HEAD_MB = 1024;
-const BATCH_JOBS = 24;
+const BATCH_JOBS = 16;
+/** The number of jobs with which the agents' CPU use is measured. */
+const QUEUED_JOBS = 24;
 /** The intended durations of one loop at home, calibrated by a trial run. */
-const SHORT_S = 8;
-const LONG_S = 40;
+const SHORT_S = 10;
+const LONG_S = 34;
 /** The trial must last several seconds: with half a second, the calibration varies by a factor of two. */
 const TRIAL_ROUNDS = 2_000_000;
 /** The agents' CPU use with a full queue is measured for this long, once the first jobs run. */
@@ -58,7 +60,7 @@ export async function makespan(): Promise<void> {
   row('agent CPU without jobs, while parallel runs', percents(idle));
   row(`agent CPU during the ${batch}`, percents(starting));
   const queued = await withFullQueue(headsLab, agents);
-  row(`agent CPU with ${BATCH_JOBS} long jobs`, percents(queued));
+  row(`agent CPU with ${QUEUED_JOBS} long jobs`, percents(queued));
   row(
     'most points above the CPU without jobs',
     Math.max(...queued.map((use, k) => use - (idle[k] ?? 0))).toFixed(1),
@@ -94,7 +96,7 @@ async function moves({ lab, home }: HeadsLab): Promise<readonly MoveReport[]> {
 async function withFullQueue(headsLab: HeadsLab, agents: AgentCpu): Promise<number[]> {
   const { lab, home } = headsLab;
   const endless = "setsid plumpos run awk 'BEGIN { for (;;); }' >/dev/null 2>&1 & echo $!";
-  const pids = await headsLab.as(home.name, `for i in $(seq ${BATCH_JOBS}); do ${endless}; done | xargs`);
+  const pids = await headsLab.as(home.name, `for i in $(seq ${QUEUED_JOBS}); do ${endless}; done | xargs`);
   await lab.pause(SETTLE_MS);
   const [, use] = await agents.during(() => lab.pause(WATCH_MS));
   await headsLab.as(home.name, `kill ${pids}`);
