@@ -73,6 +73,8 @@ export class Batch {
         continue;
       }
       await this.#until(() => this.#slots.size < window() && this.#unprinted < MAX_UNPRINTED);
+      // Jobs that end at once would keep the event loop in its poll phase, where it frees no handle and runs no timer.
+      await new Promise((resolve) => setImmediate(resolve));
       if (this.#stopped) return;
       this.#submit({ args, seq }, command);
     }
