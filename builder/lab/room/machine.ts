@@ -19,7 +19,7 @@ export interface MachineParts {
   readonly tools: VmTools;
   /** The fraction of the time that it runs; 1 is full speed. */
   readonly speed: number;
-  /** True if it was given a different join code and therefore belongs to another cluster. */
+  /** True if it starts with a different join code or with none, so that the lab does not wait for it to join. */
   readonly stranger: boolean;
   /** Called on every start. */
   spec(): Promise<VmSpec>;

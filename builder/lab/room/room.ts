@@ -182,7 +182,7 @@ export class Lab implements AsyncDisposable {
       ports,
       tools: supplies.qemu,
       speed: this.options.speed(slot.name) ?? 1,
-      stranger: /\bplumpos\.join=/.test(append),
+      stranger: lacksKey || /\bplumpos\.join=/.test(append),
       spec: async () => (debian ? headSpec(slot, nics, await debian, choices) : nodeSpec(slot, nics, choices)),
       arrive: async (vm, watch, signal) => {
         if (debian && noJoin) return await waitForHead(vm, signal);
