@@ -77,7 +77,9 @@ export class HeadsLab implements AsyncDisposable {
     }
     const addresses = this.hosts.map(({ address }) => address).join(' ');
     await this.as(home.name, `ssh-keyscan -t ed25519 -T 600 ${addresses} >.ssh/known_hosts`);
-    const known = (await this.as(home.name, 'cat .ssh/known_hosts')).split('\n').filter(Boolean).length;
+    const lines = (await this.as(home.name, 'cat .ssh/known_hosts')).split('\n');
+    // OpenSSH 10 writes each server's banner into the file as a comment.
+    const known = lines.filter((line) => /^[^#]/.test(line)).length;
     if (known !== this.hosts.length) throw new Error(`ssh-keyscan found ${known} of ${this.hosts.length} host keys`);
   }
 
