@@ -1,5 +1,6 @@
 // Lint rules, including the import rules that keep the features acyclic and every core/ directory pure.
 import { defineConfig, type OxlintOverride } from 'oxlint';
+import * as engine from './node-runtime/engine/api.ts';
 
 /** The directories of node-runtime that make up the agent. Each may import only those before it. */
 const FEATURES = [
@@ -43,9 +44,43 @@ interface Restriction {
   readonly message: string;
 }
 
+const ENGINE_MESSAGE = 'the engine of 32-bit nodes lacks this: see docs/engine.md';
+const ENGINE_IMPORTS = Object.entries(engine.ENGINE_MODULES).map(([name, names]) => ({
+  name,
+  allowImportNames: [...names],
+  allowTypeImports: true,
+  message: ENGINE_MESSAGE,
+}));
+const OTHER_MODULES = {
+  group: ['node:*', 'node:*/*', ...ENGINE_IMPORTS.map(({ name }) => `!${name}`)],
+  allowTypeImports: true,
+  message: ENGINE_MESSAGE,
+};
+
+/** Restricts the imports of some files. Code that runs on the engine may also import only what that provides. */
 function restrict(files: string, ...patterns: Restriction[]): OxlintOverride {
-  return { files: [files], rules: { 'no-restricted-imports': ['error', { patterns }] } };
+  const isFree = engine.NOT_ON_THE_ENGINE.some((pattern) => files.startsWith(pattern.replace('**', '')));
+  const onEngine = files.startsWith('node-runtime/') && !isFree;
+  const options = onEngine ? { patterns: [...patterns, OTHER_MODULES], paths: ENGINE_IMPORTS } : { patterns };
+  return { files: [files], rules: { 'no-restricted-imports': ['error', options] } };
 }
+
+/** Keeps the agent and the tools within the modules, globals and methods of the engine. */
+const ENGINE_RULES: OxlintOverride = {
+  files: ['node-runtime/**/*.ts'],
+  excludeFiles: engine.NOT_ON_THE_ENGINE,
+  rules: {
+    'no-restricted-imports': ['error', { paths: ENGINE_IMPORTS, patterns: [OTHER_MODULES] }],
+    'no-restricted-globals': ['error', ...engine.MISSING_GLOBALS.map((name) => ({ name, message: ENGINE_MESSAGE }))],
+    'no-restricted-properties': [
+      'error',
+      { object: 'os', allowProperties: engine.ENGINE_OS, message: ENGINE_MESSAGE },
+      { object: 'crypto', allowProperties: ['getRandomValues'], message: ENGINE_MESSAGE },
+      ...engine.MISSING_OF_PROCESS.map((property) => ({ object: 'process', property, message: ENGINE_MESSAGE })),
+      ...engine.MISSING_METHODS.map((property) => ({ property, message: ENGINE_MESSAGE })),
+    ],
+  },
+};
 
 /** Forbids every directory of node-runtime but the allowed ones. */
 function only(directory: string, allowed: readonly string[]): Restriction {
@@ -100,7 +135,9 @@ export default defineConfig({
       files: ['test/**/*.ts'],
       rules: { 'max-lines-per-function': 'off', 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
+    ENGINE_RULES,
     ...FEATURES.flatMap(featureRules),
+    restrict('node-runtime/engine/**/*.ts', only('engine', [])),
     restrict('node-runtime/balance/simulator/*.ts', {
       group: ['../**', '!../core/*', '!../../base/*', '!../../model/*', '!../../*/core/**'],
       message: 'the simulator imports only base, model and core/ directories',
@@ -130,6 +167,12 @@ export default defineConfig({
       only('web', ['base', 'model', 'balance', 'history', 'home', 'events', 'settings']),
     ),
     restrict('node-runtime/web/page/**', only('web', ['base', 'model'])),
+    restrict('node-runtime/base/free-now.ts', only('base', [])),
+    restrict('node-runtime/rpc/compressed-stream.ts', only('rpc', ['base', 'model'])),
+    restrict(
+      'node-runtime/commands/installed-agent.ts',
+      only('commands', ['base', 'model', 'linux', 'head', 'client']),
+    ),
     restrict('builder/**/*.ts', {
       group: ['#runtime/**', '!#runtime/base/*', '!#runtime/model/*', '**/test/**'],
       message: 'the builder imports only base and model of node-runtime',
