@@ -9,6 +9,7 @@ import type { Destination } from '../home/core/migration/mover.ts';
 import { LOCKED } from '../home/core/placement.ts';
 import type { Job } from '../job/core/job.ts';
 import { readText } from '../linux/read-text.ts';
+import { is32Bit } from '../model/architecture.ts';
 import type { MoveReport, WhyView } from '../model/job.ts';
 import { PATHS } from '../model/paths.ts';
 import type { AutoView, ProcessView } from '../model/process.ts';
@@ -194,8 +195,8 @@ export class Processes implements Disposable {
   #loads(): ReturnType<AutoCaptureDeps['loads']> {
     const { balance, run } = this.#deps;
     if (this.#users.isEmpty || this.#isHeldHere()) return undefined;
-    const known = run().members.flatMap(({ overlay, self, state }) => {
-      const figures = state === 'alive' ? balance.loadOf(overlay)?.figures : undefined;
+    const known = run().members.flatMap(({ overlay, self, state, abi }) => {
+      const figures = state === 'alive' && !is32Bit({ abi }) ? balance.loadOf(overlay)?.figures : undefined;
       return figures === undefined ? [] : { ...figures, overlay, self };
     });
     const here = known.find(({ self }) => self);
