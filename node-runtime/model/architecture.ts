@@ -48,7 +48,8 @@ export function hasCpuLevel(member: Pick<Member, 'cpuFlags'>, level: CpuLevel): 
  */
 export function architectureBlocker({ abi, needs, where }: ProgramNeeds, member: Member): string | undefined {
   if (!is32Bit(member) || member.self) return undefined;
-  if (abi !== 'i386') return `${member.name} is a 32-bit PC, and the program or its interpreter is 64-bit or unknown`;
+  if (abi !== 'i386')
+    return `${member.name} is a 32-bit PC, and the program or its interpreter is not a 32-bit one (64-bit or unknown)`;
   if (needs === undefined)
     return typeof where === 'object'
       ? undefined

@@ -42,7 +42,7 @@ test.serial('a 64-bit program, directly or through #!, is refused on the 32-bit 
   for (const program of ['true', `${pair.directory}/script64`, `${pair.directory}/through-env`]) {
     const { status, err } = await output('new', `PLUMPOS_NET= plumpos run --on old ${program}`, USER);
     t.is(status, 125);
-    t.regex(err, /old is a 32-bit PC, and the program or its interpreter is 64-bit or unknown/);
+    t.regex(err, /old is a 32-bit PC, and the program or its interpreter is not a 32-bit one/);
   }
   t.regex((await output('new', 'plumpos all -- true', USER)).err, /^old: left out: it is a 32-bit PC/);
 });

@@ -39,7 +39,7 @@ test('a job with --needs takes the CPU of a 32-bit member that has that level', 
 test('--on starts a 32-bit program on a 32-bit member, and refuses any other with the reason', async (t) => {
   const { room } = await mixedRoom();
   await t.throwsAsync(room.run('pentium'), {
-    message: 'pentium is a 32-bit PC, and the program or its interpreter is 64-bit or unknown',
+    message: 'pentium is a 32-bit PC, and the program or its interpreter is not a 32-bit one (64-bit or unknown)',
   });
   await t.throwsAsync(room.run('pentium3', { architecture: { abi: 'i386', needs: 'sse2' } }), {
     message: 'the program needs sse2, and the CPU of pentium3 is an i686',
