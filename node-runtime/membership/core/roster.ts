@@ -9,7 +9,7 @@ import type { MembershipEvent } from './membership-event.ts';
 import { firstBooted } from './numbers.ts';
 import { isLiving, type Peer, type PeerTable, updateOf } from './peer-table.ts';
 import type { Settings } from './settings.ts';
-import { failoverAllowanceMs, minSuspicionMs, Suspicion } from './suspicion.ts';
+import { failoverAllowanceMs, minSuspicionMs, slownessAllowanceMs, Suspicion } from './suspicion.ts';
 
 export interface RosterDeps {
   readonly clock: Clock;
@@ -188,7 +188,9 @@ export class Roster implements Disposable {
     const effective = doubted
       ? { ...settings, suspicionMult: settings.suspicionMult * DUPLICATE_TIMEOUT_FACTOR, suspicionMaxMult: 1 }
       : settings;
-    const extraMs = doubted ? 0 : failoverAllowanceMs(settings, peer.entry.endpoints.length);
+    const extraMs = doubted
+      ? 0
+      : failoverAllowanceMs(settings, peer.entry.endpoints.length) + slownessAllowanceMs(settings, peer.entry.abi);
     const of = { members: table.livingCount + 1, by: peer.by, extraMs };
     const timer = new Suspicion(clock, effective, of, {
       finalWarning: () => this.#finalWarning(id),

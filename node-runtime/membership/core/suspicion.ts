@@ -1,5 +1,6 @@
 // The suspicion timer: how long a suspect has to refute before it is declared dead.
 import type { Clock } from '../../base/clock.ts';
+import type { Abi } from '../../model/architecture.ts';
 import type { Settings } from './settings.ts';
 
 /**
@@ -26,6 +27,14 @@ const MAX_ENDPOINTS = 4;
  */
 export function failoverAllowanceMs(settings: Settings, endpoints: number): number {
   return settings.periodMs * Math.max(0, Math.min(endpoints, MAX_ENDPOINTS) - 1);
+}
+
+/** A 32-bit member may be a hundred times slower than the others, and need seconds for one busy moment. */
+const SLOW_MEMBER_PERIODS = 12;
+
+/** Returns the extra time for a suspect whose CPU is of an old kind. */
+export function slownessAllowanceMs(settings: Settings, abi: Abi): number {
+  return abi === 'i386' ? SLOW_MEMBER_PERIODS * settings.periodMs : 0;
 }
 
 /** The size of the cluster, the member that raised the suspicion, and the suspect's extra time. */
