@@ -8,6 +8,7 @@ import type { Machine } from './machine.ts';
 import type { Lab } from './room.ts';
 
 const POLL_INTERVAL_MS = 500;
+const MAX_POLL_INTERVAL_MS = 5000;
 
 /**
  * Waits until all members see each other as alive. Machines that have left or are cut off are ignored.
@@ -17,11 +18,14 @@ export async function waitForConvergence(lab: Lab, timeoutMs: number, signal: Ab
   if (lab.network.hasCutPairs) return;
   const end = performance.now() + timeoutMs;
   for (;;) {
+    const start = performance.now();
     const problem = findMissingPeers(await viewsOf(lab.machines.filter(isReachable)));
     if (problem === undefined) return;
     if (performance.now() > end)
       throw new PlumpError('PLUMP_LAB', `the lab's machines did not form one cluster: ${problem}`);
-    await wait(POLL_INTERVAL_MS, undefined, { signal });
+    // A slow machine needs a second for one answer. It would miss its probes if it were asked without a pause.
+    const pauseMs = Math.min(MAX_POLL_INTERVAL_MS, Math.max(POLL_INTERVAL_MS, 3 * (performance.now() - start)));
+    await wait(pauseMs, undefined, { signal });
   }
 }
 
