@@ -16,7 +16,7 @@ const NEWER_MNEMONICS =
 const NEWER_REGISTERS = /%[xyz]?mm\d/;
 
 /** Returns each line of a disassembly whose instruction a 586 lacks, as `INSTRUCTION at ADDRESS`. */
-export function newerInstructions(disassembly: string): string[] {
+function newerInstructions(disassembly: string): string[] {
   return [...disassembly.matchAll(/^ *([0-9a-f]+):\t(.+)$/gm)].flatMap(([, address, line = '']) => {
     // Prefixes such as `cs` and `data16` come before the mnemonic. A symbol's name is in angle brackets.
     const words = line.replace(/<.*/, '').trim().split(/\s+/);

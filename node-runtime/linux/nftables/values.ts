@@ -43,7 +43,7 @@ export function attributesOf(bytes: Buffer | undefined, type: number): Buffer[] 
   return found;
 }
 
-export function padded(bytes: Buffer): Buffer {
+function padded(bytes: Buffer): Buffer {
   return Buffer.concat([bytes, Buffer.alloc(-bytes.length & 3)]);
 }
 

@@ -52,7 +52,7 @@ test.serial('a 64-bit program is refused with the reason', async (t) => {
   const { status, stdout, stderr } = await alice('plumpos run --on n2 /bin/echo ran');
   t.not(status, 0);
   t.is(stdout, '');
-  t.regex(stderr, /64-bit/);
+  t.regex(stderr, /n2 is a 32-bit PC, and the program or its interpreter is not a 32-bit one/);
 });
 
 test.serial('the slow Pentium stays a member for five minutes with its CPU fully used', async (t) => {
