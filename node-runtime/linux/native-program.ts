@@ -8,7 +8,8 @@ function nativeProgram(name: string): string {
 }
 
 export const SHIM = nativeProgram('shim');
-export const PLUMPOS = nativeProgram('plumpos');
+/** A node has this one only on the PATH. */
+export const PLUMPOS = [nativeProgram('plumpos')].find((file) => existsSync(file)) ?? '/usr/bin/plumpos';
 export const CAPTURE = nativeProgram('capture');
 export const EXPORTER = nativeProgram('exporter');
 export const CRIU_PROBE = nativeProgram('criu-probe');
