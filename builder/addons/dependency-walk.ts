@@ -9,8 +9,20 @@ export interface Relations {
 
 /** Install scripts and init systems use these. Neither runs on a node, and they would pull in Perl, PAM or systemd. */
 const FOR_INSTALLATION = new Set([
-  ...['adduser', 'passwd', 'debconf', 'cdebconf', 'ucf', 'dpkg', 'init-system-helpers', 'lsb-base', 'sysvinit-utils'],
-  ...['systemd', 'systemd-sysv', 'systemd-standalone-sysusers', 'systemd-standalone-tmpfiles', 'runit-helper'],
+  'adduser',
+  'passwd',
+  'debconf',
+  'cdebconf',
+  'ucf',
+  'dpkg',
+  'init-system-helpers',
+  'lsb-base',
+  'sysvinit-utils',
+  'systemd',
+  'systemd-sysv',
+  'systemd-standalone-sysusers',
+  'systemd-standalone-tmpfiles',
+  'runit-helper',
 ]);
 
 /** The terminal descriptions are an essential package, which no package declares. */

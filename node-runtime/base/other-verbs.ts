@@ -8,7 +8,7 @@ export const WORKSTATION_VERBS = [
   'inspect',
   'boot',
   'lab',
-  ...['up', 'add', 'list', 'exec', 'copy', 'console', 'cut', 'mend', 'kill', 'off', 'start', 'down'].map(
+  ...['up', 'add', 'list', 'exec', 'copy', 'console', 'cut', 'mend', 'kill', 'off', 'start', 'speed', 'down'].map(
     (verb) => `lab ${verb}`,
   ),
   'check',
@@ -19,6 +19,6 @@ export const WORKSTATION_VERBS = [
 
 /** The commands of the program that runs on members. */
 export const MEMBER_VERBS =
-  'run sh all ps top migrate kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map status events join leave key serve admit console prove sim completion man'.split(
+  'run sh all batch ps auto history mark web top migrate kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map status events join leave key serve admit console prove sim completion man'.split(
     ' ',
   );

@@ -92,10 +92,7 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   // The remaining checks read every process or start a program, and most processes have a reason by now.
   const early = judge(tree, { unexported, outsiders: new Map(), denied: new Set() });
   if ('reasons' in early || isQuick) return early;
-  const [outsiders, denied] = await Promise.all([
-    findOutsiders(tree),
-    findDenied(tree, unexported),
-  ]);
+  const [outsiders, denied] = await Promise.all([findOutsiders(tree), findDenied(tree, unexported)]);
   return judge(tree, { unexported, outsiders, denied });
 }
 

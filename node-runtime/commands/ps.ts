@@ -72,7 +72,7 @@ export function jobsText(jobs: readonly (JobView | ProcessView)[], { use = false
 }
 
 /** Summarises the queue, which may also hold jobs of other users. */
-export function queueText({ length, running, jobs }: QueueView): string {
+function queueText({ length, running, jobs }: QueueView): string {
   const others = length > jobs.length ? ` (${length - jobs.length} of other users)` : '';
   return `this home has ${running} running and ${length} queued${others}; 'plumpos run --now' skips the wait for a CPU`;
 }

@@ -71,8 +71,3 @@ export const LOAD_CALL: MemberCall = { args: tuple(), value: decodeMemberLoad, m
 
 /** Returns a member's wall clock in milliseconds since 1970, for setting the caller's clock. */
 export const TIME_CALL: MemberCall = { args: tuple(), value: integer(), ms: 2000 };
-
-/** The URL path of a call. */
-export function callPath(name: string): string {
-  return `/v1/${name}`;
-}

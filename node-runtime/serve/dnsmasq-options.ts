@@ -18,17 +18,21 @@ export interface DnsmasqPlan {
 
 export function dnsmasqOptions({ lan, range, only, tftpRoot, leaseFile, user }: DnsmasqPlan): string[] {
   return [
-    ...[
-      'conf-file=/dev/null',
-      'keep-in-foreground',
-      'pid-file=',
-      'port=0',
-      'log-facility=-',
-      'log-dhcp',
-      `user=${user}`,
-    ],
-    ...[`interface=${lan.name}`, 'except-interface=lo', 'bind-interfaces', `dhcp-leasefile=${leaseFile}`],
-    ...['enable-tftp', `tftp-root=${tftpRoot}`, 'tftp-max=400', 'dhcp-match=set:ipxe,175'],
+    'conf-file=/dev/null',
+    'keep-in-foreground',
+    'pid-file=',
+    'port=0',
+    'log-facility=-',
+    'log-dhcp',
+    `user=${user}`,
+    `interface=${lan.name}`,
+    'except-interface=lo',
+    'bind-interfaces',
+    `dhcp-leasefile=${leaseFile}`,
+    'enable-tftp',
+    `tftp-root=${tftpRoot}`,
+    'tftp-max=400',
+    'dhcp-match=set:ipxe,175',
     ...only.map((mac) => `dhcp-mac=set:invited,${mac}`),
     ...(only.length > 0 ? ['dhcp-ignore=tag:!invited'] : []),
     ...(range === undefined ? proxyOptions(lan) : serverOptions(lan, range)),
@@ -50,8 +54,12 @@ function proxyOptions({ address, netmask }: LanInterface): string[] {
 /** UEFI gets the signed shim and GRUB, so that Secure Boot can stay on. This machine is no router and no DNS server. */
 function serverOptions({ netmask }: LanInterface, { first, last }: AddressRange): string[] {
   return [
-    ...[`dhcp-range=${first},${last},${netmask},infinite`, 'dhcp-authoritative', 'dhcp-option=3', 'dhcp-option=6'],
-    ...['dhcp-match=set:efi,option:client-arch,7', 'dhcp-match=set:efi,option:client-arch,9'],
+    `dhcp-range=${first},${last},${netmask},infinite`,
+    'dhcp-authoritative',
+    'dhcp-option=3',
+    'dhcp-option=6',
+    'dhcp-match=set:efi,option:client-arch,7',
+    'dhcp-match=set:efi,option:client-arch,9',
     'dhcp-boot=tag:!ipxe,tag:!efi,undionly.kpxe',
     'dhcp-boot=tag:!ipxe,tag:efi,shimx64.efi',
     `dhcp-boot=tag:ipxe,${CHAIN_SCRIPT}`,

@@ -61,7 +61,8 @@ test.serial('batch retries a lost job elsewhere, and the lost copy writes nothin
   await asAlice('until [ -s tries ]; do sleep 0.5; done');
   const [{ host = '' } = {}] = await jobsOf(lab);
   await lab.ok('cut', host);
-  const ended = await batch.finally(() => lab.ok('mend'));
+  const ended = await batch;
+  await lab.ok('mend');
   t.deepEqual(ended, { status: 0, stdout: 'retried\n', stderr: '' });
   await lab.until(
     () => lab.on(host, 'plumpos', 'ps', '--guests', '--json'),

@@ -45,7 +45,7 @@ test('bash completes the commands of both programs, subcommands and options', (t
     offered('plumpos lab '),
     builderVerbs.find(({ name }) => name === 'lab')?.verbs?.map(({ name }) => name),
   );
-  t.deepEqual(offered('plumpos lab add --n'), ['--no-join']);
+  t.deepEqual(offered('plumpos lab add --n'), ['--no-join', '--netboot']);
   t.deepEqual(offered('plumpos install --comp'), ['--compress']);
   t.true(offered('plumpos nodes --').includes('--json'));
 });
@@ -56,7 +56,7 @@ test('bash completes option values, and arguments by their position', (t) => {
   t.deepEqual(offered('plumpos build --compress ='), ['zstd', 'xz']);
   t.deepEqual(offered('plumpos build --compress zstd --ou'), ['--out']);
   t.deepEqual(offered('plumpos lab up --head --fir'), ['--firmware'], 'an optional value needs =');
-  t.deepEqual(offered('plumpos key '), ['show', 'new']);
+  t.deepEqual(offered('plumpos key '), ['show', 'new', 'seal', 'unseal']);
   t.deepEqual(offered('plumpos test u'), ['unit']);
   t.deepEqual(offered('plumpos test ful'), ['full']);
   t.deepEqual(offered('plumpos test lint u'), ['unit']);

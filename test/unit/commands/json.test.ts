@@ -12,6 +12,7 @@ const WITHOUT = [
   'run',
   'sh',
   'all',
+  'batch',
   'console',
   'kill',
   'stop',
