@@ -1,9 +1,9 @@
 // Reads what a PlumpOS image says about itself, and verifies its checksums.
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { hashFile } from '../cache/hash-files.ts';
 import { type IsoImage, openIso } from '../formats/iso.ts';
 import { CONTENTS_FILE, contentsChecksum, decodeContents, type IsoContents } from '../formats/iso-contents.ts';
 import { parsePackageList } from '../formats/package-list.ts';
@@ -66,7 +66,7 @@ async function inspect(file: string, handle: FileHandle, iso: IsoImage): Promise
     if (found !== sha256) damaged.push(name);
   }
   const beside = checksumBeside(file);
-  if (beside !== undefined && beside.sha256 !== (await hashWhole(handle))) damaged.push(path.basename(file));
+  if (beside !== undefined && beside.sha256 !== (await hashFile(file))) damaged.push(path.basename(file));
   return {
     image: String(config['image']),
     version: String(config['version']),
@@ -98,12 +98,6 @@ function checksumBeside(iso: string): { readonly file: string; readonly sha256: 
   const lines = readFileSync(file, 'latin1').split(/\r?\n/);
   const sha256 = lines.find((line) => line.slice(66) === names.iso)?.slice(0, 64);
   return sha256 === undefined ? undefined : { file, sha256 };
-}
-
-async function hashWhole(handle: FileHandle): Promise<string> {
-  const sum = createHash('sha256');
-  for await (const chunk of chunks(handle, 0, (await handle.stat()).size)) sum.update(chunk);
-  return sum.digest('hex');
 }
 
 async function* chunks(handle: FileHandle, start: number, length: number): AsyncGenerator<Uint8Array> {

@@ -1,7 +1,6 @@
 // Carries out `plumpos admit`: lists the waiting nodes, or admits some of them.
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
+import { readLine } from '../base/read-line.ts';
 import type { Io } from '../base/verb.ts';
 import { lanInterfaces } from '../linux/lan-interfaces.ts';
 import { BOOT_PORTS } from '../model/boot-ports.ts';
@@ -76,14 +75,8 @@ function nodeTable(nodes: readonly FoundNode[]): string {
 /** The list is fixed by now, so a node that appears during the question gets nothing. */
 async function confirm(count: number, io: Io): Promise<void> {
   io.err(`Give the cluster key to ${count === 1 ? 'this PC' : `these ${count} PCs`}? Check that they are yours. [y/N]`);
-  const lines = createInterface({ input: process.stdin, terminal: false });
-  try {
-    const [line] = await Promise.race([once(lines, 'line', { signal: io.signal }), once(lines, 'close')]);
-    if (!/^y(es)?$/i.test(String(line).trim()))
-      throw new PlumpError('PLUMP_REFUSED', 'no node was admitted', { hint: 'answer y, or pass --yes in a script' });
-  } finally {
-    lines.close();
-  }
+  if (!/^y(es)?$/i.test(await readLine(io.signal)))
+    throw new PlumpError('PLUMP_REFUSED', 'no node was admitted', { hint: 'answer y, or pass --yes in a script' });
 }
 
 async function report(admissions: readonly Promise<FoundNode>[], { json, io }: AdmitRequest): Promise<number> {

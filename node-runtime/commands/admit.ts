@@ -1,9 +1,8 @@
 // `plumpos admit` gives the cluster key to nodes that booted without it.
 import path from 'node:path';
 import { PlumpError } from '../base/errors.ts';
-import { findUntrustedPath, pathsFrom } from '../base/trusted-path.ts';
 import { defineVerb } from '../base/verb.ts';
-import { readKeyFile, readKeyFileIfThere } from '../linux/key-file.ts';
+import { readKeyFile, readKeyFileIfThere, readKeyFileIn } from '../linux/key-file.ts';
 import { PATHS } from '../model/paths.ts';
 
 export const admitVerb = defineVerb({
@@ -37,12 +36,5 @@ and trusts the network to tell the truth about them.`,
 
 function findSecret(key: string | undefined, cwd: string): Uint8Array {
   if (key !== undefined) return readKeyFile(path.resolve(cwd, key));
-  const own = readKeyFileIfThere(path.join(PATHS.headState, 'secret'));
-  if (own !== undefined) return own;
-  const here = path.join(cwd, 'cluster.key');
-  const untrusted = findUntrustedPath(pathsFrom(cwd, here));
-  if (untrusted === undefined) return readKeyFile(here);
-  throw new PlumpError('PLUMP_KEY', `${here} is not trusted: another user can change ${untrusted}`, {
-    hint: `to use it anyway: --key ${here}`,
-  });
+  return readKeyFileIfThere(path.join(PATHS.headState, 'secret')) ?? readKeyFileIn(cwd);
 }

@@ -1,16 +1,15 @@
 // `plumpos join` makes this PC a member, upgrades a head, or rejoins a node.
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { pathsFrom, findUntrustedPath } from '../base/trusted-path.ts';
+import { readLine } from '../base/read-line.ts';
 import { defineVerb, type Io } from '../base/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode, encodeJoinCode } from '../model/join-code.ts';
 import { migrationText } from '../model/migration-text.ts';
 import { lanPorts } from '../model/ports.ts';
 import { PATHS } from '../model/paths.ts';
-import { readKeyFile } from '../linux/key-file.ts';
+import { readKeyFile, readKeyFileIn } from '../linux/key-file.ts';
 import { waitJoined, waitMigrationTested } from './wait-joined.ts';
 
 const OPTIONS = {
@@ -37,7 +36,8 @@ settings and journal. It refuses to upgrade while jobs run.`,
       throw new PlumpError('PLUMP_DENIED', 'only root can join a cluster', { hint: 'sudo plumpos join' });
     if (values.name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/.test(values.name))
       throw new PlumpError('PLUMP_USAGE', `'${values.name}' is not a valid host name`);
-    const code = values.code === '-' ? await readCode(io) : values.code;
+    // '-' exists because a command line is visible to all users and is logged by sudo.
+    const code = values.code === '-' ? await readLine(io.signal) : values.code;
     const secret = findSecret(values.key, code, io) ?? (await askForCode(io));
     if (existsSync(PATHS.nodeConfig)) await rejoinNode(secret, io);
     else await (await import('./join-head.ts')).joinAsHead({ secret, name: values.name, program, io });
@@ -45,25 +45,12 @@ settings and journal. It refuses to upgrade while jobs run.`,
   },
 });
 
-/** Reads the code from standard input, because a command line is visible to all users and is logged by sudo. */
-async function readCode(io: Io): Promise<string> {
-  const { createInterface } = await import('node:readline');
-  const lines = createInterface({ input: process.stdin, terminal: false });
-  try {
-    const line = await Promise.race([once(lines, 'line', { signal: io.signal }), once(lines, 'close')]);
-    return typeof line[0] === 'string' ? line[0].trim() : '';
-  } finally {
-    // An open interface would keep the process alive.
-    lines.close();
-  }
-}
-
 /** Prompts for the code, if this PC has no key yet and the user is at a terminal. */
 async function askForCode(io: Io): Promise<Uint8Array | undefined> {
   const isHead = existsSync(path.join(PATHS.headState, 'secret')) || existsSync(PATHS.nodeConfig);
   if (isHead || !process.stdin.isTTY || !io.interactive) return undefined;
   io.err("join code ('./plumpos key show' prints it where the image was built):");
-  const code = await readCode(io);
+  const code = await readLine(io.signal);
   return code === '' ? undefined : decodeJoinCode(code);
 }
 
@@ -73,13 +60,7 @@ function findSecret(key: string | undefined, code: string | undefined, io: Io): 
     throw new PlumpError('PLUMP_USAGE', '--key and --code exclude each other');
   if (code !== undefined) return decodeJoinCode(code);
   if (key !== undefined) return readKeyFile(path.resolve(io.cwd, key));
-  const here = path.join(io.cwd, 'cluster.key');
-  if (!existsSync(here)) return undefined;
-  const untrusted = findUntrustedPath(pathsFrom(io.cwd, here));
-  if (untrusted === undefined) return readKeyFile(here);
-  throw new PlumpError('PLUMP_KEY', `${here} is not trusted: another user can change ${untrusted}`, {
-    hint: `to use it anyway: --key ${here}`,
-  });
+  return existsSync(path.join(io.cwd, 'cluster.key')) ? readKeyFileIn(io.cwd) : undefined;
 }
 
 /** Brings back a node that left its cluster, or moves it to another one. */

@@ -2,6 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import { findUntrustedPath, pathsFrom } from '../base/trusted-path.ts';
 import { decodeJoinCode, encodeJoinCode } from '../model/join-code.ts';
 
 /** @throws PlumpError PLUMP_KEY, naming the file, if it is missing, is unreadable or holds no join code */
@@ -44,4 +45,14 @@ export function writeKeyFile(file: string, secret: Uint8Array): void {
   writeFileSync(temporary, `${encodeJoinCode(secret)}\n`, { mode: 0o600, flag: 'wx' });
   chmodSync(temporary, 0o600);
   renameSync(temporary, file);
+}
+
+/** Reads cluster.key in a directory. @throws PlumpError PLUMP_KEY also if another user can change it */
+export function readKeyFileIn(directory: string): Uint8Array {
+  const file = path.join(directory, 'cluster.key');
+  const untrusted = findUntrustedPath(pathsFrom(directory, file));
+  if (untrusted === undefined) return readKeyFile(file);
+  throw new PlumpError('PLUMP_KEY', `${file} is not trusted: another user can change ${untrusted}`, {
+    hint: `to use it anyway: --key ${file}`,
+  });
 }
