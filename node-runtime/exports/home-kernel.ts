@@ -57,7 +57,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     hold: (member, user) => files.hold(member, user),
     fence: (member, user) => files.fence(member, user),
     revoke: (member, user) => files.revoke(member, user),
-    route: (id, address, to) => network.route(id, address, to),
+    route: (...args) => network.route(...args),
     publish: (id, address, ports) => network.publish(id, address, ports),
     release: (...args) => network.release(...args),
     homeMounts: async () => tree.homeMounts(),

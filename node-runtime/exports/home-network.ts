@@ -27,13 +27,13 @@ export class HomeNetwork {
     this.#deps = deps;
   }
 
-  route(id: string, address: string, to: RouteTarget): Promise<void> {
+  route(id: string, address: string, to: RouteTarget, uid: number): Promise<void> {
     return this.#queue.run(async () => {
       const { links, gate } = this.#deps;
       this.#startExit();
       const tunnel = typeof to === 'object' ? await links.tunnel(to.member) : undefined;
       const device = to === 'here' ? links.vethsOf(id)[0] : tunnel;
-      await gate.placeJob(address, device === undefined ? [] : [device]);
+      await gate.placeOwnJob(address, device === undefined ? [] : [device], uid);
       await links.route(address, device === undefined ? 'nowhere' : { device });
     });
   }
@@ -75,7 +75,7 @@ export class HomeNetwork {
         this.#published.set(id, this.#withoutForeignPorts(id, ports));
       }
       await this.#unpublish(id);
-      await this.#deps.gate.placeJob(address, []);
+      await this.#deps.gate.placeOwnJob(address, [], undefined);
       await this.#deps.links.unroute(address);
     });
   }

@@ -136,8 +136,8 @@ export interface HomeKernel {
   fence(member: string, user: JobUser): Promise<void>;
   /** Fences the member and closes the port. Call it only when none of the user's tasks is left there. */
   revoke(member: string, user: JobUser): Promise<void>;
-  /** Routes the packets for a job's address. */
-  route(id: string, address: string, to: RouteTarget): Promise<void>;
+  /** Routes the packets for a job's address, which the other jobs with this uid can then reach. */
+  route(id: string, address: string, to: RouteTarget, uid: number): Promise<void>;
   /** Sets all ports on which home listens for the job. */
   publish(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
   /** Removes the route and ports of an ended job, including those that an earlier agent opened. */

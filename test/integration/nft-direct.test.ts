@@ -45,6 +45,8 @@ test.serial("the overlay's filter and its elements are the same without nft", as
     const firewall = new OverlayFirewall(nft);
     await firewall.placeJob('10.1.0.2', ['v1-1', 'pj0000000000ab']);
     await firewall.placeJob('10.1.0.2', ['v1-1']);
+    await firewall.placeOwnJob('10.1.0.3', ['v2-1'], 1000);
+    await firewall.placeOwnJob('10.1.0.3', ['v2-1'], 1001);
     await firewall.openNfs(`${PREFIX}::2`, 2049);
     await firewall.closeNfs(`${PREFIX}::3`, 2049);
     await firewall.publish(8080, '10.1.0.2');
@@ -66,14 +68,15 @@ test.serial("the rules for a job's name lookups are the same without nft", async
 test.serial('a restarted agent without nft keeps its filter and finds the jobs and ports in it', async (t) => {
   const { nft, ruleset } = (await sides(t)).direct;
   await setFilter(noProgram, PREFIX, false, nft);
-  await new OverlayFirewall(nft).placeJob('10.1.0.2', ['v1-1']);
+  await new OverlayFirewall(nft).placeOwnJob('10.1.0.2', ['v1-1'], 1000);
   await new OverlayFirewall(nft).publish(8080, '10.1.0.2');
   await setFilter(noProgram, PREFIX, false, nft);
   const restarted = new OverlayFirewall(nft);
   t.deepEqual(await restarted.jobInterfaces('10.1.0.2'), ['v1-1']);
   t.regex(await ruleset(), /8080/);
   await restarted.unpublish(8080);
-  t.notRegex(await ruleset(), /8080/);
+  await restarted.placeOwnJob('10.1.0.2', [], undefined);
+  t.notRegex(await ruleset(), /8080|10\.1\.0\.2/);
 });
 
 test.serial('a command that is unknown or that the kernel refuses is named, and nothing changes', async (t) => {

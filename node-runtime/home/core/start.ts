@@ -232,7 +232,7 @@ async function tryStart(home: HomeContext, job: Job, refusals: string[]): Promis
 async function routeToHost(home: HomeContext, job: Job): Promise<void> {
   const address = addressOf(job);
   const to = job.host === home.self ? 'here' : { member: job.host };
-  if (address !== undefined) await home.kernel.route(job.id, address, to);
+  if (address !== undefined) await home.kernel.route(job.id, address, to, job.spec.user.uid);
 }
 
 async function releaseHost(home: HomeContext, job: Job, refusals: string[], error: unknown): Promise<void> {

@@ -79,6 +79,9 @@ export class JobLinks implements Disposable {
         ['default/forwarding', '1'],
         ['default/rp_filter', '0'],
         ['all/rp_filter', '0'],
+        // Packets between two jobs on one host leave their home through the tunnel by which they came.
+        ['default/send_redirects', '0'],
+        ['all/send_redirects', '0'],
       ])
         writeFileSync(`/proc/sys/net/ipv4/conf/${name}`, value ?? '');
       writeFileSync('/proc/sys/net/ipv6/conf/default/disable_ipv6', '1');

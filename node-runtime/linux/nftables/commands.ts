@@ -31,6 +31,8 @@ const HOOKS: Readonly<Record<string, number>> = { prerouting: 0, input: 1, forwa
 const PRIORITIES: Readonly<Record<string, number>> = { dstnat: -100, filter: 0, srcnat: 100 };
 const NFT_SET_MAP = 0x8;
 const NFT_SET_EVAL = 0x20;
+/** The user data from which nft learns that a map's values are in the CPU's byte order. Only its listings need it. */
+const HOST_ORDER_VALUES = Buffer.from([1, 4, 1, 0, 0, 0]);
 
 /** @throws PlumpError PLUMP_SYSTEM for syntax that it does not know, before anything is sent. */
 export function translateCommands(text: string): NftMessage[] {
@@ -123,7 +125,8 @@ function setAttributes(line: string): Buffer[] {
   if (name === undefined) throw unsupported(line);
   const flags = (valueType === undefined ? 0 : NFT_SET_MAP) | (dynamic === undefined ? 0 : NFT_SET_EVAL);
   const value = valueType === undefined ? [] : typeAttributes(valueType, 6);
-  return [attribute(2, name), attribute(3, flags), ...typeAttributes(keyType, 4), ...value];
+  const order = valueType === 'mark' ? [attribute(13, HOST_ORDER_VALUES)] : [];
+  return [attribute(2, name), attribute(3, flags), ...typeAttributes(keyType, 4), ...value, ...order];
 }
 
 /** Returns the attribute of a type's number, and the following one of its length. */

@@ -5,7 +5,7 @@ import { attribute, bigEndian, data, encodeValue, nested, unsupported } from './
 const VERDICT_REGISTER = 0;
 /** NFT_REG32_00. A value takes one register for every four bytes. */
 const FIRST_REGISTER = 8;
-const META = { iifname: 6, oifname: 7, nfproto: 15, l4proto: 16 } as const;
+const META = { mark: 3, iifname: 6, oifname: 7, nfproto: 15, l4proto: 16 } as const;
 const HEADER = { network: 1, transport: 2 } as const;
 const COMPARE = { equal: 0, different: 1, atMost: 3, atLeast: 5 } as const;
 const NFPROTO_IPV4 = 2;
@@ -28,6 +28,7 @@ const DESTINATION_PORT = { bytes: 2, from: { header: HEADER.transport, offset: 2
 const FIELDS: Readonly<Record<string, Field>> = {
   iifname: { bytes: 16, from: { meta: META.iifname } },
   oifname: { bytes: 16, from: { meta: META.oifname } },
+  'meta mark': { bytes: 4, from: { meta: META.mark } },
   'meta l4proto': { bytes: 1, from: { meta: META.l4proto } },
   'ip saddr': { bytes: 4, from: { header: HEADER.network, offset: 12 }, family: NFPROTO_IPV4 },
   'ip daddr': { bytes: 4, from: { header: HEADER.network, offset: 16 }, family: NFPROTO_IPV4 },
@@ -42,6 +43,7 @@ const KEY = `(?:${FIELD})(?: \\. (?:${FIELD}))*`;
 
 /** Each statement's syntax, and how it adds to a rule. */
 const STATEMENTS: readonly (readonly [RegExp, (rule: Rule, ...words: string[]) => void])[] = [
+  [new RegExp(`^meta mark set (${KEY}) map @(\\w+)`), (rule, key, map) => rule.markByMap(key, map)],
   [new RegExp(`^(${KEY}) @(\\w+)`), (rule, key, set) => rule.lookUp(key, set)],
   [new RegExp(`^(${FIELD}) (\\S+)`), (rule, field, value) => rule.match(field, value)],
   [/^ct state (\S+)/, (rule, states) => rule.matchStates(states)],
@@ -156,6 +158,11 @@ class Rule {
   reset(): void {
     this.#require({ protocol: 'tcp' });
     this.add('reject', attribute(1, NFT_REJECT_TCP_RST), attribute(2, Buffer.alloc(1)));
+  }
+
+  markByMap(key: string, map: string): void {
+    this.lookUp(key, map, attribute(3, FIRST_REGISTER));
+    this.add('meta', attribute(2, META.mark), attribute(3, FIRST_REGISTER));
   }
 
   redirectByMap(key: string, map: string): void {

@@ -9,6 +9,7 @@ export const DATA_TYPES = {
   ipv4_addr: { id: 7, bytes: 4 },
   ipv6_addr: { id: 8, bytes: 16 },
   inet_service: { id: 13, bytes: 2 },
+  mark: { id: 19, bytes: 4 },
   ifname: { id: 41, bytes: IFNAMSIZ },
 } as const;
 
@@ -53,10 +54,12 @@ export function bigEndian(value: number, length: number): Buffer {
   return bytes.subarray(4 - length);
 }
 
-/** Encodes an interface name in quotes, an IP address, or a number of `numberBytes` bytes. */
+/** Encodes an interface name in quotes, an IP address, a mark as 0x and eight digits, or a number of `numberBytes` bytes. */
 export function encodeValue(text: string, numberBytes = 2): Buffer {
   const [, name, wildcard] = /^"([^"*]{1,15})(\*)?"$/.exec(text) ?? [];
   if (name !== undefined) return Buffer.from(wildcard ? name : name.padEnd(IFNAMSIZ, '\0'));
+  // A mark is in the CPU's byte order.
+  if (/^0x[\da-f]{8}$/.test(text)) return Buffer.from(text.slice(2), 'hex').swap32();
   if (/^\d+$/.test(text) && Number(text) < 256 ** numberBytes) return bigEndian(Number(text), numberBytes);
   if (/^\d+(\.\d+){3}$/.test(text)) return Buffer.from(text.split('.').map(Number));
   const [head = '', tail = ''] = text
@@ -83,6 +86,7 @@ export function formatKey(bytes: Buffer, type: number): string {
     const part = bytes.subarray(at, at + size);
     at += (size + 3) & ~3;
     if (id === DATA_TYPES.ifname.id) return `"${part.toString('latin1').replaceAll('\0', '')}"`;
+    if (id === DATA_TYPES.mark.id) return `0x${part.readUInt32LE(0).toString(16).padStart(8, '0')}`;
     if (id === DATA_TYPES.ipv4_addr.id) return [...part].join('.');
     return id === DATA_TYPES.inet_service.id
       ? part.readUInt16BE(0)

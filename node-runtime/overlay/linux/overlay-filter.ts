@@ -11,6 +11,10 @@ export const FILTER_SETS = {
   nfsOpen: 'nfs_open',
   /** (interface, address): the address of each job, and the interfaces that its packets may use. */
   jobs: 'jobs',
+  /** address -> uid: the owner of each job of this home. */
+  owners: 'owners',
+  /** (uid, address): the same pairs as a set, because a rule cannot compare the results of two lookups. */
+  owned: 'owned',
   /** port -> address: the ports at home that are forwarded to a job. */
   published: 'published',
 } as const;
@@ -21,24 +25,28 @@ export const HOME_EXIT = 'psl0';
 const NFS_CONNECTIONS = 8;
 /** The protocol number of IPv4 in IPv6, which the tunnels for jobs' packets use. */
 const IPIP = 4;
-const OUTER = `{ "pj*", "v*", "${HOME_EXIT}" }`;
 
 /**
  * Returns the body of the table for `nft -f`.
  * The input chain accepts replies and, from members, gossip, load reports, RPC, images, relays, ping, job tunnels,
  * and NFS where a port is open to that member. The NFS rules precede the rule for established connections, so that
  * closing a port also cuts its existing connections.
- * The forward chain passes only packets with a job's address on that job's interfaces. A job can never reach the
- * overlay itself.
+ * The forward chain passes only packets with a job's address on that job's interfaces. Its five rules are for a guest's
+ * packets to and from its home, for a home's jobs to and from the exit, and for two jobs of one user at their home.
+ * Only a host has an address on both a veth and a tunnel. A job can never reach the overlay itself.
  * @param prefix the first four groups of the cluster's IPv6 prefix
  */
 function filterRules(prefix: string): string {
   const member = `iifname "${OVERLAY_DEVICE}" ip6 saddr ${prefix}::/64`;
   const nfs = `tcp dport ${NFS_PORTS.first}-${NFS_PORTS.last}`;
+  const [jobs, owners, owned] = [FILTER_SETS.jobs, FILTER_SETS.owners, FILTER_SETS.owned];
+  const [fromJob, toJob] = [`iifname . ip saddr @${jobs}`, `oifname . ip daddr @${jobs}`];
   return `
   set ${FILTER_SETS.nfsOpen} { type ipv6_addr . inet_service; }
   set nfs_count { type ipv6_addr . inet_service; flags dynamic; }
-  set ${FILTER_SETS.jobs} { type ifname . ipv4_addr; }
+  set ${jobs} { type ifname . ipv4_addr; }
+  map ${owners} { type ipv4_addr : mark; }
+  set ${owned} { type mark . ipv4_addr; }
   map ${FILTER_SETS.published} { type inet_service : ipv4_addr; }
   chain input {
     type filter hook input priority filter; policy drop;
@@ -54,8 +62,11 @@ function filterRules(prefix: string): string {
   }
   chain forward {
     type filter hook forward priority filter; policy drop;
-    iifname . ip saddr @${FILTER_SETS.jobs} oifname ${OUTER} accept
-    oifname . ip daddr @${FILTER_SETS.jobs} iifname ${OUTER} accept
+    ${fromJob} iifname "v*" oifname "pj*" oifname . ip saddr @${jobs} accept
+    ${toJob} oifname "v*" iifname "pj*" iifname . ip daddr @${jobs} accept
+    ${fromJob} oifname "${HOME_EXIT}" accept
+    ${toJob} iifname "${HOME_EXIT}" accept
+    ${fromJob} ${toJob} meta mark set ip saddr map @${owners} meta mark . ip daddr @${owned} accept
   }
   chain arrival {
     type nat hook prerouting priority dstnat;

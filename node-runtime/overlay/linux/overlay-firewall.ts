@@ -1,4 +1,4 @@
-// Changes the sets of the overlay's packet filter at run time: NFS access, job addresses and published ports.
+// Changes the sets of the overlay's packet filter at run time: NFS access, job addresses, owners and ports.
 import { AsyncMemo } from '../../base/async-memo.ts';
 import type { Nft } from '../../linux/nft.ts';
 import { FILTER_SETS } from './overlay-filter.ts';
@@ -12,6 +12,7 @@ type SetName = (typeof FILTER_SETS)[keyof typeof FILTER_SETS];
 export class OverlayFirewall {
   readonly #nft: Nft;
   readonly #jobs = new AsyncMemo(async () => parseJobs(await this.#list('set', FILTER_SETS.jobs)));
+  readonly #owners = new AsyncMemo(async () => parseOwners(await this.#list('map', FILTER_SETS.owners)));
   readonly #published = new AsyncMemo(async () => parsePorts(await this.#list('map', FILTER_SETS.published)));
 
   constructor(nft: Nft) {
@@ -30,30 +31,30 @@ export class OverlayFirewall {
 
   /** Restricts the packets of a job's address to exactly these interfaces. */
   async placeJob(address: string, interfaces: readonly string[]): Promise<void> {
+    await this.#apply(placed(address, await this.#interfacesOf(address), interfaces));
+  }
+
+  /**
+   * Like {@link placeJob}, for a job of this home. The jobs of one user can then reach each other.
+   * @param uid is undefined for an address that is no longer in use.
+   */
+  async placeOwnJob(address: string, interfaces: readonly string[], uid: number | undefined): Promise<void> {
+    const owners = await this.#owners.get();
     const allowed = await this.#interfacesOf(address);
-    const gone = [...allowed].filter((name) => !interfaces.includes(name));
-    const fresh = interfaces.filter((name) => !allowed.has(name));
-    for (const name of gone) allowed.delete(name);
-    for (const name of fresh) allowed.add(name);
-    await this.#apply(
-      [
-        ...gone.map((name) => removed(FILTER_SETS.jobs, `"${name}" . ${address}`)),
-        ...fresh.map((name) => added(FILTER_SETS.jobs, `"${name}" . ${address}`)),
-      ].join(''),
-    );
+    await this.#apply(assigned(address, owners, uid) + placed(address, allowed, interfaces));
   }
 
   /** Forwards a port at home to a job's address. */
   async publish(port: number, address: string): Promise<void> {
     const published = await this.#published.get();
-    const before = published.has(port) ? `delete element inet plumpos ${FILTER_SETS.published} { ${port} }\n` : '';
+    const before = published.has(port) ? deleted(FILTER_SETS.published, `${port}`) : '';
     published.add(port);
     await this.#apply(before + added(FILTER_SETS.published, `${port} : ${address}`));
   }
 
   async unpublish(port: number): Promise<void> {
     if (!(await this.#published.get()).delete(port)) return;
-    await this.#apply(`delete element inet plumpos ${FILTER_SETS.published} { ${port} }\n`);
+    await this.#apply(deleted(FILTER_SETS.published, `${port}`));
   }
 
   /** Returns the interfaces that the address may currently use. */
@@ -79,10 +80,45 @@ export class OverlayFirewall {
     } catch (error) {
       // The cache may be wrong now, so it is read again next time.
       this.#jobs.forget();
+      this.#owners.forget();
       this.#published.forget();
       throw error;
     }
   }
+}
+
+/** Updates the cached interfaces of an address, and returns the commands that make the same change. */
+function placed(address: string, allowed: Set<string>, interfaces: readonly string[]): string {
+  const gone = [...allowed].filter((name) => !interfaces.includes(name));
+  const fresh = interfaces.filter((name) => !allowed.has(name));
+  for (const name of gone) allowed.delete(name);
+  for (const name of fresh) allowed.add(name);
+  return [
+    ...gone.map((name) => removed(FILTER_SETS.jobs, `"${name}" . ${address}`)),
+    ...fresh.map((name) => added(FILTER_SETS.jobs, `"${name}" . ${address}`)),
+  ].join('');
+}
+
+/** Updates the cached owner of an address, and returns the commands that make the same change. */
+function assigned(address: string, owners: Map<string, number>, uid: number | undefined): string {
+  const before = owners.get(address);
+  if (before === uid) return '';
+  const mark = (id: number) => `0x${id.toString(16).padStart(8, '0')}`;
+  let commands = '';
+  if (before !== undefined) {
+    owners.delete(address);
+    commands += deleted(FILTER_SETS.owners, address) + deleted(FILTER_SETS.owned, `${mark(before)} . ${address}`);
+  }
+  if (uid !== undefined) {
+    owners.set(address, uid);
+    commands += added(FILTER_SETS.owners, `${address} : ${mark(uid)}`);
+    commands += added(FILTER_SETS.owned, `${mark(uid)} . ${address}`);
+  }
+  return commands;
+}
+
+function parseOwners(text: string): Map<string, number> {
+  return new Map([...text.matchAll(/([\d.]+) : (0x[\da-f]+)/g)].map(([, address = '', uid]) => [address, Number(uid)]));
 }
 
 /** Returns the interfaces of each address. */
@@ -101,7 +137,11 @@ function added(set: SetName, element: string): string {
   return `add element inet plumpos ${set} { ${element} }\n`;
 }
 
+function deleted(set: SetName, element: string): string {
+  return `delete element inet plumpos ${set} { ${element} }\n`;
+}
+
 /** Deleting a missing element is an error, so the element is added first. */
 function removed(set: SetName, element: string): string {
-  return `${added(set, element)}delete element inet plumpos ${set} { ${element} }\n`;
+  return added(set, element) + deleted(set, element);
 }

@@ -11,7 +11,7 @@ function home() {
     add: async ({ port }: PublishedPort) => void listening.add(port),
     remove: async ({ port }: PublishedPort) => void listening.delete(port),
   };
-  const gate = { placeJob: done, publish: done, unpublish: done };
+  const gate = { placeOwnJob: done, publish: done, unpublish: done };
   const deps = { links: { unroute: done }, gate, forwards, startExit: () => {} };
   return { listening, agent: () => new HomeNetwork(deps as unknown as HomeNetworkDeps) };
 }

@@ -29,7 +29,7 @@ async function continueOnTarget(home: HomeContext, job: Job, steps: Steps): Prom
   const address = addressOf(job);
   const to = job.host === home.self ? 'here' : { member: job.host };
   const route = async () => {
-    if (address !== undefined && job.end === undefined) await home.kernel.route(job.id, address, to);
+    if (address !== undefined && job.end === undefined) await home.kernel.route(job.id, address, to, job.spec.user.uid);
   };
   await steps.time('route', retryForever(home, route));
   await steps.time('go', activate(home, job));
