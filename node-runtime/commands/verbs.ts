@@ -21,6 +21,7 @@ import { nodesVerb } from './nodes.ts';
 import { forgetVerb, reniceVerb, waitVerb } from './one-job.ts';
 import { proveVerb } from './prove.ts';
 import { psVerb } from './ps.ts';
+import { rshVerb } from './rsh.ts';
 import { runVerb, shVerb } from './run.ts';
 import { serveVerb } from './serve.ts';
 import { showmapVerb } from './showmap.ts';
@@ -38,6 +39,7 @@ import { webVerb } from './web.ts';
 export const toolVerbs: readonly Verb[] = [
   runVerb,
   shVerb,
+  rshVerb,
   batchVerb,
   allVerb,
   psVerb,

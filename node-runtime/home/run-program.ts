@@ -74,7 +74,7 @@ export async function runProgram(
       ...permittedScheduling(caller, request),
       user: caller.user,
       pid: caller.pid,
-      hostName: deps.hostName,
+      hostName: request.hostName ?? deps.hostName,
       cwd,
       ...namesFor(request),
       mounts: mounts.slice(0, MAX_MOUNTS),

@@ -19,6 +19,8 @@ export interface RunRequest {
   readonly not: readonly string[] | undefined;
   readonly hints: readonly JobHint[];
   readonly hostNetwork: boolean;
+  /** The host name that `plumpos rsh` gives the job in place of home's. */
+  readonly hostName: string | undefined;
   readonly memoryBytes: number;
   readonly cpus: number | undefined;
   readonly lostTtlMs: number | undefined;
@@ -75,7 +77,7 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
 
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
-  umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database`.split(
+  hostname umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database`.split(
     /\s+/,
   ),
 );
@@ -98,6 +100,7 @@ function runOf(records: Records): RunRequest {
     not: optional(records, 'not')?.split(','),
     hints: hintsOf(records),
     hostNetwork: optional(records, 'net') === 'host',
+    hostName: hostNameOf(records),
     memoryBytes: number(records, 'mem', 1, Number.MAX_SAFE_INTEGER) ?? 0,
     cpus: number(records, 'cpu', 1, 4096),
     lostTtlMs: seconds === undefined ? undefined : seconds * 1000,
@@ -159,6 +162,12 @@ function architectureOf(records: Records): RunRequest['architecture'] {
   const needs = CPU_LEVELS.find((level) => level === name);
   if (name !== undefined && needs === undefined) throw invalid(`needs=${name.slice(0, 40)}`);
   return { ...(records.has('i386') && { abi: 'i386' }), ...(needs && { needs }) };
+}
+
+function hostNameOf(records: Records): string | undefined {
+  const name = optional(records, 'hostname');
+  if (name !== undefined && !/^[\w.:-]{1,64}$/.test(name)) throw invalid(`hostname=${name.slice(0, 70)}`);
+  return name;
 }
 
 const DECAYS: ReadonlyMap<string, JobHint> = new Map([

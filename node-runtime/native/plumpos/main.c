@@ -1,6 +1,6 @@
 /*
- * plumpos: the command on the PATH. It implements `run`, `sh` and their openMosix aliases itself, and then becomes the
- * job's deputy. It passes every other command to the Node.js tools.
+ * plumpos: the command on the PATH. It implements `run`, `sh`, `rsh` and the openMosix aliases itself, and then becomes
+ * the job's deputy. It passes every other command to the Node.js tools.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -26,6 +26,7 @@
 #include "files.h"
 #include "jobserver.h"
 #include "options.h"
+#include "rsh.h"
 #include "services.h"
 
 /* Carries the request's records, one per line, across the exec that gives the deputy the program's own argv. */
@@ -316,6 +317,7 @@ static int start(const char *command, char **args)
 	struct text line = { 0 };
 	end_with_parent();
 	options_parse(&options, command, args);
+	rsh_describe(&options.request);
 	if (options.help)
 		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
 	if (is_job())
@@ -345,5 +347,7 @@ int main(int argc, char **argv)
 		return start(name, argv + 1);
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && options_is_ours(argv[1]))
 		return start(argv[1], argv + 2);
+	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "rsh") == 0 && !rsh_wants_help(argv + 2))
+		return start("run", rsh_translate(argv + 2, is_job()));
 	return exec_tools(name, argv);
 }

@@ -11,6 +11,7 @@ const tools = path.resolve(import.meta.dirname, '../../../node-runtime/tools.ts'
 const WITHOUT = [
   'run',
   'sh',
+  'rsh',
   'all',
   'batch',
   'console',

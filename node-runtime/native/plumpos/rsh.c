@@ -1,0 +1,74 @@
+/*
+ * Starts a shell command as a job on a named member, with the arguments of ssh. The job takes that name as its host
+ * name, because MPI treats processes with equal host names as neighbours that share memory.
+ */
+#define _GNU_SOURCE
+#include "rsh.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A launcher starts plain processes for its own host name. With this prefix, home gets a job like every other member. */
+#define PREFIX "job-"
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:-"
+
+enum { MAX_HOST_NAME = 64, USAGE = 2, FAILED = 125 };
+
+static const char *host_name;
+
+static void usage(const char *format, const char *value)
+{
+	fprintf(stderr, "plumpos: ");
+	fprintf(stderr, format, value);
+	fprintf(stderr, " (PLUMP_USAGE)\n  plumpos rsh --help\n");
+	exit(USAGE);
+}
+
+/* Joins the words with spaces, as ssh does. */
+static char *join_words(char **words)
+{
+	struct text command = { 0 };
+	for (; *words != NULL; words++) {
+		text_add(&command, *words, strlen(*words));
+		text_add(&command, words[1] == NULL ? "" : " ", 1);
+	}
+	if (command.failed) {
+		fprintf(stderr, "plumpos rsh: out of memory\n");
+		exit(FAILED);
+	}
+	return command.bytes;
+}
+
+int rsh_wants_help(char **args)
+{
+	return *args != NULL && (strcmp(*args, "--help") == 0 || strcmp(*args, "-h") == 0);
+}
+
+char **rsh_translate(char **args, int is_inside_job)
+{
+	static char *run[9];
+	char *host = args[0], *shell = getenv("SHELL");
+	if (host != NULL && host[0] == '-')
+		usage("unknown option '%s'", host);
+	if (host == NULL || args[1] == NULL)
+		usage("plumpos rsh: %s", "a NODE and a COMMAND are required");
+	char *member = strncmp(host, PREFIX, strlen(PREFIX)) == 0 ? host + strlen(PREFIX) : host;
+	if (*member == 0 || strlen(host) > MAX_HOST_NAME || host[strspn(host, NAME_CHARACTERS)] != 0)
+		usage("plumpos rsh: '%s' is not the name of one member", host);
+	/* `run` would start the command inside this job, which is not where the launcher expects it. */
+	if (is_inside_job) {
+		fprintf(stderr, "plumpos rsh: a job cannot start another job on %s (PLUMP_REFUSED)\n", member);
+		fprintf(stderr, "  start mpirun outside of any job, with --mca plm_rsh_no_tree_spawn 1\n");
+		exit(FAILED);
+	}
+	host_name = host;
+	char *words[] = { "--on", member, "--scratch", "--no-tty", "--", shell == NULL || *shell == 0 ? "sh" : shell, "-c", join_words(args + 1) };
+	return memcpy(run, words, sizeof words);
+}
+
+void rsh_describe(struct text *request)
+{
+	if (host_name != NULL)
+		text_record(request, "hostname=%s", host_name);
+}
