@@ -20,6 +20,7 @@ const FEATURES = [
   'host',
   'home',
   'settings',
+  'pools',
   'balance',
   'capture',
   'history',

@@ -33,9 +33,13 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
 
   // This machine: CRIU, NICs, settings and CPU speed. A head accepts guests only after its owner allows it.
   const migration = services.use(await openMigrationSupport({ ...facts, kind, stateDirectory, clock, log }));
-  const identity = { kind, config, facts, migration } as const;
   const nics = services.use(startNics(kind, { config, clock, log, publish }));
-  const settings = new SettingsFile(path.join(stateDirectory, 'settings.json'), isHead ? { block: true } : {});
+  const settings = new SettingsFile(
+    path.join(stateDirectory, 'settings.json'),
+    isHead ? { block: true } : {},
+    config.role,
+  );
+  const identity = { kind, config, facts, migration, role: () => settings.get().role } as const;
   const speed = services.use(machineSpeed(stateDirectory, settings, clock, publish));
   void speed.begin();
 
@@ -48,6 +52,7 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const cluster = services.use(
     await Cluster.start({ identity, nics, clock, log, events, onChange, stateDirectory, startJobs }, stop),
   );
+  services.use(settings.onChange(() => cluster.session?.factsChanged()));
   const firewall = new OwnFirewall(clock, () => lanPorts(cluster.session?.overlay.self.port));
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));
   const history = isHead ? services.use(startHistory(stateDirectory, cluster, events, clock)) : undefined;

@@ -231,7 +231,7 @@ export class ClusterSession implements AsyncDisposable {
   }
 
   /**
-   * Advertises this member's current NICs, number and migration support.
+   * Advertises this member's current NICs, number, role and migration support.
    * @param keepNumber false if the map has changed, so that the number must be derived again
    */
   factsChanged(keepNumber = true): void {

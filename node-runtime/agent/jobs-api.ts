@@ -182,8 +182,9 @@ export class JobsApi {
     return await bringHome(home);
   }
 
+  /** Returns the settings, and as `closed` why this member takes no guests now, apart from `block`. */
   settings() {
-    return this.#deps.settings.get();
+    return { ...this.#deps.settings.get(), closed: this.#deps.jobs()?.unfit() };
   }
 
   /** Changes the settings. @throws PlumpError PLUMP_USAGE if a value is invalid */

@@ -48,6 +48,7 @@ import { lanPaths } from './lan-paths.ts';
 import type { Processes } from '../capture/processes.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { makeHome, memberFileOf } from './make-home.ts';
+import { guestCpuPercent, loadRefusal, recallOnRoleChange, startPool } from './start-pool.ts';
 import { bringHome, expelGuests } from './sweep.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
 
@@ -64,6 +65,8 @@ export interface Jobs extends AsyncDisposable {
   timeAt(member: string): Promise<number>;
   /** Asks the homes of other members' guests to move them away. */
   expel(): Promise<SweepReport>;
+  /** Returns why this member takes no guests now, apart from `block`. */
+  unfit(): string | undefined;
   /** Returns the operations on the settings of the member with this overlay address. */
   readonly controlAt: (member: string) => ControlOps;
 }
@@ -83,7 +86,8 @@ export function jobStarter(deps: Omit<JobsDeps, 'overlay' | 'members'>) {
 }
 
 /** Recovers the jobs and guests of the previous agent, and then serves run.sock and the API between members. */
-async function startJobs(deps: JobsDeps): Promise<Jobs> {
+async function startJobs(given: JobsDeps): Promise<Jobs> {
+  const deps: JobsDeps = { ...given, unfit: () => pool.refusal ?? given.unfit() };
   const { overlay, clock, log, stateDirectory } = deps;
   const self = overlay.self.overlay;
   await using services = new AsyncDisposableStack();
@@ -100,6 +104,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const ended = (ref: GuestRef) => balance.ended(ref);
   const hosting = { ...hostingOf(deps), homeOf, ended, moved: guestMoves(deps.events, self, nameOf) };
   const guests = services.use(startGuests({ ...common, ...hosting, send: images.send }));
+  const pool = services.use(startPool(deps, guests, homeOf));
   let leaving = false;
   const host = withReservations(withFaults('guests', guests), () => balance);
   const guard = new HostRequestGuard(host, (home) => {
@@ -109,7 +114,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
   const balance: MemberBalance = services.use(
     startBalance({ ...deps, guests: () => guests.all(), hosts: () => hostsOf(home), homeOf }),
   );
-  const unfit = () => (leaving ? LEAVING_REASON : deps.unfit());
+  const unfit = () => (leaving ? LEAVING_REASON : (deps.unfit() ?? loadRefusal(deps, balance)));
   const loadAt = async (member: string) =>
     member === self ? ownLoad({ ...deps, unfit }, balance, self) : await client.load(member);
   const { home, processes } = makeHome(deps, { client, guard, guests, kernel, balance, loadAt });
@@ -132,6 +137,7 @@ async function startJobs(deps: JobsDeps): Promise<Jobs> {
     loads: loadsOf(balance, loadAt, clock),
     timeAt: (member) => client.time(member),
     expel,
+    unfit,
     controlAt: (member) => (member === self ? control(self) : client.control(member)),
     async [Symbol.asyncDispose]() {
       leaving = true;
@@ -154,6 +160,7 @@ function startUpkeep(
   const others = () => partnersOf(home, guests).filter((member) => member !== self);
   services.use(listenForRelay(self));
   services.use(watchDisks(deps, home));
+  services.use(recallOnRoleChange(deps, home));
   services.use(sweepTunnels(deps, links, () => [...deps.members().map((view) => view.overlay), ...others()]));
   services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock: deps.clock }));
 }
@@ -169,12 +176,13 @@ function partnersOf(home: Home, guests: Pick<Guests, 'all'>): string[] {
 }
 
 /** Selects the agent's settings for the host service. */
-function hostingOf(deps: JobsDeps): Pick<GuestsOptions, 'cgroups' | 'silentMs' | 'cpuFlags' | 'criu' | 'log'> {
+function hostingOf(deps: JobsDeps): Omit<GuestsOptions, 'network' | 'run' | 'clock' | 'send' | 'homeOf'> {
   return {
     cgroups: PATHS.jobCgroups,
     silentMs: silenceOf(deps),
     cpuFlags: deps.members().find((member) => member.self)?.cpuFlags ?? [],
     criu: () => deps.migration.program,
+    guestCpuPercent: () => guestCpuPercent(deps),
     log: deps.log.child({ service: 'guests' }),
   };
 }

@@ -2,7 +2,8 @@
 import os from 'node:os';
 import { isLiving } from '../model/member.ts';
 import type { Clock } from '../base/clock.ts';
-import { type NodeConfig, ROLES } from '../model/node-config.ts';
+import type { NodeConfig } from '../model/node-config.ts';
+import { ROLES } from '../model/roles.ts';
 import { nicStateText } from '../model/nic-text.ts';
 import type { Check, NicStatus, Phase, Status } from '../model/status.ts';
 import type { Cluster } from './cluster.ts';
@@ -64,7 +65,7 @@ export function statusOf(deps: StatusDeps): Status {
     id: cluster.session?.id ?? '',
     name: ownName(config),
     number: self?.number ?? 0,
-    role: config.role,
+    role: identity.role(),
     kind,
     image: config.image,
     version: config.version,

@@ -21,15 +21,16 @@ export function localJob(reading: GuestReading, weight: number, cooldown: Cooldo
   const { ref, traits, memoryMB, maxMB, sinceMs, moved } = reading;
   const hostFlags = reading.cpuBaseline ? [] : (book.viewOf(book.self)?.cpuFlags ?? []);
   const flags = [...hostFlags, ...reading.cpuFlags];
+  const home = book.at(ref.home) ?? UNKNOWN_HOME;
   const mayBeOn = (member: Handle) => {
     const view = book.viewOf(member);
     const named = traits.only === undefined || (view !== undefined && traits.only.includes(view.overlay));
-    return named && maskAllows(traits.mask, view?.number) && book.takes(member, flags);
+    return named && maskAllows(traits.mask, view?.number) && book.serves(member, home) && book.takes(member, flags);
   };
   return {
     reading,
     id: Number.parseInt(ref.id, 16),
-    home: book.at(ref.home) ?? UNKNOWN_HOME,
+    home,
     program: reading.program,
     weight,
     memoryMB,

@@ -139,6 +139,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const isAllowed = (member: Handle) =>
       (typeof where !== 'object' || where.includes(this.#overlayOf(member) ?? '')) &&
       this.#book.runs(member, job.wish) &&
+      this.#book.serves(member, this.#book.self) &&
       maskAllows(mask, this.#book.viewOf(member)?.number);
     return new Promise((resolve) =>
       this.#balancer.place(

@@ -4,6 +4,7 @@ import { criuTrouble } from '../model/criu-trouble.ts';
 import { isSameLayout, missingFeatures, registerTrouble, UNKNOWN_LAYOUT } from '../model/cpu-compatibility.ts';
 import type { Handle } from '../model/load-message.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
+import { homeRoleBlocker } from '../model/roles.ts';
 import { overlayBits } from '../model/overlay-address.ts';
 import type { HandleBook } from './wire/datagram.ts';
 
@@ -88,6 +89,11 @@ export class MemberBook implements HandleBook {
   runs(member: Handle, program: ProgramNeeds): boolean {
     const view = this.viewOf(member);
     return view === undefined || architectureBlocker(program, view) === undefined;
+  }
+
+  /** Whether the role of a job's home lets the job run on the member. */
+  serves(member: Handle, home: Handle): boolean {
+    return member === home || homeRoleBlocker(this.viewOf(home)?.role, this.viewOf(member)?.role) === undefined;
   }
 
   /** Whether a job that runs here, and may be using these CPU features, can migrate to the member. */

@@ -51,7 +51,8 @@ export function startBalance(deps: StartBalanceDeps): MemberBalance {
       return { cpu, memory: memoryState(), guests: readGuests(guests(), clock, cpu.waits) };
     },
     cpus: () => cpus,
-    speed: () => deps.speed.known() ?? STANDARD_SPEED,
+    // Under a CPU limit, guests run as they would on a slower machine.
+    speed: () => Math.ceil(((deps.speed.known() ?? STANDARD_SPEED) * settings.get().cpuLimit) / 100),
     knobs: () => (deps.speed.known() === undefined ? CLOSED_KNOBS : knobsOf(settings, deps.unfit())),
     decay: () => settings.decay(),
     moves: () => settings.get().moves,
@@ -69,11 +70,12 @@ export function startBalance(deps: StartBalanceDeps): MemberBalance {
 }
 
 function knobsOf(settings: SettingsFile, unfit: string | undefined): Knobs {
-  const { stay, lstay, brought, block, quiet } = settings.get();
+  const { stay, lstay, brought, block, quiet, loadLimit } = settings.get();
   return {
     stay: stay === true,
     lstay: lstay === true || brought === true,
     block: block === true || unfit !== undefined,
     quiet: quiet === true,
+    loadLimit,
   };
 }

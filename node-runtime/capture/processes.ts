@@ -13,6 +13,7 @@ import { is32Bit } from '../model/architecture.ts';
 import type { MoveReport, WhyView } from '../model/job.ts';
 import { PATHS } from '../model/paths.ts';
 import type { AutoView, ProcessView } from '../model/process.ts';
+import { homeRoleBlocker } from '../model/roles.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import { AutoCapture, type AutoCaptureDeps, type AutoOutcome } from './auto-capture.ts';
 import { AutoUsers } from './auto-users.ts';
@@ -195,8 +196,11 @@ export class Processes implements Disposable {
   #loads(): ReturnType<AutoCaptureDeps['loads']> {
     const { balance, run } = this.#deps;
     if (this.#users.isEmpty || this.#isHeldHere()) return undefined;
-    const known = run().members.flatMap(({ overlay, self, state, abi }) => {
-      const figures = state === 'alive' && !is32Bit({ abi }) ? balance.loadOf(overlay)?.figures : undefined;
+    const ownRole = this.#deps.settings.get().role;
+    const known = run().members.flatMap(({ overlay, self, state, abi, role }) => {
+      const isAllowed = self || homeRoleBlocker(ownRole, role) === undefined;
+      const figures =
+        isAllowed && state === 'alive' && !is32Bit({ abi }) ? balance.loadOf(overlay)?.figures : undefined;
       return figures === undefined ? [] : { ...figures, overlay, self };
     });
     const here = known.find(({ self }) => self);

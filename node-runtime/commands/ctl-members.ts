@@ -3,10 +3,12 @@ import { textOf } from '../base/byte-text.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import type { Io } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
+import { localZone } from '../model/hours.ts';
 import type { ControlRequest, ControlResult } from '../model/member-control.ts';
 import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
 import { rejectExtraArgs } from './ctl-knobs.ts';
+import { noEffectNote, poolChangeOf } from './ctl-roles.ts';
 import { speedOf } from './ctl-speed.ts';
 import { commandText } from './ps.ts';
 
@@ -24,6 +26,10 @@ export async function ctlMembers({ on, all, json }: MemberOptions, args: readonl
   if (json) io.out(`${JSON.stringify(results)}\n`);
   else if (args.length === 0) io.out(settingsTable(results));
   else for (const line of results.flatMap(sweepLines)) io.out(`${withoutControls(line)}\n`);
+  for (const { name, settings } of results) {
+    const note = request.set && settings && noEffectNote(request.set, settings);
+    if (note !== undefined) io.err(withoutControls(`${name}: ${note}`));
+  }
   const failed = results.filter(({ error }) => error !== undefined);
   for (const { name, error } of failed) io.err(withoutControls(`plumpos: ${name}: ${error}`));
   if (failed.length === results.length) return EXIT.failed;
@@ -33,10 +39,15 @@ export async function ctlMembers({ on, all, json }: MemberOptions, args: readonl
 /** Translates a subcommand into a request. @throws PlumpError PLUMP_USAGE if it works only on this member */
 export function changeOf([subcommand, ...args]: readonly string[]): Omit<ControlRequest, 'on'> {
   if (subcommand === undefined) return {};
+  const pool = poolChangeOf([subcommand, ...args]);
+  // Nodes run on UTC, so the hours are those of the caller's time zone.
+  if (pool !== undefined) return { set: pool.hours === undefined ? pool : { ...pool, zone: localZone(Date.now()) } };
   const [, no, name] = /^(no)?(block|stay|lstay|quiet)$/.exec(subcommand) ?? [];
   if (name === undefined && !['setspeed', 'expel', 'bring'].includes(subcommand))
     throw new PlumpError('PLUMP_USAGE', `plumpos ctl: '${subcommand}' does not work with --on or --all`, {
-      hint: 'other members accept [no]block, [no]stay, [no]lstay, [no]quiet, expel, bring and setspeed',
+      hint:
+        'other members accept [no]block, [no]stay, [no]lstay, [no]quiet, expel, bring, setspeed, role, hours, ' +
+        'and set idle, load-limit and cpu-limit',
     });
   rejectExtraArgs(subcommand, args, subcommand === 'setspeed' ? 1 : 0);
   if (name !== undefined) return { set: { [name]: no === undefined } };
@@ -47,11 +58,14 @@ export function changeOf([subcommand, ...args]: readonly string[]): Omit<Control
 function settingsTable(results: readonly ControlResult[]): string {
   const rows = results.flatMap(({ name, settings }) => {
     if (settings === undefined) return [];
-    const { block, stay, lstay, quiet, remote, speed } = settings;
+    const { block, stay, lstay, quiet, remote, speed, role, hours, idleSeconds, loadLimit, cpuLimit } = settings;
     const switches = [block, stay, lstay, quiet, remote].map((isOn) => (isOn ? 'yes' : 'no'));
-    return [[withoutControls(name), ...switches, String(speed ?? 'measured')]];
+    const limits = [String(loadLimit || '-'), cpuLimit < 100 ? `${cpuLimit}%` : '-'];
+    const adaptive = role === 'adaptive' ? [String(idleSeconds), withoutControls(hours)] : ['-', '-'];
+    return [[withoutControls(name), ...switches, String(speed ?? 'measured'), role, ...limits, ...adaptive]];
   });
-  return tableText([['NAME', 'BLOCK', 'STAY', 'LSTAY', 'QUIET', 'REMOTE', 'SPEED'], ...rows]);
+  const titles = 'NAME BLOCK STAY LSTAY QUIET REMOTE SPEED ROLE LOAD-LIMIT CPU-LIMIT IDLE HOURS'.split(' ');
+  return tableText([titles, ...rows]);
 }
 
 function sweepLines({ name, report }: ControlResult): string[] {

@@ -78,7 +78,11 @@ export function nodeAnswer(
     const { blocked, pressed } = node;
     const knobs = Object.keys(KNOBS).filter((knob) => settings[knob] === true);
     const text = [statusText(node), ...knobs.map((knob) => KNOBS[knob])].join(', ');
-    return { json: { name, state, blocked, pressed, knobs }, text: `${name}: ${text}\n`, exit: EXIT.done };
+    return {
+      json: { name, state, blocked, pressed, knobs, role: node.role },
+      text: `${name}: ${text}\n`,
+      exit: EXIT.done,
+    };
   }
   const figure = FIGURES[query];
   const known = node[figure];
@@ -88,10 +92,11 @@ export function nodeAnswer(
 }
 
 function statusText(node: NodeView): string {
-  const { state, silentMs, blocked, pressed } = node;
+  const { state, silentMs, blocked, pressed, role } = node;
   if (!isLiving(node)) return state === 'incompatible' ? state : `${state}, silent ${durationText(silentMs / 1000)}`;
   return [
     state === 'suspect' ? 'up, but does not answer now' : 'up',
+    ...(role === 'single' ? [] : [`role ${role}`]),
     ...(blocked === undefined ? [] : [blocked ? 'takes no guests' : 'takes guests']),
     ...(pressed === true ? ['short of memory'] : []),
   ].join(', ');

@@ -6,6 +6,7 @@ import type { SweepReport } from '../model/job.ts';
 import { withoutControls } from '../terminal/controls.ts';
 import { rejectExtraArgs, CTL_KNOBS } from './ctl-knobs.ts';
 import { ctlMembers } from './ctl-members.ts';
+import { GUEST_NUMBERS, noEffectNote, poolChangeOf, roleLines } from './ctl-roles.ts';
 import { commandText } from './ps.ts';
 import { ctlNode, isNodeQuery, NODE_QUERIES } from './ctl-node.ts';
 
@@ -31,6 +32,7 @@ const NUMBERS: Readonly<Record<string, string>> = {
   queue: 'queue',
   moves: 'moves',
   linger: 'lingerSeconds',
+  ...GUEST_NUMBERS,
 };
 
 export const ctlVerb = defineVerb({
@@ -38,7 +40,7 @@ export const ctlVerb = defineVerb({
   aliases: ['mosctl'],
   group: 'Jobs',
   summary: "show or change a member's settings for guests and its own jobs",
-  words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|remote|noremote|expel|bring | ${NODE_QUERIES.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
+  words: `[block|noblock|stay|nostay|lstay|nolstay|quiet|noquiet|remote|noremote|expel|bring | role [ROLE] | hours [HOURS] | ${NODE_QUERIES.join('|')} [NODE] | setspeed N | getyard | setyard NODE | getdecay | setdecay INTERVAL [SLOW FAST] | set NAME VALUE]`,
   maxWords: 4,
   details: `block, noblock      refuse or accept guests (a head refuses them until noblock)
 stay, nostay        disable or enable automatic migration
@@ -47,6 +49,9 @@ quiet, noquiet      stop or resume exchanging load; no job arrives or leaves bec
 remote, noremote    let other members change this head's settings with --on or --all, or refuse that (the default)
 expel               send all guests away now, and accept none automatically for a minute
 bring               bring this member's own jobs home now; they stay until nolstay
+role [ROLE]         show or set the role: single (gives and takes jobs), server (its jobs run only on servers),
+                    half-duplex (takes no guests), adaptive (takes guests while its owner is away) or off (neither)
+hours [HOURS]       show or set when an adaptive member takes guests: 18:00-08:00, 'mon-fri 18-8, sat-sun' or any
 status [NODE]       whether this member or NODE is up, and whether it takes guests
 isup [NODE]         yes (exit status 0) or no (1)
 whois [NODE]        number, name and addresses
@@ -61,13 +66,17 @@ setyard NODE        scale the loads in getload and /run/hpc to the CPU speed of 
 setdecay INTERVAL [SLOW FAST]
                     every INTERVAL seconds, multiply the recorded CPU use of slowdecay and fastdecay jobs by
                     SLOW/1000 and FAST/1000; getdecay prints the three values
-set NAME VALUE      set lost-ttl, orphan-ttl or linger (seconds), jobs, queue or moves
+set NAME VALUE      set lost-ttl, orphan-ttl or linger (seconds), jobs, queue or moves; or for guests:
+                    idle (seconds without keyboard and mouse before an adaptive member takes any; 0 ignores them),
+                    load-limit (the load at which no more arrive; 0 is none), cpu-limit (percent of all CPUs)
 Without arguments, ctl prints the current settings. --on and --all work with no arguments, the first four
-pairs, expel, bring and setspeed; the exit status is 3 if only some members succeeded.`,
+pairs, expel, bring, role, hours, setspeed and the values for guests; the exit status is 3 if only some members
+succeeded.`,
   examples: [
     'sudo plumpos ctl noblock',
     'sudo plumpos ctl expel',
     'sudo plumpos ctl --on n1,n2 block',
+    'sudo plumpos ctl role adaptive',
     'plumpos ctl getload 0x0210',
     'sudo plumpos ctl set lost-ttl 600',
   ],
@@ -84,6 +93,17 @@ pairs, expel, bring and setspeed; the exit status is 3 if only some members succ
     if (subcommand === undefined) {
       const settings = await jobs.settings();
       show(settings, settingsText(settings));
+      return EXIT.done;
+    }
+    if ((subcommand === 'role' || subcommand === 'hours') && name === undefined) {
+      const setting = (await jobs.settings())[subcommand];
+      show({ [subcommand]: setting }, `${String(setting)}\n`);
+      return EXIT.done;
+    }
+    const poolChange = poolChangeOf(positionals);
+    if (poolChange !== undefined) {
+      const note = noEffectNote(poolChange, await jobs.change(poolChange));
+      if (note !== undefined) io.err(note);
       return EXIT.done;
     }
     if (isNodeQuery(subcommand)) {
@@ -139,12 +159,14 @@ function settingsText(settings: Readonly<Record<string, unknown>>): string {
   const on = (key: string) => settings[key] === true;
   const lines = [
     on('block') ? 'block: takes no guests' : 'noblock: takes guests',
+    ...roleLines(settings),
     on('stay') ? 'stay: no automatic moves' : 'nostay: automatic moves',
     on('lstay') ? 'lstay: own jobs stay at home' : 'nolstay: own jobs may leave',
     on('quiet') ? 'quiet: load is neither told nor heard' : 'noquiet: load is told and heard',
     ...(on('remote') ? ['remote: other members may change these settings'] : []),
     ...(on('brought') ? ['brought home: own jobs stay until nolstay'] : []),
     ...(settings['speed'] === undefined ? [] : [`speed ${settings['speed']}, set by hand`]),
+    ...(settings['role'] === 'adaptive' ? [`hours ${settings['hours']}`] : []),
     `yard ${settings['yard']}`,
     `decay ${settings['decaySeconds']} s: ${settings['slowDecay']} slow, ${settings['fastDecay']} fast, of 1000`,
     ...Object.entries(NUMBERS).flatMap(([name, key]) =>

@@ -18,7 +18,8 @@ export const nodesVerb = defineVerb({
 LOAD: 100 is one CPU-bound process per CPU of standard speed. SPEED: of one CPU, 10000 is the reference.
 CPU: members of one type can exchange running jobs. MOVES-TO: the types to which a job that started there can move.
 A job that was started with --cpu-baseline can move between all types with the same letter (the same XSAVE layout).
-For a 32-bit member, CPU is the newest level of 'plumpos run --needs' that it has. Its jobs do not migrate.`,
+For a 32-bit member, CPU is the newest level of 'plumpos run --needs' that it has. Its jobs do not migrate.
+ROLE: whether the member takes guests, and where its own jobs may run (plumpos ctl role).`,
   examples: ['plumpos nodes', 'plumpos nodes --json'],
   options: { json: { type: 'flag', help: 'print all fields as one JSON array' } },
   run: async ({ values, positionals, io }) => {
@@ -46,9 +47,10 @@ function nodesText(nodes: readonly TypedNode[]): string {
       node.criu === '' ? '-' : node.criu,
       is32Bit(node) ? cpuLevelOf(node) : node.cpuType || '-',
       node.migratesTo.join(',') || '-',
+      node.role || '-',
     ]);
   return tableText([
-    ['NUMBER', 'NAME', 'STATE', 'LOAD', 'SPEED', 'ADDRESSES', 'KERNEL', 'CRIU', 'CPU', 'MOVES-TO'],
+    ['NUMBER', 'NAME', 'STATE', 'LOAD', 'SPEED', 'ADDRESSES', 'KERNEL', 'CRIU', 'CPU', 'MOVES-TO', 'ROLE'],
     ...rows,
   ]);
 }

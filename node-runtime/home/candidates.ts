@@ -6,6 +6,7 @@ import type { Job } from '../job/core/job.ts';
 import { registerTrouble } from '../model/cpu-compatibility.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import type { NodeView } from '../model/member.ts';
+import { homeRoleBlocker } from '../model/roles.ts';
 
 export interface CandidatesDeps {
   members(): readonly NodeView[];
@@ -31,8 +32,14 @@ export class Candidates {
   async get(among: (member: NodeView) => boolean = () => true): Promise<readonly Candidate[]> {
     const now = this.#deps.now();
     for (const [member, { atMs }] of this.#polls) if (now - atMs > CACHE_MS) this.#polls.delete(member);
-    const asked = this.#deps.members().filter((member) => member.state === 'alive' && among(member));
-    const answers = await Promise.all(asked.map((member) => this.#cached(member, now)));
+    const members = this.#deps.members();
+    const ownRole = members.find(({ self }) => self)?.role;
+    const ask = async (member: NodeView) => {
+      const candidate = await this.#cached(member, now);
+      const closed = member.self ? undefined : homeRoleBlocker(ownRole, member.role);
+      return candidate === undefined || closed === undefined ? candidate : { ...candidate, closed };
+    };
+    const answers = await Promise.all(members.filter((member) => member.state === 'alive' && among(member)).map(ask));
     const places = answers.filter((candidate) => candidate !== undefined);
     // The cached loads do not include jobs that are still starting on a member or migrating to it.
     const targets = this.#deps

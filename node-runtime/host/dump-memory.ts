@@ -35,6 +35,9 @@ export async function runDump(guest: Guest, run: DumpRun): Promise<{ bytes: numb
     atHome: spec.nfs === undefined,
   });
   const groups = spec.user.groups.map((group) => ['group', String(group)] as const);
+  // A pre-dump releases the tasks before it sends their first page.
+  const { sentBytes } = run.progress;
+  using _thawed = guest.restraint.thawedFor(() => run.kind === 'dump' || run.progress.sentBytes === sentBytes);
   const memory = new PageSender(run);
   const end = await runShim({
     args: ['criu', '--', guest.context.criu(), ...args],

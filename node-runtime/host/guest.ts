@@ -20,6 +20,7 @@ import { saveState } from '../linux/state-file.ts';
 import { Departure } from './departure.ts';
 import type { GuestRecord } from './guest-record.ts';
 import type { NfsSessions } from './nfs-sessions.ts';
+import { Restraint } from './restraint.ts';
 
 /** What all guests of a host share. */
 export interface HostContext {
@@ -35,6 +36,8 @@ export interface HostContext {
   readonly log: Log;
   /** Called when a guest has migrated to or from this member. */
   moved?(move: GuestMove): void;
+  /** Returns the CPU limit of all guests of other homes together, where 100 is one CPU, if there is one. */
+  guestCpuPercent?(): number | undefined;
 }
 
 /** A migration as a host sees it. Members are given by their overlay addresses. */
@@ -58,6 +61,7 @@ export class Guest {
   readonly paths: GuestPaths;
   readonly names: JobLinkNames;
   readonly cgroup: GuestCgroup;
+  readonly restraint: Restraint;
   /** Serialises the operations on this guest. */
   readonly queue = new SerialQueue();
   /** The restore, once it has begun. */
@@ -84,6 +88,7 @@ export class Guest {
     this.paths = guestPaths(record.ref);
     this.names = jobLinkNames(id, generation);
     this.cgroup = new GuestCgroup(context.cgroups, `${id}-${generation}`);
+    this.restraint = new Restraint(this, this.atHome ? undefined : context.guestCpuPercent?.());
     this.#record = record;
     this.since = context.clock.now();
   }
@@ -122,13 +127,14 @@ export class Guest {
 
   /** Away from home the nice value is at least 0, so that a guest never takes priority over its host's programs. */
   niceHere(nice: number): number {
-    return this.atHome ? nice : Math.max(0, nice);
+    return this.atHome ? nice : Math.max(this.restraint.minNice, nice);
   }
 
   /** The limits that home has set, tightened by this host's own. */
   get limits(): CgroupLimits {
     const { limits, nice } = this.spec;
-    return { ...limits, tasks: Math.min(limits.tasks ?? MAX_TASKS, MAX_TASKS), nice: this.niceHere(nice) };
+    const tasks = Math.min(limits.tasks ?? MAX_TASKS, MAX_TASKS);
+    return { ...limits, ...this.restraint.cpuLimit(limits.cpuPercent), tasks, nice: this.niceHere(nice) };
   }
 
   /** The job's IP address, or undefined if it uses its home's network. */

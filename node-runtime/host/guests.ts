@@ -223,6 +223,7 @@ export class Guests implements HostOps, ImageReceiver {
         imageBytes: imageBytes(pids),
         cpuMs,
         waitedMs: Math.round(waitedMs),
+        ...(guest.restraint.cpuPercent && { cpuShare: guest.restraint.cpuPercent }),
         ...(sharedFiles.length > 0 && { sharedFiles }),
         ...(guest.departure && { transfer: guest.departure.transfer }),
       };

@@ -17,6 +17,8 @@ const STOP_POLL_MS = 10;
 /** The `quiet` step: closes the job's byte stream and disconnects its network. The job keeps running. */
 export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
   if (guest.record.state !== 'running') return { stopped: insideStopped(guest), locks: [] };
+  // A frozen shim would not answer, and CRIU cannot dump a frozen cgroup.
+  guest.restraint.thaw();
   guest.update({ state: 'quiet', stopped: tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : [])) });
   guest.closeRelay();
   await relayClose(guest.ref.id);

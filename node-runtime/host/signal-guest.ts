@@ -19,6 +19,8 @@ const PAUSING: ReadonlySet<number> = new Set([SIGSTOP, SIGCONT]);
 export function signalGuest(guest: Guest, signal: number, token: string): void {
   const { signalled = [] } = guest.record;
   if (signalled.includes(token)) return;
+  // A frozen guest takes the signal now, and is then frozen again.
+  guest.restraint.thaw();
   const tasks = tasksOf(guest);
   const program = tasks.find(({ pid }) => pid === guest.spec.pid);
   const init = tasks.find(({ pid }) => pid === 1);

@@ -33,6 +33,7 @@ export interface GuestsOptions {
   /** Called when a guest has exited on its own. */
   ended?(ref: GuestRef): void;
   readonly moved?: NonNullable<HostContext['moved']>;
+  readonly guestCpuPercent?: NonNullable<HostContext['guestCpuPercent']>;
   /** The CPU features that this member advertises. */
   readonly cpuFlags: readonly string[];
   /** Returns the CRIU binary to run. The default is `criu` in PATH. */
@@ -64,6 +65,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
       criu: options.criu ?? (() => 'criu'),
       clock,
       log,
+      guestCpuPercent: () => options.guestCpuPercent?.(),
       ...(options.moved && { moved: options.moved }),
     },
     options.send,

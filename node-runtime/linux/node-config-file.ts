@@ -1,7 +1,8 @@
 // Reads the agent's config.json, which the boot scripts write on a node and `join` writes on a head.
 import { readFileSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import { type NodeConfig, ROLES } from '../model/node-config.ts';
+import type { NodeConfig } from '../model/node-config.ts';
+import { ROLES } from '../model/roles.ts';
 
 /** @throws PlumpError PLUMP_CONFIG, naming the file and the invalid field */
 export function readNodeConfig(file: string): NodeConfig {

@@ -4,6 +4,7 @@ import type { SelfPatch } from './core/own-entry.ts';
 import type { NumberClaim } from './core/numbers.ts';
 import { type Endpoint, type MemberEntry, PROTOCOL } from '../model/member.ts';
 import type { NodeConfig } from '../model/node-config.ts';
+import type { Role } from '../model/roles.ts';
 import type { MigrationStatus, NicStatus } from '../model/status.ts';
 import { bootTime, type MachineFacts } from '../linux/machine-facts.ts';
 
@@ -12,6 +13,8 @@ export interface AgentIdentity {
   readonly kind: 'node' | 'head';
   readonly config: NodeConfig;
   readonly facts: MachineFacts;
+  /** Returns the current role, which need not be that of `config`. */
+  role(): Role;
   /** Both values change when the member has tested its CRIU. */
   readonly migration: { readonly status: MigrationStatus; readonly usableVersion: string };
 }
@@ -30,7 +33,7 @@ export function ownName(config: NodeConfig): string {
   return config.hostname ?? os.hostname().split('.')[0] ?? 'plumpos';
 }
 
-/** Returns the facts that change with leases, cables and the result of the CRIU test. */
+/** Returns the facts that change with leases, cables, the role and the result of the CRIU test. */
 export function changingFacts(
   identity: AgentIdentity,
   nics: readonly NicStatus[],
@@ -45,6 +48,7 @@ export function changingFacts(
     number,
     mapped: by === 'map',
     criu: identity.migration.usableVersion,
+    role: identity.role(),
   };
 }
 
@@ -60,8 +64,8 @@ export function firstEntry(
 ): MemberEntry {
   const { kind, config } = identity;
   const { kernel, abi, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB } = identity.facts;
-  const nothing = { name: '', criu: '', number: 0, mapped: false, endpoints: [], macs: [] };
+  const nothing = { name: '', criu: '', role: '', number: 0, mapped: false, endpoints: [], macs: [] };
   const version = { incarnation: 1, version: 1, protocol: PROTOCOL };
   const machine = { kernel, abi, cpuFlags, xsave, xsaveDisabled, cpus, memoryMB, booted: bootTime(wallMs) };
-  return { id, overlay, kind, role: config.role, image: config.image, ...version, ...machine, ...nothing, ...facts };
+  return { id, overlay, kind, image: config.image, ...version, ...machine, ...nothing, ...facts };
 }

@@ -129,6 +129,8 @@ export const decodeGuestView = object({
   cpuMs: integer(),
   /** Time that its tasks waited for a CPU on this host; 0 if the kernel does not report it. */
   waitedMs: integer(),
+  /** Its share of the host's CPU limit for guests, where 100 is one CPU. */
+  cpuShare: optional(integer(1)),
   sharedFiles: optional(list(decodeSharedFile, MAX_SHARED_FILES)),
   /** While it migrates away: the memory that was sent, and an estimate of that figure at the end of this round. */
   transfer: optional(object({ sentBytes: integer(), dueBytes: integer() })),

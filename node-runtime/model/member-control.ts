@@ -13,6 +13,7 @@ import {
 } from '../base/decoder.ts';
 import type { SweepReport } from './job.ts';
 import type { MemberCall } from './member-api.ts';
+import { POOL_FIELDS, ROLES } from './roles.ts';
 import { MAX_SPEED, MIN_SPEED } from './speed.ts';
 
 const speed = integer(MIN_SPEED, MAX_SPEED);
@@ -24,6 +25,7 @@ const decodeSettingsChange = object({
   lstay: optional(boolean),
   quiet: optional(boolean),
   speed: optional(either(choice('measured'), speed)),
+  ...POOL_FIELDS,
 });
 export type SettingsChange = Decoded<typeof decodeSettingsChange>;
 
@@ -35,9 +37,14 @@ const decodeMemberSettings = object({
   quiet: boolean,
   /** The speed that was set manually, if any. */
   speed: optional(speed),
+  role: choice(...ROLES),
+  hours: text(),
+  idleSeconds: integer(),
+  loadLimit: integer(),
+  cpuLimit: integer(),
   /** Other members may change these settings. A node always allows that. */
   remote: boolean,
-  /** Why the member takes no guests, whatever its settings are. */
+  /** Why the member takes no guests now, apart from `block`: its role, its load limit or its clock. */
   unfit: optional(text()),
   /** Why no job can migrate to or from it. */
   immobile: optional(text()),

@@ -1,4 +1,5 @@
 // The configuration of an image, and of a node that has booted it.
+import type { Role } from './roles.ts';
 
 /** The contents of `plumpos/config.json` on the boot medium. */
 export interface ImageConfig {
@@ -14,9 +15,6 @@ export interface ImageConfig {
   readonly rootShell?: string;
 }
 
-/** The valid values of `plumpos.role=`. */
-export const ROLES = ['single', 'server', 'half-duplex', 'adaptive', 'off'] as const;
-
 /** The configuration that the boot scripts pass to the agent: that of the image, plus the kernel arguments. */
 export interface NodeConfig extends ImageConfig {
   /** `plumpos.hostname=` */
@@ -25,8 +23,8 @@ export interface NodeConfig extends ImageConfig {
   readonly addresses: readonly string[];
   /** `plumpos.nodhcp` */
   readonly noDhcp: boolean;
-  /** `plumpos.role=`. It is displayed, but has no effect yet. */
-  readonly role: (typeof ROLES)[number];
+  /** `plumpos.role=`. `plumpos ctl role` overrides it. */
+  readonly role: Role;
   /** The value of `plumpos.role=`, if it is not a valid role. */
   readonly unknownRole?: string;
   readonly debug: boolean;

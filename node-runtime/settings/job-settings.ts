@@ -1,9 +1,11 @@
 // The settings that `plumpos ctl` changes, and the file that stores them. See docs/settings.md.
 import { readFileSync } from 'node:fs';
-import { boolean, type Decoded, integer, object, optional } from '../base/decoder.ts';
+import { boolean, choice, type Decoded, integer, object, optional } from '../base/decoder.ts';
 import type { HomeSettings } from '../home/core/home-context.ts';
 import { PlumpError } from '../base/errors.ts';
+import { Listeners } from '../base/listeners.ts';
 import { DECAY, type Decay, MAX_INTERVAL_S } from '../model/decay.ts';
+import { POOL_DEFAULTS, POOL_FIELDS, type Role, ROLES } from '../model/roles.ts';
 import { MIN_SPEED, MAX_SPEED, STANDARD_SPEED } from '../model/speed.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 
@@ -36,6 +38,9 @@ const decodeJobSettings = object({
   decaySeconds: optional(integer(1, MAX_INTERVAL_S)),
   slowDecay: optional(integer(0, 1000)),
   fastDecay: optional(integer(0, 1000)),
+  ...POOL_FIELDS,
+  /** The role of `plumpos.role=` when `role` was set. After a boot with another one, that one applies. */
+  bootRole: optional(choice(...ROLES)),
 });
 export type JobSettings = Decoded<typeof decodeJobSettings>;
 
@@ -50,38 +55,53 @@ const DEFAULTS = {
   decaySeconds: DECAY.intervalS,
   slowDecay: DECAY.slow,
   fastDecay: DECAY.fast,
+  ...POOL_DEFAULTS,
 } as const;
 
-/** The settings with the numeric defaults filled in. */
-type EffectiveSettings = JobSettings & { readonly [K in keyof typeof DEFAULTS]: number };
+/** The settings with the defaults filled in. */
+type EffectiveSettings = JobSettings & Required<Pick<JobSettings, keyof typeof DEFAULTS | 'role'>>;
 
 /** A member's settings. Every change is written to the file before it takes effect. */
 export class SettingsFile {
   readonly #file: string;
+  readonly #bootRole: Role;
+  readonly #listeners = new Listeners();
   #settings: JobSettings;
   /** Called with the names of the settings that {@link set} changed. */
   onSet: ((names: readonly string[]) => void) | undefined;
 
-  /** @param defaults further defaults for this member; for example, a head blocks guests until its owner allows them */
-  constructor(file: string, defaults: JobSettings) {
+  /**
+   * @param defaults further defaults for this member; for example, a head blocks guests until its owner allows them
+   * @param bootRole the role of `plumpos.role=`
+   */
+  constructor(file: string, defaults: JobSettings, bootRole: Role = 'single') {
+    this.#bootRole = bootRole;
     this.#file = file;
     this.#settings = { ...defaults, ...readSettings(file) };
   }
 
   get(): EffectiveSettings {
-    return { ...DEFAULTS, ...this.#settings };
+    const { role = this.#bootRole, bootRole, ...others } = this.#settings;
+    return { ...DEFAULTS, ...others, role: bootRole === this.#bootRole ? role : this.#bootRole };
+  }
+
+  /** Calls `changed` after every change, whether by {@link set} or by {@link restore}. */
+  onChange(changed: () => void): Disposable {
+    return this.#listeners.add(changed);
   }
 
   /** @throws PlumpError PLUMP_PROTOCOL if a value is invalid, PLUMP_USAGE if two values conflict */
   set(patch: unknown): JobSettings {
-    const merged = { ...this.#settings, ...(patch as { speed?: unknown }) };
+    const given = { ...(patch as { speed?: unknown }) };
+    const change = 'role' in given ? { ...given, bootRole: this.#bootRole } : given;
+    const merged = { ...this.#settings, ...change };
     // JSON cannot carry undefined, so null removes a manual speed.
     this.#save({ ...merged, speed: merged.speed ?? undefined });
-    this.onSet?.(Object.keys(patch as object));
+    this.onSet?.(Object.keys(change));
     return this.get();
   }
 
-  /** Returns the stored settings, without the numeric defaults. */
+  /** Returns the stored settings, without the defaults. */
   stored(): JobSettings {
     return this.#settings;
   }
@@ -96,6 +116,7 @@ export class SettingsFile {
     checkDecay({ ...DEFAULTS, ...decoded });
     replaceFile(this.#file, `${JSON.stringify(decoded)}\n`, 0o600);
     this.#settings = decoded;
+    this.#listeners.notify();
   }
 
   decay(): Decay {
@@ -115,11 +136,12 @@ export class SettingsFile {
       movesPerMember: moves,
       stayHome: lstay === true || brought === true,
       stay: stay === true,
+      role: this.get().role,
     };
   }
 }
 
-function checkDecay({ slowDecay, fastDecay }: EffectiveSettings): void {
+function checkDecay({ slowDecay, fastDecay }: Pick<EffectiveSettings, 'slowDecay' | 'fastDecay'>): void {
   if (slowDecay < fastDecay)
     throw new PlumpError(
       'PLUMP_USAGE',

@@ -13,6 +13,7 @@ import type {
   SweepName,
 } from '../model/member-control.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
+import { POOL_DEFAULTS } from '../model/roles.ts';
 import type { MigrationStatus } from '../model/status.ts';
 import type { JobSettings } from './job-settings.ts';
 
@@ -42,15 +43,18 @@ export function controlFor(deps: MemberControlDeps, sender: string): ControlOps 
   };
   const show = (): MemberSettings => {
     const { block = false, stay = false, lstay = false, brought = false, quiet = false, speed } = deps.settings.get();
+    const { role = 'single', hours, idleSeconds, loadLimit, cpuLimit } = { ...POOL_DEFAULTS, ...deps.settings.get() };
+    const pool = { role, hours, idleSeconds, loadLimit, cpuLimit };
     const [unfit, immobile] = [deps.unfit(), deps.migration.status.reason];
     const optional = { ...(speed && { speed }), ...(unfit && { unfit }), ...(immobile && { immobile }) };
-    return { block, stay, lstay: lstay || brought, quiet, remote: isOpen(), ...optional };
+    return { block, stay, lstay: lstay || brought, quiet, ...pool, remote: isOpen(), ...optional };
   };
   return {
     ctlShow: async () => show(),
     async ctlSet(change) {
       admit(
         Object.entries(change)
+          .filter(([name]) => name !== 'zone')
           .map(([name, value]) => `${name}=${value}`)
           .join(' '),
       );

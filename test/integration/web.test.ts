@@ -58,9 +58,12 @@ test.serial('root starts no job from the page, and a user changes no member', as
   t.regex((await (await serve(t, 0)).start('true')).error?.message ?? '', /starts no jobs as root/);
   t.regex(String((await rig.sh('plumpos ctl --all block', { uid: USER })).stderr), /only root may change/);
   t.like(await rig.sh('plumpos ctl --on here setspeed 777', { uid: 0 }), { status: 0 });
-  t.regex(String((await rig.sh('plumpos ctl --all', { uid: USER })).stdout), /^here +no +no +no +no +\w+ +777$/m);
+  t.regex(
+    String((await rig.sh('plumpos ctl --all', { uid: USER })).stdout),
+    /^here +no +no +no +no +\w+ +777 +single /m,
+  );
   t.like(await rig.sh('PLUMPOS_ON=elsewhere plumpos ctl setspeed measured', { uid: 0 }), { status: 0 });
-  t.regex(String((await rig.sh('plumpos ctl --all', { uid: USER })).stdout), / measured$/m);
+  t.regex(String((await rig.sh('plumpos ctl --all', { uid: USER })).stdout), / measured +single /m);
 });
 
 test.serial('mark and history work for a user', async (t) => {

@@ -111,7 +111,9 @@ export class Admission {
       estimate: context.estimate(),
       betterKnown: request.reason === 'load' && !request.offered && knowsBetter(context, own, request.weight),
     };
-    return admissibleJobs(request, there, context.settings);
+    // A request for memory gets here at the load limit only if it rescues a job of this home.
+    const room = Math.max(context.guestRoom(request.weight), request.reason === 'memory' ? 1 : 0);
+    return Math.min(room, admissibleJobs(request, there, context.settings));
   }
 
   /**

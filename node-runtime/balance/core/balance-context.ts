@@ -18,7 +18,7 @@ import { LoadView } from './load-view.ts';
 import { Reservations } from './reservations.ts';
 import { RunTimes } from './run-times.ts';
 import type { BalanceSettings } from './settings.ts';
-import type { CpuDemand } from './slowness.ts';
+import { capacity, type CpuDemand } from './slowness.ts';
 import { PeerBackoff } from './peer-backoff.ts';
 
 /** The maximum average rate at which the version of an entry increases. */
@@ -112,7 +112,16 @@ export class BalanceContext {
   closedTo(from: Handle, reason: AskReason): boolean {
     const { host, knobs, leaving } = this;
     const isRescue = reason === 'memory' && host.hasOwnAt?.(from) === true;
-    return (knobs.block && !isRescue) || knobs.quiet || leaving || host.shortMB() > 0;
+    const isFull = knobs.block || this.guestRoom(100) === 0;
+    return (isFull && !isRescue) || knobs.quiet || leaving || host.shortMB() > 0;
+  }
+
+  /** Returns how many guests of this weight may arrive one after another before the load limit is reached. */
+  guestRoom(weight: number, demand: 'promised' | 'present' = 'promised'): number {
+    const { loadLimit = 0 } = this.knobs;
+    if (loadLimit === 0) return Number.POSITIVE_INFINITY;
+    const own = this[demand]();
+    return Math.max(0, Math.ceil((loadLimit * capacity(own) - own.work) / Math.max(1, weight)));
   }
 
   freeMB(): number {
@@ -138,9 +147,9 @@ export class BalanceContext {
     entry[FIELD.speed] = host.speed();
     entry[FIELD.cpus] = host.cpus();
     entry[FIELD.freeMB] = Math.max(0, Math.floor(this.freeMB()));
+    const isFull = this.knobs.block || this.guestRoom(100, 'present') === 0;
     entry[FIELD.flags] =
-      (this.knobs.block || this.knobs.quiet || this.leaving ? FLAG.blocked : 0) |
-      (host.shortMB() > 0 ? FLAG.pressed : 0);
+      (isFull || this.knobs.quiet || this.leaving ? FLAG.blocked : 0) | (host.shortMB() > 0 ? FLAG.pressed : 0);
     return entry;
   }
 

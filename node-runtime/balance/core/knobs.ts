@@ -10,6 +10,8 @@ export interface Knobs {
   readonly block: boolean;
   /** The member neither sends nor receives load gossip, so no job arrives or leaves for load. */
   readonly quiet: boolean;
+  /** The member takes no guests while its load is at least this. 0 is no limit. */
+  readonly loadLimit?: number;
 }
 
 /** The state of a node after boot. */

@@ -46,7 +46,8 @@ export class Slots {
     const memoryMB = seq - SLOT;
     const own = this.#context.promised();
     const work = own.work - (host.passingWork?.() ?? 0) + (host.blockedWork?.() ?? 0);
-    const free = freeSlotsIn({ cpus: own.cpus, work });
+    const room = home === self ? jobs : this.#context.guestRoom(NEW_JOB_WEIGHT);
+    const free = Math.min(room, freeSlotsIn({ cpus: own.cpus, work }));
     const count = Math.min(jobs, free, Math.floor((this.#context.freeMB() - settings.spareMB) / Math.max(1, memoryMB)));
     if (count <= 0) return 0;
     reservations.hold(home, seq, count, NEW_JOB_WEIGHT, memoryMB, clock.now() + settings.reserveMs);

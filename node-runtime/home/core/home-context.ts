@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { GuestView } from '../../model/guest.ts';
 import type { HomeKernel, HostOps } from '../../model/guest-ops.ts';
 import type { NodeView } from '../../model/member.ts';
+import type { Role } from '../../model/roles.ts';
 import type { Access } from './access.ts';
 import type { CaptureOps } from './capture-ops.ts';
 import type { HostLiveness, MemberMemory } from './host-liveness.ts';
@@ -38,6 +39,8 @@ export interface HomeSettings {
   readonly stayHome: boolean;
   /** This home's jobs are not migrated automatically, wherever they are. Set by stay. */
   readonly stay: boolean;
+  /** The roles server and off restrict where this home's jobs run. */
+  readonly role?: Role;
 }
 
 /** The member that the balancer chose for a new job. `room` is the id of its reservation; home itself needs none. */

@@ -1,6 +1,7 @@
 // Decides whether a new job waits for a free CPU, and which members' CPUs it can use.
 import { architectureBlocker } from '../../model/architecture.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
+import { homeRoleBlocker } from '../../model/roles.ts';
 import { isSentAway } from './constraints.ts';
 import type { HomeContext, SlotWish } from './home-context.ts';
 import { maskAllows } from './job-mask.ts';
@@ -15,8 +16,9 @@ export function slotWishOf(home: HomeContext, request: StartRequest): SlotWish |
   const pinned = pinnedReasons({ user: spec.user, network: hostNetwork ? 'host' : { address: '' } }, wish.nomig, used);
   const sentAway = isSentAway(home, request);
   const mayBeOn = (member: NodeView) => {
-    const staysHome = !sentAway && (pinned.length > 0 || home.settings().stayHome);
-    if (staysHome) return member.self;
+    const { stayHome, role } = home.settings();
+    if (!sentAway && (pinned.length > 0 || stayHome)) return member.self;
+    if (!member.self && homeRoleBlocker(role, member.role) !== undefined) return false;
     return maskAllows(wish.mask, member.number) && architectureBlocker(wish, member) === undefined;
   };
   const couldTake = (member: NodeView) =>

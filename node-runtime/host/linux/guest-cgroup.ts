@@ -43,8 +43,18 @@ export class GuestCgroup {
       this.#limit('memory.swap.max', '0');
     }
     if (tasks !== undefined) this.#limit('pids.max', String(tasks));
-    if (cpuPercent !== undefined) this.#limit('cpu.max', `${cpuPercent * (CPU_PERIOD_US / 100)} ${CPU_PERIOD_US}`);
+    if (cpuPercent !== undefined) this.#limitCpu(cpuPercent);
     if (nice !== undefined) this.renice(nice);
+  }
+
+  /** Changes the CPU limit and the priority of a running guest. Unlike {@link make}, it also lifts a limit. */
+  adjust({ cpuPercent, nice = 0 }: CgroupLimits): void {
+    this.#limitCpu(cpuPercent);
+    this.renice(nice);
+  }
+
+  #limitCpu(percent: number | undefined): void {
+    this.#limit('cpu.max', `${percent === undefined ? 'max' : percent * (CPU_PERIOD_US / 100)} ${CPU_PERIOD_US}`);
   }
 
   /**
@@ -53,7 +63,7 @@ export class GuestCgroup {
    */
   async boosted<T>(limits: CgroupLimits, work: () => Promise<T>): Promise<T> {
     this.#limit('cpu.weight', BOOSTED_WEIGHT);
-    if (limits.cpuPercent !== undefined) this.#limit('cpu.max', 'max');
+    if (limits.cpuPercent !== undefined) this.#limitCpu(undefined);
     try {
       return await work();
     } finally {

@@ -56,8 +56,8 @@ test.serial('nodes shows which members can exchange jobs', async (t) => {
     [[head.cpuType], [head.cpuType, n1.cpuType].toSorted(), [n2.cpuType]],
   );
   const table = await lab.on('head', 'plumpos', 'nodes');
-  t.regex(table, / CPU +MOVES-TO\n/);
-  t.regex(table, new RegExp(` n2 .* ${n2.cpuType} +${n2.cpuType}$`, 'm'));
+  t.regex(table, / CPU +MOVES-TO +ROLE\n/);
+  t.regex(table, new RegExp(` n2 .* ${n2.cpuType} +${n2.cpuType} +single$`, 'm'));
 });
 
 test.serial('a migration to a larger XSAVE area is refused, and the job stays healthy', async (t) => {

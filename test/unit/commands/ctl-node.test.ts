@@ -3,7 +3,8 @@ import { nodeAnswer } from '#runtime/commands/ctl-node.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 
 const base = { id: 'key', name: 'n1', number: 0x20f, addresses: ['10.0.2.15', '10.0.3.15'], silentMs: 0 };
-const node = (more: Partial<NodeView>) => ({ ...base, state: 'alive', self: false, ...more }) as NodeView;
+const node = (more: Partial<NodeView>) =>
+  ({ ...base, state: 'alive', role: 'single', self: false, ...more }) as NodeView;
 const BUSY = node({ load: 205, speed: 5000, freeMB: 300, unusedMB: 12, utilisation: 97, blocked: false });
 
 test('mosctl prints one plain number per line, as openMosix scripts expect', (t) => {
@@ -23,6 +24,7 @@ test('whois names number, name and addresses; isup says yes or no, and so does i
 });
 
 test('status prints the state of a member and whether it takes guests', (t) => {
+  t.is(nodeAnswer('status', node({ role: 'off', blocked: true })).text, 'n1: up, role off, takes no guests\n');
   t.is(nodeAnswer('status', BUSY).text, 'n1: up, takes guests\n');
   t.is(nodeAnswer('status', node({ blocked: true, pressed: true })).text, 'n1: up, takes no guests, short of memory\n');
   t.is(

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
@@ -18,4 +18,17 @@ test('settings survive an agent restart, and an invalid change has no effect', (
     message: /slow decay \(100\) must not be less than the fast decay \(250\)/,
   });
   t.like(new SettingsFile(file, {}).get(), { block: true, quiet: true, yard: 5000, decaySeconds: 2, slowDecay: 938 });
+});
+
+test('the later of plumpos.role= and ctl role applies, and a released settings file opens whole', (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'settings-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'settings.json');
+  writeFileSync(file, '{"block":false,"stay":true,"lostTtlSeconds":600}\n');
+  const settings = new SettingsFile(file, { block: true }, 'adaptive');
+  t.like(settings.get(), { block: false, stay: true, lostTtlSeconds: 600, role: 'adaptive', cpuLimit: 100 });
+  t.throws(() => settings.set({ role: 'off', hours: 'at night' }), { code: 'PLUMP_USAGE' });
+  settings.set({ role: 'server' });
+  t.is(new SettingsFile(file, {}, 'adaptive').get().role, 'server');
+  t.is(new SettingsFile(file, {}, 'off').get().role, 'off');
 });

@@ -72,3 +72,15 @@ test('an unknown name changes nothing, and a dead member does not hold up the ot
   t.like(await ctl('n2,n1', 'setspeed', '5000'), [{ error: 'its state is dead' }, { settings: { speed: 5000 } }]);
   t.is((await ctl('n1', 'setspeed', 'measured'))[0]?.settings?.speed, undefined);
 });
+
+test("a node gets its role and limits from another member, and its hours with the caller's time zone", async (t) => {
+  const { ctl, settings, log } = room();
+  await ctl('n1', 'role', 'adaptive');
+  await ctl('n1', 'hours', 'mon-fri', '18-8,', 'sat-sun');
+  const [n1] = await ctl('n1', 'set', 'cpu-limit', '50');
+  t.like(n1?.settings, { role: 'adaptive', hours: 'mon-fri 18-8, sat-sun', cpuLimit: 50, idleSeconds: 300 });
+  t.is(settings['@n1']?.zone?.[0]?.[1], 0 - new Date().getTimezoneOffset());
+  t.is(log[1], '@n1: here requested hours=mon-fri 18-8, sat-sun');
+  for (const args of [['role'], ['role', 'desk'], ['hours'], ['set', 'cpu-limit', '0'], ['set', 'idle', '5m']])
+    t.throws(() => changeOf(args), { code: 'PLUMP_USAGE' });
+});

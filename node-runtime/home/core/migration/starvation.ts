@@ -40,8 +40,8 @@ export class Starvation {
     // A job with a positive nice value is expected to wait.
     if (balance === undefined || job.host === self || job.spec.nice > 0) return;
     const promised = this.#isMoving(job.host) ? undefined : balance.shareAt(job.host);
-    const cpuLimit = job.spec.limits.cpuPercent;
-    const share = promised === undefined || cpuLimit === undefined ? promised : Math.min(promised, cpuLimit / 100);
+    const cpuLimit = Math.min(job.spec.limits.cpuPercent ?? 100, view.cpuShare ?? 100);
+    const share = promised === undefined ? undefined : Math.min(promised, cpuLimit / 100);
     const copy = `${job.host} ${job.generation}`;
     if (this.#shares.saw(job.id, copy, clock.now(), view, share) && !this.#first.has(job.host))
       void this.#takeBack(job);
