@@ -165,7 +165,7 @@ export default defineConfig({
     restrict('node-runtime/web/*.ts', only('web', ['base', 'model', 'client'])),
     restrict(
       'node-runtime/web/demo/*.ts',
-      only('web', ['base', 'model', 'balance', 'history', 'home', 'events', 'settings']),
+      only('web', ['base', 'model', 'balance', 'history', 'home', 'events', 'settings', 'pools']),
     ),
     restrict('node-runtime/web/page/**', only('web', ['base', 'model'])),
     restrict('node-runtime/base/free-now.ts', only('base', [])),

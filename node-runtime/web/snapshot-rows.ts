@@ -4,6 +4,7 @@ import type { TypedNode } from '../model/cpu-types.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { JobView } from '../model/job.ts';
 import type { MemberSettings } from '../model/member-control.ts';
+import { homeRoleBlocker } from '../model/roles.ts';
 import { demandOf } from './efficiency.ts';
 import type { JobRow, LogEntry, MemberRow } from './wire.ts';
 
@@ -11,7 +12,13 @@ const MAX_COMMAND = 500;
 /** A member is shown as crowded from this demand, in percent of its CPUs. */
 const CROWDED_PERCENT = 140;
 
-export function memberRow(node: TypedNode, settings: MemberSettings | undefined, trend: readonly number[]): MemberRow {
+/** @param homeRole the role of the member whose jobs the page shows */
+export function memberRow(
+  node: TypedNode,
+  settings: MemberSettings | undefined,
+  trend: readonly number[],
+  homeRole: string | undefined,
+): MemberRow {
   const { overlay, name, self, kind, state, cpus, memoryMB, load, utilisation, speed, freeMB } = node;
   return {
     id: overlay,
@@ -31,7 +38,7 @@ export function memberRow(node: TypedNode, settings: MemberSettings | undefined,
     crowded: demandOf(node) >= CROWDED_PERCENT,
     cpuType: node.cpuType,
     migratesTo: node.migratesTo,
-    closed: closedReason(node, settings),
+    closed: closedReason(node, settings) ?? (self ? undefined : homeRoleBlocker(homeRole, node.role)),
     immobile: settings?.immobile,
   };
 }

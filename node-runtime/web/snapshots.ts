@@ -48,9 +48,10 @@ export class Snapshots {
     this.#refreshAll(nodes.length);
     const { name, checks } = this.#status;
     const queued = jobs.filter(({ state }) => state === 'queued');
+    const homeRole = nodes.find(({ self }) => self)?.role;
     const members = withCpuTypes(nodes)
       .toSorted((a, b) => Number(b.self) - Number(a.self) || a.name.localeCompare(b.name, 'en', { numeric: true }))
-      .map((node) => memberRow(node, this.#settings.get(node.overlay), this.#trends.get(node.name) ?? []));
+      .map((node) => memberRow(node, this.#settings.get(node.overlay), this.#trends.get(node.name) ?? [], homeRole));
     return {
       time: cluster.now(),
       home: name,

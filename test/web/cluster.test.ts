@@ -94,6 +94,29 @@ test.serial('the settings change one member or all, and expel and bring move job
   await row('head').getByRole('button', { name: 'lstay', pressed: true }).waitFor();
 });
 
+test.serial('the settings change roles and limits, and the overview gives the role as a reason', async (t) => {
+  const cluster = quietCluster(3);
+  const { page } = await open(t, cluster, { view: 'settings' });
+  const row = page.getByRole('group', { name: 'lab-01' });
+  await row.getByLabel('Role').selectOption('half-duplex');
+  await notice(page, 'Applied role half-duplex on lab-01');
+  await row.getByRole('button', { name: 'Limits', exact: true }).click();
+  await row.getByLabel('Hours').fill('at night');
+  await row.getByRole('button', { name: 'Set limits' }).click();
+  await notice(page, "cannot read the hours 'at night'");
+  await row.getByLabel('Hours').fill('mon-fri 18-8');
+  await row.getByLabel('CPU limit').fill('50');
+  await row.getByRole('button', { name: 'Set limits' }).click();
+  await notice(page, 'Applied the limits on lab-01');
+  const { zone, ...others } = cluster.world.member(1).settings;
+  t.deepEqual(others, { role: 'half-duplex', hours: 'mon-fri 18-8', cpuLimit: 50 });
+  t.truthy(zone?.length);
+  await page.getByRole('group', { name: 'head' }).getByLabel('Role').selectOption('server');
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await card(page, 'lab-01').getByText('Takes no guests (role half-duplex).').waitFor();
+  await card(page, 'lab-02').getByText('Is not a server').waitFor();
+});
+
 /** A job ran on lab-01 for five minutes, then on lab-02 for three, and ended two minutes ago. */
 async function clusterWithPast() {
   const cluster = quietCluster(3, 10 * MINUTE);

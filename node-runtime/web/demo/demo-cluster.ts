@@ -136,7 +136,7 @@ export class DemoCluster implements WebCluster, Disposable {
       settings: { get: () => member.settings, set },
       events: { publish: () => {} },
       members: () => [{ ...member.view(0), self: true }],
-      unfit: () => undefined,
+      unfit: () => member.refusal(),
       migration: { status: {} },
       expel: () => jobs.sweep(({ host }) => host === member.handle, 'best'),
       bring: () => jobs.sweep(() => member === world.home, 'home'),

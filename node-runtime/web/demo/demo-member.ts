@@ -7,6 +7,8 @@ import { VERSION } from '../../base/version.ts';
 import { placementBlockers } from '../../home/core/placement.ts';
 import type { Handle } from '../../model/load-message.ts';
 import { type NodeView, PROTOCOL } from '../../model/member.ts';
+import { POOL_DEFAULTS } from '../../model/roles.ts';
+import { roleRefusal } from '../../pools/core/role-refusal.ts';
 import type { JobSettings } from '../../settings/job-settings.ts';
 
 const OLD_CPU = ['avx', 'sse4_2'];
@@ -55,13 +57,23 @@ export class DemoMember extends SimMember {
 
   configure(patch: JobSettings): void {
     this.settings = { ...this.settings, ...patch };
-    const { block = false, stay = false, lstay = false, brought = false, quiet = false } = this.settings;
-    (this.agent as Balancer | undefined)?.setKnobs({ block, stay, lstay: lstay || brought, quiet });
+    const { stay = false, lstay = false, brought = false, quiet = false, loadLimit = 0 } = this.settings;
+    const block = this.#closed() !== undefined;
+    (this.agent as Balancer | undefined)?.setKnobs({ block, stay, lstay: lstay || brought, quiet, loadLimit });
+  }
+
+  /** Returns why its role allows no guests. The owners of the demo's members are always away. */
+  refusal(): string | undefined {
+    return roleRefusal({ role: 'single', ...POOL_DEFAULTS, ...this.settings }, { isWithinHours: true, isAway: true });
+  }
+
+  #closed(): string | undefined {
+    return this.settings.block === true ? 'takes no guests' : this.refusal();
   }
 
   /** Returns why the member cannot take a job, by the rules of a real home. */
   blockers(memoryMB: number, cpuFlags: readonly string[]): string[] {
-    const closed = this.settings.block === true ? 'takes no guests' : undefined;
+    const closed = this.#closed();
     const candidate = { ...this.view(0), closed, immobile: undefined, runnable: 0, freeBytes: this.freeMB() * 2 ** 20 };
     return placementBlockers(candidate, { ...candidate, memoryBytes: memoryMB * 2 ** 20, cpuFlags, moves: true });
   }
@@ -83,7 +95,7 @@ export class DemoMember extends SimMember {
       version: 1,
       protocol: PROTOCOL,
       booted: 0,
-      role: 'single',
+      role: this.settings.role ?? 'single',
       image: VERSION,
       kernel: '',
       criu: '4.1',
@@ -97,7 +109,7 @@ export class DemoMember extends SimMember {
       self: handle === 0,
       state: this.on ? 'alive' : 'dead',
       silentMs: this.on ? 0 : nowMs - this.offSinceMs,
-      ...(this.on && nodeLoad({ ...figures, blocked: this.settings.block === true, pressed: this.shortMB() > 0 }, 0)),
+      ...(this.on && nodeLoad({ ...figures, blocked: this.#closed() !== undefined, pressed: this.shortMB() > 0 }, 0)),
     };
   }
 }

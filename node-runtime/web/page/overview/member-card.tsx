@@ -18,7 +18,8 @@ interface CardProps {
 
 export const MemberCard = memo(({ member, jobs, scale }: CardProps) => {
   const { name, state, self, kind, closed, immobile, settings } = member;
-  const tags = [self ? 'home' : kind === 'head' ? 'head' : '', ...SWITCHES.filter((key) => settings?.[key])]
+  const role = settings === undefined || settings.role === 'single' ? [] : [settings.role];
+  const tags = [self ? 'home' : kind === 'head' ? 'head' : '', ...role, ...SWITCHES.filter((key) => settings?.[key])]
     .join(' ')
     .trim();
   return (

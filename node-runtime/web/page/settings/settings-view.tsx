@@ -1,11 +1,14 @@
 // The settings of each member, and of all members at once, as `plumpos ctl` changes them.
-import type { ControlRequest, MemberSettings } from '../../../model/member-control.ts';
+import { useState } from 'preact/hooks';
+import type { ControlRequest, MemberSettings, SettingsChange } from '../../../model/member-control.ts';
 import { isLiving } from '../../../model/member.ts';
+import { ROLE_MEANINGS } from '../../../model/roles.ts';
 import { MAX_SPEED, MIN_SPEED } from '../../../model/speed.ts';
 import type { MemberRow } from '../../wire.ts';
 import type { Actions, ViewProps } from '../actions.ts';
 import { sentence } from '../format.ts';
 import { haveSameJson, memo } from '../hooks.ts';
+import { GuestLimits, RoleChoice } from './role-settings.tsx';
 
 const SWITCHES = ['block', 'stay', 'lstay', 'quiet'] as const;
 const MEANINGS = {
@@ -13,6 +16,10 @@ const MEANINGS = {
   stay: 'No job leaves it automatically.',
   lstay: 'Its own jobs stay at home.',
   quiet: 'It exchanges no load with others.',
+  ...Object.fromEntries(Object.entries(ROLE_MEANINGS).map(([role, meaning]) => [role, `It ${meaning}.`])),
+  limits:
+ 'An adaptive member takes guests within its hours (mon-fri 18-8, sat-sun), once keyboard and mouse are idle. ' +
+ 'No guest arrives at the load limit, and all guests share the CPU limit. 0 is off.',
   speed: 'A higher speed attracts more jobs. Empty means measured.',
   expel: 'Sends its guests away now.',
   bring: 'Brings its own jobs home now, and sets lstay.',
@@ -71,20 +78,17 @@ function noteOf({ settings, self }: MemberRow): string | undefined {
 }
 
 const Row = memo(({ name, on, settings, placeholder, note, isDisabled, actions }: RowProps) => {
+  const [showsLimits, setShowsLimits] = useState(false);
+  const apply = (what: string, set: SettingsChange) => actions.control(what, { on, set });
   const toggle = (key: (typeof SWITCHES)[number]) => {
     const count = settings.filter((member) => member[key]).length;
     const state = count === 0 ? false : count === settings.length ? true : 'mixed';
-    const change = () => actions.control(state === true ? `no${key}` : key, { on, set: { [key]: state !== true } });
+    const change = () => apply(state === true ? `no${key}` : key, { [key]: state !== true });
     return (
       <button key={key} type="button" class="switch" aria-pressed={state} onClick={change}>
         {key}
       </button>
     );
-  };
-  const setSpeed = (event: SubmitEvent) => {
-    event.preventDefault();
-    const speed = Number(new FormData(event.target as HTMLFormElement).get('speed')) || 'measured';
-    actions.control(`setspeed ${speed}`, { on, set: { speed } });
   };
   const manual = on === 'all' ? undefined : settings[0]?.speed;
   return (
@@ -99,19 +103,13 @@ const Row = memo(({ name, on, settings, placeholder, note, isDisabled, actions }
       </div>
       <div class="buttons">{SWITCHES.map(toggle)}</div>
       <div class="buttons">
-        <form class="joined" onSubmit={setSpeed}>
-          <input
-            key={manual}
-            name="speed"
-            type="number"
-            aria-label="Speed"
-            min={MIN_SPEED}
-            max={MAX_SPEED}
-            placeholder={placeholder}
-            defaultValue={`${manual ?? ''}`}
-          />
-          <button type="submit">Set speed</button>
-        </form>
+        <RoleChoice settings={settings} apply={apply} />
+        <button type="button" aria-expanded={showsLimits} onClick={() => setShowsLimits(!showsLimits)}>
+          Limits
+        </button>
+      </div>
+      <div class="buttons actions">
+        <SpeedForm manual={manual} placeholder={placeholder} apply={apply} />
         <button type="button" onClick={() => actions.control('expel', { on, sweep: 'expel' })}>
           Expel
         </button>
@@ -119,6 +117,36 @@ const Row = memo(({ name, on, settings, placeholder, note, isDisabled, actions }
           Bring
         </button>
       </div>
+      {showsLimits && <GuestLimits settings={settings} apply={apply} />}
     </fieldset>
   );
 }, haveSameJson);
+
+interface SpeedProps {
+  readonly manual: number | undefined;
+  readonly placeholder: string;
+  apply(what: string, set: SettingsChange): void;
+}
+
+function SpeedForm({ manual, placeholder, apply }: SpeedProps) {
+  const setSpeed = (event: SubmitEvent) => {
+    event.preventDefault();
+    const speed = Number(new FormData(event.target as HTMLFormElement).get('speed')) || 'measured';
+    apply(`setspeed ${speed}`, { speed });
+  };
+  return (
+    <form class="joined" onSubmit={setSpeed}>
+      <input
+        key={manual}
+        name="speed"
+        type="number"
+        aria-label="Speed"
+        min={MIN_SPEED}
+        max={MAX_SPEED}
+        placeholder={placeholder}
+        defaultValue={`${manual ?? ''}`}
+      />
+      <button type="submit">Set speed</button>
+    </form>
+  );
+}
