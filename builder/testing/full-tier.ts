@@ -106,6 +106,13 @@ export const FULL_PARTS: readonly Part[] = [
   part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster', ...JOBS, ...NETWORK, ...I586),
   part('i586-boot', 'boot', 'the 32-bit image with little RAM, ISA cards, USB and pxelinux', ...BUILD, ...I586),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', ...BALANCE),
+  part(
+    'roles',
+    'cluster',
+    "roles, an owner's return, and limits for guests",
+    ...BALANCE,
+    ...runtime('pools/', 'host/'),
+  ),
   part('hpc', 'cluster', 'masks, locks and /run/hpc', ...BALANCE, ...runtime('hpc/')),
   part(
     'web',
