@@ -1,8 +1,8 @@
 // `plumpos inspect`: prints what an image contains, and verifies its checksums.
 import path from 'node:path';
+import { withoutControls } from '#runtime/base/controls.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
-import { withoutControls } from '../formats/printable.ts';
 import { type Inspection, inspectIso } from '../host/inspect-iso.ts';
 
 const ROOT_SHELL = { none: 'none', open: 'open to anyone at the console', password: 'with a password' } as const;
@@ -22,7 +22,7 @@ is no PlumpOS image. The checksums detect damage, not tampering. The cluster key
     const found = await inspectIso(path.resolve(io.cwd, file));
     io.out(values.json ? `${JSON.stringify(found)}\n` : inspectionText(found));
     if (found.damaged.length === 0) return EXIT.done;
-    throw new PlumpError('PLUMP_IMAGE', `${file} is damaged: ${withoutControls(found.damaged.join(', '))}`, {
+    throw new PlumpError('PLUMP_IMAGE', `${file} is damaged: ${withoutControls(found.damaged.join(', '), '?')}`, {
       hint: 'copy or build it again',
     });
   },
@@ -57,7 +57,7 @@ function inspectionText(found: Inspection): string {
   ];
   return rows
     .flatMap(([label, lines]) =>
-      lines.map((line, i) => `${(i === 0 ? label : '').padEnd(12)}${withoutControls(line)}\n`),
+      lines.map((line, i) => `${(i === 0 ? label : '').padEnd(12)}${withoutControls(line, '?')}\n`),
     )
     .join('');
 }

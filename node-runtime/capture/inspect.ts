@@ -1,5 +1,6 @@
 // Inspects an ordinary process and its descendants without touching them.
 import { textOf } from '../base/byte-text.ts';
+import { withoutControls } from '../base/controls.ts';
 import { PlumpError } from '../base/errors.ts';
 import { pinnedReasons } from '../home/core/placement.ts';
 import { touchedMounts } from '../job/core/home-mounts.ts';
@@ -64,9 +65,7 @@ export function stillThere(process: ProcessId): ProcessStat {
 }
 
 function displayable(reason: string): string {
-  return textOf(reason)
-    .replace(/\p{Cc}/gu, '?')
-    .slice(0, MAX_REASON_LENGTH);
+  return withoutControls(textOf(reason), '?').slice(0, MAX_REASON_LENGTH);
 }
 
 function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: number | undefined): string[] {

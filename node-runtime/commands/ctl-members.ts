@@ -1,11 +1,11 @@
 // `plumpos ctl --on NODE` and `--all` show and change the settings of other members.
 import { textOf } from '../base/byte-text.ts';
+import { withoutControls } from '../base/controls.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import type { Io } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { localZone } from '../model/hours.ts';
 import type { ControlRequest, ControlResult } from '../model/member-control.ts';
-import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
 import { rejectExtraArgs } from './ctl-knobs.ts';
 import { noEffectNote, poolChangeOf } from './ctl-roles.ts';

@@ -1,9 +1,9 @@
 // `plumpos ctl`, openMosix's mosctl, shows and changes a member's settings.
+import { withoutControls } from '../base/controls.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { SweepReport } from '../model/job.ts';
-import { withoutControls } from '../terminal/controls.ts';
 import { rejectExtraArgs, CTL_KNOBS } from './ctl-knobs.ts';
 import { ctlMembers } from './ctl-members.ts';
 import { GUEST_NUMBERS, noEffectNote, poolChangeOf, roleLines } from './ctl-roles.ts';

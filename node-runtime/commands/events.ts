@@ -1,9 +1,9 @@
 // `plumpos events` prints this member's event log.
+import { withoutControls } from '../base/controls.ts';
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { ClusterEvent } from '../model/event.ts';
-import { withoutControls } from '../terminal/controls.ts';
 
 export const eventsVerb = defineVerb({
   name: 'events',

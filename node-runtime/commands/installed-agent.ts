@@ -1,6 +1,7 @@
 // Asks a head's installed agent, which may be of another release, whether an upgrade would end any job.
 import { globSync, readFileSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
+import { withoutControls } from '../base/controls.ts';
 import { PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { InstalledAgent } from '../head/head-upgrade.ts';
@@ -83,7 +84,7 @@ function readJournalEntry(file: string): JournalEntry | undefined {
 
 /** Commands come from other users, so their control characters must not reach root's terminal. */
 function shorten(command: string): string {
-  return command.slice(0, MAX_COMMAND_LENGTH).replace(/\p{Cc}/gu, ' ');
+  return withoutControls(command.slice(0, MAX_COMMAND_LENGTH));
 }
 
 function hasCode(error: unknown, code: PlumpError['code']): boolean {

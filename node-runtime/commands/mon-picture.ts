@@ -1,4 +1,5 @@
 // Renders the chart of `plumpos mon` as lines of text.
+import { withoutControls } from '../base/controls.ts';
 import { type BarKind, loadBars, type PictureSize } from '../model/load-bars.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
@@ -83,5 +84,5 @@ function totalsLine(nodes: readonly NodeView[]): string {
 function moveLines(moves: readonly string[], rows: number, freeRows: number): string[] {
   if (moves.length === 0 || rows < ROWS_FOR_MOVES) return [];
   const count = Math.min(MAX_MOVES, Math.max(MIN_MOVES, freeRows - 1));
-  return ['', ...moves.slice(-count)].map((line) => line.replace(/\p{Cc}/gu, ' '));
+  return ['', ...moves.slice(-count)].map((line) => withoutControls(line));
 }

@@ -1,12 +1,12 @@
 // `plumpos ps` lists the caller's jobs or this member's guests.
 import pLimit from 'p-limit';
+import { withoutControls } from '../base/controls.ts';
 import { EXIT, messageOf } from '../base/errors.ts';
 import { defineVerb } from '../base/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { HostedView, JobView, QueueView, WhyView } from '../model/job.ts';
 import type { ProcessView } from '../model/process.ts';
 import { bytesText } from '../terminal/bytes.ts';
-import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
 
 const MAX_CONCURRENT_QUERIES = 16;

@@ -1,6 +1,7 @@
 // Watches for files that are used on several members in ways that NFS cannot support: appends and SQLite's WAL mode.
 import { textOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';
+import { withoutControls } from '../base/controls.ts';
 import { isServed, mountOf } from '../job/core/home-mounts.ts';
 import { isSettled, type Job } from '../job/core/job.ts';
 import type { SharedFile } from '../model/shared-file.ts';
@@ -160,7 +161,5 @@ function cacheOf({ local, host }: Job): string {
 
 /** A path from a host is arbitrary bytes. */
 function shown(path: string): string {
-  return textOf(path)
-    .replace(/\p{Cc}/gu, '?')
-    .slice(0, 200);
+  return withoutControls(textOf(path), '?').slice(0, 200);
 }

@@ -1,4 +1,6 @@
 // Inspects the running tasks of a guest for resources that CRIU cannot dump or restore (`plumpos cantmove`).
+import { textOf } from '../base/byte-text.ts';
+import { withoutControls } from '../base/controls.ts';
 import { type ResourceTraits, reasonsToStay, type TaskTraits } from './core/eligibility.ts';
 import type { JobUser } from '../model/job-spec.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
@@ -38,10 +40,7 @@ export async function cantMove(guest: Guest): Promise<string[]> {
 
 /** Makes a reason safe to display. It may contain file names, which are arbitrary bytes of arbitrary length. */
 function displayable(reason: string): string {
-  return Buffer.from(reason, 'latin1')
-    .toString('utf8')
-    .replace(/\p{Cc}/gu, '?')
-    .slice(0, MAX_LENGTH);
+  return withoutControls(textOf(reason), '?').slice(0, MAX_LENGTH);
 }
 
 /** Lists what CRIU could not dump or restore. The tasks keep running while they are inspected. */

@@ -1,5 +1,6 @@
 // The /run/hpc service: refreshes the openMosix-compatible files and carries out what is written to them.
 import type { Clock } from '../base/clock.ts';
+import { withoutControls } from '../base/controls.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { type HpcFacts, hpcFiles, type HpcRequest, hpcRequest } from './core/hpc-files.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
@@ -129,5 +130,5 @@ export class Hpc implements Disposable {
 
 /** Removes control characters and truncates, because text written by one user appears on the terminals of others. */
 function sanitize(text: string, maxLength: number): string {
-  return text.replace(/\p{Cc}/gu, ' ').slice(0, maxLength);
+  return withoutControls(text).slice(0, maxLength);
 }

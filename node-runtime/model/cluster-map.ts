@@ -1,4 +1,5 @@
 // Reads and writes map files, which assign member numbers to addresses as openMosix did.
+import { withoutControls } from '../base/controls.ts';
 import { PlumpError } from '../base/errors.ts';
 import { isHostAddress } from './ipv4.ts';
 import { type NodeView, isLiving } from './member.ts';
@@ -47,10 +48,7 @@ function parseLine(fields: readonly string[], where: string): LocatedMapLine {
   const first = /^\d{1,5}$/.test(number) ? Number(number) : 0;
   const size = count.toUpperCase() === 'ALIAS' ? 0 : /^\d{1,5}$/.test(count) ? Number(count) : -1;
   if (extra !== undefined || size < 0 || host === '') {
-    const found = fields
-      .join(' ')
-      .replace(/\p{Cc}/gu, '?')
-      .slice(0, 80);
+    const found = withoutControls(fields.join(' '), '?').slice(0, 80);
     throw mapError(`${where}: expected NUMBER ADDRESS COUNT, found '${found}'`);
   }
   const last = first + Math.max(0, size - 1);

@@ -1,4 +1,5 @@
 // Exports a table of the history as CSV or JSON, for `plumpos history` and the web page.
+import { withoutControls } from '../base/controls.ts';
 import { HISTORY_PAGE, type HistoryRecords, type HistoryView, type Period } from './history.ts';
 
 /** The columns of each exported table. */
@@ -62,6 +63,6 @@ export function jsonText(table: ExportTable, rows: readonly ExportRow[]): string
  */
 function csvField(value: string | number): string {
   if (typeof value === 'number') return String(value);
-  const text = value.replace(/\p{Cc}/gu, ' ').replace(/^(?=\s*[=+\-@])/, "'");
+  const text = withoutControls(value).replace(/^(?=\s*[=+\-@])/, "'");
   return /[",;]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

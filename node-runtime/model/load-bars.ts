@@ -1,4 +1,5 @@
 // Draws the bar chart of the members that `mon` and a node's screen show.
+import { withoutControls } from '../base/controls.ts';
 import { durationText } from '../base/duration.ts';
 import { type NodeView, isLiving } from './member.ts';
 
@@ -90,5 +91,5 @@ function statusText(node: NodeView): string {
 }
 
 function labelOf({ name, self }: NodeView): string {
-  return `${name || '?'}${self ? ' *' : ''}`.replace(/\p{Cc}/gu, ' ');
+  return withoutControls(`${name || '?'}${self ? ' *' : ''}`);
 }

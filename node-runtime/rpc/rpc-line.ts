@@ -1,5 +1,6 @@
 // The format of RPC between members. A request is the line `ID NAME ARGUMENTS`, and its response is `ID ok VALUE` or
 // `ID error ERROR`. The last field is JSON, and responses may arrive in any order.
+import { withoutControls } from '../base/controls.ts';
 import { ERROR_CODES, type ErrorCode, messageOf, PlumpError } from '../base/errors.ts';
 
 export const MAX_LINE_BYTES = 16 * 2 ** 20;
@@ -42,7 +43,7 @@ export function encodeRefusal(error: unknown): { readonly code: ErrorCode; reado
 export function decodeRefusal(error: unknown): PlumpError {
   const { code, message } = (error ?? {}) as { code?: unknown; message?: unknown };
   const text = typeof message === 'string' ? message.slice(0, 4096) : 'refused';
-  return new PlumpError(codeOfRefusal(code), text.replace(/\p{Cc}/gu, ' '));
+  return new PlumpError(codeOfRefusal(code), withoutControls(text));
 }
 
 function codeOfRefusal(code: unknown): ErrorCode {

@@ -1,6 +1,6 @@
 // Shows the PCs of `plumpos serve`: as a table that is redrawn on a terminal, and otherwise as one line per change.
+import { withoutControls } from '../base/controls.ts';
 import type { Io } from '../base/verb.ts';
-import { withoutControls } from '../terminal/controls.ts';
 import { tableText } from '../terminal/table.ts';
 import type { Pc } from './pc-table.ts';
 
@@ -51,7 +51,7 @@ export function serveDisplay(io: Io, json: boolean, pcs: () => readonly Pc[]): (
       io.out(
         `${[pc.mac, pc.firmware, pc.address, pc.name, state]
           .flatMap((cell) => cell ?? [])
-          .map(withoutControls)
+          .map((line) => withoutControls(line))
           .join('  ')}\n`,
       );
     };

@@ -1,11 +1,12 @@
 // `plumpos package list` and `plumpos package remove`.
 import { statSync } from 'node:fs';
 import path from 'node:path';
+import { withoutControls } from '#runtime/base/controls.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { removeAddons } from '../../addons/install-addon.ts';
 import { type ListedAddon, readListedAddons } from '../../addons/list-file.ts';
-import { printable, withoutControls } from '../../formats/printable.ts';
+import { printable } from '../../formats/printable.ts';
 import { lockList, PACKAGE_OPTIONS } from './common.ts';
 
 export const listVerb = defineVerb({
@@ -69,5 +70,5 @@ function addonText({ name, file, bytes, suite, packages }: ReturnType<typeof des
   const size = bytes === null ? 'the file is missing' : `${(bytes / 1e6).toFixed(1)} MB`;
   const named = packages.filter((pkg) => pkg.named).map((pkg) => `${pkg.name} ${pkg.version}`);
   const origin = suite === null ? '' : `: ${named.join(', ')} from Debian ${suite}`;
-  return `${withoutControls(`${name}  ${file} (${size})${origin}`)}\n`;
+  return `${withoutControls(`${name}  ${file} (${size})${origin}`, '?')}\n`;
 }

@@ -2,6 +2,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { textOf } from '../../base/byte-text.ts';
+import { withoutControls } from '../../base/controls.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { CAPTURE } from '../../linux/native-program.ts';
 import { type Step, step } from '../core/step.ts';
@@ -59,7 +60,7 @@ export class Copier implements AsyncDisposable {
     const [outcome, ...rest] = answer?.split(' ') ?? [];
     if (outcome === 'ok') return rest;
     if (outcome === undefined) throw new PlumpError('PLUMP_SYSTEM', `${CAPTURE} was killed or could not be started`);
-    const what = textOf(this.#sent[Number(rest[0]) - 1] ?? 'a step').replace(/\p{Cc}/gu, '?');
+    const what = withoutControls(textOf(this.#sent[Number(rest[0]) - 1] ?? 'a step'), '?');
     throw new PlumpError('PLUMP_SYSTEM', `${what} failed: ${rest.slice(1).join(' ').replace('system call: ', '')}`);
   }
 }

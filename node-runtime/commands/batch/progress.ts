@@ -1,8 +1,8 @@
 // Counts the finished jobs of a batch, draws its progress bar, and lists its failures.
 import { textOf } from '../../base/byte-text.ts';
+import { withoutControls } from '../../base/controls.ts';
 import { durationText } from '../../base/duration.ts';
 import { EXIT } from '../../base/errors.ts';
-import { withoutControls } from '../../terminal/controls.ts';
 import { hasFailed, type JobExit } from './job-log.ts';
 
 const BAR_WIDTH = 20;

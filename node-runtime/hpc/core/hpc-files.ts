@@ -1,4 +1,5 @@
 // Maps the state of a member to the files in /run/hpc, and writes to those files to requests.
+import { withoutControls } from '../../base/controls.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { adminFiles, type AdminRequest, adminRequest, type HpcSettings } from './admin-files.ts';
 import { filesIn, type HpcFile } from './hpc-file.ts';
@@ -91,7 +92,7 @@ export function hpcRequest(path: string, value: string, { jobs, processes = [], 
 function guestFiles({ pid, home, homeName, homePid, uid, command, memoryBytes, cpuMs }: HpcGuest): HpcFile[] {
   return filesIn(`remote/${pid}`, {
     from: home,
-    identity: `home=${homeName} pid=${homePid} uid=${uid} command=${command.replace(/\p{Cc}/gu, ' ').slice(0, 256)}`,
+    identity: `home=${homeName} pid=${homePid} uid=${uid} command=${withoutControls(command).slice(0, 256)}`,
     statm: Math.round(memoryBytes / PAGE_BYTES),
     stats: Math.round(cpuMs / TICK_MS),
   });

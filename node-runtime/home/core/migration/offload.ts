@@ -1,4 +1,5 @@
 // Handles a balancer's request to migrate one of this home's jobs.
+import { withoutControls } from '../../../base/controls.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { OffloadRequest, OffloadResult } from '../../../model/guest.ts';
 import type { HomeContext } from '../home-context.ts';
@@ -65,5 +66,5 @@ function outcomeOf(error: unknown, begun: boolean): OffloadResult['outcome'] {
 }
 
 function sanitise(text: string): string {
-  return text.replace(/\p{Cc}/gu, ' ').slice(0, 1000);
+  return withoutControls(text).slice(0, 1000);
 }
