@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { open, readFile, rm } from 'node:fs/promises';
 import { systemClock, sleep } from '#runtime/base/clock.ts';
+import { parseProcessStat } from '#runtime/base/process-stat.ts';
 
 const POLL_INTERVAL_MS = 200;
 
@@ -71,11 +72,10 @@ function isAlive(pid: number, started: string | undefined): boolean {
   }
 }
 
-/** Returns field 22 of /proc/PID/stat (proc(5)): the start time of the process in clock ticks since boot. */
+/** Returns the start time of the process in clock ticks since boot. */
 function startTimeOf(pid: number): string | undefined {
   try {
-    const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    return text.slice(text.lastIndexOf(')') + 2).split(' ')[19];
+    return parseProcessStat(readFileSync(`/proc/${pid}/stat`, 'latin1'))?.start;
   } catch {
     return undefined;
   }

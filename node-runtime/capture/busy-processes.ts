@@ -1,9 +1,10 @@
 // Finds the ordinary processes that have been CPU-bound for a while, at almost no cost for the idle ones.
 import { nextBackoffMs } from '../base/backoff.ts';
+import type { ProcessStat } from '../base/process-stat.ts';
+import { readStat } from '../linux/process-state.ts';
 import { hasRunLongEnough } from './core/auto-rules.ts';
-import type { ProcessStat } from './core/process.ts';
 import type { OwnedProcess } from './inspect.ts';
-import { numbersIn, ownerOfFile, readAgain, readDemandMs, readStat } from './linux/read-stat.ts';
+import { numbersIn, ownerOfFile, readAgain, readDemandMs } from './linux/read-stat.ts';
 
 /** A process that has been CPU-bound for long enough. */
 export interface BusyProcess extends OwnedProcess {

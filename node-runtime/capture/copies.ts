@@ -5,7 +5,7 @@ import type { CaptureOps, CapturedProgram } from '../home/core/capture-ops.ts';
 import type { Guests } from '../host/guests.ts';
 import type { Job } from '../job/core/job.ts';
 import { PLUMPOS } from '../linux/native-program.ts';
-import { signalProcess } from '../linux/process-state.ts';
+import { signalProcess, readStat } from '../linux/process-state.ts';
 import { readText } from '../linux/read-text.ts';
 import { readTask } from '../linux/task-facts.ts';
 import type { HomeKernel } from '../model/guest-ops.ts';
@@ -18,7 +18,7 @@ import { type Step, step } from './core/step.ts';
 import { type Capturable, inspect } from './inspect.ts';
 import { Copier } from './linux/copier.ts';
 import { readMappings } from './linux/read-process.ts';
-import { ageMsOf, readAgain, readStat, readStrings } from './linux/read-stat.ts';
+import { ageMsOf, readAgain, readStrings } from './linux/read-stat.ts';
 
 export interface CopiesDeps {
   readonly guests: Pick<Guests, 'all'>;

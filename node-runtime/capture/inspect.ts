@@ -2,6 +2,7 @@
 import { textOf } from '../base/byte-text.ts';
 import { withoutControls } from '../base/controls.ts';
 import { PlumpError } from '../base/errors.ts';
+import type { ProcessStat } from '../base/process-stat.ts';
 import { pinnedReasons } from '../home/core/placement.ts';
 import { touchedMounts } from '../job/core/home-mounts.ts';
 import { checkFileAccess, type WantedFile } from '../linux/access-check.ts';
@@ -10,7 +11,7 @@ import { confinementReasons } from './core/confinement.ts';
 import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
 import { aboutDescendant, captureReasons } from './core/eligibility.ts';
 import { controlsTerminal, type TerminalState } from './core/job-request.ts';
-import { accessMode, OPEN, type ProcessId, type ProcessStat, type ProcessTree, writesThrough } from './core/process.ts';
+import { accessMode, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
 import type { Surroundings } from './core/surroundings.ts';
 import { findOutsiders } from './linux/outsiders.ts';
 import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';

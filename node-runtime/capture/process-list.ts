@@ -1,7 +1,8 @@
 // Keeps the list of ordinary processes that /run/hpc shows, with the reasons why they cannot migrate.
 import type { Clock } from '../base/clock.ts';
+import { readStat } from '../linux/process-state.ts';
 import type { OwnedProcess } from './inspect.ts';
-import { numbersIn, ownerOfFile, readAgain, readOwner, readStat } from './linux/read-stat.ts';
+import { numbersIn, ownerOfFile, readAgain, readOwner } from './linux/read-stat.ts';
 
 /** An ordinary process with the result of its last inspection. */
 export interface ListedProcess extends OwnedProcess {

@@ -1,8 +1,9 @@
 // Remembers the ordinary processes that `plumpos lock` protects from capture.
 import { integer, list, object, text } from '../base/decoder.ts';
 import type { Log } from '../base/log.ts';
+import type { ProcessStat } from '../base/process-stat.ts';
 import { loadState, saveState } from '../linux/state-file.ts';
-import type { ProcessId, ProcessStat } from './core/process.ts';
+import type { ProcessId } from './core/process.ts';
 import { lineageOf, readAgain } from './linux/read-stat.ts';
 
 const decodeLocks = list(object({ pid: integer(1), start: text() }));

@@ -1,5 +1,6 @@
 // The capture service: what the local API and /run/hpc can do with ordinary processes, and automatic capture.
 import path from 'node:path';
+import type { ProcessStat } from '../base/process-stat.ts';
 import type { MemberBalance } from '../balance/member-balance.ts';
 import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
@@ -8,6 +9,7 @@ import type { EventRing } from '../events/events.ts';
 import type { Destination } from '../home/core/migration/mover.ts';
 import { LOCKED } from '../home/core/placement.ts';
 import type { Job } from '../job/core/job.ts';
+import { readStat } from '../linux/process-state.ts';
 import { readText } from '../linux/read-text.ts';
 import { is32Bit } from '../model/architecture.ts';
 import type { MoveReport, WhyView } from '../model/job.ts';
@@ -19,11 +21,10 @@ import { AutoCapture, type AutoCaptureDeps, type AutoOutcome } from './auto-capt
 import { AutoUsers } from './auto-users.ts';
 import { Capturer, type CapturerDeps } from './capturer.ts';
 import { autoExclusion } from './core/auto-rules.ts';
-import type { ProcessStat } from './core/process.ts';
 import { type OwnedProcess, stillThere } from './inspect.ts';
 import { readProgramTraits } from './linux/program-traits.ts';
 import { readDescendants } from './linux/read-process.ts';
-import { ageMsOf, numbersIn, readAgain, readOwner, readStat, readStrings } from './linux/read-stat.ts';
+import { ageMsOf, numbersIn, readAgain, readOwner, readStrings } from './linux/read-stat.ts';
 import { type ListedProcess, ProcessList } from './process-list.ts';
 import { ProcessLocks } from './process-locks.ts';
 

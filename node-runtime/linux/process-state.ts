@@ -1,6 +1,7 @@
 // Reads a process's state from /proc, and signals a process without mistaking a reused pid for it.
 import os from 'node:os';
-import { readBytes } from './read-text.ts';
+import { parseProcessStat, type ProcessStat } from '../base/process-stat.ts';
+import { readText } from './read-text.ts';
 
 export interface ProcessState {
   /** The start time from /proc/PID/stat. Together with the pid it identifies the process uniquely. */
@@ -13,17 +14,16 @@ export interface ProcessState {
 
 const CHILD_BIT = 1 << (os.constants.signals.SIGCHLD - 1);
 
+/** Returns undefined if there is no such process or thread. */
+export function readStat(pid: number): ProcessStat | undefined {
+  return parseProcessStat(readText(`/proc/${pid}/stat`));
+}
+
 /** Returns undefined if the process does not exist or is a zombie. */
 export function processState(pid: number): ProcessState | undefined {
-  try {
-    const stat = readBytes(`/proc/${pid}/stat`);
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const [state, start, blocked] = [fields[0], fields[19], fields[29]];
-    if (state === 'Z' || state === 'X' || start === undefined) return undefined;
-    return { start, stopped: state === 'T', blocksChild: (Number(blocked) & CHILD_BIT) !== 0 };
-  } catch {
-    return undefined;
-  }
+  const stat = readStat(pid);
+  if (stat === undefined || stat.state === 'Z' || stat.state === 'X') return undefined;
+  return { start: stat.start, stopped: stat.state === 'T', blocksChild: (stat.blockedSignals & CHILD_BIT) !== 0 };
 }
 
 /** Signals the process with this pid and start time. Does nothing if that process is gone. */

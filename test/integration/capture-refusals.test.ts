@@ -4,7 +4,7 @@ import { chmodSync, chownSync, copyFileSync, readFileSync, writeFileSync } from 
 import test from 'ava';
 import { step } from '#runtime/capture/core/step.ts';
 import { inspect } from '#runtime/capture/inspect.ts';
-import { readStat } from '#runtime/capture/linux/read-stat.ts';
+import { readStat } from '#runtime/linux/process-state.ts';
 import type { ProcessView } from '#runtime/model/process.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import { afterCount, capture, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { EXIT } from '#runtime/base/errors.ts';
+import { parseProcessStat } from '#runtime/base/process-stat.ts';
 import { defineVerb } from '#runtime/base/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
@@ -27,7 +28,7 @@ export const downVerb = defineVerb({
 /** A zombie process does not count as running. */
 function isRunning(pid: number): boolean {
   try {
-    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+    return parseProcessStat(readFileSync(`/proc/${pid}/stat`, 'latin1'))?.state !== 'Z';
   } catch {
     return false;
   }

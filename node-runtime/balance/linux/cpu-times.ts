@@ -1,4 +1,5 @@
 // Reads from /proc how long the machine's tasks ran and waited for a CPU.
+import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 
 /** USER_HZ, the unit of /proc/stat. */
@@ -50,8 +51,7 @@ export function taskTimes(tid: number): TaskTimes {
 
 /** Returns whether the thread is runnable or waits for I/O, the two states that count towards the load average. */
 export function isTaskActive(tid: number): boolean {
-  const stat = readText(`/proc/${tid}/stat`);
-  return ['R', 'D'].includes(stat.charAt(stat.lastIndexOf(')') + 2));
+  return ['R', 'D'].includes(readStat(tid)?.state ?? '');
 }
 
 /** @param text the text of /proc/TID/schedstat: run time (ns), wait time (ns) and number of time slices */

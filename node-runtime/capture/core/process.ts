@@ -1,4 +1,5 @@
 // What /proc shows about an ordinary process. Paths and arguments are byte strings (latin1).
+import type { ProcessStat } from '../../base/process-stat.ts';
 import type { JobSpec, JobUser } from '../../model/job-spec.ts';
 
 /** One process of this boot. A pid alone may be reused. */
@@ -6,23 +7,6 @@ export interface ProcessId {
   readonly pid: number;
   /** The start time from /proc/PID/stat. */
   readonly start: string;
-}
-
-/** The fields of /proc/PID/stat. */
-export interface ProcessStat extends ProcessId {
-  readonly name: string;
-  readonly state: string;
-  readonly parent: number;
-  readonly group: number;
-  readonly session: number;
-  /** The device number of its controlling terminal, or 0. */
-  readonly terminal: number;
-  /** The process group in that terminal's foreground. */
-  readonly foreground: number;
-  readonly cpuMs: number;
-  readonly nice: number;
-  readonly residentBytes: number;
-  readonly isRealTime: boolean;
 }
 
 /** One entry of /proc/PID/smaps. */

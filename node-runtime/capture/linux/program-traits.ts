@@ -1,8 +1,9 @@
 // Reads from /proc what kind of program a process runs.
 import path from 'node:path';
+import type { ProcessStat } from '../../base/process-stat.ts';
 import { readText } from '../../linux/read-text.ts';
 import type { ProgramTraits } from '../core/auto-rules.ts';
-import { DELETED, type ProcessStat } from '../core/process.ts';
+import { DELETED } from '../core/process.ts';
 import { readLink, readMappings } from './read-process.ts';
 import { readOwner, readStrings } from './read-stat.ts';
 

@@ -2,13 +2,14 @@
 import { dlopen } from 'node:ffi';
 import { closeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import type { ProcessStat } from '../../base/process-stat.ts';
 import { touchedMounts } from '../../job/core/home-mounts.ts';
 import { readText } from '../../linux/read-text.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { TerminalState } from '../core/job-request.ts';
-import type { Descriptor, DescriptorKind, ProcessStat } from '../core/process.ts';
+import type { Descriptor, DescriptorKind } from '../core/process.ts';
 
 /** The numbers on x86-64. */
 const SYSTEM_CALL = { kcmp: 312, pidfdOpen: 434, pidfdGetfd: 438 } as const;

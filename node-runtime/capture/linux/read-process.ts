@@ -1,11 +1,13 @@
 // Reads the confinement, memory map and other state of a process from /proc.
 import { readlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import type { ProcessStat } from '../../base/process-stat.ts';
 import { parseLimits } from '../../job/linux/process-limits.ts';
+import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 import { type Confinement, fieldOf, maskOf } from '../core/confinement.ts';
-import type { Mapping, ProcessFacts, ProcessStat } from '../core/process.ts';
-import { numbersIn, ownerOfFile, readStat, readStrings } from './read-stat.ts';
+import type { Mapping, ProcessFacts } from '../core/process.ts';
+import { numbersIn, ownerOfFile, readStrings } from './read-stat.ts';
 
 const NAMESPACES = ['user', 'mnt', 'pid', 'pid_for_children', 'net', 'ipc', 'uts', 'cgroup', 'time'];
 const MAPPING_HEAD = /^(\w+)-(\w+) (\S{4}) (\w+) (\S+ (\d+)) *(.*)/;

@@ -1,15 +1,11 @@
 // Reads the cheap facts about processes from /proc.
 import { readdirSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { type ProcessStat, TICK_MS } from '../../base/process-stat.ts';
+import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 import { fieldOf } from '../core/confinement.ts';
-import type { ProcessId, ProcessStat } from '../core/process.ts';
-
-/** /proc counts CPU time in hundredths of a second, and memory in pages. */
-const TICK_MS = 10;
-const PAGE_BYTES = 4096;
-/** SCHED_FIFO, SCHED_RR and SCHED_DEADLINE. */
-const REAL_TIME = [1, 2, 6];
+import type { ProcessId } from '../core/process.ts';
 
 /** The numeric names in a directory of /proc, or none if the process has exited. */
 export function numbersIn(directory: string): number[] {
@@ -18,31 +14,6 @@ export function numbersIn(directory: string): number[] {
   } catch {
     return [];
   }
-}
-
-/** Returns undefined if there is no such process. */
-export function readStat(pid: number): ProcessStat | undefined {
-  const text = readText(`/proc/${pid}/stat`);
-  const nameEnd = text.lastIndexOf(')');
-  if (nameEnd < 0) return undefined;
-  const fields = text.slice(nameEnd + 2).split(' ');
-  /** The fields are numbered as in proc(5). */
-  const field = (number: number) => Number(fields[number - 3]);
-  return {
-    pid,
-    name: text.slice(text.indexOf('(') + 1, nameEnd),
-    state: fields[0] ?? '',
-    parent: field(4),
-    group: field(5),
-    session: field(6),
-    terminal: field(7),
-    foreground: field(8),
-    cpuMs: (field(14) + field(15)) * TICK_MS,
-    nice: field(19),
-    start: String(field(22)),
-    residentBytes: field(24) * PAGE_BYTES,
-    isRealTime: REAL_TIME.includes(field(41)),
-  };
 }
 
 /** Like {@link readStat}, but returns undefined if the process has exited or its pid has been reused. */

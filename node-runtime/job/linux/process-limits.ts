@@ -1,5 +1,7 @@
 // Reads the resource limits and scheduling settings of a process from /proc.
 import { readdirSync } from 'node:fs';
+import { parseProcessStat } from '../../base/process-stat.ts';
+import { readStat } from '../../linux/process-state.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import { readBytes } from '../../linux/read-text.ts';
 
@@ -10,8 +12,6 @@ const INFINITY = String(2n ** 64n - 1n);
 /** The columns of the soft and hard limits in /proc/PID/limits. */
 const SOFT_AT = 26;
 const HARD_AT = 47;
-/** SCHED_FIFO, SCHED_RR and SCHED_DEADLINE. */
-const REAL_TIME = [1, 2, 6];
 
 export function readLimits(pid: number): Limits {
   return parseLimits(readBytes(`/proc/${pid}/limits`));
@@ -26,17 +26,11 @@ export function parseLimits(text: string): Limits {
 
 /** The nice value of a process, from -20 to 19. */
 export function readNice(pid: number): number {
-  return Number(schedulingOf(`/proc/${pid}/stat`).nice);
+  return parseProcessStat(readBytes(`/proc/${pid}/stat`))?.nice ?? 0;
 }
 
 /** Whether any thread of the process has a real-time scheduling policy. */
 export function isRealTime(pid: number): boolean {
   const threads = readdirSync(`/proc/${pid}/task`);
-  return threads.some((thread) => REAL_TIME.includes(schedulingOf(`/proc/${pid}/task/${thread}/stat`).policy));
-}
-
-function schedulingOf(file: string): { readonly nice: number; readonly policy: number } {
-  const stat = readBytes(file);
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return { nice: Number(fields[16]), policy: Number(fields[38]) };
+  return threads.some((thread) => readStat(Number(thread))?.isRealTime);
 }
