@@ -86,6 +86,12 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
       value: 'TIME',
       help: 'how long to wait for an unreachable host before the job is given up',
     },
+    checkpoint: {
+      type: 'string',
+      value: 'TIME',
+      help: 'save the job at home at this interval, and resume it from there if its host is lost',
+    },
+    retries: { type: 'integer', value: 'N', help: 'start the job again up to N times if its host is lost' },
     cpujob: { type: 'flag', help: 'the job is CPU-bound: count it as at least one CPU, whatever it currently uses' },
     iojob: {
       type: 'flag',

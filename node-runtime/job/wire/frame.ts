@@ -15,6 +15,10 @@ const TYPES = {
   closed: 0x43,
   /** The payload is three u64le: the next offset that the sender expects on each of its incoming channels. */
   hello: 0x48,
+  /** Asks the shim where its channels stand, and is its answer. */
+  position: 0x50,
+  /** To the shim: the job was resumed, so the tunnel begins anew. */
+  rewind: 0x5a,
   /** To the shim. The payload is the window size as four u16le: rows, columns, and the two sizes in pixels. */
   window: 0x57,
   /** To the shim: everything has arrived, so it may exit. */

@@ -36,14 +36,14 @@ static size_t hello_position(int channel)
 	return 8 * (size_t)(channel < CHANNEL_TUNNEL_OUT ? shared[channel] : channel - 3);
 }
 
-void channels_send_hello(struct stream *stream, uint8_t ask, size_t max)
+void channels_send_hello(struct stream *stream, uint8_t ask, uint64_t connection, size_t max)
 {
 	unsigned char wanted[8 * CHANNELS] = { 0 };
 	size_t length = hello_position(channel_count);
 	for (int i = 0; i < channel_count; i++)
 		if (!is_source[i])
 			put_u64le(wanted + hello_position(i), sinks[i].ring.end);
-	stream_send(stream, STREAM_HELLO, ask, 0, wanted, (uint32_t)(length < max ? length : max));
+	stream_send(stream, STREAM_HELLO, ask, connection, wanted, (uint32_t)(length < max ? length : max));
 }
 
 int channels_resume(const struct stream_frame *hello)

@@ -19,7 +19,7 @@ int channel_sends(int channel);
 int channel_leaves_job(int channel);
 
 /* Queues a hello frame with the offsets that the sinks expect next. Its payload has at most `max` bytes. */
-void channels_send_hello(struct stream *stream, uint8_t ask, size_t max);
+void channels_send_hello(struct stream *stream, uint8_t ask, uint64_t connection, size_t max);
 
 /* Resumes all channels as the peer's hello frame requests. Returns -1 if the frame is invalid. */
 int channels_resume(const struct stream_frame *hello);

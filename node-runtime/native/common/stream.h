@@ -19,12 +19,20 @@ enum stream_type {
 	STREAM_CLOSED = 'C', /* the reader is gone, so further writes raise SIGPIPE */
 	/*
 	 * u64le each: the next offsets that the sender expects on its three incoming channels below CHANNEL_TUNNEL_OUT, and
-	 * then on each further channel (0 for those that it sends). A deputy's arg is a stream_ask.
+	 * then on each further channel (0 for those that it sends). A deputy's arg is a stream_ask, and its offset is the
+	 * number of the connection.
 	 */
 	STREAM_HELLO = 'H',
+	/*
+	 * The deputy of a job that can be resumed sends this before its hello. In the answer, offset is the number of the
+	 * shim's last connection, and each channel has four u64le, of which the first is the acknowledged offset. The others
+	 * are an output's digest there (digest.h), or the offset that an input expects next, whether it is over, and 0.
+	 */
+	STREAM_POSITION = 'P',
 	/* Deputy to shim. */
 	STREAM_WINDOW = 'W', /* u16le rows, columns, x pixels, y pixels */
 	STREAM_BYE = 'B',    /* everything has arrived, so the shim may exit */
+	STREAM_REWIND = 'Z', /* before the hello: the job was resumed, so the tunnel begins anew */
 	STREAM_QUIET = 'Q',  /* from root on the host: the shim closes all its connections */
 	/* from root on the host: arg is the errno of a write that home refused, which EXITED then reports */
 	STREAM_UNSAVED = 'U',
@@ -72,6 +80,7 @@ enum channel {
 enum {
 	STREAM_HEAD = 16,
 	STREAM_MAX_PAYLOAD = 65536,
+	POSITION_BYTES = 32,
 	EXACT_INPUT_BYTES = 256 * 1024, /* this much of an input is acknowledged only once the program has read it */
 	STREAM_CHUNK = 61440, /* the largest payload that we send; a relay forwards it in one write */
 };

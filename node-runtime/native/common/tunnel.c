@@ -39,6 +39,20 @@ void tunnel_open(struct tunnel_end end)
 	self = end;
 }
 
+void tunnel_reset(void)
+{
+	for (struct connection *at = connections; at < connections + limit; at++) {
+		if (at->is_used && !at->close_sent) {
+			setsockopt(at->fd, SOL_SOCKET, SO_LINGER, &(struct linger){ 1, 0 }, sizeof(struct linger));
+			close(at->fd);
+		}
+		free(at->received.bytes);
+		*at = (struct connection){ .polled = -1 };
+	}
+	self.out->ring.base = self.out->ring.end = self.out->sent = 0;
+	self.in->ring.base = self.in->ring.end = self.in->taken = 0;
+}
+
 static int has_space(size_t length)
 {
 	return ring_space(&self.out->ring) >= HEAD + length;

@@ -28,6 +28,9 @@ struct tunnel_end {
 
 void tunnel_open(struct tunnel_end end);
 
+/* Resets all connections, and starts both channels at offset 0. Both ends do so after a job was resumed. */
+void tunnel_reset(void);
+
 /* Whether the tunnel has capacity for another connection. */
 int tunnel_has_room(void);
 

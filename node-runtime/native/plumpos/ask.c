@@ -8,12 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <unistd.h>
 
+#include "../common/channel-table.h"
 #include "../common/clock.h"
 #include "../common/io.h"
 #include "../common/records.h"
 #include "../common/unix.h"
+#include "resume.h"
+#include "services.h"
 
 enum {
 	FAILED = 125, /* a failure of PlumpOS, not of the program */
@@ -98,6 +102,12 @@ static int read_result(int fd, struct job *job)
 			return report_failure(text);
 		if (strcmp(line, "pump") == 0 && *text >= '0' && *text <= '2')
 			job->pumped |= 1 << (*text - '0');
+		else if (strcmp(line, "rewind") == 0)
+			job->can_rewind = 1;
+		else if (strcmp(line, "resumed") == 0)
+			resume_describe(&job->resumed, text);
+		else if (strcmp(line, "option") == 0)
+			services_option(text);
 		else if (strcmp(line, "queued") == 0 || strcmp(line, "note") == 0)
 			print_notice(text);
 		else if (strcmp(line, "waiting") == 0 && job->on_wait != NULL)
@@ -193,6 +203,42 @@ void ask_ended(const struct job *job, int wait_status, int keep_trying)
 void ask_outlived(const struct job *job, int wait_status)
 {
 	report_end(job, wait_status, 1, 1);
+}
+
+/* Sends the request with `verb=progress`, frees it, and reads the answer. Returns -1 if none arrives in time. */
+static int ask_progress(const struct job *job, struct text *request, char *line, long timeout_s)
+{
+	text_record(request, "verb=progress");
+	text_record(request, "id=%s", job->id);
+	text_record(request, "token=%s", job->token);
+	int fd = unix_connect(RUN_SOCKET, 0);
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_sec = timeout_s }, sizeof(struct timeval));
+	int result = fd < 0 || send_request(fd, request) < 0 || read_line(fd, line) < 0 ? -1 : 0;
+	if (fd >= 0)
+		close(fd);
+	free(request->bytes);
+	return result;
+}
+
+int ask_generations(const struct job *job, struct generations *generations)
+{
+	char line[MAX_LINE];
+	if (ask_progress(job, &(struct text){ 0 }, line, 1) < 0)
+		return -1;
+	return sscanf(line, "ok %lld %lld", &generations->saved, &generations->last) == 2 ? 0 : -1;
+}
+
+void ask_delivered(const struct job *job)
+{
+	char line[MAX_LINE];
+	for (int waited = 0; waited < AGENT_ABSENT_MS; waited += MAX_RETRY_MS) {
+		struct text request = { 0 };
+		for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
+			text_record(&request, "delivered=%llu", (unsigned long long)sinks[i].taken);
+		if (ask_progress(job, &request, line, AGENT_ABSENT_MS / 1000) == 0)
+			return;
+		pause_ms(MAX_RETRY_MS);
+	}
 }
 
 void ask_hand_over(void)

@@ -2,17 +2,38 @@
 #ifndef PLUMPOS_ASK_H
 #define PLUMPOS_ASK_H
 
+#include "../common/stream.h"
 #include "../common/text.h"
+
+/* A job that `plumpos resume` continues. */
+struct resumed {
+	int is_set;
+	char stdio[4]; /* for each of its descriptors 0 to 2: p for a pipe, t for its terminal, - for anything else */
+	int files;     /* the number of its inherited files above 2 */
+	int screen;    /* takes the output of its terminal if we have none, or -1 */
+	uint64_t delivered[CHANNEL_SCREEN + 1]; /* the output that its previous deputy has written */
+};
 
 struct job {
 	char id[16];
 	char token[72];
 	int pumped; /* bit N: forward descriptor N like a pipe, although it is a file */
+	int can_rewind; /* the job may be resumed from a checkpoint or started again */
+	struct resumed resumed;
 	void (*on_wait)(void *context); /* called whenever the job has to wait in the queue; may be NULL */
 	void *context;
 };
 
 enum { ASK_NO_AGENT = -2 };
+
+/* The exit status after `plumpos checkpoint --stop`. Must match job/core/job.ts. */
+enum { STOPPED_AT_CHECKPOINT = 75 };
+
+/* Each checkpoint and each migration of a job begins with a higher generation. */
+struct generations {
+	long long saved; /* of its newest whole checkpoint, or 0 */
+	long long last;  /* the highest so far */
+};
 
 /*
  * Returns 0 and the job, or an exit status after printing the reason. Returns ASK_NO_AGENT if no agent was reached
@@ -28,6 +49,12 @@ void ask_ended(const struct job *job, int wait_status, int keep_trying);
 
 /* Reports the status of a program whose background processes run on. The calling process becomes the job's deputy. */
 void ask_outlived(const struct job *job, int wait_status);
+
+/* Returns -1 if the agent does not answer within a second. */
+int ask_generations(const struct job *job, struct generations *generations);
+
+/* Reports how much output was written before the job was stopped at a checkpoint. */
+void ask_delivered(const struct job *job);
 
 /* Makes ask_ended do nothing, because another process has become the deputy. */
 void ask_hand_over(void);

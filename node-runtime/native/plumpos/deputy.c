@@ -3,6 +3,7 @@
 #include "deputy.h"
 
 #include <poll.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "../common/channel-table.h"
@@ -14,13 +15,18 @@
 #include "jobserver.h"
 #include "link.h"
 #include "outputs.h"
+#include "repeats.h"
+#include "replay.h"
+#include "rewind.h"
 #include "services.h"
 #include "signals.h"
 #include "successor.h"
 #include "terminal.h"
+#include "warnings.h"
 #include "witness.h"
 
 enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
+enum { GIVEN_UP = 125 };
 /* The entries of the tunnel follow those of the channels. */
 enum { POLL_SIGNALS, POLL_LINK, POLL_CHANNELS, POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_CONNECTIONS };
 enum { PIPELINE_POLL_MS = 200, BACKGROUND_POLL_MS = 500, WITNESS_DELAY_MS = 100 };
@@ -31,6 +37,7 @@ static int greeted, window_due, wait_status, bye_sent;
 /* The program has exited, and all tasks of the job have. */
 static int program_exited, exited;
 static int is_successor, tried_successor;
+static int awaits_position;
 static long long witness_at; /* a short job that writes nothing never needs the witness; 0 once it has started */
 
 static void handle_exit(const struct stream_frame *frame)
@@ -77,6 +84,7 @@ static int receive(const struct stream_frame *frame)
 		if (channels_resume(frame) < 0)
 			return -1;
 		greeted = window_due = 1;
+		rewind_connected();
 	} else if (frame->type == STREAM_STOPPED) {
 		if (frame->arg != 0)
 			signals_stop(frame->arg, &sources[CHANNEL_SIGNALS], local);
@@ -93,7 +101,7 @@ static int receive(const struct stream_frame *frame)
 static void send_hello(void)
 {
 	int ask = !local->owner ? 0 : local->on_demand || !(local->first.c_lflag & ICANON) ? ASK_READERS : ASK_MODE;
-	channels_send_hello(&relay.stream, (uint8_t)ask, SIZE_MAX);
+	channels_send_hello(&relay.stream, (uint8_t)ask, rewind_next_connection(), SIZE_MAX);
 }
 
 static void send_window(void)
@@ -132,25 +140,41 @@ static void pump(void)
 }
 
 /* Returns the exit status if the relay reports that the job is over, and 0 otherwise. */
-static int serve_link(void)
+static int serve_link(const struct job *job)
 {
 	struct stream_frame frame;
 	if (!relay.answered) {
 		int answer = link_answer(&relay);
-		if (answer > 0)
+		if (answer > 0 && job->can_rewind)
+			stream_send(&relay.stream, STREAM_POSITION, 0, 0, NULL, 0);
+		else if (answer > 0)
 			send_hello();
 		return answer < 0 ? -answer : 0;
 	}
 	int got = stream_read(&relay.stream, &frame);
-	if (got < 0 || (got > 0 && receive(&frame) < 0))
+	if (got > 0 && frame.type == STREAM_POSITION && job->can_rewind && !greeted) {
+		if (rewind_to(&frame, &relay.stream, job) < 0)
+			return GIVEN_UP;
+		awaits_position = 0;
+		send_hello();
+	} else if (got < 0 || (got > 0 && receive(&frame) < 0)) {
 		link_drop(&relay);
+	}
 	return 0;
+}
+
+/* New input must wait for replayed input, and until a job from another deputy has told where its input continues. */
+static int may_read(int channel)
+{
+	return !replay_is_active(channel) && !awaits_position;
 }
 
 static struct pollfd poll_entry(int channel, int has_keys)
 {
 	if (!channel_sends(channel))
 		return (struct pollfd){ .fd = sinks[channel].fd, .events = ring_used(&sinks[channel].ring) > 0 ? POLLOUT : 0 };
+	if (!may_read(channel))
+		return (struct pollfd){ .fd = -1 };
 	int wanted = channel == CHANNEL_KEYS         ? has_keys && ring_space(&sources[channel].ring) > 0
 	             : jobserver_offers_on(channel) ? jobserver_wanted()
 	                                            : inputs_wanted(channel);
@@ -187,7 +211,7 @@ static void wait_for_work(struct pollfd fds[POLL_COUNT], int signals)
 		timeout = earlier(timeout, time_until(relay.retry_at));
 	if (witness_at != 0)
 		timeout = earlier(timeout, time_until(witness_at));
-	poll(fds, (nfds_t)count, (int)timeout);
+	poll(fds, (nfds_t)count, replay_is_due() ? 0 : (int)timeout);
 }
 
 /* Whoever sees the job's first output may signal it next, so the witness must exist by then. */
@@ -209,6 +233,8 @@ static void serve_local(const struct pollfd fds[POLL_COUNT])
 		short events = fds[POLL_CHANNELS + i].revents;
 		if (outputs_include(i))
 			outputs_serve(i, events, local);
+		else if (!may_read(i))
+			continue;
 		else if (events != 0 && i == CHANNEL_KEYS)
 			terminal_read(local, &sources[i], events);
 		else if (events != 0 && jobserver_offers_on(i))
@@ -217,6 +243,27 @@ static void serve_local(const struct pollfd fds[POLL_COUNT])
 			inputs_read(i);
 	}
 	tunnel_move(fds + POLL_CHANNELS + channel_count);
+}
+
+/* Like serve_local, for a job that may be resumed. Returns an exit status if the job's input cannot be continued. */
+static int serve_local_with_rewind(const struct pollfd fds[POLL_COUNT], const struct job *job)
+{
+	static int has_reported;
+	repeats_skip();
+	serve_local(fds);
+	repeats_count();
+	if (greeted)
+		replay_trim(job);
+	/* While a slow reader takes the rest of the output, home must not resume a job that has already exited. */
+	if (exited && relay.stream.fd < 0 && !has_reported++)
+		ask_ended(job, wait_status, 0);
+	if (replay_serve() == 0 && !inputs_are_short())
+		return 0;
+	warnings_seek_end();
+	fprintf(stderr, "plumpos run: the job cannot continue: %s\n",
+	        inputs_are_short() ? "it has read part of its input, so give it the same input again, from the beginning"
+	                           : "the input that it needs again cannot be read");
+	return GIVEN_UP;
 }
 
 static void open_local(const struct job *job)
@@ -230,11 +277,16 @@ static void open_local(const struct job *job)
 		local_unblock(i);
 		fds[i] = i;
 	}
+	if (job->resumed.is_set && job->resumed.screen >= 0)
+		fds[CHANNEL_SCREEN] = job->resumed.screen;
 	for (int i = 0; i < CHANNEL_EXTRA; i++)
 		channel_add(!channel_leaves_job(i), fds[i]);
 	if (fds[CHANNEL_IN] >= 0)
 		inputs_open(CHANNEL_IN);
 	extras_open();
+	for (int i = 0; i < job->resumed.files && i < MAX_EXTRAS; i++)
+		channel_add(0, -1);
+	awaits_position = job->resumed.is_set;
 	services_open();
 }
 
@@ -282,8 +334,11 @@ static int serve(const struct job *job)
 		wait_for_work(fds, signals);
 		if (fds[POLL_SIGNALS].revents)
 			window_due |= signals_take(signals, &sources[CHANNEL_SIGNALS], local);
-		int final_status = relay.stream.fd >= 0 && fds[POLL_LINK].revents & ~POLLOUT ? serve_link() : 0;
-		serve_local(fds);
+		int final_status = relay.stream.fd >= 0 && fds[POLL_LINK].revents & ~POLLOUT ? serve_link(job) : 0;
+		if (!job->can_rewind)
+			serve_local(fds);
+		else if (final_status == 0)
+			final_status = serve_local_with_rewind(fds, job);
 		pump();
 		if (final_status > 0)
 			return final_status;
@@ -296,6 +351,10 @@ int deputy(const struct job *job, struct local *caller, int *status)
 	local = caller;
 	int final_status = serve(job);
 	release_local();
+	repeats_close();
+	warnings_flush();
+	if (final_status == STOPPED_AT_CHECKPOINT)
+		ask_delivered(job);
 	*status = final_status > 0 ? final_status : final_wait_status();
 	if (is_successor) { /* nobody waits for it, and it must not signal its group as the deputy's exit may */
 		if (final_status == 0)

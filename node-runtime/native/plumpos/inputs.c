@@ -19,7 +19,10 @@ static struct input {
 	uint64_t consumed; /* the number of bytes really removed from it */
 	off_t start;       /* the initial offset of a file, or -1 */
 	int is_reopened;   /* the source reads a file of its own, so that reading ahead does not move the shared offset */
+	uint64_t to_skip;
 } inputs[CHANNELS];
+
+static int is_short;
 
 static int copy[2] = { -1, -1 }; /* receives the copies from tee(2), and is emptied after each */
 
@@ -68,12 +71,41 @@ static ssize_t peek(struct source *source)
 	return all;
 }
 
+int inputs_skip(int channel, uint64_t bytes, int is_over)
+{
+	struct input *input = &inputs[channel];
+	if (is_over) {
+		*input = (struct input){ .start = -1 };
+		sources[channel].fd = -1;
+		return 0;
+	}
+	input->to_skip = bytes;
+	input->is_peeked &= bytes == 0;
+	return bytes > 0 && (!input->is_open || isatty(input->fd)) ? -1 : 0;
+}
+
+int inputs_are_short(void)
+{
+	return is_short;
+}
+
+static void skip(struct input *input, int fd)
+{
+	static char bytes[65536];
+	ssize_t n = read_some(fd, bytes, input->to_skip < sizeof bytes ? (size_t)input->to_skip : sizeof bytes);
+	if (n > 0)
+		input->to_skip -= (uint64_t)n;
+	is_short |= n == 0 || (n < 0 && errno != EAGAIN);
+}
+
 void inputs_read(int channel)
 {
 	struct source *source = &sources[channel];
 	int exact = is_exact(channel);
 	if (source->fd < 0) /* the job has closed it since the poll */
 		return;
+	if (inputs[channel].to_skip > 0)
+		return skip(&inputs[channel], source->fd);
 	ssize_t n = exact ? peek(source) : ring_read(&source->ring, source->fd);
 	if (n > 0 && !exact)
 		inputs[channel].consumed = source->ring.end;

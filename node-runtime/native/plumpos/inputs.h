@@ -2,6 +2,8 @@
 #ifndef PLUMPOS_INPUTS_H
 #define PLUMPOS_INPUTS_H
 
+#include <stdint.h>
+
 /*
  * Starts reading the channel's descriptor. At first a pipe is consumed only as far as the job reads it, so that the
  * first job of a shell loop does not swallow the loop's input.
@@ -12,6 +14,15 @@ void inputs_open(int channel);
 int inputs_wanted(int channel);
 
 void inputs_read(int channel);
+
+/*
+ * Skips the first bytes of the input, which a resumed job has already got. If the job's input `is_over`, nothing is
+ * read at all. Returns -1 if the descriptor cannot have these bytes.
+ */
+int inputs_skip(int channel, uint64_t bytes, int is_over);
+
+/* Whether an input has ended before the bytes to skip. */
+int inputs_are_short(void);
 
 /* Removes from the pipe what the job has acknowledged. */
 void inputs_taken(int channel);

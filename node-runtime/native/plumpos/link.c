@@ -12,6 +12,8 @@
 #include "../common/io.h"
 #include "../common/records.h"
 #include "../common/unix.h"
+#include "local.h"
+#include "warnings.h"
 
 enum { INITIAL_RETRY_MS = 50, MAX_RETRY_MS = 1000 };
 
@@ -43,7 +45,10 @@ static int report_job_over(struct link *link)
 	link->line[strcspn(link->line, "\n")] = 0;
 	char *text = cut_at(link->line, ' ');
 	long status = read_number(link->line + 1, 255);
-	if (text != NULL && *text != 0)
+	/* A job that was stopped at a checkpoint goes on writing to its file when it is resumed. */
+	int is_silent = status == STOPPED_AT_CHECKPOINT && local_is_kind(STDERR_FILENO, S_IFREG);
+	warnings_seek_end();
+	if (text != NULL && *text != 0 && !is_silent)
 		fprintf(stderr, "plumpos run: %s\r\n", text);
 	return status < 1 ? -125 : (int)-status;
 }

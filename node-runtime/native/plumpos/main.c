@@ -26,6 +26,7 @@
 #include "files.h"
 #include "jobserver.h"
 #include "options.h"
+#include "resume.h"
 #include "rsh.h"
 #include "services.h"
 
@@ -298,6 +299,32 @@ static int detach_here(char **program)
 	return status;
 }
 
+/* `plumpos resume`: becomes the deputy of a job that continues from a checkpoint. */
+static int resume(char **args)
+{
+	struct options options;
+	struct local local = { .terminal = -1 };
+	int status;
+	resume_parse(&options, args);
+	if (options.help)
+		return exec_tools("help", (char *[]){ "help", "resume", NULL });
+	struct starter pending = { options.detach ? detach(125) : -1, &local };
+	struct job job = { .on_wait = release_starter, .context = &pending };
+	status = ask_run(&options.request, &job, 1);
+	if (status == ASK_NO_AGENT)
+		status = no_agent();
+	if (status == 0)
+		release_starter(&pending);
+	notify_starter(pending.fd, status);
+	if (status != 0)
+		return status;
+	resume_inspect(&job.resumed, &local, options.detach);
+	if (!deputy(&job, &local, &status))
+		return status;
+	ask_ended(&job, status, options.detach);
+	return exit_like_job(status, &local);
+}
+
 /* `plumpos batch` names itself in PLUMPOS_PARENT, so that its jobs end even if it is killed. Jobs do not inherit that. */
 static void end_with_parent(void)
 {
@@ -349,5 +376,7 @@ int main(int argc, char **argv)
 		return start(argv[1], argv + 2);
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "rsh") == 0 && !rsh_wants_help(argv + 2))
 		return start("run", rsh_translate(argv + 2, is_job()));
+	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "resume") == 0)
+		return resume(argv + 2);
 	return exec_tools(name, argv);
 }

@@ -32,6 +32,13 @@ long long read_time(const char *text)
 	return read_scaled(text, "smhd", factors);
 }
 
+/* Each checkpoint pauses the job and is written to home's disk, so a shorter interval would cost more than it saves. */
+long long read_interval(const char *text)
+{
+	long long seconds = read_time(text);
+	return seconds < 10 ? -1 : seconds;
+}
+
 /* Checks the port of [ADDR:]PORT. The agent checks the address. */
 long long check_publish(const char *text)
 {

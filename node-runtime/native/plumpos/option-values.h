@@ -5,6 +5,7 @@
 /* Each returns the number to send, 0 to send the text itself, or -1 if the text is invalid. */
 long long read_size(const char *text);
 long long read_time(const char *text);
+long long read_interval(const char *text);
 long long check_publish(const char *text);
 long long read_port(const char *text);
 long long check_any(const char *text);

@@ -147,6 +147,11 @@ void services_open(void)
 	refresh_at = monotonic_ms() + REFRESH_MS;
 }
 
+void services_announce_again(void)
+{
+	announced.count = SIZE_MAX;
+}
+
 long services_refresh(void)
 {
 	long long now = monotonic_ms();

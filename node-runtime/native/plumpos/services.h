@@ -16,4 +16,7 @@ void services_open(void);
 /* Tells the job about ports that have opened or closed. Returns the time in ms until the next call is due, or -1. */
 long services_refresh(void);
 
+/* Sends the list of ports again, because a resumed job has an older one. */
+void services_announce_again(void);
+
 #endif

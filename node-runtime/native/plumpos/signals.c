@@ -23,6 +23,16 @@ static void forward(struct source *to, int number, int to_group)
 		continued = to->ring.end;
 }
 
+void signals_rewind(struct source *to, uint64_t offset)
+{
+	unsigned char pending[256];
+	size_t count = ring_copy(&to->ring, to->ring.base, pending, sizeof pending);
+	to->ring.base = to->ring.end = to->sent = offset;
+	continued = 0;
+	for (size_t i = 0; i < count; i++)
+		forward(to, pending[i] & 127, pending[i] & 128);
+}
+
 static int is_own_pipe(const struct signalfd_siginfo *info)
 {
 	return info->ssi_signo == SIGPIPE && info->ssi_pid == (uint32_t)getpid();

@@ -14,4 +14,7 @@ int signals_take(int fd, struct source *to, const struct local *local);
 /* Stops this process with the signal that stopped the job, and returns when it is continued. */
 void signals_stop(int number, struct source *to, struct local *local);
 
+/* Continues the channel at `offset`, with the signals that the job has not acknowledged. */
+void signals_rewind(struct source *to, uint64_t offset);
+
 #endif

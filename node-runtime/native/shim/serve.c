@@ -17,6 +17,7 @@
 #include "flush.h"
 #include "lifetime.h"
 #include "listeners.h"
+#include "position.h"
 
 enum {
 	SETTLE_MS = 60,   /* a shorter stop comes from a migration, and is not reported */
@@ -61,7 +62,7 @@ static int receive(const struct stream_frame *frame)
 	if (!channel_sends(frame->arg))
 		return sink_frame(&sinks[frame->arg], frame);
 	if (frame->type != STREAM_CLOSED)
-		return source_frame(&sources[frame->arg], frame);
+		return position_source_frame(frame);
 	channel_close(&sources[frame->arg]);
 	return 0;
 }
@@ -76,7 +77,8 @@ static int handle_hello(const struct stream_frame *frame)
 	sent_stop = outlived_sent = exit_sent = 0;
 	mode_asked = frame->arg;
 	sent_mode = -1;
-	channels_send_hello(&client, 0, frame->length);
+	position_connected(frame->offset);
+	channels_send_hello(&client, 0, 0, frame->length);
 	return 0;
 }
 
@@ -89,7 +91,11 @@ static void serve_newcomer(void)
 		stream_open(&client, -1);
 	if (got > 0 && frame.type == STREAM_UNSAVED)
 		write_error = frame.arg;
-	if (got != 0 && (got < 0 || handle_hello(&frame) < 0))
+	if (got > 0 && frame.type == STREAM_POSITION)
+		position_send(&newcomer);
+	else if (got > 0 && frame.type == STREAM_REWIND)
+		tunnel_reset();
+	else if (got != 0 && (got < 0 || handle_hello(&frame) < 0))
 		stream_open(&newcomer, -1);
 }
 

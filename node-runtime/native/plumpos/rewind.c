@@ -1,0 +1,84 @@
+/* The shim remembers the number of its last connection. A copy from a checkpoint therefore reports an older one. */
+#include "rewind.h"
+
+#include <stdio.h>
+
+#include "../common/channel-table.h"
+#include "../common/io.h"
+#include "../common/tunnel.h"
+#include "inputs.h"
+#include "outputs.h"
+#include "repeats.h"
+#include "replay.h"
+#include "services.h"
+#include "signals.h"
+#include "warnings.h"
+
+static uint64_t offered, confirmed;
+/* The channels of a job from another deputy have been set up. */
+static int has_begun;
+
+static int refuse(const char *reason)
+{
+	warnings_seek_end();
+	fprintf(stderr, "plumpos run: the job cannot continue: %s\n", reason);
+	return -1;
+}
+
+static int move_input(int channel, const unsigned char *at, int begins)
+{
+	uint64_t taken = get_u64le(at), wanted = get_u64le(at + 8);
+	if (wanted < taken || wanted - taken > sources[channel].ring.size)
+		return refuse("its host reported an invalid position");
+	if (channel == CHANNEL_SIGNALS)
+		signals_rewind(&sources[channel], wanted);
+	else if (!begins && replay_rewind(channel, taken, wanted) < 0)
+		return refuse("the input that it needs again could not be kept");
+	else if (begins && channel != CHANNEL_KEYS && inputs_skip(channel, wanted, get_u64le(at + 16) != 0) < 0)
+		return refuse("it has read part of its input, so give it the same input again, from the beginning");
+	else if (begins)
+		replay_begin(channel, taken, wanted);
+	return 0;
+}
+
+static void move_output(int channel, const unsigned char *at, int begins, const struct job *job)
+{
+	struct digest digest = { get_u64le(at + 8), get_u64le(at + 16), get_u64le(at + 24) };
+	if (begins)
+		repeats_begin(channel, get_u64le(at), digest, channel <= CHANNEL_SCREEN ? job->resumed.delivered[channel] : 0);
+	else
+		repeats_rewind(channel, get_u64le(at), digest);
+}
+
+int rewind_to(const struct stream_frame *position, struct stream *stream, const struct job *job)
+{
+	int begins = job->resumed.is_set && !has_begun;
+	if (position->length != (uint32_t)(POSITION_BYTES * channel_count))
+		return refuse("it has other descriptors than its deputy");
+	if (begins)
+		confirmed = offered = position->offset + 1;
+	else if (position->offset >= confirmed)
+		return 0;
+	has_begun = 1;
+	for (int i = 0; i < channel_count; i++) {
+		const unsigned char *at = position->payload + POSITION_BYTES * i;
+		if (outputs_include(i))
+			move_output(i, at, begins, job);
+		else if (channel_sends(i) && i != CHANNEL_TUNNEL_IN && move_input(i, at, begins) < 0)
+			return -1;
+	}
+	tunnel_reset();
+	services_announce_again();
+	stream_send(stream, STREAM_REWIND, 0, 0, NULL, 0);
+	return 0;
+}
+
+uint64_t rewind_next_connection(void)
+{
+	return ++offered;
+}
+
+void rewind_connected(void)
+{
+	confirmed = offered;
+}
