@@ -28,6 +28,7 @@ import { showmapVerb } from './showmap.ts';
 import { simVerb } from './sim.ts';
 import { lockVerb, maskVerb, unlockVerb } from './steer.ts';
 import { statusVerb } from './status.ts';
+import { stressVerb } from './stress.ts';
 import { topVerb } from './top.ts';
 import { tuneVerb } from './tune.ts';
 import { webVerb } from './web.ts';
@@ -67,6 +68,7 @@ export const toolVerbs: readonly Verb[] = [
   historyVerb,
   markVerb,
   proveVerb,
+  stressVerb,
   simVerb,
   joinVerb,
   leaveVerb,

@@ -14,3 +14,4 @@ export const CAPTURE = nativeProgram('capture');
 export const EXPORTER = nativeProgram('exporter');
 export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');
+export const STRESS_LOAD = nativeProgram('stress-load');

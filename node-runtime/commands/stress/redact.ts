@@ -1,0 +1,15 @@
+// Removes what a public bug report should not contain from the messages that `plumpos stress` quotes.
+import type { RunAs } from '../who-runs.ts';
+import type { StressMember } from './plan.ts';
+
+/** Tokens, WireGuard keys and join codes. No message is meant to contain one, so this is only a second guard. */
+const SECRET = /[\da-f]{32,}|[\w+/]{43}=|(?:[\dA-Z]{4}-){4,}[\dA-Z-]*/g;
+const ADDRESS = /\b(?:\d{1,3}\.){3}\d{1,3}\b|\b[\da-f]{1,4}(?::[\da-f]{0,4}){3,7}\b/gi;
+
+/** A member's overlay address becomes its name. */
+export function redact(text: string, members: readonly Pick<StressMember, 'name' | 'overlay'>[], as: RunAs): string {
+  const names = new Map(members.map(({ overlay, name }) => [overlay, name]));
+  const withoutUser =
+    typeof as === 'object' ? text.replace(/[\w.-]+/g, (word) => (word === as.user ? '[user]' : word)) : text;
+  return withoutUser.replace(SECRET, '[secret]').replace(ADDRESS, (address) => names.get(address) ?? '[address]');
+}
