@@ -3,12 +3,14 @@ import os from 'node:os';
 import { sleep, type Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Processes } from '../capture/processes.ts';
+import type { Checkpoints } from '../home/core/checkpoint/checkpoints.ts';
 import type { Queued } from '../home/core/job-queue.ts';
 import { currentDeputy, type Job, statusOf } from '../job/core/job.ts';
 import { maskOfNames } from '../home/core/job-mask.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
 import type { Destination } from '../home/core/migration/mover.ts';
 import { queuedView } from '../home/core/views.ts';
+import type { CheckpointReport } from '../model/checkpoint.ts';
 import type { GuestView } from '../model/guest.ts';
 import type {
   HostedView,
@@ -107,6 +109,14 @@ export class JobsApi {
     return await home.move(this.#find(uid, pid), this.#destination(to));
   }
 
+  async checkpoint(uid: number, pid: number, stops: boolean): Promise<CheckpointReport> {
+    return await this.checkpoints().take(this.#find(uid, pid), { stops });
+  }
+
+  checkpoints(): Checkpoints {
+    return this.#jobs().home.checkpoints;
+  }
+
   #destination(to: string): Destination | 'home' {
     if (to === 'home' || to === 'best') return to;
     const member = findNode(this.#deps.members(), to);
@@ -162,10 +172,12 @@ export class JobsApi {
       if (waited >= WAIT_TIMEOUT_MS) return queuedView(queued);
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
     }
-    const job = this.#find(uid, pid, { ended: true });
+    let job = this.#find(uid, pid, { ended: true });
     for (let waited = 0; waited < WAIT_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
       if (statusOf(job) !== undefined) break;
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
+      // A job that is lost and goes on has a new record.
+      job = home.jobs().find(({ id }) => id === job.id) ?? job;
     }
     return home.view(job);
   }

@@ -8,6 +8,7 @@ import { Copies, type CopiesDeps } from '../capture/copies.ts';
 import { Processes } from '../capture/processes.ts';
 import { PassableMounts } from '../exports/passable-mounts.ts';
 import { Candidates } from '../home/candidates.ts';
+import type { CheckpointStore } from '../home/core/checkpoint/checkpoint-store.ts';
 import { Home } from '../home/core/home.ts';
 import { JobFiles, readFormerAddresses } from '../home/journal.ts';
 import { memberFile } from '../home/member-file.ts';
@@ -27,6 +28,7 @@ export interface HomeParts extends Pick<CopiesDeps, 'guests'> {
   readonly guard: HostRequestGuard;
   readonly kernel: HomeKernel;
   readonly balance: MemberBalance;
+  readonly checkpoints?: CheckpointStore;
   /** Asks the member with this overlay address for its load. */
   loadAt(member: string): Promise<MemberLoad>;
 }
@@ -56,6 +58,7 @@ export function makeHome(deps: JobsDeps, parts: HomeParts): { readonly home: Hom
       kernel,
       balance,
       captures: withFaults('home', copies),
+      ...(parts.checkpoints && { checkpoints: parts.checkpoints }),
       journal,
       memory: memberFileOf(deps),
       relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),

@@ -42,7 +42,7 @@ export interface JobsClient {
 }
 
 /** Sends one request to the agent. */
-type SendRequest = (method: 'GET' | 'POST', path: string, body?: unknown, ms?: number) => Promise<unknown>;
+export type SendRequest = (method: 'GET' | 'POST', path: string, body?: unknown, ms?: number) => Promise<unknown>;
 
 /** Migrating a large job over a slow network takes a long time. */
 const MIGRATION_TIMEOUT_MS = 1_800_000;

@@ -32,6 +32,7 @@ const NUMBERS: Readonly<Record<string, string>> = {
   queue: 'queue',
   moves: 'moves',
   linger: 'lingerSeconds',
+  checkpoints: 'checkpointsMB',
   ...GUEST_NUMBERS,
 };
 
@@ -66,7 +67,8 @@ setyard NODE        scale the loads in getload and /run/hpc to the CPU speed of 
 setdecay INTERVAL [SLOW FAST]
                     every INTERVAL seconds, multiply the recorded CPU use of slowdecay and fastdecay jobs by
                     SLOW/1000 and FAST/1000; getdecay prints the three values
-set NAME VALUE      set lost-ttl, orphan-ttl or linger (seconds), jobs, queue or moves; or for guests:
+set NAME VALUE      set lost-ttl, orphan-ttl or linger (seconds), jobs, queue, moves or checkpoints (MB per user);
+                    or for guests:
                     idle (seconds without keyboard and mouse before an adaptive member takes any; 0 ignores them),
                     load-limit (the load at which no more arrive; 0 is none), cpu-limit (percent of all CPUs)
 Without arguments, ctl prints the current settings. --on and --all work with no arguments, the first four

@@ -66,7 +66,7 @@ export async function runProgram(
   for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
   const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
-  const wish = { where, nomig, cpuBaseline, hints, memoryBytes, lostTtlMs, publish };
+  const wish = { where, nomig, cpuBaseline, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
   return startAsAtHome(deps, request, followed, say, {
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec: {

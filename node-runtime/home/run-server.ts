@@ -5,14 +5,27 @@ import { createServer, type Socket } from 'node:net';
 import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { FAILURE_STATUS } from '../job/core/job.ts';
+import { canRewind } from './core/checkpoint/checkpoint-store.ts';
 import { execStatus, type StartAnswer } from './core/launch.ts';
-import { type DeputyRequest, decodeDeputyRequest, type RunRequest } from './wire/decode.ts';
+import {
+  type DeputyRequest,
+  decodeDeputyRequest,
+  type ProgressRequest,
+  type ResumeRequest,
+  type RunRequest,
+} from './wire/decode.ts';
 import { type Caller, callerOf } from './linux/caller.ts';
 
 export interface RunServerDeps {
   readonly socketPath: string;
   /** @param say sends the deputy a line before the answer */
   run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
+  /** Without it, the requests about checkpoints are refused. */
+  readonly checkpoints?: {
+    resume(caller: Caller, request: ResumeRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
+    /** Returns the numbers of the answer. */
+    progress(request: ProgressRequest): Promise<readonly number[]>;
+  };
   /**
    * Returns a message for the user, if there is one.
    * @param successor the job's new deputy, if background processes of the job run on
@@ -20,8 +33,11 @@ export interface RunServerDeps {
   ended(id: string, token: string, status: number, successor?: Caller): string | undefined;
 }
 
-/** Sends a line for the user's terminal. `waiting` has no text, and lets `--detach` return before the job starts. */
-export type Say = (kind: 'queued' | 'note' | 'waiting', text: string) => void;
+/**
+ * Sends a line for the user's terminal. `waiting` has no text, and lets `--detach` return before the job starts.
+ * `resumed` and `option` describe the job to the deputy of `plumpos resume`.
+ */
+export type Say = (kind: 'queued' | 'note' | 'waiting' | 'resumed' | 'option', text: string) => void;
 
 const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** Must exceed the length of the job queue, because each waiting deputy keeps a connection open. */
@@ -120,11 +136,20 @@ async function perform(
     const { id, token, waitStatus, isOutlived } = request.ended;
     return say('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
   }
-  const answer = await deps.run(caller, request.run, withdrawn, say);
+  if ('progress' in request) return say('ok', (await checkpointsOf(deps).progress(request.progress)).join(' '));
+  const answer = await ('run' in request
+    ? deps.run(caller, request.run, withdrawn, say)
+    : checkpointsOf(deps).resume(caller, request.resume, withdrawn, say));
+  if ('job' in answer && canRewind(answer.job)) say('rewind', '');
   if ('job' in answer) return say('ok', `${answer.job.id} ${answer.job.deputy.token}`);
   const { exec = 0, text = 'it cannot be started' } = answer.exec;
-  const program = request.run.program.argv[0] ?? '';
+  const program = 'run' in request ? (request.run.program.argv[0] ?? '') : '';
   say('fail', `${execStatus(exec)} ${printable(program)}: ${text}`);
+}
+
+function checkpointsOf({ checkpoints }: RunServerDeps): NonNullable<RunServerDeps['checkpoints']> {
+  if (checkpoints === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member stores no checkpoints');
+  return checkpoints;
 }
 
 /** The deputy prints a single line, so the hint follows in parentheses. */

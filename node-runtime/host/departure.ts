@@ -12,6 +12,8 @@ export class Departure {
   /** Whether the final dump has used the chain. */
   isIncremental = false;
   hasSentInit = false;
+  /** The chain continues that of the guest's last checkpoint, so even a dump without any round can build on it. */
+  hasBase = false;
   /** The memory that was sent in all rounds, and an estimate of that figure at the end of the current one. */
   sentBytes = 0;
   dueBytes = 0;

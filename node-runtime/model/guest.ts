@@ -192,6 +192,8 @@ export const decodeImageTarget = object({
   token: tokenText,
   /** For `precopy`, the number of the round. For `dump`, the rounds on which it may build. */
   rounds: optional(integer(0, MAX_ROUNDS)),
+  /** The images become a checkpoint at home. `base` is the token of the stored one, if they may build on it. */
+  checkpoint: optional(object({ base: optional(tokenText) })),
 });
 export type ImageTarget = Decoded<typeof decodeImageTarget>;
 

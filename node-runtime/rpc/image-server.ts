@@ -19,7 +19,13 @@ const HEARTBEAT_INTERVAL_MS = 3000;
 const GREETING_TIMEOUT_MS = 20_000;
 /** The time that a source gets to read a refusal. Closing at once with unread data would reset the connection. */
 const REFUSAL_TIMEOUT_MS = 2000;
-const RECEIVERS = { shim: 'receiveShim', round: 'receiveRound', memory: 'receiveMemory', rest: 'receive' } as const;
+/** The operation that receives each kind of stream. */
+export const RECEIVERS = {
+  shim: 'receiveShim',
+  round: 'receiveRound',
+  memory: 'receiveMemory',
+  rest: 'receive',
+} as const;
 
 /** The copy for which a connection was admitted. */
 interface Admitted {

@@ -30,6 +30,8 @@ const decodeJobSettings = object({
   jobs: optional(integer(1, 250)),
   queue: optional(integer(0, 1_000_000)),
   moves: optional(integer(1, 64)),
+  /** The disk space for one user's checkpoints. */
+  checkpointsMB: optional(integer(0, 2 ** 30)),
   /** The speed of one CPU. It overrides the measured speed. */
   speed: optional(integer(MIN_SPEED, MAX_SPEED)),
   /** The speed at which one CPU-bound process is displayed as a load of 100. */
@@ -51,6 +53,7 @@ const DEFAULTS = {
   jobs: 200,
   queue: 4000,
   moves: 2,
+  checkpointsMB: 20_480,
   yard: STANDARD_SPEED,
   decaySeconds: DECAY.intervalS,
   slowDecay: DECAY.slow,

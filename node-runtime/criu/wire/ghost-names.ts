@@ -4,9 +4,9 @@ import { imageEntries, imageHead } from './entries.ts';
 import { readFields } from './protobuf.ts';
 
 /** Field numbers of remap_file_path_entry, and the value of its type for a ghost file (remap-file-path.proto). */
-const ORIGINAL_ID = 1;
-const REMAP_TYPE = 3;
-const GHOST = 1n;
+export const ORIGINAL_ID = 1;
+export const REMAP_TYPE = 3;
+export const GHOST = 1n;
 /** Field numbers of file_entry (fdinfo.proto) and of reg_file_entry.name (regfile.proto). */
 const FILE_ID = 2;
 const REGULAR = 3;
@@ -16,11 +16,16 @@ const NAME = 6;
 export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
   const ghosts = imageEntries(remaps).filter((entry) => fieldOf(entry, REMAP_TYPE)?.value === GHOST);
   const ids = new Set(ghosts.map((entry) => fieldOf(entry, ORIGINAL_ID)?.value));
+  return new Map([...fileNames(files)].filter(([id]) => ids.has(id)));
+}
+
+/** Returns the paths (latin1) of all regular files by file id, given files.img. */
+export function fileNames(files: Buffer): Map<bigint, string> {
   const names = new Map<bigint, string>();
   for (const entry of imageEntries(files)) {
     const id = fieldOf(entry, FILE_ID)?.value;
     const file = fieldOf(entry, REGULAR)?.bytes;
-    const name = file && ids.has(id) ? fieldOf(file, NAME)?.bytes : undefined;
+    const name = file && fieldOf(file, NAME)?.bytes;
     if (id !== undefined && name !== undefined) names.set(id, name.toString('latin1'));
   }
   return names;
@@ -37,7 +42,7 @@ export function withNames(files: Buffer, names: ReadonlyMap<bigint, string>): Bu
   return Buffer.concat([imageHead(files), ...entries.flatMap(imageMessage)]);
 }
 
-function fieldOf(message: Buffer, number: number) {
+export function fieldOf(message: Buffer, number: number) {
   return readFields(message).find((field) => field.number === number);
 }
 

@@ -28,7 +28,7 @@ const HEADER_BYTES = 10;
  */
 export async function* encodeFiles(files: AnyIterable<StreamedFile>): AsyncGenerator<Uint8Array> {
   for await (const file of files) {
-    yield Buffer.concat([header(file.name.length, file.size), Buffer.from(file.name, 'latin1')]);
+    yield entryHeader(file.name, file.size);
     let remaining = file.size;
     for await (const chunk of file.content()) {
       remaining -= chunk.length;
@@ -37,7 +37,7 @@ export async function* encodeFiles(files: AnyIterable<StreamedFile>): AsyncGener
     }
     if (remaining !== 0) throw new PlumpError('PLUMP_SYSTEM', `${file.name} changed while it was sent`);
   }
-  yield header(0, 0);
+  yield entryHeader('', 0);
 }
 
 /**
@@ -59,9 +59,11 @@ export async function decodeFiles(stream: AsyncIterable<Uint8Array>, sink: FileS
   if (!(await reader.ended())) throw invalidStream('data follows the end marker');
 }
 
-function header(nameLength: number, size: number): Buffer {
-  const bytes = Buffer.alloc(HEADER_BYTES);
-  bytes.writeUInt16LE(nameLength, 0);
+/** Returns the header and the name that precede a file's content. */
+export function entryHeader(name: string, size: number): Buffer {
+  const bytes = Buffer.alloc(HEADER_BYTES + name.length);
+  bytes.writeUInt16LE(name.length, 0);
+  bytes.write(name, HEADER_BYTES, 'latin1');
   bytes.writeBigUInt64LE(BigInt(size), 2);
   return bytes;
 }

@@ -55,22 +55,27 @@ export class PrecopyChain {
   }
 
   /**
-   * Returns the layout for the final dump.
+   * Returns the layout for the final dump. If the job runs on afterwards, further rounds can build on that dump.
    * @param zeroPages finds the pages among a frozen task's clean ones that are mapped to the kernel's huge zero page. A
    * task gets it by reading memory that it has released, which sets no dirty bit although the contents have changed.
    */
   final(zeroPages: (pid: number, clean: PageRanges) => PageRanges): PageLayout {
+    const before = this.#valid;
+    this.#valid = new Map();
+    this.lastSentBytes = 0;
     return {
-      hasParent: (owner) => isTaskIn(this.#valid, owner),
+      hasParent: (owner) => isTaskIn(before, owner),
       open: (owner, pagesId) => {
         const pid = Number(owner.id);
         if (owner.isShared) return WHOLE_IMAGES.open(owner, pagesId);
         return this.#taskImage(pid, ({ sent, clean }) => {
           this.lastSentBytes += sizeOf(sent);
           const kept = subtract(clean, zeroPages(pid, clean));
-          const [missing] = subtract(kept, this.#valid.get(pid) ?? []);
+          const [missing] = subtract(kept, before.get(pid) ?? []);
           if (missing) throw untracked(pid, missing[0], 'is not marked as written, but no round has sent it');
-          const image = pagemapImage(pagesId, union(sent, kept).map(inParent));
+          const all = union(sent, kept);
+          this.#valid.set(pid, all);
+          const image = pagemapImage(pagesId, all.map(inParent));
           return [fileOf(`pages-${pagesId}.img`), fileOf(`pagemap-${pid}.img`, image)];
         });
       },

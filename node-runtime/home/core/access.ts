@@ -93,6 +93,12 @@ export class Access {
     });
   }
 
+  /** Whether the kernel now refuses all writes that the member makes as this user. */
+  isFenced(member: string, user: JobUser): boolean {
+    const applied = this.#applied.get(keyOf(member, user));
+    return applied === 'fenced' || applied === 'revoked';
+  }
+
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
   open(member: string, user: JobUser): Promise<Omit<GrantedAccess, 'isCurrent'>> {
     return this.#serialised(member, user, async () => {

@@ -1,8 +1,16 @@
 // Ends a job: records the end, removes or fences its copies, and then tells the deputy.
 import { markStale, reapStaleCopies } from './stale-copies.ts';
+import { resumeHint } from './checkpoint/checkpoint-store.ts';
 import type { HomeContext } from './home-context.ts';
 import { tryThenRetryInBackground, retryForever } from './retry.ts';
-import { FAILURE_STATUS, addressOf, type Job, type JobEnd, type StaleCopy } from '../../job/core/job.ts';
+import {
+  FAILURE_STATUS,
+  addressOf,
+  type Job,
+  type JobEnd,
+  type StaleCopy,
+  STOPPED_STATUS,
+} from '../../job/core/job.ts';
 
 /** A member that has been silent for this long is fenced first, without waiting for another request to time out. */
 export const SILENT_MS = 5000;
@@ -27,7 +35,10 @@ export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<
   job.resuming = undefined;
   await home.table.update(job);
   if (end.text !== '')
-    home.event('job.lost', `job ${job.deputy.pid}: ${end.text}`, { pid: job.deputy.pid, id: job.id });
+    home.event(end.status === STOPPED_STATUS ? 'job.saved' : 'job.lost', `job ${job.deputy.pid}: ${end.text}`, {
+      pid: job.deputy.pid,
+      id: job.id,
+    });
   await finishEnd(home, job);
 }
 
@@ -55,7 +66,8 @@ export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
   // The deputy prints this text only if it has not received the exit status from the shim.
   const lost = `the job ended on ${home.liveness.name(job.host)}, but its exit status was lost`;
   const text = end.text || (end.status === undefined ? lost : '');
-  const notifyDeputy = () => home.relay.over(job, end.status ?? FAILURE_STATUS, text);
+  const hint = end.text === '' || end.status === STOPPED_STATUS ? undefined : resumeHint(home.checkpoints, job);
+  const notifyDeputy = () => home.relay.over(job, end.status ?? FAILURE_STATUS, hint ? `${text}; ${hint}` : text);
   // A status without a text comes from the deputy itself, unless home has killed the job.
   const isKnown = text === '' && end.status !== SIGKILL_STATUS;
   const needsNotice = () => !isKnown && !home.withoutDeputy.has(job);

@@ -6,6 +6,7 @@ import type { NodeView } from '../../model/member.ts';
 import type { Role } from '../../model/roles.ts';
 import type { Access } from './access.ts';
 import type { CaptureOps } from './capture-ops.ts';
+import type { CheckpointStore } from './checkpoint/checkpoint-store.ts';
 import type { HostLiveness, MemberMemory } from './host-liveness.ts';
 import type { JobTable, Journal } from './job-table.ts';
 import type { Job, StaleCopy } from '../../job/core/job.ts';
@@ -112,6 +113,8 @@ export interface HomeDeps {
   readonly balance?: HomeBalance;
   /** Without it, only programs that were started as jobs can migrate. */
   readonly captures?: CaptureOps;
+  /** Without it, jobs have no checkpoints. */
+  readonly checkpoints?: CheckpointStore;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;
   /** Returns 32 unpredictable hexadecimal digits. */
@@ -144,6 +147,8 @@ export interface HomeContext extends HomeDeps {
   readonly withoutDeputy: WeakSet<Job>;
   /** Releases the slot of a job that has ended. */
   ended(job: Job): void;
+  /** Resumes or restarts a job that was lost, in the background. */
+  relaunch(job: Job): void;
   /** Aborts when the agent stops. */
   readonly stop: AbortSignal;
 }

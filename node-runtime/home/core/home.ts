@@ -8,6 +8,9 @@ import type { SharedFile } from '../../model/shared-file.ts';
 import { offload } from './migration/offload.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { Starvation } from './migration/starvation.ts';
+import { checkpointIdOf } from './checkpoint/checkpoint-store.ts';
+import { Checkpoints } from './checkpoint/checkpoints.ts';
+import { loseJob } from './checkpoint/lose-job.ts';
 import { homeAccess } from './home-access.ts';
 import { Addresses } from '../../job/core/addresses.ts';
 import { HostLiveness } from './host-liveness.ts';
@@ -40,6 +43,7 @@ const STATUS_GRACE_MS = 3000;
 
 /** Manages the jobs of this home from start to end. */
 export class Home implements Disposable {
+  readonly checkpoints: Checkpoints;
   readonly #context: HomeContext;
   readonly #mover: Mover;
   readonly #signals: Signals;
@@ -83,8 +87,14 @@ export class Home implements Disposable {
         starvation.forget(job);
         this.#queue.ended(job);
       },
+      relaunch: (job) => {
+        this.#watch.forget(job);
+        starvation.forget(job);
+        void this.#launch(job).catch(() => {});
+      },
     };
     this.#mover = new Mover(this.#context);
+    this.checkpoints = new Checkpoints(this.#context, this.#mover);
     const starvation = new Starvation(this.#context, this.#mover);
     this.#watch = new HostWatch(this.#context, (job, view) => starvation.onReport(job, view));
     this.#signals = new Signals(this.#context);
@@ -155,7 +165,9 @@ export class Home implements Disposable {
     else this.#inBackground(this.#context.table.recordStatus(job, status));
     // The host's report of the exit may have come first, and it does not say that the job was killed.
     if (status > SIGNALLED_STATUS) this.#inBackground(this.#context.access.killed(job));
-    return sigillAdvice(job, status, this.#context.members());
+    if (successor !== undefined) return sigillAdvice(job, status, this.#context.members());
+    this.#inBackground(this.checkpoints.finished(job, status));
+    return sigillAdvice(job, status, this.#context.members()) ?? this.checkpoints.advice(job, status);
   }
 
   sharedFiles(job: Job): readonly SharedFile[] {
@@ -217,17 +229,14 @@ export class Home implements Disposable {
     return this.#mover.held(job);
   }
 
-  /** Ends a lost job without waiting for its `lost-ttl`. @throws PlumpError PLUMP_REFUSED if its host answers */
+  /** Gives up a silent host before the `lost-ttl`. @throws PlumpError PLUMP_REFUSED if its host answers */
   async forget(job: Job): Promise<void> {
     const name = this.#context.liveness.name(job.host);
     if (this.view(job).state !== 'lost')
       throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} is not lost: its host ${name} answers`, {
         hint: `plumpos kill ${job.deputy.pid}`,
       });
-    await endJob(this.#context, job, {
-      status: FAILURE_STATUS,
-      text: `the job was forgotten while its host ${name} was silent`,
-    });
+    await loseJob(this.#context, job, `the job was forgotten while its host ${name} was silent`);
   }
 
   /** Ends all jobs because this home is shutting down. Their deputies print the text. */
@@ -306,17 +315,23 @@ export class Home implements Disposable {
   }
 
   #newJob(request: StartRequest): Job {
-    const taken = [...this.#context.table.all().filter((job) => holdsAddress(this.#context, job)), ...this.#newJobs];
-    const address = () => this.#addresses.next(taken, this.#context.number());
+    const others = [...this.#context.table.all(), ...this.#newJobs];
+    // A resumed job takes over the address of its predecessor.
+    const taken = others.filter(
+      (job) => holdsAddress(this.#context, job) && checkpointIdOf(job) !== request.wish.resumes,
+    );
+    const address = () => this.#addresses.next(taken, this.#context.number(), request.address);
     const job = newJob(this.#context, request, address);
+    this.checkpoints.admit(job, others);
     this.#newJobs.add(job);
     return job;
   }
 
   #launch(job: Job, withdrawn?: AbortSignal): Promise<StartAnswer> {
-    const launching = launch(this.#context, this.#starting, job, withdrawn).finally(() => {
+    const begun = job.recovery ? this.checkpoints.relaunch(job) : launch(this.#context, this.#starting, job, withdrawn);
+    const launching = begun.finally(() => {
       this.#newJobs.delete(job);
-      this.#launches.delete(job.id);
+      if (this.#launches.get(job.id) === launching) this.#launches.delete(job.id);
     });
     this.#launches.set(job.id, launching);
     return launching;
@@ -331,6 +346,7 @@ export class Home implements Disposable {
   #tick(): void {
     this.#watch.round();
     this.#queue.recheck();
+    this.checkpoints.round();
     this.#timer = this.#context.clock.after(POLL_INTERVAL_MS, () => this.#tick());
   }
 }

@@ -31,6 +31,7 @@ export class JobTable {
   readonly #onError: (error: unknown) => void;
   readonly #jobs = new Map<string, Job>();
   readonly #ended = new Map<string, Job>();
+  readonly #replaced = new WeakSet<Job>();
 
   constructor(journal: Journal, jobs: readonly Job[], onError: (error: unknown) => void) {
     this.#journal = journal;
@@ -72,7 +73,14 @@ export class JobTable {
     return this.all().find(({ deputy }) => deputy.pid === pid && deputy.start === start);
   }
 
+  /** Gives a job a new record, which the caller must save. Saving the old one has no effect from now on. */
+  replace(old: Job, next: Job): void {
+    this.#replaced.add(old);
+    this.#jobs.set(next.id, next);
+  }
+
   async save(job: Job, { durable = false } = {}): Promise<void> {
+    if (this.#replaced.has(job)) return;
     if (job.end !== undefined) this.#remember(job);
     if (job.end !== undefined && job.owed.length === 0) {
       this.#jobs.delete(job.id);

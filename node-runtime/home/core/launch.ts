@@ -44,6 +44,9 @@ export async function launch(
     await markRunning(home, job);
     return { job };
   } catch (error) {
+    // A job with `--retries` that was lost during its start goes on under a new record.
+    const next = home.table.get(job.id);
+    if (next !== undefined && next !== job && next.end === undefined) return { job: next };
     await endJob(home, job, { status: FAILURE_STATUS, text: messageOf(error) });
     throw error;
   } finally {
@@ -59,12 +62,12 @@ export function execStatus(errno: number): number {
 }
 
 /** Runs before the program starts, so that a program whose port is in use never runs. */
-async function publishPorts(home: HomeContext, job: Job): Promise<void> {
+export async function publishPorts(home: HomeContext, job: Job): Promise<void> {
   const address = addressOf(job);
   if (address !== undefined && job.end === undefined) await home.kernel.publish(job.id, address, job.wish.publish);
 }
 
-async function markRunning(home: HomeContext, job: Job): Promise<void> {
+export async function markRunning(home: HomeContext, job: Job): Promise<void> {
   if (job.end !== undefined) return;
   job.state = 'running';
   home.settled(job);

@@ -18,6 +18,9 @@ export interface StartRequest {
   readonly now?: boolean;
   /** The `deputy` is an ordinary process that is to be captured, and the spec names its placeholder. */
   readonly isCapture?: boolean;
+  /** For `plumpos resume`: the address that the job had, to which its sockets may be bound, and its CPU time. */
+  readonly address?: string;
+  readonly usedMs?: number;
   /** Aborts if the deputy disconnects. */
   readonly withdrawn: AbortSignal;
   /** Called if the `jobs` limit holds the request back, with the number of requests ahead of it. */
@@ -29,7 +32,7 @@ export interface StartRequest {
 /** Returns a job that has no host yet. @param address allocates an IP address for it */
 export function newJob(
   { table, newToken, clock, self }: HomeContext,
-  { deputy, spec: requested, used, hostNetwork, wish, isCapture }: StartRequest,
+  { deputy, spec: requested, used, hostNetwork, wish, isCapture, usedMs = 0 }: StartRequest,
   address: () => string,
 ): Job {
   const network = hostNetwork ? 'host' : { address: address() };
@@ -43,7 +46,9 @@ export function newJob(
   let id = newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);
   const start = { state: 'starting', host: self, local: true, generation: 0, lastGeneration: 0, token: '' } as const;
-  const rest = { cpuFlags: [], moves: 0, move: undefined, resuming: undefined, owed: [], signals: [], usedMs: 0 };
+  const rest = { cpuFlags: [], moves: 0, move: undefined, resuming: undefined, owed: [], signals: [], usedMs };
   const capture = isCapture === true ? ({ capture: 'open' } as const) : {};
-  return { id, deputy, spec, wish, pinned, startedAt: clock.wall(), ...start, ...rest, ...capture, end: undefined };
+  const recovery = wish.resumes === undefined ? {} : ({ recovery: 'checkpoint' } as const);
+  const initial = { ...start, ...rest, ...capture, ...recovery };
+  return { id, deputy, spec, wish, pinned, startedAt: clock.wall(), ...initial, end: undefined };
 }

@@ -82,6 +82,6 @@ export class Signals {
   }
 }
 
-function isMigrating({ move, resuming }: Job): boolean {
-  return move !== undefined || resuming !== undefined;
+function isMigrating({ move, resuming, recovery }: Job): boolean {
+  return move !== undefined || resuming !== undefined || recovery !== undefined;
 }

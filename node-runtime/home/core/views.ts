@@ -69,6 +69,6 @@ function maskView({ wish: { mask } }: Job, liveness: HostLiveness): Pick<JobView
 function stateOf(job: Job, liveness: HostLiveness): JobState {
   if (job.end !== undefined) return 'ended';
   if (job.host !== '' && liveness.silentMs(job.host) >= LOST_MS) return 'lost';
-  if (job.move !== undefined || job.resuming !== undefined) return 'moving';
+  if (job.move !== undefined || (job.resuming !== undefined && job.resuming !== job.saving)) return 'moving';
   return job.state;
 }

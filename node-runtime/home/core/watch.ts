@@ -2,9 +2,10 @@
 import type { GuestView } from '../../model/guest.ts';
 import { messageOf } from '../../base/errors.ts';
 import { reapStaleCopies } from './stale-copies.ts';
+import { loseJob } from './checkpoint/lose-job.ts';
 import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
-import { FAILURE_STATUS, type Job } from '../../job/core/job.ts';
+import type { Job } from '../../job/core/job.ts';
 
 /** How often each host is asked for its guests. */
 export const POLL_INTERVAL_MS = 2000;
@@ -157,8 +158,8 @@ export class HostWatch {
   }
 
   #end(job: Job, text: string): void {
-    const end = { status: text === '' ? undefined : FAILURE_STATUS, text };
-    void endJob(this.#home, job, end).catch((error: unknown) => this.#home.event('job.trouble', messageOf(error)));
+    const ended = text === '' ? endJob(this.#home, job, { status: undefined, text }) : loseJob(this.#home, job, text);
+    void ended.catch((error: unknown) => this.#home.event('job.trouble', messageOf(error)));
   }
 
   #isStray(member: string, { ref }: GuestView): boolean {

@@ -24,6 +24,8 @@ export interface RunRequest {
   readonly memoryBytes: number;
   readonly cpus: number | undefined;
   readonly lostTtlMs: number | undefined;
+  /** The values of `--checkpoint` and `--retries`, if given. */
+  readonly recovery?: { readonly checkpointMs?: number; readonly retries?: number };
   readonly publish: readonly PublishedPort[];
   /** The resolved paths of the program and its script interpreters. The agent does not verify them. */
   readonly files: readonly string[];
@@ -51,7 +53,22 @@ export interface EndedRequest {
   readonly isOutlived?: true;
 }
 
-export type DeputyRequest = { readonly run: RunRequest } | { readonly ended: EndedRequest };
+/** A request to continue from a checkpoint. `where` holds the members of `--on`. */
+export interface ResumeRequest {
+  readonly id: string;
+  readonly where: readonly string[] | undefined;
+}
+
+/** A deputy asks how far its job's checkpoints have come. After `--stop` it also tells how much output it wrote. */
+export interface ProgressRequest extends Pick<EndedRequest, 'id' | 'token'> {
+  readonly delivered: readonly number[];
+}
+
+export type DeputyRequest =
+  | { readonly run: RunRequest }
+  | { readonly ended: EndedRequest }
+  | { readonly resume: ResumeRequest }
+  | { readonly progress: ProgressRequest };
 
 type Records = ReadonlyMap<string, readonly string[]>;
 
@@ -63,6 +80,8 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   const records = recordsOf(bytes);
   const verb = optional(records, 'verb');
   if (verb === 'run') return { run: runOf(records) };
+  if (verb === 'resume') return { resume: { id: required(records, 'id'), where: optional(records, 'on')?.split(',') } };
+  if (verb === 'progress') return { progress: progressOf(records) };
   if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
   return {
@@ -75,8 +94,21 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   };
 }
 
+function progressOf(records: Records): ProgressRequest {
+  const delivered = records.get('delivered') ?? [];
+  if (![0, 3].includes(delivered.length) || !delivered.every((text) => /^\d{1,15}$/.test(text)))
+    throw invalid('malformed delivered records');
+  return { id: required(records, 'id'), token: required(records, 'token'), delivered: delivered.map(Number) };
+}
+
+function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
+  const [seconds, retries] = [number(records, 'checkpoint', 10, 2 ** 31), number(records, 'retries', 1, 4096)];
+  const recovery = { ...(seconds && { checkpointMs: seconds * 1000 }), ...(retries && { retries }) };
+  return (seconds ?? retries) === undefined ? {} : { recovery };
+}
+
 const RUN_KEYS = new Set(
-  `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl
+  `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl checkpoint retries
   hostname umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database`.split(
     /\s+/,
   ),
@@ -104,6 +136,7 @@ function runOf(records: Records): RunRequest {
     memoryBytes: number(records, 'mem', 1, Number.MAX_SAFE_INTEGER) ?? 0,
     cpus: number(records, 'cpu', 1, 4096),
     lostTtlMs: seconds === undefined ? undefined : seconds * 1000,
+    ...recoveryOf(records),
     publish: (records.get('publish') ?? []).map(portOf),
     files: records.get('file') ?? [],
     clues: (records.get('clue') ?? []).slice(0, MAX_CLUES),

@@ -18,13 +18,16 @@ export class Addresses {
   /**
    * @param jobs the jobs that hold addresses, including ended jobs that may still have a copy somewhere
    * @param home the home's node number
+   * @param preferred is returned if it is free and in the home's network
    */
-  next(jobs: readonly Job[], home: number): string {
+  next(jobs: readonly Job[], home: number, preferred?: string): string {
     const network = home % NETWORKS;
     const taken = new Set(jobs.map(addressOf));
+    const prefix = `198.${18 + (network >> 8)}.${network & 255}.`;
+    if (preferred?.startsWith(prefix) === true && !taken.has(preferred)) return preferred;
     for (let step = 1; step <= MAX_ADDRESSES; step++) {
       const host = ((this.#last + step - 1) % MAX_ADDRESSES) + 1;
-      const address = `198.${18 + (network >> 8)}.${network & 255}.${host}`;
+      const address = `${prefix}${host}`;
       if (taken.has(address)) continue;
       this.#last = host;
       return address;

@@ -10,6 +10,9 @@ import type { JobSpec } from '../../model/job-spec.ts';
 /** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
 export const FAILURE_STATUS = 125;
 
+/** The exit status of `plumpos run` after `plumpos checkpoint --stop`: EX_TEMPFAIL of sysexits.h. */
+export const STOPPED_STATUS = 75;
+
 /** The options of `plumpos run` that home needs after the start. */
 export interface JobOptions extends ProgramNeeds {
   /** Where the job should start. A list holds the overlay addresses of the members in `--on`. */
@@ -25,6 +28,11 @@ export interface JobOptions extends ProgramNeeds {
   /** The value of `--mem`, or 0 without that option. */
   readonly memoryBytes: number;
   readonly lostTtlMs: number;
+  /** The values of `--checkpoint` and `--retries`. */
+  readonly checkpointMs?: number;
+  readonly retries?: number;
+  /** The id of the checkpoint from which `plumpos resume` has started the job. */
+  readonly resumes?: string;
   readonly publish: readonly PublishedPort[];
   /** The files that the command appears to append to, and its SQLite databases in WAL mode. */
   readonly appends?: readonly string[];
@@ -102,8 +110,17 @@ export interface Job {
   /** The number of committed migrations. */
   moves: number;
   move: Move | undefined;
-  /** The generation of an aborted migration, until the source confirms that it has resumed the job. */
+  /** The generation of an aborted migration or of a checkpoint, until the host confirms that it has resumed the job. */
   resuming: number | undefined;
+  /** The generation of the last checkpoint that was begun. */
+  saving?: number;
+  /** Set while a `starting` job continues from its checkpoint, or starts again after a loss. */
+  recovery?: 'checkpoint' | 'start';
+  /** Why the job was last lost, if it went on afterwards. */
+  lostBecause?: string;
+  /** How often it was started again, and how often it was resumed from the checkpoint with this token. */
+  retried?: number;
+  resumed?: { readonly token: string; readonly times: number };
   /** The stale copies that home has yet to remove. */
   owed: readonly StaleCopy[];
   /** The undelivered signals in order of arrival. */

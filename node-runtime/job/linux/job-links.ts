@@ -45,7 +45,9 @@ export interface JobLinkNames {
 
 /** The names contain the generation, because two copies of a job can be on one host at the same time. */
 export function jobLinkNames(id: string, generation: number): JobLinkNames {
-  return { namespace: `/run/netns/j${id}-${generation}`, veth: `v${id}-${generation}` };
+  // An interface name has at most 15 characters, and each checkpoint of a job uses up a generation.
+  const separator = generation < 100_000 ? '-' : '';
+  return { namespace: `/run/netns/j${id}-${generation}`, veth: `v${id}${separator}${generation}` };
 }
 
 const TUNNEL = /^pj[0-9a-f]{12}$/;

@@ -1,10 +1,10 @@
 // Aborts a migration before its commit point. See "Abort" in docs/migration-protocol.md.
 import { messageOf } from '../../../base/errors.ts';
 import { markStale, reapStaleCopies } from '../stale-copies.ts';
-import { endJob } from '../end.ts';
+import { loseJob } from '../checkpoint/lose-job.ts';
 import type { HomeContext } from '../home-context.ts';
 import { connect } from '../retry.ts';
-import { FAILURE_STATUS, currentRef, type Job, type Move } from '../../../job/core/job.ts';
+import { currentRef, type Job, type Move } from '../../../job/core/job.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
 /**
@@ -31,8 +31,9 @@ export async function resumeSource(home: HomeContext, job: Job): Promise<void> {
     await retryUntilAcknowledged(home, job, resume, () => reapStaleCopies(home, job));
   } catch (error) {
     home.stop.throwIfAborted();
-    const text = `${home.liveness.name(job.host)} could not resume the job after an abort: ${messageOf(error)}`;
-    await endJob(home, job, { status: FAILURE_STATUS, text });
+    const cause = resuming === job.saving ? 'a checkpoint' : 'an abort';
+    const text = `${home.liveness.name(job.host)} could not resume the job after ${cause}: ${messageOf(error)}`;
+    await loseJob(home, job, text);
   }
   if (job.end !== undefined) return;
   job.resuming = undefined;

@@ -3,10 +3,10 @@ import { sleep } from '../../../base/clock.ts';
 import { settleBoth } from '../../../base/settle-both.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { reapStaleCopies } from '../stale-copies.ts';
-import { endJob } from '../end.ts';
+import { loseJob } from '../checkpoint/lose-job.ts';
 import type { HomeContext } from '../home-context.ts';
 import { connect, retryForever } from '../retry.ts';
-import { FAILURE_STATUS, addressOf, currentRef, type Job } from '../../../job/core/job.ts';
+import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';
 import { Steps } from './steps.ts';
 import { retryUntilAcknowledged } from './retry-until-acknowledged.ts';
 
@@ -45,10 +45,8 @@ async function activate(home: HomeContext, job: Job): Promise<void> {
     await retryUntilAcknowledged(home, job, () => home.host(job.host).go(currentRef(home.self, job)));
   } catch (error) {
     home.stop.throwIfAborted();
-    await endJob(home, job, {
-      status: FAILURE_STATUS,
-      text: `${home.liveness.name(job.host)} could not activate the job after its migration: ${messageOf(error)}`,
-    });
+    const text = `${home.liveness.name(job.host)} could not activate the job after its migration: ${messageOf(error)}`;
+    await loseJob(home, job, text);
   }
   if (job.end !== undefined)
     throw new PlumpError('PLUMP_REFUSED', job.end.text || 'the job ended during its migration');

@@ -102,6 +102,19 @@ export class Mover {
     if (to !== undefined) await this.move(job, to);
   }
 
+  /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
+  async withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T> {
+    while (job.end === undefined && this.#isTaken(job))
+      await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+    checkRunning(job);
+    this.#inProgress.add(job.id);
+    try {
+      return await work(() => this.#urgent.has(job));
+    } finally {
+      this.#inProgress.delete(job.id);
+    }
+  }
+
   /** Takes a job off a host that expels it or shuts down: to the best member, or else home. */
   async takeAway(job: Job, host: string): Promise<void> {
     const away = (to: Destination) => this.moveAfter(job, () => (job.host === host ? to : undefined));

@@ -1,0 +1,32 @@
+// The routes of the local HTTP API for checkpoints. `plumpos resume` uses run.sock instead, as `plumpos run` does.
+import { boolean, integer, object, optional } from '../../base/decoder.ts';
+import { checkpointIdText } from '../../model/checkpoint.ts';
+import { decodeBody, requireUid } from './request-input.ts';
+import type { Route } from './routes.ts';
+
+const decodeTake = object({ pid: integer(1, 2 ** 22), stop: optional(boolean) });
+const decodeId = object({ id: checkpointIdText });
+
+export const CHECKPOINT_ROUTES: readonly Route[] = [
+  {
+    method: 'POST',
+    path: '/v1/jobs/checkpoint',
+    run: async (api, { uid, body }) => {
+      const { pid, stop = false } = decodeBody(decodeTake, body);
+      return { json: await api.jobs.checkpoint(requireUid(uid), pid, stop) };
+    },
+  },
+  {
+    method: 'GET',
+    path: '/v1/checkpoints',
+    run: (api, { uid }) => ({ json: api.jobs.checkpoints().list(requireUid(uid)) }),
+  },
+  {
+    method: 'POST',
+    path: '/v1/checkpoints/remove',
+    run: async (api, { uid, body }) => {
+      await api.jobs.checkpoints().remove(requireUid(uid), decodeBody(decodeId, body).id);
+      return { json: {} };
+    },
+  },
+];

@@ -1,0 +1,69 @@
+// Validates the request of `plumpos resume` and turns it into a start request for the home.
+import { randomBytes } from 'node:crypto';
+import { PlumpError } from '../base/errors.ts';
+import { type Checkpoint, resumeBlocker } from '../home/core/checkpoint/checkpoint-store.ts';
+import type { Home } from '../home/core/home.ts';
+import type { StartAnswer } from '../home/core/launch.ts';
+import type { Caller } from '../home/linux/caller.ts';
+import type { Say } from '../home/run-server.ts';
+import type { ResumeRequest } from '../home/wire/decode.ts';
+import { findNode } from '../model/find-node.ts';
+import type { JobSpec, JobUser, Stdio } from '../model/job-spec.ts';
+import type { NodeView } from '../model/member.ts';
+
+export interface ResumeDeps {
+  readonly home: Pick<Home, 'checkpoints' | 'start'>;
+  readonly members: readonly NodeView[];
+}
+
+/** The caller becomes the deputy of a new job, which keeps its old PID inside. */
+export async function resumeProgram(
+  { home, members }: ResumeDeps,
+  caller: Caller,
+  { id, where }: ResumeRequest,
+  withdrawn: AbortSignal,
+  say: Say,
+): Promise<StartAnswer> {
+  const { checkpoint, problem } = home.checkpoints.find(caller.user.uid, id);
+  const blocker = checkpoint
+    ? (resumeBlocker(checkpoint.spec) ?? lostGroup(checkpoint.spec.user, caller.user))
+    : problem;
+  if (checkpoint === undefined || blocker !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${id}: ${blocker}`);
+  const { network, stays: _stays, ...spec } = checkpoint.spec;
+  say('resumed', describe(checkpoint));
+  for (const { port } of checkpoint.wish.publish) say('option', `publish=${port}`);
+  return await home.start({
+    deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
+    spec,
+    used: [],
+    hostNetwork: false,
+    ...(network !== 'host' && { address: network.address }),
+    usedMs: checkpoint.usedMs,
+    // The members of the old `--on` have other addresses after a reboot.
+    wish: { ...checkpoint.wish, resumes: id, where: where?.map((name) => findNode(members, name).overlay) ?? 'best' },
+    now: true,
+    withdrawn,
+    onWait: () => say('waiting', ''),
+    onQueued: () => say('queued', 'the job is queued (plumpos ctl set jobs)'),
+  });
+}
+
+/** The restored tasks have the groups of the checkpoint, which must not return a right that the user has lost. */
+function lostGroup(before: JobUser, now: JobUser): string | undefined {
+  const lost = [before.gid, ...before.groups].find((group) => group !== now.gid && !now.groups.includes(group));
+  return lost === undefined ? undefined : `the job is in the group ${lost}, and you are not`;
+}
+
+/** Tells the deputy which descriptors it must serve, in the form that native/plumpos/resume.c reads. */
+function describe({ spec, delivered = [0, 0, 0] }: Checkpoint): string {
+  return [spec.stdio.map(letterOf).join(''), fileCount(spec), ...delivered].join(' ');
+}
+
+function letterOf(kind: Stdio): string {
+  return kind === 'pipe' ? 'p' : kind === 'tty' ? 't' : '-';
+}
+
+function fileCount({ extras = [] }: JobSpec): number {
+  return extras.filter(({ kind }) => typeof kind === 'object' && 'path' in kind).length;
+}

@@ -1,0 +1,89 @@
+// What a home needs from the place where its checkpoints are stored. checkpoint/checkpoint-files.ts implements it.
+import type { Job } from '../../../job/core/job.ts';
+import type { DumpRecord, GuestRef, ImageTarget } from '../../../model/guest.ts';
+
+/** Everything that a resume needs besides the images. It is stored as JSON, so its property names must not change. */
+export interface Checkpoint extends Pick<Job, 'spec' | 'wish' | 'cpuFlags' | 'xsave' | 'usedMs'> {
+  /** The id of the first job that it was taken of. A job has one checkpoint, which each newer one replaces. */
+  readonly id: string;
+  /** The job, and the generation and token of the attempt that took it. */
+  readonly job: string;
+  readonly generation: number;
+  readonly token: string;
+  /** On the wall clock. */
+  readonly takenAt: number;
+  readonly memoryBytes: number;
+  readonly dump: DumpRecord;
+  /** After `--stop`: how many bytes of stdout, stderr and the terminal the job's deputy has written. */
+  readonly delivered?: readonly number[];
+}
+
+/** What is stored under one id. */
+export interface CheckpointEntry {
+  readonly id: string;
+  readonly uid: number;
+  readonly bytes: number;
+  /** The number of files that hold its images. */
+  readonly files: number;
+  /** Missing if it cannot be read. `problem` then says why. */
+  readonly checkpoint?: Checkpoint;
+  readonly problem?: string;
+}
+
+/** Announces the images of a new checkpoint. */
+export interface IntakeRequest {
+  readonly id: string;
+  readonly uid: number;
+  /** The job with the generation of this attempt, and the host that may send its images with the token. */
+  readonly ref: GuestRef;
+  readonly sender: string;
+  readonly token: string;
+  /** The new images may build on the memory of the stored checkpoint. */
+  readonly isIncremental: boolean;
+}
+
+/** Receives a new checkpoint. The stored one stays whole until the commit, and disposal without one drops the new. */
+export interface Intake extends AsyncDisposable {
+  readonly receivedBytes: number;
+  /** Replaces the stored checkpoint, and resolves when a power cut would leave the new one. */
+  commit(checkpoint: Checkpoint): Promise<void>;
+}
+
+export interface CheckpointStore {
+  get(id: string): CheckpointEntry | undefined;
+  list(): readonly CheckpointEntry[];
+  open(request: IntakeRequest): Intake;
+  /** Resolves when the changes to this checkpoint that have begun are over. */
+  settled(id: string): Promise<void>;
+  /** Sends the images to a member that has prepared for them. @throws PlumpError PLUMP_INPUT if they are damaged */
+  send(id: string, ref: GuestRef, to: ImageTarget): Promise<void>;
+  setDelivered(id: string, delivered: readonly number[]): Promise<void>;
+  remove(id: string): Promise<void>;
+}
+
+/** The id under which the job's checkpoint is stored. A job from `plumpos resume` keeps that of its predecessor. */
+export function checkpointIdOf({ id, wish }: Pick<Job, 'id' | 'wish'>): string {
+  return wish.resumes ?? id;
+}
+
+export function checkpointOf(store: CheckpointStore | undefined, job: Job): Checkpoint | undefined {
+  const entry = store?.get(checkpointIdOf(job));
+  return entry?.uid === job.spec.user.uid ? entry.checkpoint : undefined;
+}
+
+/** Tells the user of an ended job how to go on, if it has left a checkpoint. */
+export function resumeHint(store: CheckpointStore | undefined, job: Job): string | undefined {
+  const id = checkpointOf(store, job)?.id;
+  return id && `its checkpoint is kept: 'plumpos resume ${id}' or 'plumpos checkpoint --remove ${id}'`;
+}
+
+/** Whether the job's deputy keeps its input, and can therefore serve a copy that has gone back in time. */
+export function canRewind({ wish }: Pick<Job, 'wish'>): boolean {
+  return wish.checkpointMs !== undefined || wish.retries !== undefined || wish.resumes !== undefined;
+}
+
+/** The reason why `plumpos resume` cannot continue such a job, if any. A new deputy has only its own stdio to offer. */
+export function resumeBlocker({ extras = [] }: Job['spec']): string | undefined {
+  const pipe = extras.find(({ kind }) => kind === 'in' || kind === 'out');
+  return pipe && `its descriptor ${pipe.fd} is a pipe to the command that started it`;
+}

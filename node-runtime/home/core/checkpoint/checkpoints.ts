@@ -1,0 +1,236 @@
+// The checkpoints of a home: takes them on time or on request, lists and removes them, and admits a resume.
+import { sleep } from '../../../base/clock.ts';
+import { messageOf, PlumpError } from '../../../base/errors.ts';
+import { isSettled, type Job, STOPPED_STATUS } from '../../../job/core/job.ts';
+import type { CheckpointReport, CheckpointView } from '../../../model/checkpoint.ts';
+import { SILENT_MS } from '../end.ts';
+import { FairSemaphore } from '../fair-semaphore.ts';
+import type { HomeContext } from '../home-context.ts';
+import type { StartAnswer } from '../launch.ts';
+import type { Mover } from '../migration/mover.ts';
+import { LOCKED } from '../placement.ts';
+import {
+  type CheckpointEntry,
+  checkpointIdOf,
+  checkpointOf,
+  type CheckpointStore,
+  resumeBlocker,
+  resumeHint,
+} from './checkpoint-store.ts';
+import { mayStillWrite, relaunch } from './relaunch.ts';
+import { takeCheckpoint } from './take-checkpoint.ts';
+
+/** All checkpoints share home's network and disk, so more at one time would only pause each job for longer. */
+const MAX_TRANSFERS = 2;
+/** An attempt that did not even begin is repeated after this time, unless the interval is shorter. */
+const RETRY_MS = 60_000;
+/** Generations end at 999999, and a job must keep enough of them for its migrations. */
+const MAX_GENERATION = 990_000;
+/** How long `--stop` waits for the deputy to report how much output it has written. */
+const REPORT_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 100;
+
+export class Checkpoints {
+  readonly #home: HomeContext;
+  readonly #mover: Mover;
+  readonly #saves = transferLimit();
+  readonly #restores = transferLimit();
+  /** When each job's next checkpoint is due, on the monotonic clock. It is infinite while one is taken. */
+  readonly #dueAt = new WeakMap<Job, number>();
+  /** Why each job's last checkpoint failed. */
+  readonly #problems = new WeakMap<Job, string>();
+
+  constructor(home: HomeContext, mover: Mover) {
+    this.#home = home;
+    this.#mover = mover;
+  }
+
+  /** Begins the checkpoints that are due. */
+  round(): void {
+    const { table, clock, liveness } = this.#home;
+    for (const job of table.live()) {
+      const intervalMs = job.wish.checkpointMs;
+      if (intervalMs === undefined || !isSettled(job) || job.successor !== undefined) continue;
+      if (!this.#dueAt.has(job)) this.#dueAt.set(job, clock.now() + this.#firstDelayMs(job, intervalMs));
+      const isDue = clock.now() >= (this.#dueAt.get(job) ?? 0);
+      if (isDue && liveness.silentMs(job.host) <= SILENT_MS) void this.#takeOnTime(job, intervalMs);
+    }
+  }
+
+  /** Takes a checkpoint, after any migration or checkpoint in progress. @throws PlumpError with the reason */
+  async take(job: Job, { stops }: { readonly stops: boolean }): Promise<CheckpointReport> {
+    const blocker = stops ? resumeBlocker(job.spec) : undefined;
+    if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', `the job could not be resumed: ${blocker}`);
+    await this.#saves.enter(this.#home.stop, () => {});
+    let hasTurn = true;
+    const onSent = () => {
+      if (hasTurn) this.#saves.leave();
+      hasTurn = false;
+    };
+    const report = await this.#mover
+      .withoutMoves(job, async (isUrgent) => {
+        await this.#checkSavable(job);
+        return await takeCheckpoint(this.#home, this.#store, job, { stops, isUrgent, onSent });
+      })
+      .finally(onSent);
+    this.#problems.delete(job);
+    if (stops) await this.#untilReported(job);
+    return report;
+  }
+
+  /** The caller's checkpoints, and the jobs that have failed to get one. Root sees those of all users. */
+  list(uid: number): CheckpointView[] {
+    const live = this.#home.table.live();
+    const stored = this.#store.list();
+    const unsaved = live.filter((job) => this.#problems.has(job) && !this.#store.get(checkpointIdOf(job)));
+    const empty = unsaved.map((job) => ({ id: checkpointIdOf(job), uid: job.spec.user.uid, bytes: 0, files: 0 }));
+    return [...stored, ...empty].filter((entry) => uid === 0 || entry.uid === uid).map((entry) => this.#viewOf(entry));
+  }
+
+  /** @throws PlumpError PLUMP_REFUSED if there is none, PLUMP_DENIED if it belongs to another user */
+  find(uid: number, id: string, { allowsRoot = false } = {}): CheckpointEntry {
+    const entry = this.#store.get(id);
+    if (entry === undefined)
+      throw new PlumpError('PLUMP_REFUSED', `there is no checkpoint ${id}`, { hint: 'plumpos checkpoint --list' });
+    if (entry.uid !== uid && !(allowsRoot && uid === 0))
+      throw new PlumpError('PLUMP_DENIED', `checkpoint ${id} is not yours`);
+    return entry;
+  }
+
+  async remove(uid: number, id: string): Promise<void> {
+    this.find(uid, id, { allowsRoot: true });
+    const job = this.#liveJob(id);
+    if (job !== undefined)
+      throw new PlumpError('PLUMP_REFUSED', `checkpoint ${id} belongs to job ${job.deputy.pid}, which still runs`);
+    await this.#store.remove(id);
+  }
+
+  /**
+   * Checks a new job before it enters the table.
+   * @param others all other jobs, including those that are not in the table yet
+   * @throws PlumpError PLUMP_REFUSED
+   */
+  admit(job: Job, others: readonly Job[]): void {
+    const { checkpointMs, resumes } = job.wish;
+    if (checkpointMs !== undefined && job.spec.stays) throw cannotSave(job.pinned);
+    for (const other of resumes === undefined ? [] : others.filter((each) => checkpointIdOf(each) === resumes)) {
+      if (other.end === undefined) throw cannotResume(job, `it still runs as job ${other.deputy.pid}`);
+      const copy = other.owed.find((each) => mayStillWrite(this.#home, other, each));
+      if (copy !== undefined) throw cannotResume(job, `it may still run on ${this.#home.liveness.name(copy.member)}`);
+    }
+  }
+
+  relaunch(job: Job): Promise<StartAnswer> {
+    return relaunch(this.#home, job, this.#restores);
+  }
+
+  /**
+   * Removes the checkpoint of a program that has succeeded. After any other status it stays, because the program may
+   * have been ended by a shutdown.
+   */
+  async finished(job: Job, status: number): Promise<void> {
+    const id = checkpointIdOf(job);
+    if (status !== 0 || (job.saving === undefined && job.wish.resumes === undefined)) return;
+    await this.#home.checkpoints?.remove(id);
+  }
+
+  /** The message for the user of a program that has exited with this status, if it leaves a checkpoint. */
+  advice(job: Job, status: number): string | undefined {
+    const hint = status === 0 ? undefined : resumeHint(this.#home.checkpoints, job);
+    return hint && `the job did not succeed, so ${hint}`;
+  }
+
+  /**
+   * Answers a deputy with the generation of the job's checkpoint and the highest generation so far, from which it can
+   * tell which input it may drop. `delivered` is its report after `--stop`.
+   */
+  async progress(id: string, deputyToken: string, delivered: readonly number[]): Promise<readonly [number, number]> {
+    const job = this.#home.table.known(id);
+    if (job?.deputy.token !== deputyToken) throw new PlumpError('PLUMP_DENIED', `there is no job ${id} of yours`);
+    const checkpoint = checkpointOf(this.#store, job);
+    if (checkpoint?.job !== id) return [0, job.lastGeneration];
+    if (delivered.length > 0 && job.end?.status === STOPPED_STATUS)
+      await this.#store.setDelivered(checkpoint.id, delivered);
+    return [checkpoint.generation, job.lastGeneration];
+  }
+
+  get #store(): CheckpointStore {
+    const { checkpoints } = this.#home;
+    if (checkpoints === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member stores no checkpoints');
+    return checkpoints;
+  }
+
+  /** A restarted agent continues the job's rhythm. */
+  #firstDelayMs(job: Job, intervalMs: number): number {
+    const last = Math.max(job.startedAt, checkpointOf(this.#home.checkpoints, job)?.takenAt ?? 0);
+    return intervalMs - Math.max(0, this.#home.clock.wall() - last);
+  }
+
+  async #takeOnTime(job: Job, intervalMs: number): Promise<void> {
+    const { clock, event, stop } = this.#home;
+    const before = job.saving;
+    this.#dueAt.set(job, Number.POSITIVE_INFINITY);
+    try {
+      await this.take(job, { stops: false });
+      this.#dueAt.set(job, clock.now() + intervalMs);
+    } catch (error) {
+      this.#dueAt.set(job, clock.now() + (job.saving === before ? Math.min(intervalMs, RETRY_MS) : intervalMs));
+      const [problem, { pid }] = [messageOf(error), job.deputy];
+      if (job.end !== undefined || stop.aborted || this.#problems.get(job) === problem) return;
+      this.#problems.set(job, problem);
+      event('job.unsaved', `job ${pid} got no new checkpoint: ${problem}`, { pid, id: job.id });
+    }
+  }
+
+  async #checkSavable(job: Job): Promise<void> {
+    if (job.spec.stays) throw cannotSave(job.pinned);
+    if (job.successor !== undefined) throw cannotSave(['its program has exited']);
+    if (job.lastGeneration >= MAX_GENERATION) throw cannotSave([`it has had ${MAX_GENERATION} checkpoints and moves`]);
+    const places = await this.#home.places(({ overlay }) => overlay === job.host);
+    const host = places.find(({ overlay }) => overlay === job.host);
+    if (host?.immobile !== undefined) throw cannotSave([`${host.name} ${host.immobile}`]);
+    const reasons = [...job.pinned.filter((reason) => reason !== LOCKED), ...(await this.#mover.held(job))];
+    if (reasons.length > 0) throw cannotSave(reasons);
+  }
+
+  /** A resume that follows at once must know where the output continues. */
+  async #untilReported(job: Job): Promise<void> {
+    const { clock, stop, withoutDeputy } = this.#home;
+    const isOver = () => checkpointOf(this.#store, job)?.delivered !== undefined || withoutDeputy.has(job);
+    for (let waited = 0; waited < REPORT_TIMEOUT_MS && !isOver(); waited += POLL_INTERVAL_MS)
+      await sleep(clock, POLL_INTERVAL_MS, stop);
+  }
+
+  #liveJob(id: string): Job | undefined {
+    return this.#home.table.live().find((job) => checkpointIdOf(job) === id);
+  }
+
+  #viewOf({ id, uid, bytes, checkpoint, problem: damage }: CheckpointEntry): CheckpointView {
+    const job = this.#liveJob(id);
+    const problem = damage ?? (job && this.#problems.get(job));
+    return {
+      id,
+      uid,
+      bytes,
+      ...(checkpoint && { taken: new Date(checkpoint.takenAt).toISOString() }),
+      ...(job && { pid: job.deputy.pid }),
+      argv: (checkpoint ?? job)?.spec.argv ?? [],
+      ...(problem !== undefined && { problem }),
+    };
+  }
+}
+
+function transferLimit(): FairSemaphore {
+  return new FairSemaphore(
+    () => MAX_TRANSFERS,
+    () => Number.POSITIVE_INFINITY,
+  );
+}
+
+function cannotSave(reasons: readonly string[]): PlumpError {
+  return new PlumpError('PLUMP_REFUSED', `a job that cannot migrate cannot have checkpoints: ${reasons.join('; ')}`);
+}
+
+function cannotResume({ wish }: Job, reason: string): PlumpError {
+  return new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${wish.resumes}: ${reason}`);
+}
