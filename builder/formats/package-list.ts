@@ -42,6 +42,12 @@ export function parsePackageList(text: string, where: string): ListEntry[] {
 }
 
 function parseLine(content: string, where: string, line: number): ListEntry {
+  if (content.includes('\0') && !PREFIX.test(content))
+    throw listError(
+      where,
+      'the line contains NUL bytes, as UTF-16 without a byte order mark does',
+      'save the list as UTF-8',
+    );
   const [name, options] = splitName(content.replace(PREFIX, ''));
   if (!PREFIX.test(content))
     throw listError(

@@ -43,8 +43,12 @@ export const removeVerb = defineVerb({
   },
 });
 
-function findAddon(listed: readonly ListedAddon[], wanted: string): ListedAddon {
-  const found = listed.filter(({ name, file }) => name === wanted || file === wanted);
+/** @throws PlumpError PLUMP_PACKAGE unless exactly one add-on has this name or file */
+export function findAddon(listed: readonly ListedAddon[], wanted: string): ListedAddon {
+  const exact = listed.filter(({ name, file }) => name === wanted || file === wanted);
+  // macOS stores an accent as a separate character, whereas a keyboard produces the composed one.
+  const looksSame = (text: string) => text.normalize() === wanted.normalize();
+  const found = exact.length > 0 ? exact : listed.filter(({ name, file }) => looksSame(name) || looksSame(file));
   if (found[0] !== undefined && found.length === 1) return found[0];
   if (found.length > 1)
     throw new PlumpError('PLUMP_PACKAGE', `${found.length} add-ons are called '${printable(wanted)}'`, {

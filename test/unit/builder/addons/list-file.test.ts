@@ -7,6 +7,7 @@ import { recordPath } from '#builder/addons/addon-record.ts';
 import { installAddon, removeAddons } from '#builder/addons/install-addon.ts';
 import { readListedAddons } from '#builder/addons/list-file.ts';
 import { addText, writeTarball } from '#builder/addons/write-tarball.ts';
+import { findAddon } from '#builder/commands/package/list-and-remove.ts';
 
 function packagesDirectory(t: ExecutionContext) {
   const work = mkdtempSync(path.join(os.tmpdir(), 'plumpos-list-'));
@@ -81,4 +82,16 @@ test('a failure before the list is written leaves the previous add-on listed and
   await t.throwsAsync(add('htop', ['htop'], '2'));
   const [listed] = await readListedAddons(directory);
   t.deepEqual([listed?.path, listed?.record?.packages[0]?.version], [first, '1']);
+});
+
+test('an add-on is found by its name, however the list stores the accents', async (t) => {
+  const { directory, list } = packagesDirectory(t);
+  writeFileSync(list, 'cdrom:cafe\u0301.tar.gz\n');
+  t.is(findAddon(await readListedAddons(directory), 'caf\u00e9').line, 1);
+});
+
+test('a list in UTF-16 without a byte order mark is refused with that cause', async (t) => {
+  const { directory, list } = packagesDirectory(t);
+  writeFileSync(list, TEXT, 'utf16le');
+  await t.throwsAsync(readListedAddons(directory), { message: /list:2: .* UTF-16 without a byte order mark/ });
 });
