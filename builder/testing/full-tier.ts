@@ -100,6 +100,8 @@ export const FULL_PARTS: readonly Part[] = [
   part('hosts', 'cluster', 'limits, lost homes, full disks, hostile hosts', ...JOBS),
   part('faults', 'cluster', 'power cuts during migrations', ...JOBS),
   part('aborts', 'cluster', 'partitions, failed restores, forged images', ...JOBS),
+  part('examples', 'cluster', 'POV-Ray, flac and Open MPI; jobs that reach each other', ...JOBS, 'docs/examples/'),
+  part('stress', 'cluster', 'plumpos stress on a head and on a node, and Ctrl-C', ...JOBS),
   part('cpus', 'cluster', 'migration between unlike CPUs', ...JOBS),
   part('old-head', 'cluster', 'a Debian 12 head with Debian 13 nodes', ...JOBS, 'rootfs/', 'builder/steps/'),
   part('old-nodes', 'cluster', 'a Debian 13 head with Debian 12 nodes', ...JOBS, 'rootfs/', ...BUILD),

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-const SOURCES = ['plumpos', '.ci/*', '{builder,node-runtime,rootfs,test}/**'];
+const SOURCES = ['plumpos', '.ci/*', '{builder,docs,node-runtime,rootfs,test}/**'];
 const SHELL_SHEBANG = /^#![^\n]*\b(ba|da)?sh\b/;
 
 /** Every shell script of the checkout, by extension or shebang, except those in unchecked-scripts.txt. */
