@@ -19,6 +19,7 @@ const FEATURES = [
   'exports',
   'host',
   'home',
+  'mfs',
   'settings',
   'pools',
   'balance',

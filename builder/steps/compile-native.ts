@@ -57,12 +57,13 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
 
 /**
  * Compiles the programs for the Pentium. CRIU does not run there, so whatever serves migrations is left out.
+ * So is /mfs, because that kernel has no FUSE.
  * @returns the directory that contains the programs.
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, native: string): Promise<StepResult> {
   const inputs = { sources: await hashFolder(native, '**/*.{c,h}'), compiler: cross.versions, flags: I586_FLAGS };
   const names = nativePrograms(native).filter(
-    (name) => !['criu-probe', 'capture', 'stress-load'].includes(name) && !name.endsWith('.so'),
+    (name) => !['criu-probe', 'capture', 'mfs', 'stress-load'].includes(name) && !name.endsWith('.so'),
   );
   return cache.result('native-i586', inputs, async (directory) => {
     for (const name of names) {

@@ -30,6 +30,7 @@ export interface AgentServices {
   /** Only a head has one. */
   readonly history: History | undefined;
   readonly speed: Speed;
+  readonly shares: AgentApi['shares'];
   readonly settings: SettingsFile;
   readonly events: EventRing;
   readonly clock: Clock;
@@ -60,6 +61,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     counters: () => serviceCounters(cluster, events),
     jobMetrics: () => jobMetrics.lines(jobCounts(cluster)),
     history: services.history,
+    shares: services.shares,
   };
 }
 

@@ -4,12 +4,13 @@ import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import type { MigrationSupport } from '../criu/migration-support.ts';
 import type { EventRing } from '../events/events.ts';
+import type { MfsDeps } from '../mfs/start-mfs.ts';
 import type { NodeView } from '../model/member.ts';
 import type { Overlay } from '../overlay/overlay.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 
 /** What a member needs to be a home and a host. */
-export interface JobsDeps {
+export interface JobsDeps extends Pick<MfsDeps, 'shares' | 'memberChanges'> {
   readonly overlay: Overlay;
   members(): readonly NodeView[];
   readonly settings: SettingsFile;

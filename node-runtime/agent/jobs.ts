@@ -44,6 +44,7 @@ import { runProgram } from '../home/run-program.ts';
 import { SharedFiles } from '../home/shared-files.ts';
 import { startRunServer } from '../home/run-server.ts';
 import { withFaults } from '../rpc/faults.ts';
+import { startMfs } from '../mfs/start-mfs.ts';
 import { lanPaths } from './lan-paths.ts';
 import type { Processes } from '../capture/processes.ts';
 import type { JobsDeps } from './jobs-deps.ts';
@@ -78,6 +79,8 @@ const LEAVING_REASON = 'leaves the cluster';
 
 /** Asks the member with this overlay address for its load. */
 type LoadAt = (member: string) => Promise<MemberLoad>;
+
+type MemberOperations = Pick<MemberServerDeps, 'load' | 'keep' | 'control' | 'confirm'>;
 
 /** Binds the dependencies that are known before a session has an overlay. */
 export function jobStarter(deps: Omit<JobsDeps, 'overlay' | 'members'>) {
@@ -127,7 +130,8 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const keep = replication.exchange.bind(replication);
   const expel = () => (balance.keepClear(), expelGuests(self, guests, client));
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
-  services.use(serveMembers(deps, home, guard, { guests: host, control, load: () => loadAt(self), keep }));
+  const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
+  services.use(serveMembers(deps, home, guard, { guests: host, control, load: () => loadAt(self), keep, confirm }));
   await serveDeputies(services, deps, home, kernel);
   const owned = services.move();
   return {
@@ -257,7 +261,7 @@ function serveMembers(
   deps: JobsDeps,
   home: Home,
   guard: HostRequestGuard,
-  { guests, ...operations }: Pick<MemberServerDeps, 'load' | 'keep' | 'control'> & { readonly guests: ImageReceiver },
+  { guests, ...operations }: MemberOperations & { readonly guests: ImageReceiver },
 ): AsyncDisposable {
   const unlessDiscarded = async <T>(ref: GuestRef, receive: () => Promise<T>) => {
     if (guard.gone(ref)) throw discardedError(ref);

@@ -12,6 +12,7 @@ import {
 } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
+import { decodeShares, type Share, type ShareChange } from '../model/mfs.ts';
 import { PATHS } from '../model/paths.ts';
 import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
 import type { Status } from '../model/status.ts';
@@ -42,6 +43,8 @@ export interface AgentClient {
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
   /** Reads the settings of members or, with `set` or `sweep`, changes them. */
   control(request: ControlRequest): Promise<ControlResult[]>;
+  /** Applies the change, if there is one, and returns the directories that this member shares. */
+  shares(change?: ShareChange): Promise<readonly Share[]>;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   readonly jobs: JobsClient;
@@ -74,6 +77,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
         : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
       return decodeAnswer(results, 'the results', (result) => decodeControlResult(result, 'a result'));
     },
+    shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),
     history: historyClient((method, path, body) => call(method, path, { body, signal })),
     jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),

@@ -24,6 +24,7 @@ import { psVerb } from './ps.ts';
 import { rshVerb } from './rsh.ts';
 import { runVerb, shVerb } from './run.ts';
 import { serveVerb } from './serve.ts';
+import { shareVerb } from './share.ts';
 import { showmapVerb } from './showmap.ts';
 import { simVerb } from './sim.ts';
 import { lockVerb, maskVerb, unlockVerb } from './steer.ts';
@@ -63,6 +64,7 @@ export const toolVerbs: readonly Verb[] = [
   webVerb,
   showmapVerb,
   mapVerb,
+  shareVerb,
   statusVerb,
   eventsVerb,
   historyVerb,

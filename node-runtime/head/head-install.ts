@@ -1,11 +1,13 @@
 // Installs a head's files and services, and removes them again.
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import { MFS } from '../model/mfs.ts';
 import type { NodeConfig } from '../model/node-config.ts';
 import { PATHS } from '../model/paths.ts';
 import { readKeyFile, writeKeyFile } from '../linux/key-file.ts';
 import { closeHpcMount } from '../linux/hpc-mount.ts';
+import { closeMfsMount } from '../linux/mfs-mount.ts';
 import { removeNamespace } from '../linux/netns.ts';
 import { writeDurably } from './durable.ts';
 import { headLinks, makeLinks, missingDirectories, removeEmptyDirectories, removeLinks } from './head-links.ts';
@@ -120,10 +122,22 @@ export async function activateHead({ names }: HeadPlan, say: (line: string) => v
   // The record comes first, so that an interruption leaves no link that `leave` does not know.
   addToRecord({ links: files, folders: missingDirectories(files) });
   makeLinks(links);
+  makeMfsDirectory();
   mkdirSync(PATHS.run, { recursive: true, mode: 0o755 });
   const service = headService();
   say(service.kind === 'systemd' ? 'starting plumpos.service' : 'starting the agent');
   addToRecord({ links: [], folders: await service.start() });
+}
+
+/** A head whose root directory is read-only works without /mfs. */
+function makeMfsDirectory(): void {
+  if (readdirSync('/').includes(path.basename(MFS.directory))) return;
+  addToRecord({ links: [], folders: [MFS.directory] });
+  try {
+    mkdirSync(MFS.directory);
+  } catch (error) {
+    if (!['EROFS', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  }
 }
 
 /**
@@ -146,6 +160,7 @@ export async function removeHead(): Promise<void> {
   // An agent that was killed leaves its namespace behind.
   await step(() => removeNamespace(NAMESPACE));
   await step(() => removeLinks(links, HEAD_TREE));
+  await step(closeMfsMount);
   removeEmptyDirectories(folders);
   await step(() => closeHpcMount(PATHS.hpc));
   await step(removeStagedTrees);

@@ -4,6 +4,7 @@ import { textOf } from '../base/byte-text.ts';
 import { mountOf } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { HomeMount } from '../model/job-spec.ts';
+import { isInMfs } from '../model/mfs.ts';
 import { type Clues, findClues } from './core/clues.ts';
 import { withFileOn } from './linux/file-on-mount.ts';
 import type { RunRequest } from './wire/decode.ts';
@@ -63,7 +64,8 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
   return {
     used: context.isSentAway ? certain : [...certain, ...suspected],
     notes: request.dropped.map((fd) => `the job does not get descriptor ${fd}, which cannot reach other members`),
-    appends: clues.appends,
+    // /mfs appends atomically from every member.
+    appends: clues.appends.filter((file) => !isInMfs(file)),
     databases,
   };
 }

@@ -56,7 +56,7 @@ export async function runProgram(
   const mounts = await deps.passable.of(caller.user, followed, unfollowed);
   const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
   const used = [
-    ...touchedMounts(unfollowed, pathsOf(cwd, request)),
+    ...touchedMounts(unfollowed, pathsOf(cwd, request)).filter(({ mfs }) => mfs !== true),
     ...(isSmallHome ? [NOT_EXPORTED] : excessMounts(mounts)),
   ];
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));

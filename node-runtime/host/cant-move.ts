@@ -8,6 +8,7 @@ import { readDescriptors, readNamespaces, readTask, readWorkingDirectory } from 
 import type { TaskStatus } from '../model/task.ts';
 import { outsidePeers } from './linux/unix-peers.ts';
 import type { Guest } from './guest.ts';
+import { mfsBlockers } from './mfs-blockers.ts';
 import { type Holder, refusals } from './refused-files.ts';
 
 /** The tasks of a job and the environment in which they run. */
@@ -52,7 +53,7 @@ export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> 
   const peers = await peersOutside(holders, tasks.namespaceFile);
   const refused = await refusals(holders, tasks);
   const traits = holders.map(({ task, pid, resources }) =>
-    traitsOf(task, withPeers(resources, peers), refused.get(pid)),
+    traitsOf(task, withPeers(resources, peers), [...(refused.get(pid) ?? []), ...mfsBlockers({ pid, resources })]),
   );
   return reasonsToStay(traits, readNamespaces('self').user);
 }
@@ -89,7 +90,7 @@ function withPeers(resources: readonly OpenResource[], peers: ReadonlyMap<string
   });
 }
 
-function traitsOf(task: TaskStatus, held: readonly ResourceTraits[], refused: readonly string[] = []): TaskTraits {
+function traitsOf(task: TaskStatus, held: readonly ResourceTraits[], refused: readonly string[]): TaskTraits {
   const { hostPid, pid, name } = task;
   const tracer = task.tracer === 0 ? undefined : (readTask(task.tracer)?.name ?? 'a program');
   return {

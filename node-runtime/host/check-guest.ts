@@ -7,6 +7,7 @@ import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
+import { MFS } from '../model/mfs.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../criu/wire/decoded.ts';
 import { isRealTime, readLimits } from '../job/linux/process-limits.ts';
 import { readMounts } from '../linux/mount-table.ts';
@@ -61,12 +62,15 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
 function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
   const ends = { home: guest.ref.home, self: guest.context.self };
   const types: Partial<Record<JobMount['kind'], string>> = { bind: 'proc', mask: 'tmpfs', empty: 'tmpfs' };
-  return launchMounts(spec, guest.paths, ends).map(({ kind, target }) => ({
+  const mounts = launchMounts(spec, guest.paths, ends).map(({ kind, target }) => ({
     path: target,
     type: target === '/dev' ? 'tmpfs' : (types[kind] ?? kind),
     // The empty directory is absent if the directory that it would cover is gone.
     optional: kind === 'empty' || (kind === 'mask' && !existsSync(target)),
   }));
+  // The list has /mfs as an empty directory, which it is on a member that lacks it.
+  const mfs = spec.mounts.flatMap(({ path, mfs: isMfs }) => (isMfs ? [{ path, type: MFS.type, optional: true }] : []));
+  return [...mounts, ...mfs];
 }
 
 /** Checks the images before CRIU reads them as root. @throws PlumpError PLUMP_REFUSED, PLUMP_PROTOCOL */

@@ -77,7 +77,7 @@ function parseAnswer(line: string): { started: Started; pid?: number } {
 
 function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined): ShimRecord[] {
   const { paths, names, ref, context } = guest;
-  const ends = { home: ref.home, self: context.self };
+  const ends = { home: ref.home, self: context.self, ref };
   const fixed: Record<string, string> = {
     id: ref.id,
     cgroup: guest.cgroup.directory,

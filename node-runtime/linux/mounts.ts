@@ -15,6 +15,7 @@ export const MOUNT = {
   private: 1 << 18,
 } as const;
 
+const MNT_FORCE = 1;
 const MNT_DETACH = 2;
 const EINVAL = 22;
 const ENOENT = 2;
@@ -56,9 +57,12 @@ export function bindMount(source: string, target: string, flags: number): void {
   mount({ source: 'none', target, flags: MOUNT.bind | MOUNT.remount | flags });
 }
 
-/** Detaches the mount at once; open files keep it alive. It is no error if nothing is mounted. */
-export function unmount(target: string): void {
-  if (libc.umount2(target, MNT_DETACH) === 0) return;
+/**
+ * Detaches the mount at once; open files keep it alive. It is no error if nothing is mounted.
+ * `force` also disconnects a FUSE file system from its process.
+ */
+export function unmount(target: string, { force = false } = {}): void {
+  if (libc.umount2(target, MNT_DETACH | (force ? MNT_FORCE : 0)) === 0) return;
   const error = errno();
   if (error !== EINVAL && error !== ENOENT) throw failure(`unmount ${target}`, error);
 }

@@ -12,6 +12,7 @@ export const SHIM = nativeProgram('shim');
 export const PLUMPOS = [nativeProgram('plumpos')].find((file) => existsSync(file)) ?? '/usr/bin/plumpos';
 export const CAPTURE = nativeProgram('capture');
 export const EXPORTER = nativeProgram('exporter');
+export const MFS_PROGRAM = nativeProgram('mfs');
 export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');
 export const STRESS_LOAD = nativeProgram('stress-load');

@@ -109,6 +109,8 @@ export interface PublishedPort {
 export interface UnfollowedMount {
   readonly path: string;
   readonly reason: string;
+  /** It is /mfs, which a job has on every member without an export. */
+  readonly mfs?: true;
 }
 
 /** What is now at the path of an earlier mount: an exported mount, only the directory, or nothing. */

@@ -77,6 +77,8 @@ const decodeHomeMount = object({
   noexec: boolean,
   /** Home cannot export this mount, so the job sees an empty, read-only directory. */
   empty: optional(boolean),
+  /** It is /mfs, for which each host mounts its own instead of the empty directory, if it has one. */
+  mfs: optional(boolean),
   /** Home has unmounted it, so it is absent on every later host. */
   gone: optional(boolean),
 });

@@ -17,6 +17,8 @@ export const PORTS = {
   load: 7903,
   /** TCP: the images of migrations. On the LAN it is open only while a migration waits for its TLS connection. */
   images: 7905,
+  /** TCP, overlay only: the files that a member shares through /mfs. */
+  mfs: 7906,
   /** TCP, overlay only: the relays' byte streams of jobs. */
   relay: 51822,
 } as const;

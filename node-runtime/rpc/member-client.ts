@@ -6,6 +6,7 @@ import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
 import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
 import { CONTROL_CALLS, type ControlOps } from '../model/member-control.ts';
+import { type Claim, CONFIRM_CALL, type Confirmation } from '../model/mfs.ts';
 import { PORTS } from '../model/ports.ts';
 import { MemberConnection, type SentCall } from './member-connection.ts';
 
@@ -66,6 +67,10 @@ export class MemberClient implements Disposable {
   async keep(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined> {
     return (await this.#call(member, 'keep', REPLICATE_CALL, [own])) as SettingsReplica | undefined;
   }
+
+  /** Asks a home whether a caller of /mfs is who she claims to be. */
+  readonly confirm = async (home: string, claim: Claim): Promise<Confirmation> =>
+    (await this.#call(home, 'confirm', CONFIRM_CALL, [claim])) as Confirmation;
 
   [Symbol.dispose](): void {
     this.#disposed = true;

@@ -6,6 +6,7 @@ import type { MemberLoad } from '../model/guest.ts';
 import { REPLICATE_CALL, type SettingsReplica } from '../model/settings-replica.ts';
 import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../model/member-api.ts';
 import { CONTROL_CALLS, type ControlOps } from '../model/member-control.ts';
+import { type Claim, CONFIRM_CALL, type Confirmation } from '../model/mfs.ts';
 import { PORTS } from '../model/ports.ts';
 import { createImageServer, type ImageServerDeps } from './image-server.ts';
 import { LineReader } from './line-reader.ts';
@@ -19,6 +20,8 @@ export interface MemberServerDeps extends ImageServerDeps {
   home(sender: string): HomeOps;
   /** Without it, the member refuses the calls of `plumpos ctl --on`. */
   readonly control?: (sender: string) => ControlOps;
+  /** Without it, this home's users get no rights in the /mfs of other members. */
+  readonly confirm?: (sender: string, claim: Claim) => Confirmation;
   load(): Promise<MemberLoad>;
   /** Returns the wall-clock time in ms since 1970. */
   wall(): number;
@@ -89,6 +92,7 @@ async function dispatch(deps: MemberServerDeps, sender: string, line: RpcLine): 
   const name = line.word;
   const args = (call: MemberCall) => call.args(valueOf(line, `the request ${name}`), name);
   if (name === 'keep') return deps.keep(sender, args(REPLICATE_CALL)[0] as SettingsReplica);
+  if (name === 'confirm' && deps.confirm) return deps.confirm(sender, args(CONFIRM_CALL)[0] as Claim);
   if (name === 'load' || name === 'time') {
     args(name === 'load' ? LOAD_CALL : TIME_CALL);
     return name === 'load' ? deps.load() : deps.wall();

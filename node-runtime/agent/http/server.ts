@@ -10,6 +10,7 @@ import { HISTORY_ROUTES } from './history-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
 import { MEMBER_ROUTES } from './member-routes.ts';
 import { type Answer, ROUTES, type Route } from './routes.ts';
+import { SHARE_ROUTES } from './share-routes.ts';
 
 /** What the server needs. */
 export interface HttpDeps {
@@ -94,7 +95,7 @@ async function answer(deps: HttpDeps, request: IncomingMessage, response: Server
 }
 
 function findRoute(method: string, path: string): Route {
-  const samePath = [...ROUTES, ...JOB_ROUTES, ...MEMBER_ROUTES, ...HISTORY_ROUTES].filter(
+  const samePath = [...ROUTES, ...JOB_ROUTES, ...MEMBER_ROUTES, ...HISTORY_ROUTES, ...SHARE_ROUTES].filter(
     (route) => route.path === path,
   );
   const route = samePath.find((candidate) => candidate.method === method);

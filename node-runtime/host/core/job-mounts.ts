@@ -1,7 +1,9 @@
 // Computes the mounts of a job for its launch and restore, and the matching external mounts for CRIU.
 import { textOf } from '../../base/byte-text.ts';
+import type { GuestRef } from '../../model/guest.ts';
 import type { GuestPaths } from '../../model/guest-paths.ts';
 import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
+import { jobDirectory } from '../../model/mfs.ts';
 import { CACHED_DIRECTORY, exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
 import { SCRATCH_DIRECTORY } from './job-environment.ts';
 
@@ -12,6 +14,7 @@ import { SCRATCH_DIRECTORY } from './job-environment.ts';
  * - `clone`: a copy of the mount `source` in the session whose mount namespace is `data`
  * - `mask`: covers a file with /dev/null
  * - `empty`: covers a directory, if it exists, with an empty read-only one
+ * - `mfs`: a bind of the job's directory in this member's /mfs, or like `empty` if there is none
  */
 export interface JobMount {
   readonly kind:
@@ -25,7 +28,8 @@ export interface JobMount {
     | 'devpts'
     | 'tmpfs'
     | 'mask'
-    | 'empty';
+    | 'empty'
+    | 'mfs';
   readonly source: string;
   readonly target: string;
   readonly flags: readonly ('ro' | 'nosuid' | 'nodev' | 'noexec')[];
@@ -36,6 +40,8 @@ export interface JobMount {
 export interface NfsAddresses {
   readonly home: string;
   readonly self: string;
+  /** The copy of the job, whose directory in /mfs is mounted. Without it, /mfs is empty. */
+  readonly ref?: GuestRef;
 }
 
 /** Files in /proc that reveal or control the host. */
@@ -83,18 +89,23 @@ function memoryMounts({ stays, scratch, user }: JobSpec): JobMount[] {
   ];
 }
 
-function homeFiles({ nfs, mounts, stays }: JobSpec, addresses: NfsAddresses): JobMount[] {
-  if (nfs) return mounts.filter(isMounted).map((mount) => nfsMount(mount, nfs, addresses, mount.path));
+function homeFiles(spec: JobSpec, addresses: NfsAddresses): JobMount[] {
+  const { nfs, mounts, stays } = spec;
+  const mfs = (mount: HomeMount) => mfsMount(mount, spec, addresses, mount.path);
+  if (nfs) return mounts.filter(isMounted).map((mount) => mfs(mount) ?? nfsMount(mount, nfs, addresses, mount.path));
   return stays
     ? [{ ...bind('/', ['nosuid', 'nodev']), kind: 'tree' }, ...JOB_PRIVATE_MOUNTS.map((path) => plain('detach', path))]
-    : mounts.map(localMount);
+    : mounts.map((mount) => mfs(mount) ?? localMount(mount));
 }
 
 /** Returns home's mounts laid out side by side in the guest's directory, from where CRIU binds them into place. */
 export function restoreMounts(spec: JobSpec, nfs: NfsAccess, addresses: NfsAddresses): JobMount[] {
-  return spec.mounts.flatMap((mount, i) =>
-    isMounted(mount) ? nfsMount(mount, nfs, addresses, i === 0 ? '/root' : `/m/${i}`) : [],
-  );
+  return spec.mounts.flatMap((mount, i) => {
+    const target = i === 0 ? '/root' : `/m/${i}`;
+    return isMounted(mount)
+      ? (mfsMount(mount, spec, addresses, target) ?? nfsMount(mount, nfs, addresses, target))
+      : [];
+  });
 }
 
 /** Home's mounts other than the root, which are external to CRIU: their paths (bytes) and the numbers in their keys. */
@@ -135,6 +146,12 @@ function isMounted({ gone }: HomeMount): boolean {
 
 function localMount(mount: HomeMount): JobMount {
   return mount.empty === true ? plain('empty', mount.path) : bind(mount.path, flagsOf(mount));
+}
+
+/** The host chooses the source, so neither home nor an image can give a job the directory of another one. */
+function mfsMount(mount: HomeMount, { user }: JobSpec, { ref }: NfsAddresses, target: string): JobMount | undefined {
+  if (mount.mfs !== true || ref === undefined) return undefined;
+  return { kind: 'mfs', source: jobDirectory(ref, user.uid), target, flags: ['nosuid', 'nodev'] };
 }
 
 function plain(kind: 'mask' | 'empty' | 'detach', target: string): JobMount {

@@ -8,7 +8,7 @@ import { walDatabases } from '../core/eligibility.ts';
 /** This runs for every poll of a home, so it looks at only the first tasks of a large job. */
 const MAX_TASKS = 16;
 const MAX_FILES_PER_TASK = 64;
-const NOT_HOME_FILE = /^(?!\/)|^\/(?:dev|proc|sys)\/|^\/memfd:| \(deleted\)$|\/\.nfs[0-9a-f]+$/;
+const NOT_HOME_FILE = /^(?!\/)|^\/(?:dev|proc|sys|mfs)\/|^\/memfd:| \(deleted\)$|\/\.nfs[0-9a-f]+$/;
 
 /** Lists the files that these processes have open for appending, and their SQLite databases in WAL mode. */
 export function readSharedFiles(pids: readonly number[]): SharedFile[] {

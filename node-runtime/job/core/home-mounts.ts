@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { HomeMount } from '../../model/job-spec.ts';
 import type { MountFate, UnfollowedMount } from '../../model/guest-ops.ts';
+import { MFS } from '../../model/mfs.ts';
 
 /** The fields of a /proc/PID/mountinfo line that these rules need. */
 export interface SeenMount {
@@ -10,6 +11,7 @@ export interface SeenMount {
   readonly parent: number;
   readonly path: string;
   readonly type: string;
+  readonly source?: string;
   readonly options: readonly string[];
   readonly superOptions: readonly string[];
 }
@@ -32,6 +34,12 @@ const SERVABLE = new Set(
   'ext2 ext3 ext4 xfs btrfs f2fs jfs reiserfs zfs tmpfs vfat exfat ntfs3 squashfs iso9660 udf'.split(' '),
 );
 
+const MFS_MOUNT: UnfollowedMount = {
+  path: MFS.directory,
+  reason: "only a job that 'plumpos run' has started can migrate with these files",
+  mfs: true,
+};
+
 /**
  * Selects the mounts that jobs see on every host, and gives a reason for each of the others.
  * @param hasHandles whether the file system at a path has persistent file handles; called only for suitable types
@@ -43,7 +51,8 @@ export function chooseMounts(mounts: readonly SeenMount[], hasHandles: (path: st
     const above = unfollowed.find(({ path }) => isWithin(mount.path, path));
     // A mount below an unfollowed one would have no mount point on another member.
     const reason = above?.reason ?? unservable(mount) ?? (hasHandles(mount.path) ? undefined : withoutHandles(mount));
-    if (reason !== undefined) unfollowed.push({ path: mount.path, reason });
+    if (mount.path === MFS.directory && mount.source === MFS.source) unfollowed.push(MFS_MOUNT);
+    else if (reason !== undefined) unfollowed.push({ path: mount.path, reason });
     else followed.push(homeMount(mount));
   }
   return { followed, unfollowed };
@@ -58,7 +67,7 @@ export function emptyMounts(unfollowed: readonly UnfollowedMount[]): HomeMount[]
     isWithin(path, RUNTIME_DIRECTORY) || unfollowed.some((other) => other.path !== path && isWithin(path, other.path));
   return unfollowed
     .filter((entry) => entry.path !== '/' && !hidden(entry))
-    .map(({ path }) => ({ path, readOnly: true, noexec: true, empty: true }));
+    .map(({ path, mfs }) => ({ path, readOnly: true, noexec: true, empty: true, ...(mfs && { mfs }) }));
 }
 
 /**

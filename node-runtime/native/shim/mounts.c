@@ -143,7 +143,9 @@ static int mount_by_kind(const struct spec *spec, const char *kind, const char *
 		return with_flags(at, flags);
 	if (strcmp(kind, "mask") == 0)
 		return mask(spec, at);
-	if (strcmp(kind, "empty") == 0)
+	if (strcmp(kind, "mfs") == 0 && bind_exactly(source, at, 0) == 0)
+		return 0; /* the bind has the flags of /mfs */
+	if (strcmp(kind, "empty") == 0 || strcmp(kind, "mfs") == 0)
 		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0 : cover_with_empty(at);
 	if (strcmp(kind, "clone") == 0)
 		return session_clone(data, source, at);
@@ -200,8 +202,9 @@ static int apply_mount(const struct spec *spec, char *line)
 	if (strcmp(fields[0], "detach") == 0)
 		return detach(spec, fields[2]);
 	int target = open_target(spec->root, fields[2]);
+	int is_optional = strcmp(fields[0], "empty") == 0 || strcmp(fields[0], "mfs") == 0;
 	if (target < 0)
-		return strcmp(fields[0], "empty") == 0 || (strcmp(fields[0], "mask") == 0 && errno == ENOENT) ? 0 : -1;
+		return is_optional || (strcmp(fields[0], "mask") == 0 && errno == ENOENT) ? 0 : -1;
 	snprintf(at, sizeof at, "/proc/self/fd/%d", target);
 	int result = mount_by_kind(spec, fields[0], fields[1], at, (unsigned long)flags, fields[4]);
 	close(target);

@@ -80,7 +80,7 @@ static int fetch_once(const char *path)
 
 static int is_outside_home(const char *path)
 {
-	static const char *const skipped[] = { "/usr/", "/dev/", "/proc/", "/sys/" };
+	static const char *const skipped[] = { "/usr/", "/dev/", "/proc/", "/sys/", "/mfs/" };
 	for (size_t i = 0; i < sizeof skipped / sizeof skipped[0]; i++)
 		if (strncmp(path, skipped[i], strlen(skipped[i])) == 0)
 			return 1;

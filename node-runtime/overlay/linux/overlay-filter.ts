@@ -28,8 +28,8 @@ const IPIP = 4;
 
 /**
  * Returns the body of the table for `nft -f`.
- * The input chain accepts replies and, from members, gossip, load reports, RPC, images, relays, ping, job tunnels,
- * and NFS where a port is open to that member. The NFS rules precede the rule for established connections, so that
+ * The input chain accepts replies and, from members, gossip, load reports, RPC, images, /mfs, relays, ping, job
+ * tunnels, and NFS where a port is open to that member. The NFS rules precede the rule for established connections, so that
  * closing a port also cuts its existing connections.
  * The forward chain passes only packets with a job's address on that job's interfaces. Its five rules are for a guest's
  * packets to and from its home, for a home's jobs to and from the exit, and for two jobs of one user at their home.
@@ -56,7 +56,7 @@ function filterRules(prefix: string): string {
     iifname "${OVERLAY_DEVICE}" ${nfs} reject with tcp reset
     ct state established,related accept
     ${member} udp dport { ${PORTS.gossip}, ${PORTS.load} } accept
-    ${member} tcp dport { ${PORTS.api}, ${PORTS.images}, ${PORTS.relay} } accept
+    ${member} tcp dport { ${PORTS.api}, ${PORTS.images}, ${PORTS.mfs}, ${PORTS.relay} } accept
     ${member} meta l4proto ${IPIP} accept
     ${member} icmpv6 type echo-request accept
   }

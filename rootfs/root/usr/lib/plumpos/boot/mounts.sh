@@ -4,7 +4,7 @@
 AGENT_CGROUP=/sys/fs/cgroup/plumpos
 
 mount_basics() {
-	mkdir -p /dev/pts /dev/shm
+	mkdir -p /dev/pts /dev/shm /mfs
 	mount -t devpts -o mode=620,gid=5,ptmxmode=666 devpts /dev/pts
 	mount -t tmpfs -o nosuid,nodev,mode=1777 tmpfs /dev/shm
 	ln -sf /proc/self/fd /dev/fd

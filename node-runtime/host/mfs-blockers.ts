@@ -1,0 +1,33 @@
+// Finds the uses of /mfs with which a job cannot migrate. Open files, mappings and directories there can.
+import { readMounts } from '../linux/mount-table.ts';
+import { readText } from '../linux/read-text.ts';
+import { readDescriptors, readHeldPaths } from '../linux/task-facts.ts';
+import { isInMfs, MFS } from '../model/mfs.ts';
+import type { Holder } from './refused-files.ts';
+
+const DELETED = / \(deleted\)$/;
+const INOTIFY = 'anon_inode:inotify';
+/** The kernel's internal device numbers have this many bits for the minor number. */
+const MINOR_BITS = 20;
+
+/**
+ * Returns the reasons for one task. Call it after its files have been looked up again, because only that tells the
+ * kernel that another member has replaced or removed one.
+ */
+export function mfsBlockers({ pid, resources }: Holder): string[] {
+  const usesMfs = resources.some(({ target }) => isInMfs(target));
+  const deleted = (usesMfs ? readHeldPaths(pid) : []).filter((path) => isInMfs(path) && DELETED.test(path));
+  const watches = resources.some(({ target }) => target === INOTIFY) && watchesMfs(pid);
+  return [
+    ...deleted.map((path) => `${path.replace(DELETED, '')} was deleted or replaced, so no other member can open it`),
+    ...(watches ? ['an inotify watch in /mfs'] : []),
+  ];
+}
+
+function watchesMfs(pid: number): boolean {
+  const mount = readMounts(pid).find(({ source }) => source === MFS.source);
+  const [major = 0, minor = 0] = mount?.device.split(':').map(Number) ?? [];
+  const field = ` sdev:${(major * 2 ** MINOR_BITS + minor).toString(16)} `;
+  const instances = readDescriptors(pid).filter(({ target }) => target === INOTIFY);
+  return mount !== undefined && instances.some(({ fd }) => readText(`/proc/${pid}/fdinfo/${fd}`).includes(field));
+}

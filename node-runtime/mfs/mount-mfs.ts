@@ -1,0 +1,82 @@
+// Mounts /mfs and a node's scratch directory, and keeps the list of members current.
+import { existsSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
+import { type Clock, sleep } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
+import type { Listeners } from '../base/listeners.ts';
+import type { Log } from '../base/log.ts';
+import { SupervisedProcess } from '../exports/linux/supervised-process.ts';
+import { closeMfsMount, mountsAtMfs } from '../linux/mfs-mount.ts';
+import { readMounts } from '../linux/mount-table.ts';
+import { MOUNT, mount } from '../linux/mounts.ts';
+import { replaceFile } from '../linux/replace-file.ts';
+import type { NodeView } from '../model/member.ts';
+import { MFS } from '../model/mfs.ts';
+import { memberListText } from './core/member-list.ts';
+import { SCRATCH } from './shares.ts';
+
+export interface MountDeps {
+  members(): readonly NodeView[];
+  /** Notifies when the members may have changed. */
+  readonly memberChanges: Pick<Listeners, 'add'>;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+const MOUNT_TIMEOUT_MS = 3000;
+const POLL_INTERVAL_MS = 20;
+/** Members change in bursts when a room is switched on. */
+const LIST_DELAY_MS = 100;
+
+/**
+ * Starts the process behind /mfs, or adopts that of the previous agent. Returns undefined if this machine cannot have
+ * /mfs; jobs then see an empty directory. Disposing the result unmounts it.
+ */
+export async function mountMfs(program: string, deps: MountDeps): Promise<AsyncDisposable | undefined> {
+  const { clock, log } = deps;
+  const reason = obstacle();
+  if (reason !== undefined) return void log.info(`/mfs is not mounted: ${reason}`);
+  await using parts = new AsyncDisposableStack();
+  parts.use(listMembers(deps));
+  parts.defer(closeMfsMount);
+  const spec = { file: program, args: ['mount', MFS.directory], pidFile: `${MFS.run}/mount.pid` };
+  parts.use(new SupervisedProcess(spec, clock, log));
+  for (const limit = clock.now() + MOUNT_TIMEOUT_MS; mountsAtMfs().length === 0 && clock.now() < limit; )
+    await sleep(clock, POLL_INTERVAL_MS);
+  return parts.move();
+}
+
+/** The directory comes from a node's boot scripts or from `plumpos join`, which records it for `leave`. */
+function obstacle(): string | undefined {
+  if (!existsSync('/run/mfs-on')) return 'it is switched off';
+  const mounts = mountsAtMfs();
+  if (mounts.length > 0) return mounts.every(({ isOurs }) => isOurs) ? undefined : 'something else is mounted there';
+  if (lstatSync(MFS.directory, { throwIfNoEntry: false })?.isDirectory() !== true) return 'there is no such directory';
+  if (readdirSync(MFS.directory).length > 0) return 'the directory is not empty';
+  return existsSync('/dev/fuse') ? undefined : 'the kernel lacks FUSE';
+}
+
+function listMembers({ members, memberChanges, clock, log }: MountDeps): Disposable {
+  let written: string | undefined;
+  let timer: Disposable | undefined;
+  const write = () => {
+    timer = undefined;
+    const text = memberListText(members());
+    try {
+      if (text !== written) replaceFile(`${MFS.run}/members`, text, 0o600);
+      written = text;
+    } catch (error) {
+      log.warn('cannot write the list of members for /mfs', { error: messageOf(error) });
+    }
+  };
+  write();
+  const subscription = memberChanges.add(() => (timer ??= clock.after(LIST_DELAY_MS, write)));
+  return { [Symbol.dispose]: () => [subscription, timer].forEach((part) => part?.[Symbol.dispose]()) };
+}
+
+/** The files stay until the node is switched off, so the mount is never removed. */
+export function mountScratch(): void {
+  if (readMounts().some(({ path }) => path === SCRATCH.source)) return;
+  mkdirSync(SCRATCH.source, { recursive: true });
+  const flags = MOUNT.noSuid | MOUNT.noDevices;
+  mount({ source: 'scratch', target: SCRATCH.source, type: 'tmpfs', flags, data: 'mode=1777,size=25%,nr_inodes=64k' });
+}

@@ -1,0 +1,127 @@
+/*
+ * Resolves here, home, selected, magic and lastexec. `selected` and `magic` need a value per process that children
+ * inherit and that migrates. It is stored in the soft limit RLIMIT_LOCKS, which Linux has not enforced since 2.4.24.
+ */
+#define _GNU_SOURCE
+#include "links.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "caller.h"
+
+const char *const LINK_NAMES[] = { "here", "home", "selected", "magic", "lastexec", NULL };
+
+/* The limit is MARK with two fields, each a member's number plus one. */
+#define MARK (0x6d66ULL << 40)
+enum { SELECTED_SHIFT = 20, MAGIC_SHIFT = 0, FIELD_MASK = 0xfffff };
+/* The numbers of open, creat and openat for 32-bit programs. The 64-bit calls with these numbers take no path. */
+enum { OPEN_32 = 5, CREAT_32 = 8, OPENAT_32 = 295 };
+enum { SLEEP_POLLS = 50, SLEEP_POLL_US = 200 };
+/* The position of `startstack` in /proc/PID/stat, counted from the field after the name. */
+enum { STACK_FIELD = 26 };
+
+static int read_limit(const struct kernel_request *request, struct rlimit *limit)
+{
+	errno = ESRCH;
+	if (request->head->pid == 0 || prlimit((pid_t)request->head->pid, RLIMIT_LOCKS, NULL, limit) < 0)
+		return -1;
+	if (limit->rlim_cur >> 40 != MARK >> 40)
+		limit->rlim_cur = MARK;
+	return 0;
+}
+
+static const struct member *recall(const struct kernel_request *request, int shift, const struct member *otherwise)
+{
+	struct rlimit limit;
+	long long field = read_limit(request, &limit) < 0 ? 0 : (long long)(limit.rlim_cur >> shift & FIELD_MASK);
+	return field == 0 ? otherwise : member_with_number(field - 1);
+}
+
+static int remember(const struct kernel_request *request, int shift, const struct member *member)
+{
+	struct rlimit limit;
+	if (read_limit(request, &limit) < 0)
+		return errno;
+	limit.rlim_cur = (limit.rlim_cur & ~((rlim_t)FIELD_MASK << shift)) | (rlim_t)(member->number + 1) << shift;
+	return prlimit((pid_t)request->head->pid, RLIMIT_LOCKS, &limit, NULL) < 0 ? errno : 0;
+}
+
+int select_member(const struct kernel_request *request, const struct member *member)
+{
+	return remember(request, SELECTED_SHIFT, member);
+}
+
+/* The kernel shows the caller's system call only once she sleeps, which she does until she has her answer. */
+static int is_creating(const struct kernel_request *request)
+{
+	char text[256];
+	long call = -1;
+	unsigned long long second = 0, third = 0;
+	for (int i = 0; i < SLEEP_POLLS; i++) {
+		read_caller(request, "syscall", text, sizeof text);
+		if (strncmp(text, "running", 7) != 0)
+			break;
+		usleep(SLEEP_POLL_US);
+	}
+	sscanf(text, "%ld %*x %llx %llx", &call, &second, &third);
+	if (call == SYS_open || call == OPEN_32)
+		return (second & O_CREAT) != 0;
+	if (call == SYS_openat || call == OPENAT_32)
+		return (third & O_CREAT) != 0;
+	return call == SYS_creat || call == CREAT_32;
+}
+
+static const struct member *magic(const struct kernel_request *request, const struct member *here)
+{
+	if (!is_creating(request))
+		return recall(request, MAGIC_SHIFT, here);
+	remember(request, MAGIC_SHIFT, here);
+	return here;
+}
+
+/*
+ * An exec gives a process a new random stack address, which fork and migration keep. The job's file `execs` has the
+ * addresses that it arrived with and the members where they were made (host/last-execs.ts).
+ */
+static const struct member *last_exec(const struct kernel_request *request, const struct job *job)
+{
+	char text[1024], path[128], address[MAX_ADDRESS];
+	unsigned long long own = 0, stack;
+	const struct member *member = member_at(0);
+	read_caller(request, "stat", text, sizeof text);
+	const char *field = strrchr(text, ')');
+	for (int i = 0; i < STACK_FIELD && field != NULL; i++)
+		field = strchr(field + 1, ' ');
+	snprintf(path, sizeof path, RUN_DIR "/guests/%s/execs", job->key);
+	FILE *execs = field == NULL || sscanf(field, "%llu", &own) != 1 ? NULL : fopen(path, "re");
+	while (execs != NULL && fscanf(execs, "%llu %45s", &stack, address) == 2)
+		if (stack == own)
+			member = member_with_address(address);
+	if (execs != NULL)
+		fclose(execs);
+	return member;
+}
+
+const struct member *link_target(const struct kernel_request *request, const char *name)
+{
+	struct job job;
+	int is_job = job_of(request->node, &job);
+	const struct member *here = member_at(0), *home = is_job ? member_with_address(job.home) : here;
+	if (here == NULL || strcmp(name, "here") == 0)
+		return here;
+	if (strcmp(name, "home") == 0)
+		return home;
+	if (strcmp(name, "selected") == 0)
+		return recall(request, SELECTED_SHIFT, home);
+	if (strcmp(name, "magic") == 0)
+		return magic(request, here);
+	if (strcmp(name, "lastexec") == 0)
+		return is_job ? last_exec(request, &job) : here;
+	return member_called(name);
+}
