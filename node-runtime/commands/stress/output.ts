@@ -42,5 +42,5 @@ export function resultText(result: StressResult): string {
     return [title, `${jobs}`, `${units} ${unit}`, gain, `${count(result.migrations)}`, `${count(result.failures)}`];
   });
   const table = tableText([['WORKLOAD', 'JOBS', 'VERIFIED', 'SPEED-UP', 'MIGRATIONS', 'FAILURES'], ...rows]);
-  return `${table}\n${verdictOf(result).join(': ')}\n`;
+  return `${table}\n${verdictOf(result).join('. ')}\n`;
 }

@@ -12,7 +12,7 @@ export const REPORT_STYLE = markup`
 body { max-width: 72rem; margin: 0 auto; padding: 1.5rem 1rem 3rem; background: var(--page); color: var(--text);
   overflow-wrap: anywhere; }
 h1 { margin: 0; font-size: 1.5rem; }
-h2 { margin: 2rem 0 0.3rem; font-size: 1.15rem; }
+h2 { margin: 2rem 0 0.5rem; font-size: 1.15rem; }
 h3 { margin: 0; font-size: 1rem; }
 p { margin: 0 0 0.7rem; }
 h1 + p, h2 + p, figure p, th, .when, footer { color: var(--muted); }
@@ -42,10 +42,10 @@ td:first-child { font-weight: 600; }
 tbody tr { border-top: 1px solid var(--line); }
 @media (max-width: 46rem) {
   thead { display: none; }
-  tbody tr { display: grid; grid-template-columns: repeat(3, 1fr); gap: 0.2rem 0.6rem; padding: 0.6rem 0; }
+  tbody tr { display: flex; flex-wrap: wrap; gap: 0.3rem 0.6rem; padding: 0.6rem 0; }
   tbody tr:first-child { padding-top: 0; border: 0; }
-  td { padding: 0; }
-  td:first-child { grid-column: 1 / -1; }
+  td { min-width: calc((100% - 1.3rem) / 3); padding: 0; }
+  td:first-child { width: 100%; }
   td + td::before { display: block; color: var(--muted); font-size: 0.8rem; content: attr(data-title); }
 }
 `;

@@ -7,16 +7,16 @@ import type { Finding, StressResult, WorkloadResult } from './result.ts';
 
 const MAX_FINDINGS = 200;
 
-/** Returns the outcome in a word, and a sentence about it. */
+/** Returns the outcome in a word, and two sentences about it. */
 export function verdictOf({ passed, interrupted, failures, migrations, members, workloads }: StressResult): string[] {
   const jobs = workloads.reduce((sum, workload) => sum + workload.jobs, 0);
-  const work = `${counted(jobs, 'job')} with ${counted(migrations.length, 'migration')} on ${members.length} members`;
-  if (passed) return ['Passed', `every result was right in ${work}.`];
-  return [interrupted ? 'Interrupted' : 'Failed', `${counted(failures.length, 'failure')} in ${work}.`];
+  const work = `${counted(jobs, 'job')} ran on ${members.length} members, with ${counted(migrations.length, 'migration')}.`;
+  if (passed) return ['Passed', `Every result was right. ${work}`];
+  return [interrupted ? 'Interrupted' : 'Failed', `The test found ${counted(failures.length, 'failure')}. ${work}`];
 }
 
 export function reportHtml(result: StressResult): string {
-  const [word = '', sentence = ''] = verdictOf(result);
+  const [word = '', summary = ''] = verdictOf(result);
   const { started, seconds, version, members, failures, refusals, notes } = result;
   return markup`<!doctype html>
 <html lang="en">
@@ -26,9 +26,9 @@ export function reportHtml(result: StressResult): string {
 <title>${word}: PlumpOS stress test</title>
 <style>${REPORT_STYLE}</style>
 <h1>PlumpOS stress test</h1>
-<p>Started on ${members[0]?.name ?? ''} at ${started.slice(0, 16).replace('T', ' ')} UTC, and ran for ${clockText(seconds)} min.</p>
-<p class="panel verdict ${result.passed ? 'passed' : ''}"><strong>${word}</strong>${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}</p>
-${findingsSection('Failures', 'Each failure has its time since the start.', failures, result)}
+<p>Started on ${members[0]?.name ?? ''} at ${started.slice(0, 16).replace('T', ' ')} UTC, and ran for ${clockText(seconds).replace(':', ' min ')} s.</p>
+<p class="panel verdict ${result.passed ? 'passed' : ''}"><strong>${word}</strong>${summary}</p>
+${findingsSection('Failures', 'The times are minutes and seconds since the start.', failures, result)}
 ${speedupSection(result)}
 ${migrationSection(result)}
 ${findingsSection('Refused migrations', 'The target did not suit the job, which ran on. These are not failures.', refusals, result)}
@@ -60,8 +60,8 @@ function speedupSection({ workloads, members }: StressResult): Markup {
   const limits = { members: members.length, speedup: Math.max(1, ...values) };
   const home = members[0]?.name ?? '';
   return markup`<h2>Speed-up against members</h2>
-<p>The work per second with one job on each CPU, divided by that of ${home} alone. The dashed line is the ideal for the
-members' CPUs and speeds.</p>
+<p>The solid line is the work per second with one job on each CPU, divided by that of ${home} alone. The dashed line is
+the ideal for the members' CPUs and speeds. A low speed-up is not a failure.</p>
 <div class="charts">${workloads.map((workload) => speedupFigure(workload, limits, home))}</div>`;
 }
 

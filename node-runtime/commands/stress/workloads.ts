@@ -41,14 +41,14 @@ const WORKLOADS: readonly Workload[] = [
     name: 'calls',
     title: 'System calls',
     unit: 'checks',
-    description: "Verifies pipes, sockets, signals, timers, locks and files. Home's files limit its speed-up.",
+    description: 'Verifies sockets, signals, locks and files. Home serves the files, so less than 1 is usual.',
     directories: (_, name) => [`/tmp/${name}`],
   },
   {
     name: 'files',
     title: 'File copies',
     unit: 'kB',
-    description: 'Copies a file from home through /mfs on two nodes and back. The network limits its speed-up.',
+    description: 'Copies a file through /mfs to two nodes and back, so the network is the limit.',
     directories: (plan, name, seed) => {
       const nodes = nodesOf(plan);
       const scratch = (i: number) => `/mfs/${nodes[(seed + i) % nodes.length]?.number}/scratch/${name}-${i}`;

@@ -28,6 +28,7 @@ const plan = stressPlan(stressNode(1, { kind: 'head' }), stressNode(2, { kind: '
 
 test.before(() => {
   writeFileSync(path.join(directory, 'plumpos'), STAND_IN, { mode: 0o755 });
+  process.env['USER'] = 'alice';
   process.env['PATH'] = `${directory}:${process.env['PATH']}`;
 });
 test.after.always(() => rmSync(directory, { recursive: true }));
@@ -109,10 +110,10 @@ test.serial('a job that dies in a migration is a failure, and its files are remo
 test.serial('a failed migration is reported as text, without secrets or addresses', async (t) => {
   const secrets = `${encodeJoinCode(Buffer.alloc(32, 7))} ${'0a'.repeat(16)} ${Buffer.alloc(32, 9).toString('base64')}`;
   const migrate = () => {
-    throw new PlumpError('PLUMP_TOOL', `</code><b>[fd00:1:2:3::1]:7902 10.77.0.2 fd00:1:2:3::9 ${secrets}`);
+    throw new PlumpError('PLUMP_TOOL', `</code><b>/home/alice [fd00:1:2:3::1]:7902 10.77.0.2 fd00:1:2:3::9 ${secrets}`);
   };
   const result = await run({ migrate });
-  const text = 'the migration failed: </code><b>[n1]:7902 [address] [address] [secret] [secret] [secret]';
+  const text = 'the migration failed: </code><b>/home/[user] [n1]:7902 [address] [address] [secret] [secret] [secret]';
   t.is(textsOf(result)[0], `keys: ${text}`);
   t.regex(reportHtml(result), /<code>the migration failed: &#60;\/code&#62;&#60;b&#62;/);
 });
