@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
+import { settleBoth } from '../base/settle-both.ts';
 import type { DumpRecord, ImageTarget } from '../model/guest.ts';
 import type { SendImages } from '../model/guest-ops.ts';
 import { encodeFiles, type StreamedFile } from '../criu/wire/image-stream.ts';
@@ -16,7 +17,7 @@ import { mountImageTmpfs, removeMounts } from './linux/guest-dev.ts';
 import { hugeZeroPages } from './linux/page-flags.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
 import { readHeldPaths } from '../linux/task-facts.ts';
-import { type DumpRun, runDump, streamedFile } from './dump-memory.ts';
+import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
@@ -48,16 +49,30 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   await restopWithSigstop(guest);
   await nameSharedFiles(guest.cgroup.pids());
   const memoryBytes = await dumpMemory(guest, options);
-  await relocateGhosts(guest);
-  await keepWipeOnFork(paths.images, tasksOf(guest));
-  const dump = await recordOf(guest, memoryBytes);
-  await flushGuest(guest);
+  // The flush mostly waits for home.
+  const [, dump] = await settleBoth(flushGuest(guest), completeImages(guest, memoryBytes));
   // A task that is frozen first would not take its pending SIGSTOP.
   await untilStopped(guest);
   // The new copy starts before this one is killed, so a stray SIGCONT must not be able to continue this one.
   guest.cgroup.freeze();
   guest.update({ state: 'dumped', images: true, dump, target: options.to.overlay });
   return dump;
+}
+
+async function completeImages(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
+  await relocateGhosts(guest);
+  await keepWipeOnFork(guest.paths.images, tasksOf(guest));
+  return await recordOf(guest, memoryBytes);
+}
+
+/** Loads CRIU for the `dump` step while the job still runs. @param rounds the pre-copy's rounds that it builds on */
+export function loadCriuForDump(guest: Guest, rounds: number): Promise<void> {
+  return guest.criu.start({ ...dumpCommand(guest, finalRun(guest, rounds)), hasChannel: true });
+}
+
+function finalRun({ paths }: Guest, rounds: number): Pick<DumpRun, 'kind' | 'directory' | 'parent'> {
+  const parent = rounds === 0 ? undefined : path.relative(paths.images, `${paths.rounds}/${rounds}`);
+  return { kind: 'dump', directory: paths.images, parent };
 }
 
 /** Runs CRIU, and returns the size of the memory images on the target. */
@@ -69,9 +84,7 @@ async function dumpMemory(guest: Guest, { to, send }: DumpOptions): Promise<numb
   departure.chain = undefined;
   departure.isIncremental = chain !== undefined;
   const run: DumpRun = {
-    kind: 'dump',
-    directory: guest.paths.images,
-    parent: chain && path.relative(guest.paths.images, `${guest.paths.rounds}/${to.rounds}`),
+    ...finalRun(guest, chain ? departure.rounds.length : 0),
     layout: chain ? changesOnly(guest, chain) : WHOLE_IMAGES,
     send: (images) => send(guest.ref, to, 'memory', encodeFiles(chain ? images : afterReset(images))),
     progress: departure,

@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { dumpArgs, type DumpRequest } from '../criu/criu-args.ts';
 import { summarizeErrors } from '../criu/log-errors.ts';
 import type { StreamedFile } from '../criu/wire/image-stream.ts';
-import { runShim, type ShimEnd } from '../linux/shim.ts';
+import type { ShimEnd, ShimStart } from '../linux/shim.ts';
 import { namespaceInode } from '../linux/task-facts.ts';
 import { dumpExternals } from './core/job-mounts.ts';
 import type { Guest } from './guest.ts';
@@ -23,8 +23,24 @@ export interface DumpRun extends PageDestination, Pick<DumpRequest, 'kind' | 'pa
  * @throws the error of the transfer, or the reason why the guest's operation was interrupted
  */
 export async function runDump(guest: Guest, run: DumpRun): Promise<{ bytes: number; failure: string | undefined }> {
-  const { names, spec } = guest;
   const { signal } = guest.stop;
+  // A pre-dump releases the tasks before it sends their first page.
+  const { sentBytes } = run.progress;
+  using _thawed = guest.restraint.thawedFor(() => run.kind === 'dump' || run.progress.sentBytes === sentBytes);
+  const memory = new PageSender(run);
+  const end = await guest.criu.run({
+    ...dumpCommand(guest, run),
+    timeoutMs: DUMP_IDLE_TIMEOUT_MS,
+    signal,
+    channel: (stream, alive) => memory.begin(stream, alive),
+  });
+  const bytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
+  return { bytes, failure: end.status === 0 ? undefined : whyFailed(end, `${run.directory}/dump.log`) };
+}
+
+/** Returns the shim's arguments and records for a run of CRIU. */
+export function dumpCommand(guest: Guest, run: Pick<DumpRun, 'kind' | 'parent' | 'directory'>): ShimStart {
+  const { names, spec } = guest;
   const args = dumpArgs({
     kind: run.kind,
     parent: run.parent,
@@ -35,19 +51,10 @@ export async function runDump(guest: Guest, run: DumpRun): Promise<{ bytes: numb
     atHome: spec.nfs === undefined,
   });
   const groups = spec.user.groups.map((group) => ['group', String(group)] as const);
-  // A pre-dump releases the tasks before it sends their first page.
-  const { sentBytes } = run.progress;
-  using _thawed = guest.restraint.thawedFor(() => run.kind === 'dump' || run.progress.sentBytes === sentBytes);
-  const memory = new PageSender(run);
-  const end = await runShim({
+  return {
     args: ['criu', '--', guest.context.criu(), ...args],
     records: [...groups, ['uid', String(spec.user.uid)], ['gid', String(spec.user.gid)]],
-    timeoutMs: DUMP_IDLE_TIMEOUT_MS,
-    signal,
-    channel: (stream, alive) => memory.begin(stream, alive),
-  });
-  const bytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
-  return { bytes, failure: end.status === 0 ? undefined : whyFailed(end, `${run.directory}/dump.log`) };
+  };
 }
 
 /** Returns one line that says why CRIU failed, preferably from its log file. */

@@ -6,6 +6,7 @@ import { PlumpError } from '../base/errors.ts';
 import { writeError } from '../base/write-error.ts';
 import type { Log } from '../base/log.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
+import { HeldCriu } from '../criu/held-criu.ts';
 import type { GuestRef, ImageTarget } from '../model/guest.ts';
 import { type GuestPaths, guestPaths } from '../model/guest-paths.ts';
 import { type JobSpec, MAX_TASKS } from '../model/job-spec.ts';
@@ -62,6 +63,7 @@ export class Guest {
   readonly names: JobLinkNames;
   readonly cgroup: GuestCgroup;
   readonly restraint: Restraint;
+  readonly criu: HeldCriu;
   /** Serialises the operations on this guest. */
   readonly queue = new SerialQueue();
   /** The restore, once it has begun. */
@@ -89,6 +91,7 @@ export class Guest {
     this.names = jobLinkNames(id, generation);
     this.cgroup = new GuestCgroup(context.cgroups, `${id}-${generation}`);
     this.restraint = new Restraint(this, this.atHome ? undefined : context.guestCpuPercent?.());
+    this.criu = new HeldCriu(context.clock);
     this.#record = record;
     this.since = context.clock.now();
   }
@@ -163,6 +166,7 @@ export class Guest {
   interrupt(reason: string): void {
     this.stop.abort(new PlumpError('PLUMP_REFUSED', reason));
     this.stop = new AbortController();
+    void this.criu.cancel();
   }
 
   /** Saves the first record, and leaves nothing behind if that fails. @throws PlumpError PLUMP_DISK, PLUMP_SYSTEM */
@@ -269,6 +273,7 @@ export class Guest {
    */
   async clear(): Promise<void> {
     this.closeRelay();
+    void this.criu.cancel();
     const failure = await this.cgroup.kill(this.context.clock, KILL_TIMEOUT_MS).then(
       () => undefined,
       (error: unknown) => ({ error }),

@@ -11,6 +11,7 @@ import type { SendImages } from '../model/guest-ops.ts';
 import type { TaskStatus } from '../model/task.ts';
 import { isRoundWorthwhile } from './core/precopy-rule.ts';
 import type { Departure } from './departure.ts';
+import { loadCriuForDump } from './dump-guest.ts';
 import { runDump, streamedFile } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
 import { imageBytes } from './linux/image-bytes.ts';
@@ -26,14 +27,20 @@ export async function linkGuest(guest: Guest, to: ImageTarget, send: SendImages)
     departure.hasSentInit = true;
     if (!guest.hasFailedPrecopy) departure.chain = new PrecopyChain();
   }
-  return assess(guest, departure);
+  return await nextStep(guest, departure);
 }
 
 /** The `precopy` step: runs the round with the number `to.rounds`, unless it is done. */
 export async function precopyGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<PrecopyRecord> {
   const departure = departureOfRunning(guest, to);
   if (to.rounds === departure.rounds.length + 1) await runRound(guest, departure, to, send);
-  return assess(guest, departure);
+  return await nextStep(guest, departure);
+}
+
+async function nextStep(guest: Guest, departure: Departure): Promise<PrecopyRecord> {
+  const record = assess(guest, departure);
+  if (!record.more) await loadCriuForDump(guest, departure.chain ? departure.rounds.length : 0);
+  return record;
 }
 
 function departureOfRunning(guest: Guest, to: ImageTarget): Departure {

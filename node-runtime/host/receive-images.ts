@@ -7,6 +7,7 @@ import { mayRunAway } from './core/host-rules.ts';
 import { makeGuestDev, mountImageTmpfs, removeMounts, resizeImageTmpfs } from './linux/guest-dev.ts';
 import type { Guest } from './guest.ts';
 import { storeImages } from './image-sink.ts';
+import { loadCriuForRestore } from './restore-guest.ts';
 
 const EXTRA_IMAGE_BYTES = 4 * 2 ** 20;
 /** Idle timeouts for the memory and for the other images. They are longer than the sender's, so that it fails first. */
@@ -21,8 +22,9 @@ export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
     throw new PlumpError('PLUMP_REFUSED', `cannot prepare for job ${ref.id}: it may run only at its home`);
   await expectImages(guest);
   if (!guest.atHome && spec.network !== 'host') await context.links.tunnel(ref.home);
-  using _session = await context.sessions.open(ref.home, spec);
+  using session = await context.sessions.open(ref.home, spec);
   keepMounted(guest, spec, guest.stop.signal);
+  if (session !== undefined) await loadCriuForRestore(guest, spec, session);
 }
 
 /** A pre-copy can outlast the idle time of an NFS session. */

@@ -14,7 +14,7 @@ import { restoreArgs } from '../criu/criu-args.ts';
 import { withoutMounts } from '../criu/wire/without-mounts.ts';
 import { removeMounts } from './linux/guest-dev.ts';
 import { openNamespace } from '../linux/netns.ts';
-import { runShim, type ShimRecord } from '../linux/shim.ts';
+import type { ShimRecord, ShimStart } from '../linux/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
 import { whyFailed } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
@@ -69,9 +69,12 @@ export async function preparedGuest(guest: Guest): Promise<void> {
 
 async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
   const { paths, names, cgroup } = guest;
-  for (const [i] of spec.mounts.entries()) if (i > 0) mkdirSync(`${paths.mounts}/${i}`, { recursive: true });
+  makeMountPoints(guest, spec);
   // The network was already created during the transfer if the reservation named the same address.
-  if (guest.address !== guest.record.want.address) await guest.makeNetwork(guest.address, spec.ownResolver);
+  if (guest.address !== guest.record.want.address) {
+    await guest.criu.cancel();
+    await guest.makeNetwork(guest.address, spec.ownResolver);
+  }
   setWindowScaling(names.namespace, false);
   dropUnmounted(paths.images, spec);
   checkGuestImages(guest, spec);
@@ -86,12 +89,30 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   guest.update({ state: 'prepared' });
 }
 
+/** Builds CRIU's sandbox and loads CRIU for the `restore` step, while the job still runs on the source. */
+export async function loadCriuForRestore(guest: Guest, spec: JobSpec, session: SessionMounts): Promise<void> {
+  makeMountPoints(guest, spec);
+  guest.cgroup.make({});
+  await guest.criu.start(restoreCommand(guest, spec, session));
+}
+
+function makeMountPoints({ paths }: Guest, { mounts }: JobSpec): void {
+  for (const [i] of mounts.entries()) if (i > 0) mkdirSync(`${paths.mounts}/${i}`, { recursive: true });
+}
+
+function restoreCommand(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimStart {
+  const { paths, context } = guest;
+  return {
+    args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
+    records: records(guest, spec, session),
+  };
+}
+
 async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
   const { paths, context } = guest;
   using session = await context.sessions.open(guest.ref.home, spec);
-  const end = await runShim({
-    args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
-    records: records(guest, spec, session),
+  const end = await guest.criu.run({
+    ...restoreCommand(guest, spec, session),
     timeoutMs: RESTORE_TIMEOUT_MS,
     signal: guest.stop.signal,
   });

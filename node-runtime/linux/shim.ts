@@ -23,30 +23,37 @@ export interface ShimEnd {
   readonly err: string;
 }
 
-/** One invocation of the shim. */
-export interface ShimCall {
+/** How the shim is started. */
+export interface ShimStart {
   readonly args: readonly string[];
   readonly records?: readonly ShimRecord[];
   /** Standard input, for subcommands that take no records. */
   readonly input?: string;
+  /** Whether the shim gets a socket as its descriptor 3. */
+  readonly hasChannel?: boolean;
+  /** Replaces the installed shim. */
+  readonly program?: string;
+}
+
+/** One invocation of the shim. */
+export interface ShimCall extends Omit<ShimStart, 'hasChannel'> {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** Receives a duplex stream to the shim's descriptor 3, and `alive`, which restarts the timeout. */
   readonly channel?: (stream: Duplex, alive: () => void) => void;
   /** Receives standard output as it arrives. */
   readonly heard?: (text: string) => void;
-  /** Replaces the installed shim. */
-  readonly program?: string;
 }
 
 /**
  * Runs the shim until it exits. It is killed after the timeout or when `signal` aborts. The caller must clean up what
  * it has started by then, such as CRIU's children in the job's cgroup. If the call has a `channel`, an abort closes that
  * instead, and the kill follows after {@link GIVE_UP_MS}.
+ * @param started the shim, if {@link startShim} has already started it for this call
  */
-export async function runShim(call: ShimCall): Promise<ShimEnd> {
+export async function runShim(call: ShimCall, started?: Child): Promise<ShimEnd> {
   const { timeoutMs, signal, channel, heard } = call;
-  const child = startShim(call);
+  const child = started ?? startShim({ ...call, hasChannel: channel !== undefined });
   const [stdout, stderr, extra] = child.streams;
   const kill = () => child.kill();
   // If the shim fails or is killed, its children may hang and keep its output open.
@@ -79,7 +86,8 @@ export async function runShim(call: ShimCall): Promise<ShimEnd> {
   return { status, ...output };
 }
 
-function startShim({ args, records = [], input = '', channel, program = SHIM }: ShimCall): Child {
+/** @throws PlumpError PLUMP_SYSTEM */
+export function startShim({ args, records = [], input = '', hasChannel = false, program = SHIM }: ShimStart): Child {
   try {
     return spawnChild({
       file: program,
@@ -87,7 +95,7 @@ function startShim({ args, records = [], input = '', channel, program = SHIM }: 
       env: { PATH: process.env['PATH'] ?? '' },
       cwd: '/',
       input: Buffer.from(input + records.map(([key, value]) => `${key}=${value}\0`).join(''), 'latin1'),
-      streams: channel ? 3 : 2,
+      streams: hasChannel ? 3 : 2,
     });
   } catch (cause) {
     throw new PlumpError('PLUMP_SYSTEM', `cannot start ${program}: ${messageOf(cause)}`, { cause });

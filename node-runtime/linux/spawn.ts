@@ -34,6 +34,8 @@ export interface Child {
   readonly closed: Promise<ChildExit>;
   /** Sends SIGKILL, unless the child has exited. */
   kill(): void;
+  /** Sends one byte that the child can read from its descriptor 1. Returns false if that is closed. */
+  wake(): boolean;
 }
 
 const AF_UNIX = 1;
@@ -86,7 +88,15 @@ export function spawnChild(request: SpawnRequest): Child {
     for (const fd of theirs) libc.close(fd);
   }
   const streams = ours.map((fd, index) => new Socket({ fd, readable: true, writable: index > 1 }));
-  return watch(pid, streams);
+  return { ...watch(pid, streams), wake: () => streams[0]?.destroyed === false && sendByte(ours[0] as number) };
+}
+
+function sendByte(fd: number): boolean {
+  try {
+    return writeSync(fd, Buffer.alloc(1)) === 1;
+  } catch {
+    return false;
+  }
 }
 
 /**
@@ -94,7 +104,7 @@ export function spawnChild(request: SpawnRequest): Child {
  * streams a moment before it can be reaped, so their end starts quick checks. Slow ones cover streams that its own
  * children keep open.
  */
-function watch(pid: number, streams: readonly Socket[]): Child {
+function watch(pid: number, streams: readonly Socket[]): Omit<Child, 'wake'> {
   const { promise: exited, resolve } = Promise.withResolvers<ChildExit>();
   let exit: ChildExit | undefined;
   let timer = setTimeout(() => check(MAX_CHECK_INTERVAL_MS), MAX_CHECK_INTERVAL_MS);

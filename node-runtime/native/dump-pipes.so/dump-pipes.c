@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 
 #include "../common/empty-archive.h"
+#include "../common/hold.h"
 #include "../common/raw-call.h"
 
 #define OWN_FDS "/proc/self/fd/"

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "../common/empty-archive.h"
+#include "../common/hold.h"
 #include "../common/raw-call.h"
 #include "../shim/launch.h"
 
