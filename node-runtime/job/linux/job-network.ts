@@ -3,7 +3,7 @@ import { JobLinks } from './job-links.ts';
 import { loadJobModules } from './job-modules.ts';
 import { reachServers } from './lost-servers.ts';
 import { type NetworkNamespace, openNamespace } from '../../linux/netns.ts';
-import { nftLibrary } from '../../linux/nft.ts';
+import { NftSocket } from '../../linux/nftables/nft-direct.ts';
 import { OverlayFirewall } from '../../overlay/linux/overlay-firewall.ts';
 import { runCommand } from '../../linux/run-command.ts';
 
@@ -22,13 +22,15 @@ export async function openJobNetwork(file: string, self: string): Promise<JobNet
   const namespace = openNamespace(file);
   await reachServers(namespace);
   const links = new JobLinks(namespace, self);
+  const nft = new NftSocket(namespace);
   return {
     self,
     namespace,
     links,
-    gate: new OverlayFirewall(nftLibrary(namespace)),
+    gate: new OverlayFirewall(async (commands) => nft.run(commands)),
     [Symbol.dispose]() {
       links[Symbol.dispose]();
+      nft[Symbol.dispose]();
       namespace[Symbol.dispose]();
     },
   };

@@ -1,6 +1,6 @@
-// Runs the agent's nft(8) commands over netlink, on a member that has neither the nft program nor libnftables.
+// Runs the agent's nft(8) commands over netlink. That is far quicker than the program, which 32-bit nodes lack.
 import { dlopen } from 'node:ffi';
-import { readSync, writeSync } from 'node:fs';
+import { writeSync } from 'node:fs';
 import { getSystemErrorMessage } from 'node:util';
 import { PlumpError } from '../../base/errors.ts';
 import type { NetworkNamespace } from '../netns.ts';
@@ -23,39 +23,74 @@ const RECEIVE_BYTES = 32_768;
 
 const { functions: libc } = dlopen(null, {
   socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
+  recv: { arguments: ['i32', 'pointer', 'u64', 'i32'], return: 'i64' },
   close: { arguments: ['i32'], return: 'i32' },
 });
 
-/**
- * Runs commands as one transaction, or runs one `list` command. A listed set shows only its elements, and a listed
- * table only its comment.
- * @throws PlumpError PLUMP_SYSTEM for unknown syntax or a refusal by the kernel. Nothing has changed then.
- */
+/** Runs commands on a socket of their own. See {@link NftSocket.run}. */
 export function runNftDirect(namespace: NetworkNamespace, commands: string): string {
-  const line = commands.trim();
-  const [, familyName, table = '', set] = /^list (?:table|set|map) (inet|ip) (\S+)(?: (\w+))?$/.exec(line) ?? [];
-  if (familyName === undefined) {
-    commit(namespace, translateCommands(commands));
-    return '';
-  }
-  const attributes = [attribute(1, table), ...(set === undefined ? [] : [attribute(2, set)])];
-  const get = (type: number, flags = 0): Buffer[] => {
-    const message = { line, type, family: FAMILIES[familyName] ?? 0, attributes };
-    return exchange(namespace, encode(message, flags, 0), [message]);
-  };
-  if (set !== undefined) return formatSet(get(MESSAGE.getSet)[0], get(MESSAGE.getElements, FLAG.dump));
-  const [comment] = attributesOf(get(MESSAGE.getTable)[0], 6);
-  return comment === undefined ? '' : `comment "${comment.toString('utf8', 2, comment.length - 1)}"\n`;
+  using socket = new NftSocket(namespace);
+  return socket.run(commands);
 }
 
-function commit(namespace: NetworkNamespace, messages: readonly NftMessage[]): void {
+/** Frequent commands should share one socket, because closing it after a deletion waits for an RCU grace period. */
+export class NftSocket implements Disposable {
+  readonly #fd: number;
+  readonly #received = Buffer.alloc(RECEIVE_BYTES);
+  #isClosed = false;
+
+  constructor(namespace: NetworkNamespace) {
+    this.#fd = namespace.run(() => libc.socket(AF_NETLINK, RAW, NETLINK_NETFILTER));
+    if (this.#fd < 0) throw new PlumpError('PLUMP_SYSTEM', `cannot open a netfilter socket in ${namespace.path}`);
+  }
+
+  /**
+   * Runs commands as one transaction, or runs one `list` command. A listed set shows only its elements, and a listed
+   * table only its comment.
+   * @throws PlumpError PLUMP_SYSTEM for unknown syntax or a refusal by the kernel. Nothing has changed then.
+   */
+  run(commands: string): string {
+    const line = commands.trim();
+    const [, familyName, table = '', set] = /^list (?:table|set|map) (inet|ip) (\S+)(?: (\w+))?$/.exec(line) ?? [];
+    if (familyName === undefined) {
+      const messages = translateCommands(commands);
+      this.#exchange(encodeBatch(messages), messages);
+      return '';
+    }
+    const attributes = [attribute(1, table), ...(set === undefined ? [] : [attribute(2, set)])];
+    const get = (type: number, flags = 0): Buffer[] => {
+      const message = { line, type, family: FAMILIES[familyName] ?? 0, attributes };
+      return this.#exchange(encode(message, flags, 0), [message]);
+    };
+    if (set !== undefined) return formatSet(get(MESSAGE.getSet)[0], get(MESSAGE.getElements, FLAG.dump));
+    const [comment] = attributesOf(get(MESSAGE.getTable)[0], 6);
+    return comment === undefined ? '' : `comment "${comment.toString('utf8', 2, comment.length - 1)}"\n`;
+  }
+
+  [Symbol.dispose](): void {
+    if (!this.#isClosed) libc.close(this.#fd);
+    this.#isClosed = true;
+  }
+
+  /** The kernel handles requests during the write and continues a dump during each read, so no call waits. */
+  #exchange(request: Buffer, messages: readonly NftMessage[]): Buffer[] {
+    if (this.#isClosed) throw new PlumpError('PLUMP_STOPPED', 'the netfilter socket is closed');
+    writeSync(this.#fd, request);
+    const datagrams: Buffer[] = [];
+    for (let length: number; (length = Number(libc.recv(this.#fd, this.#received, BigInt(RECEIVE_BYTES), 0))) > 0; )
+      datagrams.push(Buffer.from(this.#received.subarray(0, length)));
+    return datagrams.flatMap((bytes) => repliesIn(bytes, messages));
+  }
+}
+
+function encodeBatch(messages: readonly NftMessage[]): Buffer {
   const flagsOf = ({ type }: NftMessage): number => {
     if (type === MESSAGE.deleteTable || type === MESSAGE.deleteElements) return 0;
     return type === MESSAGE.newRule ? FLAG.create | FLAG.append : FLAG.create;
   };
   const batch = messages.map((message, i) => encode(message, flagsOf(message), i));
   const mark = (type: number) => frame(type, 0, messages.length, [0, 0, 0, NFNL_SUBSYS_NFTABLES], []);
-  exchange(namespace, Buffer.concat([mark(BATCH.begin), ...batch, mark(BATCH.end)]), messages);
+  return Buffer.concat([mark(BATCH.begin), ...batch, mark(BATCH.end)]);
 }
 
 function encode({ type, family, attributes }: NftMessage, flags: number, sequence: number): Buffer {
@@ -71,44 +106,20 @@ function frame(type: number, flags: number, sequence: number, nfgenmsg: number[]
   return bytes;
 }
 
-/**
- * Returns the attributes of each reply. The kernel handles requests during the write and continues a dump during each
- * read, so an empty socket means that everything is done.
- * @param messages the requests by their sequence numbers.
- */
-function exchange(namespace: NetworkNamespace, request: Buffer, messages: readonly NftMessage[]): Buffer[] {
-  const fd = namespace.run(() => libc.socket(AF_NETLINK, RAW, NETLINK_NETFILTER));
-  if (fd < 0) throw new PlumpError('PLUMP_SYSTEM', `cannot open a netfilter socket in ${namespace.path}`);
-  try {
-    writeSync(fd, request);
-    const replies: Buffer[] = [];
-    for (let bytes = receive(fd); bytes.length > 0; bytes = receive(fd))
-      for (let at = 0; at < bytes.length; at += (bytes.readUInt32LE(at) + 3) & ~3) {
-        const type = bytes.readUInt16LE(at + 4);
-        if (type !== NLMSG_ERROR && type !== NLMSG_DONE)
-          replies.push(bytes.subarray(at + HEADER_BYTES, at + bytes.readUInt32LE(at)));
-        else if (bytes.readInt32LE(at + 16) < 0) {
-          const what = messages[bytes.readUInt32LE(at + 8)]?.line ?? 'the transaction';
-          throw new PlumpError(
-            'PLUMP_SYSTEM',
-            `nftables refused '${what}': ${getSystemErrorMessage(bytes.readInt32LE(at + 16))}`,
-          );
-        }
-      }
-    return replies;
-  } finally {
-    libc.close(fd);
+/** Returns the attributes of each reply in a datagram. @param messages the requests by their sequence numbers */
+function repliesIn(bytes: Buffer, messages: readonly NftMessage[]): Buffer[] {
+  const replies: Buffer[] = [];
+  for (let at = 0; at < bytes.length; at += (bytes.readUInt32LE(at) + 3) & ~3) {
+    const type = bytes.readUInt16LE(at + 4);
+    if (type !== NLMSG_ERROR && type !== NLMSG_DONE)
+      replies.push(bytes.subarray(at + HEADER_BYTES, at + bytes.readUInt32LE(at)));
+    else if (bytes.readInt32LE(at + 16) < 0) {
+      const what = messages[bytes.readUInt32LE(at + 8)]?.line ?? 'the transaction';
+      const reason = getSystemErrorMessage(bytes.readInt32LE(at + 16));
+      throw new PlumpError('PLUMP_SYSTEM', `nftables refused '${what}': ${reason}`);
+    }
   }
-}
-
-function receive(fd: number): Buffer {
-  const bytes = Buffer.alloc(RECEIVE_BYTES);
-  try {
-    return bytes.subarray(0, readSync(fd, bytes, 0, bytes.length, null));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return Buffer.alloc(0);
-    throw error;
-  }
+  return replies;
 }
 
 function formatSet(set: Buffer | undefined, dump: readonly Buffer[]): string {

@@ -11,8 +11,7 @@ const namesIn = (file: string, pattern: RegExp) =>
 test('the engine has every function of the C library that the agent and the tools declare', (t) => {
   const provided = namesIn('node-runtime/engine/native/functions.h', /^[A-Z_]+\((\w+)/gm);
   const files = globSync('node-runtime/**/*.ts', { cwd: root, exclude: NOT_ON_THE_ENGINE });
-  // The functions of libnftables are not needed, because linux/nft.ts does without that library on the engine.
-  const declared = files.flatMap((file) => namesIn(file, /\b(?!nft_)(\w+): \{\s*arguments: \[/g));
+  const declared = files.flatMap((file) => namesIn(file, /\b(\w+): \{\s*arguments: \[/g));
   t.true(declared.includes('setns'), 'the declarations are found');
   t.deepEqual(
     declared.filter((name) => !provided.includes(name)),
