@@ -5,6 +5,10 @@ import { deriveKey } from './derive-key.ts';
 /** Length of the cluster's prefix: all members are neighbours in one /64. */
 export const OVERLAY_PREFIX_LENGTH = 64;
 
+/** Every gossiped entry and announcement is checked against its address, and a 586 needs long to derive one. */
+const addresses = new Map<string, string>();
+const MAX_CACHED_ADDRESSES = 4096;
+
 /** Whether a text is a WireGuard key: 32 bytes in canonical base64. */
 export function isWireGuardKey(text: string): boolean {
   return /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(text);
@@ -21,8 +25,14 @@ export function overlayPrefix(secret: Uint8Array): string {
  * lets only the holder of the key use this address, so the address authenticates the sender.
  */
 export function overlayAddress(prefix: string, publicKey: string): string {
+  const key = `${prefix} ${publicKey}`;
+  const known = addresses.get(key);
+  if (known !== undefined) return known;
   const hash = createHash('sha256').update(Buffer.from(publicKey, 'base64')).digest('hex').slice(0, 16);
-  return canonical(`${prefix}:${hash.match(/.{4}/g)?.join(':')}`);
+  const address = canonical(`${prefix}:${hash.match(/.{4}/g)?.join(':')}`);
+  if (addresses.size >= MAX_CACHED_ADDRESSES) addresses.clear();
+  addresses.set(key, address);
+  return address;
 }
 
 /** Formats an address as the kernel does (RFC 5952), so that addresses can be compared as strings. */
