@@ -24,6 +24,7 @@ export class Balancer implements Disposable {
   readonly #starter: Starter;
   readonly #slots: Slots;
   readonly #queue: SlotQueue;
+  #hasNotified = false;
 
   constructor(deps: BalancerDeps) {
     this.#context = new BalanceContext(deps);
@@ -38,6 +39,7 @@ export class Balancer implements Disposable {
   /** Runs once per period: measures the load, gossips to one member, fills free slots, and balances the rest. */
   tick(): void {
     const { host, meter } = this.#context;
+    this.#hasNotified = false;
     this.#context.nextVersion();
     meter.update(host.work());
     this.#admission.expire();
@@ -106,10 +108,15 @@ export class Balancer implements Disposable {
     this.#context.runTimes.ended(job, this.#context.clock.now());
   }
 
-  /** Handles a job that ended or left. Its slot goes to a queued job. A member that stays idle advertises that. */
+  /**
+   * Handles a job that ended or left. Its slot goes to a queued job. A member that stays idle advertises that, but only
+   * once per period, because with short jobs the datagrams would cost as much as the starts.
+   */
   emptier(): void {
     this.#fillSlots();
+    if (this.#hasNotified) return;
     if (this.#context.promised().work < CPU_BOUND) {
+      this.#hasNotified = true;
       this.#context.nextVersion();
       for (let i = 0; i < IDLE_NOTIFICATIONS; i++) this.#gossip();
     }
