@@ -128,7 +128,7 @@ export class Admission {
     let slowest: Crowded | undefined;
     let totalExcess = 0;
     for (const table of [view.crowded, view.sample])
-      for (let slot = 0; slot < table.size; slot++) {
+      for (const slot of table.usedSlots) {
         if (table.slownessAt(slot) < minSlowness) continue;
         const member = table.memberAt(slot, now, settings.maxAgeMs);
         if (member === undefined || !this.#context.isWorthAsking(member)) continue;

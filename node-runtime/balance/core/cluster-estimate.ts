@@ -81,13 +81,13 @@ interface Sum {
 function sum(view: LoadView, memberAt: MemberAt): Sum {
   const totals: Sum = { work: 0, capacity: 0, seen: 0, crowdedWork: 0, crowdedCapacity: 0, crowded: 0 };
   const { crowded, sample } = view;
-  for (let slot = 0; slot < crowded.size; slot++) {
+  for (const slot of crowded.usedSlots) {
     if (memberAt(crowded, slot) === undefined) continue;
     totals.crowded++;
     totals.crowdedWork += crowded.get(slot, FIELD.work);
     totals.crowdedCapacity += crowded.capacityAt(slot);
   }
-  for (let slot = 0; slot < sample.size; slot++) {
+  for (const slot of sample.usedSlots) {
     const member = memberAt(sample, slot);
     if (member === undefined || crowded.slotOf(member) >= 0) continue;
     totals.seen++;
@@ -107,7 +107,7 @@ function sampleExtremes(
   let under = 0;
   let seekers = 0;
   let excess = 0;
-  for (let slot = 0; slot < sample.size; slot++) {
+  for (const slot of sample.usedSlots) {
     const member = memberAt(sample, slot);
     if (member === undefined || crowded.slotOf(member) >= 0) continue;
     const above = sample.get(slot, FIELD.work) - mean * sample.capacityAt(slot);
@@ -124,7 +124,7 @@ function sampleExtremes(
 
 function crowdedExcess(crowded: EntryTable, memberAt: MemberAt, mean: number): number {
   let excess = 0;
-  for (let slot = 0; slot < crowded.size; slot++) {
+  for (const slot of crowded.usedSlots) {
     if (memberAt(crowded, slot) === undefined) continue;
     const above = crowded.get(slot, FIELD.work) - mean * crowded.capacityAt(slot);
     if (above >= 100) excess += above;

@@ -31,6 +31,7 @@ export class EntryTable {
   readonly #measuredMs: Float64Array;
   /** The slowness of each entry, cached because it is read so often. */
   readonly #slow: Float64Array;
+  #usedSlots: readonly number[] = [];
 
   constructor(shape: TableShape) {
     this.#shape = shape;
@@ -39,6 +40,11 @@ export class EntryTable {
     this.#fields = new Int32Array(this.size * ENTRY_FIELDS).fill(EMPTY);
     this.#measuredMs = new Float64Array(this.size).fill(Number.NEGATIVE_INFINITY);
     this.#slow = new Float64Array(this.size).fill(-1);
+  }
+
+  /** The slots that hold an entry, in ascending order. In a small cluster most slots are empty. */
+  get usedSlots(): readonly number[] {
+    return this.#usedSlots;
   }
 
   /**
@@ -57,6 +63,7 @@ export class EntryTable {
       const version = list[at + FIELD.version] as number;
       if (first ? version < older : version <= older) return;
     } else if (occupant !== EMPTY && !this.#canEvict(slot, measuredMs, slow)) return;
+    if (occupant === EMPTY) this.#usedSlots = [...this.#usedSlots, slot].toSorted((a, b) => a - b);
     for (let field = 0; field < ENTRY_FIELDS; field++)
       this.#fields[slot * ENTRY_FIELDS + field] = list[at + field] as number;
     this.#measuredMs[slot] = measuredMs;
@@ -121,6 +128,7 @@ export class EntryTable {
     this.#fields.fill(EMPTY, slot * ENTRY_FIELDS, (slot + 1) * ENTRY_FIELDS);
     this.#measuredMs[slot] = Number.NEGATIVE_INFINITY;
     this.#slow[slot] = -1;
+    this.#usedSlots = this.#usedSlots.filter((used) => used !== slot);
   }
 
   /** Returns the member's own slot, otherwise an empty one, otherwise the next one to evict. */

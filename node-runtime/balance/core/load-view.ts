@@ -51,17 +51,22 @@ export class LoadView {
     const list = new Int32Array(maxEntries * ENTRY_FIELDS);
     list.set(own.subarray(0, ENTRY_FIELDS));
     let count = 1;
-    for (let slot = 0; slot < this.crowded.size && count < maxEntries; slot++)
-      if (this.#isWorthSending(this.crowded, slot, now, received))
+    for (const slot of this.crowded.usedSlots)
+      if (count < maxEntries && this.#isWorthSending(this.crowded, slot, now, received))
         this.crowded.copy(slot, list, count++ * ENTRY_FIELDS, now);
     const start = Math.floor(this.#random() * this.sample.size);
+    const { usedSlots } = this.sample;
+    const first = Math.max(
+      0,
+      usedSlots.findIndex((slot) => slot >= start),
+    );
     // Fresh entries go first, so that they reach many members before they expire.
     for (const [minAgeMs, maxAgeMs] of [
       [0, FRESH_MS],
       [FRESH_MS, this.#settings.maxAgeMs],
     ] as const)
-      for (let step = 0; step < this.sample.size && count < maxEntries; step++) {
-        const slot = (start + step) % this.sample.size;
+      for (let step = 0; step < usedSlots.length && count < maxEntries; step++) {
+        const slot = usedSlots[(first + step) % usedSlots.length] as number;
         const age = this.sample.ageAt(slot, now);
         if (
           age < minAgeMs ||

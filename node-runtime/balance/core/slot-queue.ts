@@ -124,7 +124,7 @@ export class SlotQueue implements Disposable {
     const now = clock.now();
     const freeMB = this.#context.freeMB() - settings.spareMB;
     const targets: Target[] = [{ member: self, speed: host.speed() * settings.minGain, freeSlots: 0, freeMB }];
-    for (let at = 0; at < view.sample.size; at++) {
+    for (const at of view.sample.usedSlots) {
       const member = view.sample.memberAt(at, now, settings.maxAgeMs);
       if (member === undefined || !view.sample.isOpen(at) || !backoff.allows(member, now)) continue;
       const demand = view.sample.demandAt(at);

@@ -20,7 +20,7 @@ export function knownCapacity(context: BalanceContext, from: CpuDemand, weight: 
   const now = clock.now();
   const here = slowness(from.work, from.cpus, from.speed);
   const found: KnownCapacity[] = [];
-  for (let slot = 0; slot < view.sample.size; slot++) {
+  for (const slot of view.sample.usedSlots) {
     const member = view.sample.memberAt(slot, now, settings.maxAgeMs);
     if (member === undefined || view.sample.slownessAt(slot) >= here || !view.sample.isOpen(slot)) continue;
     const there = view.sample.demandAt(slot);
@@ -56,7 +56,7 @@ export function knowsBetter(context: BalanceContext, own: CpuDemand, weight: num
   const { view, settings, backoff, clock } = context;
   const now = clock.now();
   const here = slowness(own.work + weight, own.cpus, own.speed);
-  for (let slot = 0; slot < view.sample.size; slot++) {
+  for (const slot of view.sample.usedSlots) {
     const member = view.sample.memberAt(slot, now, settings.maxAgeMs);
     if (member === undefined || view.sample.slownessAt(slot) >= here || !view.sample.isOpen(slot)) continue;
     const there = view.sample.demandAt(slot);
