@@ -201,11 +201,27 @@ async function tryReserve(
     const size = { memoryBytes, imageBytes: 0 };
     const cpu = job.wish.cpuBaseline === true ? { cpuFlags: job.cpuFlags, cpuBaseline: true } : { cpuFlags: [] };
     const reservation = { token, uid: spec.user.uid, ...size, ...cpu, ...(address && { address }), ...promised };
-    await home.host(job.host).reserve(currentRef(home.self, job), reservation);
+    await whileOnlyChoice(home, job, () => home.host(job.host).reserve(currentRef(home.self, job), reservation));
     return true;
   } catch (error) {
     await releaseHost(home, job, refusals, error);
     return false;
+  }
+}
+
+/** Repeats a call that gets no answer, if the job may run nowhere else and the member is slow rather than dead. */
+async function whileOnlyChoice(home: HomeContext, job: Job, call: () => Promise<void>): Promise<void> {
+  const deadline = home.clock.now() + CLEAR_TIMEOUT_MS;
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      const allowed = home.members().filter((member) => mayBeOn(home, job, member.overlay) && isLiving(member));
+      const isOnlyChoice = isSentAway(home, job) && allowed.length === 1 && allowed[0]?.overlay === job.host;
+      const isSilent = error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE';
+      if (!isSilent || !isOnlyChoice || job.end !== undefined || home.clock.now() >= deadline) throw error;
+      await sleep(home.clock, RETRY_DELAY_MS, home.stop);
+    }
   }
 }
 

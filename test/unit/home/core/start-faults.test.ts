@@ -123,3 +123,13 @@ test("a program starts at most once and leaves nothing if home's kernel or relay
       if (on === 'publish') t.deepEqual(room.files.written(before.id), [], 'the program did not run without its port');
     }
 });
+
+test('a job waits for its only allowed member when that misses the timeout of the reservation', async (t) => {
+  const start = { where: 'n1', busy: true } as const;
+  const step = (await stepsOf(start)).steps.findIndex((point) => point.includes('reserve'));
+  t.true(step >= 0);
+  const room = roomFor(start);
+  await room.clock.passGently(3000);
+  room.strike = { at: room.points.length + step, act: () => void (room.nextMessage = 'lost') };
+  t.is(room.hostName(await room.run('n1')), 'n1');
+});
