@@ -56,8 +56,9 @@ export async function startRunServer(deps: RunServerDeps): Promise<AsyncDisposab
   const server = createServer({ allowHalfOpen: true }, (socket) => void serve(deps, socket, usage));
   server.maxConnections = MAX_CONNECTIONS;
   server.listen(deps.socketPath);
+  // A client that connects during the await must not be denied.
+  if (server.listening) chmodSync(deps.socketPath, 0o666);
   await once(server, 'listening');
-  chmodSync(deps.socketPath, 0o666);
   const open = new Set<Socket>();
   server.on('connection', (socket) => {
     open.add(socket);
