@@ -1,4 +1,5 @@
 // Reads the CPU time, memory and terminal use of this member's guests for the balancer.
+import type { FileUse } from './core/file-use.ts';
 import type { JobReading } from './core/job-meters.ts';
 import type { GuestRef } from '../model/guest.ts';
 import type { JobTraits } from '../model/job-spec.ts';
@@ -28,6 +29,8 @@ export interface GuestReading extends JobReading {
   readonly moved: boolean;
   /** When its terminal was last read from, or -Infinity. */
   readonly ttyMs: number;
+  /** Its smoothed traffic in /mfs, by member. */
+  readonly files?: readonly FileUse[];
 }
 
 const MB = 2 ** 20;

@@ -22,6 +22,7 @@ import { type AskReason, FIELD, type Handle, type LoadMessage } from '../model/l
 import { decodeLoad, encodeLoad } from './wire/datagram.ts';
 import { Arrivals } from './arrivals.ts';
 import { awaitSlot } from './await-slot.ts';
+import { jobForFiles, withFilesHold } from './follow-files.ts';
 import { type GuestReading, guestKey } from './guest-readings.ts';
 import { type LocalJob, localJob } from './local-job.ts';
 import type { MemberBalanceDeps } from './member-balance-deps.ts';
@@ -203,7 +204,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   jobs(): LocalJob[] {
     return this.#localJobs().map(({ reading, weight }) =>
-      localJob(reading, weight, this.#past.cooldownOf(reading.ref), this.#book),
+      withFilesHold(localJob(reading, weight, this.#past.cooldownOf(reading.ref), this.#book), this, this.#deps.self),
     );
   }
 
@@ -260,7 +261,6 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const { reading } = job as LocalJob;
     const overlay = this.#overlayOf(to);
     if (overlay === undefined || this.#closed) return this.#balancer.moveRefused(to, seq);
-    this.#leaving.set(reading.key, reading.memoryMB);
     const why = reason === 'memory' || reason === 'leave' ? reason : 'load';
     void this.#requestOffload(reading, { to: overlay, room: seq, why }).then(({ outcome, begun }) => {
       if (this.#closed) return;
@@ -273,6 +273,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   async #requestOffload({ ref, key, memoryMB }: GuestReading, place: OffloadRequest): Promise<OffloadResult> {
     const { clock, homeOf, log } = this.#deps;
     const begun = clock.now();
+    this.#leaving.set(key, memoryMB);
     let result: OffloadResult;
     try {
       result = await homeOf(ref.home).giveAway(ref, place);
@@ -302,10 +303,17 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     try {
       this.#readMachine();
       if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
+      if (!this.#closed && this.#meters.all().some(({ files }) => files?.length)) this.#followFiles();
       this.#balancer.tick();
     } catch (error) {
       this.#deps.log.warn('a balancer tick failed', { error: messageOf(error) });
     }
+  }
+
+  #followFiles(): void {
+    const { self, clock } = this.#deps;
+    const found = jobForFiles(this, { self, book: this.#book, knobs: this.#knobs(), now: clock.now() });
+    if (found !== undefined) void this.#requestOffload(found.job.reading, { to: found.to, why: 'files' });
   }
 
   #knobs(): Knobs {

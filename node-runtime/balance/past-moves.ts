@@ -2,7 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { type Cooldown, JobCooldowns } from './core/job-cooldowns.ts';
-import type { OffloadRequest, OffloadResult, GuestRef } from '../model/guest.ts';
+import { type GuestRef, isUrgentReason, type OffloadRequest, type OffloadResult } from '../model/guest.ts';
 import type { Handle } from '../model/load-message.ts';
 import { MoveCosts } from './move-costs.ts';
 
@@ -42,7 +42,7 @@ export class PastMoves {
     target?: Handle,
   ): OffloadResult['outcome'] {
     const job = jobKey(ref);
-    const urgent = why !== 'load';
+    const urgent = isUrgentReason(why);
     const judged = this.#judge(job, to, outcome);
     if (judged === 'busy') this.#cooldowns.postponed(job, this.#clock.now(), { urgent, not: target });
     else this.#cooldowns.refused(job, this.#clock.now(), urgent);

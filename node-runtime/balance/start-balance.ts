@@ -8,6 +8,7 @@ import { STANDARD_SPEED } from '../model/speed.ts';
 import type { HomeOps } from '../model/guest-ops.ts';
 import type { NodeView } from '../model/member.ts';
 import { cpuTimes } from './linux/cpu-times.ts';
+import { FileTraffic } from './linux/file-traffic.ts';
 import { memoryState } from '../linux/memory-state.ts';
 import type { Guest } from '../host/guest.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
@@ -42,13 +43,14 @@ export function startBalance(deps: StartBalanceDeps): MemberBalance {
   const socket = openLoadSocket(overlay, log, (from, bytes) => balance.receive(from, bytes));
   // The count is cached: it is needed dozens of times a second, and each system query reads the cgroup quotas.
   let [cpus, readings] = [os.availableParallelism(), 0];
+  const traffic = new FileTraffic();
   const balance = new MemberBalance({
     self: overlay.self.overlay,
     members,
     read: () => {
       const cpu = { ...cpuTimes(), measuringUntilMs: deps.speed.measuringUntilMs() };
       if (++readings % CPU_COUNT_READINGS === 0) cpus = os.availableParallelism();
-      return { cpu, memory: memoryState(), guests: readGuests(guests(), clock, cpu.waits) };
+      return { cpu, memory: memoryState(), guests: traffic.addTo(readGuests(guests(), clock, cpu.waits)) };
     },
     cpus: () => cpus,
     // Under a CPU limit, guests run as they would on a slower machine.

@@ -21,6 +21,7 @@ import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
+import { readLastExecs } from './last-execs.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
@@ -142,6 +143,7 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
       stopped: isStopped(task) && stopped.includes(task.hostPid),
       files: readHeldPaths(task.hostPid),
     })),
+    execs: readLastExecs(guest, tasks),
   };
 }
 

@@ -19,6 +19,7 @@ import { checkGuest, checkGuestImages } from './check-guest.ts';
 import { whyFailed } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
+import { writeLastExecs } from './last-execs.ts';
 import { isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
@@ -70,6 +71,7 @@ export async function preparedGuest(guest: Guest): Promise<void> {
 async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
   const { paths, names, cgroup } = guest;
   makeMountPoints(guest, spec);
+  writeLastExecs(guest, dump);
   // The network was already created during the transfer if the reservation named the same address.
   if (guest.address !== guest.record.want.address) {
     await guest.criu.cancel();
@@ -177,7 +179,7 @@ export function continueTasks(guest: Guest): void {
 
 function records(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimRecord[] {
   const { paths, names, ref, context } = guest;
-  const ends = { home: ref.home, self: context.self };
+  const ends = { home: ref.home, self: context.self, ref };
   const mounts = spec.nfs ? clonedMounts(restoreMounts(spec, spec.nfs, ends), session) : [];
   return [
     ['cgroup', guest.cgroup.directory],

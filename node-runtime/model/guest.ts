@@ -86,6 +86,8 @@ export const decodeDumpRecord = object({
   /** How long the job was frozen, as CRIU reports it. */
   frozenMs: amount,
   tasks: list(taskFacts),
+  /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */
+  execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
 });
 export type DumpRecord = Decoded<typeof decodeDumpRecord>;
 
@@ -144,16 +146,21 @@ export const decodeGuestExit = object({
 });
 export type GuestExit = Decoded<typeof decodeGuestExit>;
 
-/** Why a balancer moves a job. See `AskReason` in load-message.ts. */
-const OFFLOAD_REASONS = ['load', 'memory', 'leave'] as const;
+/** Why a balancer moves a job. See `AskReason` in load-message.ts; `files` are those that it uses in /mfs. */
+const OFFLOAD_REASONS = ['load', 'memory', 'leave', 'files'] as const;
 export type OffloadReason = (typeof OFFLOAD_REASONS)[number];
+
+/** Whether the host must be rid of the job as early as possible. */
+export function isUrgentReason(why: OffloadReason): boolean {
+  return why === 'memory' || why === 'leave';
+}
 
 /** The target that a host's balancer proposes for a guest. */
 export const decodeOffloadRequest = object({
   /** Overlay address of the member that has reserved capacity for the guest. */
   to: overlayAddressText,
-  /** ID of that reservation. */
-  room: integer(0, 2 ** 32 - 1),
+  /** ID of that reservation. A job that goes to its files has none. */
+  room: optional(integer(0, 2 ** 32 - 1)),
   why: choice(...OFFLOAD_REASONS),
 });
 export type OffloadRequest = Decoded<typeof decodeOffloadRequest>;

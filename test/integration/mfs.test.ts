@@ -181,7 +181,7 @@ until head -n 1 <&3 2>/dev/null; do sleep 0.2; done`;
 });
 
 test.serial('a connection that does not follow the protocol is closed, and the server goes on', async (t) => {
-  const send = (bytes: string) => `bash -c 'exec 3<>/dev/tcp/fd00::2/7906; ${bytes}; cat <&3 2>&1 | wc -c'`;
+  const send = (bytes: string) => `bash --norc -c 'exec 3<>/dev/tcp/fd00::2/7906; ${bytes}; cat <&3 2>&1 | wc -c'`;
   t.is(await room.sh('n2', ROOT, send('echo user root >&3')), '8\n', 'a refusal');
   const garbage = 'echo "user 5 5 " >&3; head -c 8 <&3 >/dev/null; printf %040d 0 >&3';
   t.is(await room.sh('n2', ROOT, send(garbage)), '0\n');

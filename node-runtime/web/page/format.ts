@@ -7,6 +7,7 @@ const DAY = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' 
 export const MOVE_REASONS: Readonly<Record<string, string>> = {
   load: 'for load',
   memory: 'for memory',
+  files: 'for its files',
   leave: 'host leaving',
   request: 'on request',
   guest: 'guest',

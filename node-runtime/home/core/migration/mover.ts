@@ -1,7 +1,7 @@
 // Admits migrations: checks that a job can move, chooses its target and limits the concurrent migrations per member.
 import { sleep } from '../../../base/clock.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
-import type { OffloadRequest } from '../../../model/guest.ts';
+import { isUrgentReason, type OffloadRequest } from '../../../model/guest.ts';
 import type { MoveProgress, MoveReport, WhyView } from '../../../model/job.ts';
 import type { HomeContext } from '../home-context.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
@@ -18,10 +18,15 @@ const MAX_WAITING = 256;
 const MAX_TRIES = 3;
 const POLL_INTERVAL_MS = 100;
 /** The suffix of the `job.moved` event for each of the balancer's reasons. */
-const REASON_SUFFIX = { load: ' for load', memory: ' for memory', leave: ' for leaving' } as const;
+const REASON_SUFFIX = {
+  load: ' for load',
+  memory: ' for memory',
+  leave: ' for leaving',
+  files: ' for its files',
+} as const;
 
 /** Why the balancer wants a migration. It has reserved no capacity for a process that it has just captured. */
-type Automatic = Pick<OffloadRequest, 'why'> & Partial<Pick<OffloadRequest, 'room'>>;
+type Automatic = Pick<OffloadRequest, 'why' | 'room'>;
 
 /** The target of a migration. `given` is the balancer's request if the migration is automatic. */
 export type Destination = 'best' | { readonly member: string; readonly given?: Automatic };
@@ -243,7 +248,7 @@ export class Mover {
       checkRunning(job);
       const steps = new Steps(this.#home.clock);
       this.#steps.set(job, steps);
-      const isUrgent = () => this.#urgent.has(job) || (given !== undefined && given.why !== 'load');
+      const isUrgent = () => this.#urgent.has(job) || (given !== undefined && isUrgentReason(given.why));
       const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.room, isUrgent });
       this.reports.push(report);
       if (this.reports.length > MAX_WAITING) this.reports.shift();

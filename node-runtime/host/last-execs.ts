@@ -1,0 +1,34 @@
+// Carries the member on which each process made its last exec through migrations, for /mfs/lastexec.
+import { writeFileSync } from 'node:fs';
+import { readText } from '../linux/read-text.ts';
+import type { DumpRecord } from '../model/guest.ts';
+import type { TaskStatus } from '../model/task.ts';
+import type { Guest } from './guest.ts';
+
+/** The index of `startstack` in /proc/PID/stat, counted from the field after the name. */
+const STACK_FIELD = 25;
+
+/** native/mfs/links.c reads this file. Each line is `STACK MEMBER`. */
+const fileOf = ({ paths }: Guest) => `${paths.folder}/execs`;
+
+/**
+ * Lists the stack addresses of the guest's processes. An exec chooses a new random one, which fork and migration keep.
+ * An address that the guest did not arrive with was therefore made here.
+ */
+export function readLastExecs(guest: Guest, tasks: readonly TaskStatus[]): NonNullable<DumpRecord['execs']> {
+  const lines = readText(fileOf(guest)).split('\n');
+  const arrived = new Map(lines.map((line) => [Number.parseInt(line, 10), line.split(' ')[1]]));
+  const stacks = new Set(tasks.map(stackOf));
+  return [...stacks]
+    .filter((stack) => stack > 0 && Number.isSafeInteger(stack))
+    .map((stack) => ({ stack, member: arrived.get(stack) ?? guest.context.self }));
+}
+
+function stackOf({ hostPid }: TaskStatus): number {
+  return Number(readText(`/proc/${hostPid}/stat`).split(') ').at(-1)?.split(' ')[STACK_FIELD]);
+}
+
+/** Stores the list of a guest that is being restored. */
+export function writeLastExecs(guest: Guest, { execs = [] }: DumpRecord): void {
+  if (execs.length > 0) writeFileSync(fileOf(guest), execs.map(({ stack, member }) => `${stack} ${member}\n`).join(''));
+}
