@@ -24,6 +24,7 @@ const FEATURES = [
   'pools',
   'balance',
   'capture',
+  'checkpoint',
   'history',
   'admit',
   'agent',

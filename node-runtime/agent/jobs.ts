@@ -1,6 +1,5 @@
 // Wires up this member's two roles for jobs, home and host, with the balancer and the servers that they need.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { type Clock, sleep } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
@@ -8,7 +7,7 @@ import { HostLiveness } from '../home/core/host-liveness.ts';
 import { discardedError, HostRequestGuard } from '../host/core/host-request-guard.ts';
 import type { Home } from '../home/core/home.ts';
 import type { GuestRef, MemberLoad } from '../model/guest.ts';
-import type { HomeKernel, HomeOps, HostOps, ImageReceiver } from '../model/guest-ops.ts';
+import type { HomeOps, HostOps, ImageReceiver } from '../model/guest-ops.ts';
 import type { SweepReport } from '../model/job.ts';
 import type { ControlOps } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
@@ -26,6 +25,7 @@ import type { MemberBalance } from '../balance/member-balance.ts';
 import { MemberLoads } from '../balance/member-loads.ts';
 import { withReservations } from '../balance/reserved-capacity.ts';
 import { startBalance } from '../balance/start-balance.ts';
+import { openCheckpoints } from '../checkpoint/open-checkpoints.ts';
 import { startHomeKernel } from '../exports/home-kernel.ts';
 import type { Guests } from '../host/guests.ts';
 import { type GuestsOptions, startGuests } from '../host/start-guests.ts';
@@ -38,17 +38,14 @@ import { DiskWatch } from '../home/disk-watch.ts';
 import { controlFor } from '../settings/member-control.ts';
 import { SettingsReplication } from '../settings/settings-replication.ts';
 import { guestMoves } from '../host/guest-moves.ts';
-import { PassableMounts } from '../exports/passable-mounts.ts';
 import { inhibitSleep, StayAwake } from '../home/stay-awake.ts';
-import { runProgram } from '../home/run-program.ts';
-import { SharedFiles } from '../home/shared-files.ts';
-import { startRunServer } from '../home/run-server.ts';
 import { withFaults } from '../rpc/faults.ts';
 import { startMfs } from '../mfs/start-mfs.ts';
 import { lanPaths } from './lan-paths.ts';
 import type { Processes } from '../capture/processes.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { makeHome, memberFileOf } from './make-home.ts';
+import { serveDeputies } from './serve-deputies.ts';
 import { guestCpuPercent, loadRefusal, recallOnRoleChange, startPool } from './start-pool.ts';
 import { bringHome, expelGuests } from './sweep.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
@@ -106,7 +103,13 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const homeOf = (member: string): HomeOps => (member === self ? home.opsFor(self) : client.home(member));
   const ended = (ref: GuestRef) => balance.ended(ref);
   const hosting = { ...hostingOf(deps), homeOf, ended, moved: guestMoves(deps.events, self, nameOf) };
-  const guests = services.use(startGuests({ ...common, ...hosting, send: images.send }));
+  const { store, receiver, send } = openCheckpoints({
+    ...deps,
+    self,
+    send: images.send,
+    guests: (): ImageReceiver => host,
+  });
+  const guests = services.use(startGuests({ ...common, ...hosting, send }));
   const pool = services.use(startPool(deps, guests, homeOf));
   let leaving = false;
   const host = withReservations(withFaults('guests', guests), () => balance);
@@ -120,7 +123,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const unfit = () => (leaving ? LEAVING_REASON : (deps.unfit() ?? loadRefusal(deps, balance)));
   const loadAt = async (member: string) =>
     member === self ? ownLoad({ ...deps, unfit }, balance, self) : await client.load(member);
-  const { home, processes } = makeHome(deps, { client, guard, guests, kernel, balance, loadAt });
+  const { home, processes } = makeHome(deps, { client, guard, guests, kernel, balance, loadAt, checkpoints: store });
   services.use(home).begin();
   services.use(processes);
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
@@ -131,7 +134,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const expel = () => (balance.keepClear(), expelGuests(self, guests, client));
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
   const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
-  services.use(serveMembers(deps, home, guard, { guests: host, control, load: () => loadAt(self), keep, confirm }));
+  services.use(serveMembers(deps, home, guard, { guests: receiver, control, load: () => loadAt(self), keep, confirm }));
   await serveDeputies(services, deps, home, kernel);
   const owned = services.move();
   return {
@@ -283,23 +286,4 @@ function serveMembers(
     }),
     log: deps.log,
   });
-}
-
-async function serveDeputies(services: AsyncDisposableStack, deps: JobsDeps, home: Home, kernel: HomeKernel) {
-  const passable = new PassableMounts(deps.clock);
-  const shared = services.use(new SharedFiles(home, deps.clock, (text) => deps.events.publish('job.trouble', text)));
-  const parts = { home, kernel, passable, shared };
-  const server = await startRunServer({
-    socketPath: path.join(PATHS.run, 'run.sock'),
-    run: (caller, request, withdrawn, notify) =>
-      runProgram(
-        { ...parts, settings: deps.settings.forHome(), members: deps.members(), hostName: os.hostname() },
-        caller,
-        request,
-        withdrawn,
-        notify,
-      ),
-    ended: (id, token, ...end) => shared.withWarning(token, home.ended(id, token, ...end)),
-  });
-  services.use(server);
 }

@@ -16,6 +16,7 @@ import { decodeShares, type Share, type ShareChange } from '../model/mfs.ts';
 import { PATHS } from '../model/paths.ts';
 import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
 import type { Status } from '../model/status.ts';
+import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.ts';
 import { decodeAnswer, decodeEvent, decodeNodes, decodeStatus } from './decode.ts';
 import { readEventStream } from './event-stream.ts';
 import { historyClient } from './history-client.ts';
@@ -49,6 +50,7 @@ export interface AgentClient {
   metrics(): Promise<string>;
   readonly jobs: JobsClient;
   readonly history: HistoryView;
+  readonly checkpoints: CheckpointsClient;
 }
 
 /**
@@ -79,6 +81,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
     },
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),
+    checkpoints: checkpointsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
     history: historyClient((method, path, body) => call(method, path, { body, signal })),
     jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
   };

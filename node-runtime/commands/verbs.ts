@@ -4,6 +4,7 @@ import { admitVerb } from './admit.ts';
 import { allVerb } from './all.ts';
 import { autoVerb } from './auto.ts';
 import { batchVerb } from './batch.ts';
+import { checkpointVerb, resumeVerb } from './checkpoint.ts';
 import { completionVerb } from './completion.ts';
 import { consoleVerb } from './console.ts';
 import { ctlVerb } from './ctl.ts';
@@ -47,6 +48,8 @@ export const toolVerbs: readonly Verb[] = [
   psVerb,
   topVerb,
   migrateVerb,
+  checkpointVerb,
+  resumeVerb,
   autoVerb,
   killVerb,
   stopVerb,

@@ -18,6 +18,7 @@ import type { NetworkUse } from '../job/linux/spare-networks.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { saveState } from '../linux/state-file.ts';
+import type { CheckpointBase } from './checkpoint-base.ts';
 import { Departure } from './departure.ts';
 import type { GuestRecord } from './guest-record.ts';
 import type { NfsSessions } from './nfs-sessions.ts';
@@ -76,6 +77,8 @@ export class Guest {
   departure: Departure | undefined;
   /** A migration with pre-copied memory was aborted. In case that was the cause, the next ones use a full dump. */
   hasFailedPrecopy = false;
+  /** What the next checkpoint can build on. */
+  base: CheckpointBase | undefined;
   #record: GuestRecord;
   /** Set while the guest's network is fit for another job. A migration leaves CRIU's rules in it. */
   #networkUse: NetworkUse | undefined;

@@ -3,12 +3,15 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { killStrayCriu } from '../criu/stray-criu.ts';
 import { encodeFiles } from '../criu/wire/image-stream.ts';
+import { RESET_ENTRY } from '../criu/wire/memory-copy.ts';
+import { fileOf } from '../criu/wire/pagemap.ts';
 import { PrecopyChain } from '../criu/wire/precopy-chain.ts';
 import { readText } from '../linux/read-text.ts';
 import { readDescriptors } from '../linux/task-facts.ts';
 import type { ImageTarget, PrecopyRecord } from '../model/guest.ts';
 import type { SendImages } from '../model/guest-ops.ts';
 import type { TaskStatus } from '../model/task.ts';
+import { type CheckpointBase, installBase } from './checkpoint-base.ts';
 import { isRoundWorthwhile } from './core/precopy-rule.ts';
 import type { Departure } from './departure.ts';
 import { loadCriuForDump } from './dump-guest.ts';
@@ -23,9 +26,14 @@ export async function linkGuest(guest: Guest, to: ImageTarget, send: SendImages)
   const departure = departureOfRunning(guest, to);
   if (!departure.hasSentInit) {
     await removeRounds(guest);
-    await send(guest.ref, to, 'shim', encodeFiles([streamedFile('init', guest.paths.init)]));
+    const base = takeBase(guest, to);
+    // Home expects a checkpoint to build on the base that it has named, unless it is told otherwise.
+    const reset = to.checkpoint?.base !== undefined && base === undefined ? [fileOf(RESET_ENTRY)] : [];
+    await send(guest.ref, to, 'shim', encodeFiles([...reset, streamedFile('init', guest.paths.init)]));
+    if (base !== undefined) installBase(guest, base);
+    departure.hasBase = base !== undefined;
     departure.hasSentInit = true;
-    if (!guest.hasFailedPrecopy) departure.chain = new PrecopyChain();
+    if (!guest.hasFailedPrecopy) departure.chain = base?.chain ?? new PrecopyChain();
   }
   return await nextStep(guest, departure);
 }
@@ -41,6 +49,15 @@ async function nextStep(guest: Guest, departure: Departure): Promise<PrecopyReco
   const record = assess(guest, departure);
   if (!record.more) await loadCriuForDump(guest, departure.chain ? departure.rounds.length : 0);
   return record;
+}
+
+/** Removes the guest's base, and returns it if home has stored the same checkpoint and the tasks can be tracked. */
+function takeBase(guest: Guest, to: ImageTarget): CheckpointBase | undefined {
+  const { base } = guest;
+  guest.base = undefined;
+  return base !== undefined && base.token === to.checkpoint?.base && tasksOf(guest).every(canPreDump)
+    ? base
+    : undefined;
 }
 
 function departureOfRunning(guest: Guest, to: ImageTarget): Departure {
@@ -61,7 +78,7 @@ async function runRound(guest: Guest, departure: Departure, to: ImageTarget, sen
   const { bytes, failure } = await runDump(guest, {
     kind: 'pre-dump',
     directory,
-    parent: rounds.length === 0 ? undefined : `../${rounds.length}`,
+    parent: rounds.length === 0 && !departure.hasBase ? undefined : `../${rounds.length}`,
     layout: chain.round(),
     send: (images) => send(guest.ref, to, 'round', encodeFiles(images)),
     progress: departure,

@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { type ErrorCode, messageOf, PlumpError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import type { AgentApi } from './agent-api.ts';
+import { CHECKPOINT_ROUTES } from './checkpoint-routes.ts';
 import { HISTORY_ROUTES } from './history-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
 import { MEMBER_ROUTES } from './member-routes.ts';
@@ -95,9 +96,14 @@ async function answer(deps: HttpDeps, request: IncomingMessage, response: Server
 }
 
 function findRoute(method: string, path: string): Route {
-  const samePath = [...ROUTES, ...JOB_ROUTES, ...MEMBER_ROUTES, ...HISTORY_ROUTES, ...SHARE_ROUTES].filter(
-    (route) => route.path === path,
-  );
+  const samePath = [
+    ...ROUTES,
+    ...JOB_ROUTES,
+    ...CHECKPOINT_ROUTES,
+    ...MEMBER_ROUTES,
+    ...HISTORY_ROUTES,
+    ...SHARE_ROUTES,
+  ].filter((route) => route.path === path);
   const route = samePath.find((candidate) => candidate.method === method);
   if (route !== undefined) return route;
   throw new HttpError(samePath.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);

@@ -37,7 +37,7 @@ async function continueJob(home: HomeContext, job: Job): Promise<void> {
   await connect(home, job);
 }
 
-export async function route(home: HomeContext, job: Job, address: string): Promise<void> {
+async function route(home: HomeContext, job: Job, address: string): Promise<void> {
   if (job.end === undefined)
     await home.kernel.route(job.id, address, job.host === home.self ? 'here' : { member: job.host }, job.spec.user.uid);
 }

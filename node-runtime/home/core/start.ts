@@ -245,7 +245,7 @@ async function tryStart(home: HomeContext, job: Job, refusals: string[]): Promis
   throw new PlumpError('PLUMP_REFUSED', job.end.text);
 }
 
-async function routeToHost(home: HomeContext, job: Job): Promise<void> {
+export async function routeToHost(home: HomeContext, job: Job): Promise<void> {
   const address = addressOf(job);
   const to = job.host === home.self ? 'here' : { member: job.host };
   if (address !== undefined) await home.kernel.route(job.id, address, to, job.spec.user.uid);

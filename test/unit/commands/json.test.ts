@@ -12,6 +12,7 @@ const WITHOUT = [
   'run',
   'sh',
   'rsh',
+  'resume',
   'all',
   'batch',
   'console',

@@ -8,9 +8,8 @@ import type { HomeContext } from '../home-context.ts';
 import { cpuNeedAfterMove } from '../job-cpu.ts';
 import { imageCapacity } from '../migration/image-capacity.ts';
 import { bestCandidates, type Candidate, placementBlockers } from '../placement.ts';
-import { route } from '../recover.ts';
 import { markStale } from '../stale-copies.ts';
-import { specFor, untilCleared } from '../start.ts';
+import { routeToHost, specFor, untilCleared } from '../start.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 
 export interface RestoreFailure {
@@ -60,8 +59,7 @@ export async function restoreOn(
     // Tasks that were stopped at the checkpoint run again: the signal that continued them since is not repeated.
     const dump = { ...checkpoint.dump, quiet: { ...checkpoint.dump.quiet, stopped: [] } };
     if ((await step(() => host.restore(ref, spec, token, dump))) === 'queued') await step(() => host.prepared(ref));
-    const address = addressOf(job);
-    if (address !== undefined) await route(home, job, address);
+    await step(() => routeToHost(home, job));
     reached = 'go';
     await step(() => host.go(ref));
     const { cpuFlags, xsave = UNKNOWN_LAYOUT } = checkpoint;
