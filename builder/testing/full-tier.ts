@@ -96,6 +96,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('moves', 'cluster', 'many kinds of jobs migrate', ...JOBS),
   part('at-home', 'cluster', 'deleted files, locks, appends, databases, background processes', ...JOBS),
   part('precopy', 'cluster', 'pre-copy, its faults, and firewalls between members', ...JOBS),
+  part('checkpoints', 'cluster', 'jobs outlive power cuts of hosts and home', ...JOBS, ...runtime('checkpoint/')),
   part('capture', 'cluster', 'ordinary processes migrate, prove --plain', ...JOBS, ...runtime('capture/')),
   part('hosts', 'cluster', 'limits, lost homes, full disks, hostile hosts', ...JOBS),
   part('faults', 'cluster', 'power cuts during migrations', ...JOBS),

@@ -14,7 +14,7 @@ const migrateSoak = defineVerb({
   details: [
     'Each job must end with its expected output and status, or with status 125 and the name of a host that lost power',
     'while it held the job. Exits with 1 if a job is lost or runs twice. PLUMPOS_LAB=DIR uses a running lab and',
-    'leaves it up.',
+    'leaves it up. With --checkpoint, a job that has a checkpoint must survive its host.',
   ].join('\n'),
   examples: ['plumpos soak migrate --count 100', 'plumpos soak migrate --count 20 --seed 4711 --json'],
   options: {
@@ -22,6 +22,7 @@ const migrateSoak = defineVerb({
     seed: { type: 'integer', value: 'S', min: 0, help: 'repeat the run that printed this seed' },
     nodes: { type: 'integer', value: 'N', min: 2, default: 2, help: 'number of nodes besides the head' },
     jobs: { type: 'integer', value: 'N', min: 1, default: 5, help: 'number of concurrent jobs' },
+    checkpoint: { type: 'integer', value: 'SECONDS', min: 10, help: 'give the jobs checkpoints at this interval' },
     json: { type: 'flag', help: 'print the report as one JSON object' },
   },
   async run({ values, io }) {
@@ -31,7 +32,14 @@ const migrateSoak = defineVerb({
     const { seconds, say } = progressLog(io);
     say(`seed ${seed}`);
     await using lab = await openSoakLab(nodes, io);
-    const soak = new Soak(lab, { stage, seed, count: values.count, signal: io.signal, say });
+    const soak = new Soak(lab, {
+      stage,
+      seed,
+      count: values.count,
+      checkpointSeconds: values.checkpoint,
+      signal: io.signal,
+      say,
+    });
     const work = async () => {
       await soak.run();
       soak.tally.leftOver.push(...(await leftOver(lab, stage)));

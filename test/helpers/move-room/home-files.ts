@@ -10,6 +10,8 @@ export class HomeFiles {
   readonly violations: string[] = [];
   /** Stands in for the file in which home's agent saves the known members. */
   readonly memory = new RememberedMembers();
+  /** A program may start again, as with `--retries`. */
+  mayRestart = false;
   readonly #begun = new Set<string>();
   readonly #lockedBy = new Map<string, string>();
   readonly #hasEnded: (id: string) => boolean;
@@ -25,8 +27,14 @@ export class HomeFiles {
 
   /** Records that a program starts from its beginning. */
   begin(id: string): void {
-    if (this.#begun.has(id)) this.violations.push('started twice');
+    if (this.#begun.has(id) && !this.mayRestart) this.violations.push('started twice');
     this.#begun.add(id);
+    this.rewind(id, 0);
+  }
+
+  /** Records that a program continues from an earlier number. Its older copy must not write any more. */
+  rewind(id: string, value: number): void {
+    this.#written.set(id, value === 0 ? [] : [value]);
   }
 
   /** A program that runs twice, or continues from an old image, writes a number out of sequence. */

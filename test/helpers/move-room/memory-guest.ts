@@ -25,6 +25,8 @@ export interface MemoryGuest {
   since: number;
   /** The pre-copy rounds that the target has stored. */
   rounds?: number;
+  /** Its image comes from a stored checkpoint. */
+  isRewound?: boolean;
 }
 
 /** The state that a checkpoint contains. */

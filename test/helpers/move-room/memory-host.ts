@@ -29,6 +29,8 @@ export interface HostWorld {
   readonly files: HomeFiles;
   /** Transfers images to another member. Rejects if that member is unreachable. */
   carry(from: string, to: string, deliver: (host: MemoryHost) => Promise<void>): Promise<void>;
+  /** Passes a stream of a checkpoint to home. */
+  save(token: string, image: MemoryImage | undefined): void;
   /** Whether jobs hold a file lock. */
   readonly locks: boolean;
 }
@@ -132,12 +134,13 @@ export class MemoryHost implements HostOps {
     return this.precopy(ref, to);
   }
 
-  async precopy(ref: GuestRef, { overlay, generation, token, rounds = 0 }: ImageTarget): Promise<PrecopyRecord> {
+  async precopy(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord> {
+    const { generation, token, rounds = 0 } = to;
     this.#guest(ref);
     await this.#work(rounds === 0 ? 'link' : 'precopy');
     const { state } = this.#guest(ref);
     if (state !== 'running') throw refused(`it is ${state}`);
-    await this.#world.carry(this.overlay, overlay, async (host) => {
+    await this.#carry(to, undefined, async (host) => {
       if (host.#guest({ ...ref, generation }).token !== token) throw refused('a wrong token');
       await host.#work(rounds === 0 ? 'receiveShim' : 'receiveRound');
       const target = host.#guest({ ...ref, generation });
@@ -159,9 +162,7 @@ export class MemoryHost implements HostOps {
     await this.#work('dump');
     this.#guest(ref);
     if (guest.state !== 'quiet' && guest.state !== 'dumped') throw refused(`it is ${guest.state}`);
-    await this.#world.carry(this.overlay, to.overlay, (host) =>
-      host.#receiveMemory({ ...ref, generation: to.generation }, to),
-    );
+    await this.#carry(to, undefined, (host) => host.#receiveMemory({ ...ref, generation: to.generation }, to));
     this.#guest(ref);
     if (guest.state === 'quiet') guest.image = { memory: guest.memory, heard: guest.heard, stopped: guest.stopped };
     Object.assign(guest, { state: 'dumped', runs: false });
@@ -177,10 +178,21 @@ export class MemoryHost implements HostOps {
     const { image } = this.#guest(ref);
     await this.#work('send');
     if (image === undefined) throw refused('there are no images');
-    await this.#world.carry(this.overlay, to.overlay, (host) =>
-      host.#receive({ ...ref, generation: to.generation }, to.token, image),
-    );
+    await this.#carry(to, image, (host) => host.#receive({ ...ref, generation: to.generation }, to.token, image));
     this.#guest(ref);
+  }
+
+  #carry(to: ImageTarget, image: MemoryImage | undefined, deliver: (host: MemoryHost) => Promise<void>): Promise<void> {
+    return this.#world.carry(
+      this.overlay,
+      to.overlay,
+      to.checkpoint ? async () => this.#world.save(to.token, image) : deliver,
+    );
+  }
+
+  async receiveCheckpoint(ref: GuestRef, to: ImageTarget, image: MemoryImage): Promise<void> {
+    await this.#receive(ref, to.token, image);
+    this.#guest(ref).isRewound = true;
   }
 
   async #receiveMemory(ref: GuestRef, { token, rounds = 0 }: ImageTarget): Promise<void> {
@@ -236,6 +248,7 @@ export class MemoryHost implements HostOps {
     const guest = this.#guest(ref);
     await this.#work('go');
     this.#guest(ref);
+    if (guest.state === 'prepared' && guest.isRewound) this.#world.files.rewind(ref.id, guest.memory);
     if (guest.state === 'prepared') Object.assign(guest, { state: 'running', runs: !guest.stopped, image: undefined });
     if (guest.state !== 'running') throw refused(`it is ${guest.state}`);
   }

@@ -14,6 +14,7 @@ import { VirtualClock } from '../virtual-clock.ts';
 import { Deputies } from './deputies.ts';
 import { HomeFiles } from './home-files.ts';
 import { HostLife } from './host-life.ts';
+import { MemoryCheckpoints } from './memory-checkpoints.ts';
 import { MemoryHost, NEVER } from './memory-host.ts';
 import { MemoryKernel } from './memory-kernel.ts';
 import type { RoomOptions } from './room-options.ts';
@@ -43,6 +44,7 @@ export class MoveRoom {
   /** The points at which a fault could have been injected so far. */
   readonly points: string[] = [];
   readonly signals = new SentSignals(this);
+  readonly checkpoints = new MemoryCheckpoints(this);
   settings = SETTINGS;
   homeAddress = 'fd00::1';
   home!: Home;
@@ -220,6 +222,7 @@ export class MoveRoom {
       clock: this.clock,
       locks: this.#options.locks === true,
       files: this.files,
+      save: (token, image) => this.checkpoints.receive(token, image),
       carry: async (_from, to, deliver) => {
         const target = this.members.get(to)?.host;
         if (target === undefined) throw new PlumpError('PLUMP_TOOL', 'nobody is there');
@@ -289,6 +292,7 @@ export class MoveRoom {
         alive,
       ),
       memory: this.files.memory,
+      checkpoints: this.checkpoints.storeOf(alive),
       relay: killable(failsOnce(this.deputies.relay(), this.failing), alive),
       ...hostConnections(room, self, alive),
       members: () => viewsOf([...this.members.values()], this.homeAddress),

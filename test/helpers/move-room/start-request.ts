@@ -24,6 +24,7 @@ export const SETTINGS: HomeSettings = {
 export interface Program {
   readonly argv?: readonly string[];
   readonly lostTtlMs?: number;
+  readonly recovery?: Pick<JobOptions, 'checkpointMs' | 'retries'>;
   readonly pid?: number;
   readonly uid?: number;
   readonly now?: boolean;
@@ -51,6 +52,7 @@ export function startRequest(
     cpuBaseline,
     mask,
     architecture,
+    recovery,
     withdrawn = NEVER,
   }: Program = {},
 ): StartRequest {
@@ -70,6 +72,7 @@ export function startRequest(
       ...(cpuBaseline && { cpuBaseline }),
       ...(mask && { mask }),
       ...architecture,
+      ...recovery,
       memoryBytes,
       lostTtlMs,
       publish: [{ port: 8080 }],

@@ -1,6 +1,7 @@
 // Starts, migrates and inspects the soak jobs on a lab head, using the programs in test/fixtures/soak.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import type { CheckpointView } from '#runtime/model/checkpoint.ts';
 import type { JobView } from '#runtime/model/job.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 import type { JobPlan } from './kinds.ts';
@@ -16,6 +17,8 @@ const DIRECTORY = `/home/${USER}/soak`;
 export interface JobsSnapshot {
   /** Undefined if the agent did not answer. */
   readonly jobs: readonly JobView[] | undefined;
+  /** The ids of the jobs that have a checkpoint. */
+  readonly saved?: readonly string[];
   /** The deputies' PIDs by plan id. */
   readonly pids: Readonly<Record<string, number>>;
   /** The plan ids of the jobs that have ended. */
@@ -42,20 +45,23 @@ export class JobsOnHead {
     await this.#exec(['su', USER, '-s', '/bin/sh', '-c', `cd; set -e; ${script.join('\n')}`]);
   }
 
-  async start({ id, kind, ticks, where }: JobPlan): Promise<void> {
-    const args = [id, kind, `${ticks}`, where].join(' ');
+  /** @param checkpointSeconds the interval of the job's checkpoints, if it has any */
+  async start({ id, kind, ticks, where }: JobPlan, checkpointSeconds?: number): Promise<void> {
+    const args = [id, kind, `${ticks}`, where, checkpointSeconds ?? ''].join(' ');
     const script = `cd ${DIRECTORY}; setsid sh job.sh ${args} </dev/null >/dev/null 2>&1 &`;
     await this.#exec(['su', USER, '-s', '/bin/sh', '-c', script]);
   }
 
   async snapshot(): Promise<JobsSnapshot> {
-    const { jobs, pids, status } = JSON.parse(await this.#exec(['python3', `${DIRECTORY}/look.py`])) as {
+    const { jobs, checkpoints, pids, status } = JSON.parse(await this.#exec(['python3', `${DIRECTORY}/look.py`])) as {
       jobs: JobView[] | null;
+      checkpoints: CheckpointView[] | null;
       pids: Record<string, string>;
       status: Record<string, string>;
     };
     return {
       jobs: jobs ?? undefined,
+      saved: (checkpoints ?? []).flatMap(({ id, taken }) => (taken === undefined ? [] : [id])),
       pids: Object.fromEntries(Object.entries(pids).map(([id, pid]) => [id, Number(pid)])),
       ended: new Set(Object.keys(status)),
     };
@@ -71,6 +77,11 @@ export class JobsOnHead {
     const found = all[id];
     const status = found?.status ? Number(found.status) : undefined;
     return { status, out: lines(found?.out), err: lines(found?.err), seen: lines(found?.seen) };
+  }
+
+  /** The soak's programs exit with other statuses than 0, so their checkpoints stay. */
+  async removeCheckpoint(id: string): Promise<void> {
+    await this.#lab.exec(this.#home, ['plumpos', 'checkpoint', '--remove', id], this.#signal);
   }
 
   async migrate(pid: number, to: string): Promise<MoveResult> {

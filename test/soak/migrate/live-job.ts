@@ -12,9 +12,11 @@ export class LiveJob {
   host: string | undefined;
   state = 'new';
   ended = false;
+  hasCheckpoint = false;
   /** Source and target of the migration in progress. */
   asked: readonly [string, string] | undefined;
   readonly killedHosts = new Set<string>();
+  powerCuts = 0;
   /** The job's history, which is printed if it fails. */
   readonly story: string[] = [];
 
@@ -23,9 +25,10 @@ export class LiveJob {
   }
 
   /** Updates this job from a snapshot. */
-  update({ jobs, pids, ended }: JobsSnapshot): void {
+  update({ jobs, saved = [], pids, ended }: JobsSnapshot): void {
     this.pid = pids[this.plan.id] ?? this.pid;
     this.ended = ended.has(this.plan.id);
+    this.hasCheckpoint ||= saved.includes(this.id);
     const view = jobs?.find(({ pid }) => pid === this.pid);
     if (view === undefined) return;
     if (view.host !== this.host) this.story.push(`on ${view.host}`);
@@ -46,6 +49,7 @@ export class LiveJob {
   losesPower(member: string): void {
     if (!this.mayBeOn(member)) return;
     this.killedHosts.add(member);
+    this.powerCuts++;
     this.story.push(`${member} lost its power`);
   }
 }

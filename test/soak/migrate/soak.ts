@@ -25,6 +25,8 @@ export interface SoakOptions {
   readonly seed: number;
   /** The number of migrations to request. */
   readonly count: number;
+  /** Runs the jobs with `--checkpoint` at this interval. */
+  readonly checkpointSeconds?: number | undefined;
   readonly signal: AbortSignal;
   /** Logs one line of progress. */
   readonly say: (text: string) => void;
@@ -102,16 +104,18 @@ export class Soak {
     this.#slots[slot] = job;
     if (this.#fault?.kind === 'power') job.losesPower(this.#fault.member);
     this.#options.say(`${plan.id}: ${plan.kind}, counts to ${plan.ticks}, ${plan.where}`);
-    await this.#head.start(plan);
+    await this.#head.start(plan, this.#options.checkpointSeconds);
   }
 
-  async #recordVerdict({ plan, id, pid, killedHosts, story }: LiveJob): Promise<void> {
+  async #recordVerdict({ plan, id, pid, killedHosts, powerCuts, hasCheckpoint, story }: LiveJob): Promise<void> {
     const outcome = await this.#head.outcome(plan.id);
-    const verdict = judge(plan, { ...outcome, killedHosts: [...killedHosts] });
+    const verdict = judge(plan, { ...outcome, killedHosts: [...killedHosts], powerCuts, hasCheckpoint });
     this.tally.verdicts.push(verdict);
     const { fate } = verdict;
     const why = 'why' in verdict ? ` (job ${id}, pid ${pid}): ${verdict.why}; it was ${story.join(', ')}` : '';
-    this.#options.say(`${plan.id}: ${fate}${why}`);
+    const saved = 'isResumed' in verdict ? ', resumed from a checkpoint' : hasCheckpoint ? ', with a checkpoint' : '';
+    this.#options.say(`${plan.id}: ${fate}${saved}${why}`);
+    if (hasCheckpoint) await this.#head.removeCheckpoint(id);
   }
 
   async #move(slot: number, to: string): Promise<void> {

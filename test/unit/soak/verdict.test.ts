@@ -25,6 +25,16 @@ test('a job with the expected output and status is right', (t) => {
   t.is(fateOf({ ...whole, status: 0, seen: [] }, { ...plan, kind: 'stream' }), 'right');
 });
 
+test('a job with a checkpoint may repeat its file once per power cut, but never its output, and is never gone', (t) => {
+  const resumed = { ...whole, seen: ['1', '2', '3', '2', '3', '4'], killedHosts: ['n2'], hasCheckpoint: true };
+  t.deepEqual(judge(plan, resumed), { fate: 'right', isResumed: true });
+  t.is(fateOf({ ...resumed, killedHosts: [] }), 'doubled');
+  t.is(fateOf({ ...resumed, seen: ['1', '2', '2', '3', '3', '4'] }), 'doubled');
+  t.is(fateOf({ ...resumed, out: ['1', '2', '2', '3', '4', 'whole'] }), 'doubled');
+  t.is(fateOf({ ...resumed, seen: ['1', '2', '4'] }), 'lost');
+  t.is(fateOf({ ...gone, hasCheckpoint: true }), 'lost');
+});
+
 test('a job that repeats a number is doubled', (t) => {
   t.deepEqual(judge(plan, { ...whole, out: ['1', '2', '2', '3', '4', 'whole'] }), {
     fate: 'doubled',

@@ -1,0 +1,189 @@
+// Tests the stored format of checkpoints: increments, a power cut after each write, damage, and the limits.
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import test from 'ava';
+import { CheckpointFiles } from '#runtime/checkpoint/checkpoint-files.ts';
+import { type Disk, realDisk } from '#runtime/checkpoint/disk.ts';
+import { decodeFiles, encodeFiles } from '#runtime/criu/wire/image-stream.ts';
+import { pieceName, RESET_ENTRY } from '#runtime/criu/wire/memory-copy.ts';
+import { fileOf } from '#runtime/criu/wire/pagemap.ts';
+import type { Checkpoint } from '#runtime/home/core/checkpoint/checkpoint-store.ts';
+import type { ImagePart } from '#runtime/model/guest-ops.ts';
+import { jobSpec } from '../../helpers/job-spec.ts';
+import { MemoryDisk } from '../../helpers/memory-disk.ts';
+
+const ID = '0123abcd';
+const REF = { home: 'fd00::1', id: ID, generation: 2 };
+const HOST = 'fd00::2';
+
+type Entry = ReturnType<typeof fileOf>;
+const page = (number: number, letter: string) => fileOf(pieceName(7, number * 4096), Buffer.alloc(4096, letter));
+const image = (name: string, text: string) => fileOf(name, Buffer.from(text));
+
+/** A store, with the operations of a host and of a target. */
+function storeOn(disk: Disk, quotaBytes = 2 ** 30) {
+  const received = new Map<string, string>();
+  const files = new CheckpointFiles({
+    disk,
+    quotaBytes: () => quotaBytes,
+    flushFiles: async () => {},
+    send: (_ref, _to, _part, stream) => {
+      let name = '';
+      return decodeFiles(stream, {
+        begin: async (next) => void (name = next),
+        write: async (bytes) => void received.set(name, bytes.toString('latin1', 0, 1)),
+      });
+    },
+  });
+  const open = (letter: string, isIncremental = false) => {
+    const token = letter.repeat(32);
+    const intake = files.open({ id: ID, uid: 1000, ref: REF, sender: HOST, token, isIncremental });
+    const checkpoint = { id: ID, token, spec: jobSpec(), takenAt: 0 } as Checkpoint;
+    const send = async (part: ImagePart, ...entries: Entry[]) =>
+      files.incomingFor(REF, HOST, token)?.receive(part, encodeFiles(entries));
+    return { send, commit: () => intake.commit(checkpoint), [Symbol.asyncDispose]: intake[Symbol.asyncDispose] };
+  };
+  const save = async (letter: string, memory: readonly Entry[], isIncremental = false) => {
+    await using intake = open(letter, isIncremental);
+    await intake.send('shim', image('init', letter));
+    await intake.send('memory', ...memory, image('pagemap-7.img', letter));
+    await intake.send('rest', image('core-7.img', letter));
+    await intake.commit();
+  };
+  /** Returns the first byte of each page, then a space and those of the images. */
+  const restore = async () => {
+    if (files.get(ID) === undefined) return 'none';
+    received.clear();
+    await files.send(ID, REF, { overlay: HOST, generation: 3, token: '' });
+    const letters = (isPage: boolean) => [...received].filter(([name]) => name.startsWith('memory') === isPage);
+    return [true, false]
+      .map((isPage) =>
+        letters(isPage)
+          .map(([, letter]) => letter)
+          .join(''),
+      )
+      .join(' ');
+  };
+  return { files, open, save, restore };
+}
+
+test('a power cut after any write leaves the old or the new checkpoint whole, and nothing else', async (t) => {
+  const disk = new MemoryDisk();
+  const store = storeOn(disk);
+  const changes: readonly (readonly [string, () => Promise<void>])[] = [
+    ['aa aaa', () => store.save('a', [page(0, 'a'), page(1, 'a')])],
+    ['abb bbb', () => store.save('b', [page(1, 'b'), page(2, 'b')], true)],
+    ['abb bbb', () => store.files.setDelivered(ID, [1, 2, 3])],
+    ['c ccc', () => store.save('c', [fileOf(RESET_ENTRY), page(0, 'c')], true)],
+    ['none', () => store.files.remove(ID)],
+  ];
+  const cuts = () =>
+    [true, false].flatMap((names) => [true, false].map((contents) => disk.afterPowerCut({ names, contents })));
+  let before = 'none';
+  for (const [after, change] of changes) {
+    const during: MemoryDisk[] = [];
+    disk.onChange = () => void during.push(...cuts());
+    await change();
+    for (const [found, allowed] of [
+      ...during.map((each) => [each, [before, after]] as const),
+      ...cuts().map((each) => [each, [after]] as const),
+    ]) {
+      const next = storeOn(found);
+      t.true((allowed as readonly string[]).includes(await next.restore()), `between '${before}' and '${after}'`);
+      await next.files.settled(ID);
+      t.is(found.files.size, (next.files.get(ID)?.files ?? -1) + 1);
+    }
+    before = after;
+  }
+});
+
+test('a checkpoint whose images are incomplete or broken is never committed', async (t) => {
+  const disk = new MemoryDisk();
+  const store = storeOn(disk);
+  await store.save('a', [page(0, 'a')]);
+  const names = [...disk.files.keys()];
+  const broken = { ...page(0, 'b'), size: 8192 };
+  const cases: readonly (readonly (readonly [ImagePart, Entry])[])[] = [
+    [['memory', page(0, 'b')]],
+    [
+      ['round', broken],
+      ['rest', image('core-7.img', 'b')],
+    ],
+    [
+      ['memory', image('core-7.img', 'b')],
+      ['rest', image('core-7.img', 'b')],
+    ],
+    [['rest', image('../core-7.img', 'b')]],
+    [['rest', image('iptables-1.img', 'b')]],
+  ];
+  for (const streams of cases) {
+    await using intake = store.open('b', true);
+    await intake.send('shim', image('init', 'b'));
+    for (const [part, entry] of streams) await intake.send(part, entry).catch(() => {});
+    await t.throwsAsync(intake.commit(), { message: /incomplete/ });
+  }
+  t.deepEqual([await store.restore(), [...disk.files.keys()]], ['a aaa', names]);
+});
+
+test('a full dump repairs a checkpoint whose round has broken off', async (t) => {
+  const store = storeOn(new MemoryDisk());
+  await using intake = store.open('a');
+  await intake.send('shim', image('init', 'a'));
+  await t.throwsAsync(intake.send('round', { ...page(5, 'x'), size: 8192 }));
+  await intake.send('memory', fileOf(RESET_ENTRY), page(0, 'a'));
+  await intake.send('rest', image('core-7.img', 'a'));
+  await intake.commit();
+  t.is(await store.restore(), 'a aa');
+});
+
+test('only the announced host can send images, with the token of that checkpoint', async (t) => {
+  const { files, open } = storeOn(new MemoryDisk());
+  await using _intake = open('a');
+  t.is(files.incomingFor(REF, 'fd00::3', 'a'.repeat(32)), undefined);
+  t.is(files.incomingFor(REF, HOST, 'b'.repeat(32)), undefined);
+});
+
+test('a changed byte in any file is noticed, and the files stay until the checkpoint is removed', async (t) => {
+  const disk = new MemoryDisk();
+  await storeOn(disk).save('a', [page(0, 'a')]);
+  for (const [name, { bytes }] of disk.files) {
+    const copy = disk.afterPowerCut({ names: true, contents: true });
+    const changed = Buffer.from(bytes);
+    changed[name.endsWith('.json') ? bytes.indexOf('aaaa') : bytes.length - 1] = 0x62;
+    copy.files.set(name, { bytes: changed, synced: changed });
+    const store = storeOn(copy);
+    const problem = store.files.get(ID)?.problem ?? (await store.restore().catch((error: Error) => error.message));
+    t.regex(problem, /damaged/, name);
+    t.is(copy.files.size, disk.files.size);
+    await store.files.remove(ID);
+    t.is(copy.files.size, 0);
+  }
+});
+
+test('a checkpoint of a later format is listed with that reason', async (t) => {
+  const disk = new MemoryDisk();
+  await disk.append(`${ID}-1000.json`, Buffer.from('{"version":2}'));
+  t.like(storeOn(disk).files.get(ID), {
+    uid: 1000,
+    problem: 'it has the format 2, and this PlumpOS reads the format 1',
+  });
+});
+
+test('a checkpoint that exceeds the quota or would fill the disk is refused, and the old one stays', async (t) => {
+  const disk = new MemoryDisk();
+  const store = storeOn(disk, 10_000);
+  await store.save('a', [page(0, 'a')]);
+  await t.throwsAsync(store.save('b', [page(0, 'b'), page(1, 'b')]), { code: 'PLUMP_DISK', message: /quota/ });
+  disk.freeBytes = 2 ** 30;
+  await t.throwsAsync(store.save('c', []), { code: 'PLUMP_DISK', message: /not enough space/ });
+  t.is(await store.restore(), 'a aaa');
+});
+
+test('on a real disk only the owner of the directory can reach the files, and the next agent reads them', async (t) => {
+  const parent = mkdtempSync(`${tmpdir()}/plumpos-checkpoints-`);
+  t.teardown(() => rmSync(parent, { recursive: true }));
+  const directory = `${parent}/checkpoints`;
+  await storeOn(realDisk(directory)).save('a', [page(0, 'a')]);
+  t.is(statSync(directory).mode & 0o777, 0o700);
+  t.is(await storeOn(realDisk(directory)).restore(), 'a aaa');
+});
