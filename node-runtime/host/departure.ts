@@ -22,6 +22,11 @@ export class Departure {
     this.token = token;
   }
 
+  /** The round on which the next run of CRIU can build, if any. A checkpoint's base is round 0. */
+  get parentRound(): number | undefined {
+    return this.chain !== undefined && (this.rounds.length > 0 || this.hasBase) ? this.rounds.length : undefined;
+  }
+
   get transfer(): { readonly sentBytes: number; readonly dueBytes: number } {
     return { sentBytes: this.sentBytes, dueBytes: Math.max(this.sentBytes, this.dueBytes) };
   }

@@ -17,6 +17,8 @@ import { mountImageTmpfs, removeMounts } from './linux/guest-dev.ts';
 import { hugeZeroPages } from './linux/page-flags.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
 import { readHeldPaths } from '../linux/task-facts.ts';
+import { baseAfterDump } from './checkpoint-base.ts';
+import { copyDeletedFiles } from './copy-deleted-files.ts';
 import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
@@ -50,13 +52,15 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   await restopWithSigstop(guest);
   await nameSharedFiles(guest.cgroup.pids());
   const memoryBytes = await dumpMemory(guest, options);
+  const isCheckpoint = options.to.checkpoint !== undefined;
+  if (isCheckpoint) await copyDeletedFiles(guest);
   // The flush mostly waits for home.
   const [, dump] = await settleBoth(flushGuest(guest), completeImages(guest, memoryBytes));
   // A task that is frozen first would not take its pending SIGSTOP.
   await untilStopped(guest);
   // The new copy starts before this one is killed, so a stray SIGCONT must not be able to continue this one.
   guest.cgroup.freeze();
-  guest.update({ state: 'dumped', images: true, dump, target: options.to.overlay });
+  guest.update({ state: 'dumped', images: true, dump, ...(!isCheckpoint && { target: options.to.overlay }) });
   return dump;
 }
 
@@ -66,32 +70,37 @@ async function completeImages(guest: Guest, memoryBytes: number): Promise<DumpRe
   return await recordOf(guest, memoryBytes);
 }
 
-/** Loads CRIU for the `dump` step while the job still runs. @param rounds the pre-copy's rounds that it builds on */
-export function loadCriuForDump(guest: Guest, rounds: number): Promise<void> {
-  return guest.criu.start({ ...dumpCommand(guest, finalRun(guest, rounds)), hasChannel: true });
+/** Loads CRIU for the `dump` step while the job still runs. @param round the pre-copy's round that it builds on */
+export function loadCriuForDump(guest: Guest, round: number | undefined): Promise<void> {
+  return guest.criu.start({ ...dumpCommand(guest, finalRun(guest, round)), hasChannel: true });
 }
 
-function finalRun({ paths }: Guest, rounds: number): Pick<DumpRun, 'kind' | 'directory' | 'parent'> {
-  const parent = rounds === 0 ? undefined : path.relative(paths.images, `${paths.rounds}/${rounds}`);
+function finalRun({ paths }: Guest, round: number | undefined): Pick<DumpRun, 'kind' | 'directory' | 'parent'> {
+  const parent = round === undefined ? undefined : path.relative(paths.images, `${paths.rounds}/${round}`);
   return { kind: 'dump', directory: paths.images, parent };
 }
 
 /** Runs CRIU, and returns the size of the memory images on the target. */
 async function dumpMemory(guest: Guest, { to, send }: DumpOptions): Promise<number> {
   const departure = guest.departureTo(to);
-  const chain =
-    to.rounds !== undefined && to.rounds > 0 && to.rounds === departure.rounds.length ? departure.chain : undefined;
+  const parentRound = to.rounds === departure.parentRound ? to.rounds : undefined;
+  const chain = parentRound === undefined ? undefined : departure.chain;
   // The dump resets the dirty bits, so a repeated one cannot use the chain.
   departure.chain = undefined;
   departure.isIncremental = chain !== undefined;
   const run: DumpRun = {
-    ...finalRun(guest, chain ? departure.rounds.length : 0),
+    ...finalRun(guest, parentRound),
     layout: chain ? changesOnly(guest, chain) : WHOLE_IMAGES,
     send: (images) => send(guest.ref, to, 'memory', encodeFiles(chain ? images : afterReset(images))),
     progress: departure,
   };
   const { bytes, failure } = await guest.cgroup.boosted(guest.limits, () => runDump(guest, run));
   if (failure !== undefined) throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump the job: ${failure}`);
+  if (to.checkpoint !== undefined) {
+    // Every checkpoint ends like an aborted migration, which must not count against the pre-copy.
+    departure.isIncremental = guest.hasFailedPrecopy = false;
+    guest.base = chain && baseAfterDump(guest, to.token, chain);
+  }
   return chain ? chain.storedBytes + bytes - chain.lastSentBytes : bytes;
 }
 
@@ -151,7 +160,8 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
 export async function sendGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<void> {
   if (!guest.record.images)
     throw new PlumpError('PLUMP_REFUSED', `cannot send job ${guest.ref.id}: it has not been dumped`);
-  guest.update({ sent: true });
+  // Nobody restores a checkpoint while this copy lives, so its locks need no repair afterwards.
+  if (to.checkpoint === undefined) guest.update({ sent: true });
   const files = imageFiles(guest).filter(({ name }) => name !== 'init' || !guest.departureTo(to).hasSentInit);
   await send(guest.ref, to, 'rest', encodeFiles(files));
 }

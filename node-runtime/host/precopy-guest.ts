@@ -47,7 +47,7 @@ export async function precopyGuest(guest: Guest, to: ImageTarget, send: SendImag
 
 async function nextStep(guest: Guest, departure: Departure): Promise<PrecopyRecord> {
   const record = assess(guest, departure);
-  if (!record.more) await loadCriuForDump(guest, departure.chain ? departure.rounds.length : 0);
+  if (!record.more) await loadCriuForDump(guest, departure.parentRound);
   return record;
 }
 
@@ -68,7 +68,7 @@ function departureOfRunning(guest: Guest, to: ImageTarget): Departure {
 
 /** If CRIU fails, the chain is void and the migration continues without it. */
 async function runRound(guest: Guest, departure: Departure, to: ImageTarget, send: SendImages): Promise<void> {
-  const { chain, rounds } = departure;
+  const { chain, rounds, parentRound } = departure;
   const { clock, log } = guest.context;
   if (chain === undefined) return;
   departure.chain = undefined;
@@ -78,7 +78,7 @@ async function runRound(guest: Guest, departure: Departure, to: ImageTarget, sen
   const { bytes, failure } = await runDump(guest, {
     kind: 'pre-dump',
     directory,
-    parent: rounds.length === 0 && !departure.hasBase ? undefined : `../${rounds.length}`,
+    parent: parentRound === undefined ? undefined : `../${parentRound}`,
     layout: chain.round(),
     send: (images) => send(guest.ref, to, 'round', encodeFiles(images)),
     progress: departure,
