@@ -44,6 +44,8 @@ export class JobRig implements AsyncDisposable {
   readonly requests: Request[] = [];
   /** The wait status that each job's deputy reported, by job ID. */
   readonly ended = new Map<string, number>();
+  /** The records with which each deputy's job was launched, by job ID. */
+  readonly specifications = new Map<string, readonly string[]>();
   /** If set, the agent sends this reply and starts nothing. */
   refusal: string | undefined;
   /** The advice with which the agent answers the report of a job's end. */
@@ -194,7 +196,7 @@ export class JobRig implements AsyncDisposable {
   }
 
   async #start(request: Request, peer: PeerCredentials): Promise<string> {
-    const { id, line } = await this.launch([
+    const records = [
       `pid=${peer.pid}`,
       `uid=${peer.uid}`,
       `gid=${peer.gid}`,
@@ -202,7 +204,9 @@ export class JobRig implements AsyncDisposable {
       `cwd=${readlinkSync(`/proc/${peer.pid}/cwd`, 'latin1')}`,
       ...this.records,
       ...SHARED.flatMap((key) => (request.get(key) ?? []).map((value) => `${key}=${value}`)),
-    ]);
+    ];
+    const { id, line } = await this.launch(records);
+    this.specifications.set(id, records);
     const words = line.split(' ');
     if (words[0] === 'exec')
       return `fail ${words[1] === '2' ? 127 : 126} ${request.get('arg')?.[0]}: ${words.slice(2).join(' ')}\n`;
@@ -210,7 +214,7 @@ export class JobRig implements AsyncDisposable {
     const token = randomBytes(16).toString('hex');
     this.#tokens.set(id, { uid: peer.uid, token });
     this.route(id, `local ${this.shimSocket(id)}`);
-    return `note started\nok ${id} ${token}\n`;
+    return `${request.has('retries') ? 'rewind ' : 'note started'}\nok ${id} ${token}\n`;
   }
 
   /** Starts a job from `records` and the common ones, and returns its ID and the shim's reply. */
