@@ -116,6 +116,7 @@ export const FULL_PARTS: readonly Part[] = [
     ...BALANCE,
     ...runtime('pools/', 'host/'),
   ),
+  part('mfs', 'cluster', '/mfs: rights, migration, balancing, a dead member', ...JOBS, ...runtime('mfs/', 'balance/')),
   part('hpc', 'cluster', 'masks, locks and /run/hpc', ...BALANCE, ...runtime('hpc/')),
   part(
     'web',

@@ -1,6 +1,6 @@
 // Stores which directories this member shares through /mfs (`plumpos share`).
 import { createHmac, randomBytes } from 'node:crypto';
-import { realpathSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { integer, object } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -19,6 +19,7 @@ const VERSION = 1;
 const decodeMfsFile = object({ version: integer(VERSION, VERSION), secret: tokenText, shares: decodeShares });
 /** These hold the state of this machine instead of files. */
 const SYSTEM_DIRECTORIES = ['/proc', '/sys', '/dev', '/run', MFS.directory];
+const IS_32_BIT = process.arch === 'ia32';
 
 /** A node's scratch directory is mounted below /run, so that it is no part of the files of the node's own jobs. */
 export const SCRATCH = { path: '/scratch', source: `${PATHS.run}/scratch`, readOnly: false } as const;
@@ -31,12 +32,12 @@ export class Shares {
   /** Only a node has a scratch directory. */
   readonly hasScratch: boolean;
 
-  constructor(stateDirectory: string, hasScratch: boolean, log: Pick<Log, 'warn'>) {
+  constructor(stateDirectory: string, isNode: boolean, log: Pick<Log, 'warn'>) {
     this.#file = path.join(stateDirectory, 'mfs.json');
     const stored = loadState(this.#file, decodeMfsFile, log);
     this.#secret = stored?.secret;
     this.#shares = stored?.shares ?? [];
-    this.hasScratch = hasScratch;
+    this.hasScratch = isNode && !IS_32_BIT;
   }
 
   list(): Share[] {
@@ -78,8 +79,9 @@ export class Shares {
     const reserved = [...SYSTEM_DIRECTORIES, ...(this.hasScratch ? [SCRATCH.path] : [])];
     const system = reserved.find((other) => isWithin(directory, other));
     if (system !== undefined) throw refuse(`${system} is reserved`);
-    const state = statSync(directory, { throwIfNoEntry: false });
-    if (state?.isDirectory() !== true) throw refuse(state ? 'it is not a directory' : 'it does not exist');
+    if (IS_32_BIT) throw refuse('a 32-bit node has no /mfs');
+    if (!existsSync(directory)) throw refuse('it does not exist');
+    if (!statSync(directory).isDirectory()) throw refuse('it is not a directory');
     if (realpathSync(directory) !== directory) throw refuse(`its real path is ${realpathSync(directory)}`);
     return directory;
   }

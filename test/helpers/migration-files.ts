@@ -25,6 +25,20 @@ export const FILES: readonly MigrationRow[] = [
     test: KINDS,
   },
   {
+    what: 'files, mappings and the working directory in [/mfs](mfs.md)',
+    moves: 'yes',
+    how: 'each host opens them on the member that has them',
+    openMosix: 'yes: oMFS',
+    test: 'a job migrates with its open files, mappings, directory and selected member in /mfs',
+  },
+  {
+    what: 'a deleted file or an inotify watch in /mfs',
+    moves: 'no',
+    how: '`PATH was deleted or replaced, so no other member can open it`, `an inotify watch in /mfs`',
+    openMosix: '',
+    test: 'a deleted or replaced file in /mfs, or a watch there, keeps a job on its host',
+  },
+  {
     what: 'a program with files open on a disk that home has unmounted',
     moves: 'no',
     how: '`it uses PATH, which home has unmounted`; only a dump detects this, so the first attempt pauses the job',
