@@ -16,6 +16,11 @@ function getRandomValues(bytes: Uint8Array): Uint8Array {
   return bytes;
 }
 
+function printLine(...values: unknown[]): void {
+  const text = Buffer.from(`${values.join(' ')}\n`);
+  libc.write(2, text, text.length);
+}
+
 Object.assign(globalThis, {
   global: globalThis,
   process: engineProcess,
@@ -24,6 +29,13 @@ Object.assign(globalThis, {
   AbortSignal: EngineAbortSignal,
   performance: { now },
   crypto: { getRandomValues },
+  // Only the library of the key exchange uses these two.
+  TextEncoder: class {
+    encode(text: string): Uint8Array {
+      return new Uint8Array(Buffer.from(text));
+    }
+  },
+  console: { debug: printLine, info: printLine, log: printLine, warn: printLine, error: printLine },
   setTimeout: (action: Action, ms?: number, ...args: unknown[]) =>
     new Timer(bound(action, args), timerDelay(ms), false),
   setInterval: (action: Action, ms?: number, ...args: unknown[]) =>
@@ -47,8 +59,7 @@ export function start(main: () => void): never {
   try {
     runLoop(main);
   } catch (error) {
-    const text = Buffer.from(`Uncaught ${describe(error)}`);
-    libc.write(2, text, text.length);
+    printLine(`Uncaught ${describe(error).trimEnd()}`);
     engineProcess.exit(1);
   }
   return engineProcess.exit();

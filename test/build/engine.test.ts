@@ -36,6 +36,7 @@ const GROUPS = {
   http: 'HTTP requests, valid and invalid,',
   children: 'child processes',
   processFacts: 'signals, facts of the machine and C calls',
+  admission: 'the key exchanges of admit',
 };
 
 for (const [group, subject] of Object.entries(GROUPS))
