@@ -1,5 +1,5 @@
 // Mounts /mfs and a node's scratch directory, and keeps the list of members current.
-import { existsSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { type Clock, sleep } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Listeners } from '../base/listeners.ts';
@@ -8,10 +8,11 @@ import { SupervisedProcess } from '../exports/linux/supervised-process.ts';
 import { closeMfsMount, mountsAtMfs } from '../linux/mfs-mount.ts';
 import { readMounts } from '../linux/mount-table.ts';
 import { MOUNT, mount } from '../linux/mounts.ts';
+import { readText } from '../linux/read-text.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import type { NodeView } from '../model/member.ts';
 import { MFS } from '../model/mfs.ts';
-import { memberListText } from './core/member-list.ts';
+import { memberListText, withEarlier } from './core/member-list.ts';
 import { SCRATCH } from './shares.ts';
 
 export interface MountDeps {
@@ -26,6 +27,9 @@ const MOUNT_TIMEOUT_MS = 3000;
 const POLL_INTERVAL_MS = 20;
 /** Members change in bursts when a room is switched on. */
 const LIST_DELAY_MS = 100;
+/** A restarted agent knows the members again within this time. Until then, their directories must not disappear. */
+const RELEARN_MS = 30_000;
+const MEMBERS_FILE = `${MFS.run}/members`;
 
 /**
  * Starts the process behind /mfs, or adopts that of the previous agent. Returns undefined if this machine cannot have
@@ -34,7 +38,10 @@ const LIST_DELAY_MS = 100;
 export async function mountMfs(program: string, deps: MountDeps): Promise<AsyncDisposable | undefined> {
   const { clock, log } = deps;
   const reason = obstacle();
-  if (reason !== undefined) return void log.info(`/mfs is not mounted: ${reason}`);
+  if (reason !== undefined) {
+    log.info(`/mfs is not mounted: ${reason}`);
+    return undefined;
+  }
   await using parts = new AsyncDisposableStack();
   parts.use(listMembers(deps));
   parts.defer(closeMfsMount);
@@ -56,21 +63,25 @@ function obstacle(): string | undefined {
 }
 
 function listMembers({ members, memberChanges, clock, log }: MountDeps): Disposable {
-  let written: string | undefined;
+  const parts = new DisposableStack();
+  let earlier = readText(MEMBERS_FILE);
+  let written = earlier;
   let timer: Disposable | undefined;
   const write = () => {
-    timer = undefined;
-    const text = memberListText(members());
+    const text = withEarlier(memberListText(members()), earlier);
     try {
-      if (text !== written) replaceFile(`${MFS.run}/members`, text, 0o600);
+      if (text !== written) replaceFile(MEMBERS_FILE, text, 0o600);
       written = text;
     } catch (error) {
       log.warn('cannot write the list of members for /mfs', { error: messageOf(error) });
     }
   };
   write();
-  const subscription = memberChanges.add(() => (timer ??= clock.after(LIST_DELAY_MS, write)));
-  return { [Symbol.dispose]: () => [subscription, timer].forEach((part) => part?.[Symbol.dispose]()) };
+  parts.defer(() => rmSync(MEMBERS_FILE, { force: true }));
+  parts.defer(() => timer?.[Symbol.dispose]());
+  parts.use(memberChanges.add(() => (timer ??= clock.after(LIST_DELAY_MS, () => ((timer = undefined), write())))));
+  if (earlier !== '') parts.use(clock.after(RELEARN_MS, () => ((earlier = ''), write())));
+  return parts;
 }
 
 /** The files stay until the node is switched off, so the mount is never removed. */

@@ -13,13 +13,22 @@ const USABLE = /^\w[\w.-]{0,63}$/;
  */
 export function memberListText(members: readonly NodeView[]): string {
   const usable = members.filter((member) => member.state !== 'incompatible' && !is32Bit(member));
-  const living = usable.filter(isLiving).toSorted((a, b) => Number(b.self) - Number(a.self));
+  const isAlive = (member: NodeView) => member.self || isLiving(member);
+  const living = usable.filter(isAlive).toSorted((a, b) => Number(b.self) - Number(a.self));
   const counts = new Map<string, number>();
   for (const { name } of living) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const dead = usable.filter((member) => !isLiving(member) && !counts.has(member.name));
+  const dead = usable.filter((member) => !isAlive(member) && !counts.has(member.name));
   const nameOf = ({ name, number }: NodeView) =>
     USABLE.test(name) && !RESERVED.test(name) && (counts.get(name) ?? 0) <= 1 ? name : numberText(number);
   return [...living, ...dead]
-    .map((member) => `${member.number} ${isLiving(member) ? 'alive' : 'dead'} ${member.overlay} ${nameOf(member)}\n`)
+    .map((member) => `${member.number} ${isAlive(member) ? 'alive' : 'dead'} ${member.overlay} ${nameOf(member)}\n`)
     .join('');
+}
+
+/** Appends the lines of an earlier list whose addresses and names are not in the new one. */
+export function withEarlier(text: string, earlier: string): string {
+  const keysOf = (line: string) => line.trimEnd().split(' ').slice(2);
+  const known = new Set(text.split('\n').flatMap(keysOf));
+  const lines = earlier.split(/(?<=\n)/);
+  return text + lines.filter((line) => !keysOf(line).some((key) => known.has(key))).join('');
 }

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { memberListText } from '#runtime/mfs/core/member-list.ts';
+import { memberListText, withEarlier } from '#runtime/mfs/core/member-list.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 
@@ -35,4 +35,11 @@ test('a dead member keeps its name until it has rebooted', (t) => {
     '3 alive fd00::3 a',
     '2 dead fd00::2 b',
   ]);
+});
+
+test('a restarted agent keeps the members that it has not heard of yet', (t) => {
+  const earlier = '1 alive fd00::1 self\n2 alive fd00::2 silent\n3 alive fd00::3 rebooted\n';
+  const now = '1 alive fd00::1 self\n3 alive fd00::9 rebooted\n';
+  t.is(withEarlier(now, earlier), `${now}2 alive fd00::2 silent\n`);
+  t.is(withEarlier(now, ''), now);
 });
