@@ -17,7 +17,9 @@ const directory = mkdtempSync(path.join(largeTmp(), 'plumpos-room-'));
 const keyFile = path.join(finalFolder, '../cluster.key');
 const onHead = (script: string) => lab.exec('head', ['sh', '-c', script]);
 const serveLog = () => lab.on('head', 'cat', '/srv/serve.log');
-const hasSecret = async (name: string) => JSON.parse(await lab.on(name, 'plumpos', 'status', '--json')).hasSecret;
+/** The command's exit status is 3 on a node without a key. */
+const statusOf = async (name: string) => JSON.parse((await lab.exec(name, ['plumpos', 'status', '--json'])).stdout);
+const hasSecret = async (name: string) => (await statusOf(name)).hasSecret;
 
 async function serve(options = ''): Promise<void> {
   await onHead(`cd /srv; setsid plumpos serve ${options} >serve.log 2>&1 </dev/null & echo $! >serve.pid`);
@@ -114,7 +116,7 @@ test.serial('as the only DHCP server, serve boots a PC with Secure Boot', async 
   await lab.ok('add', '--netboot', 'secureboot');
   await lab.until(serveLog, (log) => /UEFI +10\.77\.0\.10\d .* booted/.test(log));
   await lab.on('head', 'plumpos', 'admit', '--all', '--yes');
-  t.like(JSON.parse(await lab.on('n4', 'plumpos', 'status', '--json')), { secureBoot: true, hasSecret: true });
+  t.like(await statusOf('n4'), { secureBoot: true, hasSecret: true });
 });
 
 test.serial('neither the cluster key nor the munge key was on the wire', async (t) => {
