@@ -1,6 +1,7 @@
 // Keeps the list of ordinary processes that /run/hpc shows, with the reasons why they cannot migrate.
 import type { Clock } from '../base/clock.ts';
 import { readStat } from '../linux/process-state.ts';
+import { pacedDelayMs } from '../base/paced-delay.ts';
 import type { OwnedProcess } from './inspect.ts';
 import { numbersIn, ownerOfFile, readAgain, readOwner } from './linux/read-stat.ts';
 
@@ -29,6 +30,7 @@ const NOBODY = 65_534;
 const MAX_LISTED = 64;
 /** The names in /proc are read less often where there are many, so that this costs at most 0.1 % of a CPU. */
 const NAMES_PER_POLL = 300;
+const SCAN_PACE = { maxIntervalMs: 30_000, share: 0.01 } as const;
 /** Inspections are limited to one in this many polls, after a burst. */
 const POLLS_PER_INSPECTION = 5;
 const MAX_BURST = 10;
@@ -81,8 +83,11 @@ export class ProcessList implements Disposable {
   }
 
   #scan(): void {
+    const startedAt = this.#deps.clock.now();
     const pids = numbersIn('/proc');
-    this.#pollsUntilScan = Math.ceil(pids.length / NAMES_PER_POLL);
+    const intervalMs = POLL_INTERVAL_MS * Math.ceil(pids.length / NAMES_PER_POLL);
+    const delayMs = pacedDelayMs({ ...SCAN_PACE, intervalMs }, this.#deps.clock.now() - startedAt);
+    this.#pollsUntilScan = Math.round(delayMs / POLL_INTERVAL_MS);
     const added = pids.filter((pid) => this.#seen.get(pid) === false).filter(mayBeOfPerson);
     this.#seen = new Map(pids.map((pid) => [pid, this.#seen.has(pid)]));
     this.#waiting = [...this.#waiting, ...added.slice(-MAX_LISTED).flatMap(identify)]

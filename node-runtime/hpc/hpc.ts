@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import { withoutControls } from '../base/controls.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import { pacedDelayMs } from '../base/paced-delay.ts';
 import { type HpcFacts, hpcFiles, type HpcRequest, hpcRequest } from './core/hpc-files.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
 import type { SweepReport } from '../model/job.ts';
@@ -28,7 +29,7 @@ export interface HpcDeps {
   readonly clock: Clock;
 }
 
-const POLL_INTERVAL_MS = 1000;
+const REFRESH_PACE = { intervalMs: 1000, maxIntervalMs: 4000, share: 0.02 } as const;
 /** A refusal is published at most this often per file, because all users see the events. */
 const REFUSAL_INTERVAL_MS = 1000;
 
@@ -52,8 +53,10 @@ export class Hpc implements Disposable {
   }
 
   #tick(): void {
-    this.#timer = this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#tick());
+    const { clock } = this.#deps;
+    const startedAt = clock.now();
     this.#refresh();
+    this.#timer = clock.after(pacedDelayMs(REFRESH_PACE, clock.now() - startedAt), () => this.#tick());
   }
 
   #refresh(): void {

@@ -25,6 +25,8 @@ export interface NicsDeps extends NicDeps {
 }
 
 const FILES = { resolver: '/etc/resolv.conf', hostname: '/proc/sys/kernel/hostname' };
+/** The screen asks every few seconds, and reading all PCI devices is slow on an old PC. */
+const DRIVERLESS_TTL_MS = 60_000;
 
 /** The NICs of a node, including those added later. Each has its own DHCP client, and none waits for another. */
 export class Nics implements AsyncDisposable {
@@ -36,6 +38,7 @@ export class Nics implements AsyncDisposable {
   /** The host name sent to DHCP servers. The machine uses it until a server assigns another one. */
   #ownName: string | undefined;
   #hostnameAssigned = false;
+  #driverless: { readonly ids: readonly string[]; readonly nics: number; readonly atMs: number } | undefined;
   readonly #written = new Map<string, string>();
 
   constructor(deps: NicsDeps) {
@@ -54,7 +57,10 @@ export class Nics implements AsyncDisposable {
 
   /** Lists the PCI IDs of the NICs that have no driver. */
   driverless(): readonly string[] {
-    return driverlessNics();
+    const now = this.#deps.clock.now();
+    if (this.#driverless?.nics !== this.#nics.size || now - this.#driverless.atMs > DRIVERLESS_TTL_MS)
+      this.#driverless = { ids: driverlessNics(), nics: this.#nics.size, atMs: now };
+    return this.#driverless.ids;
   }
 
   /** Reports fixed addresses that are invalid or that name a missing NIC. */
