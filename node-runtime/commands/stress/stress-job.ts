@@ -1,9 +1,10 @@
 // One job of `plumpos stress`: its process, its verified progress and its end.
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { asUser, type RunAs } from '../who-runs.ts';
+import type { RunAs } from '../who-runs.ts';
 import { JobOutput, type Progress } from './job-output.ts';
 import type { StressMember } from './plan.ts';
+import { killGroup, spawnAs } from './spawn-as.ts';
 import type { Workload } from './workloads.ts';
 
 export interface StressJobSpec {
@@ -121,24 +122,5 @@ export class StressJob {
       this.#fail(`${what} within ${ms / 1000} s`);
       killGroup(this.#child);
     }, ms);
-  }
-}
-
-/**
- * The process gets a group of its own, so that Ctrl-C reaches only `plumpos stress`, which then stops its jobs in
- * order. The user's defaults for `plumpos run` are left out, because they could lock or misplace the jobs.
- */
-export function spawnAs(as: RunAs, argv: readonly string[]): ChildProcessWithoutNullStreams {
-  const { file, args, options } = asUser(as, argv);
-  const variables = Object.entries(options.env ?? process.env).filter(([name]) => !name.startsWith('PLUMPOS_'));
-  return spawn(file, args, { ...options, env: Object.fromEntries(variables), cwd: '/', detached: true });
-}
-
-/** Kills the group, because the deputy may be a child of runuser. */
-export function killGroup({ pid }: ChildProcessWithoutNullStreams): void {
-  try {
-    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
-  } catch {
-    // It has just ended.
   }
 }

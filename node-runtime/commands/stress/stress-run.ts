@@ -1,7 +1,6 @@
 // The state of one run of `plumpos stress`: its jobs and what it has found.
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
+import { messageOf } from '../../base/errors.ts';
 import type { Io } from '../../base/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
 import { withoutControls } from '../../base/controls.ts';
@@ -9,7 +8,8 @@ import type { RunAs } from '../who-runs.ts';
 import type { StressMember, StressPlan } from './plan.ts';
 import { redact } from './redact.ts';
 import type { Finding, Migration } from './result.ts';
-import { killGroup, spawnAs, StressJob } from './stress-job.ts';
+import { runAs } from './spawn-as.ts';
+import { StressJob } from './stress-job.ts';
 import type { Workload } from './workloads.ts';
 
 export interface StressDeps {
@@ -21,8 +21,6 @@ export interface StressDeps {
   /** The path of stress-load. */
   readonly program: string;
 }
-
-const REMOVE_TIMEOUT_MS = 60_000;
 
 /** Disposing it stops all jobs and removes their files. */
 export class StressRun implements AsyncDisposable {
@@ -94,16 +92,13 @@ export class StressRun implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#stopJobs();
     if (this.#leftOver.length === 0) return;
-    const child = spawnAs(this.deps.as, ['rm', '-rf', '--', ...this.#leftOver]);
-    const timeout = setTimeout(() => killGroup(child), REMOVE_TIMEOUT_MS);
-    const [stderr, [status]] = await Promise.all([text(child.stderr), once(child, 'close')]).finally(() =>
-      clearTimeout(timeout),
+    await runAs(this.deps.as, ['rm', '-rf', '--', ...this.#leftOver]).catch((error: unknown) =>
+      this.fail('home', `files of failed jobs are left: ${messageOf(error)}`),
     );
-    if (status !== 0) this.fail('home', `files of failed jobs are left: ${stderr.trim() || 'rm timed out'}`);
   }
 }
 
 /** One line for a terminal. */
-export function findingText({ workload, where, text: why }: Finding): string {
-  return withoutControls(`${workload === undefined ? '' : `${workload} on `}${where}: ${why.replaceAll('\n', '; ')}`);
+export function findingText({ workload, where, text }: Finding): string {
+  return withoutControls(`${workload === undefined ? '' : `${workload} on `}${where}: ${text.replaceAll('\n', '; ')}`);
 }

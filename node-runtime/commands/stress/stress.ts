@@ -4,6 +4,7 @@ import { migrateJobs } from './migration-stage.ts';
 import type { StressPlan } from './plan.ts';
 import { redact } from './redact.ts';
 import type { SpeedupPoint, StressResult, WorkloadResult } from './result.ts';
+import { checkUser } from './spawn-as.ts';
 import { measureSpeedup } from './speedup-stage.ts';
 import { type StressDeps, StressRun } from './stress-run.ts';
 import { type Workload, workloadsFor } from './workloads.ts';
@@ -16,6 +17,7 @@ const MAX_NOTED_EVENTS = 50;
 
 /** Returns after every job has ended, also if the signal aborts. */
 export async function stress(deps: StressDeps, plan: StressPlan, seconds: number): Promise<StressResult> {
+  await checkUser(deps.as);
   const { workloads, notes } = workloadsFor(plan);
   const started = new Date().toISOString();
   const lastEvent = (await deps.agent.events()).at(-1)?.seq ?? 0;

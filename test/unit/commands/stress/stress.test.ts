@@ -7,6 +7,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { chooseReportFile } from '#runtime/commands/stress/output.ts';
 import { reportHtml } from '#runtime/commands/stress/report.ts';
 import type { StressResult } from '#runtime/commands/stress/result.ts';
+import { checkUser } from '#runtime/commands/stress/spawn-as.ts';
 import { stress } from '#runtime/commands/stress/stress.ts';
 import type { MoveReport, WhyView } from '#runtime/model/job.ts';
 import { encodeJoinCode } from '#runtime/model/join-code.ts';
@@ -140,4 +141,9 @@ test('a report that could not be written is refused before the test', (t) => {
   t.is(chooseReportFile(undefined, directory, now), path.join(directory, 'plumpos-stress-20260304-050607.html'));
   t.throws(() => chooseReportFile('.', directory, now), { message: /it is not a regular file/ });
   t.throws(() => chooseReportFile('missing/r.html', directory, now), { code: 'PLUMP_INPUT' });
+});
+
+test('a user who cannot run the jobs is refused before the test', async (t) => {
+  for (const user of ['no-such-user', 'root'])
+    await t.throwsAsync(checkUser({ user }), { code: 'PLUMP_DENIED', message: new RegExp(`the test as ${user}: .`) });
 });
