@@ -9,7 +9,7 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 import { jobsOf, Loops } from '../../helpers/loops.ts';
 
 /** Without a role that forbids it, the balancer starts a migration well within this time. */
-const HOLD_SECONDS = 12;
+const HOLD_SECONDS = 10;
 /** Prints whether the only job on a node is frozen, and its CPU weight. */
 const CGROUP_STATE = 'cd /sys/fs/cgroup/plumpos-jobs/*/ && echo $(cat cgroup.freeze cpu.weight)';
 
