@@ -41,10 +41,18 @@ export class Loops implements AsyncDisposable {
   /** Watches for this many seconds, and describes the migrations that were running, completed or failed meanwhile. */
   async migrationsWithin(seconds: number): Promise<readonly string[]> {
     const seq = await lastSeq(this.#lab);
+    const before = await jobsOf(this.#lab);
     const readMoving = async () => (await jobsOf(this.#lab)).filter(({ state }) => state === 'moving');
     const moving = await this.#lab.poll(readMoving, (jobs) => jobs.length > 0, seconds);
     const ended = (await this.#lab.events('head', seq)).filter(({ type }) => ['job.moved', 'job.stays'].includes(type));
-    return [...moving.map(({ pid, host }) => `job ${pid} is leaving ${host}`), ...ended.map(({ text }) => text)];
+    // A job runs on its target before the event of that migration is published, so the event may be an old one.
+    const stayed = (await jobsOf(this.#lab)).filter(({ pid, moves }) =>
+      before.some((job) => job.pid === pid && job.moves === moves),
+    );
+    const fresh = ended.filter(
+      ({ type, fields }) => type !== 'job.moved' || !stayed.some(({ pid }) => pid === fields['pid']),
+    );
+    return [...moving.map(({ pid, host }) => `job ${pid} is leaving ${host}`), ...fresh.map(({ text }) => text)];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -30,3 +30,24 @@ test('only the selected members are asked for their load, and each at most once 
   await candidates.get(({ name }) => name === 'a');
   t.deepEqual(asked, ['b', 'a', 'a']);
 });
+
+test('the role of a home closes the members on which its jobs may not run', async (t) => {
+  const closedFor = async (ownRole: string) => {
+    const members = [ownRole, 'server', 'single'].map(
+      (role, index): NodeView => ({
+        ...memberEntry(index),
+        role,
+        state: 'alive',
+        addresses: [],
+        self: index === 0,
+        silentMs: 0,
+      }),
+    );
+    const load = async () => ({ runnable: 0, cpus: 1, freeBytes: 1 });
+    const candidates = new Candidates({ members: () => members, load, jobs: () => [], now: () => 0 });
+    return (await candidates.get()).map(({ closed }) => closed !== undefined);
+  };
+  t.deepEqual(await closedFor('half-duplex'), [false, false, false]);
+  t.deepEqual(await closedFor('server'), [false, false, true]);
+  t.deepEqual(await closedFor('off'), [false, true, true]);
+});
