@@ -17,6 +17,7 @@ import { decodeGuestRecord } from './guest-record.ts';
 import { cantMove } from './cant-move.ts';
 import { dumpGuest, sendGuest } from './dump-guest.ts';
 import { unlockGuest } from './guest-locks.ts';
+import { usesMfs } from './mfs-blockers.ts';
 import { quiesceGuest } from './quiesce-guest.ts';
 import { linkGuest, precopyGuest } from './precopy-guest.ts';
 import { prepareGuest, receiveMemory, receiveRest } from './receive-images.ts';
@@ -225,6 +226,7 @@ export class Guests implements HostOps, ImageReceiver {
         waitedMs: Math.round(waitedMs),
         ...(guest.restraint.cpuPercent && { cpuShare: guest.restraint.cpuPercent }),
         ...(sharedFiles.length > 0 && { sharedFiles }),
+        ...(usesMfs(guest) && { usesMfs: true }),
         ...(guest.departure && { transfer: guest.departure.transfer }),
       };
     });

@@ -1,7 +1,11 @@
 // Finds the uses of /mfs with which a job cannot migrate. Open files, mappings and directories there can.
+import { existsSync } from 'node:fs';
+import { mountsAtMfs } from '../linux/mfs-mount.ts';
 import { readMounts } from '../linux/mount-table.ts';
 import { readText } from '../linux/read-text.ts';
 import { readDescriptors, readHeldPaths } from '../linux/task-facts.ts';
+import type { Reservation } from '../model/guest.ts';
+import type { GuestPaths } from '../model/guest-paths.ts';
 import { isInMfs, MFS } from '../model/mfs.ts';
 import type { Holder } from './refused-files.ts';
 
@@ -22,6 +26,17 @@ export function mfsBlockers({ pid, resources }: Holder): string[] {
     ...deleted.map((path) => `${path.replace(DELETED, '')} was deleted or replaced, so no other member can open it`),
     ...(watches ? ['an inotify watch in /mfs'] : []),
   ];
+}
+
+/** Whether the guest has used a member's files. native/mfs/connection.c creates this file on its first use. */
+export function usesMfs({ paths }: { readonly paths: GuestPaths }): boolean {
+  return existsSync(`${paths.folder}/uses-mfs`);
+}
+
+/** Returns the reason why this member cannot take a job that uses /mfs, or undefined. */
+export function mfsRefusal(want: Reservation): string | undefined {
+  const isMissing = want.usesMfs === true && !mountsAtMfs().some(({ isOurs }) => isOurs);
+  return isMissing ? 'the job uses /mfs, which the target does not have' : undefined;
 }
 
 function watchesMfs(pid: number): boolean {

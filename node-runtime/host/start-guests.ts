@@ -15,6 +15,7 @@ import { Guests } from './guests.ts';
 import type { Guest, HostContext } from './guest.ts';
 import { sessionKey } from './core/session-mounts.ts';
 import { startSessionProcess } from './linux/session-process.ts';
+import { mfsRefusal } from './mfs-blockers.ts';
 import { NfsSessions } from './nfs-sessions.ts';
 import { GuestWatch } from './watch-guests.ts';
 
@@ -70,7 +71,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
     },
     options.send,
     {
-      refusal: (want, promised) => refusal(want, promised, hostState(options)),
+      refusal: (want, promised) => mfsRefusal(want) ?? refusal(want, promised, hostState(options)),
       imageMemoryShortage: (bytes, promised) => imagesDoNotFit(bytes, promised, availableBytes()),
     },
   );

@@ -43,6 +43,8 @@ export const decodeReservation = object({
   address: optional(text({ max: 15, pattern: /^[\d.]+$/ })),
   /** See {@link JobSpec}. */
   ownResolver: optional(boolean),
+  /** The job uses /mfs, so a member without it must refuse before the job is frozen. */
+  usesMfs: optional(boolean),
   /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
   room: optional(integer(0, 2 ** 32 - 1)),
 });
@@ -134,6 +136,8 @@ export const decodeGuestView = object({
   /** Its share of the host's CPU limit for guests, where 100 is one CPU. */
   cpuShare: optional(integer(1)),
   sharedFiles: optional(list(decodeSharedFile, MAX_SHARED_FILES)),
+  /** It has used a member's files through /mfs on this host. */
+  usesMfs: optional(boolean),
   /** While it migrates away: the memory that was sent, and an estimate of that figure at the end of this round. */
   transfer: optional(object({ sentBytes: integer(), dueBytes: integer() })),
 });

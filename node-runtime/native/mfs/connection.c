@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../common/clock.h"
@@ -39,6 +40,14 @@ struct connection *connection_at(size_t index)
 	return index < count ? connections[index] : NULL;
 }
 
+/* The mark keeps the job from migrating to a member without /mfs (host/mfs-blockers.ts). */
+static void mark_job(const char *job)
+{
+	char path[128];
+	snprintf(path, sizeof path, RUN_DIR "/guests/%s/uses-mfs", job);
+	mknod(path, S_IFREG | 0600, 0);
+}
+
 struct connection *connection_for(const char *hello, const char *address)
 {
 	for (size_t i = 0; i < count; i++)
@@ -50,7 +59,8 @@ struct connection *connection_for(const char *hello, const char *address)
 		return NULL;
 	}
 	snprintf(connection->address, sizeof connection->address, "%s", address);
-	sscanf(hello, "job %15s", connection->job);
+	if (sscanf(hello, "job %15s", connection->job) == 1)
+		mark_job(connection->job);
 	connection->fd = -1;
 	return connections[count++] = connection;
 }

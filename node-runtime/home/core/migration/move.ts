@@ -191,7 +191,8 @@ async function reservationFor(home: HomeContext, job: Job, { token }: Move): Pro
   const address = addressOf(job);
   const own = address === undefined ? {} : { address, ...(spec.ownResolver === true && { ownResolver: true }) };
   const cpu = { cpuFlags: cpuNeedOf(job, home.members()).cpuFlags, ...(wish.cpuBaseline && { cpuBaseline: true }) };
-  return { token, uid: spec.user.uid, memoryBytes, imageBytes, ...cpu, source: host, ...own };
+  const mfs = seen?.usesMfs === true && { usesMfs: true };
+  return { token, uid: spec.user.uid, memoryBytes, imageBytes, ...cpu, source: host, ...own, ...mfs };
 }
 
 /** Throws if the job has ended during the migration, for example because its deputy was killed or its host was lost. */
