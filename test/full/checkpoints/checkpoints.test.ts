@@ -27,7 +27,7 @@ test.serial('a second checkpoint stores only the changes, and only its owner res
   t.is(await step('ended'), 'status 75');
   t.regex((await lab.exec('head', ['plumpos', 'resume', id])).stderr, /is not yours/);
   await step(`resume ${id} --on n2`);
-  t.is(await step('finish'), `${RIGHT}\nplumpos run: the job was stopped: 'plumpos resume ${id}' continues it`);
+  t.is(await step('finish'), RIGHT);
   t.deepEqual(await lab.poll(checkpoints, (all) => all.length === 0), []);
 });
 

@@ -256,7 +256,7 @@ export class MemoryHost implements HostOps {
   async resume(ref: GuestRef): Promise<void> {
     const guest = this.#guest(ref);
     await this.#work('resume');
-    this.#guest(ref);
+    if (this.#guest(ref).state === 'over') return;
     if (this.#world.locks && !this.#world.files.lock(this.overlay, ref))
       throw new PlumpError('PLUMP_BUSY', 'its lock is held by somebody');
     Object.assign(guest, { state: 'running', runs: !guest.stopped, image: undefined });

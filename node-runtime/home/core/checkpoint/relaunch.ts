@@ -3,6 +3,7 @@ import { sleep } from '../../../base/clock.ts';
 import { durationText } from '../../../base/duration.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { FAILURE_STATUS, type Job, type StaleCopy } from '../../../job/core/job.ts';
+import type { Started } from '../../../model/guest.ts';
 import { endJob } from '../end.ts';
 import type { FairSemaphore } from '../fair-semaphore.ts';
 import type { HomeContext } from '../home-context.ts';
@@ -47,9 +48,21 @@ export async function relaunch(home: HomeContext, job: Job, transfers: FairSemap
 async function restart(home: HomeContext, job: Job): Promise<string> {
   await untilFenced(home, job);
   followReboots(home, job);
-  const { exec, text = 'its program cannot be started' } = await startJob(home, job);
+  const { exec, text = 'its program cannot be started' } = await startWhenDiskAllows(home, job);
   if (exec !== undefined) throw new PlumpError('PLUMP_REFUSED', text);
   return `started again on ${home.liveness.name(job.host)} (retry ${job.retried} of ${job.wish.retries})`;
+}
+
+/** A new job fails at once if the journal's disk is full, but nobody is there to repeat this one. */
+async function startWhenDiskAllows(home: HomeContext, job: Job): Promise<Started> {
+  const deadline = home.clock.now() + WAIT_FOR_MEMBER_MS;
+  for (; ; await sleep(home.clock, RETRY_DELAY_MS, home.stop)) {
+    try {
+      return await startJob(home, job);
+    } catch (error) {
+      if (!(error instanceof PlumpError && error.code === 'PLUMP_DISK') || home.clock.now() >= deadline) throw error;
+    }
+  }
 }
 
 async function resume(home: HomeContext, job: Job, transfers: FairSemaphore): Promise<string> {
