@@ -54,23 +54,25 @@ test.serial('a computing job whose node loses power twice ends with the right ou
   t.is(await step('finish'), RIGHT);
 });
 
-test.serial('a job outlives a power cut of its home, and goes on in its output file', async (t) => {
-  await alice('seq 300 >numbers');
-  // The program stops halfway until the file `open` exists.
-  const program = '{ head -n 150 numbers; until [ -e open ]; do sleep 1; done; tail -n 150 numbers; } | ./steps 24';
-  await alice(`: >result; plumpos run --home --detach sh -c 'exec >result; ${program}' >/dev/null 2>&1`);
-  await alice(
-    'until [ $(wc -l <result) = 150 ]; do sleep 1; done; plumpos ps --json | grep -o \'"pid":[0-9]*\' | cut -d: -f2 >pid',
-  );
-  const { id } = await save();
+testNothingLeftBehind(lab, []);
+
+/** A lab's head runs from RAM, so an archive stands in for its disk. */
+async function powerCycleHead(...kept: string[]): Promise<void> {
+  await lab.on('head', 'tar', '-C', '/', '-czf', '/tmp/disk.tgz', ...kept);
+  await lab.ok('copy', 'head:/tmp/disk.tgz', lab.file('disk.tgz'));
   await lab.ok('kill', 'head');
   await lab.ok('start', 'head');
-  await lab.until(
-    () => checkpoints().catch(() => []),
-    (all) => all.length === 1,
-  );
-  await alice(`touch open; timeout 200 plumpos resume ${id} </dev/null`);
-  t.is(await alice('./steps 24 <numbers | cmp - result && echo same'), 'same');
-});
+  await lab.ok('copy', lab.file('disk.tgz'), 'head:/tmp/disk.tgz');
+  await lab.on('head', 'sh', '-c', 'tar -C / -xzf /tmp/disk.tgz && systemctl restart plumpos');
+}
 
-testNothingLeftBehind(lab, []);
+test.serial('a job outlives a reboot of its home, and goes on in its output file', async (t) => {
+  // The program stops halfway until the file `open` exists.
+  const program = '{ seq 150; until [ -e open ]; do sleep 1; done; seq 151 300; } | ./steps 8 >result';
+  await alice(`: >result; plumpos run --home --detach sh -c '${program}' 2>&1 | cat >pid`);
+  await alice('timeout 100 sh -c \'until [ $(wc -l <result) = 150 ]; do sleep 1; done\'');
+  const { id } = await save();
+  await powerCycleHead('var/lib/plumpos/checkpoints', 'home/alice/steps', 'home/alice/result');
+  await alice(`touch open; timeout 200 plumpos resume ${id} </dev/null`);
+  t.is(await alice('seq 300 | ./steps 8 | cmp - result && echo same'), 'same');
+});
