@@ -1,4 +1,5 @@
 // Encodes the rtnetlink(7) requests that build a job's network, for a little-endian machine.
+import { encodeAttribute as attribute, ipv4Bytes, ipv6Bytes, NLM_F } from '../../linux/netlink.ts';
 
 /** One request, without its netlink header. */
 export interface RouteRequest {
@@ -13,11 +14,8 @@ const RTM = { newLink: 16, delLink: 17, newAddress: 20, newRoute: 24, delRoute: 
 const RTM_DELADDR = 21;
 const RTM_NEWRULE = 32;
 const RTM_DELRULE = 33;
-const NLM_F_REPLACE = 0x100;
-const NLM_F_EXCL = 0x200;
-const NLM_F_CREATE = 0x400;
-const CREATE = NLM_F_CREATE | NLM_F_EXCL;
-const REPLACE = NLM_F_CREATE | NLM_F_REPLACE;
+const CREATE = NLM_F.create | NLM_F.exclusive;
+const REPLACE = NLM_F.create | NLM_F.replace;
 const AF_INET = 2;
 
 const IFLA = { address: 1, name: 3, mtu: 4, linkInfo: 18, namespaceFd: 28 } as const;
@@ -51,7 +49,7 @@ export interface VethEnd {
 export function addVeth(here: VethEnd, peer: VethEnd, namespaceFd: number, mtu: number): RouteRequest {
   const end = ({ name, mac }: VethEnd) => [
     linkHeader(),
-    attribute(IFLA.name, text(name)),
+    attribute(IFLA.name, name),
     attribute(IFLA.address, macBytes(mac)),
     attribute(IFLA.mtu, u32(mtu)),
   ];
@@ -69,7 +67,7 @@ export function addTunnel(name: string, local: string, remote: string): RouteReq
     attribute(IFLA_IPTUN.flags, u32(IP6_TNL_F_IGN_ENCAP_LIMIT)),
     attribute(IFLA_IPTUN.protocol, Buffer.from([IPPROTO_IPIP])),
   );
-  return request(`add link ${name}`, RTM.newLink, CREATE, linkHeader(), attribute(IFLA.name, text(name)), info);
+  return request(`add link ${name}`, RTM.newLink, CREATE, linkHeader(), attribute(IFLA.name, name), info);
 }
 
 /** Sets a link up or down, and changes its MTU if one is given. */
@@ -78,18 +76,18 @@ export function setLink(name: string, state: 'up' | 'down', mtu?: number): Route
   header.writeUInt32LE(state === 'up' ? IFF_UP : 0, 8);
   header.writeUInt32LE(IFF_UP, 12);
   const size = mtu === undefined ? [] : [attribute(IFLA.mtu, u32(mtu))];
-  return request(`set link ${name} ${state}`, RTM.newLink, 0, header, attribute(IFLA.name, text(name)), ...size);
+  return request(`set link ${name} ${state}`, RTM.newLink, 0, header, attribute(IFLA.name, name), ...size);
 }
 
 /** Renames the link with this index, which must be down. */
 export function renameLink(device: number, name: string): RouteRequest {
   const header = linkHeader();
   header.writeUInt32LE(device, 4);
-  return request(`rename a link to ${name}`, RTM.newLink, 0, header, attribute(IFLA.name, text(name)));
+  return request(`rename a link to ${name}`, RTM.newLink, 0, header, attribute(IFLA.name, name));
 }
 
 export function deleteLink(name: string): RouteRequest {
-  return request(`delete link ${name}`, RTM.delLink, 0, linkHeader(), attribute(IFLA.name, text(name)));
+  return request(`delete link ${name}`, RTM.delLink, 0, linkHeader(), attribute(IFLA.name, name));
 }
 
 /** Gives the interface with this index a /32 address. */
@@ -147,7 +145,7 @@ function linkHeader(): Buffer {
 }
 
 function linkInfo(kind: string, ...data: Buffer[]): Buffer {
-  return attribute(IFLA.linkInfo, attribute(IFLA_INFO.kind, text(kind)), attribute(IFLA_INFO.data, ...data));
+  return attribute(IFLA.linkInfo, attribute(IFLA_INFO.kind, kind), attribute(IFLA_INFO.data, ...data));
 }
 
 /** A `struct ifaddrmsg` with a /32 address. */
@@ -164,13 +162,7 @@ function route(to: string, table: number, fields: readonly [protocol: number, sc
 
 /** A `struct fib_rule_hdr` with the incoming interface. */
 function rule(device: string): Buffer[] {
-  return [Buffer.from([AF_INET, 0, 0, 0, 0, 0, 0, FR_ACT_TO_TBL, 0, 0, 0, 0]), attribute(FRA.inputName, text(device))];
-}
-
-/** A `struct rtattr` with its payload, padded to four bytes. */
-function attribute(type: number, ...payload: Buffer[]): Buffer {
-  const length = payload.reduce((sum, part) => sum + part.length, 4);
-  return Buffer.concat([u32(length + type * 0x1_0000), ...payload], (length + 3) & ~3);
+  return [Buffer.from([AF_INET, 0, 0, 0, 0, 0, 0, FR_ACT_TO_TBL, 0, 0, 0, 0]), attribute(FRA.inputName, device)];
 }
 
 function u32(value: number): Buffer {
@@ -179,21 +171,6 @@ function u32(value: number): Buffer {
   return bytes;
 }
 
-function text(value: string): Buffer {
-  return Buffer.from(`${value}\0`, 'latin1');
-}
-
 function macBytes(mac: string): Buffer {
   return Buffer.from(mac.replaceAll(':', ''), 'hex');
-}
-
-function ipv4Bytes(address: string): Buffer {
-  return Buffer.from(address.split('.').map(Number));
-}
-
-function ipv6Bytes(address: string): Buffer {
-  const [head = '', tail = ''] = address
-    .split('::')
-    .map((part) => part.replace(/([^:]+):?/g, (_, group: string) => group.padStart(4, '0')));
-  return Buffer.from(head + tail.padStart(32 - head.length, '0'), 'hex');
 }

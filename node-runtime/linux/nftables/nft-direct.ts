@@ -3,28 +3,23 @@ import { dlopen } from 'node:ffi';
 import { writeSync } from 'node:fs';
 import { getSystemErrorMessage } from 'node:util';
 import { PlumpError } from '../../base/errors.ts';
+import { type NetlinkSocket, openNetlinkSocket } from '../netlink-socket.ts';
+import { aligned, attributesOf, encodeRequest, NETLINK_HEADER_BYTES, NLM_F } from '../netlink.ts';
 import type { NetworkNamespace } from '../netns.ts';
 import { FAMILIES, MESSAGE, type NftMessage, translateCommands } from './commands.ts';
-import { attribute, attributesOf, formatKey } from './values.ts';
+import { attribute, formatKey } from './values.ts';
 
-const AF_NETLINK = 16;
-/** SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK. */
-const RAW = 3 | 0o2000000 | 0o4000;
-const NETLINK_NETFILTER = 12;
 const NFNL_SUBSYS_NFTABLES = 10;
 const BATCH = { begin: 16, end: 17 } as const;
 const NLMSG_ERROR = 2;
 const NLMSG_DONE = 3;
-const FLAG = { request: 1, dump: 0x300, create: 0x400, append: 0x800 } as const;
 /** A `struct nlmsghdr` and a `struct nfgenmsg`. */
-const HEADER_BYTES = 20;
+const HEADER_BYTES = NETLINK_HEADER_BYTES + 4;
 /** The kernel sends no larger part of a dump. */
 const RECEIVE_BYTES = 32_768;
 
 const { functions: libc } = dlopen(null, {
-  socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
   recv: { arguments: ['i32', 'pointer', 'u64', 'i32'], return: 'i64' },
-  close: { arguments: ['i32'], return: 'i32' },
 });
 
 /** Runs commands on a socket of their own. See {@link NftSocket.run}. */
@@ -35,13 +30,12 @@ export function runNftDirect(namespace: NetworkNamespace, commands: string): str
 
 /** Frequent commands should share one socket, because closing it after a deletion waits for an RCU grace period. */
 export class NftSocket implements Disposable {
-  readonly #fd: number;
+  readonly #socket: NetlinkSocket;
   readonly #received = Buffer.alloc(RECEIVE_BYTES);
   #isClosed = false;
 
   constructor(namespace: NetworkNamespace) {
-    this.#fd = namespace.run(() => libc.socket(AF_NETLINK, RAW, NETLINK_NETFILTER));
-    if (this.#fd < 0) throw new PlumpError('PLUMP_SYSTEM', `cannot open a netfilter socket in ${namespace.path}`);
+    this.#socket = openNetlinkSocket(namespace, 'netfilter');
   }
 
   /**
@@ -62,22 +56,23 @@ export class NftSocket implements Disposable {
       const message = { line, type, family: FAMILIES[familyName] ?? 0, attributes };
       return this.#exchange(encode(message, flags, 0), [message]);
     };
-    if (set !== undefined) return formatSet(get(MESSAGE.getSet)[0], get(MESSAGE.getElements, FLAG.dump));
+    if (set !== undefined) return formatSet(get(MESSAGE.getSet)[0], get(MESSAGE.getElements, NLM_F.dump));
     const [comment] = attributesOf(get(MESSAGE.getTable)[0], 6);
     return comment === undefined ? '' : `comment "${comment.toString('utf8', 2, comment.length - 1)}"\n`;
   }
 
   [Symbol.dispose](): void {
-    if (!this.#isClosed) libc.close(this.#fd);
+    if (!this.#isClosed) this.#socket[Symbol.dispose]();
     this.#isClosed = true;
   }
 
   /** The kernel handles requests during the write and continues a dump during each read, so no call waits. */
   #exchange(request: Buffer, messages: readonly NftMessage[]): Buffer[] {
     if (this.#isClosed) throw new PlumpError('PLUMP_STOPPED', 'the netfilter socket is closed');
-    writeSync(this.#fd, request);
+    const { fd } = this.#socket;
+    writeSync(fd, request);
     const datagrams: Buffer[] = [];
-    for (let length: number; (length = Number(libc.recv(this.#fd, this.#received, BigInt(RECEIVE_BYTES), 0))) > 0; )
+    for (let length: number; (length = Number(libc.recv(fd, this.#received, BigInt(RECEIVE_BYTES), 0))) > 0; )
       datagrams.push(Buffer.from(this.#received.subarray(0, length)));
     return datagrams.flatMap((bytes) => repliesIn(bytes, messages));
   }
@@ -86,7 +81,7 @@ export class NftSocket implements Disposable {
 function encodeBatch(messages: readonly NftMessage[]): Buffer {
   const flagsOf = ({ type }: NftMessage): number => {
     if (type === MESSAGE.deleteTable || type === MESSAGE.deleteElements) return 0;
-    return type === MESSAGE.newRule ? FLAG.create | FLAG.append : FLAG.create;
+    return type === MESSAGE.newRule ? NLM_F.create | NLM_F.append : NLM_F.create;
   };
   const batch = messages.map((message, i) => encode(message, flagsOf(message), i));
   const mark = (type: number) => frame(type, 0, messages.length, [0, 0, 0, NFNL_SUBSYS_NFTABLES], []);
@@ -98,24 +93,19 @@ function encode({ type, family, attributes }: NftMessage, flags: number, sequenc
 }
 
 function frame(type: number, flags: number, sequence: number, nfgenmsg: number[], body: readonly Buffer[]): Buffer {
-  const bytes = Buffer.concat([Buffer.alloc(HEADER_BYTES - nfgenmsg.length), Buffer.from(nfgenmsg), ...body]);
-  bytes.writeUInt32LE(bytes.length, 0);
-  bytes.writeUInt16LE(type, 4);
-  bytes.writeUInt16LE(flags | FLAG.request, 6);
-  bytes.writeUInt32LE(sequence, 8);
-  return bytes;
+  return encodeRequest(type, flags, sequence, Buffer.from(nfgenmsg), ...body);
 }
 
 /** Returns the attributes of each reply in a datagram. @param messages the requests by their sequence numbers */
 function repliesIn(bytes: Buffer, messages: readonly NftMessage[]): Buffer[] {
   const replies: Buffer[] = [];
-  for (let at = 0; at < bytes.length; at += (bytes.readUInt32LE(at) + 3) & ~3) {
+  for (let at = 0; at < bytes.length; at += aligned(bytes.readUInt32LE(at))) {
     const type = bytes.readUInt16LE(at + 4);
     if (type !== NLMSG_ERROR && type !== NLMSG_DONE)
       replies.push(bytes.subarray(at + HEADER_BYTES, at + bytes.readUInt32LE(at)));
-    else if (bytes.readInt32LE(at + 16) < 0) {
+    else if (bytes.readInt32LE(at + NETLINK_HEADER_BYTES) < 0) {
       const what = messages[bytes.readUInt32LE(at + 8)]?.line ?? 'the transaction';
-      const reason = getSystemErrorMessage(bytes.readInt32LE(at + 16));
+      const reason = getSystemErrorMessage(bytes.readInt32LE(at + NETLINK_HEADER_BYTES));
       throw new PlumpError('PLUMP_SYSTEM', `nftables refused '${what}': ${reason}`);
     }
   }

@@ -1,7 +1,7 @@
-// Encodes netlink attributes, and the values that nftables compares and stores.
+// Encodes the attributes of nftables, and the values that it compares and stores.
 import { PlumpError } from '../../base/errors.ts';
+import { aligned, encodeAttribute, ipv4Bytes, ipv6Bytes, NLA_F_NESTED } from '../netlink.ts';
 
-const NLA_F_NESTED = 0x8000;
 const IFNAMSIZ = 16;
 
 /** nft's number and the size in bytes of each data type. The kernel stores the number only for listings. */
@@ -18,16 +18,11 @@ export const TYPE_BITS = 6;
 
 /** An attribute with a big-endian 32-bit number, a string or raw bytes. */
 export function attribute(type: number, value: number | string | Buffer): Buffer {
-  const payload =
-    typeof value === 'number' ? bigEndian(value, 4) : typeof value === 'string' ? Buffer.from(`${value}\0`) : value;
-  const header = Buffer.alloc(4);
-  header.writeUInt16LE(payload.length + 4, 0);
-  header.writeUInt16LE(type, 2);
-  return padded(Buffer.concat([header, payload]));
+  return encodeAttribute(type, typeof value === 'number' ? bigEndian(value, 4) : value);
 }
 
 export function nested(type: number, ...attributes: Buffer[]): Buffer {
-  return attribute(type | NLA_F_NESTED, Buffer.concat(attributes));
+  return encodeAttribute(type | NLA_F_NESTED, ...attributes);
 }
 
 /** An attribute that contains NFTA_DATA_VALUE. */
@@ -35,17 +30,8 @@ export function data(type: number, value: Buffer): Buffer {
   return nested(type, attribute(1, value));
 }
 
-/** Returns the payloads of all attributes of one type. */
-export function attributesOf(bytes: Buffer | undefined, type: number): Buffer[] {
-  const found: Buffer[] = [];
-  for (let at = 0; bytes && at + 4 <= bytes.length; at += Math.max(4, (bytes.readUInt16LE(at) + 3) & ~3))
-    if ((bytes.readUInt16LE(at + 2) & ~NLA_F_NESTED) === type)
-      found.push(bytes.subarray(at + 4, at + bytes.readUInt16LE(at)));
-  return found;
-}
-
 function padded(bytes: Buffer): Buffer {
-  return Buffer.concat([bytes, Buffer.alloc(-bytes.length & 3)]);
+  return Buffer.concat([bytes], aligned(bytes.length));
 }
 
 export function bigEndian(value: number, length: number): Buffer {
@@ -61,12 +47,9 @@ export function encodeValue(text: string, numberBytes = 2): Buffer {
   // A mark is in the CPU's byte order.
   if (/^0x[\da-f]{8}$/.test(text)) return Buffer.from(text.slice(2), 'hex').swap32();
   if (/^\d+$/.test(text) && Number(text) < 256 ** numberBytes) return bigEndian(Number(text), numberBytes);
-  if (/^\d+(\.\d+){3}$/.test(text)) return Buffer.from(text.split('.').map(Number));
-  const [head = '', tail = ''] = text
-    .split('::')
-    .map((half) => half.replace(/([^:]+):?/g, (_, group: string) => group.padStart(4, '0')));
-  const hex = text.includes('::') ? head + tail.padStart(32 - head.length, '0') : head;
-  if (/^[0-9a-f]{32}$/.test(hex)) return Buffer.from(hex, 'hex');
+  if (/^\d+(\.\d+){3}$/.test(text)) return ipv4Bytes(text);
+  const address = ipv6Bytes(text);
+  if (address.length > 0) return address;
   throw unsupported(text);
 }
 
@@ -84,7 +67,7 @@ export function formatKey(bytes: Buffer, type: number): string {
   const parts = ids.map((id) => {
     const size = Object.values(DATA_TYPES).find((one) => one.id === id)?.bytes ?? 0;
     const part = bytes.subarray(at, at + size);
-    at += (size + 3) & ~3;
+    at += aligned(size);
     if (id === DATA_TYPES.ifname.id) return `"${part.toString('latin1').replaceAll('\0', '')}"`;
     if (id === DATA_TYPES.mark.id) return `0x${part.readUInt32LE(0).toString(16).padStart(8, '0')}`;
     if (id === DATA_TYPES.ipv4_addr.id) return [...part].join('.');
