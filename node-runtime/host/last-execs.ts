@@ -5,8 +5,8 @@ import type { DumpRecord } from '../model/guest.ts';
 import type { TaskStatus } from '../model/task.ts';
 import type { Guest } from './guest.ts';
 
-/** The index of `startstack` in /proc/PID/stat, counted from the field after the name. */
-const STACK_FIELD = 25;
+/** The index of `endcode` in /proc/PID/stat, counted from the field after the name. `startstack` follows it. */
+const CODE_FIELD = 24;
 
 /** native/mfs/links.c reads this file. Each line is `STACK MEMBER`. */
 const fileOf = ({ paths }: Guest) => `${paths.folder}/execs`;
@@ -24,8 +24,10 @@ export function readLastExecs(guest: Guest, tasks: readonly TaskStatus[]): NonNu
     .map((stack) => ({ stack, member: arrived.get(stack) ?? guest.context.self }));
 }
 
+/** Adds the end of the code, which tells two programs apart even without address randomisation. */
 function stackOf({ hostPid }: TaskStatus): number {
-  return Number(readText(`/proc/${hostPid}/stat`).split(') ').at(-1)?.split(' ')[STACK_FIELD]);
+  const fields = readText(`/proc/${hostPid}/stat`).split(') ').at(-1)?.split(' ') ?? [];
+  return Number(fields[CODE_FIELD]) + Number(fields[CODE_FIELD + 1]);
 }
 
 /** Stores the list of a guest that is being restored. */

@@ -54,7 +54,6 @@ export async function mountMfs(program: string, deps: MountDeps): Promise<AsyncD
 
 /** The directory comes from a node's boot scripts or from `plumpos join`, which records it for `leave`. */
 function obstacle(): string | undefined {
-  if (!existsSync('/run/mfs-on')) return 'it is switched off';
   const mounts = mountsAtMfs();
   if (mounts.length > 0) return mounts.every(({ isOurs }) => isOurs) ? undefined : 'something else is mounted there';
   if (lstatSync(MFS.directory, { throwIfNoEntry: false })?.isDirectory() !== true) return 'there is no such directory';

@@ -23,8 +23,8 @@ enum { SELECTED_SHIFT = 20, MAGIC_SHIFT = 0, FIELD_MASK = 0xfffff };
 /* The numbers of open, creat and openat for 32-bit programs. The 64-bit calls with these numbers take no path. */
 enum { OPEN_32 = 5, CREAT_32 = 8, OPENAT_32 = 295 };
 enum { SLEEP_POLLS = 50, SLEEP_POLL_US = 200 };
-/* The position of `startstack` in /proc/PID/stat, counted from the field after the name. */
-enum { STACK_FIELD = 26 };
+/* The position of `endcode` in /proc/PID/stat, counted from the field after the name. `startstack` follows it. */
+enum { CODE_FIELD = 25 };
 
 static int read_limit(const struct kernel_request *request, struct rlimit *limit)
 {
@@ -92,16 +92,16 @@ static const struct member *magic(const struct kernel_request *request, const st
 static const struct member *last_exec(const struct kernel_request *request, const struct job *job)
 {
 	char text[1024], path[128], address[MAX_ADDRESS];
-	unsigned long long own = 0, stack;
+	unsigned long long code = 0, own = 0, stack;
 	const struct member *member = member_at(0);
 	read_caller(request, "stat", text, sizeof text);
 	const char *field = strrchr(text, ')');
-	for (int i = 0; i < STACK_FIELD && field != NULL; i++)
+	for (int i = 0; i < CODE_FIELD && field != NULL; i++)
 		field = strchr(field + 1, ' ');
 	snprintf(path, sizeof path, RUN_DIR "/guests/%s/execs", job->key);
-	FILE *execs = field == NULL || sscanf(field, "%llu", &own) != 1 ? NULL : fopen(path, "re");
+	FILE *execs = field == NULL || sscanf(field, "%llu %llu", &code, &own) != 2 ? NULL : fopen(path, "re");
 	while (execs != NULL && fscanf(execs, "%llu %45s", &stack, address) == 2)
-		if (stack == own)
+		if (stack == own + code)
 			member = member_with_address(address);
 	if (execs != NULL)
 		fclose(execs);

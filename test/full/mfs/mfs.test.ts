@@ -76,7 +76,7 @@ test.serial('a deleted or replaced file in /mfs, or a watch there, keeps a job o
   const { stdout, stderr } = await runFixture('refused.sh');
   for (const name of ['deleted', 'replaced'])
     t.regex(stdout, new RegExp(`cantmove: /mfs/n1/scratch/${name} was deleted or replaced`), stderr);
-  t.regex(stdout, /cantmove: an inotify watch in \/mfs \(tail/);
+  t.regex(stdout, /cantmove: an inotify watch in \/mfs \(perl/);
   t.regex(stdout, /\nhead\n$/, 'the job moves once it has closed them');
 });
 
