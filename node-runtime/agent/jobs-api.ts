@@ -3,7 +3,7 @@ import os from 'node:os';
 import { sleep, type Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Processes } from '../capture/processes.ts';
-import type { Checkpoints } from '../home/core/checkpoint/checkpoints.ts';
+import type { Checkpoints } from '../home/core/checkpoints/checkpoints.ts';
 import type { Queued } from '../home/core/job-queue.ts';
 import { currentDeputy, type Job, statusOf } from '../job/core/job.ts';
 import { maskOfNames } from '../home/core/job-mask.ts';

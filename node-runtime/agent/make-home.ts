@@ -8,7 +8,7 @@ import { Copies, type CopiesDeps } from '../capture/copies.ts';
 import { Processes } from '../capture/processes.ts';
 import { PassableMounts } from '../exports/passable-mounts.ts';
 import { Candidates } from '../home/candidates.ts';
-import type { CheckpointStore } from '../home/core/checkpoint/checkpoint-store.ts';
+import type { CheckpointStore } from '../home/core/checkpoints/checkpoint-store.ts';
 import { Home } from '../home/core/home.ts';
 import { JobFiles, readFormerAddresses } from '../home/journal.ts';
 import { memberFile } from '../home/member-file.ts';

@@ -8,7 +8,7 @@ import type {
   CheckpointStore,
   Intake,
   IntakeRequest,
-} from '../home/core/checkpoint/checkpoint-store.ts';
+} from '../home/core/checkpoints/checkpoint-store.ts';
 import type { GuestRef, ImageTarget } from '../model/guest.ts';
 import type { SendImages } from '../model/guest-ops.ts';
 import type { Disk } from './disk.ts';

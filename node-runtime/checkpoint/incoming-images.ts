@@ -4,7 +4,7 @@ import { withIdleTimeout } from '../base/idle-timeout.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { decodeFiles, entryHeader } from '../criu/wire/image-stream.ts';
 import { parsePiece, RESET_ENTRY } from '../criu/wire/memory-copy.ts';
-import type { IntakeRequest } from '../home/core/checkpoint/checkpoint-store.ts';
+import type { IntakeRequest } from '../home/core/checkpoints/checkpoint-store.ts';
 import { isImageName } from '../host/core/image-names.ts';
 import type { ImagePart } from '../model/guest-ops.ts';
 import type { Disk } from './disk.ts';

@@ -1,7 +1,7 @@
 // The file that makes a checkpoint exist. See "Stored format" in docs/checkpoints.md.
 import { crc32 } from 'node:zlib';
 import { PlumpError } from '../base/errors.ts';
-import type { Checkpoint } from '../home/core/checkpoint/checkpoint-store.ts';
+import type { Checkpoint } from '../home/core/checkpoints/checkpoint-store.ts';
 
 const VERSION = 1;
 

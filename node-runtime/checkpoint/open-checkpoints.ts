@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
-import type { CheckpointStore } from '../home/core/checkpoint/checkpoint-store.ts';
+import type { CheckpointStore } from '../home/core/checkpoints/checkpoint-store.ts';
 import { isServed } from '../job/core/home-mounts.ts';
 import { runShim } from '../linux/shim.ts';
 import type { GuestRef } from '../model/guest.ts';

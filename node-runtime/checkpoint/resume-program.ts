@@ -1,18 +1,20 @@
 // Validates the request of `plumpos resume` and turns it into a start request for the home.
 import { randomBytes } from 'node:crypto';
 import { PlumpError } from '../base/errors.ts';
-import { type Checkpoint, resumeBlocker } from '../home/core/checkpoint/checkpoint-store.ts';
+import { type Checkpoint, checkpointIdOf, resumeBlocker } from '../home/core/checkpoints/checkpoint-store.ts';
 import type { Home } from '../home/core/home.ts';
 import type { StartAnswer } from '../home/core/launch.ts';
 import type { Caller } from '../home/linux/caller.ts';
 import type { Say } from '../home/run-server.ts';
 import type { ResumeRequest } from '../home/wire/decode.ts';
+import { currentDeputy } from '../job/core/job.ts';
+import { processState } from '../linux/process-state.ts';
 import { findNode } from '../model/find-node.ts';
 import type { JobSpec, JobUser, Stdio } from '../model/job-spec.ts';
 import type { NodeView } from '../model/member.ts';
 
 export interface ResumeDeps {
-  readonly home: Pick<Home, 'checkpoints' | 'start'>;
+  readonly home: Pick<Home, 'checkpoints' | 'start' | 'jobs' | 'deputyGone'>;
   readonly members: readonly NodeView[];
 }
 
@@ -30,6 +32,7 @@ export async function resumeProgram(
     : problem;
   if (checkpoint === undefined || blocker !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${id}: ${blocker}`);
+  await endWithoutDeputy(home, id);
   const { network, stays: _stays, ...spec } = checkpoint.spec;
   say('resumed', describe(checkpoint));
   for (const { port } of checkpoint.wish.publish) say('option', `publish=${port}`);
@@ -47,6 +50,14 @@ export async function resumeProgram(
     onWait: () => say('waiting', ''),
     onQueued: () => say('queued', 'the job is queued (plumpos ctl set jobs)'),
   });
+}
+
+/** The deputy of the previous job may have exited so recently that home has not noticed it. */
+async function endWithoutDeputy(home: ResumeDeps['home'], id: string): Promise<void> {
+  for (const job of home.jobs().filter((each) => each.end === undefined && checkpointIdOf(each) === id)) {
+    const { pid, start } = currentDeputy(job);
+    if (processState(pid)?.start !== start) await home.deputyGone(job);
+  }
 }
 
 /** The restored tasks have the groups of the checkpoint, which must not return a right that the user has lost. */

@@ -5,7 +5,7 @@ import { createServer, type Socket } from 'node:net';
 import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { FAILURE_STATUS } from '../job/core/job.ts';
-import { canRewind } from './core/checkpoint/checkpoint-store.ts';
+import { canRewind } from './core/checkpoints/checkpoint-store.ts';
 import { execStatus, type StartAnswer } from './core/launch.ts';
 import {
   type DeputyRequest,

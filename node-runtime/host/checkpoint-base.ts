@@ -1,7 +1,7 @@
 // Lets a guest's next checkpoint send only the memory that was written since its last one.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { PrecopyChain } from '../criu/wire/precopy-chain.ts';
-import type { Guest } from './guest.ts';
+import type { GuestPaths } from '../model/guest-paths.ts';
 
 /**
  * The state after an incremental dump, which has reset the dirty bits. Every later run of CRIU resets them again, so
@@ -15,12 +15,12 @@ export interface CheckpointBase {
   readonly inventory: Buffer;
 }
 
-export function baseAfterDump({ paths }: Guest, token: string, chain: PrecopyChain): CheckpointBase {
+export function baseAfterDump(paths: GuestPaths, token: string, chain: PrecopyChain): CheckpointBase {
   return { token, chain, inventory: readFileSync(`${paths.images}/inventory.img`) };
 }
 
 /** The base acts as round 0 of the pre-copy. */
-export function installBase({ paths }: Guest, { inventory }: CheckpointBase): void {
+export function installBase(paths: GuestPaths, { inventory }: CheckpointBase): void {
   mkdirSync(`${paths.rounds}/0`, { recursive: true });
   writeFileSync(`${paths.rounds}/0/inventory.img`, inventory);
 }

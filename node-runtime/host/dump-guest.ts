@@ -99,7 +99,7 @@ async function dumpMemory(guest: Guest, { to, send }: DumpOptions): Promise<numb
   if (to.checkpoint !== undefined) {
     // Every checkpoint ends like an aborted migration, which must not count against the pre-copy.
     departure.isIncremental = guest.hasFailedPrecopy = false;
-    guest.base = chain && baseAfterDump(guest, to.token, chain);
+    guest.base = chain && baseAfterDump(guest.paths, to.token, chain);
   }
   return chain ? chain.storedBytes + bytes - chain.lastSentBytes : bytes;
 }

@@ -30,7 +30,7 @@ export async function linkGuest(guest: Guest, to: ImageTarget, send: SendImages)
     // Home expects a checkpoint to build on the base that it has named, unless it is told otherwise.
     const reset = to.checkpoint?.base !== undefined && base === undefined ? [fileOf(RESET_ENTRY)] : [];
     await send(guest.ref, to, 'shim', encodeFiles([...reset, streamedFile('init', guest.paths.init)]));
-    if (base !== undefined) installBase(guest, base);
+    if (base !== undefined) installBase(guest.paths, base);
     departure.hasBase = base !== undefined;
     departure.hasSentInit = true;
     if (!guest.hasFailedPrecopy) departure.chain = base?.chain ?? new PrecopyChain();

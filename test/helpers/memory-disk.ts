@@ -23,7 +23,8 @@ export class MemoryDisk implements Disk {
   /** Returns the disk as the next boot would find it. */
   afterPowerCut({ names, contents }: Survivors): MemoryDisk {
     const disk = new MemoryDisk();
-    for (const [name, file] of names ? this.files : this.#syncedNames) {
+    const synced = this.#syncedNames;
+    for (const [name, file] of names ? this.files : synced) {
       const bytes = contents ? file.bytes : file.synced;
       disk.files.set(name, { bytes, synced: bytes });
     }

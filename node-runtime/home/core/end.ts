@@ -1,6 +1,6 @@
 // Ends a job: records the end, removes or fences its copies, and then tells the deputy.
 import { markStale, reapStaleCopies } from './stale-copies.ts';
-import { resumeHint } from './checkpoint/checkpoint-store.ts';
+import { resumeHint } from './checkpoints/checkpoint-store.ts';
 import type { HomeContext } from './home-context.ts';
 import { tryThenRetryInBackground, retryForever } from './retry.ts';
 import {

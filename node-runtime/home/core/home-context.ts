@@ -6,7 +6,7 @@ import type { NodeView } from '../../model/member.ts';
 import type { Role } from '../../model/roles.ts';
 import type { Access } from './access.ts';
 import type { CaptureOps } from './capture-ops.ts';
-import type { CheckpointStore } from './checkpoint/checkpoint-store.ts';
+import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';
 import type { HostLiveness, MemberMemory } from './host-liveness.ts';
 import type { JobTable, Journal } from './job-table.ts';
 import type { Job, StaleCopy } from '../../job/core/job.ts';

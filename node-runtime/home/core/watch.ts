@@ -2,7 +2,7 @@
 import type { GuestView } from '../../model/guest.ts';
 import { messageOf } from '../../base/errors.ts';
 import { reapStaleCopies } from './stale-copies.ts';
-import { loseJob } from './checkpoint/lose-job.ts';
+import { loseJob } from './checkpoints/lose-job.ts';
 import { endJob } from './end.ts';
 import type { HomeContext } from './home-context.ts';
 import type { Job } from '../../job/core/job.ts';

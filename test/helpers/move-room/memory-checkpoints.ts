@@ -1,7 +1,7 @@
 // Home's stored checkpoints in a MoveRoom. They survive a reboot, and a checkpoint that is arriving dies with its agent.
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import type { Checkpoint, CheckpointEntry, CheckpointStore } from '#runtime/home/core/checkpoint/checkpoint-store.ts';
+import type { Checkpoint, CheckpointEntry, CheckpointStore } from '#runtime/home/core/checkpoints/checkpoint-store.ts';
 import type { MemoryImage } from './memory-guest.ts';
 import type { MoveRoom } from './move-room.ts';
 import { killable, transfer } from './wire.ts';

@@ -1,6 +1,6 @@
 // An in-memory host for a MoveRoom. It follows the real host's guest states, and can inject failures.
 import os from 'node:os';
-import { type Clock, sleep } from '#runtime/base/clock.ts';
+import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { isAbandoned } from '#runtime/host/core/abandoned.ts';
 import type {
@@ -14,7 +14,7 @@ import type {
 } from '#runtime/model/guest.ts';
 import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
-import type { HomeFiles } from './home-files.ts';
+import { type HostWorld, key, refused } from './host-world.ts';
 import type { MemoryGuest, MemoryImage } from './memory-guest.ts';
 
 /** A failure of the next call of an operation. */
@@ -22,17 +22,6 @@ export interface HostFault {
   readonly on: keyof HostOps | keyof ImageReceiver;
   /** `hangs` fails at the watchdog's timeout, and `is slow` succeeds after minutes. */
   readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow' | 'has no room';
-}
-
-export interface HostWorld {
-  readonly clock: Clock;
-  readonly files: HomeFiles;
-  /** Transfers images to another member. Rejects if that member is unreachable. */
-  carry(from: string, to: string, deliver: (host: MemoryHost) => Promise<void>): Promise<void>;
-  /** Passes a stream of a checkpoint to home. */
-  save(token: string, image: MemoryImage | undefined): void;
-  /** Whether jobs hold a file lock. */
-  readonly locks: boolean;
 }
 
 /** What a killed agent waits for. */
@@ -361,12 +350,4 @@ export class MemoryHost implements HostOps {
     if (fault === 'has no room') throw new PlumpError('PLUMP_DISK', `no room for ${operation}`);
     if (fault !== undefined && !slow) throw new PlumpError('PLUMP_TOOL', `${operation} ${fault}`);
   }
-}
-
-function key({ home, id, generation }: GuestRef): string {
-  return `${home} ${id} ${generation}`;
-}
-
-function refused(text: string): PlumpError {
-  return new PlumpError('PLUMP_REFUSED', text);
 }

@@ -139,8 +139,7 @@ export class MoveRoom {
     this.#forgetHome();
     if (forGood) return;
     this.clock.after(20_000, () => {
-      this.#boots++;
-      this.homeAddress = `fd00::1:${this.#boots}`;
+      this.homeAddress = `fd00::1:${++this.#boots}`;
       this.#add('home', this.homeAddress);
       this.#beginAgent();
     });

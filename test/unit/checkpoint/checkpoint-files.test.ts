@@ -7,7 +7,7 @@ import { type Disk, realDisk } from '#runtime/checkpoint/disk.ts';
 import { decodeFiles, encodeFiles } from '#runtime/criu/wire/image-stream.ts';
 import { pieceName, RESET_ENTRY } from '#runtime/criu/wire/memory-copy.ts';
 import { fileOf } from '#runtime/criu/wire/pagemap.ts';
-import type { Checkpoint } from '#runtime/home/core/checkpoint/checkpoint-store.ts';
+import type { Checkpoint } from '#runtime/home/core/checkpoints/checkpoint-store.ts';
 import type { ImagePart } from '#runtime/model/guest-ops.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 import { MemoryDisk } from '../../helpers/memory-disk.ts';

@@ -1,7 +1,7 @@
 // Aborts a migration before its commit point. See "Abort" in docs/migration-protocol.md.
 import { messageOf } from '../../../base/errors.ts';
 import { markStale, reapStaleCopies } from '../stale-copies.ts';
-import { loseJob } from '../checkpoint/lose-job.ts';
+import { loseJob } from '../checkpoints/lose-job.ts';
 import type { HomeContext } from '../home-context.ts';
 import { connect } from '../retry.ts';
 import { currentRef, type Job, type Move } from '../../../job/core/job.ts';

@@ -3,7 +3,7 @@ import { sleep } from '../../../base/clock.ts';
 import { settleBoth } from '../../../base/settle-both.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { reapStaleCopies } from '../stale-copies.ts';
-import { loseJob } from '../checkpoint/lose-job.ts';
+import { loseJob } from '../checkpoints/lose-job.ts';
 import type { HomeContext } from '../home-context.ts';
 import { connect, retryForever } from '../retry.ts';
 import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';

@@ -102,6 +102,14 @@ test('a checkpoint is not resumed while a copy of its ended job may still write'
   await t.throwsAsync(resume(room, job.id, 5000), { message: /it may still run on n1/ });
 });
 
+test('a resume waits for a host that answers to remove the previous job', async (t) => {
+  const { room, job } = await running();
+  await room.run('n1', { pid: 4712 });
+  void room.home.deputyGone(job);
+  await resume(room, job.id, 5000);
+  t.is(room.copies().length, 2);
+});
+
 test('a checkpoint outlives a reboot of its home', async (t) => {
   const { room, job } = await running();
   room.rebootHome();

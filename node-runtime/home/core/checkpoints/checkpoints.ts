@@ -108,15 +108,18 @@ export class Checkpoints {
   /**
    * Checks a new job before it enters the table.
    * @param others all other jobs, including those that are not in the table yet
-   * @throws PlumpError PLUMP_REFUSED
+   * @throws PlumpError PLUMP_REFUSED, or PLUMP_BUSY while a host that answers removes the job's predecessor
    */
   admit(job: Job, others: readonly Job[]): void {
     const { checkpointMs, resumes } = job.wish;
+    const { liveness, cleanupBackoffs } = this.#home;
     if (checkpointMs !== undefined && job.spec.stays) throw cannotSave(job.pinned);
     for (const other of resumes === undefined ? [] : others.filter((each) => checkpointIdOf(each) === resumes)) {
       if (other.end === undefined) throw cannotResume(job, `it still runs as job ${other.deputy.pid}`);
       const copy = other.owed.find((each) => mayStillWrite(this.#home, other, each));
-      if (copy !== undefined) throw cannotResume(job, `it may still run on ${this.#home.liveness.name(copy.member)}`);
+      if (copy === undefined) continue;
+      const isGoing = liveness.silentMs(copy.member) <= SILENT_MS && !cleanupBackoffs.has(copy);
+      throw cannotResume(job, `it may still run on ${liveness.name(copy.member)}`, isGoing ? 'PLUMP_BUSY' : undefined);
     }
   }
 
@@ -231,6 +234,6 @@ function cannotSave(reasons: readonly string[]): PlumpError {
   return new PlumpError('PLUMP_REFUSED', `a job that cannot migrate cannot have checkpoints: ${reasons.join('; ')}`);
 }
 
-function cannotResume({ wish }: Job, reason: string): PlumpError {
-  return new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${wish.resumes}: ${reason}`);
+function cannotResume({ wish }: Job, reason: string, code: PlumpError['code'] = 'PLUMP_REFUSED'): PlumpError {
+  return new PlumpError(code, `cannot resume checkpoint ${wish.resumes}: ${reason}`);
 }
