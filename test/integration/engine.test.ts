@@ -28,7 +28,7 @@ test.after.always(() => pair[Symbol.asyncDispose]());
 
 test.serial('a member on the engine joins, and is listed as 32-bit', async (t) => {
   const { out, err } = await output('new', 'plumpos nodes');
-  t.regex(out, /^0x0001 +old .* sse2 +-$/m);
+  t.regex(out, /^0x0001 +old .* sse2 +- +single$/m);
   t.regex(err, /^32-bit: old \(.*do not migrate\)$/m);
   t.regex((await output('old', 'plumpos status')).out, /^migration +does not work: this member is a 32-bit PC/m);
 });
@@ -68,6 +68,12 @@ test.serial('the tools of a node work on the engine', async (t) => {
   );
   await output('old', 'echo 1 >/run/hpc/admin/block');
   await pair.until('new', 'plumpos ctl status old', /takes no guests/);
+});
+
+test.serial('a member on the engine takes a role and hours, and the others see the role', async (t) => {
+  t.like(await output('old', 'plumpos ctl role adaptive && plumpos ctl --on old hours mon-sun'), { status: 0 });
+  t.regex((await output('old', 'plumpos ctl')).out, /^now: takes no guests until its keyboard[^]*^hours mon-sun$/m);
+  await pair.until('new', 'plumpos nodes', /^0x0001 +old .* adaptive$/m);
 });
 
 test.serial('the agent on the engine leaves the cluster when it is stopped, and has logged no error', async (t) => {
