@@ -88,27 +88,15 @@ export function jobStarter(deps: Omit<JobsDeps, 'overlay' | 'members'>) {
 /** Recovers the jobs and guests of the previous agent, and then serves run.sock and the API between members. */
 async function startJobs(given: JobsDeps): Promise<Jobs> {
   const deps: JobsDeps = { ...given, unfit: () => pool.refusal ?? given.unfit() };
-  const { overlay, clock, log, stateDirectory } = deps;
+  const { overlay, clock, log } = deps;
   const self = overlay.self.overlay;
   await using services = new AsyncDisposableStack();
-  const nameOf = (member: string) => deps.members().find((view) => view.overlay === member)?.name ?? member;
-  const connectTcp = (address: string, port: number) => overlay.connectTcp(address, port);
-  const client = services.use(new MemberClient({ connectTcp, nameOf }));
-  const images = services.use(new ImageClient({ connectTcp, nameOf, lanPathTo: lanPaths(deps), log }));
-  const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, self));
-  const common = { network, run: PATHS.run, clock };
-  const kernel = services.use(
-    startHomeKernel({ ...common, state: stateDirectory, log: log.child({ service: 'exports' }) }),
-  );
+  const { nameOf, client, images, common, kernel } = await openConnections(services, deps);
   const homeOf = (member: string): HomeOps => (member === self ? home.opsFor(self) : client.home(member));
   const ended = (ref: GuestRef) => balance.ended(ref);
   const hosting = { ...hostingOf(deps), homeOf, ended, moved: guestMoves(deps.events, self, nameOf) };
-  const { store, receiver, send } = openCheckpoints({
-    ...deps,
-    self,
-    send: images.send,
-    guests: (): ImageReceiver => host,
-  });
+  const hostReceiver = (): ImageReceiver => host;
+  const { store, receiver, send } = openCheckpoints({ ...deps, self, send: images.send, guests: hostReceiver });
   const guests = services.use(startGuests({ ...common, ...hosting, send }));
   const pool = services.use(startPool(deps, guests, homeOf));
   let leaving = false;
@@ -128,7 +116,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   services.use(processes);
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
   services.use(new Deputies(clock, home, logFailure));
-  startUpkeep(services, deps, { home, guests, links: network.links });
+  startUpkeep(services, deps, { home, guests, links: common.network.links });
   const replication = services.use(startSettingsReplication(deps, client));
   const keep = replication.exchange.bind(replication);
   const expel = () => (balance.keepClear(), expelGuests(self, guests, client));
@@ -155,6 +143,21 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
       await owned.disposeAsync();
     },
   };
+}
+
+/** Opens the clients for other members, the network of jobs, and the export of this home's files. */
+async function openConnections(services: AsyncDisposableStack, deps: JobsDeps) {
+  const { overlay, clock, log, stateDirectory } = deps;
+  const nameOf = (member: string) => deps.members().find((view) => view.overlay === member)?.name ?? member;
+  const connectTcp = (address: string, port: number) => overlay.connectTcp(address, port);
+  const client = services.use(new MemberClient({ connectTcp, nameOf }));
+  const images = services.use(new ImageClient({ connectTcp, nameOf, lanPathTo: lanPaths(deps), log }));
+  const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, overlay.self.overlay));
+  const common = { network, run: PATHS.run, clock };
+  const kernel = services.use(
+    startHomeKernel({ ...common, state: stateDirectory, log: log.child({ service: 'exports' }) }),
+  );
+  return { nameOf, client, images, common, kernel };
 }
 
 /** Starts the small services that keep this machine fit for its jobs: the relay's address, disks, tunnels and sleep. */

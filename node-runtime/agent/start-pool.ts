@@ -15,10 +15,9 @@ import { Pool } from '../pools/pool.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 
 export function startPool(deps: JobsDeps, guests: Pick<Guests, 'all'>, homeOf: (member: string) => HomeOps): Pool {
-  const { settings, events, clock, log } = deps;
-  const logFailure = (error: Error) => log.warn('the watchdog for frozen guests failed', { error: error.message });
+  const logFailure = (error: Error) => deps.log.warn('the watchdog for frozen guests failed', { error: error.message });
   return new Pool({
-    ...{ settings, events, clock, log },
+    ...deps,
     guests: () => guests.all().filter(({ atHome }) => !atHome),
     cpus: () => os.availableParallelism(),
     takeAway: (ref) => homeOf(ref.home).takeAway(ref),

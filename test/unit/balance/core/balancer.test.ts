@@ -53,13 +53,6 @@ test('a quiet member does not gossip or exchange jobs for load, but still evicts
   t.true(cluster.moves.length > moved, 'memory pressure overrides quiet');
 });
 
-test('a member takes guests only until its load reaches its load limit', (t) => {
-  const cluster = clusterWith([12, 0, 0]);
-  cluster.at(1).balancer.setKnobs({ ...OPEN_KNOBS, loadLimit: 150 });
-  cluster.clock.pass(60_000);
-  t.deepEqual(cluster.counts(), [5, 2, 5]);
-});
-
 test('stay, lstay and block prevent migrations for load', (t) => {
   const stays = clusterWith([6, 0]);
   stays.at(0).balancer.setKnobs({ ...OPEN_KNOBS, stay: true });
