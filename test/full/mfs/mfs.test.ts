@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { lastSeq } from '../../helpers/lab-events.ts';
-import { onlyJob } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { onlyJob, upForJobs } from '../../helpers/jobs-room.ts';
+import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab.ts';
 
-const { lab } = labForJobs();
+const lab = new LabUnderTest();
 const FOLLOW_SECONDS = 180;
 const DENIED = /Permission denied/;
 
@@ -14,6 +15,14 @@ const fixture = (name: string) => path.resolve(import.meta.dirname, '../../fixtu
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 const runFixture = (name: string, argument = '') =>
   asAlice(`set -- ${argument}\n${readFileSync(fixture(name), 'utf8')}`);
+
+// The head runs Debian 12, so that the FUSE and CRIU of both releases take part.
+test.before(async () => {
+  await upForJobs(lab, ['n1', 'n2'], '--head-suite', 'bookworm');
+  await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
+});
+
+test.after.always(() => lab[Symbol.asyncDispose]());
 
 test.serial('a head shares nothing until root names a directory, and keeps it when its agent restarts', async (t) => {
   t.is(await lab.on('n1', 'find', '/mfs/head/', '/mfs/n2/'), '/mfs/head/\n/mfs/n2/\n/mfs/n2/scratch');
