@@ -15,3 +15,14 @@ void pause_ms(long milliseconds)
 	struct timespec time = { milliseconds / 1000, milliseconds % 1000 * 1000000 };
 	nanosleep(&time, NULL);
 }
+
+long earlier(long a, long b)
+{
+	return a < 0 || (b >= 0 && b < a) ? b : a;
+}
+
+long time_until(long long deadline)
+{
+	long long left = deadline - monotonic_ms();
+	return left < 0 ? 0 : left;
+}

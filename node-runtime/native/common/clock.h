@@ -6,4 +6,10 @@ long long monotonic_ms(void);
 
 void pause_ms(long milliseconds);
 
+/* Both are timeouts in ms, where -1 means none. */
+long earlier(long a, long b);
+
+/* Returns the ms until a monotonic deadline, or 0 if it has passed. */
+long time_until(long long deadline);
+
 #endif

@@ -3,7 +3,6 @@
 #include "deputy.h"
 
 #include <poll.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "../common/channel-table.h"
@@ -37,7 +36,6 @@ static int greeted, window_due, wait_status, bye_sent;
 /* The program has exited, and all tasks of the job have. */
 static int program_exited, exited;
 static int is_successor, tried_successor;
-static int awaits_position;
 static long long witness_at; /* a short job that writes nothing never needs the witness; 0 once it has started */
 
 static void handle_exit(const struct stream_frame *frame)
@@ -155,7 +153,6 @@ static int serve_link(const struct job *job)
 	if (got > 0 && frame.type == STREAM_POSITION && job->can_rewind && !greeted) {
 		if (rewind_to(&frame, &relay.stream, job) < 0)
 			return GIVEN_UP;
-		awaits_position = 0;
 		send_hello();
 	} else if (got < 0 || (got > 0 && receive(&frame) < 0)) {
 		link_drop(&relay);
@@ -163,34 +160,16 @@ static int serve_link(const struct job *job)
 	return 0;
 }
 
-/* New input must wait for replayed input, and until a job from another deputy has told where its input continues. */
-static int may_read(int channel)
-{
-	return !replay_is_active(channel) && !awaits_position;
-}
-
 static struct pollfd poll_entry(int channel, int has_keys)
 {
 	if (!channel_sends(channel))
 		return (struct pollfd){ .fd = sinks[channel].fd, .events = ring_used(&sinks[channel].ring) > 0 ? POLLOUT : 0 };
-	if (!may_read(channel))
+	if (!rewind_may_read(channel))
 		return (struct pollfd){ .fd = -1 };
 	int wanted = channel == CHANNEL_KEYS         ? has_keys && ring_space(&sources[channel].ring) > 0
 	             : jobserver_offers_on(channel) ? jobserver_wanted()
 	                                            : inputs_wanted(channel);
 	return (struct pollfd){ .fd = wanted ? sources[channel].fd : -1, .events = POLLIN };
-}
-
-/* Both are timeouts in ms, where -1 means none. */
-static long earlier(long a, long b)
-{
-	return a < 0 || (b >= 0 && b < a) ? b : a;
-}
-
-static long time_until(long long deadline)
-{
-	long long left = deadline - monotonic_ms();
-	return left < 0 ? 0 : left;
 }
 
 static void wait_for_work(struct pollfd fds[POLL_COUNT], int signals)
@@ -233,7 +212,7 @@ static void serve_local(const struct pollfd fds[POLL_COUNT])
 		short events = fds[POLL_CHANNELS + i].revents;
 		if (outputs_include(i))
 			outputs_serve(i, events, local);
-		else if (!may_read(i))
+		else if (!rewind_may_read(i))
 			continue;
 		else if (events != 0 && i == CHANNEL_KEYS)
 			terminal_read(local, &sources[i], events);
@@ -252,18 +231,10 @@ static int serve_local_with_rewind(const struct pollfd fds[POLL_COUNT], const st
 	repeats_skip();
 	serve_local(fds);
 	repeats_count();
-	if (greeted)
-		replay_trim(job);
 	/* While a slow reader takes the rest of the output, home must not resume a job that has already exited. */
 	if (exited && relay.stream.fd < 0 && !has_reported++)
 		ask_ended(job, wait_status, 0);
-	if (replay_serve() == 0 && !inputs_are_short())
-		return 0;
-	warnings_seek_end();
-	fprintf(stderr, "plumpos run: the job cannot continue: %s\n",
-	        inputs_are_short() ? "it has read part of its input, so give it the same input again, from the beginning"
-	                           : "the input that it needs again cannot be read");
-	return GIVEN_UP;
+	return rewind_serve_inputs(job, greeted) < 0 ? GIVEN_UP : 0;
 }
 
 static void open_local(const struct job *job)
@@ -284,9 +255,7 @@ static void open_local(const struct job *job)
 	if (fds[CHANNEL_IN] >= 0)
 		inputs_open(CHANNEL_IN);
 	extras_open();
-	for (int i = 0; i < job->resumed.files && i < MAX_EXTRAS; i++)
-		channel_add(0, -1);
-	awaits_position = job->resumed.is_set;
+	rewind_open(job);
 	services_open();
 }
 

@@ -29,6 +29,7 @@
 #include "resume.h"
 #include "rsh.h"
 #include "services.h"
+#include "starter.h"
 
 /* Carries the request's records, one per line, across the exec that gives the deputy the program's own argv. */
 #define ENVIRONMENT "PLUMPOS_DEPUTY"
@@ -121,16 +122,6 @@ static int exit_like_job(int wait_status, const struct local *local)
 	return 128 + number;
 }
 
-/* The starter of a detached job waits for this byte, and then prints the pid or exits with this status. */
-static void notify_starter(int fd, int status)
-{
-	unsigned char byte = (unsigned char)status;
-	if (fd >= 0) {
-		write_all(fd, &byte, 1);
-		close(fd);
-	}
-}
-
 static int report_exec_failure(char **program, struct exec_failure failure)
 {
 	fprintf(stderr, "plumpos run: %s: %s\n", program[0], failure.text);
@@ -156,23 +147,6 @@ static int add_options(struct text *request, char *lines)
 	return is_sent_away;
 }
 
-/* The process that waits for a detached job to start. `fd` is -1 if there is none, or once it has been notified. */
-struct starter {
-	int fd;
-	struct local *local;
-};
-
-/* Lets the starter print the pid, because the job runs or has its place in the queue. */
-static void release_starter(void *context)
-{
-	struct starter *starter = context;
-	if (starter->fd < 0)
-		return;
-	local_release_pipes(starter->local, 1);
-	notify_starter(starter->fd, 0);
-	starter->fd = -1;
-}
-
 /* Whether a user is waiting at the job's terminal. Background jobs and the commands of make only inherit a terminal. */
 static int is_interactive(const struct local *local, int tty, int shell)
 {
@@ -187,7 +161,7 @@ static int run_deputy(char *options, char **program)
 	int status;
 	int starter = (int)strtol(options, &options, 10), tty = (int)strtol(options, &options, 10), shell = (int)strtol(options, &options, 10);
 	struct starter pending = { starter, &local };
-	struct job job = { .on_wait = release_starter, .context = &pending };
+	struct job job = { .on_wait = starter_release, .context = &pending };
 	prctl(PR_SET_NAME, name == NULL ? program[0] : name + 1);
 	text_record(&request, "verb=run");
 	int is_sent_away = add_options(&request, options + (*options == '\n'));
@@ -205,7 +179,7 @@ static int run_deputy(char *options, char **program)
 	jobserver_find();
 	if (extras_describe(&local, is_sent_away, &request) < 0) {
 		fprintf(stderr, "plumpos run: more than %d descriptors are inherited, so %s runs here\n", MAX_EXTRAS, program[0]);
-		notify_starter(starter, 0);
+		starter_notify(starter, 0);
 		return run_here(program);
 	}
 	clues_describe(&request);
@@ -221,8 +195,8 @@ static int run_deputy(char *options, char **program)
 	if (status == ASK_NO_AGENT)
 		status = no_agent();
 	if (status == 0)
-		release_starter(&pending);
-	notify_starter(pending.fd, status);
+		starter_release(&pending);
+	starter_notify(pending.fd, status);
 	if (status != 0 || !deputy(&job, &local, &status))
 		return status;
 	ask_ended(&job, status, starter >= 0);
@@ -245,38 +219,6 @@ static int run_captured(const char *description)
 	return exit_like_job(status, &local);
 }
 
-/*
- * Forks the daemon for --detach, because its pid is the one to print. Returns only in the daemon. The parent exits with
- * `default_status` if the daemon reports none.
- */
-static int detach(unsigned char default_status)
-{
-	int ends[2], null = open("/dev/null", O_RDWR);
-	unsigned char status = default_status;
-	if (null < 0 || pipe(ends) < 0)
-		return -1;
-	pid_t pid = fork();
-	if (pid == 0) {
-		close(ends[0]);
-		setsid();
-		dup2(null, 0);
-		if (null > 0)
-			close(null);
-		return ends[1];
-	}
-	close(ends[1]);
-	/* a regular file is reserved for the job's output */
-	FILE *out = local_is_kind(STDOUT_FILENO, S_IFREG) ? stderr : stdout;
-	if (pid < 0 || read_some(ends[0], &status, 1) < 0)
-		exit(125);
-	if (status != 0)
-		exit(status);
-	if (fprintf(out, "%d\n", pid) > 0 && fflush(out) == 0)
-		exit(0);
-	fprintf(stderr, "plumpos run: job %d is running, but its PID could not be printed: %s\n", pid, strerror(errno));
-	exit(1);
-}
-
 /* A job has no agent and is already placed, so programs that it starts run directly inside it. */
 static int is_job(void)
 {
@@ -288,14 +230,14 @@ static int detach_here(char **program)
 {
 	struct local local = { .terminal = -1 };
 	struct exec_failure failure;
-	int starter = detach(0), err = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
+	int starter = starter_detach(0), err = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
 	if (starter < 0 || fcntl(starter, F_SETFD, FD_CLOEXEC) < 0)
 		return 125;
 	local_release_pipes(&local, 1);
 	exec_program(program, environ, &failure);
 	dup2(err, STDERR_FILENO);
 	int status = report_exec_failure(program, failure);
-	notify_starter(starter, status);
+	starter_notify(starter, status);
 	return status;
 }
 
@@ -308,14 +250,14 @@ static int resume(char **args)
 	resume_parse(&options, args);
 	if (options.help)
 		return exec_tools("help", (char *[]){ "help", "resume", NULL });
-	struct starter pending = { options.detach ? detach(125) : -1, &local };
-	struct job job = { .on_wait = release_starter, .context = &pending };
+	struct starter pending = { options.detach ? starter_detach(125) : -1, &local };
+	struct job job = { .on_wait = starter_release, .context = &pending };
 	status = ask_run(&options.request, &job, 1);
 	if (status == ASK_NO_AGENT)
 		status = no_agent();
 	if (status == 0)
-		release_starter(&pending);
-	notify_starter(pending.fd, status);
+		starter_release(&pending);
+	starter_notify(pending.fd, status);
 	if (status != 0)
 		return status;
 	resume_inspect(&job.resumed, &local, options.detach);
@@ -349,7 +291,7 @@ static int start(const char *command, char **args)
 		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
 	if (is_job())
 		return options.detach ? detach_here(options.program) : run_here(options.program);
-	int starter = options.detach ? detach(125) : -1;
+	int starter = options.detach ? starter_detach(125) : -1;
 	text_record(&line, "%d %d %d", starter, options.tty, strcmp(command, "sh") == 0);
 	line.bytes[--line.length] = '\n';
 	for (size_t i = 0; i < options.request.length; i++)

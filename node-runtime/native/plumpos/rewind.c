@@ -14,15 +14,38 @@
 #include "signals.h"
 #include "warnings.h"
 
+#define SAME_INPUT "it has read part of its input, so give it the same input again, from the beginning"
+
 static uint64_t offered, confirmed;
-/* The channels of a job from another deputy have been set up. */
-static int has_begun;
+/* The job comes from another deputy, and has not yet told where its channels stand. */
+static int awaits_position;
 
 static int refuse(const char *reason)
 {
 	warnings_seek_end();
 	fprintf(stderr, "plumpos run: the job cannot continue: %s\n", reason);
 	return -1;
+}
+
+void rewind_open(const struct job *job)
+{
+	for (int i = 0; i < job->resumed.files && i < MAX_EXTRAS; i++)
+		channel_add(0, -1);
+	awaits_position = job->resumed.is_set;
+}
+
+int rewind_may_read(int channel)
+{
+	return !replay_is_active(channel) && !awaits_position;
+}
+
+int rewind_serve_inputs(const struct job *job, int is_connected)
+{
+	if (is_connected)
+		replay_trim(job);
+	if (replay_serve() < 0)
+		return refuse("the input that it needs again cannot be read");
+	return inputs_are_short() ? refuse(SAME_INPUT) : 0;
 }
 
 static int move_input(int channel, const unsigned char *at, int begins)
@@ -35,7 +58,7 @@ static int move_input(int channel, const unsigned char *at, int begins)
 	else if (!begins && replay_rewind(channel, taken, wanted) < 0)
 		return refuse("the input that it needs again could not be kept");
 	else if (begins && channel != CHANNEL_KEYS && inputs_skip(channel, wanted, get_u64le(at + 16) != 0) < 0)
-		return refuse("it has read part of its input, so give it the same input again, from the beginning");
+		return refuse(SAME_INPUT);
 	else if (begins)
 		replay_begin(channel, taken, wanted);
 	return 0;
@@ -52,14 +75,14 @@ static void move_output(int channel, const unsigned char *at, int begins, const 
 
 int rewind_to(const struct stream_frame *position, struct stream *stream, const struct job *job)
 {
-	int begins = job->resumed.is_set && !has_begun;
+	int begins = awaits_position;
 	if (position->length != (uint32_t)(POSITION_BYTES * channel_count))
 		return refuse("it has other descriptors than its deputy");
 	if (begins)
 		confirmed = offered = position->offset + 1;
 	else if (position->offset >= confirmed)
 		return 0;
-	has_begun = 1;
+	awaits_position = 0;
 	for (int i = 0; i < channel_count; i++) {
 		const unsigned char *at = position->payload + POSITION_BYTES * i;
 		if (outputs_include(i))
