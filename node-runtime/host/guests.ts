@@ -92,7 +92,7 @@ export class Guests implements HostOps, ImageReceiver {
       : `this home has reached the maximum of ${MAX_GUESTS_PER_HOME} guests here`;
   }
 
-  #widen(guest: Guest, imageBytes: number): void {
+  readonly #widen = (guest: Guest, imageBytes: number): void => {
     const { want, state } = guest.record;
     guest.since = this.#context.clock.now();
     const extraBytes = imageBytes - want.imageBytes;
@@ -100,7 +100,7 @@ export class Guests implements HostOps, ImageReceiver {
     const refusal = this.#rules.refusal({ ...want, memoryBytes: 0, imageBytes: extraBytes }, this.#promised());
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
     guest.update({ want: { ...want, imageBytes } });
-  }
+  };
 
   start: HostOps['start'] = (ref, spec, token) => this.#enqueue(ref, (guest) => startGuest(guest, spec, token));
 
@@ -126,7 +126,7 @@ export class Guests implements HostOps, ImageReceiver {
   send: HostOps['send'] = (ref, to) => this.#enqueue(ref, (guest) => sendGuest(guest, to, this.#send));
 
   receiveMemory: ImageReceiver['receiveMemory'] = (ref, sender, token, images) =>
-    this.#enqueue(ref, (guest) => receiveMemory(checkSender(guest, sender, token), images));
+    this.#enqueue(ref, (guest) => receiveMemory(checkSender(guest, sender, token), images, this.#widen));
 
   /** These streams are stored like the memory of the dump. They have their own names for the sake of fault points. */
   receiveShim = this.receiveMemory;
@@ -136,7 +136,7 @@ export class Guests implements HostOps, ImageReceiver {
     checkSender(this.#guest(ref), sender, token).stop.signal;
 
   receive: ImageReceiver['receive'] = (ref, sender, token, images) =>
-    this.#enqueue(ref, (guest) => receiveRest(checkSender(guest, sender, token), images));
+    this.#enqueue(ref, (guest) => receiveRest(checkSender(guest, sender, token), images, this.#widen));
 
   restore: HostOps['restore'] = (ref, spec, token, record) =>
     this.#enqueue(ref, (guest) => restoreGuest(guest, spec, token, record));

@@ -13,6 +13,8 @@ export interface ImageCapacity {
   readonly init: string;
   /** The reserved size. */
   readonly bytes: number;
+  /** Tries to make room for a further image of this size, and returns the size that is reserved now. */
+  readonly grow?: (size: number) => number;
 }
 
 /** Empty files also use memory, so the number of files is limited: a base count plus a share of the reserved size. */
@@ -25,16 +27,18 @@ const BYTES_PER_EXTRA_FILE = 256;
  * @throws PlumpError PLUMP_REFUSED, PLUMP_PROTOCOL
  */
 export async function storeImages(capacity: ImageCapacity, stream: AsyncIterable<Uint8Array>): Promise<void> {
-  const exceeded = () =>
-    new PlumpError('PLUMP_REFUSED', `the images exceed the reservation of ${capacity.bytes} bytes`);
-  let remainingBytes = capacity.bytes;
+  let reservedBytes = capacity.bytes;
+  const exceeded = () => new PlumpError('PLUMP_REFUSED', `the images exceed the reservation of ${reservedBytes} bytes`);
+  let receivedBytes = 0;
   let files = 0;
   using writer = new ImageWriter(capacity);
   try {
     await decodeFiles(stream, {
       async begin(name, size) {
-        remainingBytes -= size;
-        if (remainingBytes < 0 || ++files > BASE_FILE_LIMIT + capacity.bytes / BYTES_PER_EXTRA_FILE) throw exceeded();
+        reservedBytes = capacity.grow?.(size) ?? reservedBytes;
+        receivedBytes += size;
+        if (receivedBytes > reservedBytes || ++files > BASE_FILE_LIMIT + reservedBytes / BYTES_PER_EXTRA_FILE)
+          throw exceeded();
         writer.begin(name, size);
       },
       write: async (bytes) => writer.write(bytes),

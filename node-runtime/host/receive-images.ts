@@ -3,8 +3,9 @@ import { mkdirSync } from 'node:fs';
 import { withIdleTimeout } from '../base/idle-timeout.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { JobSpec } from '../model/job-spec.ts';
+import { growOnDemand } from './core/growing-reservation.ts';
 import { mayRunAway } from './core/host-rules.ts';
-import { makeGuestDev, mountImageTmpfs, removeMounts, resizeImageTmpfs } from './linux/guest-dev.ts';
+import { makeGuestDev, mountImageTmpfs, removeMounts, resizeImageTmpfs, usedBytes } from './linux/guest-dev.ts';
 import type { Guest } from './guest.ts';
 import { storeImages } from './image-sink.ts';
 import { loadCriuForRestore } from './restore-guest.ts';
@@ -14,6 +15,9 @@ const EXTRA_IMAGE_BYTES = 4 * 2 ** 20;
 const MEMORY_IDLE_TIMEOUT_MS = 140_000;
 const IDLE_TIMEOUT_MS = 30_000;
 const TOUCH_INTERVAL_MS = 2000;
+
+/** Enlarges a guest's reservation for images. @throws PlumpError PLUMP_REFUSED if this member lacks the memory */
+export type Widen = (guest: Guest, imageBytes: number) => void;
 
 /** The `prepare` step: does everything that needs no images, while the job still runs on the source. */
 export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
@@ -36,16 +40,16 @@ function keepMounted(guest: Guest, spec: JobSpec, discarded: AbortSignal): void 
 }
 
 /** Receives memory: a round of a pre-copy, or that of the dump. */
-export async function receiveMemory(guest: Guest, stream: AsyncIterable<Uint8Array>): Promise<void> {
+export async function receiveMemory(guest: Guest, stream: AsyncIterable<Uint8Array>, widen: Widen): Promise<void> {
   await expectImages(guest);
-  await store(guest, stream, MEMORY_IDLE_TIMEOUT_MS);
+  await store(guest, stream, MEMORY_IDLE_TIMEOUT_MS, widen);
 }
 
 /** Receives the remaining images, which follow the memory. */
-export async function receiveRest(guest: Guest, stream: AsyncIterable<Uint8Array>): Promise<void> {
+export async function receiveRest(guest: Guest, stream: AsyncIterable<Uint8Array>, widen: Widen): Promise<void> {
   if (guest.record.state !== 'receiving')
     throw new PlumpError('PLUMP_REFUSED', `the memory images of job ${guest.ref.id} have not arrived`);
-  await store(guest, stream, IDLE_TIMEOUT_MS);
+  await store(guest, stream, IDLE_TIMEOUT_MS, widen);
   guest.update({ images: true });
 }
 
@@ -68,10 +72,26 @@ function imageTmpfsBytes({ record }: Guest): number {
 }
 
 /** The timeout and the signal ensure that a silent source cannot block the removal of this guest. */
-function store(guest: Guest, stream: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
+function store(guest: Guest, stream: AsyncIterable<Uint8Array>, idleMs: number, widen: Widen): Promise<void> {
   const { paths, record, stop } = guest;
   // The `widen` step may have enlarged the reservation.
   resizeImageTmpfs(paths.images, imageTmpfsBytes(guest));
   const incoming = withIdleTimeout(stream, { idleMs, signal: stop.signal });
-  return storeImages({ images: paths.images, init: paths.init, bytes: record.want.imageBytes }, incoming);
+  const grow = growOnDemand({
+    bytes: () => guest.record.want.imageBytes,
+    usedBytes: () => usedBytes(paths.images),
+    widen: (bytes) => tryWiden(guest, bytes, widen),
+  });
+  return storeImages({ images: paths.images, init: paths.init, bytes: record.want.imageBytes, grow }, incoming);
+}
+
+function tryWiden(guest: Guest, bytes: number, widen: Widen): boolean {
+  try {
+    widen(guest, bytes);
+  } catch (error) {
+    if (error instanceof PlumpError && error.code === 'PLUMP_REFUSED') return false;
+    throw error;
+  }
+  resizeImageTmpfs(guest.paths.images, imageTmpfsBytes(guest));
+  return true;
 }

@@ -99,6 +99,6 @@ export class StressRun implements AsyncDisposable {
 }
 
 /** One line for a terminal. */
-export function findingText({ workload, where, text }: Finding): string {
+function findingText({ workload, where, text }: Finding): string {
   return withoutControls(`${workload === undefined ? '' : `${workload} on `}${where}: ${text.replaceAll('\n', '; ')}`);
 }

@@ -1,9 +1,19 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { withIdleTimeout } from '#runtime/base/idle-timeout.ts';
+import { growOnDemand } from '#runtime/host/core/growing-reservation.ts';
 import { storeImages } from '#runtime/host/image-sink.ts';
 
 /** Encodes one stream entry. The declared size can differ from the content, as it could from a hostile member. */
@@ -23,11 +33,17 @@ class ImageDirectory implements Disposable {
     mkdirSync(this.images);
     writeFileSync(path.join(this.root, 'record.json'), 'as it was');
   }
-  async receive(stream: Iterable<Buffer>, bytes = 1000): Promise<void> {
+  async receive(stream: Iterable<Buffer>, bytes = 1000, freeBytes = bytes): Promise<void> {
     const chunks = async function* () {
       yield* stream;
     };
-    await storeImages({ images: this.images, init: this.init, bytes }, chunks());
+    let reserved = bytes;
+    const grow = growOnDemand({
+      bytes: () => reserved,
+      usedBytes: () => readdirSync(this.images).reduce((sum, name) => sum + statSync(`${this.images}/${name}`).size, 0),
+      widen: (wanted) => wanted <= freeBytes && (reserved = wanted) > 0,
+    });
+    await storeImages({ images: this.images, init: this.init, bytes, grow }, chunks());
   }
   /** Lists all files recursively. */
   files(): string[] {
@@ -103,6 +119,15 @@ test('too many bytes, oversized declared lengths and endless empty files are ref
   };
   await t.throwsAsync(target.receive(endless()), refused);
   t.true(target.files().length < 1100);
+});
+
+test('the images of a job that has grown since the reservation are stored as long as memory is free', async (t) => {
+  const pages = (count: number) => [...Array.from({ length: count }, () => entry('pages-1.img', 'x'.repeat(600))), END];
+  using roomy = new ImageDirectory();
+  await roomy.receive(pages(10), 1000, 8000);
+  t.is(statSync(path.join(roomy.images, 'pages-1.img')).size, 6000);
+  using full = new ImageDirectory();
+  await t.throwsAsync(full.receive(pages(20), 1000, 8000), { message: /the images exceed the reservation of 7\d{3} / });
 });
 
 test('a stalled stream ends with a timeout, or at once when it is aborted', async (t) => {
