@@ -17,7 +17,7 @@ function cgroupFor(t: ExecutionContext) {
 test("CRIU runs without the job's CPU limits, which return even if it fails", async (t) => {
   const { cgroup, read } = cgroupFor(t);
   const work = async () => {
-    t.deepEqual([read('cpu.weight'), read('cpu.max')], ['10000', 'max']);
+    t.deepEqual([read('cpu.weight'), read('cpu.max')], ['10000', 'max 100000']);
     throw new Error('CRIU has failed');
   };
   await t.throwsAsync(cgroup.boosted(LIMITS, work), { message: 'CRIU has failed' });
