@@ -79,9 +79,9 @@ function speedupFigure(workload: WorkloadResult, limits: { members: number; spee
 function migrationSection({ workloads, migrations, failures }: StressResult): Markup {
   const rows = workloads.map(({ name, title, units, unit }) => {
     const own = migrations.filter(({ workload }) => workload === name);
-    const sorted = (key: 'pause' | 'bytes') => own.map((move) => move[key]).toSorted((a, b) => a - b);
-    const [pauses, middle] = [sorted('pause'), Math.floor(own.length / 2)];
-    const [pause, longest, bytes] = [pauses[middle], pauses.at(-1), sorted('bytes')[middle]];
+    const pauses = own.map(({ pause }) => pause).toSorted((a, b) => a - b);
+    const [pause, longest] = [medianOf(pauses), pauses.at(-1)];
+    const bytes = medianOf(own.map((move) => move.bytes));
     return [
       title,
       `${own.length}`,
@@ -120,11 +120,17 @@ function table(titles: readonly string[], rows: readonly (readonly string[])[]):
 <tbody>${rows.map((row) => markup`<tr>${cells(row)}</tr>\n`)}</tbody></table></div>`;
 }
 
+function medianOf(values: readonly number[]): number | undefined {
+  const sorted = values.toSorted((a, b) => a - b);
+  const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
+  return low === undefined || high === undefined ? undefined : (low + high) / 2;
+}
+
 function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-function clockText(seconds: number): string {
+export function clockText(seconds: number): string {
   return `${Math.floor(seconds / 60)}:${`${Math.floor(seconds % 60)}`.padStart(2, '0')}`;
 }
 

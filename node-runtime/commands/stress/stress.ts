@@ -3,6 +3,7 @@ import { VERSION } from '../../base/version.ts';
 import { migrateJobs } from './migration-stage.ts';
 import type { StressPlan } from './plan.ts';
 import { redact } from './redact.ts';
+import { clockText } from './report.ts';
 import type { SpeedupPoint, StressResult, WorkloadResult } from './result.ts';
 import { checkUser } from './spawn-as.ts';
 import { measureSpeedup } from './speedup-stage.ts';
@@ -27,6 +28,7 @@ export async function stress(deps: StressDeps, plan: StressPlan, seconds: number
   if (!run.isInterrupted && run.failures.length === 0 && run.migrations.length === 0)
     run.fail('the cluster', 'no job could migrate, because every target was refused');
   const events = (await deps.agent.events(lastEvent).catch(() => [])).filter(({ type }) => NOTED_EVENTS.test(type));
+  const sinceStart = (time: string) => clockText(Math.max(0, Date.parse(time) - Date.parse(started)) / 1000);
   return {
     passed: run.failures.length === 0 && !run.isInterrupted,
     interrupted: run.isInterrupted,
@@ -44,7 +46,7 @@ export async function stress(deps: StressDeps, plan: StressPlan, seconds: number
       ...unmoved.map(({ title }) => `${title}: no job of this workload migrated.`),
       ...events
         .slice(0, MAX_NOTED_EVENTS)
-        .map(({ time, text }) => `${time.slice(11, 19)} UTC: ${redact(text, plan.members, deps.as)}`),
+        .map(({ time, text }) => `At ${sinceStart(time)}, home recorded: ${redact(text, plan.members, deps.as)}.`),
     ],
   };
 }
