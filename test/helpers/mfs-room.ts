@@ -101,7 +101,8 @@ export class MfsRoom implements AsyncDisposable {
 
   async #until(isDone: () => boolean): Promise<void> {
     for (const deadline = performance.now() + TIMEOUT_MS; !isDone(); await wait(POLL_INTERVAL_MS))
-      if (performance.now() > deadline || this.log !== '') throw new Error(`a member has failed:\n${this.log}`);
+      if (performance.now() > deadline || /Error|^\w+: (mount|pivot_root):/m.test(this.log))
+        throw new Error(`a member has failed:\n${this.log}`);
   }
 
   async #boot(name: Name, program: string): Promise<void> {

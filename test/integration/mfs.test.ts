@@ -13,6 +13,7 @@ mount -t tmpfs disk disk && echo mounted >disk/file && mkfifo -m 666 fifo && ech
 echo public >public && echo fixed >fixed/file && chmod 666 fixed/file
 echo private >private && chown ${ALICE} private && chmod 600 private
 echo group >group && chgrp 2000 group && chmod 640 group && echo root >root && chmod 640 root`;
+const REPORT = `timeout 120 sh -c 'until grep -s ^0000000a-1.fd00::3 /run/plumpos/mfs/traffic; do sleep 0.1; done'`;
 
 let room: MfsRoom;
 const waitFor = (file: string) => `until [ -e /data/${file} ]; do sleep 0.05; done`;
@@ -69,7 +70,9 @@ flock big true; mkfifo fifo; seq 700 | xargs touch; ls | wc -l; cd ..; rm -r wor
 test.serial('appends from several members all arrive, and an open file shows them at once', async (t) => {
   await room.sh('n1', ALICE, 'umask 0; : >/mfs/n1/scratch/log');
   const append = 'exec >>/mfs/n1/scratch/log; for i in $(seq 300); do echo line; done';
-  const reader = room.sh('n2', BOB, `exec </mfs/n1/scratch/log; cat >/dev/null; ${waitFor('written')}; tail -n 1`);
+  const read = `cd /mfs/n1/scratch; exec <log; cat; : >log.read; ${waitFor('written')}; tail -n 1`;
+  const reader = room.sh('n2', BOB, read);
+  await room.sh('n1', ROOT, 'until [ -e /mfs/n1/scratch/log.read ]; do sleep 0.05; done');
   await Promise.all((['head', 'n1', 'n2'] as const).map((name) => room.sh(name, ALICE, append)));
   t.is(await room.sh('head', BOB, 'uniq -c /mfs/n1/scratch/log; echo last >>/mfs/n1/scratch/log'), '    900 line\n');
   room.signal('n2', 'written');
@@ -144,7 +147,7 @@ test.serial('a job writes on through a restart of the agent on either side', asy
   const restart = `until [ -s ${file} ]; do sleep 0.1; done; pid=$(cat /run/agent.pid); rm /run/agent.pid; kill -9 $pid
 until [ -e /run/agent.pid ]; do sleep 0.1; done; size=$(wc -c <${file}); until [ $(wc -c <${file}) != $size ]; do :; done`;
   for (const name of ['n2', 'n1'] as const) t.is(await room.sh(name, ROOT, `exec timeout 120 sh -c '${restart}'`), '');
-  t.regex(await room.sh('n1', ROOT, 'cat /run/plumpos/mfs/traffic'), /^0000000a-1 fd00::3 \d+ [1-9]\d* [1-9]\d*$/m);
+  t.regex(await room.sh('n1', ROOT, REPORT), /^0000000a-1 fd00::3 \d+ [1-9]\d* [1-9]\d*$/m);
   room.signal('n1', 'restarted');
   t.is(await writer, 'whole\n');
 });
