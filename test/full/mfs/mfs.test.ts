@@ -105,7 +105,7 @@ test.serial('a member that has lost power gives an error, and leave removes /mfs
   await lab.ok('kill', 'n2');
   t.regex((await asAlice('ls /mfs/n2/scratch')).stderr, /Host is down/);
   t.like(await asAlice('ls /mfs/n1/scratch'), { stdout: 'private\n' });
-  const leave = 'exec 3</mfs/n1/scratch; plumpos leave; ls -d /mfs; grep plumpos /proc/mounts; pidof mfs';
+  const leave = 'exec 3</mfs/n1/scratch; plumpos leave; ls -d /mfs; grep -w /mfs /proc/mounts; pidof mfs';
   const { stdout, stderr } = await lab.exec('head', ['sh', '-c', leave]);
   t.regex(stdout, /^left: [^\n]*\n$/);
   t.regex(stderr, /'\/mfs': No such file/);
