@@ -42,6 +42,9 @@ test.serial('a job with --retries starts again when its host is cut off, and rep
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
 });
 
+// A node that has lost power stays fenced, so this check comes before the power cuts.
+testNothingLeftBehind(lab, ['n1', 'n2']);
+
 test.serial('a computing job whose node loses power twice ends with the right output, each line once', async (t) => {
   await step('start --on n1,n2 --checkpoint 20s --lost-ttl 15s');
   const hosts = [];
@@ -53,8 +56,6 @@ test.serial('a computing job whose node loses power twice ends with the right ou
   t.deepEqual(hosts.toSorted(), ['n1', 'n2']);
   t.is(await step('finish'), RIGHT);
 });
-
-testNothingLeftBehind(lab, []);
 
 /** A lab's head runs from RAM, so an archive stands in for its disk. */
 async function powerCycleHead(...kept: string[]): Promise<void> {
