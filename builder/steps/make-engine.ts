@@ -27,7 +27,10 @@ const QUICKJS_UNITS = ['quickjs', 'libregexp', 'libunicode', 'cutils', 'dtoa'];
 const COMPILERS = { amd64: 'host-cc', i586: 'i586-cc' } as const;
 const COMMON_FLAGS = ['-O2', '-fwrapv', '-D_GNU_SOURCE', '-ffunction-sections', '-fdata-sections'];
 /** QuickJS counts the leading zeros of a BigInt's top word even if that is 0, and then prints an extra digit. */
-const DEFINED_CLZ = ['-D__builtin_clz(x)=((x)?__builtin_clz(x):32)', '-D__builtin_clzll(x)=((x)?__builtin_clzll(x):64)'];
+const DEFINED_CLZ = [
+  '-D__builtin_clz(x)=((x)?__builtin_clz(x):32)',
+  '-D__builtin_clzll(x)=((x)?__builtin_clzll(x):64)',
+];
 const OWN_FLAGS = ['-std=gnu11', '-Wall', '-Wextra', '-Werror', '-s', '-Wl,--gc-sections,--build-id=none'];
 /** See node-runtime/engine/native/x87.c. */
 const X87_FLAGS = ['-Wl,--wrap=sin,--wrap=cos,--wrap=tan'];

@@ -29,7 +29,7 @@ export function jobDirectory({ home, id, generation }: GuestRef, uid: number): s
 const sharePath = text({ max: 1024, pattern: /^\/\P{Cc}*$/u });
 
 /** A directory that this member shares. */
-export const decodeShare = object({ path: sharePath, readOnly: boolean });
+const decodeShare = object({ path: sharePath, readOnly: boolean });
 export type Share = Decoded<typeof decodeShare>;
 export const decodeShares = list(decodeShare, MAX_SHARES + 1);
 

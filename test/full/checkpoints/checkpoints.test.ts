@@ -71,7 +71,7 @@ test.serial('a job outlives a reboot of its home, and goes on in its output file
   // The program stops halfway until the file `open` exists.
   const program = '{ seq 150; until [ -e open ]; do sleep 1; done; seq 151 300; } | ./steps 8 >result';
   await alice(`: >result; plumpos run --home --detach sh -c '${program}' 2>&1 | cat >pid`);
-  await alice('timeout 100 sh -c \'until [ $(wc -l <result) = 150 ]; do sleep 1; done\'');
+  await alice("timeout 100 sh -c 'until [ $(wc -l <result) = 150 ]; do sleep 1; done'");
   const { id } = await save();
   await powerCycleHead('var/lib/plumpos/checkpoints', 'home/alice/steps', 'home/alice/result');
   await alice(`touch open; timeout 200 plumpos resume ${id} </dev/null`);

@@ -18,8 +18,8 @@ const MEANINGS = {
   quiet: 'It exchanges no load with others.',
   ...Object.fromEntries(Object.entries(ROLE_MEANINGS).map(([role, meaning]) => [role, `It ${meaning}.`])),
   limits:
- 'An adaptive member takes guests within its hours (mon-fri 18-8, sat-sun), once keyboard and mouse are idle. ' +
- 'No guest arrives at the load limit, and all guests share the CPU limit. 0 is off.',
+    'An adaptive member takes guests within its hours (mon-fri 18-8, sat-sun), once keyboard and mouse are idle. ' +
+    'No guest arrives at the load limit, and all guests share the CPU limit. 0 is off.',
   speed: 'A higher speed attracts more jobs. Empty means measured.',
   expel: 'Sends its guests away now.',
   bring: 'Brings its own jobs home now, and sets lstay.',
