@@ -4,6 +4,7 @@ import path from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import type { Fields, Log } from '../base/log.ts';
 import { parseOptions } from '../base/options.ts';
+import { withPacedPolls } from '../base/paced-polls.ts';
 import { EventRing } from '../events/events.ts';
 import { machineFacts } from '../linux/machine-facts.ts';
 import { readNodeConfig } from '../linux/node-config-file.ts';
@@ -25,7 +26,7 @@ export async function openAgentContext(argv: readonly string[]) {
   mkdirSync(PATHS.run, { recursive: true });
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
 
-  const clock = systemClock();
+  const clock = withPacedPolls(systemClock());
   const config = readNodeConfig(values.head ? path.join(stateDirectory, 'config.json') : PATHS.nodeConfig);
   const log = agentLog(clock, config.debug);
   logConfig(log, config);

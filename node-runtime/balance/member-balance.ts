@@ -2,6 +2,7 @@
 // jobs to migrate them.
 import { hostReserveMB } from '../model/memory-reserve.ts';
 import { messageOf } from '../base/errors.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { BalanceHost } from './core/balance-host.ts';
 import { Balancer } from './core/balancer.ts';
 import type { JobFacts } from './core/job-choice.ts';
@@ -299,7 +300,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   #tick(): void {
-    this.#timer = this.#deps.clock.after(BALANCE.periodMs, () => this.#tick());
+    this.#timer = pollAfter(this.#deps.clock, BALANCE.periodMs, () => this.#tick());
     try {
       this.#readMachine();
       if (!this.#closed) this.#balancer.setKnobs(this.#knobs());

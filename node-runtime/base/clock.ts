@@ -8,6 +8,8 @@ export interface Clock {
   wall(): number;
   /** Runs `action` once after `ms` milliseconds; disposing the result cancels it. */
   after(ms: number, action: () => void): Disposable;
+  /** Only the agent's clock has this variant of `after`. Call it through `pollAfter` in paced-polls.ts. */
+  poll?(ms: number, action: () => void): Disposable;
 }
 
 const MAX_TIMER_MS = 2 ** 31 - 1;

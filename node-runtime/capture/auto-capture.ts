@@ -1,6 +1,7 @@
 // Captures CPU-bound processes of the users with `plumpos auto on`, when another member would run them faster.
 import { nextBackoffMs } from '../base/backoff.ts';
 import type { Clock } from '../base/clock.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { CpuDemand } from '../balance/core/slowness.ts';
 import { type BusyProcess, BusyProcesses } from './busy-processes.ts';
 import { fasterTargets, type Target } from './core/auto-rules.ts';
@@ -47,7 +48,7 @@ export class AutoCapture implements Disposable {
   constructor(deps: AutoCaptureDeps) {
     this.#deps = deps;
     this.#busy = new BusyProcesses((process) => deps.isWanted(process));
-    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(deps.clock, POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
@@ -58,7 +59,7 @@ export class AutoCapture implements Disposable {
   #poll(): void {
     const { clock } = this.#deps;
     const now = clock.now();
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
     for (const [pid, { untilMs }] of this.#departures) if (now >= untilMs) this.#departures.delete(pid);
     for (const [pid, { untilMs }] of this.#refused) if (now - untilMs > BACKOFF.maxMs) this.#refused.delete(pid);
     const work = this.#deps.loads()?.here.work ?? 0;

@@ -1,7 +1,7 @@
 // Keeps the list of ordinary processes that /run/hpc shows, with the reasons why they cannot migrate.
 import type { Clock } from '../base/clock.ts';
 import { readStat } from '../linux/process-state.ts';
-import { pacedDelayMs } from '../base/paced-delay.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { OwnedProcess } from './inspect.ts';
 import { numbersIn, ownerOfFile, readAgain, readOwner } from './linux/read-stat.ts';
 
@@ -30,7 +30,9 @@ const NOBODY = 65_534;
 const MAX_LISTED = 64;
 /** The names in /proc are read less often where there are many, so that this costs at most 0.1 % of a CPU. */
 const NAMES_PER_POLL = 300;
-const SCAN_PACE = { maxIntervalMs: 30_000, share: 0.01 } as const;
+/** A scan of /proc takes at most this fraction of the time, unless the longest interval requires more. */
+const SCAN_SHARE = 0.01;
+const MAX_SCAN_INTERVAL_MS = 30_000;
 /** Inspections are limited to one in this many polls, after a burst. */
 const POLLS_PER_INSPECTION = 5;
 const MAX_BURST = 10;
@@ -51,7 +53,7 @@ export class ProcessList implements Disposable {
 
   constructor(deps: ProcessListDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(deps.clock, POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
@@ -72,7 +74,7 @@ export class ProcessList implements Disposable {
   }
 
   #poll(): void {
-    this.#timer = this.#deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(this.#deps.clock, POLL_INTERVAL_MS, () => this.#poll());
     if (--this.#pollsUntilScan <= 0) this.#scan();
     this.#allowedInspections = Math.min(MAX_BURST, this.#allowedInspections + 1 / POLLS_PER_INSPECTION);
     if (this.#isInspecting || this.#allowedInspections < 1) return;
@@ -86,7 +88,8 @@ export class ProcessList implements Disposable {
     const startedAt = this.#deps.clock.now();
     const pids = numbersIn('/proc');
     const intervalMs = POLL_INTERVAL_MS * Math.ceil(pids.length / NAMES_PER_POLL);
-    const delayMs = pacedDelayMs({ ...SCAN_PACE, intervalMs }, this.#deps.clock.now() - startedAt);
+    const tookMs = this.#deps.clock.now() - startedAt;
+    const delayMs = Math.min(MAX_SCAN_INTERVAL_MS, Math.max(intervalMs, tookMs / SCAN_SHARE));
     this.#pollsUntilScan = Math.round(delayMs / POLL_INTERVAL_MS);
     const added = pids.filter((pid) => this.#seen.get(pid) === false).filter(mayBeOfPerson);
     this.#seen = new Map(pids.map((pid) => [pid, this.#seen.has(pid)]));

@@ -1,6 +1,7 @@
 // Watches the deputies of this home for the two signals that they cannot catch and forward: SIGKILL and SIGSTOP.
 import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { Home } from './core/home.ts';
 import { currentDeputy, type Job } from '../job/core/job.ts';
 import { processState } from '../linux/process-state.ts';
@@ -25,7 +26,7 @@ export class Deputies implements Disposable {
     this.#clock = clock;
     this.#home = home;
     this.#onError = onError;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
@@ -44,7 +45,7 @@ export class Deputies implements Disposable {
       else if (!this.#stopped.has(job.id) && job.state === 'running') void this.#stop(job);
     }
     if (this.#gone.size + this.#stopped.size > all.length) this.#forget(new Set(all.map(({ id }) => id)));
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => this.#poll());
   }
 
   #forget(known: ReadonlySet<string>): void {

@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { MountEntry } from '../linux/mount-table.ts';
 
 export interface DiskWatchDeps {
@@ -35,7 +36,7 @@ export class DiskWatch implements Disposable {
 
   constructor(deps: DiskWatchDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(deps.clock, POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
@@ -44,7 +45,7 @@ export class DiskWatch implements Disposable {
 
   #poll(): void {
     const { clock, busy, mounts } = this.#deps;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
     const before = this.#seen;
     const now = busy() ? mounts().filter(isDisk) : [];
     this.#seen = new Set(now.map(({ device }) => device));

@@ -2,6 +2,7 @@
 import { textOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';
 import { withoutControls } from '../base/controls.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import { isServed, mountOf } from '../job/core/home-mounts.ts';
 import { isSettled, type Job } from '../job/core/job.ts';
 import type { SharedFile } from '../model/shared-file.ts';
@@ -96,7 +97,7 @@ export class SharedFiles implements Disposable {
   }
 
   #poll(): void {
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => this.#poll());
     this.check();
   }
 

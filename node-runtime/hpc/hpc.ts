@@ -2,7 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import { withoutControls } from '../base/controls.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import { pacedDelayMs } from '../base/paced-delay.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import { type HpcFacts, hpcFiles, type HpcRequest, hpcRequest } from './core/hpc-files.ts';
 import type { JobPolicyChange } from '../home/core/job-policy.ts';
 import type { SweepReport } from '../model/job.ts';
@@ -29,7 +29,7 @@ export interface HpcDeps {
   readonly clock: Clock;
 }
 
-const REFRESH_PACE = { intervalMs: 1000, maxIntervalMs: 4000, share: 0.02 } as const;
+const REFRESH_INTERVAL_MS = 1000;
 /** A refusal is published at most this often per file, because all users see the events. */
 const REFUSAL_INTERVAL_MS = 1000;
 
@@ -53,10 +53,8 @@ export class Hpc implements Disposable {
   }
 
   #tick(): void {
-    const { clock } = this.#deps;
-    const startedAt = clock.now();
     this.#refresh();
-    this.#timer = clock.after(pacedDelayMs(REFRESH_PACE, clock.now() - startedAt), () => this.#tick());
+    this.#timer = pollAfter(this.#deps.clock, REFRESH_INTERVAL_MS, () => this.#tick());
   }
 
   #refresh(): void {

@@ -45,7 +45,8 @@ const MFD_CLOEXEC = 1;
 /** POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK. */
 const RESET_SIGNALS = 4 | 8;
 const WNOHANG = 1;
-const MAX_CHECK_INTERVAL_MS = 500;
+/** The interval of the slow checks. It grows to a tenth of the child's age, because some children run for days. */
+const SLOW_CHECK = { minMs: 500, maxMs: 10_000 } as const;
 /** The opaque structures of posix_spawn and a sigset_t fit into this, in glibc and in musl. */
 const OPAQUE_BYTES = 512;
 const POINTER_BYTES = process.arch === 'ia32' ? 4 : 8;
@@ -107,12 +108,14 @@ function sendByte(fd: number): boolean {
 function watch(pid: number, streams: readonly Socket[]): Omit<Child, 'wake'> {
   const { promise: exited, resolve } = Promise.withResolvers<ChildExit>();
   let exit: ChildExit | undefined;
-  let timer = setTimeout(() => check(MAX_CHECK_INTERVAL_MS), MAX_CHECK_INTERVAL_MS);
+  const startedAt = performance.now();
+  const slowMs = () => Math.min(SLOW_CHECK.maxMs, Math.max(SLOW_CHECK.minMs, (performance.now() - startedAt) / 10));
+  let timer = setTimeout(() => check(slowMs()), slowMs());
   const check = (nextMs: number) => {
     clearTimeout(timer);
     exit ??= exitOf(pid);
     if (exit !== undefined) resolve(exit);
-    else timer = setTimeout(() => check(Math.min(2 * nextMs, MAX_CHECK_INTERVAL_MS)), nextMs);
+    else timer = setTimeout(() => check(Math.min(2 * nextMs, slowMs())), nextMs);
   };
   const ends = streams.map((stream) => new Promise((closed) => stream.on('error', () => {}).once('close', closed)));
   void ends[0]?.then(() => check(1));

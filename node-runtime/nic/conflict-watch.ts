@@ -1,5 +1,6 @@
 // Defends an address in use against conflicting ARP claims (RFC 5227 §2.4).
 import type { Clock } from '../base/clock.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import { ARP, arpAnnouncement, arpUses } from './wire/arp.ts';
 import { conflictFilter } from './linux/arp-filter.ts';
 import { openPacketSocket, type PacketSocket } from './linux/packet-socket.ts';
@@ -49,7 +50,7 @@ export class ConflictWatch implements Disposable {
   }
 
   #schedulePoll(): Disposable {
-    return this.#clock.after(POLL_INTERVAL_MS, () => {
+    return pollAfter(this.#clock, POLL_INTERVAL_MS, () => {
       this.#timer = this.#schedulePoll();
       if (this.#isClaimed()) this.#onClaim();
     });

@@ -3,6 +3,7 @@ import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { Listeners } from '../base/listeners.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { Check, NicStatus } from '../model/status.ts';
 import { isEthernetLike } from '../linux/ethernet-like.ts';
 import { readText } from '../linux/read-text.ts';
@@ -59,7 +60,7 @@ export class ObservedNics implements AsyncDisposable {
   }
 
   #schedulePoll(): void {
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
+    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => {
       const before = this.#snapshot();
       this.#observed = scan();
       if (this.#snapshot() !== before) this.#listeners.notify();

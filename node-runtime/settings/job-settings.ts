@@ -70,6 +70,9 @@ export class SettingsFile {
   readonly #bootRole: Role;
   readonly #listeners = new Listeners();
   #settings: JobSettings;
+  /** The results of {@link get} and {@link forHome}, which the queue asks for once per job and member. */
+  #effective: EffectiveSettings | undefined;
+  #forHome: HomeSettings | undefined;
   /** Called with the names of the settings that {@link set} changed. */
   onSet: ((names: readonly string[]) => void) | undefined;
 
@@ -84,8 +87,9 @@ export class SettingsFile {
   }
 
   get(): EffectiveSettings {
+    if (this.#effective !== undefined) return this.#effective;
     const { role = this.#bootRole, bootRole, ...others } = this.#settings;
-    return { ...DEFAULTS, ...others, role: bootRole === this.#bootRole ? role : this.#bootRole };
+    return (this.#effective = { ...DEFAULTS, ...others, role: bootRole === this.#bootRole ? role : this.#bootRole });
   }
 
   /** Calls `changed` after every change, whether by {@link set} or by {@link restore}. */
@@ -119,6 +123,8 @@ export class SettingsFile {
     checkDecay({ ...DEFAULTS, ...decoded });
     replaceFile(this.#file, `${JSON.stringify(decoded)}\n`, 0o600);
     this.#settings = decoded;
+    this.#effective = undefined;
+    this.#forHome = undefined;
     this.#listeners.notify();
   }
 
@@ -129,8 +135,9 @@ export class SettingsFile {
 
   /** Returns the settings in the form that the home uses. */
   forHome(): HomeSettings {
+    if (this.#forHome !== undefined) return this.#forHome;
     const { jobs, queue, lostTtlSeconds, orphanTtlSeconds, lingerSeconds, moves, stay, lstay, brought } = this.get();
-    return {
+    this.#forHome = {
       jobs,
       queue,
       lostTtlMs: lostTtlSeconds * 1000,
@@ -141,6 +148,7 @@ export class SettingsFile {
       stay: stay === true,
       role: this.get().role,
     };
+    return this.#forHome;
   }
 }
 

@@ -4,6 +4,7 @@ import type { Clock } from '../base/clock.ts';
 import { integer, list, object, text } from '../base/decoder.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import { ReplicaStore, MAX_REPLICAS } from './core/replica-store.ts';
 import { replicaHolders } from './core/replica-holders.ts';
 import { type OwnState, untouched, withReplica, withSet } from './core/own-replica.ts';
@@ -70,7 +71,7 @@ export class SettingsReplication implements Disposable {
 
   #poll(): void {
     const { clock, members } = this.#deps;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
     const all = members();
     const self = all.find((view) => view.self);
     const mac = self?.macs[0];

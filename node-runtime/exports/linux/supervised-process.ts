@@ -4,6 +4,7 @@ import { openSync, closeSync, rmSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
+import { pollAfter } from '../../base/paced-polls.ts';
 import { processState } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 import { replaceFile } from '../../linux/replace-file.ts';
@@ -88,7 +89,7 @@ export class SupervisedProcess implements AsyncDisposable {
   #watch(): void {
     if (this.#isChild || this.#closed) return;
     this.#timer?.[Symbol.dispose]();
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => {
+    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => {
       if (runningPid(this.#spec.pidFile) === undefined) {
         this.#log.warn(`${this.#spec.file} exited; restarting it`, { said: logTail(this.#spec.pidFile) });
         this.#restart();
