@@ -1,6 +1,7 @@
 // The table of the other members, with the probe order and lookup indexes.
 import type { Digest, GossipState, Update } from '../../model/gossip-message.ts';
 import type { MemberEntry, MemberState } from '../../model/member.ts';
+import type { Refutations } from './patience.ts';
 
 /** This member's view of another member. */
 export interface Peer {
@@ -13,6 +14,7 @@ export interface Peer {
   readonly by: string;
   /** When the state began, on this member's clock. */
   readonly since: number;
+  readonly refutations?: Refutations;
   /** When a datagram last came directly from the member. It is mutable, because every datagram changes it. */
   heard: number;
   /** When a correction about this member's state was last sent. It is mutable too. */

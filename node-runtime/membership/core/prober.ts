@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Message } from '../../model/gossip-message.ts';
 import type { LocalHealth } from './local-health.ts';
 import { isLiving } from '../../model/member.ts';
+import { patienceFor } from './patience.ts';
 import type { Peer } from './peer-table.ts';
 import type { Settings } from './settings.ts';
 
@@ -126,6 +127,9 @@ export class Prober implements Disposable {
   #probe(peer: Peer): void {
     const seq = this.#nextSeq();
     const to = peer.entry.overlay;
+    const patience = patienceFor(peer.refutations, this.#clock.now());
+    const { probeTimeoutMs, periodMs } = this.#settings;
+    const scaled = (ms: number) => Math.max(patience * ms, this.#health.scale(ms));
     let asked = 0;
     let nacks = 0;
     const end = (found: boolean, from?: string) => {
@@ -145,20 +149,20 @@ export class Prober implements Disposable {
     this.#probes.set(seq, { answered: (from) => end(true, from), nack: () => void nacks++ });
     // This timeout is not scaled by local health, which says nothing about a cable. The overlay must find another
     // endpoint before the target is declared dead.
-    const directTimeout = this.#repeatedly(this.#settings.probeTimeoutMs, () => {
+    const directTimeout = this.#repeatedly(patience * probeTimeoutMs, () => {
       this.#host.reached(peer, false);
       this.probeSoon(peer);
       // Ping again: one lost datagram is no reason for suspicion (memberlist falls back to TCP here), and the overlay
       // may have switched endpoints by now.
       this.#host.send(to, { kind: 'ping', seq });
     });
-    const indirect = this.#afterUnlessLate(this.#health.scale(this.#settings.probeTimeoutMs), () => {
+    const indirect = this.#afterUnlessLate(scaled(probeTimeoutMs), () => {
       const helpers = this.#host.helpers(peer.entry.id, this.#settings.indirectProbes);
       asked = helpers.length;
       for (const helper of helpers)
         this.#host.send(helper.entry.overlay, { kind: 'ping-req', seq, target: peer.entry.id });
     });
-    const deadline = this.#afterUnlessLate(this.#health.scale(this.#settings.periodMs), () => end(false));
+    const deadline = this.#afterUnlessLate(scaled(periodMs), () => end(false));
     this.#host.send(to, { kind: 'ping', seq });
   }
 

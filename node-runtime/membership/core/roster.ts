@@ -7,6 +7,7 @@ import { newerEntry, overrides } from './update.ts';
 import type { LocalHealth } from './local-health.ts';
 import type { MembershipEvent } from './membership-event.ts';
 import { firstBooted } from './numbers.ts';
+import { patienceFor, withRefutation } from './patience.ts';
 import { isLiving, type Peer, type PeerTable, updateOf } from './peer-table.ts';
 import type { Settings } from './settings.ts';
 import { failoverAllowanceMs, minSuspicionMs, slownessAllowanceMs, Suspicion } from './suspicion.ts';
@@ -160,7 +161,9 @@ export class Roster implements Disposable {
     const { clock, table, event } = this.#deps;
     const { entry } = after;
     if (entry.protocol !== this.#deps.self().protocol) return this.incompatible(entry);
-    const peer = { ...after, since: clock.now() };
+    const since = clock.now();
+    const hasRefuted = ['suspect', 'dead'].includes(before.state) && after.incarnation > before.incarnation;
+    const peer = { ...after, since, ...(hasRefuted && { refutations: withRefutation(before.refutations, since) }) };
     table.set(peer);
     this.#suspicions.get(entry.id)?.timer[Symbol.dispose]();
     this.#suspicions.delete(entry.id);
@@ -188,9 +191,11 @@ export class Roster implements Disposable {
     const effective = doubted
       ? { ...settings, suspicionMult: settings.suspicionMult * DUPLICATE_TIMEOUT_FACTOR, suspicionMaxMult: 1 }
       : settings;
-    const extraMs = doubted
-      ? 0
-      : failoverAllowanceMs(settings, peer.entry.endpoints.length) + slownessAllowanceMs(settings, peer.entry.abi);
+    const slownessMs = Math.max(
+      slownessAllowanceMs(settings, peer.entry.abi),
+      (patienceFor(peer.refutations, clock.now()) - 1) * settings.periodMs,
+    );
+    const extraMs = doubted ? 0 : failoverAllowanceMs(settings, peer.entry.endpoints.length) + slownessMs;
     const of = { members: table.livingCount + 1, by: peer.by, extraMs };
     const timer = new Suspicion(clock, effective, of, {
       finalWarning: () => this.#finalWarning(id),

@@ -1,4 +1,4 @@
-// Tests the extra time that 32-bit members get before they are declared dead.
+// Tests the extra time that slow members get before they are suspected or declared dead.
 import test from 'ava';
 import { MemberRoom, memberEntry, type Simulated } from '../../../helpers/member-room.ts';
 
@@ -16,4 +16,28 @@ test('a 32-bit member survives ten seconds of silence, which a 64-bit one does n
   t.deepEqual([room.sees(observer, old), room.sees(observer, recent)], ['suspect', 'dead']);
   room.clock.pass(20_000);
   t.is(room.sees(observer, old), 'dead');
+});
+
+/** A cluster of four whose last member has needed 2.5 s for every datagram for ten minutes. */
+function roomWithSlowMember() {
+  const room = new MemberRoom(2);
+  room.fill(4);
+  room.until(() => room.allSee('alive'), 60);
+  const slow = room.at(3);
+  slow.stall = () => 2500;
+  room.clock.pass(600_000);
+  return { room, slow };
+}
+
+test('a member that always answers late is suspected about once a minute, and is never declared dead', (t) => {
+  const { room, slow } = roomWithSlowMember();
+  const suspicions = slow.events.filter(({ type }) => type === 'refuted').length;
+  t.true(suspicions <= 20, `${suspicions} suspicions`);
+  t.deepEqual(room.wronglyDead(), []);
+});
+
+test('the death of such a member is still detected', (t) => {
+  const { room, slow } = roomWithSlowMember();
+  slow.on = false;
+  t.true(room.until(() => room.allSee('dead', room.running(), [slow]), 60) <= 20);
 });
