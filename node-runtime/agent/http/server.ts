@@ -56,8 +56,9 @@ export async function startHttp(deps: HttpDeps, signal: AbortSignal): Promise<As
   limitConnections(server, deps);
   server.requestTimeout = 10_000;
   server.listen(deps.socketPath);
+  // A client that connects during the await must not be denied.
+  if (server.listening) chmodSync(deps.socketPath, 0o666);
   await once(server, 'listening');
-  chmodSync(deps.socketPath, 0o666);
   return {
     async [Symbol.asyncDispose]() {
       const closed = once(server, 'close');
