@@ -5,6 +5,7 @@ import { type GuestAges, isAbandoned, isOrphan } from './core/abandoned.ts';
 import type { Log } from '../base/log.ts';
 import type { GuestExit, GuestRef } from '../model/guest.ts';
 import { nextBackoffMs } from '../base/backoff.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import { CLEANUP_BACKOFF } from '../job/core/cleanup-backoff.ts';
 import type { HomeOps } from '../model/guest-ops.ts';
 import type { Guest } from './guest.ts';
@@ -84,7 +85,7 @@ export class GuestWatch implements Disposable {
   #schedulePoll(ms: number): void {
     if (this.#closed || (this.#timer !== undefined && this.#timer.ms <= ms)) return;
     this.#timer?.[Symbol.dispose]();
-    const timer = this.#deps.clock.after(ms, () => this.#poll());
+    const timer = pollAfter(this.#deps.clock, ms, () => this.#poll());
     this.#timer = { ms, [Symbol.dispose]: () => timer[Symbol.dispose]() };
   }
 

@@ -1,10 +1,14 @@
 // Filters a member's jobs down to those for which a migration is possible and worthwhile.
 import type { AskReason } from '../../model/load-message.ts';
+import { STANDARD_SPEED } from '../../model/speed.ts';
 import type { BalanceContext } from './balance-context.ts';
 import { type JobFacts, MIN_WEIGHT, mayLeave } from './job-choice.ts';
 import { movePays, moveSeconds, runningSeconds } from './move-cost.ts';
 import { betterOff, hasOneTooMany, type CpuDemand } from './slowness.ts';
 import { type KnownCapacity, knownCapacity } from './targets.ts';
+
+/** The duration of a first migration on a busy member, in seconds of the reference CPU. */
+const CAUTIOUS_CPU_S = 0.5;
 
 /**
  * Yields the jobs that may leave now. A job that no known member could take (too heavy, too large or masked) would
@@ -47,7 +51,9 @@ export function gains(context: BalanceContext, job: JobFacts, from: CpuDemand, t
 
 function pays(context: BalanceContext, job: JobFacts, from: CpuDemand, there: CpuDemand): boolean {
   const cost = context.host.moveCost();
-  const moveS = moveSeconds(job.memoryMB, cost);
+  // A job that has a CPU to itself gains only at its own end, so a migration that is slower than expected is a pure loss.
+  const cautiousS = hasOneTooMany(from, job.weight) ? 0 : (CAUTIOUS_CPU_S * STANDARD_SPEED) / from.speed;
+  const moveS = moveSeconds(job.memoryMB, { ...cost, fixedS: Math.max(cost.fixedS, cautiousS) });
   const runningS = runningSeconds(job.memoryMB, cost, from.cpus);
   const leftS = secondsLeft(context, job, from);
   return movePays(from, there, { weight: job.weight, leftS, moveS, runningS, cpuS: cost.cpuS });

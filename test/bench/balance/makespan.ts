@@ -6,14 +6,10 @@ import { HeadsLab } from '../heads-lab.ts';
 import { hostText } from '../host-text.ts';
 import { AgentCpu } from './agent-cpu.ts';
 
-/**
- * The speeds add up to less than two host CPUs, so each head gets its share. At 0.2, a Debian PC answers so late that
- * the others keep declaring it dead.
- */
-const SPEEDS: Readonly<Record<string, number>> = { head: 0.6, head2: 0.45, head3: 0.35, head4: 0.3 };
-const PCS = Object.keys(SPEEDS).length;
+/** The speeds add up to less than two host CPUs, so each head gets its share. */
+const DEFAULT_SPEEDS = [0.9, 0.6, 0.45];
 const HEAD_MB = 1024;
-const BATCH_JOBS = 16;
+const BATCH_JOBS_PER_PC = 4;
 /** The number of jobs with which the agents' CPU use is measured. */
 const QUEUED_JOBS = 24;
 /** The intended durations of one loop at home, calibrated by a trial run. */
@@ -25,12 +21,17 @@ const TRIAL_ROUNDS = 2_000_000;
 const SETTLE_MS = 12_000;
 const WATCH_MS = 15_000;
 
-/** Runs both tools in turn on the same four heads. GNU parallel gets one slot on each, over open ssh connections. */
-export async function makespan(): Promise<void> {
-  console.error(`starting ${PCS} heads`);
-  await using headsLab = await HeadsLab.open(PCS, { hostMB: HEAD_MB, balanced: true });
+/** Runs both tools in turn on the same heads. GNU parallel gets one slot on each, over open ssh connections. */
+export async function makespan(given: readonly number[]): Promise<void> {
+  const speeds = given.length === 0 ? DEFAULT_SPEEDS : given;
+  if (speeds.length < 2 || !speeds.every((speed) => speed > 0 && speed <= 1))
+    throw new Error('--speeds takes two or more numbers above 0 and up to 1');
+  const pcs = speeds.length;
+  const batchJobs = BATCH_JOBS_PER_PC * pcs;
+  console.error(`starting ${pcs} heads`);
+  await using headsLab = await HeadsLab.open(pcs, { hostMB: HEAD_MB, balanced: true });
   console.error('setting up ssh');
-  const agents = await prepare(headsLab);
+  const agents = await prepare(headsLab, speeds);
   const trial = Number(await run(headsLab, 'alone', TRIAL_ROUNDS, 1));
   const rounds = (seconds: number) => Math.round((TRIAL_ROUNDS / trial) * seconds);
   const ours = async (what: string, seconds: number, count: number) => {
@@ -49,12 +50,12 @@ export async function makespan(): Promise<void> {
 
   console.log('| measured | value | aim |\n|---|---|---|');
   row('host', hostText());
-  const batch = `${BATCH_JOBS} short loops`;
-  const [theirBatch, idle] = await agents.during(() => theirs(batch, SHORT_S, BATCH_JOBS));
-  const [ourBatch, starting] = await agents.during(() => ours(batch, SHORT_S, BATCH_JOBS));
+  const batch = `${batchJobs} short loops`;
+  const [theirBatch, idle] = await agents.during(() => theirs(batch, SHORT_S, batchJobs));
+  const [ourBatch, starting] = await agents.during(() => ours(batch, SHORT_S, batchJobs));
   row(`${batch}: ours ÷ parallel`, (ourBatch / theirBatch).toFixed(2), '≤ 1.05');
-  const ourTail = await ours('one long loop per PC', LONG_S, PCS);
-  const theirTail = await theirs('one long loop per PC', LONG_S, PCS);
+  const ourTail = await ours('one long loop per PC', LONG_S, pcs);
+  const theirTail = await theirs('one long loop per PC', LONG_S, pcs);
   row('one long loop per PC: parallel ÷ ours', (theirTail / ourTail).toFixed(2), '≥ 1.15');
   row('the long loops under parallel', (await headsLab.as('head', 'tail -n +2 bench/joblog | cut -f4 | xargs')).trim());
   row('agent CPU without jobs, while parallel runs', percents(idle));
@@ -69,17 +70,18 @@ export async function makespan(): Promise<void> {
 }
 
 /** Sets the heads up at full speed, and then slows them down. */
-async function prepare(headsLab: HeadsLab): Promise<AgentCpu> {
-  const { lab, home } = headsLab;
+async function prepare(headsLab: HeadsLab, speeds: readonly number[]): Promise<AgentCpu> {
+  const { lab, home, hosts } = headsLab;
+  const names = [home, ...hosts].map(({ name }) => name);
   const tools = await openTools('parallel', { env: process.env, notice: (text) => console.error(text) });
   await headsLab.copyFixtures(home, ['makespan.sh']);
   await headsLab.write(home.name, 'bench/parallel', readFileSync(tools.path('usr/bin/parallel')));
   await headsLab.setUpSsh();
   await run(headsLab, 'connect', 0, 0);
-  const agents = await AgentCpu.of(lab, Object.keys(SPEEDS));
+  const agents = await AgentCpu.of(lab, names);
   console.error('slowing the heads down and measuring their speeds');
-  for (const [name, speed] of Object.entries(SPEEDS)) await lab.ok('speed', `${speed}`, name);
-  await Promise.all(Object.keys(SPEEDS).map((name) => lab.on(name, 'plumpos', 'tune')));
+  for (const [k, name] of names.entries()) await lab.ok('speed', `${speeds[k]}`, name);
+  await Promise.all(names.map((name) => lab.on(name, 'plumpos', 'tune')));
   return agents;
 }
 
