@@ -14,9 +14,12 @@ const harness = path.resolve(import.meta.dirname, '../fixtures/fuzz-native.c');
 test('no specification, frame, route, lock, configuration or relay reply crashes a C parser', async (t) => {
   const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');
   t.teardown(() => rmSync(directory, { recursive: true }));
-  const sources = globSync(['common/*.c', 'relay/route.c', 'shim/{spec,tasks,inject}.c', 'plumpos/{config,link,local,terminal,warnings}.c'], {
-    cwd: native,
-  });
+  const sources = globSync(
+    ['common/*.c', 'relay/route.c', 'shim/{spec,tasks,inject}.c', 'plumpos/{config,link,local,terminal,warnings}.c'],
+    {
+      cwd: native,
+    },
+  );
   const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_DIR="${directory}"`];
   const program = path.join(directory, 'fuzz-native');
   await compileC(program, [harness, ...sources], { cwd: native, flags, sanitize: true });

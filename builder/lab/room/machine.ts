@@ -6,6 +6,7 @@ import { shownCommand } from '../command-line.ts';
 import { startVm } from '../qemu.ts';
 import type { PortSocket } from '../switch/switch-socket.ts';
 import type { Vm, VmSpec, VmTools } from '../types.ts';
+import { crashReport } from './crash-report.ts';
 import type { Seat } from './seats.ts';
 import { slowDown } from './slow-down.ts';
 
@@ -38,6 +39,8 @@ export class Machine implements AsyncDisposable {
   #state: MachineState = 'off';
   #vm: Vm | undefined;
   #slow: Disposable | undefined;
+  /** Says why the last VM ended, if it crashed. */
+  #crash: string | undefined;
   /** Seconds from the last power-on until the machine was up. */
   upAfter: number | undefined;
   /** Set by faults.ts: the switch drops its frames (`cut`), or its links are down (`unplugged`). */
@@ -83,7 +86,10 @@ export class Machine implements AsyncDisposable {
   /** @throws PlumpError PLUMP_LAB when it is switched off. */
   get vm(): Vm {
     if (this.#vm) return this.#vm;
-    throw new PlumpError('PLUMP_LAB', `${this.name} is switched off`, { hint: `plumpos lab start ${this.name}` });
+    const cause = this.#crash === undefined ? '' : `, because ${this.#crash}`;
+    throw new PlumpError('PLUMP_LAB', `${this.name} is switched off${cause}`, {
+      hint: `plumpos lab start ${this.name}`,
+    });
   }
 
   /**
@@ -144,7 +150,11 @@ export class Machine implements AsyncDisposable {
     try {
       const vm = await startVm(await this.#parts.spec(), this.#parts.tools);
       this.#vm = vm;
-      void vm.exited.then(() => this.#release(vm));
+      this.#crash = undefined;
+      void crashReport(vm).then((crash) => {
+        if (this.#vm === vm) this.#crash = crash;
+        return this.#release(vm);
+      });
       this.#throttle();
       return vm;
     } finally {
