@@ -104,6 +104,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('examples', 'cluster', 'POV-Ray, flac and Open MPI; jobs that reach each other', ...JOBS, 'docs/examples/'),
   part('stress', 'cluster', 'plumpos stress on a head and on a node, and Ctrl-C', ...JOBS),
   part('cpus', 'cluster', 'migration between unlike CPUs', ...JOBS),
+  part('lockdown', 'cluster', 'migration between nodes with Secure Boot', ...JOBS, ...BOOT),
   part('old-head', 'cluster', 'a Debian 12 head with Debian 13 nodes', ...JOBS, 'rootfs/', 'builder/steps/'),
   part('old-nodes', 'cluster', 'a Debian 13 head with Debian 12 nodes', ...JOBS, 'rootfs/', ...BUILD),
   part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster', ...JOBS, ...NETWORK, ...I586),
