@@ -4,7 +4,7 @@ import type { Vm } from '../types.ts';
 const FIRST_LINE_OF_CRASH = /Oops:|BUG:|general protection fault|Kernel panic/;
 const MAX_LINES = 60;
 
-/** Resolves when the VM has ended, to the cause. That is undefined after an orderly shutdown. */
+/** Waits until the VM ends. Returns the cause of a crash, or undefined after an orderly shutdown. */
 export async function crashReport(vm: Pick<Vm, 'console' | 'exited'>): Promise<string | undefined> {
   const lines: string[] = [];
   using _listener = vm.console.onLine((line, isWhole) => {

@@ -51,7 +51,7 @@ export function gains(context: BalanceContext, job: JobFacts, from: CpuDemand, t
 
 function pays(context: BalanceContext, job: JobFacts, from: CpuDemand, there: CpuDemand): boolean {
   const cost = context.host.moveCost();
-  // A job that has a CPU to itself gains only at its own end, so a migration that is slower than expected is a pure loss.
+  // Moving a job that has a CPU to itself speeds up no other job, so assume a slow migration.
   const cautiousS = hasOneTooMany(from, job.weight) ? 0 : (CAUTIOUS_CPU_S * STANDARD_SPEED) / from.speed;
   const moveS = moveSeconds(job.memoryMB, { ...cost, fixedS: Math.max(cost.fixedS, cautiousS) });
   const runningS = runningSeconds(job.memoryMB, cost, from.cpus);

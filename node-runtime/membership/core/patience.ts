@@ -1,7 +1,7 @@
-// Gives a member that is suspected wrongly again and again more time to answer.
+// Lengthens the timeouts for a member that is repeatedly suspected although it is alive.
 //
 // Each suspicion causes a burst of gossip and probes. For a slow member that burst is the reason for the next
-// suspicion, and its jobs starve. Every member sees the refutations, so all of them become patient together.
+// suspicion, and its jobs starve. Every member sees the refutations, so all of them lengthen their timeouts.
 
 /** A member's recent refutations. */
 export interface Refutations {
