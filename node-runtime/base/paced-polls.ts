@@ -1,4 +1,5 @@
-// Slows all of the agent's polls down together on a slow PC, where they would otherwise starve its jobs and its replies.
+// Runs the agent's polls in shared wake-ups, and slows them down together on a slow PC, where they would otherwise
+// starve its jobs and its replies.
 import type { Clock } from './clock.ts';
 
 /** The fraction of the time that all polls together may take. */
@@ -7,37 +8,87 @@ const SHARE = 0.04;
 const MAX_SLOWDOWN = 3;
 /** The polls' share of the time is measured over this long. */
 const WINDOW_MS = 5000;
+/** The time between two shared wake-ups. Each wake-up interrupts a job and finds the CPU's caches cold. */
+const TICK_MS = 500;
 
-/** Like `clock.after`, for periodic work that may run up to three times later on a slow PC. */
+interface Poll {
+  ticksLeft: number;
+  readonly action: () => void;
+}
+
+/**
+ * Like `clock.after`, for periodic work. It may run up to half a second early, together with other polls, and up to
+ * three times later on a slow PC.
+ */
 export function pollAfter(clock: Clock, ms: number, action: () => void): Disposable {
   return clock.poll === undefined ? clock.after(ms, action) : clock.poll(ms, action);
 }
 
 /** Returns a clock that measures its polls, and lengthens their intervals until they take no more than their share. */
 export function withPacedPolls(clock: Clock): Clock {
-  let slowdown = 1;
-  let windowStart = clock.now();
-  let busyMs = 0;
-
-  const record = (startedAt: number) => {
-    const now = clock.now();
-    busyMs += now - startedAt;
-    if (now - windowStart < WINDOW_MS) return;
-    const share = busyMs / (now - windowStart);
-    slowdown = Math.min(MAX_SLOWDOWN, Math.max(1, (slowdown * share) / SHARE));
-    windowStart = now;
-    busyMs = 0;
-  };
-
+  const polls = new PacedPolls(clock);
   return {
     now: () => clock.now(),
     wall: () => clock.wall(),
     after: (ms, action) => clock.after(ms, action),
-    poll: (ms, action) =>
-      clock.after(ms * slowdown, () => {
-        const startedAt = clock.now();
-        action();
-        record(startedAt);
-      }),
+    poll: (ms, action) => polls.add(ms, action),
   };
+}
+
+class PacedPolls {
+  readonly #clock: Clock;
+  readonly #polls = new Set<Poll>();
+  #timer: Disposable | undefined;
+  #isTicking = false;
+  #slowdown = 1;
+  #windowStart: number;
+  #busyMs = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#windowStart = clock.now();
+  }
+
+  add(ms: number, action: () => void): Disposable {
+    if (ms < TICK_MS) return this.#clock.after(ms * this.#slowdown, () => this.#measure(action));
+    const poll = { ticksLeft: Math.round(ms / TICK_MS), action };
+    this.#polls.add(poll);
+    this.#updateTimer();
+    return { [Symbol.dispose]: () => void (this.#polls.delete(poll) && this.#updateTimer()) };
+  }
+
+  /** A timer exists only while polls wait, because it keeps the process alive. */
+  #updateTimer(): void {
+    if (this.#isTicking) return;
+    if (this.#polls.size > 0) this.#timer ??= this.#clock.after(TICK_MS * this.#slowdown, () => this.#tick());
+    else {
+      this.#timer?.[Symbol.dispose]();
+      this.#timer = undefined;
+    }
+  }
+
+  #tick(): void {
+    const due = [...this.#polls].filter((poll) => --poll.ticksLeft <= 0);
+    this.#timer = undefined;
+    this.#isTicking = true;
+    try {
+      // One poll may cancel another that is due.
+      for (const poll of due) if (this.#polls.delete(poll)) this.#measure(poll.action);
+    } finally {
+      this.#isTicking = false;
+      this.#updateTimer();
+    }
+  }
+
+  #measure(action: () => void): void {
+    const startedAt = this.#clock.now();
+    action();
+    const now = this.#clock.now();
+    this.#busyMs += now - startedAt;
+    if (now - this.#windowStart < WINDOW_MS) return;
+    const share = this.#busyMs / (now - this.#windowStart);
+    this.#slowdown = Math.min(MAX_SLOWDOWN, Math.max(1, (this.#slowdown * share) / SHARE));
+    this.#windowStart = now;
+    this.#busyMs = 0;
+  }
 }
