@@ -87,10 +87,16 @@ export interface ImageReceiver {
 /** The kinds of image stream. */
 export type ImagePart = 'shim' | 'round' | 'memory' | 'rest';
 
+/** The target of an image stream. The first stream of a migration decides which way all of them take. */
+export interface ImageDestination extends ImageTarget {
+  /** The expected size of all images, if it is known. */
+  readonly expectedBytes?: number | undefined;
+}
+
 /** Sends one stream of images to another member. Rejects if the target refuses it or is unreachable. */
 export type SendImages = (
   ref: GuestRef,
-  to: ImageTarget,
+  to: ImageDestination,
   part: ImagePart,
   images: AsyncIterable<Uint8Array>,
 ) => Promise<void>;

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import type { GuestRef, ImageTarget } from '../model/guest.ts';
-import type { ImagePart, SendImages } from '../model/guest-ops.ts';
+import type { ImageDestination, ImagePart, SendImages } from '../model/guest-ops.ts';
 import { PORTS } from '../model/ports.ts';
 import { END_BLOCK, writeCompressed } from './compressed-stream.ts';
 import { ImageLink } from './image-link.ts';
@@ -23,6 +23,8 @@ export interface ImageClientDeps {
 const TIMEOUT_MS = 20_000;
 /** After a direct connection has broken, the overlay is used this long. The path may drop only large packets. */
 const AVOID_DIRECT_MS = 600_000;
+/** Smaller images pass the overlay in less time than it takes to set up a direct connection. */
+const MIN_DIRECT_BYTES = 2 ** 20;
 
 interface Connection {
   readonly link: ImageLink;
@@ -62,20 +64,21 @@ export class ImageClient implements Disposable {
     for (const { link } of this.#connections.values()) link[Symbol.dispose]();
   }
 
-  async #connect(ref: GuestRef, to: ImageTarget): Promise<Connection> {
+  async #connect(ref: GuestRef, to: ImageDestination): Promise<Connection> {
     const { connectTcp, nameOf, log } = this.#deps;
     const overlay = this.#watched(new ImageLink(connectTcp(to.overlay, PORTS.images)));
+    const isSmall = (to.expectedBytes ?? Infinity) < MIN_DIRECT_BYTES;
     let direct: ImageLink | undefined;
     try {
       overlay.send({ ref: { ...ref, generation: to.generation }, token: to.token });
       await receiveAnswer(overlay);
-      direct = await negotiateDirect(overlay, 'source', this.#lanPathTo(to.overlay));
+      direct = await negotiateDirect(overlay, 'source', this.#lanPathTo(to.overlay, isSmall));
     } catch (error) {
       overlay[Symbol.dispose]();
       throw error;
     }
     if (direct) overlay[Symbol.dispose]();
-    else log.warn('no direct connection: the images take the slower overlay', { to: nameOf(to.overlay) });
+    else if (!isSmall) log.warn('no direct connection: the images take the slower overlay', { to: nameOf(to.overlay) });
     const connection = { link: direct ? this.#watched(direct) : overlay, isDirect: direct !== undefined };
     this.#connections.set(keyOf(to), connection);
     void connection.link.closed.then(() => {
@@ -91,10 +94,10 @@ export class ImageClient implements Disposable {
     return link;
   }
 
-  #lanPathTo(member: string): LanPath {
+  #lanPathTo(member: string, isSmall: boolean): LanPath {
     const path = this.#deps.lanPathTo(member);
     const isAvoided = performance.now() - (this.#brokenAt.get(member) ?? -Infinity) < AVOID_DIRECT_MS;
-    return isAvoided ? { ...path, addresses: [] } : path;
+    return isAvoided || isSmall ? { ...path, addresses: [] } : path;
   }
 
   /** A target that refuses the images answers before the upload is complete, so the answer decides the outcome. */

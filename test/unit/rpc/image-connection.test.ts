@@ -25,6 +25,7 @@ interface Setup {
   readonly ofSource?: readonly string[];
   readonly receive?: (images: AsyncIterable<Uint8Array>) => Promise<void>;
   readonly timeoutMs?: number;
+  readonly expectedBytes?: number;
 }
 
 async function connected(t: ExecutionContext, { ofTarget = [LOCAL], ofSource = [LOCAL], ...setup }: Setup = {}) {
@@ -56,13 +57,15 @@ async function connected(t: ExecutionContext, { ofTarget = [LOCAL], ofSource = [
 const carries = test.macro(async (t, setup: Setup, isDirect: boolean) => {
   const { client, received, overlay } = await connected(t, setup);
   for (const part of ['shim', 'round', 'memory', 'rest'] as const)
-    await client.send(ref, to, part, inPieces(MEMORY, 65_536));
+    await client.send(ref, { ...to, expectedBytes: setup.expectedBytes }, part, inPieces(MEMORY, 65_536));
   t.is(received.filter((bytes) => bytes.equals(MEMORY)).length, 4);
   t.is(overlay.length, 1, 'one connection serves the whole migration');
   t.is((overlay[0]?.bytesWritten ?? 0) < 1000, isDirect);
 });
 
 test('images take a direct connection, not the overlay', carries, {}, true);
+test('images of 1 MB take a direct connection', carries, { expectedBytes: 2 ** 20 }, true);
+test('a small job stays on the overlay, even if it then grows', carries, { expectedBytes: 500_000 }, false);
 test('the target listens if it cannot connect to the source', carries, { ofTarget: [OTHER] }, true);
 test('images take the overlay if neither end can connect', carries, { ofSource: [OTHER], ofTarget: [OTHER] }, false);
 test('images take the overlay if no LAN address is known', carries, { ofTarget: [] }, false);
