@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { decodeQuiesceRecord, type QuiesceRecord } from '../model/guest.ts';
 import { runShim } from '../linux/shim.ts';
+import { mayHoldLocks } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
 
 type Locks = QuiesceRecord['locks'];
@@ -19,7 +20,7 @@ const LOCK_SYSCALL = /^(72|73) /;
 
 /** Returns the locks that the guest's stopped tasks hold. */
 export async function readLocks(guest: Guest): Promise<Locks> {
-  return parse((await shim(guest, 'locks')).out);
+  return mayHoldLocks(guest.cgroup.pids()) ? parse((await shim(guest, 'locks')).out) : [];
 }
 
 /** The `unlock` step: releases the guest's locks from inside its stopped tasks. */

@@ -1,7 +1,7 @@
 // Reads a task's credentials, namespaces and open files from /proc.
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import type { TaskStatus } from '../model/task.ts';
-import { readBytes } from './read-text.ts';
+import { readBytes, readText } from './read-text.ts';
 
 /** The namespace types, by their names in /proc/PID/ns. */
 const NAMESPACES = ['net', 'mnt', 'pid', 'ipc', 'uts', 'user'] as const;
@@ -52,6 +52,16 @@ export function readDescriptors(pid: number): { readonly fd: number; readonly ta
 /** Returns the link target of a descriptor, or '' if it is closed. */
 export function readDescriptor(pid: number, fd: number): string {
   return link(`/proc/${pid}/fd/${fd}`);
+}
+
+/** Reading more descriptors than this would block the agent for longer than it takes to start a helper program. */
+const MAX_LOCK_CHECKS = 64;
+
+/** Returns false only if it is certain that none of these stopped tasks holds a file lock or a lease. */
+export function mayHoldLocks(pids: readonly number[]): boolean {
+  if (pids.length > MAX_LOCK_CHECKS) return true;
+  const files = pids.flatMap((pid) => names(`/proc/${pid}/fdinfo`).map((fd) => `/proc/${pid}/fdinfo/${fd}`));
+  return files.length > MAX_LOCK_CHECKS || files.map(readText).some((text) => text === '' || /^lock:/m.test(text));
 }
 
 /** Returns a task's working directory. The path of a deleted directory ends in ` (deleted)`. */
