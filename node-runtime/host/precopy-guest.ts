@@ -29,7 +29,7 @@ export async function linkGuest(guest: Guest, to: ImageTarget, send: SendImages)
     const base = takeBase(guest, to);
     // Home expects a checkpoint to build on the base that it has named, unless it is told otherwise.
     const reset = to.checkpoint?.base !== undefined && base === undefined ? [fileOf(RESET_ENTRY)] : [];
-    const destination = { ...to, expectedBytes: imageBytes(guest.cgroup.pids()) };
+    const destination = { ...to, expectedBytes: imageBytes(guest.cgroup.pids()) + guest.cgroup.sharedBytes };
     await send(guest.ref, destination, 'shim', encodeFiles([...reset, streamedFile('init', guest.paths.init)]));
     if (base !== undefined) installBase(guest.paths, base);
     departure.hasBase = base !== undefined;
