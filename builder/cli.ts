@@ -5,6 +5,9 @@ import { printed, processIo } from '#runtime/base/process-io.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import { builderVerbs } from './commands/verbs.ts';
 
+const io = processIo();
+// Only jobs inherit the caller's ignored signals. The tests must be able to interrupt the commands that they start.
+delete process.env['PLUMPOS_IGNORED_SIGNALS'];
 const status = await runProgram(
   {
     verbs: builderVerbs,
@@ -13,7 +16,7 @@ const status = await runProgram(
     otherVerbs: MEMBER_VERBS,
   },
   process.argv.slice(2),
-  processIo(),
+  io,
 );
 await printed();
 process.exit(status);

@@ -1,11 +1,22 @@
 // Connects the Io interface of commands to the real process.
+import { callerIgnores } from './caller.ts';
 import type { Io } from './verb.ts';
 
-/** Returns the {@link Io} of this process. The first signal aborts `signal`, and a second one exits at once. */
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** The other signals that a caller may ignore and that would end or suspend this process. */
+const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGTSTP'] as const;
+
+/**
+ * Returns the {@link Io} of this process. The first signal aborts `signal`, and a second one exits at once. A signal
+ * that the caller ignores does nothing.
+ */
 export function processIo(): Io {
   const stop = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+  for (const name of OTHER_SIGNALS) if (callerIgnores(name, process.env)) process.on(name, () => {});
+  for (const name of STOP_SIGNALS) {
+    const isIgnored = callerIgnores(name, process.env);
     process.on(name, () => {
+      if (isIgnored) return;
       if (stop.signal.aborted) process.exit(130);
       stop.abort(new Error(`stopped by ${name}`));
     });

@@ -13,7 +13,7 @@ export interface Io {
   readonly interactive: boolean;
   /** Whether standard output is a terminal. */
   readonly terminal: boolean;
-  /** Aborts on SIGINT, SIGTERM and SIGHUP. */
+  /** Aborts on SIGINT, SIGTERM and SIGHUP, unless the caller ignores them. */
   readonly signal: AbortSignal;
 }
 

@@ -75,6 +75,21 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const)
     t.regex(readFileSync(file('log'), 'utf8'), /^Seq\t.*\n(\d\there\t\d+\.\d{3}\t\d+\.\d{3}\t0\t0\t0\t0\t.*\n){3}$/);
   });
 
+test.serial('a batch and its jobs survive the signals that its caller ignores', async (t) => {
+  const job = `'touch ready; until [ -e go ]; do sleep 0.1; done; echo {}' ::: 1 2 3`;
+  const script = `(trap '' HUP INT QUIT; exec setsid plumpos batch -k -j2 ${job}) &
+    until [ -e ready ]; do sleep 0.1; done
+    for signal in HUP INT QUIT; do kill -s $signal -- -$!; done; touch go; wait $!`;
+  t.deepEqual(await run(script), [0, '1\n2\n3\n', '']);
+});
+
+test.serial('a function that bash exported is a command, whatever SHELL is', async (t) => {
+  const script = `rev() { local parts=("$@"); echo "\${parts[1]}:$1"; }; export -f rev
+    SHELL=/bin/sh plumpos batch rev {} {#} ::: 'a b'; plumpos batch env ::: A=1 | grep -c -e _FUNC -e _SIGNALS`;
+  writeFileSync(file('sweep.sh'), script);
+  t.deepEqual(await run('bash sweep.sh'), [0, '1:a b\n1\n', '']);
+});
+
 test.serial('--resume keeps earlier failures, and --resume-failed runs them again', async (t) => {
   const batch = (option: string) => run(`plumpos batch --joblog log ${option} test -e {} ::: . later`);
   await batch('');

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../base/byte-text.ts';
+import { exportedFunctions } from '../../base/caller.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { Io } from '../../base/verb.ts';
 import { type JobInput, parsePlaceholders, type Placeholder } from './placeholders.ts';
@@ -25,7 +26,8 @@ export class CommandTemplate {
     const command = words.join(' ');
     if (!isText(command)) throw new PlumpError('PLUMP_USAGE', 'plumpos batch: the command is not valid UTF-8');
     this.#parts = parsePlaceholders(command, lists);
-    this.#shell = env['SHELL']?.endsWith('/bash') === true ? env['SHELL'] : '/bin/sh';
+    this.#shell =
+      env['SHELL']?.endsWith('/bash') === true ? env['SHELL'] : exportedFunctions(env).length > 0 ? 'bash' : '/bin/sh';
     const literal = this.#parts.map((part) => (typeof part === 'string' ? part : '.')).join('');
     this.#isPlain = !SHELL_SYNTAX.test(literal) && isProgram(command.trim().split(' ')[0] ?? '', env);
     this.#changesParameters = CHANGES_PARAMETERS.test(literal);
@@ -93,7 +95,7 @@ function quoted(value: string): string {
 
 /** Whether the word names a file to execute, rather than a builtin, an assignment or a function that bash exported. */
 function isProgram(word: string, env: Io['env']): boolean {
-  if (word.includes('=') || env[`BASH_FUNC_${word}%%`] !== undefined) return false;
+  if (word.includes('=') || exportedFunctions(env).includes(word)) return false;
   return (
     word.includes('/') || (env['PATH'] ?? '').split(':').some((directory) => canExecute(path.join(directory, word)))
   );

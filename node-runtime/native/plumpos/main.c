@@ -19,6 +19,7 @@
 #include "../common/io.h"
 #include "../common/records.h"
 #include "../common/stream.h"
+#include "caller.h"
 #include "clues.h"
 #include "captured.h"
 #include "deputy.h"
@@ -57,6 +58,7 @@ static int exec_tools(const char *name, char **argv)
 	char *args[count + 1];
 	args[0] = path;
 	memcpy(args + 1, argv, count * sizeof *argv);
+	caller_save();
 	execv(path, args);
 	execv("/usr/lib/plumpos/plumpos-tools", args);
 	fprintf(stderr, "plumpos: plumpos-tools: %s\n", strerror(errno));
@@ -66,8 +68,7 @@ static int exec_tools(const char *name, char **argv)
 static void describe_process(struct text *request)
 {
 	struct rlimit limit;
-	struct sigaction action;
-	uint64_t ignored = 0;
+	uint64_t ignored = caller_ignored_signals();
 	mode_t mask = umask(0);
 	umask(mask);
 	text_record(request, "umask=%o", mask);
@@ -75,9 +76,6 @@ static void describe_process(struct text *request)
 	for (int i = 0; i < RLIM_NLIMITS; i++)
 		if (getrlimit(i, &limit) == 0)
 			text_record(request, "rlimit=%d:%llu:%llu", i, (unsigned long long)limit.rlim_cur, (unsigned long long)limit.rlim_max);
-	for (int number = 1; number < NSIG; number++)
-		if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
-			ignored |= 1ULL << (number - 1);
 	if (ignored != 0)
 		text_record(request, "ignore=%llx", (unsigned long long)ignored);
 }
@@ -312,6 +310,7 @@ int main(int argc, char **argv)
 		return run_captured(getenv(CAPTURED_VARIABLE));
 	if (options != NULL && argc > 0)
 		return run_deputy(options, argv);
+	caller_restore();
 	if (options_is_ours(name) && strcmp(name, "sh") != 0 && strcmp(name, "run") != 0)
 		return start(name, argv + 1);
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && options_is_ours(argv[1]))

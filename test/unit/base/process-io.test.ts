@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -14,6 +15,18 @@ test('a command works in a deleted working directory', async (t) => {
   const { exitCode, stdout, stderr } = await execa('sh', ['-c', command, 'sh', folder, ...node], { reject: false });
   t.is(exitCode, 0, stderr);
   t.regex(stdout, /^Usage: plumpos nodes/m);
+});
+
+test('a command that a checkout starts under nohup survives SIGHUP', async (t) => {
+  const launcher = path.resolve(import.meta.dirname, '../../../plumpos');
+  const batch = execa('nohup', [launcher, 'batch', '--dry-run', 'echo'], { reject: false });
+  batch.stdin.write('before\n');
+  await once(batch.stdout, 'data');
+  batch.kill('SIGHUP');
+  batch.stdin.write('after\n');
+  await Promise.race([once(batch.stdout, 'data'), batch]);
+  batch.stdin.end();
+  t.like(await batch, { exitCode: 0, stdout: 'echo before\necho after' });
 });
 
 test('a slow reader gets all output, and a closed pipe does not block the exit', async (t) => {
