@@ -8,7 +8,8 @@ const BOBS_JOB: RoomJob = { id: '0000000b', home: 'head', host: 'n1', uid: BOB }
 /** A job that root on n2 has started there under alice's uid. */
 const NAMESAKES_JOB: RoomJob = { id: '0000000c', home: 'n2', host: 'n2', uid: ALICE };
 const DENIED = /^[^\n]*Permission denied\n$/;
-const SHARED = `mkdir -p /data/shared/fixed /data/shared/disk && cd /data/shared && chmod 777 . fixed
+const SHARED = `mkdir -p /data/shared/fixed /data/shared/disk /data/shared/above/fixed && cd /data/shared
+chmod 777 . fixed above above/fixed
 mount -t tmpfs disk disk && echo mounted >disk/file && mkfifo -m 666 fifo && echo outside >/data/outside
 echo public >public && echo fixed >fixed/file && chmod 666 fixed/file
 echo private >private && chown ${ALICE} private && chmod 600 private
@@ -36,6 +37,7 @@ test.serial('a node shares its scratch directory, and a head nothing until its o
   const add = [
     { path: '/data/shared', readOnly: false },
     { path: '/data/shared/fixed', readOnly: true },
+    { path: '/data/shared/above/fixed', readOnly: true },
   ];
   await room.share('head', { add });
   t.is(
@@ -68,13 +70,13 @@ flock big true; mkfifo fifo; seq 700 | xargs touch; ls | wc -l; cd ..; rm -r wor
 });
 
 test.serial('appends from several members all arrive, and an open file shows them at once', async (t) => {
-  await room.sh('n1', ALICE, 'umask 0; : >/mfs/n1/scratch/log');
-  const append = 'exec >>/mfs/n1/scratch/log; for i in $(seq 300); do echo line; done';
-  const read = `cd /mfs/n1/scratch; exec <log; cat; : >log.read; ${waitFor('written')}; tail -n 1`;
+  await room.sh('n1', ALICE, 'umask 0; mkdir /mfs/n1/scratch/team; : >/mfs/n1/scratch/team/log');
+  const append = 'exec >>/mfs/n1/scratch/team/log; for i in $(seq 300); do echo line; done';
+  const read = `cd /mfs/n1/scratch/team; exec <log; cat; : >log.read; ${waitFor('written')}; tail -n 1`;
   const reader = room.sh('n2', BOB, read);
-  await room.sh('n1', ROOT, 'until [ -e /mfs/n1/scratch/log.read ]; do sleep 0.05; done');
+  await room.sh('n1', ROOT, 'until [ -e /mfs/n1/scratch/team/log.read ]; do sleep 0.05; done');
   await Promise.all((['head', 'n1', 'n2'] as const).map((name) => room.sh(name, ALICE, append)));
-  t.is(await room.sh('head', BOB, 'uniq -c /mfs/n1/scratch/log; echo last >>/mfs/n1/scratch/log'), '    900 line\n');
+  t.is(await room.sh('head', BOB, 'cd /mfs/n1/scratch/team; uniq -c log; echo last >>log'), '    900 line\n');
   room.signal('n2', 'written');
   t.is(await reader, 'last\n');
 });
@@ -119,6 +121,25 @@ echo x >fixed/file; touch fixed/new; rm -f fixed/file; chmod 0 fixed/file; ln fi
     t.deepEqual(reasons, [absent, 'Permission denied', absent, ...readOnly, 'Invalid cross-device link', 'fixed', '']);
   },
 );
+
+test.serial('a directory above a read-only share cannot be renamed', async (t) => {
+  const script = 'cd /mfs/head/data/shared; mv above moved; touch moved/fixed/new above/fixed/new; ls above/fixed';
+  t.regex(await room.inJob(ALICES_JOB, script), /^mv: .*busy\n.*No such file.*\n.*Read-only file system\n$/);
+});
+
+test.serial("another user's link or file in a scratch directory cannot redirect a write", async (t) => {
+  const inScratch = (uid: number, script: string) => room.sh('head', uid, `cd /mfs/n2/scratch; ${script}`);
+  await room.sh('head', ROOT, `echo precious >/data/own; chown ${ALICE} /data/own`);
+  t.is(await inScratch(BOB, 'ln -s /data/own trap; umask 0; : >open'), '');
+  t.is(await inScratch(ROOT, 'ln -s /data/own anonymous'), '');
+  for (const uid of [ALICE, ROOT])
+    for (const name of ['trap', 'open', 'anonymous']) t.regex(await inScratch(uid, `echo result >${name}`), DENIED);
+  t.is(await inScratch(ALICE, 'cat /data/own open; readlink trap'), 'precious\n/data/own\n');
+  const allowed = 'echo meant | dd of=open conv=nocreat status=none; ln -s open mine; cat mine; echo a >hers';
+  t.is(await inScratch(ALICE, allowed), 'meant\n');
+  t.is(await inScratch(ROOT, 'echo a >roots; echo b >roots; cat roots'), 'b\n');
+  t.regex(await inScratch(BOB, 'ln hers second'), /Operation not permitted/);
+});
 
 // Selecting a member needs CAP_SYS_RESOURCE, which containers lack, so test/full/mfs tests that.
 test.serial('the links depend on the process that reads them', async (t) => {

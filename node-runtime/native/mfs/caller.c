@@ -5,9 +5,14 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "../common/io.h"
+
+/* The numbers of open, creat and openat for 32-bit programs. The 64-bit calls with these numbers take no path. */
+enum { OPEN_32 = 5, CREAT_32 = 8, OPENAT_32 = 295 };
+enum { SLEEP_POLLS = 50, SLEEP_POLL_US = 200 };
 
 int parse_job(const char *name, struct job *job)
 {
@@ -34,6 +39,28 @@ void read_caller(const struct kernel_request *request, const char *name, char *t
 	text[length < 0 ? 0 : length] = 0;
 	if (fd >= 0)
 		close(fd);
+}
+
+/* The kernel shows the caller's system call only once she sleeps, which she does until she has her answer. */
+enum intent intent_of(const struct kernel_request *request)
+{
+	char text[256];
+	long call = -1;
+	unsigned long long second = 0, third = 0;
+	for (int i = 0; i < SLEEP_POLLS; i++) {
+		read_caller(request, "syscall", text, sizeof text);
+		if (strncmp(text, "running", 7) != 0)
+			break;
+		usleep(SLEEP_POLL_US);
+	}
+	sscanf(text, "%ld %*x %llx %llx", &call, &second, &third);
+	if (call == SYS_open || call == OPEN_32)
+		return second & O_CREAT ? INTENT_CREATE : INTENT_OPEN;
+	if (call == SYS_openat || call == OPENAT_32)
+		return third & O_CREAT ? INTENT_CREATE : INTENT_OPEN;
+	if (call == SYS_readlink || call == SYS_readlinkat)
+		return INTENT_READLINK;
+	return call == SYS_creat || call == CREAT_32 ? INTENT_CREATE : INTENT_UNKNOWN;
 }
 
 void caller_hello(const struct kernel_request *request, int is_local, char hello[MAX_HELLO])

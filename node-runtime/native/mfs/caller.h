@@ -29,6 +29,11 @@ int may_use(const struct kernel_request *request);
 /* Writes the line that introduces the caller to a member. Only this member is told her groups. */
 void caller_hello(const struct kernel_request *request, int is_local, char hello[MAX_HELLO]);
 
+/* What the caller's system call does. FUSE drops O_CREAT for an existing file, and follows a link by reading it. */
+enum intent { INTENT_UNKNOWN, INTENT_CREATE, INTENT_OPEN, INTENT_READLINK };
+
+enum intent intent_of(const struct kernel_request *request);
+
 /* Reads /proc/PID/NAME of the caller. The text is empty if that fails. */
 void read_caller(const struct kernel_request *request, const char *name, char *text, size_t capacity);
 

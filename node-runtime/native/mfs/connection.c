@@ -159,6 +159,7 @@ static void become_ready(struct connection *connection)
 	for (struct handle *handle = connection->handles; handle != NULL; handle = handle->next_of_connection) {
 		struct request request = { .operation = MFS_OPEN, .handle = handle->id, .flags = handle->flags };
 		request.offset = handle->node->attributes.ino;
+		request.is_deliberate = 1;
 		struct call *call = node_path(handle->node, NULL, path) == 0 ? call_new(request, path, NULL, 0) : NULL;
 		if (call == NULL)
 			continue;

@@ -135,6 +135,13 @@ static struct handle *own_handle(const struct node *node, const struct connectio
 	return handle;
 }
 
+static int is_deliberate(const struct kernel_request *request, const struct plan *plan)
+{
+	if (request->head->opcode == FUSE_OPEN && (plan->request.flags & (O_WRONLY | O_RDWR | O_TRUNC)))
+		return intent_of(request) == INTENT_OPEN;
+	return request->head->opcode == FUSE_READLINK && intent_of(request) == INTENT_READLINK;
+}
+
 static int submit(const struct kernel_request *request, struct plan *plan, struct connection *connection)
 {
 	char path[PATH_MAX] = "", second[PATH_MAX];
@@ -149,6 +156,7 @@ static int submit(const struct kernel_request *request, struct plan *plan, struc
 	}
 	if (plan->handle != NULL || plan->request.operation == MFS_OPEN)
 		plan->request.handle = plan->handle != NULL ? plan->handle->id : ++last_handle;
+	plan->request.is_deliberate = (uint32_t)is_deliberate(request, plan);
 	struct call *call = call_new(plan->request, path, plan->data, plan->length);
 	if (call == NULL)
 		return ENOMEM;

@@ -6,12 +6,9 @@
 #include "links.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 #include "caller.h"
 
@@ -20,9 +17,6 @@ const char *const LINK_NAMES[] = { "here", "home", "selected", "magic", "lastexe
 /* The limit is MARK with two fields, each a member's number plus one. */
 #define MARK (0x6d66ULL << 40)
 enum { SELECTED_SHIFT = 20, MAGIC_SHIFT = 0, FIELD_MASK = 0xfffff };
-/* The numbers of open, creat and openat for 32-bit programs. The 64-bit calls with these numbers take no path. */
-enum { OPEN_32 = 5, CREAT_32 = 8, OPENAT_32 = 295 };
-enum { SLEEP_POLLS = 50, SLEEP_POLL_US = 200 };
 /* The position of `endcode` in /proc/PID/stat, counted from the field after the name. `startstack` follows it. */
 enum { CODE_FIELD = 25 };
 
@@ -57,29 +51,9 @@ int select_member(const struct kernel_request *request, const struct member *mem
 	return remember(request, SELECTED_SHIFT, member);
 }
 
-/* The kernel shows the caller's system call only once she sleeps, which she does until she has her answer. */
-static int is_creating(const struct kernel_request *request)
-{
-	char text[256];
-	long call = -1;
-	unsigned long long second = 0, third = 0;
-	for (int i = 0; i < SLEEP_POLLS; i++) {
-		read_caller(request, "syscall", text, sizeof text);
-		if (strncmp(text, "running", 7) != 0)
-			break;
-		usleep(SLEEP_POLL_US);
-	}
-	sscanf(text, "%ld %*x %llx %llx", &call, &second, &third);
-	if (call == SYS_open || call == OPEN_32)
-		return (second & O_CREAT) != 0;
-	if (call == SYS_openat || call == OPENAT_32)
-		return (third & O_CREAT) != 0;
-	return call == SYS_creat || call == CREAT_32;
-}
-
 static const struct member *magic(const struct kernel_request *request, const struct member *here)
 {
-	if (!is_creating(request))
+	if (intent_of(request) != INTENT_CREATE)
 		return recall(request, MAGIC_SHIFT, here);
 	remember(request, MAGIC_SHIFT, here);
 	return here;

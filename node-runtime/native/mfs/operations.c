@@ -14,6 +14,7 @@
 
 #include "attributes.h"
 #include "listing.h"
+#include "protection.h"
 #include "shares.h"
 
 enum { MAX_FILES = 4096 };
@@ -103,6 +104,8 @@ static int inspect(const struct task *task, const struct file *file)
 		return result;
 	if (request->operation == MFS_STATFS)
 		return describe_space(task, file->fd);
+	if (request->operation == MFS_READLINK && !request->is_deliberate && is_planted(file->fd, task->path))
+		return -EACCES;
 	if (request->operation == MFS_READLINK)
 		return or_errno(readlinkat(file->fd, "", task->output, PATH_MAX - 1));
 	if (!file->is_writable && (request->operation == MFS_SETATTR || (request->mode & W_OK)))
@@ -139,6 +142,8 @@ static int open_existing(const struct task *task, int flags)
 		return closing(fd, -ESTALE);
 	if (expected != 0 && expected != attributes.ino)
 		return closing(fd, -ESTALE);
+	if ((flags & (O_WRONLY | O_RDWR | O_TRUNC)) && !task->request->is_deliberate && is_planted(fd, task->path))
+		return closing(fd, -EACCES);
 	return closing(fd, or_errno(open(path_of_fd(fd), flags)));
 }
 
@@ -206,17 +211,22 @@ static int use_file(const struct task *task, struct file *file)
 	}
 }
 
-/* Both paths must be in one share, or a link could make a file of a read-only share writable. */
+/*
+ * Both paths must be in one share, or a link could make a file of a read-only share writable. A new name for a directory
+ * above that share would do the same.
+ */
 static int link_or_rename(const struct task *task, int parent, const char *name)
 {
 	const char *other_name;
 	if (share_of(task->path) != share_of(task->data))
 		return -EXDEV;
+	if (task->request->operation == MFS_RENAME && (contains_share(task->path) || contains_share(task->data)))
+		return -EBUSY;
 	int other = open_parent(task->data, &other_name);
 	if (other < 0)
 		return other;
 	if (task->request->operation == MFS_LINK)
-		return closing(other, or_errno(linkat(other, other_name, parent, name, 0)));
+		return closing(other, may_link(other, other_name) ? or_errno(linkat(other, other_name, parent, name, 0)) : -EPERM);
 	long flags = task->request->flags & NO_REPLACE;
 	return closing(other, or_errno(syscall(SYS_renameat2, parent, name, other, other_name, flags)));
 }

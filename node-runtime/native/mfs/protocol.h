@@ -37,7 +37,8 @@ enum operation {
 struct request {
 	uint32_t length, operation;
 	uint64_t handle, offset;
-	uint32_t size, flags, mode, unused;
+	uint32_t size, flags, mode;
+	uint32_t is_deliberate; /* the caller only reads the link, or opens a file that she expects to exist */
 };
 
 /* `length` bytes follow. */

@@ -57,12 +57,17 @@ const struct share *share_of(const char *path)
 	return is_normal(path) ? best : NULL;
 }
 
+int contains_share(const char *path)
+{
+	for (size_t i = 0; i < count; i++)
+		if (below(shares[i].path, path) != NULL)
+			return 1;
+	return 0;
+}
+
 int is_above_shares(const char *path)
 {
-	int is_above = strcmp(path, "/") == 0;
-	for (size_t i = 0; i < count; i++)
-		is_above |= below(shares[i].path, path) != NULL;
-	return is_above && is_normal(path) && share_of(path) == NULL;
+	return (strcmp(path, "/") == 0 || contains_share(path)) && is_normal(path) && share_of(path) == NULL;
 }
 
 static int open_without_links(int directory, const char *path, unsigned resolve)
@@ -87,17 +92,22 @@ int open_shared(const char *path)
 	return fd;
 }
 
-int open_parent(const char *path, const char **name)
+int open_directory_of(const char *path)
 {
 	char parent[PATH_MAX];
-	const struct share *share = share_of(path);
-	if (share == NULL || !share->is_writable || *below(path, share->path) == 0)
-		return -EROFS;
-	*name = strrchr(path, '/') + 1;
-	size_t length = (size_t)(*name - path);
-	if (length > sizeof parent)
+	size_t length = (size_t)(strrchr(path, '/') + 1 - path);
+	if (length >= sizeof parent)
 		return -ENAMETOOLONG;
 	memcpy(parent, path, length);
 	parent[length == 1 ? 1 : length - 1] = 0;
 	return open_shared(parent);
+}
+
+int open_parent(const char *path, const char **name)
+{
+	const struct share *share = share_of(path);
+	if (share == NULL || !share->is_writable || *below(path, share->path) == 0)
+		return -EROFS;
+	*name = strrchr(path, '/') + 1;
+	return open_directory_of(path);
 }

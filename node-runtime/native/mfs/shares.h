@@ -22,11 +22,17 @@ const struct share *share_of(const char *path);
 /* Returns what follows `directory` in `path` without a leading slash, or NULL if the path is elsewhere. */
 const char *below(const char *path, const char *directory);
 
+/* Whether a share is at the path or below it. */
+int contains_share(const char *path);
+
 /* Whether the path is one of the read-only directories that only lead to the shares. */
 int is_above_shares(const char *path);
 
 /* Opens the file with O_PATH. It follows no symbolic link and enters no other mount. */
 int open_shared(const char *path);
+
+/* Opens the directory that contains a path inside a share. */
+int open_directory_of(const char *path);
 
 /* Opens the directory in which the path is to be created or removed, and points `name` at the last component. */
 int open_parent(const char *path, const char **name);
