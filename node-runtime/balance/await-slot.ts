@@ -21,7 +21,7 @@ export async function awaitSlot(
     memoryMB: memoryBytes / 2 ** 20,
     mayBeOn: (member) => {
       const view = book.viewOf(member);
-      return view !== undefined && mayBeOn(view);
+      return view !== undefined && view.memoryMB * 2 ** 20 > memoryBytes && mayBeOn(view);
     },
     start: started.resolve,
   });

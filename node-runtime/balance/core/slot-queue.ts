@@ -1,16 +1,15 @@
 // The home's side of the queue: keeps new jobs unplaced until a slot is free, and then binds them to its member.
 import { FIELD, type Handle, type LoadMessage, MAX_SLOT_MB, SLOT } from '../../model/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
+import { type HoldCandidate, MemoryHold } from './memory-hold.ts';
 import { freeSlotsIn, type Slots } from './slots.ts';
+import type { CpuDemand } from './slowness.ts';
 import { type Slot, type WaitingJob, WaitingJobs } from './waiting-jobs.ts';
 
 /** A member that takes jobs, as known from gossip. */
-interface Target {
-  readonly member: Handle;
+interface Target extends HoldCandidate {
   readonly speed: number;
   readonly freeSlots: number;
-  /** The memory that new jobs may use. */
-  readonly freeMB: number;
 }
 
 /** This home's copy of its standing request at a member. */
@@ -26,6 +25,8 @@ interface Request {
 const MAX_JOBS = 1024;
 /** A request is repeated this many times within its lifetime at the member, in case a datagram is lost. */
 const RENEWALS = 3;
+/** The memory that a job has freed shows within this time. During a hold, its user's next job must not take it first. */
+const HOLD_GRACE_MS = 5000;
 
 /**
  * Late binding: a job is bound to a member only when that member has a CPU
@@ -38,6 +39,8 @@ export class SlotQueue implements Disposable {
   readonly #requests = new Map<Handle, Request>();
   /** The jobs for which it is not known yet whether they have to wait. */
   readonly #new = new Set<WaitingJob>();
+  #hold: MemoryHold | undefined;
+  #heldAtMs = Number.NEGATIVE_INFINITY;
   #replyTimer: Disposable | undefined;
 
   constructor(context: BalanceContext, slots: Slots) {
@@ -72,7 +75,9 @@ export class SlotQueue implements Disposable {
       if (request.jobs <= 0) this.#requests.delete(from);
     }
     const limit = backoff.allows(from, clock.now()) ? Math.min(jobs, entries[FIELD.cpus] as number) : 0;
-    const takers = this.#waiting.inOrder().filter((job) => seqOf(job) <= seq && job.mayBeOn(from));
+    const takers = this.#waiting
+      .inOrder()
+      .filter((job) => seqOf(job) <= seq && job.mayBeOn(from) && this.#mayUse(job, from));
     const bound = takers.slice(0, limit);
     for (const job of bound) this.#start(job, { member: from, seq });
     this.#context.view.addWork(from, 100 * bound.length);
@@ -94,7 +99,7 @@ export class SlotQueue implements Disposable {
 
   /** Binds jobs to home's free slots and requests those of other members, from the fastest member to the slowest. */
   dispatch(): void {
-    if (this.#waiting.isEmpty) return;
+    if (this.#waiting.isEmpty) return this.#updateHold([], []);
     const { clock, settings, self } = this.#context;
     const now = clock.now();
     for (const [member, request] of this.#requests)
@@ -105,9 +110,12 @@ export class SlotQueue implements Disposable {
     const seemsFree = ({ member, freeSlots }: Target) =>
       member === self || freeSlots > 0 || (this.#requests.get(member)?.expected ?? 0) > 0;
     let jobs = this.#waiting.inOrder();
+    this.#updateHold(jobs, targets);
     for (const target of [...targets.filter(seemsFree), ...targets.filter((other) => !seemsFree(other))]) {
       if (jobs.length === 0) break;
-      const fitting = jobs.filter((job) => fits(job, target));
+      // Another member is asked even if it lacks the memory, so that it holds its slots against the other homes.
+      const isHeld = target.member === this.#hold?.member && target.member !== self;
+      const fitting = jobs.filter((job) => this.#mayUse(job, target.member) && (isHeld || fits(job, target)));
       const served = new Set(target.member === self ? this.#bindHere(fitting) : this.#request(target, fitting));
       if (served.size > 0) jobs = jobs.filter((job) => !served.has(job));
     }
@@ -118,18 +126,49 @@ export class SlotQueue implements Disposable {
     this.#replyTimer?.[Symbol.dispose]();
   }
 
+  /** Holds a member for the first job that has long waited for memory. Between two holds, all jobs get their turn. */
+  #updateHold(jobs: readonly WaitingJob[], targets: readonly Target[]): void {
+    const { clock, settings, self } = this.#context;
+    const now = clock.now();
+    const starves = (job: WaitingJob) =>
+      this.#waiting.waitedMs(job, now) >= settings.stallMs && !this.#fitsSomewhere(job, targets);
+    if (this.#hold?.member === undefined || !jobs.includes(this.#hold.job)) {
+      const job = now - this.#heldAtMs >= settings.stallMs ? jobs.find(starves) : undefined;
+      this.#hold = job && new MemoryHold(job, settings.standingMs);
+    }
+    this.#hold?.update(targets, now);
+    if (this.#hold?.member !== undefined) this.#heldAtMs = now;
+    this.#slots.isHeldForOwnJob = this.#hold?.member === self;
+  }
+
+  #mayUse(job: WaitingJob, member: Handle): boolean {
+    return this.#hold?.member !== member || this.#hold.job === job;
+  }
+
+  /** A small job can always start at home, however little memory is free. */
+  #fitsSomewhere(job: WaitingJob, targets: readonly Target[]): boolean {
+    return job.memoryMB <= this.#context.settings.spareMB || targets.some((target) => fits(job, target));
+  }
+
   /** Returns home and the known members that take guests, fastest first. Home wins unless another is clearly faster. */
   #targets(): Target[] {
     const { view, settings, clock, backoff, host, self } = this.#context;
     const now = clock.now();
     const freeMB = this.#context.freeMB() - settings.spareMB;
-    const targets: Target[] = [{ member: self, speed: host.speed() * settings.minGain, freeSlots: 0, freeMB }];
+    const own = { member: self, speed: host.speed() * settings.minGain, freeSlots: 0, freeMB };
+    const targets: Target[] = [{ ...own, isIdle: isIdle(this.#context.present()) }];
     for (const at of view.sample.usedSlots) {
       const member = view.sample.memberAt(at, now, settings.maxAgeMs);
       if (member === undefined || !view.sample.isOpen(at) || !backoff.allows(member, now)) continue;
       const demand = view.sample.demandAt(at);
       const freeThere = view.sample.get(at, FIELD.freeMB) - settings.spareMB;
-      targets.push({ member, speed: demand.speed, freeSlots: freeSlotsIn(demand), freeMB: freeThere });
+      targets.push({
+        member,
+        speed: demand.speed,
+        freeSlots: freeSlotsIn(demand),
+        freeMB: freeThere,
+        isIdle: isIdle(demand),
+      });
     }
     return targets.toSorted((a, b) => b.speed - a.speed);
   }
@@ -173,10 +212,9 @@ export class SlotQueue implements Disposable {
       });
       return;
     }
-    // A small job can always start at home, however little memory is free.
-    const fitsSomewhere = (job: WaitingJob) =>
-      job.memoryMB <= settings.spareMB || targets.some((target) => fits(job, target));
-    for (const job of this.#waiting.overdue(clock.now(), settings.stallMs, fitsSomewhere)) this.#start(job, undefined);
+    const fitsSomewhere = (job: WaitingJob) => this.#fitsSomewhere(job, targets);
+    const delays = { stallMs: settings.stallMs, idleMs: this.#hold?.member === undefined ? 0 : HOLD_GRACE_MS };
+    for (const job of this.#waiting.overdue(clock.now(), delays, fitsSomewhere)) this.#start(job, undefined);
     for (const job of this.#new) job.onWait();
     this.#new.clear();
   }
@@ -185,6 +223,10 @@ export class SlotQueue implements Disposable {
     this.#new.delete(job);
     this.#waiting.start(job, slot, this.#context.clock.now());
   }
+}
+
+function isIdle(demand: CpuDemand): boolean {
+  return freeSlotsIn(demand) >= demand.cpus;
 }
 
 function fits(job: WaitingJob, { member, freeMB }: Target): boolean {

@@ -9,6 +9,8 @@ interface StandingRequest {
   readonly seq: number;
   jobs: number;
   readonly until: number;
+  /** It was made although the memory is lacking. No smaller job gets a slot until it is granted one. */
+  holds: boolean;
 }
 
 /** The demand of a job that has not been measured yet. */
@@ -30,6 +32,9 @@ export class Slots {
   /** By home, in the order in which they are served. */
   readonly #standing = new Map<Handle, StandingRequest>();
 
+  /** A job of this home waits for memory here, so other homes get no slots. */
+  isHeldForOwnJob = false;
+
   constructor(context: BalanceContext) {
     this.#context = context;
   }
@@ -43,6 +48,8 @@ export class Slots {
   reserve(home: Handle, seq: number, jobs: number): number {
     const { host, reservations, settings, clock, self } = this.#context;
     if (home === self ? host.shortMB() > 0 : this.#context.closedTo(home, 'slot')) return 0;
+    if (home !== self && this.isHeldForOwnJob) return 0;
+    if (this.#standing.values().some((other) => other.holds && other.seq > seq)) return 0;
     const memoryMB = seq - SLOT;
     const own = this.#context.promised();
     const work = own.work - (host.passingWork?.() ?? 0) + (host.blockedWork?.() ?? 0);
@@ -57,7 +64,9 @@ export class Slots {
   /** Answers a request at once, and keeps what it cannot grant. The request replaces the home's earlier one. */
   handleRequest(from: Handle, { seq, jobs }: LoadMessage & { kind: 'ask' }): void {
     const { clock, settings } = this.#context;
-    const request = { seq, jobs, until: clock.now() + settings.standingMs };
+    const before = this.#standing.get(from);
+    const holds = (before?.seq === seq && before.holds) || seq - SLOT > this.#context.freeMB() - settings.spareMB;
+    const request = { seq, jobs, until: clock.now() + settings.standingMs, holds };
     this.#standing.set(from, request);
     // Homes that asked earlier go first, in case a slot became free since the last check.
     this.serve(request);
@@ -85,6 +94,7 @@ export class Slots {
     host.send(home, { kind: 'grant', seq: request.seq, jobs, promised, entries: this.#context.entry() });
     if (jobs === 0) return;
     request.jobs -= jobs;
+    request.holds = false;
     this.#standing.delete(home);
     if (request.jobs > 0) this.#standing.set(home, request);
   }

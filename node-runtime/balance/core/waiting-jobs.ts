@@ -27,11 +27,14 @@ interface UserQueue {
   sinceMs: number;
   /** The number of her jobs that started without a slot since her queue was last empty. */
   overdue: number;
+  /** When she was last seen with a running job. */
+  busyAtMs: number;
 }
 
 /** One queue per user. The user with the fewest running jobs goes first, and among equals the oldest job. */
 export class WaitingJobs {
   readonly #users = new Map<string, UserQueue>();
+  readonly #addedAtMs = new WeakMap<WaitingJob, number>();
   #arrivals = 0;
 
   get isEmpty(): boolean {
@@ -39,9 +42,14 @@ export class WaitingJobs {
   }
 
   add(job: WaitingJob, now: number): void {
-    const queue = this.#users.get(job.user) ?? { jobs: new Map(), sinceMs: now, overdue: 0 };
+    const queue = this.#users.get(job.user) ?? { jobs: new Map(), sinceMs: now, overdue: 0, busyAtMs: -Infinity };
     queue.jobs.set(job, this.#arrivals++);
     this.#users.set(job.user, queue);
+    this.#addedAtMs.set(job, now);
+  }
+
+  waitedMs(job: WaitingJob, now: number): number {
+    return now - (this.#addedAtMs.get(job) ?? now);
   }
 
   remove(job: WaitingJob): void {
@@ -71,15 +79,20 @@ export class WaitingJobs {
   }
 
   /**
-   * Returns at most one job per user that must start without a slot. A user who has no running job does not wait. Any
+   * Returns at most one job per user that must start without a slot. A user who has no running job waits `idleMs`. Any
    * other gets one more job after `stallMs` without a start, because her running jobs may be spinning until it runs.
    * That time doubles with each such job, or a batch of long jobs would end up running all at once.
    * @param fits whether any member has the memory for a job. If none has, one of the user's running jobs may free it.
    */
-  overdue(now: number, stallMs: number, fits: (job: WaitingJob) => boolean): WaitingJob[] {
+  overdue(
+    now: number,
+    { stallMs, idleMs }: Record<'stallMs' | 'idleMs', number>,
+    fits: (job: WaitingJob) => boolean,
+  ): WaitingJob[] {
     return [...this.#users.values()].flatMap((queue) => {
       const isIdle = runningOf(queue) === 0;
-      if (!isIdle && now - queue.sinceMs < stallMs * 2 ** queue.overdue) return [];
+      if (!isIdle) queue.busyAtMs = now;
+      if (isIdle ? now - queue.busyAtMs < idleMs : now - queue.sinceMs < stallMs * 2 ** queue.overdue) return [];
       return queue.jobs.keys().find((job) => isIdle || fits(job)) ?? [];
     });
   }

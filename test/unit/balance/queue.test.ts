@@ -124,6 +124,70 @@ test('a job waits for memory instead of failing while its user has a running job
   t.deepEqual(cluster.counts(), { home: 1, n1: 1 });
 });
 
+/** Every two seconds the oldest small job ends. Each takes 100 of a member's 200 MB. */
+async function churn(cluster: BalancedRoom, turns: number, others = 0): Promise<void> {
+  const measure = () => {
+    for (const [name, count] of Object.entries(cluster.counts())) cluster.freeMB.set(name, 200 - others - 100 * count);
+  };
+  for (let turn = 0; turn < turns; turn++) {
+    measure();
+    await cluster.room.clock.passGently(1100);
+    const small = running(cluster).find((pid) => pid >= 300);
+    if (small !== undefined) await finish(cluster, small);
+  }
+}
+
+for (const name of ['home', 'n1'])
+  test(`small jobs stop passing a job that has long waited for memory on ${name}`, async (t) => {
+    const cluster = await idleCluster('n1');
+    const only = { mask: maskOf([memberEntry(name === 'home' ? 0 : 1).number], undefined) };
+    await cluster.room.run(name === 'home' ? 'n1' : 'home', { pid: 100 });
+    await submit(cluster, 300, 60, { ...only, uid: 2000 });
+    await churn(cluster, 2);
+    await submit(cluster, 200, 1, { ...only, memoryBytes: 150 * 2 ** 20 });
+    await churn(cluster, 10);
+    t.true(queued(cluster).includes(200));
+    await churn(cluster, 15);
+    t.true(running(cluster).includes(200), running(cluster).join(' '));
+    t.true(queued(cluster).length > 10);
+  });
+
+test('a member that one home holds for a large job grants no slot to the small job of another', async (t) => {
+  const cluster = await idleCluster('n1');
+  const only = { mask: maskOf([memberEntry(1).number], undefined) };
+  await cluster.room.run('home', { pid: 100 });
+  await cluster.room.run('n1', { pid: 101 });
+  cluster.freeMB.set('n1', 400);
+  await cluster.room.clock.passGently(60_000);
+  await submit(cluster, 200, 1, { ...only, memoryBytes: 450 * 2 ** 20 });
+  await cluster.room.clock.passGently(35_000);
+  await finish(cluster, 101);
+  await cluster.room.clock.passGently(10_000);
+  const slots: unknown[] = [];
+  const own = { user: '1', userJobs: () => 2, memoryBytes: 2 ** 24, onWait: () => {} };
+  const request = { ...own, mayBeOn: ({ self }: { self: boolean }) => self };
+  void cluster
+    .at('n1')
+    .awaitSlot(request, new AbortController().signal)
+    .then((slot) => slots.push(slot));
+  await cluster.room.clock.passGently(5000);
+  t.deepEqual(slots, []);
+  await cluster.room.clock.passGently(20_000);
+  t.like(slots, [{ member: memberEntry(1).overlay }], 'the hold ends because n1 is idle');
+});
+
+test('a member that lacks the memory even when it is idle takes small jobs again', async (t) => {
+  const cluster = await idleCluster('n1');
+  await cluster.room.run('home', { pid: 100 });
+  cluster.sleeping.add(cluster.room.home.byPid(100)?.id ?? '');
+  await submit(cluster, 300, 30);
+  await churn(cluster, 2, 60);
+  await submit(cluster, 200, 1, { memoryBytes: 150 * 2 ** 20 });
+  await submit(cluster, 400, 10);
+  await churn(cluster, 120, 60);
+  t.deepEqual(queued(cluster), [200]);
+});
+
 test('a member that starts to take guests gets a queued job', async (t) => {
   const cluster = new BalancedRoom('n1');
   cluster.knobs.set('n1', { block: true });
