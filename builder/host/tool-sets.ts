@@ -65,8 +65,8 @@ export const TOOL_SETS = {
   libc: { exact: ['libc6', 'libc6-dev', 'libgcc-s1', 'libgcc-12-dev'] },
   /** The Debian installer's netboot image, which `plumpos bench image` compares with. */
   installer: { exact: ['debian-installer-12-netboot-amd64'] },
-  /** GNU parallel, a script, which `plumpos bench run` compares with. */
-  parallel: { exact: ['parallel'] },
+  /** GNU parallel and its module for CSV, which the benchmarks and the tests of `plumpos batch` compare with. Both are Perl. */
+  parallel: { exact: ['parallel', 'libtext-csv-perl'] },
   /** HashiCorp's serf, one static program, which `plumpos bench balance` compares with. */
   serf: { exact: ['serf'] },
 } as const satisfies Record<string, readonly string[] | { exact: readonly string[] }>;

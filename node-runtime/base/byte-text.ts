@@ -4,3 +4,8 @@
 export function textOf(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('utf8');
 }
+
+/** Encodes a text as UTF-8, and returns that as a byte string. */
+export function bytesOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}

@@ -29,6 +29,12 @@ Object.assign(globalThis, {
   AbortSignal: EngineAbortSignal,
   performance: { now },
   crypto: { getRandomValues },
+  // Only the shell parser of `plumpos batch` uses this, for UTF-8.
+  TextDecoder: class {
+    decode(bytes: Uint8Array): string {
+      return Buffer.from(bytes).toString();
+    }
+  },
   // Only the library of the key exchange uses these two.
   TextEncoder: class {
     encode(text: string): Uint8Array {

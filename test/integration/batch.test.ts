@@ -83,6 +83,34 @@ test.serial('a batch and its jobs survive the signals that its caller ignores', 
   t.deepEqual(await run(script), [0, '1\n2\n3\n', '']);
 });
 
+test.serial('a job whose deputy the hangup ends before it can ignore that is started again', async (t) => {
+  const early = '#!/bin/sh\n[ -e hit ] || { touch hit; kill -HUP $$; }\nexec /usr/lib/plumpos/plumpos "$@"\n';
+  writeFileSync(file('plumpos'), early, { mode: 0o755 });
+  t.deepEqual(await run('PATH=.:$PATH nohup /usr/lib/plumpos/plumpos batch echo ::: a; ls hit'), [0, 'a\nhit\n', '']);
+});
+
+test.serial('a batch inside a job runs its commands as processes of that job', async (t) => {
+  writeFileSync(file('sample.sh'), `plumpos batch -k 'echo '$1' {} $PARALLEL_SEQ' ::: x y`);
+  t.deepEqual(await run('plumpos batch sh sample.sh ::: a'), [0, 'a x 1\na y 2\n', '']);
+});
+
+test.serial('a job gets its block, its slot and --scratch, and a retry reads the block again', async (t) => {
+  const job = `'cat; echo $PARALLEL_JOBSLOT; [ -d "$TMPDIR" ] && ! mkdir first.{#} 2>/dev/null && rmdir first.{#}'`;
+  const options = '-j1 --pipe -N2 --retries 2 --scratch';
+  t.deepEqual(await run(`seq 3 | plumpos batch ${options} ${job}`), [0, '1\n2\n1\n3\n1\n', '']);
+});
+
+test.serial('--timeout ends a job with its children, and does not count the time in the queue', async (t) => {
+  // With one job at a time, the second waits for longer than its timeout.
+  await using narrow = await HomeRig.open({ jobs: 1 });
+  const job = `'mkdir first 2>/dev/null || exec echo second; sleep 1000 & wait'`;
+  const { status, stdout, stderr } = await narrow.sh(
+    `plumpos batch --timeout 4 ${job} '# {}' ::: 1 2; plumpos ps --json`,
+  );
+  t.deepEqual([status, String(stdout)], [0, 'second\n[]\n']);
+  t.regex(stderr, /^plumpos batch: 1 of 2 jobs failed:\n {2}job \d, signal 15 after the timeout: /);
+});
+
 test.serial('a function that bash exported is a command, whatever SHELL is', async (t) => {
   const script = `rev() { local parts=("$@"); echo "\${parts[1]}:$1"; }; export -f rev
     SHELL=/bin/sh plumpos batch rev {} {#} ::: 'a b'; plumpos batch env ::: A=1 | grep -c -e _FUNC -e _SIGNALS`;

@@ -60,6 +60,10 @@ test.serial(
 
 test.serial('the tools of a node work on the engine', async (t) => {
   t.like(await output('old', 'plumpos batch -k echo ::: a b', USER), { status: 0, out: 'a\nb\n' });
+  const table = `printf 'n;name\\n41;"a;b"\\n' | plumpos batch --colsep ';' --header :`;
+  const sweep = `cd "$(mktemp -d)"; ${table} --results out --timeout 1h 'echo $(({n} + 1)) "{name}"'; cat out/n/41/*/*/stdout`;
+  t.like(await output('old', sweep, USER), { out: '42 a;b\n', err: '' });
+  t.like(await output('old', 'seq 5 | plumpos batch -k --lb --pipe --block 7 xargs', USER), { out: '1 2 3\n4 5\n' });
   t.like(await output('old', 'plumpos all -- id -u'), { out: 'old: 1000\n' });
   t.like(await output('old', 'timeout --preserve-status 3 plumpos events --follow >/dev/null'), { err: '' });
   t.regex(

@@ -1,58 +1,63 @@
-// Checks the command line of `plumpos batch` and connects the parts of a batch to this process.
+// Connects the parts of a batch to the command line and to this process.
 import { existsSync, readFileSync } from 'node:fs';
+import { bytesOf } from '../../base/byte-text.ts';
 import { EXIT, PlumpError } from '../../base/errors.ts';
 import type { Io } from '../../base/verb.ts';
-import { type AgentClient, agentClient } from '../../client/agent-client.ts';
-import { findNode } from '../../model/find-node.ts';
-import { isLiving, type NodeView } from '../../model/member.ts';
-import { ArgumentLists, splitCommandLine } from './argument-lists.ts';
+import { ArgumentLists, type ListSource, splitCommandLine } from './argument-lists.ts';
+import type { BatchOptions } from './batch-options.ts';
 import { CommandTemplate } from './command-template.ts';
 import { hasFailed, JobLog } from './job-log.ts';
 import { JobRunner } from './job-runner.ts';
+import { ListJobs } from './job-source.ts';
+import { MAX_JOBS, type OptionValues, readOptionValues } from './option-values.ts';
 import { Output } from './output.ts';
+import { type Job, pendingJobs, type Plan } from './pending-jobs.ts';
+import { PipeBlocks } from './pipe-blocks.ts';
+import { findPlace, LOCAL_PROCESSES, type Place } from './place.ts';
 import { Progress } from './progress.ts';
+import { ResultsDirectory } from './results-directory.ts';
 import { Batch, type BatchParts } from './run-batch.ts';
 
-export interface BatchOptions {
-  readonly retries: number;
-  readonly joblog: string | undefined;
-  readonly resume: boolean;
-  readonly 'resume-failed': boolean;
-  readonly 'keep-order': boolean;
-  readonly null: boolean;
-  readonly jobs: number | undefined;
-  readonly 'dry-run': boolean;
-  readonly mem: string | undefined;
-  readonly needs: string | undefined;
-  readonly only: string | undefined;
-  readonly not: string | undefined;
-}
+type Settings = Omit<BatchOptions, keyof OptionValues> & OptionValues;
 
-type Plan = Pick<BatchParts, 'lists' | 'template' | 'log' | 'skipped'>;
-
-/** A home runs at most 250 jobs, so more deputies would only wait. */
-const MAX_WINDOW = 256;
-const RECOUNT_MS = 10_000;
 /** The status that a shell reports for a program that SIGPIPE ended. */
 const SIGPIPE_STATUS = 141;
 
-export async function batchCommand(options: BatchOptions, words: readonly string[], io: Io): Promise<number> {
-  const { command, sources } = splitCommandLine(asBytes(words));
-  const template = new CommandTemplate(command, sources.length, io.env);
-  checkOptions(options);
-  const agent = agentClient();
-  const nodes = options['dry-run'] ? undefined : await checkedNodes(agent, options);
-  using lists = new ArgumentLists(sources, options.null ? '\0' : '\n', () => stdinOf(io));
-  await using log = await openLog(options);
-  const skipped: Plan['skipped'] = (seq, text) => {
-    const earlier = log?.earlier(seq, text);
-    return earlier !== undefined && options['resume-failed'] && hasFailed(earlier) ? undefined : earlier;
+/** @param where the place for the jobs; the default is the cluster, or the job that this process is in */
+export async function batchCommand(
+  options: BatchOptions,
+  words: readonly string[],
+  io: Io,
+  where?: Place,
+): Promise<number> {
+  const { command, sources } = splitCommandLine(asBytes(words), options['arg-file'].map(bytesOf));
+  const settings = { ...options, ...readOptionValues(options) };
+  if (settings.pipe && sources.length > 0)
+    throw new PlumpError('PLUMP_USAGE', '--pipe reads stdin and takes no lists of arguments');
+  // The command is checked before the agent is asked, unless it depends on the header.
+  const templateFor = templateMaker(command, sources.length, settings, io);
+  const hasNames = settings.header !== undefined && !settings.pipe;
+  const early = hasNames ? undefined : templateFor(undefined);
+  const place = where ?? (await placeFor(settings));
+  using input = openInput(sources, settings, io);
+  io.signal.addEventListener('abort', () => input[Symbol.dispose](), { once: true });
+  const names = hasNames && input instanceof ArgumentLists ? await input.readHeaders() : undefined;
+  io.signal.throwIfAborted();
+  const template = early ?? templateFor(names);
+  const spreadOver = settings.multiple ? (settings.jobs?.(place.cpus()) ?? place.cpus()) : undefined;
+  const source =
+    input instanceof PipeBlocks ? input : new ListJobs(input, template, { rows: settings.rowsPerJob, spreadOver });
+  await using log = await openLog(settings);
+  const earlier = ({ seq, command: text, inputBytes }: Job) => {
+    const exit = log?.earlier(seq, text, inputBytes);
+    return exit !== undefined && settings['resume-failed'] && hasFailed(exit) ? undefined : exit;
   };
-  const plan = { lists, template, log, skipped };
-  if (nodes === undefined) return await printCommands(plan, io);
-  const progress = new Progress();
+  const plan = { source, template, earlier, dropsArguments: settings.rowsPerJob === 0 };
+  if (settings['dry-run']) return await printCommands(plan, io);
+  using results = settings.results === undefined ? undefined : new ResultsDirectory(settings.results, names);
+  const progress = new Progress(settings.halt);
   try {
-    await runJobs({ ...plan, progress }, options, { agent, nodes }, io);
+    await runJobs({ plan, log, results, progress }, settings, place, io);
   } finally {
     for (const line of progress.summary()) io.err(line);
   }
@@ -60,25 +65,72 @@ export async function batchCommand(options: BatchOptions, words: readonly string
   return progress.exitStatus;
 }
 
+/** Returns a function from the names of the columns to the template. */
+function templateMaker(command: readonly string[], lists: number, settings: Settings, io: Io) {
+  const { pipe, quote, multiple, rowsPerJob } = settings;
+  const hasColumns = settings.colsep !== undefined || settings.csv || settings.header !== undefined;
+  const options = {
+    quote,
+    appends: !pipe,
+    replace: settings.replace === undefined ? undefined : bytesOf(settings.replace),
+    repeatsWords: multiple || settings['max-replace-args'] !== undefined,
+  };
+  return (names: readonly string[] | undefined): CommandTemplate => {
+    const width = names?.length ?? (hasColumns ? Number.POSITIVE_INFINITY : Math.max(1, lists));
+    const maxPosition = pipe ? 0 : multiple || rowsPerJob !== undefined ? Number.POSITIVE_INFINITY : width;
+    return new CommandTemplate(command, { ...options, names, maxPosition }, io.env);
+  };
+}
+
+/** --dry-run needs no agent, except that -X spreads the arguments over the cluster's CPUs if there is one. */
+async function placeFor({ only, not, multiple, 'dry-run': dryRun }: Settings): Promise<Place> {
+  if (dryRun) return multiple ? await findPlace([]).catch(() => LOCAL_PROCESSES) : LOCAL_PROCESSES;
+  return await findPlace([only, not].flatMap((names) => names?.split(',') ?? []));
+}
+
+function openInput(sources: readonly ListSource[], settings: Settings, io: Io): ArgumentLists | PipeBlocks {
+  const { csv, trim, link, blockBytes, rowsPerJob } = settings;
+  const header = settings.header !== undefined;
+  const stdin = () => {
+    if (process.stdin.isTTY) io.err('plumpos batch: reading lines from the terminal; Ctrl-D ends the list');
+    return process.stdin;
+  };
+  if (settings.pipe) return new PipeBlocks(stdin(), { bytes: blockBytes, lines: rowsPerJob, header });
+  const colsep = settings.colsep === undefined ? undefined : bytesOf(settings.colsep);
+  return new ArgumentLists(sources, { delimiter: settings.null ? '\0' : '\n', colsep, csv, header, trim, link }, stdin);
+}
+
 async function runJobs(
-  plan: Plan & Pick<BatchParts, 'progress'>,
-  options: BatchOptions,
-  cluster: { readonly agent: AgentClient; readonly nodes: readonly NodeView[] },
+  parts: Pick<BatchParts, 'plan' | 'log' | 'results' | 'progress'>,
+  settings: Settings,
+  place: Place,
   io: Io,
 ): Promise<void> {
+  const { runOptions, timeoutMs, delayMs, tag } = settings;
   const begun = performance.now();
-  const bar = () => plan.progress.bar(plan.lists.count, performance.now() - begun);
-  using output = new Output(process.stdout, process.stderr, io.interactive ? bar : undefined);
-  const runOptions = (['mem', 'only', 'not', 'needs'] as const).flatMap((name) =>
-    options[name] === undefined ? [] : [`--${name}=${options[name]}`],
-  );
-  const details = plan.log !== undefined;
-  const runner = new JobRunner({ jobs: cluster.agent.jobs, runOptions, tries: options.retries, details });
-  let size = windowFor(cluster.nodes);
-  const recount = () => cluster.agent.nodes().then((nodes) => (size = windowFor(nodes)));
-  const timer = setInterval(() => void recount().catch(() => {}), RECOUNT_MS);
-  const window = () => Math.min(MAX_WINDOW, options.jobs ?? size);
-  const batch = new Batch({ ...plan, runner, output, window, keepOrder: options['keep-order'] });
+  const text = () => parts.progress.bar(parts.plan.source.count, performance.now() - begun);
+  const bar = io.interactive || settings.bar ? { text, inPlace: io.interactive } : undefined;
+  using output = new Output(process.stdout, process.stderr, bar);
+  const runner = new JobRunner({
+    place,
+    runOptions,
+    timeoutMs,
+    tries: settings.retries,
+    details: parts.log !== undefined,
+  });
+  const live = settings.ungroup ? 'none' : settings['line-buffer'] ? 'line' : 'job';
+  const buffering = parts.results === undefined ? live : 'job';
+  const window = () => windowFor(place, settings);
+  const batch = new Batch({
+    ...parts,
+    runner,
+    output,
+    window,
+    keepOrder: settings['keep-order'],
+    tag,
+    buffering,
+    delayMs,
+  });
   const stop = () => batch.stop();
   // This process exits at once, and with status 0, if the reader of its output has gone.
   const exiting = (status: number) => void (process.exitCode = status || SIGPIPE_STATUS);
@@ -87,61 +139,40 @@ async function runJobs(
   try {
     if (!io.signal.aborted) await batch.run();
   } finally {
-    clearInterval(timer);
     io.signal.removeEventListener('abort', stop);
     process.off('exit', exiting);
   }
 }
 
-/** Two jobs for each CPU, so that one is already queued whenever a CPU becomes free. */
-function windowFor(nodes: readonly NodeView[]): number {
-  return 2 * nodes.filter(isLiving).reduce((sum, { cpus }) => sum + cpus, 1);
+/**
+ * Two jobs for each CPU, so that one is already queued whenever a CPU becomes free. Local processes have no queue, and
+ * with --halt a queued job would start just when the batch should end.
+ */
+function windowFor(place: Place, { jobs, halt }: Settings): number {
+  const cpus = place.cpus();
+  return jobs?.(cpus) ?? Math.min(MAX_JOBS, place.jobs === undefined || halt !== undefined ? cpus : 2 * (cpus + 1));
 }
 
-async function printCommands({ lists, template, skipped }: Plan, io: Io): Promise<number> {
-  io.signal.addEventListener('abort', () => lists[Symbol.dispose](), { once: true });
-  let seq = 0;
-  for await (const args of lists) {
-    const command = template.text({ args, seq: ++seq });
-    if (skipped(seq, command) === undefined)
-      await new Promise((resolve) => process.stdout.write(`${command}\n`, 'latin1', resolve));
+async function printCommands(plan: Plan, io: Io): Promise<number> {
+  for await (const { command, block } of pendingJobs(plan)) {
+    block?.[Symbol.dispose]();
+    await new Promise((resolve) => process.stdout.write(`${command}\n`, 'latin1', resolve));
   }
   io.signal.throwIfAborted();
   return EXIT.done;
 }
 
-/** Rejects once what would otherwise make every single job fail. */
-function checkOptions({ joblog, resume, 'resume-failed': resumeFailed, mem }: BatchOptions): void {
-  if ((resume || resumeFailed) && joblog === undefined)
-    throw new PlumpError('PLUMP_USAGE', `--resume${resume ? '' : '-failed'} needs --joblog FILE`);
-  if (mem !== undefined && !/^0*[1-9]\d{0,14}[KMGTk]?$/.test(mem))
-    throw new PlumpError('PLUMP_USAGE', `--mem takes a size, as 512M or 2G, not '${mem}'`);
-}
-
-/** Returns the members. @throws PlumpError if no agent runs, or an option names an unknown member */
-async function checkedNodes(agent: AgentClient, { only, not }: BatchOptions): Promise<readonly NodeView[]> {
-  const nodes = await agent.nodes();
-  for (const name of [only, not].flatMap((names) => names?.split(',') ?? [])) findNode(nodes, name);
-  return nodes;
-}
-
-async function openLog(options: BatchOptions): Promise<JobLog | undefined> {
-  const { joblog } = options;
-  const resumes = options.resume || options['resume-failed'];
+async function openLog(settings: Settings): Promise<JobLog | undefined> {
+  const { joblog } = settings;
+  const resumes = settings.resume || settings['resume-failed'];
   if (joblog === undefined) return undefined;
-  if (options['dry-run']) return resumes && existsSync(joblog) ? await JobLog.open(joblog, 'read') : undefined;
+  if (settings['dry-run']) return resumes && existsSync(joblog) ? await JobLog.open(joblog, 'read') : undefined;
   return await JobLog.open(joblog, resumes ? 'keep' : 'replace');
-}
-
-function stdinOf(io: Io): NodeJS.ReadStream {
-  if (process.stdin.isTTY)
-    io.err('plumpos batch: reading one argument per line from the terminal; Ctrl-D ends the list');
-  return process.stdin;
 }
 
 /** Returns the last words of this process's command line as byte strings. Node.js has replaced what is not UTF-8. */
 function asBytes(words: readonly string[]): string[] {
-  if (!words.some((word) => word.includes('\ufffd'))) return words.map((word) => Buffer.from(word).toString('latin1'));
+  if (!words.some((word) => word.includes('\ufffd'))) return words.map(bytesOf);
   return readFileSync('/proc/self/cmdline', 'latin1')
     .split('\0')
     .slice(-words.length - 1, -1);

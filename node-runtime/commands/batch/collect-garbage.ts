@@ -1,22 +1,20 @@
 // Keeps the memory of a long batch at the level of a short one.
 
-/** Each job leaves some 10 kB of garbage, and V8 would rather grow its heap by 50 MB than collect that. */
-const JOBS_PER_COLLECTION = 100;
+/** A batch spends its time in system calls, and the optimising compilers would only add 15 MB as it goes on. */
+const V8_FLAGS = ['--semi-space-growth-factor=1', '--no-maglev', '--no-turbofan', '--expose-gc'];
 
-/** Returns a function to call after each job. It does nothing on QuickJS, which frees garbage at once. */
-export function garbageCollector(): () => void {
-  let jobs = 0;
+/**
+ * Returns a function that collects the garbage at every `interval`th call, because V8 would rather grow its heap by
+ * 50 MB. It does nothing on QuickJS, which frees garbage at once.
+ */
+export function garbageCollector(interval: number): () => void {
+  if (!Object.hasOwn(process, 'getBuiltinModule')) return () => {};
+  for (const flag of V8_FLAGS) process.getBuiltinModule('node:v8').setFlagsFromString(flag);
+  let calls = 0;
   let collect: (() => void) | undefined;
   return () => {
-    if (++jobs % JOBS_PER_COLLECTION !== 0 || !Object.hasOwn(process, 'getBuiltinModule')) return;
-    collect ??= exposeCollector();
+    if (++calls % interval !== 0) return;
+    collect ??= process.getBuiltinModule('node:vm').runInNewContext('gc') as () => void;
     collect();
   };
-}
-
-function exposeCollector(): () => void {
-  const v8 = process.getBuiltinModule('node:v8');
-  v8.setFlagsFromString('--semi-space-growth-factor=1');
-  v8.setFlagsFromString('--expose-gc');
-  return process.getBuiltinModule('node:vm').runInNewContext('gc') as () => void;
 }

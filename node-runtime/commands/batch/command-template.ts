@@ -1,83 +1,172 @@
-// Builds the command line of each job of a batch. Arguments reach the shell as parameters and never as its code.
+// Builds the command line of each job of a batch. Arguments reach the shell as variables and never as its code.
 import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync } from 'node:fs';
 import path from 'node:path';
-import { textOf } from '../../base/byte-text.ts';
+import { bytesOf, textOf } from '../../base/byte-text.ts';
 import { exportedFunctions } from '../../base/caller.ts';
+import { withoutControls } from '../../base/controls.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { Io } from '../../base/verb.ts';
-import { type JobInput, parsePlaceholders, type Placeholder } from './placeholders.ts';
-import { ShellContext } from './shell-context.ts';
+import { type JobInput, MARKERS, markPlaceholders, type Notation, type Placeholder } from './placeholders.ts';
+import { type Quoting, ShellCommand, WORD_END, WORD_START } from './shell-context.ts';
+
+export interface TemplateOptions extends Notation {
+  /** With -q, the words of the command are not shell syntax. */
+  readonly quote: boolean;
+  /** With -N and -X, the word around {} is repeated for each argument. */
+  readonly repeatsWords: boolean;
+}
+
+/** Returns the text for a marker and the backslashes before it. */
+type Replacer = (values: readonly string[], marker: string, backslashes: string) => string;
 
 /** Text without these characters means the same with and without a shell. */
 const SHELL_SYNTAX = /[^\w@%+=:,./ -]/;
-/** After these constructs the positional parameters may no longer be the arguments. */
-const CHANGES_PARAMETERS = /\(\s*\)|\b(set|shift|function)\b/;
+const WHOLE_NUMBER = /^[ \t]*[-+]?(\d+|0[xX][\da-fA-F]+)[ \t]*$/;
+/** A command substitution in an array subscript or in the value of an array. */
+const SUBSCRIPT_WITH_CODE = /(\[|^\().*(\$[({]|`|[<>]\()/s;
+const MARKER = `(\\\\*)(${MARKERS.source})`;
+const MARKER_OR_WORD = new RegExp(`${MARKER}|${WORD_START}([^${WORD_END}]*)${WORD_END}`, 'g');
+/** An upper bound for the text that assigns one variable and expands it. */
+const BYTES_PER_VARIABLE = 48;
+
+/** The text before and after a variable that makes it one word. */
+const QUOTES: Readonly<Record<Quoting, readonly [string, string]>> = {
+  words: ['"', '"'],
+  word: ['"', '"'],
+  range: ['"', '"'],
+  double: ['', ''],
+  single: [`'"`, `"'`],
+  ansi: [`'"`, `"$'`],
+};
 
 /** The command of a batch. As in GNU parallel, its words are joined by spaces and may contain shell syntax. */
 export class CommandTemplate {
-  readonly #parts: readonly (string | Placeholder)[];
+  readonly #placeholders: ReadonlyMap<string, Placeholder>;
+  readonly #command: ShellCommand;
+  readonly #text: string;
+  readonly #script: string;
+  /** The program and its arguments, if the command needs no shell. */
+  readonly #words: readonly string[] | undefined;
   readonly #shell: string;
-  readonly #isPlain: boolean;
-  readonly #changesParameters: boolean;
+  readonly #prefix: string;
 
   /** @param words byte strings @throws PlumpError PLUMP_USAGE if the command is invalid */
-  constructor(words: readonly string[], lists: number, env: Io['env']) {
-    const command = words.join(' ');
-    if (!isText(command)) throw new PlumpError('PLUMP_USAGE', 'plumpos batch: the command is not valid UTF-8');
-    this.#parts = parsePlaceholders(command, lists);
-    this.#shell =
-      env['SHELL']?.endsWith('/bash') === true ? env['SHELL'] : exportedFunctions(env).length > 0 ? 'bash' : '/bin/sh';
-    const literal = this.#parts.map((part) => (typeof part === 'string' ? part : '.')).join('');
-    this.#isPlain = !SHELL_SYNTAX.test(literal) && isProgram(command.trim().split(' ')[0] ?? '', env);
-    this.#changesParameters = CHANGES_PARAMETERS.test(literal);
+  constructor(words: readonly string[], options: TemplateOptions, env: Io['env']) {
+    if (!words.every(isText)) throw new PlumpError('PLUMP_USAGE', 'plumpos batch: the command is not valid UTF-8');
+    const separator = options.quote ? '\0' : ' ';
+    const { marked, placeholders } = markPlaceholders(words.join(separator), separator, options);
+    const split = marked.split(separator).filter((word) => options.quote || word !== '');
+    const repeats = (marker: string) => options.repeatsWords && placeholders.get(marker)?.position === 'all';
+    const isPlain =
+      (options.quote || !SHELL_SYNTAX.test(marked.replace(MARKERS, ''))) && isProgram(split[0] ?? '', env);
+    const enclosed = (word: string) => (word.match(MARKERS)?.some(repeats) ? `${WORD_START}${word}${WORD_END}` : word);
+    this.#placeholders = placeholders;
+    this.#command = new ShellCommand(options.quote ? split.map(quotedAroundMarkers).join(' ') : marked, repeats);
+    this.#text = this.#command.text;
+    this.#script = this.#command.script;
+    this.#words = isPlain ? split.map(enclosed) : undefined;
+    this.#shell = shellOf(env);
+    // The function of an outer batch may still use the variables that it exported.
+    for (this.#prefix = '_plumpos'; env[`${this.#prefix}1`] !== undefined; ) this.#prefix += '_';
+  }
+
+  /** The highest position that the command uses, as 3 for {3} or {-3}, or 0. */
+  get highestPosition(): number {
+    return Math.max(0, ...[...this.#placeholders.values()].map(({ position }) => Math.abs(Number(position) || 0)));
+  }
+
+  /** The size of the command without arguments. */
+  get baseBytes(): number {
+    return this.#script.length;
+  }
+
+  /** Returns an upper bound for what these arguments add to the size of a command. */
+  bytesFor(args: readonly string[]): number {
+    const repeated = [...this.#script.matchAll(MARKER_OR_WORD)].reduce((sum, [text]) => sum + text.length, 0);
+    const sizeOf = (arg: string) =>
+      (isText(arg) ? arg.length : 4 * arg.length + BYTES_PER_VARIABLE) + BYTES_PER_VARIABLE;
+    return args.reduce((sum, arg) => sum + repeated + this.#placeholders.size * sizeOf(arg), 0);
   }
 
   /** Returns the command as a byte string, quoted as GNU parallel shows it. It is for display and is never run. */
   text({ args, seq }: JobInput): string {
-    return this.#parts
-      .map((part) => (typeof part === 'string' ? part : part({ args, seq }).map(quoted).join(' ')))
-      .join('');
+    return this.#expand(this.#text, { args, seq }, ' ', (values, _, before) => before + values.map(quoted).join(' '));
+  }
+
+  /** @throws PlumpError PLUMP_INPUT if the shell would evaluate one of the job's arguments */
+  check({ args, seq }: JobInput): void {
+    const refuse = (value: string, problem: string) =>
+      new PlumpError('PLUMP_INPUT', `job ${seq}: '${withoutControls(textOf(value)).slice(0, 200)}' ${problem}`);
+    for (const [marker, placeholder] of this.#placeholders) {
+      if (this.#command.contexts.get(marker)?.isArithmetic !== true) continue;
+      const wrong = placeholder.values({ args, seq, slot: 1 }).find((value) => !WHOLE_NUMBER.test(value));
+      if (wrong !== undefined)
+        throw refuse(wrong, `is not a whole number, but ${textOf(placeholder.text)} is in arithmetic`);
+    }
+    const code = this.#command.evaluatesText ? args.find((arg) => SUBSCRIPT_WITH_CODE.test(arg)) : undefined;
+    if (code !== undefined) throw refuse(code, 'could be run as code by the arithmetic or the arrays in the command');
   }
 
   /** Returns the program and its arguments. A plain command needs no shell, so home and `ps` see the real program. */
   argv(input: JobInput): string[] {
-    const allText = input.args.every(isText);
-    return (this.#isPlain && allText ? this.#words(input) : this.#script(input, !allText)).map(textOf);
+    const words = input.args.every(isText) ? this.#words : undefined;
+    return (words?.flatMap((word) => this.#plainWords(word, input)) ?? this.#shellWords(input)).map(textOf);
   }
 
-  #words(input: JobInput): string[] {
-    const words: (string | undefined)[] = [undefined];
-    for (const part of this.#parts) {
-      const pieces = typeof part === 'string' ? part.split(' ').map((piece) => piece || undefined) : part(input);
-      const [first, ...rest] = pieces;
-      if (first !== undefined) words.push((words.pop() ?? '') + first);
-      words.push(...rest);
-    }
-    return words.filter((word) => word !== undefined);
-  }
-
-  /** @param hasRawBytes Node.js passes only UTF-8 to a program, so the shell must build other arguments itself */
-  #script(input: JobInput, hasRawBytes: boolean): string[] {
-    const context = new ShellContext();
-    const values: string[] = [];
-    const prefix = hasRawBytes || this.#changesParameters ? '_plumpos' : '';
-    const pieces = this.#parts.map((part) => {
-      if (typeof part !== 'string')
-        return part(input)
-          .map((value) => context.expand(`${prefix}${values.push(value)}`))
-          .join(' ');
-      context.read(part);
-      return part;
+  #plainWords(word: string, input: JobInput): string[] {
+    let count = 0;
+    const text = this.#expand(word, input, '\0', (values, _, backslashes) => {
+      count += values.length;
+      return backslashes + values.join('\0');
     });
-    const assignments = prefix === '' ? [] : values.map((value, at) => assignment(prefix, at + 1, value));
-    const shell = Buffer.from(this.#shell).toString('latin1');
-    return [shell, '-c', [...assignments, ...pieces].join(''), 'sh', ...values];
+    // A position that the job lacks gives no word, but an empty argument does.
+    return text === '' && word !== '' && count === 0 ? [] : text.split('\0');
+  }
+
+  /**
+   * The arguments are the shell's parameters, so that home sees the files among them. The script moves them into
+   * variables, because `set`, `shift`, functions and sourced scripts use the parameters for themselves.
+   */
+  #shellWords(input: JobInput): string[] {
+    const parameters: string[] = [];
+    const script = this.#expand(this.#script, input, ' ', (values, marker, backslashes) => {
+      const quoting = this.#command.contexts.get(marker)?.quoting ?? 'words';
+      const [open, close] = QUOTES[quoting];
+      const variable = (value: string) => `${open}\${${this.#prefix}${parameters.push(value)}}${close}`;
+      const before = withoutEscape(backslashes, quoting);
+      if (quoting === 'words') return before + values.map(variable).join(' ');
+      const value = values.join(' ');
+      return before + (quoting === 'range' && /^-?\w+$/.test(value) ? value : variable(value));
+    });
+    const names = parameters.map((_, at) => `${this.#prefix}${at + 1}`);
+    const assignments = parameters.map((value, at) => assignment(names[at] ?? '', at + 1, value));
+    const exports = this.#command.hasFunction && names.length > 0 ? `export ${names.join(' ')}; ` : '';
+    return [this.#shell, '-c', `${assignments.join('')}${exports}set --; ${script}`, 'sh', ...parameters];
+  }
+
+  /** @param only the index of the argument for which a repeated word is being expanded */
+  #expand(text: string, input: JobInput, separator: string, replace: Replacer, only?: number): string {
+    return text.replace(MARKER_OR_WORD, (_, backslashes: string, marker: string, word: string | undefined) => {
+      if (word !== undefined) {
+        const copies = Array.from({ length: Math.max(1, input.args.length) }, (__, index) => index);
+        return copies.map((index) => this.#expand(word, input, separator, replace, index)).join(separator);
+      }
+      const { position, values } = this.#placeholders.get(marker) as Placeholder;
+      const args = only !== undefined && position === 'all' ? input.args.slice(only, only + 1) : input.args;
+      return replace(values({ ...input, args }), marker, backslashes);
+    });
   }
 }
 
-function assignment(prefix: string, position: number, value: string): string {
-  const name = `${prefix}${position}`;
+/** A backslash before a placeholder must not escape the first character of its replacement. */
+function withoutEscape(backslashes: string, quoting: Quoting): string {
+  if (backslashes.length % 2 === 0 || quoting === 'single') return backslashes;
+  return quoting === 'double' || quoting === 'ansi' ? `${backslashes}\\` : backslashes.slice(1);
+}
+
+/** Node.js passes only UTF-8 to a program, so the shell must build other arguments itself. */
+function assignment(name: string, position: number, value: string): string {
   if (isText(value)) return `${name}=\${${position}}; `;
   const octal = [...Buffer.from(value, 'latin1')].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
   // The x keeps command substitution from removing trailing newlines.
@@ -91,6 +180,16 @@ function isText(bytes: string): boolean {
 function quoted(value: string): string {
   if (/^[\w.+/-]+$/.test(value)) return value;
   return `'${value.replace(/'+/g, `'"$&"'`)}'`.replace(/^''(?=.)|(?<=.)''$/gs, '');
+}
+
+function quotedAroundMarkers(word: string): string {
+  return word === '' ? "''" : word.replace(new RegExp(`(?:(?!${MARKERS.source}).)+`, 'gs'), quoted);
+}
+
+/** Only bash can call the functions that it exported, even if SHELL names another shell, as under cron. */
+function shellOf(env: Io['env']): string {
+  if (env['SHELL']?.endsWith('/bash') === true) return bytesOf(env['SHELL']);
+  return exportedFunctions(env).length > 0 ? 'bash' : '/bin/sh';
 }
 
 /** Whether the word names a file to execute, rather than a builtin, an assignment or a function that bash exported. */

@@ -18,6 +18,8 @@ export interface LogEntry extends JobExit {
   /** Wall-clock milliseconds. */
   readonly startedAt: number;
   readonly endedAt: number;
+  /** The size of its block, with --pipe. */
+  readonly inputBytes: number;
   readonly outputBytes: number;
   /** A byte string. */
   readonly command: string;
@@ -25,7 +27,7 @@ export interface LogEntry extends JobExit {
 
 const COLUMNS = 'Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand';
 const HEADER = `${COLUMNS} (v1)`;
-const ENTRY = /^([1-9]\d{0,8})(?:\t[^\t]*){5}\t(-?\d{1,3})\t(\d{1,2})\t(.*?)\r?$/s;
+const ENTRY = /^([1-9]\d{0,8})(?:\t[^\t]*){3}\t([^\t]*)\t[^\t]*\t(-?\d{1,3})\t(\d{1,2})\t(.*?)\r?$/s;
 
 export function hasFailed({ status, signal }: JobExit): boolean {
   return status !== 0 || signal !== 0;
@@ -37,6 +39,8 @@ export class JobLog implements AsyncDisposable {
   readonly #file: string;
   /** By job number: the CRC of its command times 2^16, plus its signal times 2^8, plus its status. */
   readonly #earlier: number[] = [];
+  /** By job number: the size of its block, if it had one. */
+  readonly #inputBytes: number[] = [];
   #size = 0;
 
   private constructor(handle: FileHandle, file: string) {
@@ -66,11 +70,15 @@ export class JobLog implements AsyncDisposable {
 
   /**
    * Returns how the job ended in an earlier run, or undefined if it is not in the log.
-   * @throws PlumpError PLUMP_INPUT if that job had another command, because then the log belongs to another batch
+   * @throws PlumpError PLUMP_INPUT if that job had another command or block, as in the log of another batch
    */
-  earlier(seq: number, command: string): JobExit | undefined {
+  earlier(seq: number, command: string, inputBytes = 0): JobExit | undefined {
     const packed = this.#earlier[seq];
     if (packed === undefined) return undefined;
+    if (inputBytes > 0 && (this.#inputBytes[seq] ?? inputBytes) !== inputBytes)
+      throw new PlumpError('PLUMP_INPUT', `job ${seq} in ${this.#file} had a block of another size`, {
+        hint: 'resume with the same input and the same --block, or use another job log',
+      });
     if (Math.floor(packed / 2 ** 16) === checksum(oneLine(command)))
       return { signal: Math.floor(packed / 2 ** 8) % 2 ** 8, status: packed % 2 ** 8 };
     throw new PlumpError('PLUMP_INPUT', `job ${seq} in ${this.#file} is not '${textOf(oneLine(command))}'`, {
@@ -79,9 +87,10 @@ export class JobLog implements AsyncDisposable {
   }
 
   /** Calls must not overlap. @throws PlumpError PLUMP_DISK */
-  async append({ seq, host, startedAt, endedAt, outputBytes, status, signal, command }: LogEntry): Promise<void> {
+  async append(entry: LogEntry): Promise<void> {
+    const { seq, host, startedAt, endedAt, inputBytes, outputBytes, status, signal, command } = entry;
     const times = [startedAt, Math.max(0, endedAt - startedAt)].map((ms) => (ms / 1000).toFixed(3));
-    const line = [seq, host, ...times, 0, outputBytes, status, signal, oneLine(command)].join('\t');
+    const line = [seq, host, ...times, inputBytes, outputBytes, status, signal, oneLine(command)].join('\t');
     await this.#write(line).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
   }
 
@@ -125,9 +134,10 @@ export class JobLog implements AsyncDisposable {
     if (isLast && line.includes('\0')) return;
     this.#size += line.length + 1;
     if (line.trim() === '') return;
-    const [, seq, status, signal, command = ''] = ENTRY.exec(line) ?? [];
+    const [, seq, inputBytes, status, signal, command = ''] = ENTRY.exec(line) ?? [];
     if (seq === undefined)
       throw new PlumpError('PLUMP_INPUT', `${this.#file}:${number}: this is not a line of a job log`);
+    if (Number(inputBytes) > 0) this.#inputBytes[Number(seq)] = Number(inputBytes);
     this.#earlier[Number(seq)] = checksum(command) * 2 ** 16 + Number(signal) * 2 ** 8 + (Number(status) & 0xff);
   }
 

@@ -1,18 +1,26 @@
 // Runs the jobs of a batch through `plumpos run`, and retries those that fail.
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 import os from 'node:os';
+import { callerIgnores } from '../../base/caller.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
-import type { JobsClient } from '../../client/jobs-client.ts';
 import type { JobView } from '../../model/job.ts';
+import { Deputy } from './deputy.ts';
 import { hasFailed, type JobExit } from './job-log.ts';
-import { Spool } from './output.ts';
+import type { JobOutput } from './output.ts';
+import type { Place } from './place.ts';
+import type { Spool } from './spool.ts';
 
-/** The last attempt at a job. Disposing it deletes its output. */
-export interface Attempt extends JobExit, Disposable {
-  readonly out: Spool;
-  readonly err: Spool;
+export interface JobRequest {
+  readonly argv: readonly string[];
+  readonly seq: number;
+  readonly slot: number;
+  readonly stdin: Spool | undefined;
+  readonly output: JobOutput;
+}
+
+/** The last try at a job. */
+export interface Attempt extends JobExit {
+  readonly timedOut: boolean;
   /** `-` if the job never had a host, or if the host was not asked for. */
   readonly host: string;
   /** Wall-clock milliseconds. */
@@ -21,24 +29,29 @@ export interface Attempt extends JobExit, Disposable {
 }
 
 export interface RunnerOptions {
-  readonly jobs: Pick<JobsClient, 'wait'>;
+  readonly place: Place;
   /** Options for `plumpos run`. */
   readonly runOptions: readonly string[];
   readonly tries: number;
+  readonly timeoutMs: number | undefined;
   /** Whether to ask the agent for the host and the start time of each job. */
   readonly details: boolean;
 }
 
+type Ending = JobExit & { readonly pid: number | undefined; readonly timedOut: boolean };
+
 /** The status of `plumpos run` for a job that was lost or could not be started. */
 const PLUMPOS_FAILED = 125;
 const CANNOT_EXECUTE = 126;
-const { SIGKILL } = os.constants.signals;
+const START_POLL_MS = 100;
+const { SIGKILL, SIGTERM } = os.constants.signals;
 
 export class JobRunner {
   readonly #options: RunnerOptions;
-  readonly #deputies = new Set<ChildProcess>();
+  readonly #deputies = new Set<Deputy>();
   /** PLUMPOS_PARENT makes each deputy end its job if this process is killed. */
   readonly #env = { ...process.env, PLUMPOS_PARENT: String(process.pid) };
+  #newest: Deputy | undefined;
   #stopped = false;
 
   constructor(options: RunnerOptions) {
@@ -49,72 +62,75 @@ export class JobRunner {
    * Runs a job until it succeeds or has no tries left. Resolves to undefined if {@link stop} interrupted it.
    * @throws PlumpError if no job can be started at all
    */
-  async run(argv: readonly string[]): Promise<Attempt | undefined> {
-    for (let tries = 1; !this.#stopped; tries++) {
-      const { attempt, isOver } = await this.#attempt(argv);
-      if (!this.#stopped && (!hasFailed(attempt) || tries >= this.#options.tries || !isOver)) return attempt;
-      attempt[Symbol.dispose]();
+  async run(request: JobRequest): Promise<Attempt | undefined> {
+    for (let tries = 1; !this.#stopped; ) {
+      const submittedAt = Date.now();
+      const { pid, ...exit } = await this.#try(request);
+      const endedAt = Date.now();
+      // With these results the deputy may have ended before its job did.
+      const isInDoubt = exit.status === PLUMPOS_FAILED || exit.signal === SIGKILL || exit.timedOut;
+      const isIgnored = callerIgnores(exit.signal, this.#env);
+      const asks = pid !== undefined && !this.#stopped && (isInDoubt || isIgnored || this.#options.details);
+      const view = asks ? await this.#finalView(pid) : undefined;
+      // Node.js starts a deputy with all signals enabled, so a hangup can end it before it has submitted its job.
+      if (this.#stopped || (isIgnored && !exit.timedOut && view === 'none')) continue;
+      if (hasFailed(exit) && tries++ < this.#options.tries && !(isInDoubt && view === 'unknown')) continue;
+      const job = typeof view === 'object' ? view : undefined;
+      return { ...exit, host: job?.host ?? '-', startedAt: job ? Date.parse(job.started) : submittedAt, endedAt };
     }
     return undefined;
   }
 
-  /** Terminates the running and queued jobs, and starts no more. */
-  stop(): void {
+  /** Waits until the job that was submitted last has left the queue, and returns that wall-clock time. */
+  async lastStart(): Promise<number> {
+    return (await this.#newest?.startTime(START_POLL_MS)) ?? 0;
+  }
+
+  /** Terminates the running and queued jobs, and starts no more. With `force`, those that go on are killed. */
+  stop(force: boolean): void {
     this.#stopped = true;
-    for (const deputy of this.#deputies) deputy.kill('SIGTERM');
+    for (const deputy of this.#deputies) deputy.terminate(force || callerIgnores(SIGTERM, this.#env));
   }
 
-  async #attempt(argv: readonly string[]): Promise<{ attempt: Attempt; isOver: boolean }> {
-    using spools = new DisposableStack();
-    const [out, err] = [spools.use(new Spool()), spools.use(new Spool())];
-    const submittedAt = Date.now();
-    const { pid, ...exit } = await this.#deputy(argv, out, err);
-    const endedAt = Date.now();
-    // With these results the deputy may have ended before its job did.
-    const isInDoubt = exit.status === PLUMPOS_FAILED || exit.signal === SIGKILL;
-    const asks = pid !== undefined && !this.#stopped && (isInDoubt || this.#options.details);
-    const view = asks ? await this.#finalView(pid) : undefined;
-    const job = view === 'unknown' ? undefined : view;
-    const startedAt = job === undefined ? submittedAt : Date.parse(job.started);
-    const kept = spools.move();
-    const attempt = { ...exit, out, err, host: job?.host ?? '-', startedAt, endedAt };
-    return {
-      attempt: { ...attempt, [Symbol.dispose]: () => kept.dispose() },
-      isOver: !isInDoubt || view !== 'unknown',
-    };
-  }
-
-  async #deputy(argv: readonly string[], out: Spool, err: Spool): Promise<JobExit & { pid: number | undefined }> {
-    const args = ['run', '--no-tty', ...this.#options.runOptions, '--', ...argv];
-    let deputy: ChildProcess | undefined;
+  async #try({ argv, seq, slot, stdin, output }: JobRequest): Promise<Ending> {
+    const { place, runOptions, timeoutMs } = this.#options;
+    const fds = output.nextTry().map(({ fd }) => fd);
+    const env = { ...this.#env, PARALLEL_SEQ: String(seq), PARALLEL_JOBSLOT: String(slot) };
+    using cleanUp = new DisposableStack();
     try {
-      deputy = spawn('plumpos', args, { env: this.#env, stdio: ['ignore', out.fd, err.fd] });
+      // Each try opens the block again, so that it reads from the start.
+      const input = stdin ? cleanUp.adopt(openSync(`/proc/self/fd/${stdin.fd}`, 'r'), closeSync) : 'ignore';
+      const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], place));
       this.#deputies.add(deputy);
-      const [status, signal] = (await once(deputy, 'exit')) as [number | null, NodeJS.Signals | null];
-      return { pid: deputy.pid, status: status ?? 0, signal: signal === null ? 0 : os.constants.signals[signal] };
+      cleanUp.defer(() => void this.#deputies.delete(deputy));
+      if (timeoutMs !== undefined) void deputy.limit(timeoutMs);
+      const exit = await deputy.exit;
+      const { pid, timedOut } = deputy;
+      // A job that answers the timeout by exiting with 0 has still failed.
+      return timedOut ? { pid, timedOut, status: 0, signal: exit.signal || SIGTERM } : { pid, timedOut, ...exit };
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code !== 'E2BIG')
         throw new PlumpError('PLUMP_TOOL', `cannot start plumpos run: ${messageOf(cause)}`, { cause });
-      writeSync(err.fd, 'plumpos batch: the command line is too long\n');
-      return { pid: undefined, status: CANNOT_EXECUTE, signal: 0 };
-    } finally {
-      if (deputy !== undefined) this.#deputies.delete(deputy);
+      writeSync(fds[1] as number, 'plumpos batch: the command line is too long\n');
+      return { pid: undefined, timedOut: false, status: CANNOT_EXECUTE, signal: 0 };
     }
   }
 
   /**
-   * Waits until home has ended the job of a deputy that has exited, which includes fencing a silent host. Returns
-   * undefined if there never was a job, and `unknown` if the agent does not answer, so that the job may still be running.
+   * Waits until home has ended the job of a deputy that has exited, which includes fencing a silent host. Returns `none`
+   * if there never was a job, and `unknown` if the agent does not answer, so that the job may still be running.
    */
-  async #finalView(pid: number): Promise<JobView | 'unknown' | undefined> {
+  async #finalView(pid: number): Promise<JobView | 'none' | 'unknown' | undefined> {
+    const { jobs } = this.#options.place;
+    if (jobs === undefined) return undefined;
     try {
       for (;;) {
-        const view = await this.#options.jobs.wait(pid);
+        const view = await jobs.wait(pid);
         if (view.status !== undefined) return view;
         if (this.#stopped) return 'unknown';
       }
     } catch (error) {
-      return error instanceof PlumpError && error.code === 'PLUMP_REFUSED' ? undefined : 'unknown';
+      return error instanceof PlumpError && error.code === 'PLUMP_REFUSED' ? 'none' : 'unknown';
     }
   }
 }

@@ -5,7 +5,7 @@ import { messageOf, PlumpError } from '../../base/errors.ts';
 /** Input up to this size is read ahead, so that the progress bar knows the number of jobs. */
 const READ_AHEAD_BYTES = 2 ** 20;
 /** Linux does not pass a longer argument to a program (MAX_ARG_STRLEN). */
-const MAX_ARGUMENT_BYTES = 128 * 1024 - 1;
+export const MAX_ARGUMENT_BYTES = 128 * 1024 - 1;
 const UTF8_BOM = '\xef\xbb\xbf';
 
 /** Yields byte strings, one latin1 character per byte. Lines may end with CRLF, and the first may start with a BOM. */
@@ -39,6 +39,11 @@ export class LineReader {
   /** The number of arguments, or undefined until the end of the input has been read. */
   get count(): number | undefined {
     return this.#ended ? this.#delimiters : undefined;
+  }
+
+  /** The file and line of the argument that {@link next} returned last. */
+  get location(): string {
+    return `${this.#name}:${this.#taken}`;
   }
 
   /** @throws PlumpError PLUMP_INPUT if the input cannot be read, or holds something that cannot be an argument */

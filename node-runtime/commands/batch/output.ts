@@ -1,98 +1,151 @@
-// Keeps each job's output in a temporary file, and prints it whole while the progress bar is hidden.
-import { randomUUID } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readSync, unlinkSync } from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
+// Prints the output of a batch's jobs from their temporary files, while the progress bar is hidden.
 import type { Writable } from 'node:stream';
 import { messageOf, PlumpError } from '../../base/errors.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
+import { CHUNK_BYTES, NEWLINE, Spool } from './spool.ts';
 
-const CHUNK_BYTES = 2 ** 16;
 const REDRAW_MS = 500;
 const ERASE_LINE = '\r\x1b[K';
-const NEWLINE = 0x0a;
+/** Limits what the tags add to one piece of output that consists of empty lines. */
+const MAX_TAGGED_BYTES = 2 ** 22;
 
-/** A temporary file without a name, so that nothing is left behind however the batch ends. */
-export class Spool implements Disposable {
-  readonly fd: number;
+/** What is printed before a job has ended: nothing, its whole lines, or everything. */
+export type Buffering = 'job' | 'line' | 'none';
 
-  /** @throws PlumpError PLUMP_DISK */
-  constructor() {
-    const file = path.join(os.tmpdir(), `plumpos-batch-${randomUUID()}`);
-    try {
-      this.fd = openSync(file, 'wx+', 0o600);
-      unlinkSync(file);
-    } catch (cause) {
-      const message = `cannot create a file for a job's output in ${os.tmpdir()}: ${messageOf(cause)}`;
-      throw new PlumpError('PLUMP_DISK', message, { hint: 'set TMPDIR to a writable directory', cause });
+/** The stdout or stderr of a job, and how much of it is printed. */
+class Capture extends Spool {
+  printed = 0;
+  midLine = false;
+  #searched = 0;
+  #lineEnd = 0;
+
+  /** The end of the last whole line. */
+  get lineEnd(): number {
+    for (const piece of this.read(this.#searched)) {
+      const newline = piece.lastIndexOf(NEWLINE);
+      if (newline >= 0) this.#lineEnd = this.#searched + newline + 1;
+      this.#searched += piece.length;
     }
+    return this.#lineEnd;
+  }
+}
+
+/** The output of one job. Disposing of it deletes the output. */
+export class JobOutput implements Disposable {
+  /** The byte string that starts each line. */
+  readonly tag: string;
+  readonly #keepsAllTries: boolean;
+  /** stdout and stderr, once the job has been tried. */
+  captures: readonly Capture[] = [];
+
+  constructor(tag: string, keepsAllTries: boolean) {
+    this.tag = tag;
+    this.#keepsAllTries = keepsAllTries;
   }
 
-  get size(): number {
-    return fstatSync(this.fd).size;
+  /** Returns the files for the next try. @throws PlumpError PLUMP_DISK */
+  nextTry(): readonly Spool[] {
+    if (!this.#keepsAllTries) this[Symbol.dispose]();
+    while (this.captures.length < 2) this.captures = [...this.captures, new Capture()];
+    return this.captures;
   }
 
   [Symbol.dispose](): void {
-    closeSync(this.fd);
+    for (const capture of this.captures) capture[Symbol.dispose]();
+    this.captures = [];
   }
 }
 
 type Stream = Writable & { readonly isTTY?: boolean; readonly columns?: number };
 
-/** The batch's own stdout and stderr. Calls of {@link print} must not overlap. */
+export interface Bar {
+  text(): string;
+  /** Whether to redraw one line of a terminal. Otherwise a line is added whenever jobs have finished. */
+  readonly inPlace: boolean;
+}
+
+/** The batch's own stdout and stderr. */
 export class Output implements Disposable {
-  readonly #stdout: Stream;
-  readonly #stderr: Stream;
+  readonly #streams: readonly [stdout: Stream, stderr: Stream];
+  readonly #bar: Bar | undefined;
   readonly #timer: NodeJS.Timeout | undefined;
-  readonly #chunk = Buffer.alloc(CHUNK_BYTES);
-  #drawn = false;
-  #printing = false;
-  /** The terminal's cursor is behind a job's unfinished line, which the bar must not overwrite. */
+  readonly #queue = new SerialQueue();
+  #drawn = '';
+  /** The cursor is behind a job's unfinished line, which the bar must not overwrite. */
   #midLine = false;
 
-  /** @param bar returns the text of the progress bar; undefined shows none */
-  constructor(stdout: Stream, stderr: Stream, bar: (() => string) | undefined) {
-    this.#stdout = stdout;
-    this.#stderr = stderr;
-    this.#timer = bar && setInterval(() => this.#draw(bar()), REDRAW_MS);
+  constructor(stdout: Stream, stderr: Stream, bar: Bar | undefined) {
+    this.#streams = [stdout, stderr];
+    this.#bar = bar;
+    this.#timer = bar && setInterval(() => this.#draw(bar), REDRAW_MS);
   }
 
-  /** @throws PlumpError PLUMP_DISK if the output cannot be written */
-  async print(out: Spool, err: Spool): Promise<void> {
-    this.#printing = true;
-    try {
-      await this.#copy(out, this.#stdout);
-      await this.#copy(err, this.#stderr);
-    } catch (cause) {
-      throw new PlumpError('PLUMP_DISK', `cannot write the output of a job: ${messageOf(cause)}`, { cause });
-    } finally {
-      this.#printing = false;
-    }
+  get isIdle(): boolean {
+    return this.#queue.isIdle;
+  }
+
+  /**
+   * Prints what the job has added to its output. With `wholeLines`, an unfinished line waits.
+   * @throws PlumpError PLUMP_DISK if the output cannot be written
+   */
+  print(job: JobOutput, wholeLines = false): Promise<void> {
+    return this.#queue.run(async () => {
+      try {
+        for (const [index, capture] of job.captures.entries())
+          await this.#copy(
+            capture,
+            wholeLines ? capture.lineEnd : capture.size,
+            job.tag,
+            this.#streams[index] as Stream,
+          );
+      } catch (cause) {
+        throw new PlumpError('PLUMP_DISK', `cannot write the output of a job: ${messageOf(cause)}`, { cause });
+      }
+    });
+  }
+
+  /** Deletes a job's output once it is no longer being printed. */
+  discard(job: JobOutput): Promise<void> {
+    return this.#queue.run(() => Promise.resolve(job[Symbol.dispose]()));
   }
 
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
+    if (this.#bar?.inPlace === false) this.#draw(this.#bar);
     this.#erase();
   }
 
-  async #copy({ fd }: Spool, to: Stream): Promise<void> {
-    for (let at = 0, length = 0; (length = readSync(fd, this.#chunk, 0, CHUNK_BYTES, at)) > 0; at += length) {
+  async #copy(capture: Capture, end: number, tag: string, to: Stream): Promise<void> {
+    const pieceBytes = Math.min(CHUNK_BYTES, Math.ceil(MAX_TAGGED_BYTES / tag.length));
+    for (const piece of capture.read(capture.printed, end, pieceBytes)) {
+      const bytes = tag === '' ? piece : tagged(piece, tag, capture.midLine);
+      capture.printed += piece.length;
+      capture.midLine = piece.at(-1) !== NEWLINE;
       this.#erase();
-      const bytes = this.#chunk.subarray(0, length);
-      if (to.isTTY === true) this.#midLine = bytes.at(-1) !== NEWLINE;
+      if (to.isTTY === true || to === this.#streams[1]) this.#midLine = capture.midLine;
       await new Promise<void>((resolve, reject) => to.write(bytes, (error) => (error ? reject(error) : resolve())));
     }
   }
 
-  #draw(text: string): void {
-    if (this.#printing) return;
-    const width = (this.#stderr.columns || 80) - 1;
-    this.#stderr.write(`${this.#midLine ? '\n' : ''}${ERASE_LINE}${text.slice(0, width)}`);
+  #draw(bar: Bar): void {
+    const [, stderr] = this.#streams;
+    const text = bar.text();
+    const withoutEta = (line: string) => line.replace(/, ETA.*/, '');
+    if (!this.isIdle || (!bar.inPlace && withoutEta(text) === withoutEta(this.#drawn))) return;
+    const line = bar.inPlace ? `${ERASE_LINE}${text.slice(0, (stderr.columns || 80) - 1)}` : `${text}\n`;
+    stderr.write(`${this.#midLine ? '\n' : ''}${line}`);
     this.#midLine = false;
-    this.#drawn = true;
+    this.#drawn = text;
   }
 
   #erase(): void {
-    if (this.#drawn) this.#stderr.write(ERASE_LINE);
-    this.#drawn = false;
+    if (this.#bar?.inPlace !== true || this.#drawn === '') return;
+    this.#streams[1].write(ERASE_LINE);
+    this.#drawn = '';
   }
+}
+
+function tagged(piece: Buffer, tag: string, midLine: boolean): Buffer {
+  const text = piece.toString('latin1').replace(/\n(?!$)/g, () => `\n${tag}`);
+  return Buffer.from(midLine ? text : tag + text, 'latin1');
 }

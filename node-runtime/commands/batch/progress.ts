@@ -1,9 +1,12 @@
-// Counts the finished jobs of a batch, draws its progress bar, and lists its failures.
+// Counts the finished jobs of a batch, draws its progress bar, applies --halt, and lists its failures.
 import { textOf } from '../../base/byte-text.ts';
 import { withoutControls } from '../../base/controls.ts';
 import { durationText } from '../../base/duration.ts';
 import { EXIT } from '../../base/errors.ts';
+import type { HaltRule } from './halt.ts';
 import { hasFailed, type JobExit } from './job-log.ts';
+import type { Attempt } from './job-runner.ts';
+import type { Job } from './pending-jobs.ts';
 
 const BAR_WIDTH = 20;
 /** Further failures are only counted, so that memory stays bounded. The job log has them all. */
@@ -11,20 +14,34 @@ const MAX_LISTED = 100;
 const MAX_COMMAND = 200;
 
 export class Progress {
+  readonly #halt: HaltRule | undefined;
+  /** The jobs of this run that count for --halt, and the one that reached its limit. */
+  #counted = 0;
+  #haltedAt: number | undefined;
   #done = 0;
   #failed = 0;
   /** The finished jobs that ran in this run, on which the estimate is based. */
   #ran = 0;
   readonly #failures: { readonly seq: number; readonly line: string }[] = [];
 
-  /** @param earlier the job was skipped because the job log has its result */
-  finished(seq: number, command: string, exit: JobExit, earlier: boolean): void {
-    this.#done++;
-    if (!earlier) this.#ran++;
-    if (!hasFailed(exit) || ++this.#failed > MAX_LISTED) return;
-    const how = exit.signal === 0 ? `status ${exit.status}` : `signal ${exit.signal}`;
-    const shown = withoutControls(textOf(command)).slice(0, MAX_COMMAND);
-    this.#failures.push({ seq, line: `  job ${seq}, ${how}${earlier ? ' in an earlier run' : ''}: ${shown}` });
+  constructor(halt: HaltRule | undefined) {
+    this.#halt = halt;
+  }
+
+  /** Counts a job whose result is in the job log. */
+  skipped(job: Job, exit: JobExit): void {
+    this.#add(job, exit, ' in an earlier run');
+  }
+
+  /** Counts a job that ran. Returns how the batch must halt, if this job reaches the limit of --halt. */
+  finished(job: Job, attempt: Attempt, total: number | undefined): HaltRule['when'] | undefined {
+    const halt = this.#halt;
+    this.#ran++;
+    this.#add(job, attempt, attempt.timedOut ? ' after the timeout' : '');
+    if (halt === undefined || halt.counts === (hasFailed(attempt) ? 'success' : 'fail')) return undefined;
+    if (++this.#counted < halt.limit(total) || this.#haltedAt !== undefined) return undefined;
+    this.#haltedAt = job.seq;
+    return halt.when;
   }
 
   /** Returns the bar. The ETA assumes that the remaining jobs finish at the average rate so far. */
@@ -36,11 +53,13 @@ export class Progress {
     return `[${filled}] ${this.#done}/${total}${failed}, ETA ${eta}`;
   }
 
-  /** Returns the lines that list the failures, if there are any. */
+  /** Returns the lines that report a halt and list the failures. */
   summary(): string[] {
-    if (this.#failed === 0) return [];
+    const halted = this.#haltedAt === undefined ? [] : [`plumpos batch: halted after job ${this.#haltedAt}`];
+    if (this.#failed === 0) return halted;
     const more = this.#failed - this.#failures.length;
     return [
+      ...halted,
       `plumpos batch: ${this.#failed} of ${this.#done} jobs failed:`,
       ...this.#failures.toSorted((a, b) => a.seq - b.seq).map(({ line }) => line),
       ...(more > 0 ? [`  and ${more} more; --joblog records them all`] : []),
@@ -48,7 +67,15 @@ export class Progress {
   }
 
   get exitStatus(): number {
-    if (this.#failed === 0) return EXIT.done;
+    if (this.#failed === 0 || (this.#haltedAt !== undefined && this.#halt?.counts === 'success')) return EXIT.done;
     return this.#failed === this.#done ? EXIT.failed : EXIT.partly;
+  }
+
+  #add({ seq, command }: Job, exit: JobExit, note: string): void {
+    this.#done++;
+    if (!hasFailed(exit) || ++this.#failed > MAX_LISTED) return;
+    const how = exit.signal === 0 ? `status ${exit.status}` : `signal ${exit.signal}`;
+    const shown = withoutControls(textOf(command)).slice(0, MAX_COMMAND);
+    this.#failures.push({ seq, line: `  job ${seq}, ${how}${note}: ${shown}` });
   }
 }

@@ -1,40 +1,48 @@
 // The main loop of a batch: keeps a bounded number of jobs submitted, and prints and logs each one when it ends.
-import type { ArgumentLists } from './argument-lists.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { garbageCollector } from './collect-garbage.ts';
-import type { CommandTemplate } from './command-template.ts';
 import type { JobExit, JobLog } from './job-log.ts';
 import type { Attempt, JobRunner } from './job-runner.ts';
-import type { Output } from './output.ts';
-import type { JobInput } from './placeholders.ts';
+import { type Buffering, JobOutput, type Output } from './output.ts';
+import { type Job, pendingJobs, type Plan } from './pending-jobs.ts';
 import type { Progress } from './progress.ts';
+import type { ResultsDirectory } from './results-directory.ts';
 
 export interface BatchParts {
-  readonly lists: ArgumentLists;
-  readonly template: CommandTemplate;
+  readonly plan: Plan;
   readonly runner: JobRunner;
   readonly output: Output;
   readonly progress: Progress;
   readonly log: JobLog | undefined;
-  /** Returns the result of an earlier run if the job is to be skipped. */
-  skipped(seq: number, command: string): JobExit | undefined;
+  /** If it is set, the output goes there instead of being printed. */
+  readonly results: ResultsDirectory | undefined;
   /** Returns the maximum number of jobs that are running or queued. */
   window(): number;
   readonly keepOrder: boolean;
+  readonly tag: boolean;
+  readonly buffering: Buffering;
+  readonly delayMs: number | undefined;
 }
 
 /** Each job whose output waits to be printed holds two descriptors, so no job starts while this many do. */
 const MAX_UNPRINTED = 400;
+/** How often the output of running jobs is printed with --line-buffer and -u. */
+const FOLLOW_MS = 100;
+/** Each job leaves some 10 kB of garbage. */
+const JOBS_PER_COLLECTION = 100;
 
 export class Batch {
   readonly #parts: BatchParts;
   /** The values of {%} that are in use. */
   readonly #slots = new Set<number>();
-  readonly #collectGarbage = garbageCollector();
-  #unprinted = 0;
+  readonly #collectGarbage = garbageCollector(JOBS_PER_COLLECTION);
+  /** In the order of the jobs. */
+  readonly #unprinted = new Set<JobOutput>();
+  /** Aborts when no more jobs are to be submitted. */
+  readonly #closed = new AbortController();
   /** Settles when the output of all jobs that have their place in the order of printing is printed. */
   #printed: Promise<void> = Promise.resolve();
   #failure: { readonly error: unknown } | undefined;
-  #stopped = false;
   #wake = () => {};
 
   constructor(parts: BatchParts) {
@@ -47,74 +55,106 @@ export class Batch {
    * @throws the first such error, once no job is left
    */
   async run(): Promise<void> {
+    const timer = this.#parts.buffering === 'job' ? undefined : setInterval(() => this.#follow(), FOLLOW_MS);
     try {
       await this.#submitAll();
+    } catch (error) {
+      // Closing the input may have cut a row short.
+      if (!this.#closed.signal.aborted) throw error;
     } finally {
-      await this.#until(() => this.#unprinted === 0);
+      await this.#until(() => this.#unprinted.size === 0);
+      clearInterval(timer);
     }
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
   /** Terminates the jobs. They are not logged, so `--resume` runs them again. */
-  stop(): void {
-    this.#stopped = true;
-    this.#parts.lists[Symbol.dispose]();
-    this.#parts.runner.stop();
+  stop(force = false): void {
+    this.#close();
+    this.#parts.runner.stop(force);
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#parts.plan.source[Symbol.dispose]();
   }
 
   async #submitAll(): Promise<void> {
-    const { lists, template, progress, skipped, window } = this.#parts;
-    let seq = 0;
-    for await (const args of lists) {
-      const command = template.text({ args, seq: ++seq });
-      const earlier = skipped(seq, command);
-      if (earlier !== undefined) {
-        progress.finished(seq, command, earlier, true);
-        continue;
-      }
-      await this.#until(() => this.#slots.size < window() && this.#unprinted < MAX_UNPRINTED);
+    const { plan, progress, results, runner, window, delayMs } = this.#parts;
+    const { signal } = this.#closed;
+    const skip = (job: Job, exit: JobExit) => {
+      progress.skipped(job, exit);
+      results?.skip(job.seq, job.rows);
+    };
+    for await (const job of pendingJobs(plan, skip)) {
+      if (delayMs !== undefined)
+        await sleep(Math.max(0, (await runner.lastStart()) + delayMs - Date.now()), undefined, { signal });
+      await this.#until(() => this.#slots.size < window() && this.#unprinted.size < MAX_UNPRINTED);
       // Jobs that end at once would keep the event loop in its poll phase, where it frees no handle and runs no timer.
       await new Promise((resolve) => setImmediate(resolve));
-      if (this.#stopped) return;
-      this.#submit({ args, seq }, command);
+      if (signal.aborted) return;
+      this.#submit(job);
     }
   }
 
-  #submit(input: JobInput, command: string): void {
-    const { runner, template, progress, keepOrder } = this.#parts;
+  #submit(job: Job): void {
+    const { plan, runner, results, keepOrder, tag, buffering } = this.#parts;
+    const directory = results?.claim(job.seq, job.rows);
+    const output = new JobOutput(tag ? `${job.args.join(' ')}\t` : '', buffering !== 'job');
     let slot = 1;
     while (this.#slots.has(slot)) slot++;
     this.#slots.add(slot);
-    this.#unprinted++;
+    this.#unprinted.add(output);
     this.#collectGarbage();
     const ended = runner
-      .run(template.argv({ ...input, slot }))
+      .run({ argv: plan.template.argv({ ...job, slot }), seq: job.seq, slot, stdin: job.block, output })
       .catch((error: unknown) => this.#fail(error))
       .then((attempt) => {
-        if (attempt !== undefined) progress.finished(input.seq, command, attempt, false);
+        job.block?.[Symbol.dispose]();
+        if (attempt !== undefined) this.#count(job, attempt);
         this.#slots.delete(slot);
         this.#wake();
         return attempt;
       });
     const takeTurn = () => {
-      this.#printed = this.#printed.then(async () => this.#record(input.seq, command, await ended));
+      this.#printed = this.#printed.then(async () => this.#record(job, await ended, output, directory));
     };
     if (keepOrder) takeTurn();
     else void ended.then(takeTurn);
   }
 
+  #count(job: Job, attempt: Attempt): void {
+    const halt = this.#parts.progress.finished(job, attempt, this.#parts.plan.source.count);
+    if (halt === 'now') this.stop(true);
+    else if (halt === 'soon') this.#close();
+  }
+
+  /** Prints what the running jobs have written. With -k, only the oldest job may print. */
+  #follow(): void {
+    const { output, buffering, keepOrder } = this.#parts;
+    if (!output.isIdle || this.#failure !== undefined) return;
+    for (const job of [...this.#unprinted].slice(0, keepOrder ? 1 : undefined))
+      output.print(job, buffering === 'line').catch((error: unknown) => this.#fail(error));
+  }
+
   /** The log line follows the output, so that a job whose output was not printed is run again by `--resume`. */
-  async #record(seq: number, command: string, attempt: Attempt | undefined): Promise<void> {
-    const { output, log } = this.#parts;
+  async #record(
+    job: Job,
+    attempt: Attempt | undefined,
+    jobOutput: JobOutput,
+    directory?: readonly string[],
+  ): Promise<void> {
+    const { output, log, results } = this.#parts;
     try {
       if (attempt === undefined || this.#failure !== undefined) return;
-      await output.print(attempt.out, attempt.err);
-      await log?.append({ ...attempt, seq, command, outputBytes: attempt.out.size });
+      if (directory === undefined) await output.print(jobOutput);
+      else results?.save(directory, jobOutput.captures);
+      await log?.append({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
     } catch (error) {
       this.#fail(error);
     } finally {
-      attempt?.[Symbol.dispose]();
-      this.#unprinted--;
+      await output.discard(jobOutput);
+      this.#unprinted.delete(jobOutput);
       this.#wake();
     }
   }

@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { JobLog } from '#runtime/commands/batch/job-log.ts';
 
 const GNU_HEADER = 'Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand\n';
-const ENTRY = { host: 'n1', startedAt: 1000, endedAt: 3500, outputBytes: 2, status: 0, signal: 0 };
+const ENTRY = { host: 'n1', startedAt: 1000, endedAt: 3500, inputBytes: 0, outputBytes: 2, status: 0, signal: 0 };
 
 function fileWith(t: ExecutionContext, content: string | Buffer): string {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-joblog-'));

@@ -1,19 +1,24 @@
-import { execFileSync } from 'node:child_process';
 import { PassThrough, Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
-import { ArgumentLists, splitCommandLine } from '#runtime/commands/batch/argument-lists.ts';
+import { ArgumentLists, type ListOptions, splitCommandLine } from '#runtime/commands/batch/argument-lists.ts';
 import { CommandTemplate } from '#runtime/commands/batch/command-template.ts';
+import { toLongOptions } from '#runtime/commands/batch/gnu-spellings.ts';
 import { LineReader } from '#runtime/commands/batch/line-reader.ts';
 
-const ENV = { PATH: '/usr/bin:/bin' };
+const LISTS = { delimiter: '\n', colsep: undefined, csv: false, header: false, trim: undefined, link: false } as const;
+const NOTATION = { replace: undefined, appends: true, quote: false, repeatsWords: false };
 
 /** Returns the commands as `--dry-run` prints them. */
-async function commands(words: readonly string[], stdin = ''): Promise<string[]> {
-  const { command, sources } = splitCommandLine(words);
-  const template = new CommandTemplate(command, sources.length, ENV);
-  using lists = new ArgumentLists(sources, '\n', () => Readable.from([Buffer.from(stdin)], { objectMode: false }));
-  return (await Array.fromAsync(lists)).map((args, at) => template.text({ args, seq: at + 1 }));
+async function commands(words: readonly string[], stdin = '', options: Partial<ListOptions> = {}): Promise<string[]> {
+  const { command, sources } = splitCommandLine(words, []);
+  const input = () => Readable.from([Buffer.from(stdin)], { objectMode: false });
+  using lists = new ArgumentLists(sources, { ...LISTS, ...options }, input);
+  const names = options.header ? await lists.readHeaders() : undefined;
+  const maxPosition = Object.keys(options).length > 0 ? 9 : Math.max(1, sources.length);
+  const template = new CommandTemplate(command, { ...NOTATION, names, maxPosition }, {});
+  const rows = await Array.fromAsync(lists.rows({ highest: template.highestPosition, spanRows: false }));
+  return rows.map((args, at) => Buffer.from(template.text({ args, seq: at + 1 }), 'latin1').toString());
 }
 
 // The expected texts in the next two tests are those that GNU parallel 20221122 prints with --dry-run.
@@ -71,29 +76,50 @@ test('mistakes in the command line or a list name their cause', async (t) => {
   for (const [line, message, stdin] of cases) await t.throwsAsync(commands(line.split(' '), stdin), { message });
 });
 
-test('an argument is one word in every quoting context, and is never run', (t) => {
-  const arg = '  $(echo run) `echo run` \'"* ; \\ ';
-  const scripts = [
-    'printf %s {}',
-    'printf "%s" {}',
-    'printf %s "{}"',
-    "printf %s '{}'",
-    'printf %s "$(printf %s {})"',
-    'x=`printf %s {}`; printf %s "$x"',
-    ': $((({#}) + {#})) "it\'s" \\"; printf %s {}',
-    'f() { printf %s {}; }; f other',
-  ];
-  for (const SHELL of ['/bin/sh', '/bin/bash'])
-    for (const script of scripts) {
-      const [file = '', ...args] = new CommandTemplate([script], 1, { ...ENV, SHELL }).argv({ args: [arg], seq: 1 });
-      t.is(execFileSync(file, args, { encoding: 'utf8' }), arg, `${SHELL}: ${script}`);
-    }
+test('a table works as a spreadsheet saves it', async (t) => {
+  const table = '\ufeffname; dose ;\r\n;;\r\n"a;""b""";1,5;\r\n\r\n"two\r\n\r\nlines";voilà;;\r\n';
+  for (const csv of [true, false])
+    t.deepEqual(await commands(['echo {dose} {name}'], table, { csv, colsep: ';', header: true }), [
+      `echo '1,5' 'a;"b"'`,
+      "echo 'voilà' 'two\n\nlines'",
+    ]);
 });
 
-test('a plain command runs without a shell', (t) => {
-  const argv = (command: string) => new CommandTemplate([command], 2, ENV).argv({ args: ['a b', ''], seq: 7 });
-  t.deepEqual(argv('./sim  --in={1} {2} x{}y out.{#}'), ['./sim', '--in=a b', '', 'xa b', 'y', 'out.7']);
-  t.is(argv('exit {#}')[0], '/bin/sh');
+test('--colsep is a character or a pattern, and quotes are text unless it is a comma or a semicolon', async (t) => {
+  const split = async (colsep: string, line: string) => (await commands(['echo'], line, { colsep }))[0];
+  t.is(await split('|', 'a|b'), 'echo a b');
+  t.is(await split('\\s+', 'voilà \t b'), "echo 'voilà' b");
+  t.is(await split(',', '5" disk, "a"'), `echo '5" disk' '"a"'`);
+  t.is(await split('[,]', '"a,b"'), `echo '"a' 'b"'`);
+});
+
+test('a row that does not fit is an error that names its line', async (t) => {
+  const cases: [string, string, Partial<ListOptions>, RegExp][] = [
+    ['echo {a}', 'a,b\n"1\n",2\n\n3\n', { header: true }, /^stdin:5: the row has 1 column, but the header has 2/],
+    ['echo {a}', 'a,b\n1,5,2\n', { header: true }, /^stdin:2: the row has 3 columns, but the header has 2/],
+    ['echo {2}', '1,2\n3;4\n', {}, /^stdin:2: the row has 1 column, but the command uses column 2/],
+    ['echo {2} :::: - ::: x', '1,2\n3\n', {}, /^stdin:2: the row has 1 column, but stdin:1 has 2/],
+    ['echo', '1\n"2\n3\n', {}, /^stdin:2: a quoted cell does not end/],
+    ['echo', '5" disk\n', {}, /^stdin:1: a quote is in the middle of a cell/],
+    ['echo {rate}', 'rate;seed\n1;2\n', { header: true }, /\{rate\} is not the name of a column/],
+    ['echo {a} {rate}', 'a,b\n1,2\n', { header: true }, /\{rate\} is not the name of a column/],
+    ["echo {a} '{rate}'", 'a,Rate\n1,2\n', { header: true }, /\{rate\} is not the name of a column/],
+    ['echo {a}', 'a,a\n1,2\n', { header: true }, /several columns have the name/],
+    ['echo', '', { colsep: ',+' }, /with --csv, --colsep takes one character/],
+    ['echo', '', { csv: false, colsep: ' *' }, /--colsep takes a character or/],
+  ];
+  for (const [line, stdin, options, message] of cases)
+    await t.throwsAsync(commands(line.split(' '), stdin, { csv: true, ...options }), { message });
+  t.deepEqual(await commands(["awk '{print}' {a}"], 'a\n1\n', { header: true }), ["awk '{print}' 1"]);
+});
+
+test('options may be bundled and spelled as in GNU parallel, up to the command', (t) => {
+  t.is(
+    toLongOptions('-kj4 -0 -P -1 -I@@ --lb --col-sep - --dryrun --will-cite --eta -N 2 sort -k1'.split(' ')).join(' '),
+    '--keep-order --jobs=4 --null --jobs=-1 --replace=@@ --line-buffer --colsep=- --dry-run --bar --max-replace-args=2 sort -k1',
+  );
+  t.throws(() => toLongOptions(['-kSn1', 'true']), { message: /^PlumpOS does not need -S: .* without ssh/ });
+  t.throws(() => toLongOptions(['--transfer', 'true']), { message: /does not need --transfer: .* your files/ });
 });
 
 test('a long list is read only a bounded distance ahead of the jobs', async (t) => {

@@ -1,0 +1,66 @@
+// Where the jobs of a batch run: on the cluster, or as processes of the job that contains the batch.
+import { existsSync } from 'node:fs';
+import os from 'node:os';
+import { agentClient } from '../../client/agent-client.ts';
+import type { JobsClient } from '../../client/jobs-client.ts';
+import { findNode } from '../../model/find-node.ts';
+import type { JobView } from '../../model/job.ts';
+import { isLiving, type NodeView } from '../../model/member.ts';
+
+export interface Place {
+  /** Undefined inside a job. */
+  readonly jobs: Pick<JobsClient, 'wait'> | undefined;
+  /** Returns the current number of CPUs. */
+  cpus(): number;
+  /** Returns the caller's jobs, or none if the agent does not answer. */
+  listJobs(): Promise<readonly JobView[]>;
+}
+
+/** The shim of every job. native/plumpos/main.c looks for the same file. */
+const SHIM = '/dev/.plumpos/init';
+const RECOUNT_MS = 10_000;
+/** All jobs that wait for their start share one answer for this long. */
+const LIST_MS = 100;
+
+/** A job cannot reach an agent, because home runs nothing on a host's word. */
+export const LOCAL_PROCESSES: Place = {
+  jobs: undefined,
+  cpus: () => os.availableParallelism(),
+  listJobs: () => Promise.resolve([]),
+};
+
+/** @param members the names in --only and --not @throws PlumpError if no agent runs, or a member is unknown */
+export async function findPlace(members: readonly string[]): Promise<Place> {
+  if (existsSync(SHIM)) return LOCAL_PROCESSES;
+  const agent = agentClient();
+  const nodes = await agent.nodes();
+  for (const name of members) findNode(nodes, name);
+  let [cpus, countedAt] = [cpusOf(nodes), performance.now()];
+  let listed: Promise<readonly JobView[]> | undefined;
+  return {
+    jobs: agent.jobs,
+    cpus() {
+      if (performance.now() - countedAt < RECOUNT_MS) return cpus;
+      countedAt = performance.now();
+      agent.nodes().then(
+        (now) => (cpus = cpusOf(now)),
+        () => {},
+      );
+      return cpus;
+    },
+    listJobs() {
+      const expire = () => void setTimeout(() => (listed = undefined), LIST_MS).unref();
+      return (listed ??= agent.jobs
+        .list()
+        .catch(() => [])
+        .finally(expire));
+    },
+  };
+}
+
+function cpusOf(nodes: readonly NodeView[]): number {
+  return Math.max(
+    1,
+    nodes.filter(isLiving).reduce((sum, { cpus }) => sum + cpus, 0),
+  );
+}

@@ -1,0 +1,35 @@
+// Compares `plumpos batch` with Debian's GNU parallel on generated command lines.
+import test from 'ava';
+import pLimit from 'p-limit';
+import { openTools } from '#builder/host/open-tools.ts';
+import { BatchCases } from '../helpers/batch-cases.ts';
+import { startFuzz } from '../helpers/fuzz.ts';
+import { LocalBatch, type Outcome } from '../helpers/local-batch.ts';
+
+/** The full tier sets a fresh seed. */
+const CASES = process.env['PLUMPOS_SEED'] === undefined ? 200 : 800;
+
+/** The programs word their messages differently, and GNU parallel's status is the number of failed jobs. */
+const comparable = ({ status, stdout, files }: Outcome) => ({ succeeded: status === 0, stdout, files });
+
+test('generated command lines give the output and the files that GNU parallel gives', async (t) => {
+  const fuzz = startFuzz();
+  const generator = new BatchCases(fuzz);
+  const tools = await openTools('parallel', { env: process.env, notice: () => {} });
+  using local = await LocalBatch.open();
+  let withResults = 0;
+  const cases = Array.from({ length: CASES }, () => generator.next());
+  await pLimit(3).map(cases, async (each) => {
+    const env = { ...each.env, PERL5LIB: tools.path('usr/share/perl5') };
+    const theirs = await local.run('perl', [tools.path('usr/bin/parallel'), '--will-cite', ...each.theirs], {
+      ...each,
+      env,
+    });
+    const ours = await local.batch(each.ours, each);
+    if (ours.stdout !== '' || Object.keys(ours.files).length > 0) withResults++;
+    const report = `seed ${fuzz.seed}: ${JSON.stringify({ ...each, stderr: [ours.stderr, theirs.stderr] })}`;
+    t.deepEqual(comparable(ours), comparable(theirs), report);
+    t.false('oops' in ours.files, report);
+  });
+  t.true(withResults > 0.9 * CASES);
+});

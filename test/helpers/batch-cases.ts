@@ -1,0 +1,235 @@
+// Generates command lines that `plumpos batch` and GNU parallel must answer alike. Where docs/batch.md lists a
+// difference, a case either avoids it or gives GNU parallel the form that has the same meaning there.
+import type { Fuzz } from './fuzz.ts';
+import type { Setup } from './local-batch.ts';
+
+export interface BatchCase extends Setup {
+  readonly ours: readonly string[];
+  readonly theirs: readonly string[];
+}
+
+/** Options, and the lists that follow the command. */
+interface Input extends Setup {
+  readonly options: readonly string[];
+  readonly lists: readonly string[];
+  /** What may stand in braces to select one argument: positions or names. */
+  readonly columns: readonly string[];
+  /** Whether {} is always a single argument. */
+  readonly isSingle: boolean;
+}
+
+const NAMES = ['a', 'b.txt', 'dir/c.tar.gz', '/top/x.y/z', '.rc', '42', 'café à', '日本', 'two  words', ' padded '];
+const HOSTILE = [
+  '$(touch oops)',
+  '`touch oops`',
+  "'; touch oops; '",
+  '"; touch oops; "',
+  'a[$(touch oops)]',
+  '>oops',
+  '| cat',
+  '&',
+  "it's",
+  'say "hi"',
+  'back\\slash',
+  'end\\',
+  '*',
+  '?',
+  '[a-z]',
+  '~',
+  '$HOME',
+  '${1}',
+  '{}',
+  '{1}',
+  '{a,b}',
+  '#',
+  '!',
+  '-n',
+  '--help',
+  '%s',
+  'x=y',
+  '$&',
+  'END',
+  'a,b',
+  'a;b',
+  '../up',
+  'a\tb',
+];
+/** These need -0. */
+const NOT_LINES = ['', 'two\nlines', 'last\n', '\nEND\n'];
+const MODIFIERS = ['', '', '', '.', '/', '//', '/.'];
+
+/** Each @ is a placeholder of any number of words. */
+const COMMANDS = [
+  'printf %s: @ @',
+  'printf %s:',
+  "printf '<%s>\\n' @ $PARALLEL_SEQ | cat",
+  "# it's a comment\nprintf %s: @ # and isn't this one",
+  'f() { printf %s: "$@" @ ; }; f other',
+  'set -- x y; shift; printf %s: "$@" @',
+  '. ./lib.sh; printf %s: @ "$count"',
+  'printf %s: "$(printf %s: @ )" "`printf %s: {#}`"',
+  'for w in @ ; do printf "<%s>" "$w"; done',
+  'printf %s: @ >out.{#}; echo {#} >&2',
+  'test $(( {#} % 2 )) = 1 && printf %s: @',
+  'show @ {#}',
+];
+/** Each @ is a placeholder of one word. GNU parallel adds quotes inside quotes, so it gets the second form. */
+const ONE_WORD_COMMANDS = [
+  ['x=@; printf %s: "$x"'],
+  ['case @ in *a*) echo a;; *) echo other;; esac'],
+  ['printf %s {#} > ./"{#}"@.out'],
+  ['printf %s: "a @ b"', 'printf %s: "a "@" b"'],
+  ["printf %s: 'a @ b'", "printf %s: 'a '@' b'"],
+  ['cat <<END\n"@" $PARALLEL_SEQ\nEND', `printf '"%s" %s\\n' @ $PARALLEL_SEQ`],
+  ["cat <<'END'\n$x \\ '@'\nEND", `printf "\\$x \\\\\\\\ '%s'\\n" @`],
+  ['printf %s: "${unset:-@}"', 'printf %s: @'],
+];
+const LIBRARY = { 'lib.sh': 'count=$#; set -- replaced\n' };
+const FUNCTION = { 'BASH_FUNC_show%%': '() { local all=("$@"); printf "(%s)" "${all[@]}"; }' };
+
+const bytes = (text: string) => Buffer.from(text).toString('latin1');
+
+export class BatchCases {
+  readonly #fuzz: Fuzz;
+
+  constructor(fuzz: Fuzz) {
+    this.#fuzz = fuzz;
+  }
+
+  next(): BatchCase {
+    if (this.#chance(8)) return this.#pipe();
+    const results = this.#chance(8);
+    // GNU parallel puts jobs with empty or equal arguments into one directory.
+    const input = this.#chance(3) ? this.#table(results) : this.#lists(results);
+    const grouping = this.#chance(3)
+      ? this.#pick([['-n2'], ['-n', '3'], ['-N2'], ['-N', '3'], ['-X'], ['-X', '-n2']])
+      : [];
+    // Its --dry-run prints the cells of a CSV file as Latin-1.
+    const dryRun = input.options.includes('--csv') ? [] : ['--dry-run'];
+    const output = results ? ['--results', 'res'] : this.#pick([[], [], [], ['--tag'], ['--line-buffer'], dryRun]);
+    const { ours, theirs, options } = this.#command(input, grouping.length > 0, output[0] === '--dry-run');
+    const start = ['-k', `-j${1 + this.#fuzz.below(3)}`, ...input.options, ...grouping, ...output, ...options];
+    const usesBash = ours.some((word) => word.startsWith('show')) || this.#chance(2);
+    const shell = usesBash ? '/bin/bash' : '/bin/sh';
+    return {
+      ours: [...start, ...ours, ...input.lists],
+      theirs: [...start, ...theirs, ...input.lists],
+      files: { ...LIBRARY, ...input.files },
+      stdin: input.stdin ?? '',
+      env: { SHELL: shell, PARALLEL_SHELL: shell, ...(usesBash && FUNCTION) },
+    };
+  }
+
+  #command(input: Input, isGrouped: boolean, isDryRun: boolean): Record<'ours' | 'theirs' | 'options', string[]> {
+    const replace = input.options.includes('--header') || !this.#chance(10) ? undefined : this.#pick(['@@', 'ARG']);
+    const column = () => (replace === undefined ? `{${this.#pick(input.columns)}${this.#pick(MODIFIERS)}}` : '{#}');
+    const all = () => replace ?? `{${this.#pick(MODIFIERS)}}`;
+    const options = replace === undefined ? [] : ['-I', replace];
+    if (!isGrouped && !isDryRun && this.#chance(3)) {
+      const [ours = '', theirs = ours] = this.#pick(ONE_WORD_COMMANDS);
+      const word = input.isSingle ? all() : column();
+      return { ours: [ours.replace('@', () => word)], theirs: [theirs.replace('@', () => word)], options };
+    }
+    const word = () =>
+      this.#pick(['', '', 'x', '--in=']) + (this.#chance(2) ? all() : column()) + this.#pick(['', '', '.y']);
+    if (!isDryRun && this.#chance(8)) {
+      const words = ['printf', '%s|', this.#pick(['a b', '$(touch oops)', "it's", '>']), word()];
+      return { ours: words, theirs: words, options: [...options, '-q'] };
+    }
+    const command = [this.#pick(COMMANDS).replace(/(?<= )@/g, word)];
+    return { ours: command, theirs: command, options };
+  }
+
+  /** One to three lists from words, files and stdin, which are combined or paired. */
+  #lists(areDistinct: boolean): Input {
+    const count = 1 + Math.floor(this.#fuzz.below(5) / 2);
+    const trim = areDistinct || !this.#chance(8) ? [] : ['--trim', this.#pick(['l', 'r', 'lr'])];
+    const columns = [...Array.from({ length: count }, (_, at) => String(at + 1)), '-1'];
+    const common = { columns, isSingle: count === 1 };
+    const lines = () => bytes(`${this.#names(areDistinct).join('\n')}\n`);
+    if (count === 1 && this.#chance(4)) return { ...common, options: trim, lists: [], stdin: lines() };
+    const anyNames = () => [...this.#names(areDistinct), ...(areDistinct ? [] : [this.#pick(NOT_LINES)])];
+    if (count === 1 && this.#chance(4))
+      return { ...common, options: ['-0'], lists: [], stdin: bytes(`${anyNames().join('\0')}\0`) };
+    if (this.#chance(6))
+      return { ...common, options: ['-0'], lists: columns.slice(0, count).flatMap(() => [':::', ...anyNames()]) };
+    const link = count > 1 && this.#chance(4) ? ['--link'] : [];
+    const hasArgFile = this.#chance(5);
+    const lists = columns.slice(hasArgFile ? 1 : 0, count).flatMap((position) => {
+      const plus = Number(position) > (hasArgFile ? 2 : 1) && link.length === 0 && this.#chance(4) ? '+' : '';
+      return this.#chance(4) ? [`::::${plus}`, `list${position}`] : [`:::${plus}`, ...this.#names(areDistinct)];
+    });
+    const files = { list1: lines(), list2: lines(), list3: lines() };
+    return { ...common, options: [...trim, ...link, ...(hasArgFile ? ['-a', 'list1'] : [])], lists, files };
+  }
+
+  /** A table with separators or as CSV, and with or without a header. */
+  #table(areDistinct: boolean): Input {
+    const csv = this.#chance(2);
+    const [separator = '', colsep = separator] = this.#pick(
+      csv ? [[','], [';']] : [[','], [';'], ['\t', '\\t'], ['@', '@+']],
+    );
+    const header = this.#chance(2)
+      ? this.#pick([
+          ['rate', 'seed'],
+          ['z', 'file name', 'a1'],
+        ])
+      : undefined;
+    const width = header?.length ?? 2 + this.#fuzz.below(2);
+    const cell = (name: string) => {
+      if (!csv) return name.replaceAll(separator, '_');
+      return /[,;"\n]/.test(name) || this.#chance(4) ? `"${name.replaceAll('"', '""')}"` : name;
+    };
+    const row = (at: number) =>
+      Array.from({ length: width }, () => cell(areDistinct ? `${at}${this.#name().trim()}` : this.#name()));
+    const rows = Array.from({ length: 1 + this.#fuzz.below(4) }, (_, at) => row(at));
+    // Without --csv, a cell that starts with a quote is a documented difference.
+    const text = [...(header ? [header] : []), ...rows].map((cells) =>
+      cells.map((each) => (csv ? each : each.replace(/^"/, '_"'))).join(separator),
+    );
+    const table = bytes(`${text.join('\n')}\n`);
+    const format = csv && separator === ',' ? ['--csv'] : [...(csv ? ['--csv'] : []), '--colsep', colsep];
+    return {
+      options: [...format, ...(header ? ['--header', ':'] : [])],
+      ...(areDistinct ? { lists: [], stdin: table } : { lists: ['::::', 'table'], files: { table } }),
+      columns: header ?? ['1', '2'],
+      isSingle: false,
+    };
+  }
+
+  #pipe(): BatchCase {
+    const header = this.#chance(4) ? ['--header', ':'] : [];
+    const lines = Array.from({ length: 2 + this.#fuzz.below(20) }, () => this.#name());
+    // GNU parallel increases the size of all later blocks after a line that exceeds it.
+    const size = this.#chance(3)
+      ? ['-N', String(3 + this.#fuzz.below(4))]
+      : ['--block', String(40 + this.#fuzz.below(60))];
+    const command = this.#pick(['cat; echo {#}', 'wc -l', 'cat >part.{#}', 'sort | head -n 2']);
+    // With a header, it counts the size of the first block differently.
+    const args = ['-k', '-j2', '--pipe', ...size, ...(size[0] === '-N' ? header : []), command];
+    return {
+      ours: args,
+      theirs: args,
+      stdin: bytes(lines.join('\n') + this.#pick(['\n', ''])),
+      env: { PARALLEL_SHELL: '/bin/sh' },
+    };
+  }
+
+  #names(areDistinct: boolean): string[] {
+    const names = Array.from({ length: 1 + this.#fuzz.below(3) }, () => this.#name());
+    return areDistinct ? [...new Set(names)] : names;
+  }
+
+  #name(): string {
+    return this.#pick(this.#chance(3) ? NAMES : HOSTILE);
+  }
+
+  #pick<T>(choices: readonly T[]): T {
+    return choices[this.#fuzz.below(choices.length)] as T;
+  }
+
+  /** Returns true once in `times`. */
+  #chance(times: number): boolean {
+    return this.#fuzz.below(times) === 0;
+  }
+}
