@@ -76,10 +76,14 @@ export async function compileNativeI586(cache: StepCache, cross: CrossTools, nat
 
 async function compileProgram(tools: Tools, native: string, name: string, out: string): Promise<void> {
   const library = name.endsWith('.so');
-  const directories = library ? name : `{${name},common}`;
+  const isTracer = library || name === 'capture';
+  const directories = [name, ...(library ? [] : ['common']), ...(isTracer ? ['common/tracing'] : [])];
   const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fno-pie']), ...includes(tools), '-I', 'common'];
   const objects: string[] = [];
-  for (const source of globSync(`${directories}/*.c`, { cwd: native }).toSorted()) {
+  for (const source of globSync(
+    directories.map((directory) => `${directory}/*.c`),
+    { cwd: native },
+  ).toSorted()) {
     const stem = path.join(out, `.${name}-${source.replaceAll('/', '-')}`);
     // Compile with relative paths, so that no path of this machine ends up in the program.
     await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: native });

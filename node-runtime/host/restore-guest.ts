@@ -16,11 +16,12 @@ import { removeMounts } from './linux/guest-dev.ts';
 import { openNamespace } from '../linux/netns.ts';
 import type { ShimRecord, ShimStart } from '../linux/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
+import { continueTasks } from './continue-tasks.ts';
 import { whyFailed } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
 import { writeLastExecs } from './last-execs.ts';
-import { isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
+import { tasksOf, untilStopped } from './quiesce-guest.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
@@ -153,7 +154,7 @@ export async function activateGuest(guest: Guest): Promise<void> {
   await guest.connect();
   setWindowScaling(guest.names.namespace, true);
   guest.openRelay();
-  continueTasks(guest);
+  await continueTasks(guest);
   guest.update({ state: 'running' });
   freeImagesSoon(guest);
   guest.reportMove(guest.record.want.source, guest.context.self);
@@ -168,13 +169,6 @@ export function freeImagesSoon(guest: Guest): void {
   };
   // If the record cannot be saved now, the watcher retries.
   if (guest.record.images) guest.context.clock.after(FREE_DELAY_MS, () => void guest.queue.run(free).catch(() => {}));
-}
-
-/** Sends SIGCONT to all tasks except those that were already stopped before the migration. */
-export function continueTasks(guest: Guest): void {
-  const { stopped } = guest.record;
-  for (const task of tasksOf(guest))
-    if (isStopped(task) && !stopped.includes(task.hostPid)) process.kill(task.hostPid, 'SIGCONT');
 }
 
 function records(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimRecord[] {

@@ -7,10 +7,10 @@ import { runShim } from '../linux/shim.ts';
 import { nftProgram } from '../linux/nft.ts';
 import { openNamespace } from '../linux/netns.ts';
 import { runCommand } from '../linux/run-command.ts';
+import { continueTasks } from './continue-tasks.ts';
 import type { Guest } from './guest.ts';
 import { relockGuest } from './guest-locks.ts';
 import { removeRounds } from './precopy-guest.ts';
-import { continueTasks } from './restore-guest.ts';
 
 const REPAIR_TIMEOUT_MS = 20_000;
 
@@ -34,7 +34,7 @@ export async function resumeGuest(guest: Guest): Promise<void> {
   }
   await guest.connect();
   guest.openRelay();
-  continueTasks(guest);
+  await continueTasks(guest);
   removeMounts([guest.paths.images]);
   guest.update({ state: 'running', images: false, sent: false });
 }

@@ -4,6 +4,7 @@ import { dlopen } from 'node:ffi';
 import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { compileC } from './compile-c.ts';
 import type { HomeRig } from './home-room.ts';
 import { type Ended, endOf } from './room-command.ts';
 
@@ -28,6 +29,12 @@ export function fixtureDirectory(rig: HomeRig): string {
   cpSync(FIXTURES, directory, { recursive: true });
   chmodSync(directory, 0o777);
   return directory;
+}
+
+/** Compiles a C program of test/fixtures/capture into the directory, and returns its path. */
+export async function compileFixture(directory: string, name: string): Promise<string> {
+  await compileC(path.join(directory, name), [`${name}.c`], { cwd: FIXTURES });
+  return path.join(directory, name);
 }
 
 /** A shell command that writes the pid of its interesting process to the file `pid`, and ends once `stop` exists. */

@@ -3,7 +3,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { readStat } from '#runtime/linux/process-state.ts';
 import { HomeRig } from '../helpers/home-room.ts';
-import { afterCount, capture, fixtureDirectory, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';
+import {
+  afterCount,
+  capture,
+  compileFixture,
+  fixtureDirectory,
+  isDeputy,
+  PlainProcess,
+  until,
+} from '../helpers/plain-process.ts';
 
 let rig: HomeRig;
 test.before(async () => {
@@ -56,6 +64,14 @@ test.serial('a captured process keeps its memory, threads, descriptors, signals,
     `${(await rig.sh('plumpos ps')).stdout}`,
     new RegExp(`^${plain.pid} +here +running .* python3 state.py$`, 'm'),
   );
+  t.is(await plain.finish(), 'checked\n');
+});
+
+test.serial('the sleeps, waits and large writes of a process continue after a failed and a real capture', async (t) => {
+  using plain = await PlainProcess.start(rig, await compileFixture(rig.path('work-here'), 'blocked'));
+  writeFileSync(rig.path('run/fault'), 'home.copy.done fail\n');
+  t.regex(await capture(rig, plain.pid), /a test wants this to fail/);
+  t.is(await capture(rig, plain.pid), 'captured');
   t.is(await plain.finish(), 'checked\n');
 });
 

@@ -15,11 +15,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../common/tracing/interrupted-call.h"
 #include "process.h"
 #include "state.h"
-#include "trampoline.h"
 
-enum { MAX_PROCESSES = 256, MAX_THREADS = 4096, START_FIELD = 22, CODE_SEGMENT_64 = 0x33 };
+enum { MAX_PROCESSES = 256, MAX_THREADS = 4096, START_FIELD = 22 };
 enum { OPTIONS = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC };
 /* The kernel kills the copies if this program dies, because the originals then resume. */
 enum { COPY_OPTIONS = OPTIONS | PTRACE_O_EXITKILL | PTRACE_O_TRACEFORK | PTRACE_O_TRACECLONE };
@@ -91,28 +91,28 @@ static void abort_restartable_sequence(struct task *task)
 		task->regs.rip = sequence.abort;
 }
 
-/* These calls fail with EINTR after any stop (signal(7)), which a program without signal handlers does not expect. */
-static void restart_interrupted_wait(struct user_regs_struct *regs)
+static long map_in_task(void *task, const uint64_t arguments[6])
 {
-	long call = (long)regs->orig_rax;
-	if (interrupted_with(regs) == EINTR &&
-	    (call == SYS_epoll_wait || call == SYS_epoll_pwait || call == SYS_rt_sigtimedwait))
-		regs->rax = (uint64_t)-RESTART_NO_HANDLER;
+	return task_syscall(task, SYS_mmap, arguments);
 }
 
-static void add_thread(struct process *process, pid_t tid)
+/* The original keeps the changed registers, so its call also continues if the capture fails. */
+static void add_thread(struct process *process, pid_t tid, const struct sleep *before)
 {
 	struct task *task = &process->originals[process->thread_count++];
 	task_load(task, tid, &process->original);
 	if (task->regs.cs != CODE_SEGMENT_64)
 		fail("a thread runs 32-bit code", ENOEXEC);
+	abort_restartable_sequence(task);
+	struct stopped_thread thread = { tid, task->regs, map_in_task, task };
+	continue_wait(&thread, before);
+	continue_transfer(&thread);
+	task->regs = thread.regs;
+	if (ptrace(PTRACE_SETREGS, tid, 0, &task->regs) < 0)
+		fail("registers", errno);
 	if (syscall(SYS_kcmp, process->pid, tid, KCMP_FILES, 0, 0) != 0 ||
 	    syscall(SYS_kcmp, process->pid, tid, KCMP_FS, 0, 0) != 0)
 		fail("a thread has descriptors or a directory of its own", ENOTSUP);
-	abort_restartable_sequence(task);
-	restart_interrupted_wait(&task->regs);
-	if (ptrace(PTRACE_SETREGS, tid, 0, &task->regs) < 0)
-		fail("registers", errno);
 }
 
 static int has_thread(const struct process *process, pid_t tid)
@@ -146,8 +146,9 @@ static int freeze_new_threads(struct process *process)
 		if (tid == 0 || has_thread(process, tid))
 			continue;
 		found++;
+		struct sleep before = sleep_observe(tid);
 		if (seize_thread(process, tid))
-			add_thread(process, tid);
+			add_thread(process, tid, &before);
 	}
 	if (threads == NULL || closedir(threads) < 0)
 		fail("listing its threads", errno);
@@ -165,9 +166,10 @@ static void freeze_process(pid_t pid, uint64_t start, uid_t uid)
 	process->copies = calloc(MAX_THREADS, sizeof(struct task));
 	if (process->originals == NULL || process->copies == NULL)
 		fail("memory", ENOMEM);
+	struct sleep before = sleep_observe(pid);
 	process->was_stopped = seize_process(pid, start, uid, OPTIONS) != SIGTRAP;
 	space_open(&process->original, pid, 1);
-	add_thread(process, pid);
+	add_thread(process, pid, &before);
 	for (int round = 0; freeze_new_threads(process) > 0; round++)
 		if (round == MAX_ROUNDS)
 			fail("stopping its threads", EAGAIN);

@@ -22,8 +22,8 @@
 #include <unistd.h>
 
 #include "../common/io.h"
+#include "../common/tracing/tracee.h"
 #include "process.h"
-#include "trampoline.h"
 
 #define GET_RSEQ_CONFIGURATION 0x420f
 
@@ -90,19 +90,11 @@ void state_fork(struct process *parent, struct process *child)
 	task_load(&child->copies[0], pid, &child->copy);
 }
 
-static int borrow_descriptor(pid_t pid, int fd)
-{
-	int process = (int)syscall(SYS_pidfd_open, pid, 0), own = (int)syscall(SYS_pidfd_getfd, process, fd, 0);
-	if (own < 0)
-		fail("pidfd_getfd", errno);
-	close(process);
-	return own;
-}
-
 /* tee(2) leaves the data in the original's pipe, in case that resumes. */
 void state_copy_pipe(struct process *process, int from, int to)
 {
-	int source = borrow_descriptor(process->pid, from), target = borrow_descriptor(processes[0].copies[0].tid, to);
+	int source = (int)must(tracee_descriptor(process->pid, from), "pidfd_getfd");
+	int target = (int)must(tracee_descriptor(processes[0].copies[0].tid, to), "pidfd_getfd");
 	int length = 0;
 	errno = ENOSPC;
 	if (fcntl(target, F_SETPIPE_SZ, fcntl(source, F_GETPIPE_SZ)) < 0 || ioctl(source, FIONREAD, &length) < 0 ||
@@ -208,9 +200,6 @@ static void copy_registers(const struct task *from, struct task *to)
 	}
 	to->regs = from->regs;
 	to->blocked = from->blocked;
-	/* Only the original's kernel state has the rest of a timeout, so the copy repeats the call if it is still known. */
-	if (interrupted_with(&to->regs) == RESTART_BLOCK)
-		to->regs.rax = (uint64_t)(to->regs.orig_rax == SYS_restart_syscall ? -EINTR : -RESTART_NO_HANDLER);
 	if (ptrace(PTRACE_SETREGSET, to->tid, set, &buffer) < 0 || task_store(to) < 0)
 		fail("setting its registers", errno);
 }

@@ -10,12 +10,7 @@
 
 /* The numbers of the registers in instructions. */
 enum { RAX = 0, RCX = 1, RDX = 2, RSI = 6, RDI = 7, R8 = 8, R9 = 9, R10 = 10, R11 = 11 };
-enum { SYSCALL_BYTES = 2, MASK_AT = TRAMPOLINE_BYTES - 8 };
-
-long interrupted_with(const struct user_regs_struct *regs)
-{
-	return (long)regs->orig_rax < 0 ? 0 : -(long)regs->rax;
-}
+enum { MASK_AT = TRAMPOLINE_BYTES - 8 };
 
 static unsigned char *put(unsigned char *at, const char *bytes, size_t length)
 {

@@ -9,6 +9,7 @@
  * - unlock PID…: prints the locks and releases them.
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
  * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
+ * - continue PID…: continues stopped processes without their noticing.
  * - flush DIRECTORY…: flushes the writes below the directories to home, and prints a line for each failure.
  * - wait: does nothing. It is a job's program until a captured process replaces it.
  * - cpuid: prints the results of CPUID and XGETBV.
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 #include "access.h"
+#include "continue.h"
 #include "cpu.h"
 #include "flush.h"
 #include "launch.h"
@@ -47,12 +49,14 @@ int main(int argc, char **argv)
 		return locks_take(argv + 2);
 	if (argc > 2 && strcmp(command, "unrepair") == 0)
 		return sockets_unrepair(argv + 2);
+	if (argc > 2 && strcmp(command, "continue") == 0)
+		return continue_unnoticed(argv + 2);
 	if (argc > 2 && strcmp(command, "flush") == 0)
 		return flush_directories(argv + 2);
 	while (argc == 2 && strcmp(command, "wait") == 0)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

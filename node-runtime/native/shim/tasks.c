@@ -83,8 +83,7 @@ static int print(int inside, const struct lock *lock, long result)
 	return result != 0;
 }
 
-/* Returns a task's pid in its innermost namespace, or -1 if it is gone. */
-static int pid_inside(const char *pid)
+int pid_inside(const char *pid)
 {
 	char path[64], line[256];
 	int inside = -1;

@@ -28,6 +28,9 @@ int locks_take(char **pids);
 /* Ends the repair mode of every TCP socket. */
 int sockets_unrepair(char **pids);
 
+/* Returns a task's pid in its innermost namespace, or -1 if it is gone. */
+int pid_inside(const char *pid);
+
 /* Duplicates a descriptor of another task. Returns -1 with errno. */
 int dup_task_fd(pid_t pid, int fd);
 

@@ -1,0 +1,34 @@
+/* Continues the system call that a freeze has interrupted (docs/migration-protocol.md, "Interrupted system calls"). */
+#ifndef TRACING_INTERRUPTED_CALL_H
+#define TRACING_INTERRUPTED_CALL_H
+
+#include "continuation.h"
+#include "sleep-time.h"
+
+#pragma GCC visibility push(hidden)
+
+/*
+ * Both change `thread->regs` so that the kernel restarts what remains of the call, from nothing but the thread's
+ * registers and memory. They leave any other call alone. The caller stores the registers.
+ */
+
+/* timed-wait.c: a wait that has failed with EINTR, or whose timeout only this kernel knows. */
+void continue_wait(struct stopped_thread *thread, const struct sleep *before);
+
+/* transfer.c: a blocking read or write that has returned after a part of its bytes. */
+void continue_transfer(struct stopped_thread *thread);
+
+/*
+ * reentry.c: CRIU moves a thread from its interrupted call back to the syscall instruction. A signal handler would then
+ * run before the call instead of ending it, and `pause` would never return. The first function marks such a thread before
+ * CRIU reads its registers, and the second puts it back into its call before CRIU releases it.
+ */
+void reentry_mark(struct user_regs_struct *regs);
+void reentry_apply(pid_t tid);
+
+/* reentry.c: does what the C library's ptrace does, for the functions that replace it in CRIU. */
+long ptrace_as_usual(long request, pid_t tid, uint64_t address, void *data);
+
+#pragma GCC visibility pop
+
+#endif

@@ -1,0 +1,8 @@
+/* Continues the processes that CRIU has left stopped, without signals that tell them of the stop. */
+#ifndef SHIM_CONTINUE_H
+#define SHIM_CONTINUE_H
+
+/* Sends SIGCONT to each process, and discards it and the SIGCHLD for these stops. Returns 0. */
+int continue_unnoticed(char **pids);
+
+#endif
