@@ -20,6 +20,8 @@ export interface ProcessStat {
   /** The mask of the blocked signals, without the real-time signals. */
   readonly blockedSignals: number;
   readonly isRealTime: boolean;
+  /** The signal that its parent gets when it exits. */
+  readonly exitSignal: number;
 }
 
 /** /proc counts CPU time in hundredths of a second, and memory in pages. */
@@ -49,6 +51,7 @@ export function parseProcessStat(text: string): ProcessStat | undefined {
     start: String(field(22)),
     residentBytes: field(24) * PAGE_BYTES,
     blockedSignals: field(32),
+    exitSignal: field(38),
     isRealTime: REAL_TIME.includes(field(41)),
   };
 }

@@ -11,8 +11,9 @@ import { is32Bit } from '../model/architecture.ts';
 import type { MoveReport, WhyView } from '../model/job.ts';
 import type { Copies } from './copies.ts';
 import { requestRecords } from './core/job-request.ts';
-import { privateBytesOf } from './core/process.ts';
+import { highestLimits, privateBytesOf } from './core/process.ts';
 import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere } from './inspect.ts';
+import { FrozenRefusal } from './linux/copier.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 export interface CapturerDeps {
@@ -30,11 +31,14 @@ export interface CapturerDeps {
 /** A process that changes between its inspection and its freeze is inspected again this often. */
 const MAX_ATTEMPTS = 3;
 const RETRY_DELAY_MS = 100;
+const MAX_REMEMBERED = 64;
 const NOT_ON_32_BIT = 'processes cannot be captured on a 32-bit member';
 
 export class Capturer {
   readonly #deps: CapturerDeps;
   readonly #inProgress = new Set<number>();
+  /** The latest refusals for state that only a frozen process shows. */
+  readonly #frozenRefusals = new Map<string, string>();
 
   constructor(deps: CapturerDeps) {
     this.#deps = deps;
@@ -52,7 +56,10 @@ export class Capturer {
     const members = places
       .filter(({ self }) => !self)
       .map((place) => ({ name: place.name, reasons: blockers(place).map(asCantmove) }));
-    return { reasons: [...('reasons' in found ? found.reasons : []), ...immobility(places)].map(asCantmove), members };
+    const reasons = [...('reasons' in found ? found.reasons : []), ...immobility(places)].map(asCantmove);
+    const earlier = this.#frozenRefusals.get(keyOf(process));
+    const doubt = 'doubt' in found && { notAutomatic: found.doubt };
+    return { reasons: reasons.length === 0 && earlier !== undefined ? [earlier] : reasons, ...doubt, members };
   }
 
   /**
@@ -72,6 +79,7 @@ export class Capturer {
         try {
           return await this.#start(found);
         } catch (error) {
+          this.#remember(process, error);
           if (!(error instanceof PlumpError && error.code === 'PLUMP_BUSY') || attempt === MAX_ATTEMPTS) throw error;
           await sleep(this.#deps.clock, RETRY_DELAY_MS);
         }
@@ -86,9 +94,14 @@ export class Capturer {
    * Captures the process only if one of the targets can take it, and says where it should go.
    * @param targets overlay addresses in order of preference
    */
-  async captureFor(process: OwnedProcess, targets: 'best' | readonly string[]): Promise<[Job, Destination]> {
+  async captureFor(
+    process: OwnedProcess,
+    targets: 'best' | readonly string[],
+    isAutomatic = false,
+  ): Promise<[Job, Destination]> {
     let to: Destination = 'best';
     const job = await this.capture(process, async (found) => {
+      if (isAutomatic && found.doubt !== undefined) throw refusal([found.doubt]);
       to = chooseDestination(found, await this.#deps.places(), targets);
     });
     return [job, to];
@@ -110,12 +123,17 @@ export class Capturer {
     }
   }
 
+  #remember(process: OwnedProcess, error: unknown): void {
+    if (!(error instanceof PlumpError && error.cause instanceof FrozenRefusal)) return;
+    this.#frozenRefusals.set(keyOf(process), error.cause.message);
+    for (const key of [...this.#frozenRefusals.keys()].slice(0, -MAX_REMEMBERED)) this.#frozenRefusals.delete(key);
+  }
+
   async #inspect(process: OwnedProcess, isQuick = false): Promise<Inspection> {
     const { run, locks, inspected } = this.#deps;
     // Both the inspection and the copy use amd64's system call numbers and registers.
     if (run().members.some((member) => member.self && is32Bit(member))) return { reasons: [NOT_ON_32_BIT] };
-    const { unfollowed } = await run().kernel.homeMounts();
-    const found = await inspect(process, { unexported: unfollowed, isQuick });
+    const found = await inspect(process, { ...(await run().kernel.homeMounts()), isQuick });
     const own = 'reasons' in found ? found.reasons : memoryShortage(found);
     if (!isQuick) inspected(process, own);
     const descendants = 'tree' in found ? found.tree : [];
@@ -126,7 +144,8 @@ export class Capturer {
   }
 
   /** Starts a job as the process's deputy would. Home calls back to copy the process into it (home/core/capture.ts). */
-  async #start({ tree: [first], plan, terminal }: Capturable): Promise<Job> {
+  async #start({ tree, plan, terminal }: Capturable): Promise<Job> {
+    const [first] = tree;
     const records = requestRecords(first, plan.forwarded, terminal);
     const request = decodeDeputyRequest(Buffer.from(`${records.join('\0')}\0`, 'latin1'));
     if (!('run' in request)) throw new PlumpError('PLUMP_PROTOCOL', 'the request for a capture is no run request');
@@ -138,7 +157,7 @@ export class Capturer {
     );
     this.#deps.copies.expected.set(pid, plan.forwarded);
     const answer = await runProgram(
-      { ...this.#deps.run(), isCapture: true },
+      { ...this.#deps.run(), capture: { parent: first.parent, limits: highestLimits(tree) } },
       { pid, start, user, cwd },
       request.run,
       full.signal,
@@ -193,6 +212,10 @@ function chooseDestination(
   const chosen = named.find((place) => blockers(place).length === 0);
   if (chosen !== undefined) return { member: chosen.overlay };
   throw refusal(named.length === 0 ? ['the target does not answer'] : named.flatMap(blockers));
+}
+
+function keyOf({ pid, start }: OwnedProcess): string {
+  return `${pid} ${start}`;
 }
 
 function asCantmove(reason: string): string {

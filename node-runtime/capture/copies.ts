@@ -51,24 +51,25 @@ export class Copies implements CaptureOps {
     const { uid } = job.spec.user;
     const expected = this.expected.get(pid);
     if (expected === undefined) throw new PlumpError('PLUMP_STOPPED', 'the agent was restarted');
-    const { unfollowed } = await this.#deps.kernel.homeMounts();
+    const mounts = await this.#deps.kernel.homeMounts();
     const copier = new Copier();
     this.#copiers.set(job, copier);
     const frozen = await copier.run([step('freezing it', 'freeze', pid, BigInt(start), uid), this.#attachStep(job)]);
     // The process has run since it was inspected. Only what is read now, while it is frozen, can be relied on.
-    const now = await inspect({ pid, start, uid }, { unexported: unfollowed, copier: copier.pid });
+    const now = await inspect({ pid, start, uid }, { ...mounts, copier: copier.pid });
     if ('reasons' in now) throw new PlumpError('PLUMP_BUSY', `cantmove: ${now.reasons.join('; ')}`);
     const { tree, plan } = now;
-    const isSameUser = tree[0].user.gid === job.spec.user.gid;
-    if (!isSameForwarding(expected, plan.forwarded) || frozen.size !== tree.length || !isSameUser)
-      throw new PlumpError('PLUMP_BUSY', 'it changed its descriptors or groups during the capture');
+    const { user, parent } = tree[0];
+    const isSameFamily = user.gid === job.spec.user.gid && Math.max(parent, 1) === (job.spec.parent ?? 1);
+    if (!isSameForwarding(expected, plan.forwarded) || frozen.size !== tree.length || !isSameFamily)
+      throw new PlumpError('PLUMP_BUSY', 'it changed its descriptors, groups or parent during the capture');
     const { name } = tree[0];
     const argv = tree[0].argv.length > 0 ? tree[0].argv : [name];
     const handOver = [
       this.#deps.journalFile(job.id),
       COMMITTED,
       PLUMPOS,
-      deputyVariable(job.id, token, plan.forwarded),
+      deputyVariable(job.id, token, parent, plan.forwarded),
     ];
     const prepare = step('preparing the deputy', 'prepare', ...handOver, name, ...shortened(argv));
     await checkSameFiles(now, await copier.run([...copySteps(tree, plan), prepare]));

@@ -3,16 +3,20 @@ import { textOf } from '../base/byte-text.ts';
 import { withoutControls } from '../base/controls.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { ProcessStat } from '../base/process-stat.ts';
+import type { NeedsContext } from '../home/home-needs.ts';
 import { pinnedReasons } from '../home/core/placement.ts';
 import { touchedMounts } from '../job/core/home-mounts.ts';
 import { checkFileAccess, type WantedFile } from '../linux/access-check.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
+import { readCommandNeeds } from './command-needs.ts';
+import { descriptorDoubt } from './core/auto-rules.ts';
 import { confinementReasons } from './core/confinement.ts';
 import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
 import { aboutDescendant, captureReasons } from './core/eligibility.ts';
 import { controlsTerminal, type TerminalState } from './core/job-request.ts';
 import { accessMode, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
 import type { Surroundings } from './core/surroundings.ts';
+import { findKernelTies } from './linux/kernel-ties.ts';
 import { findOutsiders } from './linux/outsiders.ts';
 import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
 import { readConfinement, readDescendants, readProcess } from './linux/read-process.ts';
@@ -28,13 +32,14 @@ export interface Capturable {
   readonly tree: ProcessTree;
   readonly plan: DescriptorPlan;
   readonly terminal: TerminalState | undefined;
+  /** Why it is not captured automatically, although nothing shows that its result would change. */
+  readonly doubt?: string;
 }
 
 /** The reasons why a process cannot be captured, or else what its capture needs. */
 export type Inspection = { readonly reasons: readonly string[] } | Capturable;
 
-export interface InspectOptions {
-  readonly unexported: readonly UnfollowedMount[];
+export interface InspectOptions extends Pick<NeedsContext, 'followed' | 'unfollowed'> {
   /** Skips the checks that read other processes or start a program, and may therefore miss a reason. */
   readonly isQuick?: boolean;
   /** The pid of the program that has frozen the tree. */
@@ -82,7 +87,7 @@ function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: num
 }
 
 async function inspectState(stats: readonly ProcessStat[], options: InspectOptions): Promise<Inspection> {
-  const { unexported, isQuick = false } = options;
+  const { unfollowed: unexported, isQuick = false } = options;
   const [states, descriptors] = await Promise.all([
     Promise.all(stats.map(readProcess)),
     readTreeDescriptors(stats, unexported),
@@ -90,10 +95,20 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   const processes = states.map((state, index) => ({ ...state, descriptors: descriptors[index] ?? [] }));
   const tree = processes as unknown as ProcessTree;
   // The remaining checks read every process or start a program, and most processes have a reason by now.
-  const early = judge(tree, { unexported, outsiders: new Map(), denied: new Set() });
+  const early = judge(tree, { unexported, outsiders: undefined, denied: new Set() });
   if ('reasons' in early || isQuick) return early;
-  const [outsiders, denied] = await Promise.all([findOutsiders(tree), findDenied(tree, unexported)]);
-  return judge(tree, { unexported, outsiders, denied });
+  const [outsiders, denied, needs, ties] = await Promise.all([
+    findOutsiders(tree),
+    findDenied(tree, unexported),
+    readCommandNeeds(tree, options),
+    findKernelTies(tree),
+  ]);
+  const around = { unexported, outsiders, denied };
+  const found = judge(tree, around);
+  const reasons = [...('reasons' in found ? found.reasons : []), ...needs.reasons, ...ties];
+  if ('reasons' in found || reasons.length > 0) return { reasons };
+  const doubt = descriptorDoubt(found.plan, around) ?? needs.doubt;
+  return doubt === undefined ? found : { ...found, doubt: displayable(doubt) };
 }
 
 function judge(tree: ProcessTree, around: Surroundings): Inspection {

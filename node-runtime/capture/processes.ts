@@ -215,7 +215,7 @@ export class Processes implements Disposable {
     let outcome: AutoOutcome = 'stays';
     try {
       if ((await this.#notAutomatic(stillThere(process), uid)) !== undefined) return outcome;
-      const [job, to] = await this.#capturer.captureFor(process, targets);
+      const [job, to] = await this.#capturer.captureFor(process, targets, true);
       outcome = 'failed';
       if (to !== 'best') onTarget(to.member);
       await run().home.move(job, to === 'best' ? to : { ...to, given: { why: 'load' } });

@@ -110,6 +110,7 @@ const stayed = object({ id: text(), pid: optional(integer()), command: displayTe
 const decodeSweep: Decoder<SweepReport> = object({ moved: integer(), stayed: list(stayed) });
 const decodeWhy: Decoder<WhyView> = object({
   reasons: list(text()),
+  notAutomatic: optional(text()),
   members: list(object({ name: text(), reasons: list(text()) })),
 });
 

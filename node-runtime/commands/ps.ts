@@ -46,8 +46,8 @@ such as aux and -ef are accepted and ignored.`,
     }
     const rows = await pLimit(MAX_CONCURRENT_QUERIES).map(all, async (job) => {
       const asReason = (error: unknown): WhyView => ({ reasons: [messageOf(error)], members: [] });
-      const { reasons, members } = await jobs.why(job.pid).catch(asReason);
-      return { ...job, why: reasons, members };
+      const { reasons, ...more } = await jobs.why(job.pid).catch(asReason);
+      return { ...more, ...job, why: reasons };
     });
     io.out(values.json ? `${JSON.stringify(rows)}\n` : whyText(rows));
     return EXIT.done;

@@ -1,7 +1,8 @@
 // Finds what a command needs that only its home has, so that the job gives the same result as the plain command.
 import { closeSync, constants, lstatSync, openSync, readSync, statSync } from 'node:fs';
+import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
-import { mountOf } from '../job/core/home-mounts.ts';
+import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { HomeMount } from '../model/job-spec.ts';
 import { isInMfs } from '../model/mfs.ts';
@@ -26,15 +27,17 @@ export interface NeedsContext {
   readonly uid: number;
   /** The mounts that the agent can inspect without the risk of hanging. */
   readonly followed: readonly HomeMount[];
+  readonly unfollowed: readonly UnfollowedMount[];
   /** The user has chosen other members. That choice overrides a mere suspicion. */
   readonly isSentAway: boolean;
 }
 
 export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
-const SHARED_MEMORY_REASON = 'it is in the memory of this machine';
+const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this machine';
 /** See "The Database Header" in SQLite's file format: the write version at this offset is 2 for WAL. */
 const WRITE_VERSION_OFFSET = 18;
 
+/** Both `plumpos run` and a capture decide by this. */
 export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
   const { argv, env, extras = [] } = request.program;
   const clues = findClues({ cwd: context.cwd, argv, env, lines: request.clues });
@@ -43,22 +46,24 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
   );
   const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
   const certain = [
+    ...touchedMounts(context.unfollowed, pathsOf(context.cwd, request)).filter(({ mfs }) => mfs !== true),
     ...extras.flatMap(({ fd, kind }) =>
       typeof kind === 'object' && 'real' in kind ? [{ path: `descriptor ${fd}`, reason: cannotForward(fd) }] : [],
     ),
-    ...inMemory.flatMap(({ path, exists, isArgument }) =>
-      exists && isArgument ? [{ path, reason: SHARED_MEMORY_REASON }] : [],
-    ),
+    ...inMemory.filter(({ exists, isArgument }) => exists && isArgument).map(asSharedMemory),
   ];
   const suspected = [
-    ...inMemory.flatMap(({ path, exists, isArgument }) =>
-      exists === isArgument ? [] : [{ path, reason: SHARED_MEMORY_REASON }],
-    ),
-    ...request.specials.map((path) => ({ path, reason: 'a FIFO or socket connects only processes of one member' })),
+    ...inMemory.filter(({ exists, isArgument }) => exists !== isArgument).map(asSharedMemory),
+    ...request.specials.map((file) => ({
+      path: file,
+      reason: 'a FIFO or socket connects only processes of one member',
+    })),
     // With --home the job takes its locks here, and the host refuses a migration that would change their effect.
     ...(clues.callsFlock && request.where !== 'home'
       ? [{ path: 'flock', reason: 'its locks do not exclude those of programs on other members' }]
       : []),
+    // With --home the job may migrate, and so has objects of its own.
+    ...(clues.usesSystemV && request.where !== 'home' ? [{ path: 'System V IPC', reason: SYSTEM_V_REASON }] : []),
     ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
   ];
   return {
@@ -68,6 +73,10 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     appends: clues.appends.filter((file) => !isInMfs(file)),
     databases,
   };
+}
+
+function asSharedMemory(entry: { readonly path: string }): UnfollowedMount {
+  return { path: entry.path, reason: 'it is in the memory of this machine' };
 }
 
 function cannotForward(fd: number): string {
@@ -107,4 +116,16 @@ function isInWalMode(file: string, uid: number): boolean {
     if (fd !== undefined) closeSync(fd);
   }
   return header.toString('latin1', 0, 15) === 'SQLite format 3' && header[WRITE_VERSION_OFFSET] === 2;
+}
+
+/** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */
+function pathsOf(cwd: string, { program: { argv, stdio, extras = [] }, files }: RunRequest): string[] {
+  const args = argv.filter((arg) => !arg.startsWith('-')).map((arg) => path.resolve(cwd, arg));
+  const descriptors = [...stdio, ...extras.map(({ kind }) => kind)];
+  return [
+    cwd,
+    ...files,
+    ...args,
+    ...descriptors.flatMap((fd) => (typeof fd === 'object' && 'path' in fd ? [fd.path] : [])),
+  ];
 }

@@ -1,6 +1,5 @@
 // Validates a deputy's run request and turns it into a start request for the home.
 import { randomBytes } from 'node:crypto';
-import path from 'node:path';
 import { is32Bit } from '../model/architecture.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { HomeSettings } from './core/home-context.ts';
@@ -21,7 +20,7 @@ import { programRemarks } from './linux/program-remarks.ts';
 import { firstUserPort } from './linux/user-ports.ts';
 import type { PassableMounts } from '../exports/passable-mounts.ts';
 import { allowedMembers, placeWithDatabases } from './database-placement.ts';
-import { findHomeNeeds } from './home-needs.ts';
+import { findHomeNeeds, type NeedsContext } from './home-needs.ts';
 import type { SharedFiles } from './shared-files.ts';
 import type { StartRequest } from './core/new-job.ts';
 import type { Say } from './run-server.ts';
@@ -35,8 +34,8 @@ export interface RunDeps {
   readonly passable: PassableMounts;
   /** Missing for a capture, because the open files of a running process are inspected instead. */
   readonly shared?: SharedFiles;
-  /** The caller is an ordinary process that is to be captured. */
-  readonly isCapture?: boolean;
+  /** Set if the caller is an ordinary process that is to be captured. */
+  readonly capture?: { readonly parent: number; readonly limits: JobSpec['rlimits'] };
 }
 
 /** The 32-bit image has neither an NFS server nor the NAT for a job's own network, so its own jobs stay on it. */
@@ -55,10 +54,6 @@ export async function runProgram(
   const { followed, unfollowed } = await deps.kernel.homeMounts();
   const mounts = await deps.passable.of(caller.user, followed, unfollowed);
   const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
-  const used = [
-    ...touchedMounts(unfollowed, pathsOf(cwd, request)).filter(({ mfs }) => mfs !== true),
-    ...(isSmallHome ? [NOT_EXPORTED] : excessMounts(mounts)),
-  ];
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
   const mask = maskFor(deps, where, request);
   checkRoot(caller, where, deps);
@@ -67,13 +62,14 @@ export async function runProgram(
   const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
   const wish = { where, nomig, cpuBaseline, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
-  return startAsAtHome(deps, request, followed, say, {
+  return startAsAtHome(deps, request, { followed, unfollowed }, say, {
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec: {
       ...request.program,
-      ...permittedScheduling(caller, request),
+      ...permittedScheduling(deps, caller, request),
       user: caller.user,
       pid: caller.pid,
+      ...(deps.capture !== undefined && deps.capture.parent > 1 && { parent: deps.capture.parent }),
       hostName: request.hostName ?? deps.hostName,
       cwd,
       ...namesFor(request),
@@ -85,11 +81,11 @@ export async function runProgram(
       },
       orphanMs: Math.max(deps.settings.orphanTtlMs, lostTtlMs),
     },
-    used,
+    used: isSmallHome ? [NOT_EXPORTED] : excessMounts(mounts),
     hostNetwork: request.hostNetwork || isSmallHome,
     wish: { ...wish, ...architectureOf(request, say), ...(mask.filter ? { mask } : {}) },
     now: request.now,
-    isCapture: deps.isCapture === true,
+    isCapture: deps.capture !== undefined,
     withdrawn,
     onWait: () => say('waiting', ''),
     onQueued: (ahead) =>
@@ -112,13 +108,13 @@ function remarksOn(
 async function startAsAtHome(
   deps: RunDeps,
   request: RunRequest,
-  followed: readonly HomeMount[],
+  mounts: Pick<NeedsContext, 'followed' | 'unfollowed'>,
   say: Say,
   start: StartRequest,
 ): Promise<StartAnswer> {
   const { spec, wish } = start;
   const isSentAway = typeof wish.where === 'object' || !allowedMembers(deps.members, wish).some(({ self }) => self);
-  const needs = findHomeNeeds(request, { cwd: spec.cwd, uid: spec.user.uid, followed, isSentAway });
+  const needs = findHomeNeeds(request, { cwd: spec.cwd, uid: spec.user.uid, ...mounts, isSentAway });
   const database = deps.shared && placeWithDatabases({ ...deps, shared: deps.shared }, needs, wish);
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
   using _reserved = database && deps.shared?.reserve(database.wish.databases, database.wish.where);
@@ -148,8 +144,15 @@ function excessMounts(mounts: readonly HomeMount[]): UnfollowedMount[] {
 }
 
 /** The limits and nice value that the deputy requests, capped by its real ones. */
-function permittedScheduling({ pid }: Caller, { program }: RunRequest): Pick<JobSpec, 'rlimits' | 'nice'> {
-  return { rlimits: jobLimits(program.rlimits, readLimits(pid)), nice: Math.max(program.nice, readNice(pid)) };
+function permittedScheduling(
+  { capture }: RunDeps,
+  { pid }: Caller,
+  { program }: RunRequest,
+): Pick<JobSpec, 'rlimits' | 'nice'> {
+  return {
+    rlimits: jobLimits(program.rlimits, capture?.limits ?? readLimits(pid)),
+    nice: Math.max(program.nice, readNice(pid)),
+  };
 }
 
 /** Makes the job resolve host names as programs at home do, on whichever member it runs. */
@@ -184,16 +187,4 @@ function checkPorts({ user }: Caller, { publish }: RunRequest): void {
   const privileged = publish.find(({ port }) => port < minPort);
   if (privileged)
     throw new PlumpError('PLUMP_DENIED', `only root can publish port ${privileged.port}: use ${minPort} or higher`);
-}
-
-/** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */
-function pathsOf(cwd: string, { program: { argv, stdio, extras = [] }, files }: RunRequest): string[] {
-  const args = argv.filter((arg) => !arg.startsWith('-')).map((arg) => path.resolve(cwd, arg));
-  const descriptors = [...stdio, ...extras.map(({ kind }) => kind)];
-  return [
-    cwd,
-    ...files,
-    ...args,
-    ...descriptors.flatMap((fd) => (typeof fd === 'object' && 'path' in fd ? [fd.path] : [])),
-  ];
 }

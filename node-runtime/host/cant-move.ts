@@ -7,6 +7,7 @@ import { type OpenResource, readOpenResources } from './linux/open-resources.ts'
 import { readDescriptors, readNamespaces, readTask, readWorkingDirectory } from '../linux/task-facts.ts';
 import type { TaskStatus } from '../model/task.ts';
 import { outsidePeers } from './linux/unix-peers.ts';
+import { findBatchCalls, findWalks } from './linux/unfinished-work.ts';
 import type { Guest } from './guest.ts';
 import { mfsBlockers } from './mfs-blockers.ts';
 import { type Holder, refusals } from './refused-files.ts';
@@ -40,7 +41,7 @@ export async function cantMove(guest: Guest): Promise<string[]> {
 }
 
 /** Makes a reason safe to display. It may contain file names, which are arbitrary bytes of arbitrary length. */
-function displayable(reason: string): string {
+export function displayable(reason: string): string {
   return withoutControls(textOf(reason), '?').slice(0, MAX_LENGTH);
 }
 
@@ -52,8 +53,11 @@ export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> 
   );
   const peers = await peersOutside(holders, tasks.namespaceFile);
   const refused = await refusals(holders, tasks);
-  const traits = holders.map(({ task, pid, resources }) =>
-    traitsOf(task, withPeers(resources, peers), [...(refused.get(pid) ?? []), ...mfsBlockers({ pid, resources })]),
+  const traits = await Promise.all(
+    holders.map(async ({ task, pid, resources }) => {
+      const others = [...mfsBlockers({ pid, resources }), ...(await findWalks(pid)), ...(await findBatchCalls(pid))];
+      return traitsOf(task, withPeers(resources, peers), [...(refused.get(pid) ?? []), ...others]);
+    }),
   );
   return reasonsToStay(traits, readNamespaces('self').user);
 }

@@ -16,7 +16,9 @@ import { keepWipeOnFork } from '../criu/keep-wipe-on-fork.ts';
 import { mountImageTmpfs, removeMounts } from './linux/guest-dev.ts';
 import { hugeZeroPages } from './linux/page-flags.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
+import { findWalks } from './linux/unfinished-work.ts';
 import { readHeldPaths } from '../linux/task-facts.ts';
+import { displayable } from './cant-move.ts';
 import { baseAfterDump } from './checkpoint-base.ts';
 import { copyDeletedFiles } from './copy-deleted-files.ts';
 import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
@@ -65,6 +67,9 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
 }
 
 async function completeImages(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
+  // The job has run since `cantMove` looked at it.
+  const [walk] = (await Promise.all(guest.cgroup.pids().map(findWalks))).flat();
+  if (walk !== undefined) throw new PlumpError('PLUMP_REFUSED', `cantmove: ${displayable(walk)}`);
   await relocateGhosts(guest);
   await keepWipeOnFork(guest.paths.images, tasksOf(guest));
   return await recordOf(guest, memoryBytes);

@@ -8,7 +8,7 @@ import { clonedMounts } from './core/session-mounts.ts';
 import type { Started } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { makeGuestDev, removeMounts } from './linux/guest-dev.ts';
-import { runShim, type ShimRecord } from '../linux/shim.ts';
+import { runShim, type ShimRecord, userRecords } from '../linux/shim.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from './guest.ts';
 import type { OpenSession } from './nfs-sessions.ts';
@@ -83,9 +83,9 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
     cgroup: guest.cgroup.directory,
     root: paths.root,
     host: spec.hostName,
-    uid: String(spec.user.uid),
-    gid: String(spec.user.gid),
     pid: String(spec.pid),
+    parent: String(spec.parent ?? 0),
+    homeipc: spec.stays ? '1' : '0',
     umask: spec.umask.toString(8),
     nice: String(spec.nice),
     cwd: spec.cwd,
@@ -97,7 +97,7 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
     ...Object.entries(fixed),
     ...(guest.address === undefined ? [] : [['netns', names.namespace] as const]),
     ...mounts.map((mount) => ['mount', mountRecord(mount)] as const),
-    ...spec.user.groups.map((group) => ['group', String(group)] as const),
+    ...userRecords(spec.user),
     ...spec.rlimits.map(({ resource, soft, hard }) => ['rlimit', `${resource}:${soft}:${hard}`] as const),
     ...spec.stdio.map((stdio, fd) => ['fd', `${fd}:${descriptorText(stdio)}`] as const),
     ...(terminal ? [['tty', `${terminal.rows}:${terminal.columns}:${terminal.termios}`] as const] : []),

@@ -1,7 +1,7 @@
 // Checks which files a job's user can open, by running `shim access` with that user's credentials.
 import os from 'node:os';
 import type { JobUser } from '../model/job-spec.ts';
-import { runShim } from './shim.ts';
+import { runShim, userRecords } from './shim.ts';
 
 /** A file that CRIU would reopen, or the /proc link of a file whose size is needed. */
 export interface WantedFile {
@@ -51,9 +51,7 @@ export async function checkFileAccess(
     args: ['access'],
     records: [
       ['root', root],
-      ['uid', String(user.uid)],
-      ['gid', String(user.gid)],
-      ...user.groups.map((group) => ['group', String(group)] as const),
+      ...userRecords(user),
       ...files.map(({ path, modes }) => ['arg', `${modes || '-'}:${path}`] as const),
     ],
     timeoutMs: CHECK_TIMEOUT_MS,

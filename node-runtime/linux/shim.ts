@@ -1,11 +1,17 @@
 // Runs the shim, the C program that launches, inspects, dumps and restores jobs.
 import type { Duplex } from 'node:stream';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import type { JobUser } from '../model/job-spec.ts';
 import { SHIM } from './native-program.ts';
 import { type Child, spawnChild } from './spawn.ts';
 
 /** One `key=value` record of the shim's input. Values are byte strings (latin1). */
 export type ShimRecord = readonly [key: string, value: string];
+
+/** The records that name the user as whom the shim acts. */
+export function userRecords({ uid, gid, groups }: JobUser): ShimRecord[] {
+  return [['uid', String(uid)], ['gid', String(gid)], ...groups.map((group) => ['group', String(group)] as const)];
+}
 
 const MAX_OUTPUT = 4 * 2 ** 20;
 const OUTPUT_GRACE_MS = 1000;

@@ -128,6 +128,8 @@ export const decodeJobSpec = object({
   user: decodeJobUser,
   /** PID of the program inside the job. It equals the deputy's PID. */
   pid: integer(2, 2 ** 22),
+  /** PID of a captured process's parent, unless that is 1. A stand-in has it inside the job. */
+  parent: optional(integer(2, 2 ** 22)),
   hostName: bytes(64),
   cwd: bytes(4096),
   umask: integer(0, 0o777),

@@ -76,6 +76,8 @@ export interface HostedView {
 export interface WhyView {
   /** Reasons that lie in the job itself; empty if it can migrate. */
   readonly reasons: readonly string[];
+  /** For an ordinary process that could be captured: why `plumpos auto` leaves it alone. */
+  readonly notAutomatic?: string;
   /** Every other member that answers, and why it could not take the job. */
   readonly members: readonly { readonly name: string; readonly reasons: readonly string[] }[];
 }

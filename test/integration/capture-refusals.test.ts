@@ -28,6 +28,11 @@ function countAfter(code: string): string {
   return `python3 -c '${imports}\n${code}\nexec(open("count.py").read())'`;
 }
 
+/** A command that runs count.py as a script with `#!`, with one more line. */
+function countInScript(line: string): string {
+  return `{ echo '#!/usr/bin/python3'; echo '${line}'; cat count.py; } >script; chmod +x script; ./script`;
+}
+
 const WAIT_FOR_STOP = 'while not os.path.exists("stop"): time.sleep(0.02)';
 const AS_USER = `setpriv --reuid=${USER} --regid=${USER} --clear-groups`;
 /** A filter of one instruction, which allows every call. */
@@ -55,6 +60,25 @@ with open("f") as f: view = mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ)`),
   ['a file lock', countAfter('f = open("f", "w"); fcntl.flock(f, fcntl.LOCK_EX)'), /it holds a lock on .*\/f/],
   ['a deleted file', countAfter('f = open("f", "w"); os.unlink("f")'), /\/f was deleted or replaced/],
   ['a file that it could not reopen', countAfter('f = open("f", "w"); os.chmod("f", 0)'), /could not be opened again/],
+  ['a result file in /dev/shm', 'python3 count.py /dev/shm/plumpos-result', /it uses \/dev\/shm\/plumpos-result: /],
+  ['flock in its script', countInScript('lock = lambda: fcntl.flock(f, 2)'), /it uses flock: /],
+  ['semget in its script', countInScript('find = lambda: semget(1, 1, 0)'), /it uses System V IPC: /],
+  ['a half-read directory', countAfter('names = os.scandir(); next(names)'), /in the middle of reading the directory/],
+  [
+    'an input that another process reads too',
+    countAfter(`f = open("count.py")\nif os.fork():\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)`),
+    /descriptor 3 \(.*count.py\) is shared with process \d+/,
+  ],
+  [
+    "its parent's descriptor table",
+    countAfter(`if libc.syscall(56, 0x400 | 17, 0, 0, 0, 0): os.wait(); os._exit(0)`),
+    /shares its descriptor table with process \d+/,
+  ],
+  [
+    'a System V semaphore',
+    countAfter('import atexit; atexit.register(libc.semctl, libc.syscall(64, 0, 1, 0o600), 0, 0)'),
+    /it may use the System V semaphore set \d+/,
+  ],
   ['a tracer', countAfter('libc.ptrace(0, 0, 0, 0)'), /ptrace: process \d+ traces it/],
   ['the dumpable flag cleared', countAfter('libc.prctl(4, 0, 0, 0, 0)'), /it is not dumpable/],
   ['a seccomp filter', countAfter(SECCOMP), /confined by seccomp/],
@@ -75,6 +99,17 @@ for (const [what, command, reason, startedBy] of CASES)
     t.regex(await plumpos(`migrate ${plain.pid} best`), new RegExp(`^1 .*cantmove: .*${reason.source}`));
     t.is(afterCount(await plain.finish()), 'end\n');
   });
+
+test.serial('state that only a frozen process shows is refused, and ps --why names it afterwards', async (t) => {
+  const thread = `import subprocess, threading
+start = lambda: subprocess.run(["setpriv", "--pdeathsig", "KILL", "sh", "-c", ": >started; exec sleep 1000"])
+threading.Thread(target=start, daemon=True).start()
+while not os.path.exists("started"): time.sleep(0.02)`;
+  using plain = await PlainProcess.start(rig, `${countAfter(thread)} >/dev/null`);
+  const reason = /cantmove: a child gets a signal when the thread that has started it exits/;
+  t.regex(await capture(rig, plain.pid), reason);
+  t.regex(await plumpos('ps --all --why'), reason);
+});
 
 test.serial('ps --all --why lists ordinary processes with their reasons, and plain ps does not', async (t) => {
   using plain = await PlainProcess.start(rig, `${countAfter('s = socket.socket()')} >/dev/null`);
@@ -139,7 +174,7 @@ test.serial('a pid that is reused after its check is neither inspected nor froze
   const startOf = ({ pid }: PlainProcess) => BigInt(readStat(pid)?.start ?? 0);
   const earlier = startOf(others) - 1n;
   const checked = { pid: others.pid, start: String(earlier), uid: USER };
-  await t.throwsAsync(inspect(checked, { unexported: [] }), { message: /has exited/ });
+  await t.throwsAsync(inspect(checked, { followed: [], unfollowed: [] }), { message: /has exited/ });
   t.regex(freeze(others.pid, earlier, OTHER), /^failed 1 the process has exited/);
   // Start times count in hundredths of a second, so a successor can have the same one.
   t.regex(freeze(others.pid, startOf(others), USER), /^failed 1 checking its owner/);
@@ -195,6 +230,22 @@ test.serial('ps --all --why says why a process that could migrate does not do so
   await plumpos('ctl stay', 0);
   t.teardown(() => plumpos('ctl nostay', 0));
   t.regex((await reasons())[0] ?? '', /has stay/);
+});
+
+test.serial('plumpos auto leaves a process alone if its result might change', async (t) => {
+  const parent = `python3 -c 'import os, subprocess, time; subprocess.Popen(["python3", "count.py"])\n${WAIT_FOR_STOP}'`;
+  using polled = await PlainProcess.start(rig, `exec ${parent} >out`);
+  using appending = await PlainProcess.start(rig, `${countAfter('log = lambda: open("log", "a")')} >/dev/null`);
+  using locking = await PlainProcess.start(rig, 'mkfifo never; flock never true & echo $! >pid; wait');
+  await until('flock runs', () => readStat(locking.pid)?.name === 'flock');
+  await plumpos('auto on');
+  t.teardown(() => plumpos('auto off'));
+  const all = JSON.parse((await plumpos('ps --all --why --json')).slice(2)) as ProcessView[];
+  const reasonOf = ({ pid }: PlainProcess) => all.find((one) => one.pid === pid)?.notAutomatic ?? '';
+  process.kill(locking.pid, 'SIGKILL');
+  t.regex(reasonOf(polled), /^it could no longer seek in .*\/out, which process \d+ may write too$/);
+  t.regex(reasonOf(appending), /^it appends to .*\/log, /);
+  t.regex(reasonOf(locking), /^its program can call flock, /);
 });
 
 test.serial("plumpos auto is each user's own switch, warns of power cuts, and is stored", async (t) => {

@@ -52,6 +52,61 @@ for (const [what, command] of Object.entries({
     t.is(afterCount(plain.read('out')), command.includes('after') ? 'end\nafter\n' : 'end\n');
   });
 
+const HEADER = "os.write(3, b'data'); os.pwrite(3, b'HEAD', 0); os.pwrite(1, b'HEAD', 0)";
+
+for (const [what, command] of Object.entries({
+  timeout: 'timeout 1000 python3 header.py',
+  dash: "dash -c 'python3 header.py; true'",
+}))
+  test.serial(`a process under ${what} can still seek in its files, and its shell continues after it`, async (t) => {
+    const program = `{ echo "import os; os.write(1, b'????'); os.write(3, b'????')"; sed "s/sys.exit(7)/${HEADER}/" count.py; }`;
+    using plain = await PlainProcess.start(
+      rig,
+      `${program} >header.py; { ${command}; echo after; echo . >&3; } >out 3>more`,
+    );
+    t.is(await capture(rig, plain.pid), 'captured');
+    t.is(await plain.finish(), '');
+    t.regex(plain.read('out'), /^HEAD1\n[\d\n]*end\nafter\n$/);
+    t.is(plain.read('more'), 'HEADdata.\n');
+  });
+
+test.serial('a shell writes behind the output of a captured process whose deputy was killed', async (t) => {
+  using plain = await PlainProcess.start(rig, '{ python3 count.py; echo after; } >out 2>/dev/null');
+  t.is(await capture(rig, plain.pid), 'captured');
+  await untilItCounts(plain);
+  const counted = plain.read('out');
+  await until('the deputy runs', () => readStat(plain.pid)?.state === 'S');
+  process.kill(plain.pid, 'SIGKILL');
+  await plain.ended;
+  t.true(plain.read('out').startsWith(counted));
+});
+
+test.serial('running processes that share an output file overwrite no line of a captured one', async (t) => {
+  using plain = await PlainProcess.start(
+    rig,
+    '{ (mkdir other; cd other; python3 ../count.py | sed -u s/^/x/) & python3 count.py; touch other/stop; wait; } >out',
+  );
+  await until('both write', () => plain.read('out').includes('x1'));
+  t.is(await capture(rig, plain.pid), 'captured');
+  await untilItCounts(plain);
+  await plain.finish();
+  t.is(afterCount(plain.read('out').replaceAll(/x.*\n/g, '')), 'end\n');
+});
+
+test.serial('getppid of a captured process changes when its parent exits, and not before', async (t) => {
+  const watcher = `python3 -c 'import os, time
+parent = os.getppid(); os.system(f"echo {os.getpid()} >pid")
+while os.getppid() == parent: time.sleep(0.02); print("same", flush=True)
+print("orphan" if os.path.exists("stop") else "too early")'`;
+  using plain = await PlainProcess.start(rig, `${watcher} >out & until [ -e stop ]; do sleep 0.05; done`);
+  await untilItCounts(plain);
+  t.is(await capture(rig, plain.pid), 'captured');
+  await untilItCounts(plain);
+  await plain.finish();
+  await until('it has noticed', () => !plain.read('out').endsWith('same\n'));
+  t.regex(plain.read('out'), /^(same\n)+orphan\n$/);
+});
+
 test.serial('a captured process keeps its memory, threads, descriptors, signals, timer and child', async (t) => {
   using plain = await PlainProcess.start(rig, 'python3 state.py');
   const before = readStat(plain.pid);

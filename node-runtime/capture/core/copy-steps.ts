@@ -25,8 +25,9 @@ export function copySteps(tree: ProcessTree, plan: DescriptorPlan): Step[] {
     ...tree.slice(1).map(({ parent, pid }) => step(`creating process ${pid}`, 'fork', parent, pid)),
     ...tree.flatMap((process) => [
       ...memorySteps(process),
+      ...oomSteps(process),
       ...descriptors.place(process),
-      ...settingSteps(process, tree[0]),
+      ...settingSteps(process),
       step(`restoring the threads of process ${process.pid}`, 'state', process.pid, process.handledSignals),
     ]),
     ...plan.forwarded.map(({ descriptor }) => step('preparing the deputy', 'keep', descriptor.fd)),
@@ -46,6 +47,17 @@ function memorySteps({ pid, executable, mappings }: ProcessFacts): Step[] {
     if (first.file !== undefined) steps.push(call('close', MAPPED_FD));
   }
   return steps;
+}
+
+/** The copy writes the value itself, because a value that root writes also becomes its minimum. */
+function oomSteps({ pid, oomScoreAdj }: ProcessFacts): Step[] {
+  if (oomScoreAdj === 0) return [];
+  const [call, text] = [callsOf(pid, 'restoring its oom_score_adj'), String(oomScoreAdj)];
+  return [
+    call('open', '/proc/self/oom_score_adj', OPEN.write),
+    call('write', MAPPED_FD, text, text.length),
+    call('close', MAPPED_FD),
+  ];
 }
 
 function spareAddress(mappings: readonly Mapping[]): bigint {
@@ -76,13 +88,12 @@ function mappingSteps(pid: number, mapping: Mapping): Step[] {
   ];
 }
 
-/** The job was started with the limits of the first process, and a copy cannot raise them. */
-function settingSteps({ pid, cwd, umask, limits }: ProcessFacts, first: ProcessFacts): Step[] {
+function settingSteps({ pid, cwd, umask, limits }: ProcessFacts): Step[] {
   const call = callsOf(pid, `restoring the directory and limits of process ${pid}`);
   return [
     call('chdir', cwd),
     call('umask', umask),
-    ...jobLimits(limits, first.limits).map(({ resource, soft, hard }) =>
+    ...jobLimits(limits, limits).map(({ resource, soft, hard }) =>
       call('setrlimit', resource, littleEndian(8, BigInt(soft), BigInt(hard))),
     ),
   ];

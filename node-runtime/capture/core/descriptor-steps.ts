@@ -70,8 +70,7 @@ export class DescriptorSteps {
 
   #keyOf(descriptor: Descriptor): string {
     const origin = this.#origins.get(descriptor);
-    if (typeof origin === 'object') return `forwarded ${origin.forwarded}`;
-    return origin === 'pipe' ? `${descriptor.target} ${accessMode(descriptor)}` : `${descriptor.description}`;
+    return typeof origin === 'object' ? `forwarded ${origin.forwarded}` : `${descriptor.description}`;
   }
 
   #slotOf(descriptor: Descriptor): number {
@@ -100,10 +99,18 @@ export class DescriptorSteps {
     return [
       call('pipe2', littleEndian(4, 0, 0)),
       ...(reader ? [step(`copying ${reader.target}`, 'pipe', reader.pid, reader.fd, NEW + 1)] : []),
-      ...ends.flatMap((end) => [
-        call('fcntl', NEW + accessMode(end), F_SETFL, end.flags & (OPEN.nonBlocking | OPEN.direct)),
-        call('dup2', NEW + accessMode(end), this.#slotOf(end)),
-      ]),
+      ...ends.flatMap((end, index) => {
+        const mode = accessMode(end);
+        // An end that was opened again through /proc has flags of its own.
+        const isReopened = ends.findIndex((other) => accessMode(other) === mode) < index;
+        const fd = isReopened ? NEW + 2 : NEW + mode;
+        return [
+          ...(isReopened ? [call('open', `/proc/self/fd/${NEW}`, mode)] : []),
+          call('fcntl', fd, F_SETFL, end.flags & (OPEN.nonBlocking | OPEN.direct)),
+          call('dup2', fd, this.#slotOf(end)),
+          ...(isReopened ? [call('close', fd)] : []),
+        ];
+      }),
       call('close_range', NEW, NEW + 1),
     ];
   }

@@ -1,8 +1,9 @@
 // Decides what each descriptor of a captured process becomes in the job.
+import { walkReason } from '../../job/core/directory-walk.ts';
 import { MAX_EXTRAS } from '../../model/job-spec.ts';
 import { fieldOf } from './confinement.ts';
 import { accessMode, type Descriptor, OPEN, type ProcessTree } from './process.ts';
-import { JOB_DEVICES, pathReason, type Surroundings } from './surroundings.ts';
+import { JOB_DEVICES, type Outsider, pathReason, type Surroundings } from './surroundings.ts';
 
 /** A descriptor of the first process that stays with the deputy. The job's own of that number leads to it. */
 export interface Forwarded {
@@ -26,8 +27,9 @@ const STDERR = 2;
 export function planDescriptors(tree: ProcessTree, around: Surroundings): DescriptorPlan {
   const forwarded: Forwarded[] = [];
   for (const descriptor of tree[0].descriptors) {
-    const isExtra = () => forwarded.length < MAX_EXTRAS && needsForwarding(descriptor, forwarded, tree, around);
-    const as = descriptor.fd <= STDERR ? stdioForwarding(descriptor, tree, around) : isExtra() ? 'pipe' : undefined;
+    const asExtra = () =>
+      forwarded.length < MAX_EXTRAS ? extraForwarding(descriptor, forwarded, tree, around) : undefined;
+    const as = descriptor.fd <= STDERR ? stdioForwarding(descriptor, tree, around) : asExtra();
     if (as !== undefined) forwarded.push({ descriptor, as });
   }
   const origins = new Map<Descriptor, Origin>();
@@ -41,33 +43,58 @@ export function planDescriptors(tree: ProcessTree, around: Surroundings): Descri
   return { forwarded, origins, refused };
 }
 
-/** Follows the rules of `plumpos run` (native/plumpos/local.c). Returns undefined if the copy makes its own. */
+/** Returns undefined if the copy makes its own descriptor, or if that is refused. */
 function stdioForwarding(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): Forwarded['as'] | undefined {
-  const { fd, kind, target, flags, description } = descriptor;
+  const { fd, kind, target, flags } = descriptor;
   const stdout = tree[0].descriptors.find((other) => other.fd === 1);
   if (kind === 'terminal') return 'tty';
   if (accessMode(descriptor) === (fd === 0 ? OPEN.write : OPEN.read)) return undefined;
   if (!['file', 'pipe', 'fifo', 'socket', 'unexported'].includes(kind)) return undefined;
   if (hasBothEnds(descriptor, tree)) return undefined;
-  if (fd === STDERR && stdout !== undefined && isInterchangeable(descriptor, stdout)) return 'same';
-  const isShared = fd > 0 && ((flags & OPEN.append) !== 0 || around.outsiders.has(description));
-  const canReopen = kind === 'file' && !/^\/(proc|sys)\//.test(target) && !pathReason(target, tree, around);
-  return canReopen && !isShared ? 'file' : 'pipe';
+  const isFile = (kind === 'file' || kind === 'unexported') && !/^\/(proc|sys)\//.test(target);
+  const isStream = fd > 0 && ((flags & OPEN.append) !== 0 || isInUseOutside(descriptor, around) !== false);
+  // A program that has found a regular file may seek in it, so it gets a pipe only if others write to the file too.
+  const as = !isFile || isStream ? 'pipe' : canReopen(descriptor, tree, around) ? 'file' : undefined;
+  return as && fd === STDERR && stdout !== undefined && isInterchangeable(descriptor, stdout) ? 'same' : as;
 }
 
-/** Whether a descriptor above stderr leads one way to processes outside, as after `3>log` or `<(command)`. */
-function needsForwarding(
+/** A descriptor above stderr is forwarded if it leads to processes outside, as after `3>log` or `<(command)`. */
+function extraForwarding(
   descriptor: Descriptor,
   earlier: readonly Forwarded[],
   tree: ProcessTree,
-  { outsiders }: Surroundings,
-): boolean {
-  const { kind, target, description, flags } = descriptor;
+  around: Surroundings,
+): Forwarded['as'] | undefined {
+  const { kind, target, flags } = descriptor;
   const mode = accessMode(descriptor);
-  if (mode === OPEN.readWrite || (flags & OPEN.path) !== 0 || forwardedTwin(descriptor, earlier) !== undefined)
-    return false;
-  if (kind === 'pipe') return outsiders.has(target) && !hasBothEnds(descriptor, tree);
-  return kind === 'fifo' || (kind === 'file' && mode === OPEN.write && outsiders.has(description));
+  if ((flags & OPEN.path) !== 0 || forwardedTwin(descriptor, earlier) !== undefined) return undefined;
+  if (kind === 'file' && outsiderOf(descriptor, around) !== undefined) {
+    const isStream = (flags & OPEN.append) !== 0 || isInUseOutside(descriptor, around) === true;
+    if (isStream) return mode === OPEN.write ? 'pipe' : undefined;
+    return canReopen(descriptor, tree, around) ? 'file' : undefined;
+  }
+  const isShared = kind === 'pipe' && around.outsiders?.has(target) === true && !hasBothEnds(descriptor, tree);
+  return mode !== OPEN.readWrite && (isShared || kind === 'fifo') ? 'pipe' : undefined;
+}
+
+/** The process outside the tree that has the same pipe or open file description, if there is one. */
+export function outsiderOf({ kind, target, description }: Descriptor, around: Surroundings): Outsider | undefined {
+  return around.outsiders?.get(kind === 'pipe' ? target : description);
+}
+
+/** Whether another process may move the descriptor's offset while the tree runs. Undefined if that is not known yet. */
+function isInUseOutside(descriptor: Descriptor, around: Surroundings): boolean | undefined {
+  return around.outsiders && (outsiderOf(descriptor, around)?.relation ?? 'waiting') !== 'waiting';
+}
+
+/** An input that has been read to its end can be opened twice, because nobody gets a byte twice. */
+function isUsedUp(descriptor: Descriptor): boolean {
+  return accessMode(descriptor) === OPEN.read && descriptor.offset >= descriptor.size;
+}
+
+function canReopen(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): boolean {
+  const isFree = isInUseOutside(descriptor, around) !== true || isUsedUp(descriptor);
+  return descriptor.kind === 'file' && isFree && pathReason(descriptor.target, tree, around) === undefined;
 }
 
 /** Whether the tree both reads and writes this unnamed pipe. */
@@ -107,8 +134,8 @@ function originOf({ kind, target }: Descriptor): Origin {
 }
 
 function reasonOf(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): string | undefined {
-  const { fd, kind, target, flags, description } = descriptor;
-  const outsider = around.outsiders.get(kind === 'pipe' ? target : description);
+  const { fd, kind, target, flags, offset } = descriptor;
+  const outsider = outsiderOf(descriptor, around)?.pid;
   const shared = outsider === undefined ? undefined : `descriptor ${fd} (${target}) is shared with process ${outsider}`;
   if ((flags & OPEN.async) !== 0) return `descriptor ${fd} uses signal-driven I/O`;
   switch (kind) {
@@ -123,8 +150,10 @@ function reasonOf(descriptor: Descriptor, tree: ProcessTree, around: Surrounding
       return shared ?? (accessMode(descriptor) === OPEN.readWrite ? `descriptor ${fd} is a two-way pipe` : undefined);
     case 'other':
       return shared ?? kernelObjectReason(descriptor, tree);
+    case 'directory':
+      return pathReason(target, tree, around) ?? walkReason(target, offset);
     default:
-      return pathReason(target, tree, around) ?? (accessMode(descriptor) === OPEN.read ? undefined : shared);
+      return pathReason(target, tree, around) ?? (isUsedUp(descriptor) ? undefined : shared);
   }
 }
 

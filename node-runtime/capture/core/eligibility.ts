@@ -11,11 +11,13 @@ const REFUSED_FLAGS: Readonly<Record<string, string>> = {
   ht: 'huge pages',
   io: 'device memory',
   pf: 'device memory',
+  sl: 'sealed memory',
   um: 'userfaultfd',
   uw: 'userfaultfd',
   ui: 'userfaultfd',
 };
 const FOUR_GB = 2n ** 32n;
+const SIGCHLD = 17;
 
 /** Returns the reasons why the tree cannot be captured, or an empty list. */
 export function captureReasons(tree: ProcessTree, around: Surroundings, { refused }: DescriptorPlan): string[] {
@@ -43,6 +45,8 @@ function processReasons(process: ProcessFacts, [first]: ProcessTree): string[] {
     ...(isSameUser ? [] : ['it has other groups than its parent']),
     ...(process.isRealTime ? ['it uses real-time scheduling'] : []),
     ...(process.hasPosixTimers ? ['it has a POSIX timer'] : []),
+    ...(process.oomScoreAdj < 0 ? ['it is protected from the OOM killer'] : []),
+    ...(process.exitSignal === SIGCHLD ? [] : ['its parent expects another signal than SIGCHLD']),
   ];
 }
 
@@ -54,6 +58,6 @@ function mappingReason(mapping: Mapping, tree: ProcessTree, around: Surroundings
   const reason = ofPath ?? flags.map((flag) => REFUSED_FLAGS[flag]).find(Boolean);
   if (reason !== undefined || file === undefined) return reason;
   if (!name.startsWith('/')) return `shared memory (${name})`;
-  const outsider = mapping.permissions.endsWith('s') ? around.outsiders.get(file) : undefined;
+  const outsider = mapping.permissions.endsWith('s') ? around.outsiders?.get(file)?.pid : undefined;
   return outsider === undefined ? undefined : `shared memory (${name}) with process ${outsider}`;
 }

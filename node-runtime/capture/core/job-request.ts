@@ -33,9 +33,7 @@ export function requestRecords(
     `umask=${process.umask.toString(8)}`,
     `nice=${process.nice}`,
     ...[0, 1, 2].map((fd) => `fd=${fd}:${stdioText(forwarded.find(({ descriptor }) => descriptor.fd === fd))}`),
-    ...forwarded.flatMap(({ descriptor }) =>
-      descriptor.fd > 2 ? `extra=${descriptor.fd}:${accessMode(descriptor) === OPEN.read ? 'in' : 'out'}` : [],
-    ),
+    ...forwarded.flatMap((one) => (one.descriptor.fd > 2 ? `extra=${one.descriptor.fd}:${extraText(one)}` : [])),
     ...(terminal === undefined ? [] : [`tty=${terminalText(process, terminal)}`]),
     ...PLACEHOLDER.map((argument) => `arg=${argument}`),
   ];
@@ -46,6 +44,11 @@ function stdioText(forwarded: Forwarded | undefined): string {
   const { as, descriptor } = forwarded;
   if (as === 'file') return `file:${descriptor.flags}:0:${descriptor.target}`;
   return as === 'same' ? 'same:1' : as;
+}
+
+function extraText(forwarded: Forwarded): string {
+  if (forwarded.as === 'file') return stdioText(forwarded);
+  return accessMode(forwarded.descriptor) === OPEN.read ? 'in' : 'out';
 }
 
 /** A pager may be reading the output, and then it owns the terminal. */
@@ -81,10 +84,10 @@ function terminalText(process: ProcessFacts, terminal: TerminalState): string {
   return `${terminal.rows}:${terminal.columns}:${Buffer.from(flags.buffer).toString('hex')}`;
 }
 
-/** Returns `ID TOKEN FD:KIND…`, in which KIND is the first letter of how the descriptor is forwarded. */
-export function deputyVariable(id: string, token: string, forwarded: readonly Forwarded[]): string {
+/** Returns `ID TOKEN PARENT FD:KIND…`, in which KIND is the first letter of how the descriptor is forwarded. */
+export function deputyVariable(id: string, token: string, parent: number, forwarded: readonly Forwarded[]): string {
   const kinds = forwarded.map(({ descriptor, as }) => ` ${descriptor.fd}:${as.charAt(0)}`);
-  return `${DEPUTY_VARIABLE}=${id} ${token}${kinds.join('')}`;
+  return `${DEPUTY_VARIABLE}=${id} ${token} ${parent}${kinds.join('')}`;
 }
 
 /** Whether the job that was started for `before` fits the descriptors as they are now. */

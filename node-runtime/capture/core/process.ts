@@ -48,6 +48,8 @@ export interface Descriptor {
   /** The flags of open(2), with O_CLOEXEC. */
   readonly flags: number;
   readonly offset: bigint;
+  /** The size of a regular file, and 0 for anything else. */
+  readonly size: bigint;
   /** Descriptors that share an open file description have the same number here, in all processes of a tree. */
   readonly description: number;
   /** The text of /proc/PID/fdinfo/FD. */
@@ -65,6 +67,7 @@ export interface ProcessFacts extends ProcessStat {
   /** Bit n - 1 is set if signal n is caught or ignored. */
   readonly handledSignals: bigint;
   readonly hasPosixTimers: boolean;
+  readonly oomScoreAdj: number;
   readonly mappings: readonly Mapping[];
   readonly descriptors: readonly Descriptor[];
 }
@@ -101,4 +104,16 @@ export function writesThrough({ flags }: Mapping): boolean {
 /** The memory that a copy of these processes needs. */
 export function privateBytesOf(tree: readonly ProcessFacts[]): number {
   return tree.flatMap(({ mappings }) => mappings).reduce((sum, { privateBytes }) => sum + privateBytes, 0);
+}
+
+/** The limits with which the job must start, because a copy can only lower them. */
+export function highestLimits(tree: ProcessTree): ProcessFacts['limits'] {
+  const byResource = Map.groupBy(
+    tree.flatMap(({ limits }) => limits),
+    ({ resource }) => resource,
+  );
+  return [...byResource.values()].map((all) => {
+    const { resource, hard } = all.reduce((a, b) => (BigInt(b.hard) > BigInt(a.hard) ? b : a));
+    return { resource, soft: hard, hard };
+  });
 }

@@ -8,8 +8,19 @@ export interface Surroundings {
   readonly unexported: readonly UnfollowedMount[];
   /** The paths that the user could not open again with the access that the tree has. */
   readonly denied: ReadonlySet<string>;
-  /** For a description, a pipe's name or a mapped file: a process outside the tree that uses it too. */
-  readonly outsiders: ReadonlyMap<number | string, number>;
+  /**
+   * For a description, a pipe's name or a mapped file: the most independent process outside the tree that uses it too.
+   * It is undefined until the other processes have been read.
+   */
+  readonly outsiders: ReadonlyMap<number | string, Outsider> | undefined;
+}
+
+/** `waiting` is an ancestor that does nothing until the tree has exited. Any other process may act at any time. */
+export const RELATIONS = ['waiting', 'ancestor', 'other'] as const;
+
+export interface Outsider {
+  readonly pid: number;
+  readonly relation: (typeof RELATIONS)[number];
 }
 
 /** The devices that every job has. */

@@ -7,6 +7,9 @@ import { PlumpError } from '../../base/errors.ts';
 import { CAPTURE } from '../../linux/native-program.ts';
 import { type Step, step } from '../core/step.ts';
 
+/** The process has state that cannot be copied, and that /proc does not show. */
+export class FrozenRefusal extends PlumpError {}
+
 /**
  * The program is never killed: it times out by itself, and must be free to finish the hand-over if the agent dies.
  * Disposal makes it exit, which resumes the originals unless they have been replaced.
@@ -51,7 +54,7 @@ export class Copier implements AsyncDisposable {
     await this.#exited;
   }
 
-  /** @throws PlumpError PLUMP_SYSTEM that names the step that failed */
+  /** @throws PlumpError PLUMP_SYSTEM that names the step that failed, or PLUMP_REFUSED */
   async #send(steps: readonly Step[]): Promise<string[]> {
     for (const { what } of steps) this.#sent.push(what);
     this.#child.stdin.write(steps.map(({ line }) => `${line}\n`).join(''));
@@ -59,6 +62,7 @@ export class Copier implements AsyncDisposable {
     this.#answer = Promise.withResolvers();
     const [outcome, ...rest] = answer?.split(' ') ?? [];
     if (outcome === 'ok') return rest;
+    if (outcome === 'refused') throw new FrozenRefusal('PLUMP_REFUSED', `cantmove: ${rest.join(' ')}`);
     if (outcome === undefined) throw new PlumpError('PLUMP_SYSTEM', `${CAPTURE} was killed or could not be started`);
     const what = withoutControls(textOf(this.#sent[Number(rest[0]) - 1] ?? 'a step'), '?');
     throw new PlumpError('PLUMP_SYSTEM', `${what} failed: ${rest.slice(1).join(' ').replace('system call: ', '')}`);

@@ -3,7 +3,9 @@ import path from 'node:path';
 import type { ProcessStat } from '../../base/process-stat.ts';
 import { readText } from '../../linux/read-text.ts';
 import type { ProgramTraits } from '../core/auto-rules.ts';
+import { maskOf } from '../core/confinement.ts';
 import { DELETED } from '../core/process.ts';
+import { readImports } from './read-imports.ts';
 import { readLink, readMappings } from './read-process.ts';
 import { readOwner, readStrings } from './read-stat.ts';
 
@@ -17,7 +19,13 @@ export async function readProgramTraits(process: ProcessStat, uid: number): Prom
     environment: await readStrings(pid, 'environ'),
     libraries: (await readMappings(pid, 'maps')).map((mapping) => path.basename(mapping.name)),
     isService: isService(process, uid),
+    isPinned: (cpusOf('self') & ~cpusOf(pid)) !== 0n,
+    imports: await readImports(`/proc/${pid}/exe`),
   };
+}
+
+function cpusOf(pid: number | 'self'): bigint {
+  return maskOf(readText(`/proc/${pid}/status`).replaceAll(',', ''), 'Cpus_allowed');
 }
 
 /**

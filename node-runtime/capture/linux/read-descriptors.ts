@@ -14,6 +14,8 @@ import type { Descriptor, DescriptorKind } from '../core/process.ts';
 /** The numbers on x86-64. */
 const SYSTEM_CALL = { kcmp: 312, pidfdOpen: 434, pidfdGetfd: 438 } as const;
 const KCMP_FILE = 0;
+/** What the types of kcmp(2) from 1 on compare. Signal handlers cannot be shared without the memory. */
+const KCMP_TABLES = ['memory', 'descriptor table', 'working directory'];
 const TCGETS = 0x5401;
 const TIOCGWINSZ = 0x5413;
 /** The size of struct termios in the C library of the deputy and the shim. The kernel fills in only its start. */
@@ -37,6 +39,11 @@ export function isSameDescription(a: Held, b: Held): boolean {
   return systemCall(SYSTEM_CALL.kcmp, a.pid, b.pid, KCMP_FILE, a.fd, b.fd) === 0;
 }
 
+/** Names what two processes share as threads do, after clone(2) or during vfork(2). */
+export function sharedTable(a: number, b: number): string | undefined {
+  return KCMP_TABLES.find((_, index) => systemCall(SYSTEM_CALL.kcmp, a, b, index + 1) === 0);
+}
+
 /** Returns the descriptors of each process. */
 export async function readTreeDescriptors(
   tree: readonly ProcessStat[],
@@ -53,7 +60,7 @@ export async function readTreeDescriptors(
       if (target === '' || info === '') continue;
       const earlier = firstOfEach.get(target) ?? [];
       const twin = earlier.find((other) => isSameDescription(other, { pid, fd }));
-      const kind = twin?.kind ?? (await kindOf(process, fd, target, unexported));
+      const { kind, size = 0n } = twin ?? (await examine(process, fd, target, unexported));
       const [flags, offset] = [Number.parseInt(fieldOf(info, 'flags'), 8), BigInt(fieldOf(info, 'pos'))];
       const descriptor = {
         pid,
@@ -62,6 +69,7 @@ export async function readTreeDescriptors(
         target,
         flags,
         offset,
+        size,
         info,
         description: twin?.description ?? descriptions++,
       };
@@ -73,23 +81,23 @@ export async function readTreeDescriptors(
   return all;
 }
 
-async function kindOf(
+async function examine(
   { pid, terminal }: ProcessStat,
   fd: number,
   target: string,
   unexported: readonly UnfollowedMount[],
-): Promise<DescriptorKind> {
+): Promise<{ readonly kind: DescriptorKind; readonly size?: bigint }> {
   if (!target.startsWith('/'))
-    return target.startsWith('pipe:') ? 'pipe' : target.startsWith('socket:') ? 'socket' : 'other';
-  if (touchedMounts(unexported, [target]).length > 0) return 'unexported';
+    return { kind: target.startsWith('pipe:') ? 'pipe' : target.startsWith('socket:') ? 'socket' : 'other' };
+  if (touchedMounts(unexported, [target]).length > 0) return { kind: 'unexported' };
   const file = await stat(`/proc/${pid}/fd/${fd}`).catch(() => undefined);
-  if (file === undefined) return 'unexported';
-  if (file.isFile()) return 'file';
-  if (file.isDirectory()) return 'directory';
-  if (file.isFIFO()) return 'fifo';
+  if (file === undefined) return { kind: 'unexported' };
+  if (file.isFile()) return { kind: 'file', size: BigInt(file.size) };
+  if (file.isDirectory()) return { kind: 'directory' };
+  if (file.isFIFO()) return { kind: 'fifo' };
   // As for `plumpos run`, only the controlling terminal counts if there is one.
   const isOwnTerminal = terminal === 0 ? TERMINAL_NAME.test(target) : target === '/dev/tty' || file.rdev === terminal;
-  return file.isCharacterDevice() && isOwnTerminal ? 'terminal' : 'device';
+  return { kind: file.isCharacterDevice() && isOwnTerminal ? 'terminal' : 'device' };
 }
 
 /** Duplicates the process's descriptor instead of opening the device. Returns undefined if it is no terminal. */

@@ -62,6 +62,7 @@ export async function readProcess(stat: ProcessStat): Promise<Omit<ProcessFacts,
     limits: parseLimits(readText(`/proc/${pid}/limits`)),
     handledSignals: maskOf(status, 'SigCgt') | maskOf(status, 'SigIgn'),
     hasPosixTimers: readText(`/proc/${pid}/timers`) !== '',
+    oomScoreAdj: Number(readText(`/proc/${pid}/oom_score_adj`)),
     mappings: await readMappings(pid, 'smaps'),
   };
 }

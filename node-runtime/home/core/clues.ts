@@ -1,7 +1,7 @@
 // Predicts from a command's text what it will do with files that NFS cannot share as a local disk does.
 import path from 'node:path';
 
-/** A command, with the lines of its script that the deputy selected (native/plumpos/clues.c). All text is latin1. */
+/** A command, with the lines of its script that the deputy selected (native/common/clues.c). All text is latin1. */
 export interface CommandText {
   readonly cwd: string;
   readonly argv: readonly string[];
@@ -12,6 +12,8 @@ export interface CommandText {
 /** What a command appears to do. All paths are absolute. */
 export interface Clues {
   readonly callsFlock: boolean;
+  /** It looks up System V semaphores, message queues or shared memory. */
+  readonly usesSystemV: boolean;
   /** The files that it opens for appending. */
   readonly appends: readonly string[];
   /** The files whose names are those of SQLite databases. */
@@ -32,6 +34,8 @@ const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
 const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
 const FLOCK = /(?:^|[\s;|&(/.`'"])flock(?:[\s(]|$)/m;
+/** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
+const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
 const SHELL_APPEND = /(?:>>|\btee +-a +) *["']?([^\s'"`;|&()<>]{1,4096})/g;
 /** Matches `open('results', 'a')` as in Python, Ruby, PHP or Lua. */
 const CALL_APPEND = /open\(["']([^'"\n]{1,4096})["'], *(?:mode *= *)?["']a/g;
@@ -49,6 +53,7 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const variables = env.slice(0, MAX_ARGS).map((entry) => entry.slice(entry.indexOf('=') + 1));
   return {
     callsFlock: FLOCK.test(text),
+    usesSystemV: SYSTEM_V.test(text),
     appends: files(appended).filter((file) => !/^\/(?:dev|proc)\//.test(file)),
     databases: files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word))),
     asksForWal: /journal_mode\W{1,4}wal/i.test(text),

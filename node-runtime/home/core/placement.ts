@@ -116,8 +116,12 @@ export function pinnedReasons(
     ...(spec.network === 'host' ? ['--net host: it uses the network of home itself'] : []),
     ...(nomig ? [LOCKED] : []),
     ...(groups > MAX_GROUPS ? [`its user is in ${groups} supplementary groups: NFS carries ${MAX_GROUPS}`] : []),
-    ...used.map(({ path, reason }) => `it uses ${path}: ${reason}`),
+    ...used.map(usesReason),
   ];
+}
+
+export function usesReason({ path, reason }: UnfollowedMount): string {
+  return `it uses ${path}: ${reason}`;
 }
 
 /** Whether the job can never leave home, even if it is unlocked later. */

@@ -24,7 +24,7 @@ export interface TaskTraits {
   readonly userNamespace: string;
   readonly cwd: string;
   readonly held: readonly ResourceTraits[];
-  /** One sentence for each file that CRIU could not reopen. */
+  /** One sentence for each file that CRIU could not reopen, and for each other obstacle. */
   readonly refused: readonly string[];
 }
 

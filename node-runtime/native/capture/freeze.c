@@ -102,7 +102,7 @@ static void add_thread(struct process *process, pid_t tid, const struct sleep *b
 	struct task *task = &process->originals[process->thread_count++];
 	task_load(task, tid, &process->original);
 	if (task->regs.cs != CODE_SEGMENT_64)
-		fail("a thread runs 32-bit code", ENOEXEC);
+		refuse("a thread runs 32-bit code");
 	abort_restartable_sequence(task);
 	struct stopped_thread thread = { tid, task->regs, map_in_task, task };
 	continue_wait(&thread, before);
@@ -112,7 +112,7 @@ static void add_thread(struct process *process, pid_t tid, const struct sleep *b
 		fail("registers", errno);
 	if (syscall(SYS_kcmp, process->pid, tid, KCMP_FILES, 0, 0) != 0 ||
 	    syscall(SYS_kcmp, process->pid, tid, KCMP_FS, 0, 0) != 0)
-		fail("a thread has descriptors or a directory of its own", ENOTSUP);
+		refuse("a thread has descriptors or a directory of its own");
 }
 
 static int has_thread(const struct process *process, pid_t tid)
@@ -182,8 +182,10 @@ static void freeze_children(pid_t pid, pid_t tid, uid_t uid)
 	char *list = proc_read(pid, name);
 	if (list == NULL)
 		fail("listing its children", errno);
-	for (char *child = strtok_r(list, " \n", &rest); child != NULL; child = strtok_r(NULL, " \n", &rest))
+	for (char *child = strtok_r(list, " \n", &rest); child != NULL; child = strtok_r(NULL, " \n", &rest)) {
 		freeze_process(atoi(child), 0, uid);
+		processes[process_count - 1].is_child_of_thread = tid != pid;
+	}
 	free(list);
 }
 

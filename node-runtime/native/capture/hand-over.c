@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
@@ -14,7 +13,7 @@
 #include "process.h"
 #include "state.h"
 
-enum { MAX_KEPT = 128 };
+enum { MAX_KEPT = 128, MAX_MOVED_SIGNALS = 65536 };
 
 static uint64_t kept[MAX_KEPT];
 static size_t kept_count;
@@ -35,36 +34,69 @@ static void check_copies(void)
 	}
 }
 
-/* Disarms and reads each interval timer in one call, so that it expires either in the original or in the copy. */
+/*
+ * Disarms and reads each interval timer in one call, so that it expires either in the original or in the copy. A periodic
+ * timer whose SIGALRM is pending has no time left, because the kernel restarts it only when the signal is taken.
+ */
 static void move_timers(struct task *from, struct task *to)
 {
 	uint64_t old = from->space->scratch, zero = old + SCRATCH_BYTES / 2;
+	struct itimerval time;
 	for (uint64_t timer = ITIMER_REAL; timer <= ITIMER_PROF; timer++) {
 		must(task_call(from, SYS_setitimer, timer, zero, old), "setitimer");
-		scratch_copy(from, to, sizeof(struct itimerval));
+		space_read(from->space, old, &time, sizeof time);
+		if (!timerisset(&time.it_value))
+			time.it_value = time.it_interval;
+		space_write(to->space, to->space->scratch, &time, sizeof time);
 		must(task_call(to, SYS_setitimer, timer, to->space->scratch), "setitimer");
 	}
 }
 
-static uint64_t signals_in(const char *status, const char *field)
+static uint64_t bit_of(int signal)
 {
-	const char *at = status == NULL ? NULL : strstr(status, field);
-	return at == NULL ? 0 : strtoull(at + strlen(field), NULL, 16);
+	return 1ULL << (signal - 1);
 }
 
-/* The deputy forwards the pending signals of the first process. Those of the others are sent to their copies here. */
-static void end_descendant(struct process *process)
+/* Takes one of these signals from the task's queues without waiting. Its details are left in the scratch area. */
+static long take_signal(struct task *task, uint64_t wanted)
 {
-	scratch_map(process->originals, 0);
-	move_timers(process->originals, process->copies);
-	char *status = proc_read(process->pid, "status");
-	uint64_t pending = signals_in(status, "\nSigPnd:") | signals_in(status, "\nShdPnd:");
-	free(status);
-	for (int number = 1; number <= 64; number++)
-		if (pending >> (number - 1) & 1)
-			kill(process->copies[0].tid, number);
-	kill(process->pid, SIGKILL);
-	task_wait(process->pid);
+	uint64_t set = task->space->scratch + PAGE, zero = task->space->scratch + SCRATCH_BYTES / 2;
+	space_write(task->space, set, &wanted, sizeof wanted);
+	return task_call(task, SYS_rt_sigtimedwait, set, task->space->scratch, zero, sizeof wanted);
+}
+
+/* Only a process itself may queue a signal in the name of another sender. A flood of signals must not hold it up. */
+static void move_signals(struct process *process, uint64_t wanted)
+{
+	struct task *from = process->originals, *to = process->copies;
+	long number;
+	for (int count = 0; count < MAX_MOVED_SIGNALS && (number = take_signal(from, wanted)) > 0; count++) {
+		scratch_copy(from, to, sizeof(siginfo_t));
+		task_call(to, SYS_rt_sigqueueinfo, (uint64_t)process->pid, (uint64_t)number, to->space->scratch);
+	}
+}
+
+/* The deputy takes part in job control and follows the window's size, so it keeps those signals and forwards them. */
+static void move_timers_and_signals(void)
+{
+	uint64_t for_deputy = bit_of(SIGCONT) | bit_of(SIGTSTP) | bit_of(SIGTTIN) | bit_of(SIGTTOU) | bit_of(SIGWINCH);
+	for (size_t i = 0; i < process_count; i++) {
+		scratch_map(processes[i].originals, 0);
+		move_timers(processes[i].originals, processes[i].copies);
+		move_signals(&processes[i], i == 0 ? ~for_deputy : ~0ULL);
+	}
+}
+
+/* The deputy must not forward the SIGCHLD for the originals of children that live on as copies. */
+static void end_descendants(struct task *deputy)
+{
+	for (size_t i = process_count - 1; i > 0; i--) {
+		kill(processes[i].pid, SIGKILL);
+		task_wait(processes[i].pid);
+	}
+	while (task_call(deputy, SYS_wait4, ~0ULL, 0, WNOHANG | __WALL) > 0)
+		;
+	take_signal(deputy, bit_of(SIGCHLD));
 }
 
 static void become_deputy(struct task *task, const char *deputy, char *const *args, const char *variable)
@@ -99,15 +131,11 @@ void hand_over(const char *deputy, char *const *args, const char *variable, cons
 	struct task *first = processes[0].originals;
 	check_copies();
 	become_deputy(first, deputy, args, variable);
-	scratch_map(first, 0);
-	move_timers(first, processes[0].copies);
+	move_timers_and_signals();
+	end_descendants(first);
 	space_write(first->space, first->space->scratch, name, strlen(name) + 1);
 	task_call(first, SYS_prctl, PR_SET_NAME, first->space->scratch);
 	scratch_unmap(first);
-	for (size_t i = process_count - 1; i > 0; i--)
-		end_descendant(&processes[i]);
-	while (task_call(first, SYS_wait4, ~0ULL, 0, WNOHANG | __WALL) > 0)
-		;
 	for (size_t i = process_count; i > 0; i--)
 		release_copy(&processes[i - 1]);
 	ptrace(PTRACE_DETACH, first->tid, 0, 0);

@@ -12,8 +12,8 @@
  * - prepare =JOURNAL =MARK =DEPUTY =VARIABLE =NAME =ARGUMENT…: stores what `commit` needs.
  * - commit: hands over, prints `ok` and exits.
  * - abort: exits, so that the originals resume.
- * After a failure it prints `failed LINE TEXT` and exits. If the input ends after `prepare`, the agent has died, and it
- * commits if the file JOURNAL contains MARK.
+ * After a failure it prints `failed LINE TEXT` or `refused REASON`, and exits. If the input ends after `prepare`, the agent
+ * has died, and it commits if the file JOURNAL contains MARK.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -43,6 +43,12 @@ static char *prepared[MAX_WORDS + 1];
 void fail(const char *operation, int error)
 {
 	dprintf(STDOUT_FILENO, "failed %lu %s: %s\n", line_number, operation, strerror(error));
+	_exit(1);
+}
+
+void refuse(const char *reason)
+{
+	dprintf(STDOUT_FILENO, "refused %s\n", reason);
 	_exit(1);
 }
 

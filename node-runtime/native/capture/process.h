@@ -7,6 +7,7 @@
 struct process {
 	pid_t pid;       /* of the original, and of the copy inside the job */
 	int was_stopped; /* by a signal, before it was frozen */
+	int is_child_of_thread; /* its parent is not the main thread of a process */
 	size_t thread_count;
 	struct task *originals, *copies; /* the main thread comes first */
 	struct space original, copy;
@@ -36,6 +37,10 @@ void state_copy_pipe(struct process *process, int from, int to);
 
 /* state.c: copies the threads and all remaining state. Bit n-1 of `handled` is set if signal n has an action. */
 void state_copy(struct process *process, uint64_t handled);
+
+/* settings.c: both need the scratch areas, and refuse what a job cannot have. */
+void settings_copy_process(struct task *from, struct task *to);
+void settings_copy_thread(const struct process *process, struct task *from, struct task *to);
 
 /* hand-over.c: notes a descriptor of the first original that the deputy needs. */
 void hand_over_keep(int fd);

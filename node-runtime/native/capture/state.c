@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/membarrier.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -28,8 +27,6 @@
 #define GET_RSEQ_CONFIGURATION 0x420f
 
 enum { SIGACTION_BYTES = 32, NAME_BYTES = 16, MAX_XSTATE_BYTES = 32 * 1024 };
-/* From <asm/prctl.h>: a process must ask for permission before it uses the AMX registers. */
-enum { GET_XSTATE_PERMISSION = 0x1022, REQUEST_XSTATE_PERMISSION = 0x1023, XSTATE_TILE_DATA = 18 };
 enum { THREAD_FLAGS = CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM };
 enum { IOPRIO_OF_THREAD = 1 };
 
@@ -59,7 +56,7 @@ void scratch_copy(const struct task *from, const struct task *to, size_t length)
 	space_write(to->space, to->space->scratch, bytes, length);
 }
 
-static uint64_t scratch_value(const struct task *task)
+uint64_t scratch_value(const struct task *task)
 {
 	uint64_t value;
 	space_read(task->space, task->space->scratch, &value, sizeof value);
@@ -139,21 +136,6 @@ static void copy_layout(struct task *from, struct task *to)
 	must(task_call(to, SYS_prctl, PR_SET_MM, PR_SET_MM_MAP, to->space->scratch, sizeof layout), "PR_SET_MM_MAP");
 }
 
-static void copy_process_flags(struct task *from, struct task *to)
-{
-	uint64_t scratch = from->space->scratch;
-	uint64_t personality = (uint64_t)must(task_call(from, SYS_personality, 0xffffffff), "personality");
-	must(task_call(to, SYS_personality, personality), "personality");
-	if (task_call(from, SYS_prctl, PR_GET_CHILD_SUBREAPER, scratch) == 0 && (uint32_t)scratch_value(from) != 0)
-		must(task_call(to, SYS_prctl, PR_SET_CHILD_SUBREAPER, 1), "PR_SET_CHILD_SUBREAPER");
-	if (task_call(from, SYS_arch_prctl, GET_XSTATE_PERMISSION, scratch) == 0 &&
-	    scratch_value(from) >> XSTATE_TILE_DATA & 1)
-		must(task_call(to, SYS_arch_prctl, REQUEST_XSTATE_PERMISSION, XSTATE_TILE_DATA), "AMX");
-	/* This barrier succeeds only in a process that has registered for it. */
-	if (task_call(from, SYS_membarrier, MEMBARRIER_CMD_PRIVATE_EXPEDITED) == 0)
-		must(task_call(to, SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED), "membarrier");
-}
-
 /* Copies the addresses that the thread's C library has registered with the kernel, and the thread's name. */
 static void copy_registrations(struct task *from, struct task *to)
 {
@@ -210,11 +192,12 @@ void state_copy(struct process *process, uint64_t handled)
 	scratch_map(from, 0);
 	copy_signal_actions(from, to, handled);
 	copy_layout(from, to);
-	copy_process_flags(from, to);
+	settings_copy_process(from, to);
 	for (size_t i = 1; i < process->thread_count; i++)
 		task_load(&to[i], clone_with_id(to, THREAD_FLAGS, from[i].tid), &process->copy);
 	for (size_t i = 0; i < process->thread_count; i++) {
 		copy_registrations(&from[i], &to[i]);
+		settings_copy_thread(process, &from[i], &to[i]);
 		copy_priorities(from[i].tid, to[i].tid);
 	}
 	scratch_unmap(from);

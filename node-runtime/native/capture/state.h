@@ -15,6 +15,9 @@ struct rseq_registration rseq_of(const struct task *task);
 /* Returns a numeric field of /proc/PID/stat, numbered as in proc(5), or 0. */
 uint64_t stat_field(pid_t pid, int number);
 
+/* Returns the first 8 bytes of the task's scratch area. */
+uint64_t scratch_value(const struct task *task);
+
 /* Copies the first bytes of one task's scratch area to the other's. */
 void scratch_copy(const struct task *from, const struct task *to, size_t length);
 

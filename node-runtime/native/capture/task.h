@@ -34,6 +34,9 @@ struct space {
 /* Reports the failure to the agent and exits. The kernel then resumes the originals and kills the copies. */
 _Noreturn void fail(const char *operation, int error);
 
+/* Like fail, for state that cannot be copied and that only a frozen process shows. */
+_Noreturn void refuse(const char *reason);
+
 /* Fails if `result` is a negated errno, and returns it otherwise. */
 long must(long result, const char *operation);
 

@@ -63,6 +63,8 @@ enum { MAX_EXTRAS = 64 };
 
 /* In CHANNEL_SIGNALS, in place of a signal: kill the job's other tasks once its program has exited. */
 enum { END_WITH_PROGRAM = 127 };
+/* Likewise: the parent of a captured process has exited. */
+enum { PARENT_EXITED = 126 };
 
 enum channel {
 	CHANNEL_IN,      /* to the program */

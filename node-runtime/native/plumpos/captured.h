@@ -5,10 +5,13 @@
 #include "ask.h"
 #include "local.h"
 
-/* Holds `ID TOKEN FD:KIND…` with ascending descriptors. The agent looks for this variable during recovery. */
+/* Holds `ID TOKEN PARENT FD:KIND…` with ascending descriptors. The agent looks for this variable during recovery. */
 #define CAPTURED_VARIABLE "PLUMPOS_CAPTURED"
 
 /* Fills in the job and the descriptors as the agent has described them to the shim. Returns -1 if `text` is invalid. */
 int captured_adopt(const char *text, struct job *job, struct local *local);
+
+/* Ends the protection of the job's output files, once their offsets have been adopted. */
+void captured_stop_appending(void);
 
 #endif

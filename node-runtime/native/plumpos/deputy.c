@@ -9,6 +9,7 @@
 #include "../common/clock.h"
 #include "../common/io.h"
 #include "../common/tunnel.h"
+#include "captured.h"
 #include "extras.h"
 #include "inputs.h"
 #include "jobserver.h"
@@ -56,6 +57,7 @@ static void handle_exit(const struct stream_frame *frame)
 			lseek(i, offset, SEEK_SET);
 	}
 	extras_adopt_offsets(frame->payload + 24, frame->length - 24);
+	captured_stop_appending();
 }
 
 static int receive_for_channel(const struct stream_frame *frame)

@@ -15,7 +15,7 @@
 
 #include "../common/channel-table.h"
 #include "../common/io.h"
-#include "clues.h"
+#include "../common/clues.h"
 #include "inputs.h"
 #include "jobserver.h"
 
@@ -219,12 +219,12 @@ int extras_describe(const struct local *local, int is_sent_away, struct text *re
 	return 0;
 }
 
-int extras_add(int fd)
+int extras_add(int fd, int is_file)
 {
 	if (extra_count == MAX_EXTRAS)
 		return -1;
-	enum role role = (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? ROLE_INPUT : ROLE_OUTPUT;
-	extras[extra_count++] = (struct extra){ .fd = fd, .role = role, .pair = -1 };
+	enum role role = is_file ? ROLE_FILE : (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? ROLE_INPUT : ROLE_OUTPUT;
+	extras[extra_count++] = (struct extra){ .fd = fd, .role = role, .pair = -1, .offset = lseek(fd, 0, SEEK_CUR) };
 	return 0;
 }
 

@@ -13,7 +13,7 @@
 int extras_describe(const struct local *local, int is_sent_away, struct text *request);
 
 /* Forwards a descriptor of a captured process, which the agent has described. Returns -1 if there are too many. */
-int extras_add(int fd);
+int extras_add(int fd, int is_file);
 
 /* Adds the channels of the descriptors, and closes our copies of those that need none. */
 void extras_open(void);

@@ -20,7 +20,7 @@
 #include "../common/records.h"
 #include "../common/stream.h"
 #include "caller.h"
-#include "clues.h"
+#include "../common/clues.h"
 #include "captured.h"
 #include "deputy.h"
 #include "extras.h"

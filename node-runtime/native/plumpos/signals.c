@@ -13,6 +13,17 @@
 
 static uint64_t continued; /* the offset after the last forwarded SIGCONT */
 
+/* The C libraries reserve this signal, so no program expects it from another process. */
+enum { ON_PARENT_DEATH = 32 };
+static pid_t watched_parent;
+
+void signals_watch_parent(pid_t parent)
+{
+	watched_parent = parent;
+	prctl(PR_SET_PDEATHSIG, ON_PARENT_DEATH);
+	kill(getpid(), ON_PARENT_DEATH); /* it may have exited already */
+}
+
 static void forward(struct source *to, int number, int to_group)
 {
 	unsigned char byte = (unsigned char)(number | (to_group ? 128 : 0));
@@ -70,6 +81,11 @@ int signals_take(int fd, struct source *to, const struct local *local)
 	int resized = 0;
 	while (read(fd, &info, sizeof info) == sizeof info) {
 		int number = (int)info.ssi_signo;
+		if (number == ON_PARENT_DEATH && watched_parent != 0) {
+			if (getppid() != watched_parent)
+				forward(to, PARENT_EXITED, 0);
+			continue;
+		}
 		if (number == SIGCONT) {
 			terminal_continued(local);
 			resized = 1; /* size changes were not reported while we were stopped */

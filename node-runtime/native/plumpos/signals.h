@@ -17,4 +17,7 @@ void signals_stop(int number, struct source *to, struct local *local);
 /* Continues the channel at `offset`, with the signals that the job has not acknowledged. */
 void signals_rewind(struct source *to, uint64_t offset);
 
+/* Makes signals_take tell the job when this parent of ours has exited. All signals must be blocked. */
+void signals_watch_parent(pid_t parent);
+
 #endif

@@ -157,6 +157,12 @@ static void read_output(struct source *source)
 		end_output(source);
 }
 
+static void end_parent(const struct program *program)
+{
+	if (program->parent != 0)
+		kill(program->parent, SIGKILL);
+}
+
 static void deliver_signals(struct sink *sink, const struct program *program)
 {
 	const unsigned char *bytes;
@@ -165,6 +171,8 @@ static void deliver_signals(struct sink *sink, const struct program *program)
 		pid_t group = sinks[CHANNEL_KEYS].fd < 0 ? -1 : tcgetpgrp(FD_MASTER);
 		if (*bytes == END_WITH_PROGRAM)
 			lifetime_end_with_program();
+		else if (*bytes == PARENT_EXITED)
+			end_parent(program);
 		else if (program->exited) /* its background processes keep the group alive */
 			kill(-program->pid, *bytes & 127);
 		else
@@ -271,6 +279,8 @@ void program_collect(struct program *program)
 	int status;
 	pid_t pid;
 	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0) {
+		if (pid == program->parent && (WIFEXITED(status) || WIFSIGNALED(status)))
+			program->parent = 0;
 		if (pid != program->pid || program->exited)
 			continue;
 		program->stopped = WIFSTOPPED(status) ? WSTOPSIG(status) : 0;

@@ -9,6 +9,7 @@
 
 struct program {
 	pid_t pid;
+	pid_t parent;       /* the stand-in for its parent (parent.h) while that lives, or 0 */
 	int exited, wait_status;
 	int alone;          /* no task of the job is left */
 	int stopped;        /* the signal that stopped it, or 0 */

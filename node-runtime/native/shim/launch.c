@@ -131,7 +131,7 @@ static void await_exec(int report)
 static void run_init(const struct spec *spec)
 {
 	struct stdio stdio;
-	char number[16];
+	char number[16], parent[16];
 	int report;
 	set_up(spec);
 	/* Only root may connect, so that the job's user cannot read output that has not been delivered yet. */
@@ -146,11 +146,11 @@ static void run_init(const struct spec *spec)
 	await_exec(report);
 	report_to = fcntl(report_to, F_DUPFD_CLOEXEC, FD_FREE + 1);
 	install_fds(&stdio, listener);
-	/* Whatever the agent's limit is, a job must not get real-time priority over the programs of the PC's owner. */
-	if (setrlimit(RLIMIT_RTPRIO, &(struct rlimit){ 0, 0 }) < 0 || drop_privileges(spec) < 0)
+	if (drop_privileges_of_helper(spec) < 0)
 		fail("rights");
 	snprintf(number, sizeof number, "%d", program);
-	char *argv[] = { "init", number, NULL }, *env[] = { spec->netns == NULL ? NULL : OWN_NETWORK "=1", NULL };
+	snprintf(parent, sizeof parent, "%ld", spec->parent);
+	char *argv[] = { "init", number, spec->parent > 0 ? parent : NULL, NULL }, *env[] = { spec->netns == NULL ? NULL : OWN_NETWORK "=1", NULL };
 	execve(SHIM_INSIDE, argv, env);
 	fail(SHIM_INSIDE);
 }
@@ -190,7 +190,7 @@ int launch(struct spec *spec, char **args)
 	int net = open_netns(spec);
 	if (net >= 0 && setns(net, CLONE_NEWNET) < 0)
 		fail("netns");
-	if (unshare(CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS) < 0 || pipe2(ends, O_CLOEXEC) < 0)
+	if (unshare(CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS | (spec->shares_ipc ? 0 : CLONE_NEWIPC)) < 0 || pipe2(ends, O_CLOEXEC) < 0)
 		fail("unshare");
 	pid_t first = fork_into(cgroup);
 	if (first == 0) {

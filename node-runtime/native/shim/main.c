@@ -5,6 +5,7 @@
  *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
  * - session <SPEC: holds home's NFS mounts for a user's jobs and launches them. Prints `mounted PID`.
  * - access <SPEC: prints which `arg=` files the job's user could not reopen.
+ * - describe <SPEC: prints what the script and the arguments of a command tell about its needs.
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
@@ -23,8 +24,10 @@
 #include "access.h"
 #include "continue.h"
 #include "cpu.h"
+#include "describe.h"
 #include "flush.h"
 #include "launch.h"
+#include "parent.h"
 #include "serve.h"
 #include "session.h"
 #include "tasks.h"
@@ -33,8 +36,12 @@
 int main(int argc, char **argv)
 {
 	const char *command = argc > 1 ? argv[1] : "";
-	if (argc == 2 && strcmp(argv[0], "init") == 0)
-		return serve(atoi(command));
+	if (argc >= 2 && strcmp(argv[0], "init") == 0)
+		return serve(atoi(command), argc > 2 ? atoi(argv[2]) : 0);
+	if (argc == 2 && strcmp(argv[0], PARENT_NAME) == 0)
+		return parent_serve(atoi(command));
+	if (argc == 2 && strcmp(command, "describe") == 0)
+		return with_spec(describe_command, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "launch") == 0)
 		return with_spec(launch, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "session") == 0)
@@ -57,6 +64,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

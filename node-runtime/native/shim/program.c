@@ -11,6 +11,7 @@
 #include <linux/seccomp.h>
 #include <signal.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/fsuid.h>
@@ -23,6 +24,8 @@
 #include "../common/io.h"
 #include "extras.h"
 #include "fds.h"
+#include "launch.h"
+#include "parent.h"
 
 int files_as_user(const struct spec *spec)
 {
@@ -104,6 +107,12 @@ int drop_privileges(const struct spec *spec)
 	return spec->uid == 0 ? 0 : install_seccomp_filter();
 }
 
+/* Whatever the agent's limit is, a job must not get real-time priority over the programs of the PC's owner. */
+int drop_privileges_of_helper(const struct spec *spec)
+{
+	return setrlimit(RLIMIT_RTPRIO, &(struct rlimit){ 0, 0 }) < 0 ? -1 : drop_privileges(spec);
+}
+
 static int reset_signals(uint64_t ignored)
 {
 	sigset_t none;
@@ -155,19 +164,44 @@ static void exec_child(const struct spec *spec, const struct stdio *stdio, int r
 	_exit(127);
 }
 
+/* A `pid` below 2 means any. */
+static pid_t fork_as(pid_t pid)
+{
+	struct clone_args args = { .exit_signal = SIGCHLD, .set_tid = (uintptr_t)&pid, .set_tid_size = pid > 1 };
+	return (pid_t)syscall(SYS_clone3, &args, sizeof args);
+}
+
+/* Runs in the stand-in, which holds no descriptor and takes no signal. */
+static void exec_parent(const struct spec *spec, const struct stdio *stdio, int report)
+{
+	char number[16];
+	sigset_t all;
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, NULL);
+	signal(SIGCHLD, SIG_DFL);
+	pid_t program = fork_as((pid_t)spec->pid);
+	if (program == 0)
+		exec_child(spec, stdio, report);
+	snprintf(number, sizeof number, "%d", program);
+	for (int fd = 0; fd < 3; fd++)
+		close(fd);
+	if (program > 0 && drop_privileges_of_helper(spec) == 0)
+		execve(SHIM_INSIDE, (char *[]){ PARENT_NAME, number, NULL }, (char *[]){ NULL });
+	write_all(report, &(struct start_failure){ START_RIGHTS, { .error = errno } }, sizeof(struct start_failure));
+	_exit(127);
+}
+
 pid_t program_start(const struct spec *spec, const struct stdio *stdio, int *report)
 {
 	int ends[2];
-	pid_t requested = (pid_t)spec->pid;
-	struct clone_args args = { .exit_signal = SIGCHLD, .set_tid = (uintptr_t)&requested, .set_tid_size = requested > 1 };
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -1;
-	pid_t pid = (pid_t)syscall(SYS_clone3, &args, sizeof args);
+	pid_t pid = fork_as((pid_t)(spec->parent > 0 ? spec->parent : spec->pid));
 	if (pid == 0)
-		exec_child(spec, stdio, ends[1]);
+		(spec->parent > 0 ? exec_parent : exec_child)(spec, stdio, ends[1]);
 	int error = errno;
 	close(ends[1]);
 	*report = ends[0];
 	errno = error;
-	return pid;
+	return pid > 0 && spec->parent > 0 ? (pid_t)spec->pid : pid;
 }

@@ -35,6 +35,9 @@ pid_t program_start(const struct spec *spec, const struct stdio *stdio, int *rep
 /* Switches to the job's user permanently, with no way to regain privileges. */
 int drop_privileges(const struct spec *spec);
 
+/* Does the same for our own processes in the job, which have the agent's limits. */
+int drop_privileges_of_helper(const struct spec *spec);
+
 /* Switch the file system credentials to the job's user, and back to root. */
 int files_as_user(const struct spec *spec);
 int files_as_root(void);

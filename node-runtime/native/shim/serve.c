@@ -17,6 +17,7 @@
 #include "flush.h"
 #include "lifetime.h"
 #include "listeners.h"
+#include "parent.h"
 #include "position.h"
 
 enum {
@@ -164,23 +165,30 @@ static void take_signals(int signals)
 {
 	struct signalfd_siginfo info;
 	/* A sender outside the job has no pid here. */
-	while (read(signals, &info, sizeof info) > 0)
+	while (read(signals, &info, sizeof info) > 0) {
 		if (info.ssi_signo == SIGUSR1 && info.ssi_pid == 0)
 			lifetime_end_with_program();
+		if (info.ssi_signo == SIGNAL_FROM_PARENT && program.parent != 0 && !program.exited) {
+			program.stopped = info.ssi_int;
+			program.changed = monotonic_ms();
+		}
+	}
 	program_collect(&program);
 }
 
-int serve(pid_t pid)
+int serve(pid_t pid, pid_t parent)
 {
 	struct pollfd fds[POLL_COUNT];
 	struct stream_frame frame;
 	sigset_t handled;
 	program.pid = pid;
+	program.parent = parent;
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, SIG_DFL);
 	sigemptyset(&handled);
 	sigaddset(&handled, SIGCHLD);
 	sigaddset(&handled, SIGUSR1);
+	sigaddset(&handled, SIGNAL_FROM_PARENT);
 	sigprocmask(SIG_SETMASK, &handled, NULL);
 	channels_open(); /* must come first, or a new descriptor could take the number of an absent channel */
 	listeners_open();

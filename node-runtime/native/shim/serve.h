@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-/* Runs until the deputy confirms that everything has arrived. Returns the job's exit status. */
-int serve(pid_t program);
+/* Runs until the deputy confirms that everything has arrived. `parent` is that of parent.h, or 0. */
+int serve(pid_t program, pid_t parent);
 
 #endif

@@ -35,6 +35,8 @@ struct spec {
 	struct limit limits[MAX_LIMITS];
 	size_t limit_count;
 	long pid, umask;
+	long parent;     /* the pid of a stand-in for the program's parent (parent.h), or 0 */
+	long shares_ipc; /* the job sees this machine's System V objects */
 	int nice;
 	uint64_t ignored; /* bit n-1 is set if signal n is ignored, as under nohup */
 	char *fds[3];

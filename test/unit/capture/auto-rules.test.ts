@@ -2,7 +2,14 @@ import test from 'ava';
 import { autoExclusion, fasterTargets, hasRunLongEnough } from '#runtime/capture/core/auto-rules.ts';
 import { confinementReasons } from '#runtime/capture/core/confinement.ts';
 
-const program = { executable: 'mawk', environment: [], libraries: ['libc.so.6', 'libX11.so.6'], isService: false };
+const program = {
+  executable: 'mawk',
+  environment: [],
+  libraries: ['libc.so.6', 'libX11.so.6'],
+  isService: false,
+  isPinned: false,
+  imports: ['fopen'],
+};
 
 test('shells, editors, desktop programs, services and PLUMPOS_NOMIG are excluded, and batch programs are not', (t) => {
   for (const executable of ['mawk', 'python3.13', 'sha256sum', 'shuf', 'vina', 'edlib', 'mcmc', 'nanopolish'])
@@ -13,6 +20,7 @@ test('shells, editors, desktop programs, services and PLUMPOS_NOMIG are excluded
     t.is(autoExclusion({ ...program, executable }), 'it is an editor');
   t.is(autoExclusion({ ...program, libraries: ['libgtk-3.so.0.2417.32'] }), 'it is a desktop program');
   t.is(autoExclusion({ ...program, isService: true }), 'it is a service');
+  t.is(autoExclusion({ ...program, executable: 'python3.13', imports: ['flock'] }), undefined);
   t.is(autoExclusion({ ...program, environment: ['PLUMPOS_NOMIG=1'] }), 'PLUMPOS_NOMIG is set');
   t.is(autoExclusion({ ...program, environment: ['PLUMPOS_NOMIG=0'] }), undefined);
 });

@@ -2,7 +2,7 @@
 #ifndef PLUMPOS_CLUES_H
 #define PLUMPOS_CLUES_H
 
-#include "../common/text.h"
+#include "text.h"
 
 /* Remembers the arguments, and reads the script if the program is one or is an interpreter that names one. */
 void clues_read(char **program);

@@ -1,4 +1,4 @@
-/* Reads a command's script. The deputy does this, because it has the user's rights and may block on any file system. */
+/* Reads a command's script. The agent does not, because this needs the user's rights and may block on any file system. */
 #define _GNU_SOURCE
 #include "clues.h"
 
@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../common/exec.h"
-#include "../common/io.h"
+#include "exec.h"
+#include "io.h"
 
 enum { MIN_PAGE_BYTES = 512 };
 enum { MAX_SCRIPT_BYTES = 128 * 1024, MAX_CLUES = 32, MAX_CLUE_BYTES = 300, LEADING_ARGS = 4, MAX_INSPECTED_ARGS = 32 };
@@ -80,10 +80,11 @@ int clues_mention(const char *text)
 
 static int is_clue(const char *line, size_t length)
 {
-	static const char *const marks[] = { "flock", ">>", "tee -a", "'a", "\"a", ".db", ".sqlite", "journal_mode", "JOURNAL_MODE", "/dev/shm/" };
+	static const char *const marks[] = { "flock", ">>", "tee -a", "'a", "\"a", ".db", ".sqlite", "journal_mode", "JOURNAL_MODE", "/dev/shm/",
+		                             "semget", "msgget", "shmget", "sem_get", "msg_get_queue", "sysv_ipc", "IPC::" };
 	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
 		/* A quoted `a` matters only as the mode of a file. */
-		int needs_open = marks[i][1] == 'a';
+		int needs_open = marks[i][1] == 'a' && marks[i][2] == 0;
 		if (memmem(line, length, marks[i], strlen(marks[i])) != NULL && (!needs_open || memmem(line, length, "open", 4) != NULL))
 			return 1;
 	}

@@ -1,0 +1,32 @@
+// Finds work of a task that a migration would cut off without an error, so that the migration waits for its end.
+import { stat } from 'node:fs/promises';
+import { walkReason } from '../../job/core/directory-walk.ts';
+import { readBlockedCalls } from '../../linux/blocked-calls.ts';
+import { readText } from '../../linux/read-text.ts';
+import { readDescriptors } from '../../linux/task-facts.ts';
+
+const [RECVMMSG, SENDMMSG] = [299, 307];
+const MSG_WAITFORONE = 0x10000n;
+
+/** Returns a reason for each directory that the task is reading. */
+export async function findWalks(pid: number): Promise<string[]> {
+  const reasons = readDescriptors(pid).map(async ({ fd, target }) => {
+    const offset = target.startsWith('/')
+      ? /^pos:\s+(\d+)/.exec(readText(`/proc/${pid}/fdinfo/${fd}`))?.[1]
+      : undefined;
+    const reason = walkReason(target, BigInt(offset ?? 0));
+    // With the slash, the kernel rejects a regular file without asking its server.
+    return reason !== undefined && (await stat(`/proc/${pid}/fd/${fd}/`).catch(() => undefined)) ? [reason] : [];
+  });
+  return (await Promise.all(reasons)).flat();
+}
+
+/** These are the calls that a freeze ends early and that native/common/tracing does not continue. */
+export async function findBatchCalls(pid: number): Promise<string[]> {
+  return (await readBlockedCalls(pid)).flatMap(({ number, args: [, , count = 0n, flags = 0n] }) => {
+    if (number === SENDMMSG) return ['it is in the middle of sendmmsg'];
+    return number === RECVMMSG && count > 1n && (flags & MSG_WAITFORONE) === 0n
+      ? ['it is in the middle of recvmmsg']
+      : [];
+  });
+}
