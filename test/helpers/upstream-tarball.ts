@@ -6,21 +6,21 @@ import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { AptRoot } from '#builder/host/apt-root.ts';
 import { environmentSources } from '#builder/host/debian-sources.ts';
 
-export async function upstreamTarball(name: string): Promise<string> {
+export async function upstreamTarball(name: string, suite = 'bookworm'): Promise<string> {
   const cache = cacheFolder(process.env);
   const store = path.join(cache, 'test-sources');
   mkdirSync(store, { recursive: true });
-  const directory = path.join(store, name);
+  const directory = path.join(store, `${name}-${suite}`);
   if (!existsSync(directory)) {
     const apt = await AptRoot.open({
       cache,
-      sources: environmentSources(process.env, 'bookworm'),
+      sources: environmentSources(process.env, suite),
       kind: 'deb-src',
       notice: () => {},
     });
     const work = mkdtempSync(path.join(store, '.fetch-'));
     try {
-      const missing = await apt.downloadSource(name, undefined, work);
+      const missing = (await apt.downloadSource(name, undefined, work)).filter((file) => file.includes('.orig.tar.'));
       if (missing.length > 0) throw new Error(`the archive lacks sources of ${name}: ${missing.join(', ')}`);
       renameSync(work, directory);
     } finally {

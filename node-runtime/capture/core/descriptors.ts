@@ -161,7 +161,8 @@ function kernelObjectReason(descriptor: Descriptor, tree: ProcessTree): string |
   const { fd, target, info, pid } = descriptor;
   if (target === 'anon_inode:[eventfd]')
     return fieldOf(info, 'eventfd-semaphore') === '' ? 'eventfd, whose mode Linux shows only from 6.5 on' : undefined;
-  if (target !== 'anon_inode:[eventpoll]') return `descriptor ${fd} (${target.replace(/^anon_inode:\[?|\]$/g, '')})`;
+  if (target !== 'anon_inode:[eventpoll]')
+    return `descriptor ${fd} (${target.replace(/^anon_inode:\[?(.*?)\]?$/, '$1')})`;
   const own = tree.find((process) => process.pid === pid)?.descriptors ?? [];
   const isOpen = ({ watched, inode }: EpollEntry) =>
     own.some((other) => other.fd === watched && BigInt(fieldOf(other.info, 'ino')) === inode);

@@ -34,7 +34,7 @@ export function pathReason(path: string, tree: ProcessTree, { unexported, denied
   if (path.startsWith('/dev/')) return `device ${path}`;
   if (mount !== undefined) return `it uses ${mount.path}: ${mount.reason}`;
   if (path.endsWith(DELETED)) return `${path.slice(0, -DELETED.length)} was deleted or replaced`;
-  if (other !== undefined && !tree.some(({ pid }) => pid === Number(other)))
-    return `${path} belongs to another process`;
+  // The copy opens all files before it has any descendants.
+  if (other !== undefined && Number(other) !== tree[0].pid) return `${path} belongs to another process`;
   return denied.has(path) ? `${path} could not be opened again by its user` : undefined;
 }
