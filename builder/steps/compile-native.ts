@@ -26,6 +26,9 @@ const I586_FLAGS = [...COMMON_FLAGS, '-s', '-Wl,--gc-sections,--build-id=none,-z
 /** Shared libraries get no stack protector, because its failure handler is in the C library. */
 const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
 
+/** The programs that use `common/tracing`, as all shared libraries do. */
+const TRACERS = ['capture', 'freeze'];
+
 /** Lists the C programs, one per directory. `common` contains their shared code. */
 export function nativePrograms(native: string): string[] {
   if (!existsSync(native)) return [];
@@ -63,7 +66,7 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, native: string): Promise<StepResult> {
   const inputs = { sources: await hashFolder(native, '**/*.{c,h}'), compiler: cross.versions, flags: I586_FLAGS };
   const names = nativePrograms(native).filter(
-    (name) => !['criu-probe', 'capture', 'mfs', 'stress-load'].includes(name) && !name.endsWith('.so'),
+    (name) => !['criu-probe', ...TRACERS, 'mfs', 'stress-load'].includes(name) && !name.endsWith('.so'),
   );
   return cache.result('native-i586', inputs, async (directory) => {
     for (const name of names) {
@@ -76,7 +79,7 @@ export async function compileNativeI586(cache: StepCache, cross: CrossTools, nat
 
 async function compileProgram(tools: Tools, native: string, name: string, out: string): Promise<void> {
   const library = name.endsWith('.so');
-  const isTracer = library || name === 'capture';
+  const isTracer = library || TRACERS.includes(name);
   const directories = [name, ...(library ? [] : ['common']), ...(isTracer ? ['common/tracing'] : [])];
   const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fno-pie']), ...includes(tools), '-I', 'common'];
   const objects: string[] = [];

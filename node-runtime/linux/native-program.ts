@@ -11,6 +11,7 @@ export const SHIM = nativeProgram('shim');
 /** A node has this one only on the PATH. */
 export const PLUMPOS = [nativeProgram('plumpos')].find((file) => existsSync(file)) ?? '/usr/bin/plumpos';
 export const CAPTURE = nativeProgram('capture');
+export const FREEZE = nativeProgram('freeze');
 export const EXPORTER = nativeProgram('exporter');
 export const MFS_PROGRAM = nativeProgram('mfs');
 export const CRIU_PROBE = nativeProgram('criu-probe');

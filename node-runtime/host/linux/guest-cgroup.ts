@@ -1,10 +1,15 @@
 // The cgroup v2 directory of a guest: its limits, its statistics, and freezing and killing it.
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Clock, sleep } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { ownMemory } from './cgroup-memory.ts';
+import { FREEZE } from '../../linux/native-program.ts';
+import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
+
+const FREEZE_TIMEOUT_MS = 1000;
 
 /** The resource limits of a guest. */
 export interface CgroupLimits {
@@ -136,6 +141,14 @@ export class GuestCgroup {
 
   /** Freezes all tasks. They can still be killed. */
   freeze(): void {
+    const isRunning = this.pids().some((pid) => readStat(pid)?.state !== 'T');
+    try {
+      // The call is synchronous, so that no thaw or dump can overtake it.
+      if (isRunning && process.arch === 'x64')
+        execFileSync(FREEZE, [this.directory], { stdio: 'ignore', timeout: FREEZE_TIMEOUT_MS });
+    } catch {
+      // The freeze matters more than the calls of a thread that does not stop.
+    }
     this.#write('cgroup.freeze', '1');
   }
 

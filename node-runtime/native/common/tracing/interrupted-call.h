@@ -18,10 +18,14 @@ void continue_wait(struct stopped_thread *thread, const struct sleep *before);
 /* transfer.c: a blocking read or write that has returned after a part of its bytes. */
 void continue_transfer(struct stopped_thread *thread);
 
+/* interrupt.c: interrupts a seized thread, applies both and stores `regs`. Returns -1 if it has exited or is 32-bit. */
+int interrupt_thread(pid_t tid, struct user_regs_struct *regs);
+
 /*
  * reentry.c: CRIU moves a thread from its interrupted call back to the syscall instruction. A signal handler would then
  * run before the call instead of ending it, and `pause` would never return. The first function marks such a thread before
- * CRIU reads its registers, and the second puts it back into its call before CRIU releases it.
+ * CRIU reads its registers, and the second puts it back into its call, and makes it stop there, before CRIU
+ * releases it.
  */
 void reentry_mark(struct user_regs_struct *regs);
 void reentry_apply(pid_t tid);

@@ -1,10 +1,13 @@
 /* Keeps a thread inside its interrupted call across CRIU. The mark is in %r11, which every system call overwrites. */
 #define _GNU_SOURCE
+#include <signal.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 
 #include "../raw-call.h"
 #include "interrupted-call.h"
 
+enum { PEEK_SHARED = 1 };
 static const uint64_t MARK = 0x706c756d706f0000, ERROR_BITS = 0xffff;
 
 static int is_marked(const struct user_regs_struct *regs)
@@ -22,9 +25,25 @@ void reentry_mark(struct user_regs_struct *regs)
 		regs->r11 = regs->eflags;
 }
 
+/*
+ * CRIU sends SIGSTOP to the process. A thread would first enter the handlers of pending signals with lower numbers, such
+ * as the SIGCHLD for the stop of a child. It takes a signal that is sent to itself before all of those.
+ */
+static void stop_before_signals(pid_t tid)
+{
+	struct {
+		uint64_t offset;
+		uint32_t flags, count;
+	} range = { 0, PEEK_SHARED, 1 };
+	for (siginfo_t info; trace(PTRACE_PEEKSIGINFO, tid, (uint64_t)&range, &info) == 1; range.offset++)
+		if (info.si_signo == SIGSTOP)
+			call(SYS_tkill, tid, SIGSTOP, 0, 0);
+}
+
 void reentry_apply(pid_t tid)
 {
 	struct user_regs_struct regs;
+	stop_before_signals(tid);
 	if (trace(PTRACE_GETREGS, tid, 0, &regs) < 0 || !is_marked(&regs))
 		return;
 	if ((long)regs.orig_rax < 0) {
