@@ -25,6 +25,13 @@ export const FILES: readonly MigrationRow[] = [
     test: KINDS,
   },
   {
+    what: 'a directory that is being read',
+    moves: 'no',
+    how: '`it is in the middle of reading the directory PATH`: see [Limits](#limits)',
+    openMosix: '',
+    test: 'a job does not migrate in the middle of a directory walk, and does afterwards',
+  },
+  {
     what: 'files, mappings and the working directory in [/mfs](mfs.md)',
     moves: 'yes',
     how: 'each host opens them on the member that has them',

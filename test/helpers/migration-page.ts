@@ -26,6 +26,10 @@ where they do not say.
 
 - A job keeps running while most of its memory is copied ([measured](benchmarks.md#migration)). It stands still for its
   shared memory, and for all of its memory if [pre-copy](migration-protocol.md#pre-copy) cannot keep up or is not possible.
+- The device numbers that \`stat\` reports change with a migration. A walk that stays on one file system, such as
+  \`tar --one-file-system\` or \`find -xdev\`, would then skip directories, so a job does not move while it holds a directory
+  that it has read from. That does not protect a program that closes each directory before it enters the next, as
+  \`cp -x\` and \`rsync -x\` do, or one that compares a file with a device number that it has stored. Start those with \`--nomig\`.
 - If a dump fails despite the checks, the job continues where it is.
 - Killing CRIU with SIGKILL during a dump [occasionally](soak.md#cases-by-fault) ends the job with SIGTRAP, because a
   task briefly runs CRIU's code and only CRIU can restore its registers. The agent kills only a dump that hangs, and the

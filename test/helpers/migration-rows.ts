@@ -192,6 +192,13 @@ const OTHERS: readonly MigrationRow[] = [
     test: KINDS,
   },
   {
+    what: 'a thread that sleeps, waits or is blocked in a large write',
+    moves: 'yes',
+    how: 'the [call continues](migration-protocol.md#interrupted-system-calls), except for `sendmmsg` and `recvmmsg`, during which the job stays',
+    openMosix: '',
+    test: 'sleeps, waits and large writes continue through a capture, migrations and a checkpoint',
+  },
+  {
     what: 'io_uring',
     moves: 'no',
     how: '`io_uring`; jobs get ENOSYS when they ask for one, so programs fall back to other calls',

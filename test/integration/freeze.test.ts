@@ -27,9 +27,12 @@ test('writes and waits continue after a freeze and a stop, and no signal tells o
 
   execFileSync(`${programs}/freeze`, [cgroup]);
   await until('it is frozen', () => hasEvent('frozen 1'));
-  for (const pid of pids) process.kill(pid, 'SIGSTOP');
-  writeFileSync(`${cgroup}/cgroup.freeze`, '0');
-  await until('it is stopped', () => pids.every((pid) => readStat(pid)?.state === 'T'));
+  // The parent stops first, because it would otherwise handle the SIGCHLD for its child.
+  for (const pid of pids) {
+    process.kill(pid, 'SIGSTOP');
+    writeFileSync(`${cgroup}/cgroup.freeze`, '0');
+    await until('it is stopped', () => readStat(pid)?.state === 'T');
+  }
   execFileSync(`${programs}/shim`, ['continue', ...pids.map(String)]);
 
   writeFileSync(`${directory.path}/stop`, '');

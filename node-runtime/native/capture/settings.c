@@ -48,13 +48,11 @@ void settings_copy_process(struct task *from, struct task *to)
 void settings_copy_thread(const struct process *process, struct task *from, struct task *to)
 {
 	uint64_t personality = (uint64_t)must(task_call(from, SYS_personality, 0xffffffff), "personality");
-	uint64_t slack = (uint64_t)must(task_call(from, SYS_prctl, PR_GET_TIMERSLACK), "PR_GET_TIMERSLACK");
 	uint64_t on_death = (uint64_t)option_of(from, PR_GET_PDEATHSIG);
 	if (option_of(from, PR_GET_TSC) == PR_TSC_SIGSEGV)
 		refuse("it has forbidden itself the time stamp counter (PR_SET_TSC)");
 	if (on_death != 0 && process->is_child_of_thread)
 		refuse("a child gets a signal when the thread that has started it exits");
 	must(task_call(to, SYS_personality, personality), "personality");
-	must(task_call(to, SYS_prctl, PR_SET_TIMERSLACK, slack), "PR_SET_TIMERSLACK");
 	must(task_call(to, SYS_prctl, PR_SET_PDEATHSIG, on_death), "PR_SET_PDEATHSIG");
 }
