@@ -35,6 +35,7 @@ export async function startRootPc(
         firmware: 'bios',
         cpu: 'qemu64',
         cpus: CPUS,
+        parallelCpus: true,
         accel: supplies.accel,
         drives: debian.layers.map(disk),
         nics: [],
