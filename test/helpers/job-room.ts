@@ -13,6 +13,7 @@ import {
   openSync,
   readdirSync,
   readlinkSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -175,7 +176,9 @@ export class JobRig implements AsyncDisposable {
   /** Writes the relay's route for a job. */
   route(id: string, words: string): void {
     const request = this.#tokens.get(id);
-    writeFileSync(path.join(this.folder, 'relay', `out-${id}`), `${request?.uid} ${request?.token} ${words}\n`);
+    // The relay may read the file at any moment, and would take an empty one for an unknown job.
+    writeFileSync(path.join(this.folder, 'route'), `${request?.uid} ${request?.token} ${words}\n`);
+    renameSync(path.join(this.folder, 'route'), path.join(this.folder, 'relay', `out-${id}`));
   }
 
   readonly #tokens = new Map<string, { uid: number; token: string }>();
