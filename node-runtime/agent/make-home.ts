@@ -12,6 +12,7 @@ import type { CheckpointStore } from '../home/core/checkpoints/checkpoint-store.
 import { Home } from '../home/core/home.ts';
 import { JobFiles, readFormerAddresses } from '../home/journal.ts';
 import { memberFile } from '../home/member-file.ts';
+import { USER_FILES } from '../home/linux/user-files.ts';
 import { RelayFiles } from '../home/relay-files.ts';
 import type { HostRequestGuard } from '../host/core/host-request-guard.ts';
 import type { Job } from '../job/core/job.ts';
@@ -56,6 +57,7 @@ export function makeHome(deps: JobsDeps, parts: HomeParts): { readonly home: Hom
       clock,
       random: Math.random,
       kernel,
+      files: USER_FILES,
       balance,
       captures: withFaults('home', copies),
       ...(parts.checkpoints && { checkpoints: parts.checkpoints }),

@@ -1,4 +1,5 @@
 // Opens this member's store of checkpoints, and connects it to the image streams between members.
+import { constants } from 'node:os';
 import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -34,6 +35,8 @@ export interface OpenCheckpoints {
 
 /** Writing back a slow USB disk can take minutes. */
 const FLUSH_TIMEOUT_MS = 600_000;
+/** These errors come from opening a mount point that is gone or closed, and not from a write. */
+const UNREACHABLE: ReadonlySet<number> = new Set([constants.errno.ENOENT, constants.errno.EACCES]);
 
 export function openCheckpoints(deps: CheckpointsDeps): OpenCheckpoints {
   const { self, settings, guests } = deps;
@@ -70,10 +73,11 @@ function close(stream: AsyncIterable<Uint8Array>): void {
   iterator.return?.().catch(() => {});
 }
 
-/** A mount that cannot be opened is gone, so the errors that the shim lists do not matter. */
 async function flushFiles({ mounts }: JobSpec): Promise<void> {
   const directories = mounts.filter((mount) => isServed(mount) && !mount.readOnly).map((mount) => textOf(mount.path));
-  const { status } = await runShim({ args: ['flush', ...directories], timeoutMs: FLUSH_TIMEOUT_MS });
+  const { status, out } = await runShim({ args: ['flush', ...directories], timeoutMs: FLUSH_TIMEOUT_MS });
   if (status === undefined)
     throw new PlumpError('PLUMP_TIMEOUT', `writing the job's files to disk took over ${FLUSH_TIMEOUT_MS / 1000} s`);
+  const failure = out.matchAll(/^(\d+) (.*)$/gm).find(([, errno]) => !UNREACHABLE.has(Number(errno)));
+  if (failure) throw new PlumpError('PLUMP_DISK', `cannot write the job's files to disk: ${failure[2]}`);
 }

@@ -1,10 +1,18 @@
 // Validates the request of `plumpos resume` and turns it into a start request for the home.
 import { randomBytes } from 'node:crypto';
+import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
-import { type Checkpoint, checkpointIdOf, resumeBlocker } from '../home/core/checkpoints/checkpoint-store.ts';
+import {
+  type Checkpoint,
+  checkpointIdOf,
+  resumeBlocker,
+  type SavedOutput,
+} from '../home/core/checkpoints/checkpoint-store.ts';
+import { continuedOutputs } from '../home/core/checkpoints/saved-files.ts';
 import type { Home } from '../home/core/home.ts';
 import type { StartAnswer } from '../home/core/launch.ts';
 import type { Caller } from '../home/linux/caller.ts';
+import { USER_FILES } from '../home/linux/user-files.ts';
 import type { Say } from '../home/run-server.ts';
 import type { ResumeRequest } from '../home/wire/decode.ts';
 import { currentDeputy } from '../job/core/job.ts';
@@ -34,7 +42,10 @@ export async function resumeProgram(
     throw new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${id}: ${blocker}`);
   await endWithoutDeputy(home, id);
   const { network, stays: _stays, ...spec } = checkpoint.spec;
+  const outputs = await continuedOutputs(USER_FILES, checkpoint);
   say('resumed', describe(checkpoint));
+  for (const { fd, path } of outputs) say('output', `${fd} ${Buffer.from(path, 'latin1').toString('hex')}`);
+  for (const note of notesOn(checkpoint, outputs)) say('note', note);
   for (const { port } of checkpoint.wish.publish) say('option', `publish=${port}`);
   return await home.start({
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
@@ -50,6 +61,12 @@ export async function resumeProgram(
     onWait: () => say('waiting', ''),
     onQueued: () => say('queued', 'the job is queued (plumpos ctl set jobs)'),
   });
+}
+
+function notesOn({ files, delivered }: Checkpoint, outputs: readonly SavedOutput[]): string[] {
+  if (files === undefined) return ['an earlier release wrote this checkpoint, so its files cannot be checked'];
+  const repeated = delivered === undefined ? outputs : [];
+  return repeated.map(({ path }) => `the output since the checkpoint will appear again in ${textOf(path)}`);
 }
 
 /** The deputy of the previous job may have exited so recently that home has not noticed it. */

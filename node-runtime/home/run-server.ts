@@ -35,9 +35,9 @@ export interface RunServerDeps {
 
 /**
  * Sends a line for the user's terminal. `waiting` has no text, and lets `--detach` return before the job starts.
- * `resumed` and `option` describe the job to the deputy of `plumpos resume`.
+ * `resumed`, `output` and `option` describe the job to the deputy of `plumpos resume`.
  */
-export type Say = (kind: 'queued' | 'note' | 'waiting' | 'resumed' | 'option', text: string) => void;
+export type Say = (kind: 'queued' | 'note' | 'waiting' | 'resumed' | 'output' | 'option', text: string) => void;
 
 const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** Must exceed the length of the job queue, because each waiting deputy keeps a connection open. */

@@ -1,11 +1,12 @@
 // The target's checks in the `restore` step: first the untrusted images, then the restored but still stopped tasks.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
 import { checkImages, checkNamespaces } from './core/image-check.ts';
 import { externalMountKeys, type JobMount, launchMounts } from './core/job-mounts.ts';
 import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
-import type { DumpRecord } from '../model/guest.ts';
+import type { DumpRecord, HeldFile } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { MFS } from '../model/mfs.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../criu/wire/decoded.ts';
@@ -14,6 +15,7 @@ import { readMounts } from '../linux/mount-table.ts';
 import { readText } from '../linux/read-text.ts';
 import { namespaceInode, readHeldPaths, readNamespaces, readRootDirectory, readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
+import { readHeldFiles } from './linux/held-files.ts';
 import { tasksOf } from './quiesce-guest.ts';
 import { isKernelFile, openedByRoot } from './refused-files.ts';
 
@@ -51,11 +53,19 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
   const threadIds = guest.cgroup.threads().filter((thread) => !processes.has(thread));
   const threads = threadIds.flatMap((thread) => readTask(thread) ?? []);
   const problems = [...checkRestored(tasks, mounts, expected), ...checkThreads(threads, spec), ...opened];
+  problems.push(...replacedFiles(dump, readHeldFiles(tasks, spec)));
   if (problems.length > 0)
     throw new PlumpError(
       'PLUMP_REFUSED',
       `the restored job differs from the dumped one: ${problems.slice(0, MAX_PROBLEMS_SHOWN).join('; ')}`,
     );
+}
+
+/** CRIU opens files by name, and home may have given a name to another file since the source looked it up. */
+function replacedFiles({ files = [] }: DumpRecord, restored: readonly HeldFile[]): string[] {
+  const inodes = new Map(files.map(({ path, inode }) => [path, inode]));
+  const isOther = ({ path, inode }: HeldFile) => inode !== undefined && (inodes.get(path) ?? inode) !== inode;
+  return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
 }
 
 /** The mounts that a job has on any host. A mask is optional if this machine's /proc lacks the file. */

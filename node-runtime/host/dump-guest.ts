@@ -26,6 +26,8 @@ import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
 import { readLastExecs } from './last-execs.ts';
+import { readHeldFiles } from './linux/held-files.ts';
+import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 
@@ -95,7 +97,7 @@ async function dumpMemory(guest: Guest, { to, send }: DumpOptions): Promise<numb
   departure.isIncremental = chain !== undefined;
   const run: DumpRun = {
     ...finalRun(guest, parentRound),
-    layout: chain ? changesOnly(guest, chain) : WHOLE_IMAGES,
+    layout: chain ? withMovedPages(guest, changesOnly(guest, chain)) : WHOLE_IMAGES,
     send: (images) => send(guest.ref, to, 'memory', encodeFiles(chain ? images : afterReset(images))),
     progress: departure,
   };
@@ -157,6 +159,7 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
       stopped: isStopped(task) && stopped.includes(task.hostPid),
       files: readHeldPaths(task.hostPid),
     })),
+    files: readHeldFiles(tasks, guest.spec),
     execs: readLastExecs(guest, tasks),
   };
 }

@@ -1,4 +1,5 @@
 // One copy of a job on its host: its persistent record, cgroup, network and relay entry.
+import { PageTables } from './linux/page-tables.ts';
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
@@ -77,6 +78,7 @@ export class Guest {
   departure: Departure | undefined;
   /** A migration with pre-copied memory was aborted. In case that was the cause, the next ones use a full dump. */
   hasFailedPrecopy = false;
+  readonly pageTables = new PageTables();
   /** What the next checkpoint can build on. */
   base: CheckpointBase | undefined;
   #record: GuestRecord;

@@ -19,6 +19,7 @@ import { runDump, streamedFile } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
 import { imageBytes } from './linux/image-bytes.ts';
 import { samplePages, tracksWrites } from './linux/page-flags.ts';
+import { withMovedPages } from './precopy-layout.ts';
 import { isStopped, tasksOf } from './quiesce-guest.ts';
 
 /** The `link` step: opens the connection to the target, and sends the exact shim executable that PID 1 runs. */
@@ -80,7 +81,7 @@ async function runRound(guest: Guest, departure: Departure, to: ImageTarget, sen
     kind: 'pre-dump',
     directory,
     parent: parentRound === undefined ? undefined : `../${parentRound}`,
-    layout: chain.round(),
+    layout: withMovedPages(guest, chain.round()),
     send: (images) => send(guest.ref, to, 'round', encodeFiles(images)),
     progress: departure,
   });

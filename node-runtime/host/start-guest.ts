@@ -2,7 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { mayRunAway } from './core/host-rules.ts';
-import { descriptorText, environmentRecords } from './core/job-environment.ts';
+import { descriptorText, environmentRecords, expectedFile } from './core/job-environment.ts';
+import { isHomeFile } from '../job/core/home-mounts.ts';
 import { launchMounts, mountRecord } from './core/job-mounts.ts';
 import { clonedMounts } from './core/session-mounts.ts';
 import type { Started } from '../model/guest.ts';
@@ -88,7 +89,7 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
     homeipc: spec.stays ? '1' : '0',
     umask: spec.umask.toString(8),
     nice: String(spec.nice),
-    cwd: spec.cwd,
+    cwd: expectedFile(spec.cwd, isHomeFile(spec.mounts, spec.cwd) ? spec.cwdInode : undefined),
     socket: '/dev/.plumpos/shim',
   };
   const { terminal } = spec;

@@ -11,7 +11,7 @@ import {
   optional,
   text,
 } from '../base/decoder.ts';
-import { overlayAddressText, tokenText } from './job-spec.ts';
+import { inodeText, overlayAddressText, tokenText } from './job-spec.ts';
 import { decodeLoadFigures } from './load-figures.ts';
 import { decodeSharedFile, MAX_SHARED_FILES } from './shared-file.ts';
 
@@ -81,6 +81,16 @@ const taskFacts = object({
   files: list(bytes(4096)),
 });
 
+/** A file of home that the job has open or mapped. */
+const decodeHeldFile = object({
+  path: bytes(4096),
+  /** Known if the job uses NFS, whose cached names may still lead to a file that home has replaced. */
+  inode: optional(inodeText),
+  /** It is a program, library or script, or is mapped privately. The job's memory depends on its contents. */
+  isCode: boolean,
+});
+export type HeldFile = Decoded<typeof decodeHeldFile>;
+
 /** The source's report of a dump. The target checks the restored job against it. */
 export const decodeDumpRecord = object({
   quiet: decodeQuiesceRecord,
@@ -88,6 +98,7 @@ export const decodeDumpRecord = object({
   /** How long the job was frozen, as CRIU reports it. */
   frozenMs: amount,
   tasks: list(taskFacts),
+  files: optional(list(decodeHeldFile)),
   /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */
   execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
 });

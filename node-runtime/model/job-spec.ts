@@ -21,12 +21,20 @@ export const overlayAddressText = text({ max: 45, pattern: /^[0-9a-f:]+$/ });
 /** A secret token of 32 lower-case hexadecimal digits. */
 export const tokenText = text({ max: 32, pattern: /^[0-9a-f]{32}$/ });
 
+/** An inode number, which may need all of 64 bits. */
+export const inodeText = text({ max: 20, pattern: /^\d+$/ });
+
 /** The owner of a job. A host gets exactly this user's access to home's files. */
 export const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
 export type JobUser = Decoded<typeof decodeJobUser>;
 
-/** A regular file as stdin, stdout or stderr. It is reopened inside the job. */
-const fileStdio = object({ flags: integer(0, 2 ** 31), offset: integer(), path: bytes(4096) });
+/** A regular file as stdin, stdout or stderr. It is reopened inside the job, and must then have this inode. */
+const fileStdio = object({
+  flags: integer(0, 2 ** 31),
+  offset: integer(),
+  path: bytes(4096),
+  inode: optional(inodeText),
+});
 
 /** The same open file or pipe as a lower descriptor, as after 2>&1. */
 const sameStdio = object({ same: integer(0, 1) });
@@ -132,6 +140,7 @@ export const decodeJobSpec = object({
   parent: optional(integer(2, 2 ** 22)),
   hostName: bytes(64),
   cwd: bytes(4096),
+  cwdInode: optional(inodeText),
   umask: integer(0, 0o777),
   nice: integer(-20, 19),
   rlimits: list(rlimit, 32),

@@ -15,7 +15,11 @@ test.after.always(() => rig[Symbol.asyncDispose]());
  * Runs a command whose job calls `halt` wherever its host is to fail. Each call happens only once, and is followed by a
  * new copy. `first` succeeds only in the first copy.
  */
-async function withLosses(losses: number, command: (job: (script: string) => string) => string) {
+async function withLosses(
+  losses: number,
+  command: (job: (script: string) => string) => string,
+  change = (record: string) => record,
+) {
   const cwd = mkdtempSync(`${rig.folder}/work-`);
   const functions = [
     'halt() { [ -e halted$1 ] || { sleep 0.3; touch halted$1; sleep 60; }; }',
@@ -31,7 +35,7 @@ async function withLosses(losses: number, command: (job: (script: string) => str
     while (!existsSync(`${cwd}/halted${loss}`)) await pause(20);
     id ||= copy = rig.jobs.at(-1) as string;
     process.kill(rig.firstPid(copy), 'SIGKILL');
-    copy = (await rig.launch(rig.specifications.get(id) ?? [])).id;
+    copy = (await rig.launch((rig.specifications.get(id) ?? []).map(change))).id;
     rig.route(id, `local ${rig.shimSocket(copy)}`);
   }
   const { status, stdout, stderr } = await ended;
@@ -85,4 +89,16 @@ test.serial('a job whose input could not be kept ends instead of getting other i
 
 test.serial('ASan and UBSan reported no errors', (t) => {
   t.deepEqual(rig.found, []);
+});
+
+test.serial('a job that starts again gets the files that were replaced meanwhile from its deputy', async (t) => {
+  const script = 'a=$(cat); b=$(cat <&3); first && sed -i s/o/X/ one two; halt 0; echo $a $b';
+  const asPipes = (record: string) => record.replace(/^fd=0:file:.*/, 'fd=0:pipe').replace(/^extra=3:.*/, 'extra=3:in');
+  const result = await withLosses(1, (job) => `echo one >one; echo two >two; ${job(script)} <one 3<two`, asPipes);
+  t.like(result, { status: 0, out: 'one two\n', stderr: '' });
+});
+
+test.serial('the shim starts no job whose file name leads to another file', async (t) => {
+  const records = ['uid=0', 'gid=0', 'fd=0:file:0:0:1:/etc/passwd', 'arg=true'];
+  t.regex((await rig.launch(records)).line, /^failed stdin 116 /);
 });

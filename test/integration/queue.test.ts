@@ -67,3 +67,13 @@ test.serial('queued jobs survive a restart of the agent and run exactly once', a
   await all;
   t.is(await run('sort ran'), '1\n2\n3');
 });
+
+test.serial('a queued job has the files and the directory that it was submitted with', async (t) => {
+  await run(`mkdir work; echo 1 >work/params; echo extra >work/more; plumpos run --detach ${SPIN}`);
+  const job = 'plumpos run sh -c "cat; cat <&3; basename \\$(pwd -P); test -f /dev/stdout && echo seekable"';
+  const ended = run(`cd work; bash -c 'exec ${job} <params 3<more >out'`);
+  while ((await listed()).length < 2) await wait(100);
+  await run('cd work; sed -i s/1/2/ params; rm more; mv out out.1; : >out; cd ..; mv work old; mkdir work; touch stop');
+  t.is(await ended, '');
+  t.is(await run('cat old/out.1 old/out'), '1\nextra\nold\nseekable');
+});

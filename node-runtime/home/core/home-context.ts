@@ -11,6 +11,7 @@ import type { HostLiveness, MemberMemory } from './host-liveness.ts';
 import type { JobTable, Journal } from './job-table.ts';
 import type { Job, StaleCopy } from '../../job/core/job.ts';
 import type { Candidate } from './placement.ts';
+import type { UserFiles } from './user-files.ts';
 
 /** The table that tells home's relay where to find each job's shim. */
 export interface RelayTable {
@@ -115,6 +116,8 @@ export interface HomeDeps {
   readonly captures?: CaptureOps;
   /** Without it, jobs have no checkpoints. */
   readonly checkpoints?: CheckpointStore;
+  /** Without it, the names of a job's files are trusted. */
+  readonly files?: UserFiles;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;
   /** Returns 32 unpredictable hexadecimal digits. */

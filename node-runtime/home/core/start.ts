@@ -15,6 +15,7 @@ import { traitsOf } from './job-traits.ts';
 import { bestCandidates, placementBlockers, LOCKED, type Candidate } from './placement.ts';
 import { mountsNow } from '../../job/core/home-mounts.ts';
 import { isSentAway, mayBeOn } from './constraints.ts';
+import { followFiles } from './current-files.ts';
 
 /** The memory that is reserved for a job without `--mem`, and the minimum otherwise. */
 const DEFAULT_MEMORY_BYTES = 16 * 2 ** 20;
@@ -23,6 +24,9 @@ const RETRY_DELAY_MS = 500;
 /** A host normally removes an ended job in a second or two. This is the limit for a slow one. */
 const CLEAR_TIMEOUT_MS = 30_000;
 const CLEAR_POLL_MS = 100;
+/** A file was renamed or replaced during the start, so the member that failed to open it is not to blame. */
+const FILES_CHANGED = 'files changed';
+type Attempt = Started | typeof FILES_CHANGED;
 
 /**
  * Tries the member of the job's slot and then the others from best to worst, silently skipping those that refuse or
@@ -32,6 +36,15 @@ const CLEAR_POLL_MS = 100;
  * @throws PlumpError PLUMP_REFUSED if no allowed member takes the job
  */
 export async function startJob(home: HomeContext, job: Job): Promise<Started> {
+  for (;;) {
+    // A member that the previous agent chose may have started the job already.
+    if (job.generation === 0) followFiles(home.files, job);
+    const started = await startOnAny(home, job);
+    if (started !== FILES_CHANGED) return started;
+  }
+}
+
+async function startOnAny(home: HomeContext, job: Job): Promise<Attempt> {
   const refusals: string[] = [];
   if (job.generation > 0) {
     // The previous agent was killed during this start, so continue with the member that it chose.
@@ -63,7 +76,7 @@ async function tryInOrder(
   tries: readonly PlacementAttempt[],
   refusals: string[],
   refused: Set<string>,
-): Promise<Started | undefined> {
+): Promise<Attempt | undefined> {
   const preferred = tries.find(({ reservationId }) => reservationId !== undefined)?.candidate;
   for (const { candidate, reservationId } of tries) {
     if (job.end !== undefined) break;
@@ -87,6 +100,7 @@ async function tryInOrder(
       home.balance?.startEnded(candidate.overlay, true);
       return started;
     }
+    if (job.end === undefined && followFiles(home.files, job)) return FILES_CHANGED;
     refused.add(candidate.overlay);
   }
   return undefined;

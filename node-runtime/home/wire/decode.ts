@@ -42,7 +42,7 @@ export interface RunRequest {
 }
 
 /** What connects a job to its home besides stdio. */
-type HomeLinks = Pick<JobSpec, 'extras' | 'forward' | 'sshAgent' | 'scratch'>;
+type HomeLinks = Pick<JobSpec, 'extras' | 'forward' | 'sshAgent' | 'scratch' | 'cwdInode'>;
 
 /** A deputy's final message, with the wait(2) status of its job. */
 export interface EndedRequest {
@@ -109,7 +109,7 @@ function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
 
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl checkpoint retries
-  hostname umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database`.split(
+  hostname cwdinode umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database`.split(
     /\s+/,
   ),
 );
@@ -163,12 +163,14 @@ const MAX_FD = 2 ** 20;
 function homeLinksOf(records: Records): HomeLinks {
   const extras = (records.get('extra') ?? []).map(extraOf);
   const forward = numbers(records, 'forward', 65_535, MAX_FORWARDED_PORTS);
+  const cwdInode = optional(records, 'cwdinode')?.match(/^\d{1,20}$/)?.[0];
   if (extras.length > MAX_EXTRAS) throw invalid(`more than ${MAX_EXTRAS} descriptors`);
   return {
     ...(extras.length > 0 && { extras }),
     ...(forward.length > 0 && { forward }),
     ...(records.has('sshagent') && { sshAgent: true }),
     ...(records.has('scratch') && { scratch: true }),
+    ...(cwdInode !== undefined && { cwdInode }),
   };
 }
 
@@ -250,9 +252,10 @@ function kindOf(text: string): Stdio {
 }
 
 function fileOf(text: string): Extract<Stdio, { path: string }> {
-  const file = /^file:(\d{1,10}):(-?\d{1,16}):([^]+)$/.exec(text);
+  const file = /^file:(\d{1,10}):(-?\d{1,16}):(?:(\d{1,20}):)?([^]+)$/.exec(text);
   if (!file) throw invalid(`a descriptor of kind '${text.slice(0, 40)}'`);
-  return { flags: Number(file[1]), offset: Math.max(0, Number(file[2])), path: file[3] as string };
+  const [, flags, offset, inode, path = ''] = file;
+  return { flags: Number(flags), offset: Math.max(0, Number(offset)), path, ...(inode !== undefined && { inode }) };
 }
 
 function rlimitOf(text: string): JobSpec['rlimits'][number] {

@@ -35,5 +35,12 @@ export function environmentRecords(spec: JobSpec): (readonly [key: string, value
 export function descriptorText(kind: Extra['kind'] | JobSpec['stdio'][number]): string {
   if (typeof kind === 'string') return kind;
   if ('real' in kind) return `real:${kind.real}`;
-  return 'same' in kind ? `same:${kind.same}` : `file:${kind.flags}:${kind.offset}:${kind.path}`;
+  return 'same' in kind
+    ? `same:${kind.same}`
+    : `file:${kind.flags}:${kind.offset}:${expectedFile(kind.path, kind.inode)}`;
+}
+
+/** Encodes a path for the shim, which refuses it if it leads to another inode. */
+export function expectedFile(path: string, inode: string | undefined): string {
+  return inode === undefined ? path : `${inode}:${path}`;
 }

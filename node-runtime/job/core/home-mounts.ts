@@ -103,6 +103,14 @@ export function mountOf(followed: readonly HomeMount[], path: string): HomeMount
   return followed.findLast((mount) => isWithin(path, mount.path));
 }
 
+/** Whether the path leads to the same file on every host of the job. */
+export function isHomeFile(mounts: readonly HomeMount[], path: string): boolean {
+  const mount = [...JOB_PRIVATE_MOUNTS, RUNTIME_DIRECTORY].some((own) => isWithin(path, own))
+    ? undefined
+    : mountOf(mounts, path);
+  return mount !== undefined && isServed(mount);
+}
+
 /** Whether NFS can check a file handle against the file's parent directories. Overlayfs handles do not support that. */
 export function supportsSubtreeCheck(mount: Pick<SeenMount, 'type'>): boolean {
   return mount.type !== 'overlay';

@@ -9,14 +9,19 @@ int channel_count;
 
 static char is_source[CHANNELS];
 
-int channel_add(int sends, int fd)
+void channel_set(int channel, int sends, int fd)
 {
-	int channel = channel_count++;
+	struct ring ring = channel < channel_count ? is_source[channel] ? sources[channel].ring : sinks[channel].ring : channel_ring(channel);
 	is_source[channel] = (char)sends;
 	sources[channel] = (struct source){ .fd = sends ? fd : -1 };
 	sinks[channel] = (struct sink){ .fd = sends ? -1 : fd };
-	*(sends ? &sources[channel].ring : &sinks[channel].ring) = channel_ring(channel);
-	return channel;
+	*(sends ? &sources[channel].ring : &sinks[channel].ring) = ring;
+}
+
+int channel_add(int sends, int fd)
+{
+	channel_set(channel_count, sends, fd);
+	return channel_count++;
 }
 
 int channel_sends(int channel)

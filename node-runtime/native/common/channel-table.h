@@ -12,6 +12,9 @@ extern int channel_count;
 /* Adds the next channel with the descriptor `fd`, which may be -1, and returns its number. */
 int channel_add(int sends, int fd);
 
+/* Gives a channel that has carried no data yet another direction and descriptor. */
+void channel_set(int channel, int sends, int fd);
+
 /* Whether this end sends the channel's data. */
 int channel_sends(int channel);
 

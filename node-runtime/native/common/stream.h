@@ -20,7 +20,8 @@ enum stream_type {
 	/*
 	 * u64le each: the next offsets that the sender expects on its three incoming channels below CHANNEL_TUNNEL_OUT, and
 	 * then on each further channel (0 for those that it sends). A deputy's arg is a stream_ask, and its offset is the
-	 * number of the connection.
+	 * number of the connection. The shim's have a bit for each descriptor that is a pipe: arg for 0 to 2, and offset
+	 * for the channels from CHANNEL_EXTRA on.
 	 */
 	STREAM_HELLO = 'H',
 	/*

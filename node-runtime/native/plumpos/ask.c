@@ -24,7 +24,7 @@ enum {
 	MAX_RETRY_MS = 2000,
 	AGENT_ABSENT_MS = 60000,
 	NOTICE_AFTER_MS = 2000, /* a restart of the agent takes less than this */
-	MAX_LINE = 1024,
+	MAX_LINE = 8448, /* holds a path as hexadecimal digits */
 };
 
 /* Uses MSG_NOSIGNAL, so that an agent that disconnects does not kill us with SIGPIPE. */
@@ -100,8 +100,10 @@ static int read_result(int fd, struct job *job)
 			return parse_job(job, text) < 0 ? FAILED : 0;
 		if (strcmp(line, "fail") == 0)
 			return report_failure(text);
-		if (strcmp(line, "pump") == 0 && *text >= '0' && *text <= '2')
-			job->pumped |= 1 << (*text - '0');
+		if (strcmp(line, "output") == 0)
+			resume_open_output(&job->resumed, text);
+		else if (strcmp(line, "note") == 0 && job->resumed.is_set) /* the job does not write to our stderr file */
+			fprintf(stderr, "plumpos resume: %s\n", text);
 		else if (strcmp(line, "rewind") == 0)
 			job->can_rewind = 1;
 		else if (strcmp(line, "resumed") == 0)

@@ -11,13 +11,13 @@ struct resumed {
 	char stdio[4]; /* for each of its descriptors 0 to 2: p for a pipe, t for its terminal, - for anything else */
 	int files;     /* the number of its inherited files above 2 */
 	int screen;    /* takes the output of its terminal if we have none, or -1 */
+	int outputs[3]; /* the files in which its stdout and stderr continue, or 0 */
 	uint64_t delivered[CHANNEL_SCREEN + 1]; /* the output that its previous deputy has written */
 };
 
 struct job {
 	char id[16];
 	char token[72];
-	int pumped; /* bit N: forward descriptor N like a pipe, although it is a file */
 	int can_rewind; /* the job may be resumed from a checkpoint or started again */
 	struct resumed resumed;
 	void (*on_wait)(void *context); /* called whenever the job has to wait in the queue; may be NULL */

@@ -78,9 +78,24 @@ static int receive_for_channel(const struct stream_frame *frame)
 	return result;
 }
 
+/* A file that lost its name before the job started is a pipe there. We still have the file. */
+static void forward_files(const struct stream_frame *hello)
+{
+	for (int i = 0; i < 3; i++) {
+		if (local->kind[i] != KIND_FILE || !(hello->arg >> i & 1))
+			continue;
+		local->kind[i] = KIND_PIPE;
+		channel_set(i, i == CHANNEL_IN, i);
+		if (i == CHANNEL_IN)
+			inputs_open(i);
+	}
+	extras_forward_files(hello->offset);
+}
+
 static int receive(const struct stream_frame *frame)
 {
 	if (frame->type == STREAM_HELLO) {
+		forward_files(frame);
 		if (channels_resume(frame) < 0)
 			return -1;
 		greeted = window_due = 1;
@@ -243,8 +258,6 @@ static void open_local(const struct job *job)
 {
 	int fds[CHANNEL_EXTRA] = { -1, -1, -1, local->terminal, local->terminal, -1, -1, -1 };
 	for (int i = 0; i < 3; i++) {
-		if (job->pumped >> i & 1)
-			local->kind[i] = KIND_PIPE;
 		if (local->kind[i] != KIND_PIPE)
 			continue;
 		local_unblock(i);

@@ -205,7 +205,7 @@ static void describe(struct extra *extra, const struct local *local, int is_sent
 	if (extra->role == ROLE_REAL)
 		describe_real(extra, is_sent_away, request);
 	else if (extra->role == ROLE_FILE)
-		text_record(request, "extra=%d:file:%d:%lld:%s", fd, flags, extra->offset, path);
+		text_record(request, "extra=%d:file:%d:%lld:%llu:%s", fd, flags, extra->offset, (unsigned long long)state.st_ino, path);
 	else
 		text_record(request, "extra=%d:%s", fd, extra->role == ROLE_INPUT ? "in" : "out");
 }
@@ -243,6 +243,20 @@ void extras_open(void)
 		} else {
 			close(extra->fd); /* it would keep a reader from seeing the end of its input */
 		}
+	}
+}
+
+void extras_forward_files(uint64_t pipes)
+{
+	int channel = CHANNEL_EXTRA;
+	for (struct extra *extra = extras; extra < extras + extra_count; extra++) {
+		if (extra->role == ROLE_FILE && pipes >> (channel - CHANNEL_EXTRA) & 1) {
+			extra->role = (fcntl(extra->fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? ROLE_INPUT : ROLE_OUTPUT;
+			channel_set(channel, extra->role == ROLE_INPUT, extra->fd);
+			if (extra->role == ROLE_INPUT)
+				inputs_open(channel);
+		}
+		channel += extra->role != ROLE_NONE && extra->role != ROLE_REAL;
 	}
 }
 

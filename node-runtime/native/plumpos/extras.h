@@ -2,6 +2,8 @@
 #ifndef PLUMPOS_EXTRAS_H
 #define PLUMPOS_EXTRAS_H
 
+#include <stdint.h>
+
 #include "../common/text.h"
 #include "local.h"
 
@@ -17,6 +19,9 @@ int extras_add(int fd, int is_file);
 
 /* Adds the channels of the descriptors, and closes our copies of those that need none. */
 void extras_open(void);
+
+/* Forwards the files for which the job has got pipes. Bit N stands for channel CHANNEL_EXTRA + N. */
+void extras_forward_files(uint64_t pipes);
 
 /* Adopts the file offsets that the job reported: one i64le for each channel from CHANNEL_EXTRA on. */
 void extras_adopt_offsets(const unsigned char *offsets, unsigned length);

@@ -247,7 +247,7 @@ void local_describe(const struct local *local, struct text *request)
 		else if (fstat(i, &state) == 0 && kind == KIND_SAME)
 			text_record(request, "fd=%d:same:%d", i, same_as(i, &state));
 		else if (local_find_path(i, &state, path, sizeof path))
-			text_record(request, "fd=%d:file:%d:%lld:%s", i, fcntl(i, F_GETFL), local->offset[i], path);
+			text_record(request, "fd=%d:file:%d:%lld:%llu:%s", i, fcntl(i, F_GETFL), local->offset[i], (unsigned long long)state.st_ino, path);
 		else
 			text_record(request, "fd=%d:null", i);
 	}

@@ -68,9 +68,12 @@ static int exec_tools(const char *name, char **argv)
 static void describe_process(struct text *request)
 {
 	struct rlimit limit;
+	struct stat directory;
 	uint64_t ignored = caller_ignored_signals();
 	mode_t mask = umask(0);
 	umask(mask);
+	if (stat("/proc/self/cwd", &directory) == 0)
+		text_record(request, "cwdinode=%llu", (unsigned long long)directory.st_ino);
 	text_record(request, "umask=%o", mask);
 	text_record(request, "nice=%d", getpriority(PRIO_PROCESS, 0));
 	for (int i = 0; i < RLIM_NLIMITS; i++)
@@ -204,7 +207,7 @@ static int run_deputy(char *options, char **program)
 /* A captured process starts here, with its job already running. */
 static int run_captured(const char *description)
 {
-	struct job job = { .pumped = 0 };
+	struct job job = { .can_rewind = 0 };
 	struct local local;
 	int status;
 	if (captured_adopt(description, &job, &local) < 0) {

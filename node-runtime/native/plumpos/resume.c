@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "resume.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -83,10 +84,29 @@ void resume_describe(struct resumed *resumed, const char *text)
 	                         at + CHANNEL_ERR, at + CHANNEL_SCREEN) == 5;
 }
 
+/* If our own descriptor has that file already, the caller may share its offset, so it stays. */
+void resume_open_output(struct resumed *resumed, char *text)
+{
+	struct stat ours, theirs;
+	size_t length = 0;
+	int fd = *text - '0';
+	if ((fd != 1 && fd != 2) || text[1] != ' ' || resumed->outputs[fd] > 0)
+		return;
+	for (unsigned char byte; sscanf(text + 2 + 2 * length, "%2hhx", &byte) == 1 && text[3 + 2 * length] != 0;)
+		text[length++] = (char)byte;
+	text[length] = 0;
+	int is_ours = fstat(fd, &ours) == 0 && stat(text, &theirs) == 0 && ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
+	if (!is_ours && (resumed->outputs[fd] = open(text, O_WRONLY | O_APPEND | O_NOCTTY | O_CLOEXEC)) < 0)
+		fprintf(stderr, "plumpos resume: the output cannot continue in %s: %s\n", text, strerror(errno));
+}
+
 void resume_inspect(struct resumed *resumed, struct local *local, int is_detached)
 {
 	const char *stdio = resumed->stdio;
 	int has_terminal = strchr(stdio, 't') != NULL, screen = stdio[1] == 't' ? 1 : 2;
+	for (int i = 1; i < 3; i++)
+		if (resumed->outputs[i] > 2)
+			dup2(resumed->outputs[i], i);
 	local_inspect(local, has_terminal && !is_detached && isatty(screen) ? 0 : -1, 0);
 	resumed->screen = has_terminal && local->terminal < 0 ? fcntl(screen, F_DUPFD_CLOEXEC, 3) : -1;
 	for (int i = 0; i < 3; i++)

@@ -12,6 +12,9 @@ void resume_parse(struct options *options, char **args);
 /* Takes the agent's description of the job: `STDIO FILES OUT ERR SCREEN`, as in checkpoint/resume-program.ts. */
 void resume_describe(struct resumed *resumed, const char *text);
 
+/* Opens a file to which the job's previous deputy wrote: `FD HEXPATH`. */
+void resume_open_output(struct resumed *resumed, char *text);
+
 /* Decides which of our descriptors serve the job's pipes and terminal. */
 void resume_inspect(struct resumed *resumed, struct local *local, int is_detached);
 

@@ -26,6 +26,7 @@ enum {
 
 /* For each output, the offset up to which the program may have written. Set when it exits. */
 static uint64_t program_end[CHANNELS];
+static char is_pipe[CHANNELS];
 
 static int open_fd(int fd)
 {
@@ -47,6 +48,7 @@ static int is_input_pipe(const struct sink *sink)
 static void add_channel(int sends, int fd)
 {
 	int channel = channel_add(sends, fd < 0 ? -1 : open_fd(fd));
+	is_pipe[channel] = sources[channel].fd >= 0 || sinks[channel].fd >= 0;
 	sources[channel].ended = is_output(channel) && sources[channel].fd < 0;
 	if (is_input_pipe(&sinks[channel]) && sinks[channel].fd >= 0)
 		fcntl(fd, F_SETPIPE_SZ, SMALL_PIPE);
@@ -64,6 +66,14 @@ void channels_open(void)
 			add_channel((fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY, fd);
 		else
 			add_channel(1, -1);
+}
+
+uint64_t channels_pipes(int first, int end)
+{
+	uint64_t bits = 0;
+	for (int i = first; i < end; i++)
+		bits |= (uint64_t)is_pipe[i] << (i - first);
+	return bits;
 }
 
 static int is_exact(const struct sink *sink)

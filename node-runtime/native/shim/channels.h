@@ -18,6 +18,9 @@ struct program {
 
 void channels_open(void);
 
+/* Returns a bit for each channel from `first` up to `end` that began as a pipe, and not as a file. */
+uint64_t channels_pipes(int first, int end);
+
 /* channels_poll fills in one poll entry per channel, and channels_move acts on the results. */
 void channels_poll(struct pollfd *fds);
 void channels_move(const struct pollfd *fds, const struct program *program);

@@ -6,6 +6,7 @@
  * - session <SPEC: holds home's NFS mounts for a user's jobs and launches them. Prints `mounted PID`.
  * - access <SPEC: prints which `arg=` files the job's user could not reopen.
  * - describe <SPEC: prints what the script and the arguments of a command tell about its needs.
+ * - identify <SPEC: prints the identity, size and time of each `arg=` file, as the job's user sees it.
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
@@ -26,6 +27,7 @@
 #include "cpu.h"
 #include "describe.h"
 #include "flush.h"
+#include "identify.h"
 #include "launch.h"
 #include "parent.h"
 #include "serve.h"
@@ -42,6 +44,8 @@ int main(int argc, char **argv)
 		return parent_serve(atoi(command));
 	if (argc == 2 && strcmp(command, "describe") == 0)
 		return with_spec(describe_command, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "identify") == 0)
+		return with_spec(identify_files, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "launch") == 0)
 		return with_spec(launch, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "session") == 0)
@@ -64,6 +68,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | identify | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

@@ -150,7 +150,8 @@ static enum start_stage prepare(const struct spec *spec, const struct stdio *std
 		return START_STDIO;
 	if (set_limits(spec) < 0 || drop_privileges(spec) < 0 || reset_signals(spec->ignored) < 0)
 		return START_RIGHTS;
-	return chdir(spec->cwd == NULL ? "/" : spec->cwd) < 0 ? START_CWD : START_EXEC;
+	int directory = open_expected(spec->cwd == NULL ? "/" : spec->cwd, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	return directory < 0 || fchdir(directory) < 0 ? START_CWD : START_EXEC;
 }
 
 static void exec_child(const struct spec *spec, const struct stdio *stdio, int report)

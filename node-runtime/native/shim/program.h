@@ -15,7 +15,10 @@ struct stdio {
 /* Opens what fd= and tty= request, with the user's permissions. Returns NULL, or the name of what failed with errno. */
 const char *stdio_open(struct stdio *stdio, const struct spec *spec);
 
-/* Opens OFLAGS:OFFSET:PATH, where the flags are the kernel's values as fcntl reported them at home. */
+/* Opens [INODE:]PATH. Fails with ESTALE if the name now leads to another file. */
+int open_expected(char *text, int flags);
+
+/* Opens OFLAGS:OFFSET:[INODE:]PATH, where the flags are the kernel's values as fcntl reported them at home. */
 int stdio_open_file(char *text);
 
 /* Moves a descriptor above FD_FREE, because the lower numbers are assigned at the end of the setup. */

@@ -79,7 +79,7 @@ static int handle_hello(const struct stream_frame *frame)
 	mode_asked = frame->arg;
 	sent_mode = -1;
 	position_connected(frame->offset);
-	channels_send_hello(&client, 0, 0, frame->length);
+	channels_send_hello(&client, (uint8_t)channels_pipes(CHANNEL_IN, CHANNEL_SCREEN), channels_pipes(CHANNEL_EXTRA, channel_count), frame->length);
 	return 0;
 }
 

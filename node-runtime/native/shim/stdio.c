@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -35,6 +36,19 @@ static int open_pipe(struct stdio *stdio, int i)
 	return stdio->child[i] < 0 || *ours[i] < 0 ? -1 : 0;
 }
 
+int open_expected(char *text, int flags)
+{
+	struct stat state;
+	char *path = *text == '/' ? text : cut_at(text, ':');
+	int fd = open(path == NULL ? text : path, flags);
+	if (fd < 0 || path == text || path == NULL || fstat(fd, &state) < 0 || state.st_ino == strtoull(text, NULL, 10) ||
+	    S_ISCHR(state.st_mode))
+		return fd;
+	close(fd);
+	errno = ESTALE;
+	return -1;
+}
+
 int stdio_open_file(char *text)
 {
 	char *offset = cut_at(text, ':');
@@ -45,7 +59,7 @@ int stdio_open_file(char *text)
 		return -1;
 	}
 	flags &= O_ACCMODE | O_APPEND | O_NONBLOCK | O_DSYNC | O_SYNC | O_DIRECT | O_NOATIME;
-	int fd = move_to_high_fd(open(path, (int)flags | O_NOCTTY | O_CLOEXEC));
+	int fd = move_to_high_fd(open_expected(path, (int)flags | O_NOCTTY | O_CLOEXEC));
 	return fd < 0 || (lseek(fd, at, SEEK_SET) < 0 && errno != ESPIPE) ? -1 : fd;
 }
 

@@ -31,6 +31,13 @@ test.serial('a second checkpoint stores only the changes, and only its owner res
   t.deepEqual(await lab.poll(checkpoints, (all) => all.length === 0), []);
 });
 
+test.serial('a resume refuses a truncated result, continues a log, and restores memory that has moved', async (t) => {
+  for (const name of ['remap.c', 'resume-files.sh']) await lab.ok('copy', jobFile(name), `head:/home/alice/${name}`);
+  const lines = (await alice('timeout 200 bash resume-files.sh')).split('\n');
+  t.regex(lines[0] ?? '', /\/home\/alice\/result has shrunk from 7 to 0 bytes since the checkpoint/);
+  t.deepEqual(lines.slice(1), ['status 125', 'status 0', 'before', 'ba', 'log begins', 'log ends']);
+});
+
 test.serial('a job with --retries starts again when its host is cut off, and repeats no output', async (t) => {
   await step('start --on n1,n2 --retries 1 --lost-ttl 10s');
   await lab.ok('cut', await step('field host ps'));
@@ -67,13 +74,25 @@ async function powerCycleHead(...kept: string[]): Promise<void> {
   await lab.on('head', 'sh', '-c', 'tar -C / -xzf /tmp/disk.tgz && systemctl restart plumpos');
 }
 
+/** The job's files are on a file system of their own, because a copy from an archive would be another file. */
+const mountKept = () =>
+  lab.on(
+    'head',
+    'sh',
+    '-ec',
+    'modprobe loop; mkdir /home/alice/kept; mount -o loop /root/kept /home/alice/kept; chown alice: /home/alice/kept',
+  );
+
 test.serial('a job outlives a reboot of its home, and goes on in its output file', async (t) => {
+  await lab.on('head', 'mke2fs', '-q', '-t', 'ext4', '/root/kept', '16M');
+  await mountKept();
   // The program stops halfway until the file `open` exists.
-  const program = '{ seq 150; until [ -e open ]; do sleep 1; done; seq 151 300; } | ./steps 8 >result';
-  await alice(`: >result; plumpos run --home --detach sh -c '${program}' 2>&1 | cat >pid`);
-  await alice("timeout 100 sh -c 'until [ $(wc -l <result) = 150 ]; do sleep 1; done'");
+  const program = '{ seq 150; until [ -e open ]; do sleep 1; done; seq 151 300; } | kept/steps 8 >kept/result';
+  await alice(`cp steps kept; : >kept/result; plumpos run --home --detach sh -c '${program}' 2>&1 | cat >pid`);
+  await alice("timeout 100 sh -c 'until [ $(wc -l <kept/result) = 150 ]; do sleep 1; done'");
   const { id } = await save();
-  await powerCycleHead('var/lib/plumpos/checkpoints', 'home/alice/steps', 'home/alice/result');
+  await powerCycleHead('var/lib/plumpos/checkpoints', 'root/kept');
+  await mountKept();
   await alice(`touch open; timeout 200 plumpos resume ${id} </dev/null`);
-  t.is(await alice('seq 300 | ./steps 8 | cmp - result && echo same'), 'same');
+  t.is(await alice('seq 300 | kept/steps 8 | cmp - kept/result && echo same'), 'same');
 });

@@ -1,6 +1,20 @@
 // What a home needs from the place where its checkpoints are stored. checkpoint/checkpoint-files.ts implements it.
 import type { Job } from '../../../job/core/job.ts';
 import type { DumpRecord, GuestRef, ImageTarget } from '../../../model/guest.ts';
+import type { FileState } from '../user-files.ts';
+
+/** A file that the job had open or mapped. */
+export interface SavedFile extends FileState {
+  readonly path: string;
+  readonly isCode: boolean;
+}
+
+/** A file to which the deputy wrote the job's stdout or stderr. */
+export interface SavedOutput extends FileState {
+  readonly fd: number;
+  readonly path: string;
+  readonly appends: boolean;
+}
 
 /** Everything that a resume needs besides the images. It is stored as JSON, so its property names must not change. */
 export interface Checkpoint extends Pick<Job, 'spec' | 'wish' | 'cpuFlags' | 'xsave' | 'usedMs'> {
@@ -14,6 +28,9 @@ export interface Checkpoint extends Pick<Job, 'spec' | 'wish' | 'cpuFlags' | 'xs
   readonly takenAt: number;
   readonly memoryBytes: number;
   readonly dump: DumpRecord;
+  /** Both are missing in the checkpoints of earlier releases. */
+  readonly files?: readonly SavedFile[];
+  readonly outputs?: readonly SavedOutput[];
   /** After `--stop`: how many bytes of stdout, stderr and the terminal the job's deputy has written. */
   readonly delivered?: readonly number[];
 }

@@ -12,6 +12,7 @@ import { retryForever } from '../retry.ts';
 import { startJob } from '../start.ts';
 import { type Checkpoint, checkpointIdOf, checkpointOf } from './checkpoint-store.ts';
 import { abandonCopy, restoreOn, type RestoreFailure, targetsFor } from './restore-job.ts';
+import { checkFiles } from './saved-files.ts';
 
 const FENCE_POLL_MS = 500;
 const RETRY_DELAY_MS = 5000;
@@ -73,6 +74,7 @@ async function resume(home: HomeContext, job: Job, transfers: FairSemaphore): Pr
   // A user who waits at `plumpos resume` gets the reasons at once.
   const deadline = home.clock.now() + (job.lostBecause === undefined ? 0 : WAIT_FOR_MEMBER_MS);
   for (let failedRestores = 0; ; await sleep(home.clock, RETRY_DELAY_MS, home.stop)) {
+    if (home.files) await checkFiles(home.files, checkpoint);
     const failures = await tryTargets(home, job, checkpoint, transfers);
     if (failures === undefined) break;
     failedRestores += failures.filter(({ isRestore }) => isRestore).length;
@@ -80,7 +82,8 @@ async function resume(home: HomeContext, job: Job, transfers: FairSemaphore): Pr
       throw new PlumpError('PLUMP_REFUSED', failures.map(({ text }) => text).join('; ') || 'no member can take it');
   }
   const age = durationText(Math.max(0, home.clock.wall() - checkpoint.takenAt) / 1000);
-  return `resumed on ${home.liveness.name(job.host)} from a checkpoint of ${age} ago`;
+  const unchecked = home.files && checkpoint.files === undefined ? ', whose files cannot be checked' : '';
+  return `resumed on ${home.liveness.name(job.host)} from a checkpoint of ${age} ago${unchecked}`;
 }
 
 /** Returns undefined once the job runs, and otherwise why the members did not take it. */

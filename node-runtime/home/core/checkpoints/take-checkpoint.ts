@@ -12,6 +12,7 @@ import { resumeSource } from '../migration/abort.ts';
 import { precopy } from '../migration/precopy.ts';
 import { Steps } from '../migration/steps.ts';
 import { type Checkpoint, checkpointIdOf, type CheckpointStore, type Intake } from './checkpoint-store.ts';
+import { saveFiles } from './saved-files.ts';
 
 /** Each incremental checkpoint adds files. Above these limits the next one sends all memory, and replaces them. */
 const MAX_FILES = 256;
@@ -101,13 +102,14 @@ async function transfer(
   if (isUrgent()) throw new PlumpError('PLUMP_BUSY', 'the job must leave its host first');
   await runStep('hold', () => home.relay.wait(job));
   await runStep('quiet', () => host.quiet(ref, to.generation));
-  const dump = await runStep('dump', () => host.dump(ref, images));
+  const { files = [], ...dump } = await runStep('dump', () => host.dump(ref, images));
   const takenAt = home.clock.wall();
-  await runStep('send', () => host.send(ref, images));
+  const sent = runStep('send', () => host.send(ref, images));
+  const [, saved] = await settleBoth(sent, home.files ? saveFiles(home.files, job, files) : Promise.resolve({}));
   const usedMs = job.usedMs + (home.seen(job)?.cpuMs ?? 0);
   const { id, spec, wish } = job;
   const attempt = { job: id, generation: to.generation, token: to.token };
-  return { ...attempt, takenAt, spec, wish, ...cpuNeedOf(job, home.members()), usedMs, dump };
+  return { ...attempt, takenAt, spec, wish, ...cpuNeedOf(job, home.members()), usedMs, dump, ...saved };
 }
 
 /** A job that has ended may be resumed from the stored checkpoint already, so that one must stay. */

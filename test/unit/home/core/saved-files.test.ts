@@ -1,0 +1,50 @@
+// Tests which changes to a job's files forbid its resume.
+import test from 'ava';
+import type { Checkpoint } from '#runtime/home/core/checkpoints/checkpoint-store.ts';
+import { checkFiles, continuedOutputs, saveFiles } from '#runtime/home/core/checkpoints/saved-files.ts';
+import type { FileState, UserFiles } from '#runtime/home/core/user-files.ts';
+import type { Job } from '#runtime/job/core/job.ts';
+
+const FILE = { inode: '7', identity: '7:1', size: 10, modified: '1' };
+const JOB = { deputy: {}, spec: { user: {}, stdio: ['null', 'pipe', 'pipe'] } } as unknown as Job;
+const HELD = [
+  { path: '/program', isCode: true },
+  { path: '/data', isCode: false, inode: '7' },
+];
+
+/** The deputy's stdout is `>/out`, and its stderr is `>>/log`. */
+function filesWith(changes: Record<string, Partial<FileState> | 'missing'> = {}): UserFiles {
+  const stateOf = (path: string, change = changes[path]) => (change === 'missing' ? change : { ...FILE, ...change });
+  return {
+    identify: (_user, paths) => Promise.resolve(paths.map((path) => stateOf(path))),
+    ofDeputy: () => ({ nameOf: (fd) => (fd === 1 ? '/out' : '/log'), appends: (fd) => fd === 2 }),
+  };
+}
+
+const saved = { spec: JOB.spec, ...(await saveFiles(filesWith(), JOB, HELD)) } as Checkpoint;
+
+test('a resume is refused with the name of a file that is another one, has shrunk, or is changed code', async (t) => {
+  const refuses = (changes: Parameters<typeof filesWith>[0], message: RegExp) =>
+    t.throwsAsync(checkFiles(filesWith(changes), saved), { message });
+  await refuses({ '/data': { identity: '7:2' } }, /^\/data was replaced/);
+  await refuses({ '/data': 'missing' }, /^\/data was deleted/);
+  await refuses({ '/data': { size: 9 } }, /^\/data has shrunk from 10 to 9 bytes/);
+  await refuses({ '/program': { modified: '2' } }, /^\/program has changed/);
+});
+
+test('a data file may have grown, and a checkpoint without a record of its files resumes', async (t) => {
+  await t.notThrowsAsync(checkFiles(filesWith({ '/data': { size: 11, modified: '2' } }), saved));
+  await t.notThrowsAsync(checkFiles(filesWith({ '/data': 'missing' }), { spec: JOB.spec } as Checkpoint));
+});
+
+test('output continues in a rotated log, but neither in a replaced nor in a truncated result', async (t) => {
+  const other = { identity: '8:2', size: 0 };
+  t.like(await continuedOutputs(filesWith({ '/out': other, '/log': other }), saved), [{ fd: 2, path: '/log' }]);
+  await t.throwsAsync(continuedOutputs(filesWith({ '/out': { size: 0 } }), saved), { message: /^\/out has shrunk/ });
+});
+
+test('no checkpoint is taken of a job whose open file has been replaced at home', async (t) => {
+  await t.throwsAsync(saveFiles(filesWith({ '/data': { inode: '8' } }), JOB, HELD), {
+    message: /^\/data was deleted or/,
+  });
+});
