@@ -301,8 +301,9 @@ test.serial('SIGSTOP, SIGCONT and SIGKILL to the deputy stop, continue and end t
     return lines.filter((line) => line.endsWith(' sleep 12345')).map((line) => line[0]);
   };
   const until = async (wanted: string) => {
-    for (let i = 0; i < 500 && states().join('') !== wanted; i++) await wait(20);
-    t.is(states().join(''), wanted);
+    let seen = '';
+    for (let i = 0; i < 500 && (seen = states().join('')) !== wanted; i++) await wait(20);
+    t.is(seen, wanted);
   };
   await until('SS');
   running.kill('SIGSTOP');
