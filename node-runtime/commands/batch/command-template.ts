@@ -104,7 +104,7 @@ export class CommandTemplate {
       if (wrong !== undefined)
         throw refuse(wrong, `is not a whole number, but ${textOf(placeholder.text)} is in arithmetic`);
     }
-    const code = this.#command.evaluatesText ? args.find((arg) => SUBSCRIPT_WITH_CODE.test(arg)) : undefined;
+    const code = this.#command.evaluatesText ? findSubscriptWithCode(args) : undefined;
     if (code !== undefined) throw refuse(code, 'could be run as code by the arithmetic or the arrays in the command');
   }
 
@@ -207,4 +207,12 @@ function canExecute(file: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** The command may join its arguments in any order, so each may supply a part of the substitution. */
+function findSubscriptWithCode(args: readonly string[]): string | undefined {
+  if (args.length === 1) return args.find((arg) => SUBSCRIPT_WITH_CODE.test(arg));
+  const has = (part: RegExp) => args.some((arg) => part.test(arg));
+  const hasCode = has(/`|\$[({]|[<>]\(/) || (has(/[$<>]$/) && has(/^[({]/));
+  return hasCode ? args.find((arg) => /\[|^\(/.test(arg)) : undefined;
 }

@@ -147,3 +147,10 @@ test('a plain command runs without a shell', (t) => {
   t.deepEqual(argv('./sim  --in={1} {2} x{}y out.{#}'), ['./sim', '--in=a b', '', 'xa b', 'y', 'out.7']);
   t.is(argv('exit {#}')[0], '/bin/sh');
 });
+
+test('a subscript that several arguments form together is refused', (t) => {
+  const template = templateOf('n={2}{1}; echo $((n + 1))');
+  t.throws(() => template.check({ args: ['$(id)]', 'a['], seq: 1 }), { message: /could be run as code/ });
+  t.throws(() => template.check({ args: ['(id)]', 'a[$'], seq: 1 }), { message: /could be run as code/ });
+  t.notThrows(() => template.check({ args: ['1]', 'a['], seq: 1 }));
+});
