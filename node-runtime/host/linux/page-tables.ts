@@ -37,7 +37,7 @@ export class PageTables {
   }
 }
 
-/** A single clean page in its old frame proves that. The zero page proves nothing, and is never exclusive. */
+/** A table has not moved if one of the task's own clean pages is in its old frame. The shared zero page does not count. */
 function isSameTable(before: Int32Array | undefined, now: Int32Array): boolean {
   let hasChanged = false;
   for (let at = 0; at < TABLE.words; at += 2) {

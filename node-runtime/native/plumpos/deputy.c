@@ -11,6 +11,7 @@
 #include "../common/tunnel.h"
 #include "captured.h"
 #include "extras.h"
+#include "forward-files.h"
 #include "inputs.h"
 #include "jobserver.h"
 #include "link.h"
@@ -78,24 +79,10 @@ static int receive_for_channel(const struct stream_frame *frame)
 	return result;
 }
 
-/* A file that lost its name before the job started is a pipe there. We still have the file. */
-static void forward_files(const struct stream_frame *hello)
-{
-	for (int i = 0; i < 3; i++) {
-		if (local->kind[i] != KIND_FILE || !(hello->arg >> i & 1))
-			continue;
-		local->kind[i] = KIND_PIPE;
-		channel_set(i, i == CHANNEL_IN, i);
-		if (i == CHANNEL_IN)
-			inputs_open(i);
-	}
-	extras_forward_files(hello->offset);
-}
-
 static int receive(const struct stream_frame *frame)
 {
 	if (frame->type == STREAM_HELLO) {
-		forward_files(frame);
+		forward_files(frame, local);
 		if (channels_resume(frame) < 0)
 			return -1;
 		greeted = window_due = 1;
