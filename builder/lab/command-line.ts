@@ -30,7 +30,7 @@ function basics(spec: VmSpec): string[] {
   return [
     ...args('-name', spec.name, '-nodefaults', '-no-user-config', '-display', 'none', '-device', 'VGA'),
     // V8 needs a large translation cache. With 64 MB its code was retranslated and a migration took ten times longer.
-    ...args('-accel', spec.accel === 'kvm' ? 'kvm' : `tcg,thread=${threading(spec)},tb-size=512`),
+    ...args('-accel', spec.accel === 'kvm' ? 'kvm' : 'tcg,thread=multi,tb-size=512'),
     ...args(
       '-m',
       String(spec.memoryMB),
@@ -44,14 +44,6 @@ function basics(spec: VmSpec): string[] {
     ...args('-device', 'vmgenid,guid=auto'),
     ...(spec.noReboot === false ? [] : ['-no-reboot']),
   ];
-}
-
-/**
- * With one thread per CPU, QEMU may keep running code that another CPU has just patched. The kernel patches its
- * scheduler whenever CRIU sets a hardware breakpoint, and then panics now and then. One thread has no such race.
- */
-function threading({ cpus = 1, parallelCpus }: VmSpec): 'multi' | 'single' {
-  return cpus === 1 || parallelCpus === true ? 'multi' : 'single';
 }
 
 /** This option takes no JSON, so commas in the path are escaped by doubling them. */

@@ -35,7 +35,6 @@ export async function startRootPc(
         firmware: 'bios',
         cpu: 'qemu64',
         cpus: CPUS,
-        parallelCpus: true,
         accel: supplies.accel,
         drives: debian.layers.map(disk),
         nics: [],

@@ -85,8 +85,6 @@ export interface VmSpec {
   readonly cpu?: string | undefined;
   /** The number of CPUs. Defaults to 1. */
   readonly cpus?: number | undefined;
-  /** Emulates each CPU in a thread of its own. That is faster, but not safe for a machine that migrates jobs. */
-  readonly parallelCpus?: boolean;
   /** Defaults to tcg. Use kvm only after kvm-probe.ts has shown that it works. */
   readonly accel?: 'tcg' | 'kvm';
   readonly drives: readonly Drive[];

@@ -120,6 +120,8 @@ static void run_criu(char *const *args, enum result failure)
 	int status;
 	pid_t child = fork();
 	if (child == 0) {
+		/* No hardware breakpoints, as in the shim's run_criu. */
+		setenv("CRIU_FAULT", "130", 1);
 		execvp(args[0], args);
 		perror(args[0]);
 		_exit(1);

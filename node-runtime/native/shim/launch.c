@@ -271,6 +271,12 @@ int run_criu(struct spec *spec, char **args)
 		fail("descriptors");
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		fail("rights");
+	/*
+	 * This value makes CRIU trace system calls instead of setting hardware breakpoints. A breakpoint makes the kernel
+	 * patch its running scheduler, which can crash a virtual machine with emulated CPUs.
+	 */
+	if (setenv("CRIU_FAULT", "130", 1) < 0)
+		fail("environment");
 	/* If the receiver of the memory is gone, the dump must fail cleanly and release the tasks. */
 	signal(SIGPIPE, SIG_IGN);
 	execvp(args[0], args);
