@@ -24,7 +24,7 @@ test.before(async (t) => {
   await pair.until('old', 'plumpos nodes', /^0x0002 +new +alive +\d+/m);
 });
 
-test.after.always(() => pair[Symbol.asyncDispose]());
+test.after.always(() => pair?.[Symbol.asyncDispose]());
 
 test.serial('a member on the engine joins, and is listed as 32-bit', async (t) => {
   const { out, err } = await output('new', 'plumpos nodes');

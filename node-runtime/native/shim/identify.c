@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include "file-state.h"
 #include "program.h"
 
 enum { FAT_MAGIC = 0x4d44, EXFAT_MAGIC = 0x2011bab0 };
@@ -21,17 +22,17 @@ static int keeps_inodes(const char *path)
 /* The identity includes the birth time, because a new file often gets the inode of one that was just deleted. */
 static void identify(const char *path)
 {
-	struct statx state;
-	if (statx(AT_FDCWD, path, 0, STATX_BASIC_STATS | STATX_BTIME, &state) < 0) {
+	struct file_state state;
+	if (read_file_state(AT_FDCWD, path, 0, TYPE_MODE_INODE_SIZE | MODIFICATION_TIME | BIRTH_TIME, &state) < 0) {
 		puts("missing");
-	} else if (!S_ISREG(state.stx_mode)) {
+	} else if (!S_ISREG(state.mode)) {
 		puts("other");
 	} else {
-		unsigned long long inode = state.stx_ino;
-		int has_birth = (state.stx_mask & STATX_BTIME) != 0;
+		unsigned long long inode = state.inode;
+		struct file_time born = (state.mask & BIRTH_TIME) != 0 ? state.born : (struct file_time){ 0 };
 		printf("file %llu %llu:%lld.%09u %llu %lld.%09u\n", inode, keeps_inodes(path) ? inode : 0,
-		       has_birth ? (long long)state.stx_btime.tv_sec : 0, has_birth ? state.stx_btime.tv_nsec : 0,
-		       (unsigned long long)state.stx_size, (long long)state.stx_mtime.tv_sec, state.stx_mtime.tv_nsec);
+		       (long long)born.seconds, born.nanoseconds, (unsigned long long)state.size,
+		       (long long)state.modified.seconds, state.modified.nanoseconds);
 	}
 }
 

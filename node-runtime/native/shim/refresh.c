@@ -11,25 +11,17 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-/* For statx(2), which the C library lacks. Without the times in the mask, NFS does not flush the file first. */
-enum { FORCE_SYNC = 0x2000, DONT_SYNC = 0x4000, TYPE_MODE_INODE_SIZE = 0x303 };
-struct file_state {
-	uint32_t before_inode[8];
-	uint64_t inode, before_device[12];
-	uint32_t major, minor;
-	uint64_t rest[14];
-};
-_Static_assert(sizeof(struct file_state) == 256, "struct statx has 256 bytes");
+#include "file-state.h"
 
 /* Each file costs a round trip, so this bounds the delay beside a job that holds thousands. */
 enum { MAX_REFRESHED = 256 };
 
+/* Without the times in the mask, NFS does not flush the file first. */
 static int state_of(int directory, const char *path, int flags, struct file_state *state)
 {
-	return (int)syscall(SYS_statx, directory, path, flags, TYPE_MODE_INODE_SIZE, state);
+	return read_file_state(directory, path, flags, TYPE_MODE_INODE_SIZE, state);
 }
 
 static int refresh_mount(const struct mntent *entry)
