@@ -23,8 +23,7 @@ type Replacer = (values: readonly string[], marker: string, backslashes: string)
 /** Text without these characters means the same with and without a shell. */
 const SHELL_SYNTAX = /[^\w@%+=:,./ -]/;
 const WHOLE_NUMBER = /^[ \t]*[-+]?(\d+|0[xX][\da-fA-F]+)[ \t]*$/;
-/** A command substitution in an array subscript or in the value of an array. */
-const SUBSCRIPT_WITH_CODE = /(\[|^\().*(\$[({]|`|[<>]\()/s;
+const SUBSTITUTION = /`|\$[({]|[<>]\(/;
 const MARKER = `(\\\\*)(${MARKERS.source})`;
 const MARKER_OR_WORD = new RegExp(`${MARKER}|${WORD_START}([^${WORD_END}]*)${WORD_END}`, 'g');
 /** An upper bound for the text that assigns one variable and expands it. */
@@ -98,13 +97,18 @@ export class CommandTemplate {
   check({ args, seq }: JobInput): void {
     const refuse = (value: string, problem: string) =>
       new PlumpError('PLUMP_INPUT', `job ${seq}: '${withoutControls(textOf(value)).slice(0, 200)}' ${problem}`);
+    const all: string[] = [];
     for (const [marker, placeholder] of this.#placeholders) {
+      const values = placeholder.values({ args, seq, slot: 1 });
+      all.push(...values);
       if (this.#command.contexts.get(marker)?.isArithmetic !== true) continue;
-      const wrong = placeholder.values({ args, seq, slot: 1 }).find((value) => !WHOLE_NUMBER.test(value));
+      const wrong = values.find((value) => !WHOLE_NUMBER.test(value));
       if (wrong !== undefined)
         throw refuse(wrong, `is not a whole number, but ${textOf(placeholder.text)} is in arithmetic`);
     }
-    const code = this.#command.evaluatesText ? findSubscriptWithCode(args) : undefined;
+    // An array alone runs only the code that comes with a subscript or a list of its own.
+    const opensArray = this.#command.hasArray && all.some((value) => /\[|^\(/.test(value));
+    const code = this.#command.evaluatesText || opensArray ? findCode(all) : undefined;
     if (code !== undefined) throw refuse(code, 'could be run as code by the arithmetic or the arrays in the command');
   }
 
@@ -209,10 +213,8 @@ function canExecute(file: string): boolean {
   }
 }
 
-/** The command may join its arguments in any order, so each may supply a part of the substitution. */
-function findSubscriptWithCode(args: readonly string[]): string | undefined {
-  if (args.length === 1) return args.find((arg) => SUBSCRIPT_WITH_CODE.test(arg));
-  const has = (part: RegExp) => args.some((arg) => part.test(arg));
-  const hasCode = has(/`|\$[({]|[<>]\(/) || (has(/[$<>]$/) && has(/^[({]/));
-  return hasCode ? args.find((arg) => /\[|^\(/.test(arg)) : undefined;
+/** Finds a value that contains a substitution, or that starts one when the command joins it to another value. */
+function findCode(values: readonly string[]): string | undefined {
+  const hasOpening = values.some((value) => /^[({]/.test(value));
+  return values.find((value) => SUBSTITUTION.test(value) || (hasOpening && /[$<>]$/.test(value)));
 }

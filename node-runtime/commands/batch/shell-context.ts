@@ -57,6 +57,8 @@ const CONTEXTS: Partial<Record<SyntaxNode['type'], Partial<Context>>> = {
   Slice: ARITHMETIC,
 };
 
+const DECLARATION = /^(declare|typeset|local|readonly|export)\b/;
+
 const hasMarker = (text: string) => text.search(MARKERS) >= 0;
 
 /** The analysis of a command in which markers stand for the placeholders. */
@@ -65,6 +67,8 @@ export class ShellCommand {
   readonly contexts = new Map<string, Context>();
   /** Whether bash may evaluate a variable or a name as arithmetic. It runs the commands in any array subscript there. */
   evaluatesText = false;
+  /** Whether the command declares an array, or has a placeholder in a subscript. */
+  hasArray = false;
   /** Whether a function contains a placeholder. It may be exported to another shell. */
   hasFunction = false;
   readonly #command: string;
@@ -99,6 +103,8 @@ export class ShellCommand {
     for (const [marker] of text.matchAll(MARKERS)) this.contexts.set(marker, scope);
     check(node, parent, text);
     this.evaluatesText ||= evaluatesText(node, text, scope);
+    this.hasArray ||= 'index' in node && hasMarker(node.index?.text ?? '');
+    this.hasArray ||= node.type === 'Command' && DECLARATION.test(builtinOf(node)) && / -\w*[aA]/.test(builtinOf(node));
     this.hasFunction ||= node.type === 'Function' && hasMarker(text);
     if (node.type === 'HereDoc') this.#unquote(node, scope);
     if (node.type === 'Word' && scope.quoting === 'words' && parent?.type !== 'Redirect') this.#enclose(node, scope);
@@ -165,13 +171,13 @@ function evaluatesText(node: SyntaxNode, text: string, { isArithmetic }: Context
   if (isArithmetic && /^(Word|ArithmeticWord|ArithmeticCommandExpansion)$/.test(node.type))
     return /[A-Za-z_`]|\$[\d({@*]/.test(text);
   if (node.type === 'TestUnary') return node.operator === '-v';
-  if (node.type === 'ParameterExpansion') return node.prefix === '!' || hasMarker(node.index?.text ?? '');
+  if ('index' in node && node.index?.text.includes('[') === true) return true;
+  if (node.type === 'ParameterExpansion') return node.prefix === '!' && !/^[@*]$/.test(node.index?.text ?? '');
   if (node.type === 'ArrayValue') return node.elements.some((element) => element.text.startsWith('['));
-  if (node.type === 'Assignment') return hasMarker(node.index?.text ?? '');
   if (node.type !== 'Command') return false;
   const builtin = builtinOf(node);
   const takesNames = node.args.some((arg) => arg.type === 'Word' && (hasMarker(arg.text) || arg.text.includes('$')));
-  if (/^(declare|typeset|local|readonly|export)\b/.test(builtin)) return takesNames || / -\w*[aAn]/.test(builtin);
+  if (DECLARATION.test(builtin)) return takesNames || / -\w*n/.test(builtin) || /=["'\\]+\(/.test(text);
   return takesNames && /^(read|unset|mapfile|readarray|wait|getopts)\b|^(printf|test|\[) (.* )?-v/.test(builtin);
 }
 

@@ -154,3 +154,22 @@ test('a subscript that several arguments form together is refused', (t) => {
   t.throws(() => template.check({ args: ['(id)]', 'a[$'], seq: 1 }), { message: /could be run as code/ });
   t.notThrows(() => template.check({ args: ['1]', 'a['], seq: 1 }));
 });
+
+test("a substitution that would land in the command's own subscript is refused", (t) => {
+  const commands = [
+    'n=a[{}]; echo $((n + 1))',
+    'n={}; echo $((a[$n]))',
+    'n={}; m=a[$n]; echo $((m))',
+    'declare -A a; n={}; (( a[$n]++ ))',
+    'declare -A other; a[b[{}]]=1',
+    'unset "a[{}]"',
+    'declare -a a="({})"',
+    'declare -a "a=({})"',
+  ];
+  const check = (command: string, arg: string) => () => templateOf(command).check({ args: [arg], seq: 1 });
+  for (const command of commands)
+    for (const arg of ['$(id)', '`id`']) t.throws(check(command, arg), { message: /could be run as code/ }, command);
+  t.throws(check('n=a[{.}{/}]; echo $((n))', '(id)/(id)$.x'), { message: /could be run as code/ });
+  t.throws(check('declare -a a={}', '($(id))'), { message: /could be run as code/ });
+  t.throws(check('declare -A other; a[{}]=1', SUBSCRIPT), { message: /could be run as code/ });
+});
