@@ -33,6 +33,8 @@ const OPTIONS = {
   'nic-model': { type: 'list', value: '[NAME=]MODEL', help: "a node's NICs, e.g. e1000, ne2k_pci (default: virtio)" },
   'one-segment': { type: 'flag', help: 'put all NICs on one segment' },
   mtu: { type: 'list', value: '[NAME=]BYTES', help: "MTU of a machine's NICs (default 1500; jumbo frames: 9000)" },
+  loss: { type: 'list', value: '[NAME=]PERCENT', help: 'drop this share of the frames to a machine' },
+  delay: { type: 'list', value: '[NAME=]MS', help: 'delay each frame to a machine' },
   kernel: { type: 'string', value: 'NAME', help: "the nodes' kernel, if the image has several" },
   cpu: {
     type: 'list',
@@ -87,7 +89,7 @@ export const upVerb = defineVerb({
  * @throws PlumpError PLUMP_USAGE for invalid settings.
  */
 function checkSettings(settings: LabSettings, io: Io): void {
-  const { nodes, heads, wiring, memory, cpu, cpus, speed, mtu, disk, arch, medium, nicModel } = settings;
+  const { nodes, heads, wiring, memory, cpu, cpus, speed, mtu, loss, delay, disk, arch, medium, nicModel } = settings;
   checkNumber('node', nodes);
   checkNumber('head', heads);
   const machines = perMachine(settings);
@@ -105,6 +107,8 @@ function checkSettings(settings: LabSettings, io: Io): void {
     ...cpus,
     ...speed,
     ...mtu,
+    ...loss,
+    ...delay,
     ...disk,
     ...arch,
     ...medium,
@@ -137,7 +141,7 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
   const [nodes] = positionals;
   if (nodes === undefined)
     throw new PlumpError('PLUMP_USAGE', 'lab up needs the number of nodes', { hint: 'plumpos lab up 2 --head' });
-  const { head, memory, cpu, cpus, speed, mtu, disk, firmware, medium, kernel, append, capture } = values;
+  const { head, memory, cpu, cpus, speed, mtu, loss, delay, disk, firmware, medium, kernel, append, capture } = values;
   const absolute = (file: string) => path.resolve(io.cwd, file);
   return {
     folder: labDirectory(io.env),
@@ -155,6 +159,8 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     cpus,
     speed,
     mtu,
+    loss,
+    delay,
     disk: disk.map((arg) => arg.replace(/(?<==).+$/, absolute)),
     firmware,
     medium,

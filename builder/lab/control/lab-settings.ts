@@ -2,7 +2,7 @@
 
 import { type Arch, ARCHES } from '../../plan/arch.ts';
 import type { Medium } from '../boot-request.ts';
-import { type PerName, perName, fraction, wholeNumber } from '../room/per-name.ts';
+import { type PerName, perName, fraction, percentage, wholeNumber } from '../room/per-name.ts';
 import type { Wiring } from '../room/seats.ts';
 import type { Firmware } from '../types.ts';
 
@@ -24,7 +24,7 @@ export interface LabSettings {
   readonly wiring: Wiring;
   readonly firmware: Firmware;
   readonly kernel?: string | undefined;
-  /** This and the next seven are unparsed option values: VALUE or NAME=VALUE. */
+  /** This and the next nine are unparsed option values: VALUE or NAME=VALUE. */
   readonly memory: readonly string[];
   readonly arch: readonly string[];
   readonly medium: readonly string[];
@@ -33,6 +33,8 @@ export interface LabSettings {
   readonly cpus: readonly string[];
   readonly speed: readonly string[];
   readonly mtu: readonly string[];
+  readonly loss: readonly string[];
+  readonly delay: readonly string[];
   /** NAME=FILE. */
   readonly disk: readonly string[];
   /** A pcap file that receives every frame on the lab's network. */
@@ -50,6 +52,8 @@ export interface PerMachine {
   readonly cpus: PerName<number>;
   readonly speed: PerName<number>;
   readonly mtu: PerName<number>;
+  readonly loss: PerName<number>;
+  readonly delay: PerName<number>;
   readonly disk: PerName<string>;
 }
 
@@ -58,6 +62,7 @@ const MEDIA = ['kernel', 'cd', 'usb', 'pxe'] as const;
 const MIN_MB = 32;
 /** The limit for QEMU's PC as the lab configures it. */
 const MAX_CPUS = 8;
+const MAX_DELAY_MS = 1000;
 /** From the size that every IPv4 host must accept to the largest IPv4 packet (RFC 791 §3.1). */
 const MTU = { least: 576, most: 65_535 } as const;
 
@@ -75,6 +80,8 @@ export function perMachine(settings: Pick<LabSettings, keyof PerMachine>): PerMa
     cpus: perName('cpus', cpus, wholeNumber(1, MAX_CPUS)),
     speed: perName('speed', speed, fraction),
     mtu: perName('mtu', mtu, wholeNumber(MTU.least, MTU.most)),
+    loss: perName('loss', settings.loss, percentage),
+    delay: perName('delay', settings.delay, wholeNumber(0, MAX_DELAY_MS)),
     disk: perName('disk', disk, (text) => (text === '' ? undefined : text)),
   };
 }

@@ -11,11 +11,11 @@ export async function cutOff(machine: Machine, carrier: boolean): Promise<void> 
   machine.fault = carrier ? 'unplugged' : 'cut';
 }
 
-/** Removes all network faults. */
+/** Undoes every cut. The loss and the delay that the lab was started with remain. */
 export async function clearFaults(lab: Lab): Promise<void> {
   lab.network.restorePairs();
   for (const machine of lab.machines) {
-    for (const port of machine.ports) port.fault({ cut: false, loss: 0, delayMs: 0 });
+    for (const port of machine.ports) port.fault({ cut: false });
     if (machine.state !== 'off') await setLinks(machine, true);
     machine.fault = undefined;
   }

@@ -39,3 +39,8 @@ export function fraction(text: string): number | undefined {
   const value = Number(text);
   return text !== '' && value > 0 && value <= 1 ? value : undefined;
 }
+
+/** Parses a percentage from 0 up to but excluding 100, with or without its sign. */
+export function percentage(text: string): number | undefined {
+  return /^\d\d?(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : undefined;
+}

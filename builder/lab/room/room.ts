@@ -48,6 +48,10 @@ export interface LabOptions {
   readonly cpus: PerName<number>;
   readonly speed: PerName<number>;
   readonly mtu: PerName<number>;
+  /** The percentage of the frames to a machine that are dropped. */
+  readonly loss: PerName<number>;
+  /** The delay of each frame to a machine, in milliseconds. */
+  readonly delay: PerName<number>;
   /** A writable disk image for a node. */
   readonly disk: PerName<string>;
   /** Every VM is killed after this time. */
@@ -171,6 +175,8 @@ export class Lab implements AsyncDisposable {
 
   async #createMachine(slot: Seat, { append = '', noJoin = false, netboot }: Addition): Promise<Machine> {
     const { ports, nics: cables } = await this.#network.cables(slot, this.options.mtu(slot.name));
+    const link = { loss: (this.options.loss(slot.name) ?? 0) / 100, delayMs: this.options.delay(slot.name) ?? 0 };
+    for (const port of ports) port.fault(link);
     const model = slot.kind === 'node' ? this.options.nicModel(slot.name) : undefined;
     const nics = model === undefined ? cables : cables.map((nic) => ({ ...nic, model }));
     const { image, supplies } = this.options;
