@@ -93,6 +93,8 @@ export const FULL_PARTS: readonly Part[] = [
     'builder/addons/',
     'docs/slurm/',
   ),
+  part('guests', 'cluster', "a remote job has home's files and streams, and outlives the agents", ...JOBS),
+  part('bad-day', 'cluster', 'jobs migrate and resume over a link with loss and delay, from btrfs', ...JOBS, ...LAB),
   part('moves', 'cluster', 'many kinds of jobs migrate', ...JOBS),
   part('at-home', 'cluster', 'deleted files, locks, appends, databases, background processes', ...JOBS),
   part('precopy', 'cluster', 'pre-copy, its faults, and firewalls between members', ...JOBS),

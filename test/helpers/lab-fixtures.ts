@@ -1,6 +1,6 @@
 // Labs that a test file starts before its first test and takes down after its last one.
 import test from 'ava';
-import { jobFile } from './job-scripts.ts';
+import { jobFile, script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, upForJobs } from './jobs-room.ts';
 import { LabUnderTest } from './lab.ts';
 import { leftOver } from './left-over.ts';
@@ -8,13 +8,35 @@ import { NodeDisks } from './node-disks.ts';
 
 const ALL_ALIVE = ['head alive', 'n1 alive', 'n2 alive'];
 
+interface JobsLab {
+  readonly lab: LabUnderTest;
+  readonly disks: () => NodeDisks;
+}
+
 /** A head and the nodes n1 and n2, whose PCs have disks. Jobs migrate only when a test asks for it. */
-export function labForJobs(): { readonly lab: LabUnderTest; readonly disks: () => NodeDisks } {
+export function labForJobs(): JobsLab {
+  return startLab([], async () => {});
+}
+
+/**
+ * Like {@link labForJobs}, but without the settings that make emulation fast: frames have 1500 bytes, addresses are
+ * random, n1 has two CPUs, and the head's /home is on a disk.
+ */
+export function labLikeARoom(home: 'ext4' | 'btrfs', ...options: string[]): JobsLab {
+  return startLab(['--mtu', '1500', '--cpus', 'n1=2', ...options], async (lab) => {
+    await lab.on('head', 'sh', '-c', script('home-disk.sh'), 'sh', home);
+    for (const name of ['head', 'n1', 'n2'])
+      await lab.on(name, 'sh', '-c', 'echo 2 >/proc/sys/kernel/randomize_va_space');
+  });
+}
+
+function startLab(options: readonly string[], prepare: (lab: LabUnderTest) => Promise<void>): JobsLab {
   const lab = new LabUnderTest();
   let disks: NodeDisks | undefined;
   test.before(async () => {
     disks = await NodeDisks.make(['n1', 'n2']);
-    await upForJobs(lab, ['n1', 'n2'], ...disks.options);
+    await upForJobs(lab, ['n1', 'n2'], ...disks.options, ...options);
+    await prepare(lab);
     await lab.settle('head', ALL_ALIVE);
   });
   test.after.always(async () => {

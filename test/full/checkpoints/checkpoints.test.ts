@@ -1,25 +1,20 @@
 // Jobs with checkpoints or retries outlive their hosts and their home, and their output has each line once.
 import test from 'ava';
 import type { CheckpointReport, CheckpointView } from '#runtime/model/checkpoint.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
 
 const { lab } = labForJobs();
 const RIGHT = 'status 0\nthe output is right';
 
-async function alice(command: string): Promise<string> {
-  const { status, stdout, stderr } = await lab.as('head', 'alice', command);
-  if (status !== 0) throw new Error(`'${command}' exited with ${status}: ${stdout}${stderr}`);
-  return stdout.trim();
-}
-
+const alice = (command: string) => aliceRuns(lab, command);
 const step = (words: string) => alice(`timeout 200 bash checkpoint.sh ${words}`);
 const checkpoints = async () => JSON.parse(await alice('plumpos checkpoint --list --json')) as CheckpointView[];
 const save = async (options = '') =>
   JSON.parse(await alice(`plumpos checkpoint $(cat pid) --json ${options}`)) as CheckpointReport;
 
 test.serial('a second checkpoint stores only the changes, and only its owner resumes it, once', async (t) => {
-  for (const name of ['steps.c', 'checkpoint.sh']) await lab.ok('copy', jobFile(name), `head:/home/alice/${name}`);
+  await giveAlice(lab, 'steps.c', 'checkpoint.sh');
   await step('start --on n1');
   const { id, writtenBytes } = await save();
   t.regex((await lab.as('head', 'alice', `plumpos resume ${id}`)).stderr, /it still runs as job \d+/);
@@ -32,7 +27,7 @@ test.serial('a second checkpoint stores only the changes, and only its owner res
 });
 
 test.serial('a resume refuses a truncated result, continues a log, and restores memory that has moved', async (t) => {
-  for (const name of ['remap.c', 'resume-files.sh']) await lab.ok('copy', jobFile(name), `head:/home/alice/${name}`);
+  await giveAlice(lab, 'remap.c', 'resume-files.sh');
   const lines = (await alice('timeout 200 bash resume-files.sh')).split('\n');
   t.regex(lines[0] ?? '', /\/home\/alice\/result has shrunk from 7 to 0 bytes since the checkpoint/);
   t.deepEqual(lines.slice(1), ['status 125', 'status 0', 'before', 'ba', 'log begins', 'log ends']);
