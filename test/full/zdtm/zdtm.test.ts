@@ -37,7 +37,8 @@ test.after.always(() => lab[Symbol.asyncDispose]());
 
 /** Starts a test, tries to migrate it, and then lets it check its state. */
 async function tryToMigrate(name: string) {
-  const program = `../programs/${name} $(cat ../programs/${name}.args) >log 2>&1 </dev/null`;
+  // `poll` fails if its migration takes longer than this many seconds.
+  const program = `ZDTM_DELTA=600 ../programs/${name} $(cat ../programs/${name}.args) >log 2>&1 </dev/null`;
   const ended = lab.as(
     'head',
     'alice',
