@@ -61,12 +61,13 @@ test.serial('the threads of a job lose no change while it migrates to and from a
 
 test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab));
 
-test.serial('four loops started at home spread to the nodes by themselves, and each result is right', async (t) => {
+// The members have five CPUs, so five loops need both nodes.
+test.serial('five loops started at home spread to the nodes by themselves, and each result is right', async (t) => {
   const seq = await lastSeq(lab);
   await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
   await lab.answer('head', '/v1/ctl', { body: { stay: false } });
   t.teardown(() => lab.answer('head', '/v1/ctl', { body: { stay: true } }));
-  const output = startLoops(lab, 4, '--home');
+  const output = startLoops(lab, 5, '--home');
   t.teardown(() => endLoops(lab));
   await lab.until(
     () => movesAfter(lab, seq),
@@ -74,12 +75,12 @@ test.serial('four loops started at home spread to the nodes by themselves, and e
     300,
   );
   await endLoops(lab);
-  t.is(await output, 'whole\n'.repeat(4));
+  t.is(await output, 'whole\n'.repeat(5));
   t.deepEqual([...new Set((await movesAfter(lab, seq)).map(({ fields }) => fields['why']))], ['load']);
 });
 
 test.serial(
-  'with auto on, four plain awk loops spread to the nodes and end with the right output and status',
+  'with auto on, five plain awk loops spread to the nodes and end with the right output and status',
   async (t) => {
     const seq = await lastSeq(lab);
     await lab.answer('head', '/v1/ctl', { body: { stay: false } });
@@ -93,7 +94,7 @@ test.serial(
     );
     await asAlice('touch plain-over');
     const { stdout, stderr } = await loops;
-    t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n', stderr);
+    t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n5 whole\n', stderr);
   },
 );
 
