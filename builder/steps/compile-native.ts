@@ -23,6 +23,10 @@ const COMMON_FLAGS = [
 const CC1_FLAGS = ['-quiet', ...COMMON_FLAGS, '-march=x86-64', '-nostdinc'];
 const I586_FLAGS = [...COMMON_FLAGS, '-s', '-Wl,--gc-sections,--build-id=none,-z,noexecstack,-z,relro'];
 
+const LINK_FLAGS = ['--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z', 'relro'];
+/** musl's rcrt1.o relocates such a program, so it gets a random address without a dynamic loader. */
+const STATIC_PIE = ['-static', '-pie', '--no-dynamic-linker', '-z', 'text'];
+
 /** Shared libraries get no stack protector, because its failure handler is in the C library. */
 const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
 
@@ -51,7 +55,7 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
   const inputs = {
     sources: await hashFolder(native, '**/*.{c,h}'),
     compiler: versions,
-    flags: [...CC1_FLAGS, ...LIBRARY_FLAGS],
+    flags: [...CC1_FLAGS, ...LIBRARY_FLAGS, ...LINK_FLAGS, ...STATIC_PIE],
   };
   return cache.result('native', inputs, async (directory) => {
     for (const name of nativePrograms(native)) await compileProgram(tools, native, name, directory);
@@ -81,7 +85,7 @@ async function compileProgram(tools: Tools, native: string, name: string, out: s
   const library = name.endsWith('.so');
   const isTracer = library || TRACERS.includes(name);
   const directories = [name, ...(library ? [] : ['common']), ...(isTracer ? ['common/tracing'] : [])];
-  const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fno-pie']), ...includes(tools), '-I', 'common'];
+  const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fPIE']), ...includes(tools), '-I', 'common'];
   const objects: string[] = [];
   for (const source of globSync(
     directories.map((directory) => `${directory}/*.c`),
@@ -116,12 +120,12 @@ async function link(tools: Tools, objects: readonly string[], out: string): Prom
     tools.path(`${findGcc(tools).directory}/libgcc.a`),
     '--end-group',
   ];
-  const flags = ['-static', '--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z', 'relro'];
   await tools.run('ld', [
-    ...flags,
+    ...LINK_FLAGS,
+    ...STATIC_PIE,
     '-o',
     out,
-    musl('crt1.o'),
+    musl('rcrt1.o'),
     musl('crti.o'),
     ...objects,
     ...libraries,
@@ -131,8 +135,7 @@ async function link(tools: Tools, objects: readonly string[], out: string): Prom
 
 /** The library uses the C library of the program that loads it, so it may call only what every C library has. */
 async function linkLibrary(tools: Tools, objects: readonly string[], out: string): Promise<void> {
-  const flags = ['-shared', '--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z', 'relro', '-z', 'now'];
-  await tools.run('ld', [...flags, '-o', out, ...objects]);
+  await tools.run('ld', ['-shared', ...LINK_FLAGS, '-z', 'now', '-o', out, ...objects]);
 }
 
 async function removeHidden(directory: string): Promise<void> {
