@@ -42,9 +42,10 @@ export function gateStages({ kinds, isRoot, includeFullTier }: GateRequest): rea
     ? [stage(6, suite('integration'), suite('build', 19))]
     : [stage(14, suite('integration')), stage(2, suite('build'))];
   return [
-    stage(3, [...suite('lint'), ...suite('unit'), ...suite('fuzz'), ...suite('web')]),
+    stage(3, [...suite('lint'), ...suite('unit'), ...suite('web')]),
     ...middle,
-    stage(2, suite('boot')),
+    // A booting PC uses one CPU.
+    stage(2, suite('boot'), suite('fuzz', 19)),
     stage(11, suite('cluster')),
   ].filter(({ name }) => name !== '');
 }

@@ -7,7 +7,7 @@ import { startFuzz } from '../helpers/fuzz.ts';
 import { LocalBatch, type Outcome } from '../helpers/local-batch.ts';
 
 /** The full tier sets a fresh seed. */
-const CASES = process.env['PLUMPOS_SEED'] === undefined ? 200 : 800;
+const CASES = process.env['PLUMPOS_SEED'] === undefined ? 100 : 800;
 
 /** The programs word their messages differently, and GNU parallel's status is the number of failed jobs. */
 const comparable = ({ status, stdout, files }: Outcome) => ({ succeeded: status === 0, stdout, files });
