@@ -21,12 +21,12 @@ const page = (number: number, letter: string) => fileOf(pieceName(7, number * 40
 const image = (name: string, text: string) => fileOf(name, Buffer.from(text));
 
 /** A store, with the operations of a host and of a target. */
-function storeOn(disk: Disk, quotaBytes = 2 ** 30) {
+function storeOn(disk: Disk, quotaBytes = 2 ** 30, flushFiles = async () => {}) {
   const received = new Map<string, string>();
   const files = new CheckpointFiles({
     disk,
     quotaBytes: () => quotaBytes,
-    flushFiles: async () => {},
+    flushFiles,
     send: (_ref, _to, _part, stream) => {
       let name = '';
       return decodeFiles(stream, {
@@ -123,6 +123,16 @@ test('a checkpoint whose images are incomplete or broken is never committed', as
     await t.throwsAsync(intake.commit(), { message: /incomplete/ });
   }
   t.deepEqual([await store.restore(), [...disk.files.keys()]], ['a aaa', names]);
+});
+
+test("a checkpoint is not committed if home cannot write the job's files, and the old one stays", async (t) => {
+  const disk = new MemoryDisk();
+  await storeOn(disk).save('a', [page(0, 'a')]);
+  const names = [...disk.files.keys()];
+  const store = storeOn(disk, undefined, () => Promise.reject(new Error('I/O error')));
+  await t.throwsAsync(store.save('b', [page(0, 'b')]), { message: 'I/O error' });
+  t.is(await storeOn(disk).restore(), 'a aaa');
+  t.deepEqual([...disk.files.keys()], names);
 });
 
 test('a full dump repairs a checkpoint whose round has broken off', async (t) => {
