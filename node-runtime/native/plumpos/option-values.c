@@ -16,8 +16,8 @@ static long long read_scaled(const char *text, const char *units, const long lon
 		return -1;
 	memcpy(number, text, digits);
 	number[digits] = 0;
-	long long value = atoll(number) * (unit == NULL ? 1 : factors[unit - units]);
-	return value == 0 ? -1 : value;
+	long long value;
+	return __builtin_mul_overflow(atoll(number), unit == NULL ? 1 : factors[unit - units], &value) || value == 0 ? -1 : value;
 }
 
 long long read_size(const char *text)
