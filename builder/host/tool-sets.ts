@@ -55,6 +55,8 @@ export const TOOL_SETS = {
   ],
   /** The linter for shell scripts. */
   lint: ['shellcheck'],
+  /** The formatter and the linter for C. Their dependencies include the headers of glibc. */
+  clang: ['clang-format-14', 'clang-tidy-14'],
   /** The browser for the tests of the web page, and fonts for it. */
   browser: ['chromium-headless-shell', 'fonts-inter', 'fonts-dejavu-core'],
   /** Prometheus, for its `promtool`, which checks the metrics. It needs only the host's glibc. */
@@ -63,6 +65,8 @@ export const TOOL_SETS = {
   signed: { exact: ['shim-signed', 'grub-efi-amd64-signed'] },
   /** glibc and the sanitizer libraries. Tests compile C programs with `image` and link them against these. */
   libc: { exact: ['libc6', 'libc6-dev', 'libgcc-s1', 'libgcc-12-dev'] },
+  /** libFuzzer, and the C++ library that it needs. */
+  fuzzer: { exact: ['libfuzzer-14-dev', 'libstdc++-12-dev'] },
   /** The Debian installer's netboot image, which `plumpos bench image` compares with. */
   installer: { exact: ['debian-installer-12-netboot-amd64'] },
   /** GNU parallel and its module for CSV, which the benchmarks and the tests of `plumpos batch` compare with. Both are Perl. */

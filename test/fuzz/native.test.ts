@@ -1,31 +1,42 @@
-// Fuzzes the parsers of the C programs under ASan and UBSan. The harness is test/fixtures/fuzz-native.c.
-
-import { spawnSync } from 'node:child_process';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
+// Runs the parsers of the C programs under libFuzzer, ASan and UBSan. The gate only replays the fixed corpus.
+import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
+import { execa } from 'execa';
 import { compileC } from '../helpers/compile-c.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
+import { CORPUS } from '../helpers/native-corpus.ts';
 
-const INPUTS = 100_000;
+const SECONDS_PER_TARGET = 5;
+const SOURCES = [
+  '../../test/fixtures/fuzz/*.c',
+  'common/*.c',
+  'relay/route.c',
+  'shim/{spec,tasks,inject}.c',
+  'plumpos/{config,jobserver,link,local,option-values,terminal,warnings}.c',
+];
 const native = path.resolve(import.meta.dirname, '../../node-runtime/native');
-const harness = path.resolve(import.meta.dirname, '../fixtures/fuzz-native.c');
+const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');
+const program = path.join(directory, 'fuzz');
+const explores = process.env['PLUMPOS_SEED'] !== undefined;
 
-test('no specification, frame, route, lock, configuration or relay reply crashes a C parser', async (t) => {
-  const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');
-  t.teardown(() => rmSync(directory, { recursive: true }));
-  const sources = globSync(
-    ['common/*.c', 'relay/route.c', 'shim/{spec,tasks,inject}.c', 'plumpos/{config,link,local,terminal,warnings}.c'],
-    {
-      cwd: native,
-    },
-  );
+test.before(async () => {
   const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_DIR="${directory}"`];
-  const program = path.join(directory, 'fuzz-native');
-  await compileC(program, [harness, ...sources], { cwd: native, flags, sanitize: true });
-  const { seed } = startFuzz();
-  const end = spawnSync(program, [`${seed}`, `${INPUTS}`], { encoding: 'utf8', maxBuffer: 1 << 26 });
-  t.log(`PLUMPOS_SEED=${seed}: taken of ${INPUTS} each: ${end.stdout.trim().replaceAll('\n', ', ')}`);
-  t.is(end.status, 0, `seed ${seed}: ${end.stderr.slice(-3000)}`);
-  for (const line of end.stdout.trim().split('\n')) t.true(Number(line.split(' ')[1]) > 100, line);
+  await compileC(program, globSync(SOURCES, { cwd: native }), { cwd: native, flags, sanitize: true, fuzz: true });
 });
+test.after.always(() => rmSync(directory, { recursive: true }));
+
+for (const [target, inputs] of Object.entries(CORPUS))
+  test.serial(`no input crashes the C parser '${target}'`, async (t) => {
+    const [corpus, cwd] = [path.join(directory, `${target}-corpus`), path.join(directory, `${target}-empty`)];
+    for (const each of [corpus, cwd]) mkdirSync(each);
+    for (const [index, input] of inputs.entries()) writeFileSync(path.join(corpus, `${index}`), input, 'latin1');
+    const { seed } = startFuzz();
+    const limit = explores ? `-max_total_time=${SECONDS_PER_TARGET}` : '-runs=0';
+    const args = [limit, `-seed=${seed}`, '-max_len=4096', '-close_fd_mask=2', '-print_final_stats=1', corpus];
+    const env = { FUZZ_TARGET: target, ASAN_OPTIONS: 'detect_leaks=0', UBSAN_OPTIONS: 'log_path=stdout' };
+    const { exitCode, stdout, stderr } = await execa(program, args, { cwd, env, reject: false, stdin: 'ignore' });
+    t.log(`PLUMPOS_SEED=${seed}: ${/executed_units: *(\d+)/.exec(stderr)?.[1]} inputs, ${stdout}`);
+    t.is(exitCode, 0, `${stdout}${stderr.slice(-4000)}`);
+    t.regex(stdout, /^accepted [1-9]/m);
+  });

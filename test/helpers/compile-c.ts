@@ -14,11 +14,13 @@ export interface CompileOptions {
   readonly flags?: readonly string[];
   /** Build with ASan and UBSan, which abort the program on the first error. */
   readonly sanitize?: boolean;
+  /** Link with libFuzzer. The sources define its entry point and the coverage function. */
+  readonly fuzz?: boolean;
 }
 
 /** The program runs with the C library of Debian 12 or later. The sanitizers are linked statically. */
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
-  const { cwd, flags = [], sanitize = false } = options;
+  const { cwd, flags = [], sanitize = false, fuzz = false } = options;
   const open = (set: ToolSet) => openTools(set, { env: process.env, notice: () => {} });
   const trees = { tools: await open('image'), libc: await open('libc') };
   const { tools } = trees;
@@ -34,6 +36,7 @@ export async function compileC(out: string, sources: readonly string[], options:
       '-fno-omit-frame-pointer',
       ...includes(trees),
       ...checked,
+      ...(fuzz ? ['-fsanitize-coverage=trace-pc,trace-cmp'] : []),
       ...flags,
     ];
     const objects = sources.map(async (source, index) => {
@@ -43,10 +46,20 @@ export async function compileC(out: string, sources: readonly string[], options:
       return `${stem}.o`;
     });
     mkdirSync(path.dirname(out), { recursive: true });
-    await link(trees, await Promise.all(objects), out, sanitize);
+    await link(
+      trees,
+      [...(await Promise.all(objects)), ...(fuzz ? libFuzzer(await open('fuzzer')) : [])],
+      out,
+      sanitize,
+    );
   } finally {
     rmSync(work, { recursive: true });
   }
+}
+
+function libFuzzer(tree: Tools): string[] {
+  const archives = ['usr/lib/llvm-14/lib/libFuzzer.a', 'usr/lib/gcc/x86_64-linux-gnu/12/libstdc++.a'];
+  return ['--wrap=__sanitizer_cov_trace_pc', ...archives.map((file) => tree.path(file))];
 }
 
 /** The compiler, and the Debian 12 libraries that programs are linked against. */
