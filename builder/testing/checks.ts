@@ -1,8 +1,10 @@
 // Runs the linters, each of which is reported like a test.
+import { globSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
 import type { Io } from '#runtime/base/verb.ts';
 import { openTools } from '../host/open-tools.ts';
+import { cFilesToCheck } from './c-files.ts';
 import { scriptsToCheck } from './shell-scripts.ts';
 
 /** The result of one linter; `notes` is its output. */
@@ -21,6 +23,9 @@ const NPM_CHECKS: readonly (readonly [string, string, ...string[]])[] = [
   ['no file, export or dependency is unused (knip)', 'knip', '--no-progress', '--no-config-hints'],
 ];
 
+const C_FLAGS = ['-xc', '-std=gnu11', '-nostdinc', '-Inode-runtime/native', '-Inode-runtime/native/common'];
+const C_HEADERS = ['usr/lib/llvm-14/lib/clang/*/include', 'usr/include/x86_64-linux-gnu', 'usr/include'];
+
 /** Runs the linters one after the other, on the pinned Node.js in the checkout `root`. */
 export async function* runChecks(root: string, io: Pick<Io, 'env' | 'err' | 'signal'>): AsyncGenerator<CheckResult> {
   const bin = path.join(root, 'node_modules/.bin');
@@ -37,7 +42,16 @@ export async function* runChecks(root: string, io: Pick<Io, 'env' | 'err' | 'sig
   };
   for (const [name, program, ...args] of NPM_CHECKS) yield await check(name, path.join(bin, program), args);
 
-  const tools = await openTools('lint', { env: io.env, signal: io.signal, notice: (text) => io.err(text) });
-  const { file, args } = tools.command('shellcheck');
+  const options = { env: io.env, signal: io.signal, notice: (text: string) => io.err(text) };
+  const { file, args } = (await openTools('lint', options)).command('shellcheck');
   yield await check('the shell scripts pass (shellcheck)', file, [...args, '--format=gcc', ...scriptsToCheck(root)]);
+
+  const clang = await openTools('clang', options);
+  const sources = cFilesToCheck(root);
+  const format = clang.command('usr/lib/llvm-14/bin/clang-format');
+  yield await check('C is formatted (clang-format)', format.file, [...format.args, '--dry-run', '-Werror', ...sources]);
+  const tidy = clang.command('usr/lib/llvm-14/bin/clang-tidy');
+  const headers = globSync(C_HEADERS, { cwd: clang.root }).flatMap((directory) => ['-isystem', clang.path(directory)]);
+  const compiler = ['--', ...C_FLAGS, ...headers];
+  yield await check('C passes its linter (clang-tidy)', tidy.file, [...tidy.args, '--quiet', ...sources, ...compiler]);
 }
