@@ -1,11 +1,10 @@
 // Opens this member's store of checkpoints, and connects it to the image streams between members.
-import { constants } from 'node:os';
 import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { CheckpointStore } from '../home/core/checkpoints/checkpoint-store.ts';
 import { isServed } from '../job/core/home-mounts.ts';
-import { runShim } from '../linux/shim.ts';
+import { flushFileSystems, isWriteError } from '../linux/flush-file-systems.ts';
 import type { GuestRef } from '../model/guest.ts';
 import type { ImagePart, ImageReceiver, SendImages } from '../model/guest-ops.ts';
 import type { JobSpec } from '../model/job-spec.ts';
@@ -35,8 +34,6 @@ export interface OpenCheckpoints {
 
 /** Writing back a slow USB disk can take minutes. */
 const FLUSH_TIMEOUT_MS = 600_000;
-/** These errors come from opening a mount point that is gone or closed, and not from a write. */
-const UNREACHABLE: ReadonlySet<number> = new Set([constants.errno.ENOENT, constants.errno.EACCES]);
 
 export function openCheckpoints(deps: CheckpointsDeps): OpenCheckpoints {
   const { self, settings, guests } = deps;
@@ -75,9 +72,6 @@ function close(stream: AsyncIterable<Uint8Array>): void {
 
 async function flushFiles({ mounts }: JobSpec): Promise<void> {
   const directories = mounts.filter((mount) => isServed(mount) && !mount.readOnly).map((mount) => textOf(mount.path));
-  const { status, out } = await runShim({ args: ['flush', ...directories], timeoutMs: FLUSH_TIMEOUT_MS });
-  if (status === undefined)
-    throw new PlumpError('PLUMP_TIMEOUT', `writing the job's files to disk took over ${FLUSH_TIMEOUT_MS / 1000} s`);
-  const failure = out.matchAll(/^(\d+) (.*)$/gm).find(([, errno]) => !UNREACHABLE.has(Number(errno)));
-  if (failure) throw new PlumpError('PLUMP_DISK', `cannot write the job's files to disk: ${failure[2]}`);
+  const failure = (await flushFileSystems(directories, FLUSH_TIMEOUT_MS)).find(isWriteError);
+  if (failure) throw new PlumpError('PLUMP_DISK', `cannot write the job's files to disk: ${failure.text}`);
 }

@@ -6,13 +6,11 @@ import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { isServed } from '../job/core/home-mounts.ts';
 import { encodeJobFrame } from '../job/wire/frame.ts';
+import { flushFileSystems, isWriteError } from '../linux/flush-file-systems.ts';
 import { runCommand } from '../linux/run-command.ts';
-import { runShim } from '../linux/shim.ts';
 import type { Guest } from './guest.ts';
 
 const FLUSH_TIMEOUT_MS = 60_000;
-/** The mount point cannot be opened: the user may search it but not read it, or it was removed at home. */
-const INACCESSIBLE: ReadonlySet<number> = new Set([constants.errno.EACCES, constants.errno.ENOENT]);
 const NO_SPACE: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
 /** The timeout for a job that is being killed. It is short because home may be silent or may have fenced this host. */
 const FINAL_FLUSH_TIMEOUT_MS = 5000;
@@ -24,13 +22,13 @@ export async function flushGuest(guest: Guest): Promise<void> {
   // Paths are stored as one character per byte.
   const directories = served.map(({ path }) => `/proc/${guest.record.pid}/root${textOf(path)}`);
   // The kernel reports a write error once per file system, so the first error may be another job's. Flush again.
-  const flushAll = () => flush(directories);
+  const flushAll = () => flushFileSystems(directories, FLUSH_TIMEOUT_MS);
   // A flush that timed out is retried once: the kernel has continued to write in the meantime.
   const first = await flushAll().catch(flushAll);
   const unsaved = first.find(({ errno }) => NO_SPACE.has(errno));
   if (unsaved !== undefined) await reportUnsaved(guest, unsaved.errno);
   const errors = first.length === 0 ? [] : await flushAll();
-  const refusal = unsaved ?? errors.find(({ errno }) => !INACCESSIBLE.has(errno));
+  const refusal = unsaved ?? errors.find(isWriteError);
   if (refusal !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `cannot flush the job's writes to its home: ${refusal.text}`);
   if (errors.length > 0) await runCommand('sync', [], { timeoutMs: FLUSH_TIMEOUT_MS });
@@ -45,20 +43,6 @@ function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
     const stream = connect(paths.socket).on('error', reject);
     stream.resume().end(encodeJobFrame('unsaved', { arg: errno }), resolve);
   });
-}
-
-/** Flushes the file systems and returns the errors. BusyBox's sync(1) would not report them. */
-async function flush(directories: readonly string[]): Promise<{ readonly errno: number; readonly text: string }[]> {
-  const { status, out } = await runShim({ args: ['flush', ...directories], timeoutMs: FLUSH_TIMEOUT_MS });
-  if (status === undefined)
-    throw new PlumpError(
-      'PLUMP_TIMEOUT',
-      `flushing the job's writes to its home timed out after ${FLUSH_TIMEOUT_MS / 1000} s`,
-    );
-  return out
-    .matchAll(/^(\d+) (.*)$/gm)
-    .map(([, errno, text = '']) => ({ errno: Number(errno), text }))
-    .toArray();
 }
 
 /**

@@ -1,5 +1,4 @@
 // One copy of a job on its host: its persistent record, cgroup, network and relay entry.
-import { PageTables } from './linux/page-tables.ts';
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
@@ -13,6 +12,7 @@ import { type GuestPaths, guestPaths } from '../model/guest-paths.ts';
 import { type JobSpec, MAX_TASKS } from '../model/job-spec.ts';
 import { type CgroupLimits, GuestCgroup } from './linux/guest-cgroup.ts';
 import { removeMounts, usedBytes } from './linux/guest-dev.ts';
+import { PageTables } from './linux/page-tables.ts';
 import { type JobLinkNames, jobLinkNames, type JobLinks } from '../job/linux/job-links.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
 import type { NetworkUse } from '../job/linux/spare-networks.ts';
