@@ -2,36 +2,9 @@
 import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { AgentApi } from '#runtime/agent/http/agent-api.ts';
-import { metricsText } from '#runtime/agent/http/metrics.ts';
-import { serviceCounters } from '#runtime/agent/counters.ts';
-import { JobMetrics } from '#runtime/model/job-metrics.ts';
 import { DemoCluster } from '#runtime/web/demo/demo-cluster.ts';
+import { agentMetrics } from '../helpers/agent-metrics.ts';
 import { serveForTest, TOKEN } from '../helpers/web-server.ts';
-
-function agentMetrics(): string {
-  const jobs = new JobMetrics();
-  const observe = (type: string, fields = {}) => jobs.observe({ seq: 1, time: '', text: '', type, fields });
-  observe('job.moved', { frozenMs: 100, bytes: 1000, why: 'load' });
-  observe('job.moved', { frozenMs: 90_000, bytes: 24 });
-  observe('job.stays');
-  const nics = [{ name: 'eth"0', carrier: true }];
-  const status = {
-    version: '7',
-    image: 'a\\b',
-    kernel: '6',
-    speed: 1,
-    uptimeSeconds: 2,
-    nics,
-    checks: [{ name: 'key', ok: true }],
-  };
-  return metricsText({
-    status: () => status,
-    nodes: () => [],
-    counters: () => serviceCounters({} as never, { count: 3 } as never),
-    jobMetrics: () => jobs.lines({ running: 4, queued: 17 }),
-  } as unknown as AgentApi);
-}
 
 test('the scraped metrics count migrations, freeze times and the queue, and pass promtool', async (t) => {
   using cluster = Object.assign(new DemoCluster(1, 0), { metrics: async () => agentMetrics() });

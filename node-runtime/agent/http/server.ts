@@ -22,6 +22,15 @@ export interface HttpDeps {
   readonly log: Log;
 }
 
+export const ALL_ROUTES: readonly Route[] = [
+  ...ROUTES,
+  ...JOB_ROUTES,
+  ...CHECKPOINT_ROUTES,
+  ...MEMBER_ROUTES,
+  ...HISTORY_ROUTES,
+  ...SHARE_ROUTES,
+];
+
 /** Large enough for the longest map file. */
 const MAX_BODY_BYTES = 128 * 1024;
 /** Connection limits in total and per user, so that one user cannot lock out the others. Root is exempt. */
@@ -97,14 +106,7 @@ async function answer(deps: HttpDeps, request: IncomingMessage, response: Server
 }
 
 function findRoute(method: string, path: string): Route {
-  const samePath = [
-    ...ROUTES,
-    ...JOB_ROUTES,
-    ...CHECKPOINT_ROUTES,
-    ...MEMBER_ROUTES,
-    ...HISTORY_ROUTES,
-    ...SHARE_ROUTES,
-  ].filter((route) => route.path === path);
+  const samePath = ALL_ROUTES.filter((route) => route.path === path);
   const route = samePath.find((candidate) => candidate.method === method);
   if (route !== undefined) return route;
   throw new HttpError(samePath.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);
