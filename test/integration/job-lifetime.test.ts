@@ -81,8 +81,10 @@ test.serial(
 );
 
 test.serial("timeout ends a script's current command, so that the script's trap runs", async (t) => {
+  // The program may run before its deputy forwards signals, but its output arrives only afterwards.
   const script = `
-    timeout 1000 plumpos run bash -c 'trap "echo trapped; exit" TERM; sh -c "touch ready; exec sleep 1000"; :' &
+    exec 2> >(read; touch ready; cat >/dev/null)
+    timeout 1000 plumpos run bash -c 'trap "echo trapped; exit" TERM; sh -c "echo >&2; exec sleep 1000"; :' &
     await ready; kill -ALRM $!; wait $!; echo "status $?"`;
   t.is(await bash(script), 'trapped\nstatus 124\n');
 });
