@@ -99,6 +99,12 @@ export const FULL_PARTS: readonly Part[] = [
   part('at-home', 'cluster', 'deleted files, locks, appends, databases, background processes', ...JOBS),
   part('precopy', 'cluster', 'pre-copy, its faults, and firewalls between members', ...JOBS),
   part('checkpoints', 'cluster', 'jobs outlive power cuts of hosts and home', ...JOBS, ...runtime('checkpoint/')),
+  part(
+    'upgrade',
+    'cluster',
+    'a head of the last release is upgraded',
+    ...runtime('head/', 'checkpoint/', 'history/', 'model/'),
+  ),
   part('capture', 'cluster', 'ordinary processes migrate, prove --plain', ...JOBS, ...runtime('capture/')),
   part(
     'zdtm',

@@ -1,0 +1,80 @@
+// A head of the release 1f9c6b28 is upgraded, keeps what it has stored, and answers with the same fields.
+import path from 'node:path';
+import test from 'ava';
+import type { CheckpointReport } from '#runtime/model/checkpoint.ts';
+import { finalFolder } from '../../helpers/boots.ts';
+import { fieldsOf } from '../../helpers/json-fields.ts';
+import { LabUnderTest } from '../../helpers/lab.ts';
+import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
+import { releasedHead } from '../../helpers/released-head.ts';
+
+const ROUTES = ['status', 'nodes', 'ctl', 'shares', 'jobs', 'checkpoints', 'auto', 'history/jobs'];
+const BATCH = 'plumpos batch --joblog batch.log --resume echo :::';
+
+const lab = new LabUnderTest();
+const alice = (command: string) => aliceRuns(lab, command);
+const step = (words: string) => alice(`timeout 300 bash checkpoint.sh ${words}`);
+const ask = (route: string) => lab.answer('head', `/v1/${route}`, { user: 'alice' });
+
+/** The fields of the answers while a job with a checkpoint runs. */
+async function fieldsOfAnswers(): Promise<string[]> {
+  const fields = [];
+  for (const route of ROUTES) fields.push(...fieldsOf(await ask(route), route));
+  return fields;
+}
+
+async function recordedJobs(): Promise<string[]> {
+  const records = (await ask('history/jobs')) as { job: string; since: number; command: string }[];
+  return records.map(({ job, since, command }) => `${job} ${since} ${command}`);
+}
+
+async function join(archive: string): Promise<void> {
+  lab.hangUp();
+  await lab.ok('copy', archive, 'head:/root/head.tar.zst');
+  const commands = `cd /root; tar -xf head.tar.zst; rm head.tar.zst
+    [ -e cluster.key ] || plumpos/bin/plumpos key new
+    plumpos/bin/plumpos join --wait 300; rm -r plumpos`;
+  await lab.on('head', 'sh', '-ec', commands);
+}
+
+let released: { id: string; fields: string[]; shares: unknown; history: string[] };
+
+test.before(async () => {
+  const archive = await releasedHead('1f9c6b28');
+  await lab.up('0', '--head', '--no-join', '--memory', 'head=1536');
+  await join(archive);
+  await giveAlice(lab, 'steps.c', 'checkpoint.sh');
+  await lab.on('head', 'plumpos', 'share', '--read-only', '/usr/share');
+  await alice(`plumpos auto on; ${BATCH} a 'b c'`);
+  await step('start --home');
+  await alice('plumpos checkpoint $(cat pid)');
+  const fields = await fieldsOfAnswers();
+  const { id } = JSON.parse(await alice('plumpos checkpoint $(cat pid) --json --stop')) as CheckpointReport;
+  await step('ended');
+  released = { id, fields, shares: await ask('shares'), history: await recordedJobs() };
+  await join(path.join(finalFolder, 'head.tar.zst'));
+});
+test.after.always(() => lab[Symbol.asyncDispose]());
+
+test.serial('the shares, the auto switch and the history are kept', async (t) => {
+  t.deepEqual(await ask('shares'), released.shares);
+  t.like(await ask('auto'), { on: true });
+  t.true(released.history.length > 0);
+  t.deepEqual(await recordedJobs(), released.history);
+});
+
+test.serial("a batch continues the release's job log", async (t) => {
+  t.is(await alice(`${BATCH} a 'b c' d`), 'd');
+});
+
+test.serial("the release's checkpoint resumes with a notice, and the answers have the release's fields", async (t) => {
+  await step(`resume ${released.id}`);
+  await alice('plumpos checkpoint $(cat pid)');
+  const fields = await fieldsOfAnswers();
+  const notice = 'plumpos resume: an earlier release wrote this checkpoint, so its files cannot be checked';
+  t.regex(await step('finish'), new RegExp(`^status 0\nthe output is right\n[^]*${notice}`));
+  t.deepEqual(
+    released.fields.filter((field) => !fields.includes(field)),
+    [],
+  );
+});
