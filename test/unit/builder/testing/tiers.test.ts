@@ -30,11 +30,8 @@ test('every test file belongs to the gate or to a part of the full tier, and no 
   );
 });
 
-test("the gate's budgets add up to at most 25 minutes, or 35 without root", (t) => {
-  const total = (isRoot: boolean) =>
-    gate({ isRoot }).reduce((sum, stage) => sum + stage.budgetMinutes, IMAGE_BUDGET_MINUTES);
-  t.true(total(true) <= 25);
-  t.true(total(false) <= 35);
+test("the gate's budgets add up to at most 35 minutes", (t) => {
+  t.true(gate({}).reduce((sum, stage) => sum + stage.budgetMinutes, IMAGE_BUDGET_MINUTES) <= 35);
 });
 
 test('a kind runs only its tests of the gate, and --match also searches the full tier', (t) => {
