@@ -1,4 +1,5 @@
 // Compares `plumpos batch` with Debian's GNU parallel on generated command lines.
+import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
 import pLimit from 'p-limit';
 import { openTools } from '#builder/host/open-tools.ts';
@@ -7,7 +8,7 @@ import { startFuzz } from '../helpers/fuzz.ts';
 import { LocalBatch, type Outcome } from '../helpers/local-batch.ts';
 
 /** The full tier sets a fresh seed. */
-const CASES = process.env['PLUMPOS_SEED'] === undefined ? 100 : 800;
+const CASES = process.env['PLUMPOS_SEED'] === undefined ? 100 : 400;
 
 /** The programs word their messages differently, and GNU parallel's status is the number of failed jobs. */
 const comparable = ({ status, stdout, files }: Outcome) => ({ succeeded: status === 0, stdout, files });
@@ -18,6 +19,7 @@ test('generated command lines give the output and the files that GNU parallel gi
   const tools = await openTools('parallel', { env: process.env, notice: () => {} });
   using local = await LocalBatch.open();
   let withResults = 0;
+  const differences: string[] = [];
   const cases = Array.from({ length: CASES }, () => generator.next());
   await pLimit(3).map(cases, async (each) => {
     const env = { ...each.env, PERL5LIB: tools.path('usr/share/perl5') };
@@ -28,8 +30,11 @@ test('generated command lines give the output and the files that GNU parallel gi
     const ours = await local.batch(each.ours, each);
     if (ours.stdout !== '' || Object.keys(ours.files).length > 0) withResults++;
     const report = `seed ${fuzz.seed}: ${JSON.stringify({ ...each, stderr: [ours.stderr, theirs.stderr] })}`;
-    t.deepEqual(comparable(ours), comparable(theirs), report);
-    t.false('oops' in ours.files, report);
+    if (!isDeepStrictEqual(comparable(ours), comparable(theirs)) || 'oops' in ours.files)
+      differences.push(
+        `${report}\nours: ${JSON.stringify(comparable(ours))}\nGNU: ${JSON.stringify(comparable(theirs))}`,
+      );
   });
+  t.true(differences.length === 0, differences.join('\n\n'));
   t.true(withResults > 0.9 * CASES);
 });

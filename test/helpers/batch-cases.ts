@@ -104,9 +104,9 @@ export class BatchCases {
     const grouping = this.#chance(3)
       ? this.#pick([['-n2'], ['-n', '3'], ['-N2'], ['-N', '3'], ['-X'], ['-X', '-n2']])
       : [];
-    // Its --dry-run prints the cells of a CSV file as Latin-1.
-    const dryRun = input.options.includes('--csv') ? [] : ['--dry-run'];
-    const output = results ? ['--results', 'res'] : this.#pick([[], [], [], ['--tag'], ['--line-buffer'], dryRun]);
+    // Its --tag and --dry-run print the cells of a CSV file as Latin-1.
+    const [tag, dryRun] = input.options.includes('--csv') ? [[], []] : [['--tag'], ['--dry-run']];
+    const output = results ? ['--results', 'res'] : this.#pick([[], [], [], tag, ['--line-buffer'], dryRun]);
     const { ours, theirs, options } = this.#command(input, grouping.length > 0, output[0] === '--dry-run');
     const start = ['-k', `-j${1 + this.#fuzz.below(3)}`, ...input.options, ...grouping, ...output, ...options];
     const usesBash = ours.some((word) => word.startsWith('show')) || this.#chance(2);
@@ -156,7 +156,8 @@ export class BatchCases {
     const link = count > 1 && this.#chance(4) ? ['--link'] : [];
     const hasArgFile = this.#chance(5);
     const lists = columns.slice(hasArgFile ? 1 : 0, count).flatMap((position) => {
-      const plus = Number(position) > (hasArgFile ? 2 : 1) && link.length === 0 && this.#chance(4) ? '+' : '';
+      // After -a, GNU parallel links the wrong lists.
+      const plus = Number(position) > 1 && !hasArgFile && link.length === 0 && this.#chance(4) ? '+' : '';
       return this.#chance(4) ? [`::::${plus}`, `list${position}`] : [`:::${plus}`, ...this.#names(areDistinct)];
     });
     const files = { list1: lines(), list2: lines(), list3: lines() };
