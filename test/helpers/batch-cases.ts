@@ -104,7 +104,7 @@ export class BatchCases {
     const grouping = this.#chance(3)
       ? this.#pick([['-n2'], ['-n', '3'], ['-N2'], ['-N', '3'], ['-X'], ['-X', '-n2']])
       : [];
-    // Its --tag and --dry-run print the cells of a CSV file as Latin-1.
+    // GNU parallel's --tag and --dry-run print the cells of a CSV file as Latin-1.
     const [tag, dryRun] = input.options.includes('--csv') ? [[], []] : [['--tag'], ['--dry-run']];
     const output = results ? ['--results', 'res'] : this.#pick([[], [], [], tag, ['--line-buffer'], dryRun]);
     const { ours, theirs, options } = this.#command(input, grouping.length > 0, output[0] === '--dry-run');

@@ -40,7 +40,7 @@ export function fraction(text: string): number | undefined {
   return text !== '' && value > 0 && value <= 1 ? value : undefined;
 }
 
-/** Parses a percentage from 0 up to but excluding 100, with or without its sign. */
+/** Parses a percentage from 0 up to but excluding 100, such as 1 or 0.5%. */
 export function percentage(text: string): number | undefined {
   return /^\d\d?(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : undefined;
 }

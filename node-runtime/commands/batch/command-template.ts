@@ -106,7 +106,7 @@ export class CommandTemplate {
       if (wrong !== undefined)
         throw refuse(wrong, `is not a whole number, but ${textOf(placeholder.text)} is in arithmetic`);
     }
-    // An array alone runs only the code that comes with a subscript or a list of its own.
+    // If the command only uses an array, bash runs a substitution only if the values also supply a [ or a leading (.
     const opensArray = this.#command.hasArray && all.some((value) => /\[|^\(/.test(value));
     const code = this.#command.evaluatesText || opensArray ? findCode(all) : undefined;
     if (code !== undefined) throw refuse(code, 'could be run as code by the arithmetic or the arrays in the command');

@@ -103,8 +103,7 @@ export class ShellCommand {
     for (const [marker] of text.matchAll(MARKERS)) this.contexts.set(marker, scope);
     check(node, parent, text);
     this.evaluatesText ||= evaluatesText(node, text, scope);
-    this.hasArray ||= 'index' in node && hasMarker(node.index?.text ?? '');
-    this.hasArray ||= node.type === 'Command' && DECLARATION.test(builtinOf(node)) && / -\w*[aA]/.test(builtinOf(node));
+    this.hasArray ||= usesArray(node);
     this.hasFunction ||= node.type === 'Function' && hasMarker(text);
     if (node.type === 'HereDoc') this.#unquote(node, scope);
     if (node.type === 'Word' && scope.quoting === 'words' && parent?.type !== 'Redirect') this.#enclose(node, scope);
@@ -179,6 +178,12 @@ function evaluatesText(node: SyntaxNode, text: string, { isArithmetic }: Context
   const takesNames = node.args.some((arg) => arg.type === 'Word' && (hasMarker(arg.text) || arg.text.includes('$')));
   if (DECLARATION.test(builtin)) return takesNames || / -\w*n/.test(builtin) || /=["'\\]+\(/.test(text);
   return takesNames && /^(read|unset|mapfile|readarray|wait|getopts)\b|^(printf|test|\[) (.* )?-v/.test(builtin);
+}
+
+function usesArray(node: SyntaxNode): boolean {
+  if (node.type !== 'Command') return 'index' in node && hasMarker(node.index?.text ?? '');
+  const builtin = builtinOf(node);
+  return DECLARATION.test(builtin) && / -\w*[aA]/.test(builtin);
 }
 
 /** Returns the name of a command followed by its options. */
