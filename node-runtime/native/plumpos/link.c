@@ -49,7 +49,7 @@ static int report_job_over(struct link *link)
 	int is_silent = status == STOPPED_AT_CHECKPOINT && local_is_kind(STDERR_FILENO, S_IFREG);
 	warnings_seek_end();
 	if (text != NULL && *text != 0 && !is_silent)
-		fprintf(stderr, "plumpos run: %s\r\n", text);
+		fprintf(stderr, "plumpos run: %s%s", text, warnings_line_end());
 	return status < 1 ? -125 : (int)-status;
 }
 

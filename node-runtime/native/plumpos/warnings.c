@@ -21,6 +21,11 @@ static int has_own_offset(void)
 	return local_is_kind(STDERR_FILENO, S_IFREG) && !(fcntl(STDERR_FILENO, F_GETFL) & O_APPEND);
 }
 
+const char *warnings_line_end(void)
+{
+	return isatty(STDERR_FILENO) ? "\r\n" : "\n";
+}
+
 void warnings_add(const char *format, ...)
 {
 	char line[1024] = PREFIX;
@@ -28,7 +33,7 @@ void warnings_add(const char *format, ...)
 	va_start(args, format);
 	vsnprintf(line + strlen(PREFIX), sizeof line - sizeof PREFIX - 2, format, args);
 	va_end(args);
-	strcat(line, isatty(STDERR_FILENO) ? "\r\n" : "\n"); /* the terminal may be in raw mode */
+	strcat(line, warnings_line_end());
 	if (has_own_offset())
 		text_add(&held, line, strlen(line));
 	else

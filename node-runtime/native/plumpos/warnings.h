@@ -11,4 +11,7 @@ void warnings_flush(void);
 /* Moves to the end of stderr, so that a message does not overwrite what the job has written to that file. */
 void warnings_seek_end(void);
 
+/* The end of a line on stderr. A terminal gets CR LF, because it may be in raw mode. */
+const char *warnings_line_end(void);
+
 #endif
