@@ -18,6 +18,7 @@ import type { AgentApi } from './http/agent-api.ts';
 import { JobsApi } from './jobs-api.ts';
 import { phaseOf, type StatusDeps, statusOf } from './member-status.ts';
 import type { NodeClock } from './node-clock.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 
 /** The services behind the API. */
 export interface AgentServices {
@@ -74,7 +75,7 @@ function controlOf({ session }: Cluster): (member: string) => ControlOps {
 function jobCounts({ session }: Cluster): JobCounts {
   const home = session?.jobs?.home;
   return {
-    running: home?.jobs().filter(({ end }) => end === undefined).length ?? 0,
+    running: home?.jobs().filter((job) => !hasEnded(job)).length ?? 0,
     queued: home?.queued().length ?? 0,
   };
 }

@@ -3,6 +3,7 @@ import { PlumpError } from '../base/errors.ts';
 import { setWallClock, slewWallClock } from '../linux/wall-clock.ts';
 import type { Cluster } from './cluster.ts';
 import { NodeClock, type NodeClockDeps } from './node-clock.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 
 /** Starts to synchronise this node's clock with a head's. */
 export function followHeads(deps: Pick<NodeClockDeps, 'clock' | 'log' | 'publish'> & { readonly cluster: Cluster }) {
@@ -19,7 +20,7 @@ export function followHeads(deps: Pick<NodeClockDeps, 'clock' | 'log' | 'publish
     busy() {
       const running = jobs();
       const guests = running?.guests.all().some(({ isUnkillable }) => !isUnkillable);
-      return guests === true || running?.home.jobs().some(({ end }) => end === undefined) === true;
+      return guests === true || running?.home.jobs().some((job) => !hasEnded(job)) === true;
     },
     expel: () => void jobs()?.expel(),
     renew: (change) => cluster.renew(change),

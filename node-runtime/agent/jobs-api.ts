@@ -29,6 +29,7 @@ import { processState, signalProcess } from '../linux/process-state.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 
 /** What the jobs API needs. */
 export interface JobsApiDeps {
@@ -57,14 +58,14 @@ export class JobsApi {
   list(uid: number): JobView[] {
     const { home } = this.#jobs();
     const mine = (view: JobView) => uid === 0 || view.uid === uid;
-    const running = home.jobs().filter((job) => job.end === undefined);
+    const running = home.jobs().filter((job) => !hasEnded(job));
     return [...running.map((job) => withStoppedState(home.view(job))), ...home.queued().map(queuedView)].filter(mine);
   }
 
   queue(uid: number): QueueView {
     const { home } = this.#jobs();
     const queued = home.queued().map(queuedView);
-    const running = home.jobs().filter((job) => job.end === undefined).length;
+    const running = home.jobs().filter((job) => !hasEnded(job)).length;
     return { length: queued.length, running, jobs: queued.filter((view) => uid === 0 || view.uid === uid) };
   }
 
@@ -234,7 +235,7 @@ export class JobsApi {
       throw new PlumpError('PLUMP_REFUSED', `${pid} waits for its turn: it is not started yet`);
     const job = this.#jobs().home.byPid(pid);
     checkOwner(uid, pid, job?.spec);
-    if (job === undefined || (job.end !== undefined && !ended)) {
+    if (job === undefined || (hasEnded(job) && !ended)) {
       if (job !== undefined) throw new PlumpError('PLUMP_REFUSED', `job ${pid} has ended`);
       const exists = processState(pid) !== undefined;
       throw new PlumpError(

@@ -4,6 +4,7 @@ import type { Clock } from '../base/clock.ts';
 import type { EventRing } from '../events/events.ts';
 import { History } from '../history/history.ts';
 import type { Cluster } from './cluster.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 
 /** Starts recording in the state directory. It uses only what the agent already knows, and sends no request. */
 export function startHistory(stateDirectory: string, cluster: Cluster, events: EventRing, clock: Clock): History {
@@ -14,7 +15,7 @@ export function startHistory(stateDirectory: string, cluster: Cluster, events: E
     members: () => jobs()?.loads.views(cluster.views()) ?? [],
     jobs() {
       const home = jobs()?.home;
-      return home?.jobs().flatMap((job) => (job.end === undefined ? [home.view(job)] : [])) ?? [];
+      return home?.jobs().flatMap((job) => (!hasEnded(job) ? [home.view(job)] : [])) ?? [];
     },
     queuedUsers: () =>
       jobs()

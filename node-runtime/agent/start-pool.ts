@@ -13,6 +13,7 @@ import { InputDevices } from '../pools/linux/input-devices.ts';
 import { startThawWatchdog } from '../pools/linux/thaw-watchdog.ts';
 import { Pool } from '../pools/pool.ts';
 import type { JobsDeps } from './jobs-deps.ts';
+import { moveOf } from '../job/core/job.ts';
 
 export function startPool(deps: JobsDeps, guests: Pick<Guests, 'all'>, homeOf: (member: string) => HomeOps): Pool {
   const logFailure = (error: Error) => deps.log.warn('the watchdog for frozen guests failed', { error: error.message });
@@ -52,7 +53,7 @@ export function recallOnRoleChange({ settings, members, events }: JobsDeps, home
     if (role === settings.get().role) return;
     ({ role } = settings.get());
     for (const job of home.away()) {
-      const host = members().find(({ overlay }) => overlay === (job.move?.to ?? job.host));
+      const host = members().find(({ overlay }) => overlay === (moveOf(job)?.to ?? job.host));
       if (host?.self === true || homeRoleBlocker(role, host?.role) === undefined) continue;
       const { pid } = job.deputy;
       home.bring(job).catch((error: unknown) => {

@@ -1,5 +1,5 @@
 // Puts a job of this home into the balancer's queue, and translates between members and the balancer's handles.
-import type { CpuSlot, SlotRequest } from '../home/core/home-context.ts';
+import type { CpuSlot, SlotRequest } from '../home/core/home-deps.ts';
 import type { Balancer } from './core/balancer.ts';
 import type { Slot } from './core/waiting-jobs.ts';
 import type { MemberBook } from './member-book.ts';
@@ -33,5 +33,5 @@ export async function awaitSlot(
   const slot = await started.promise.finally(() => signal.removeEventListener('abort', withdraw));
   const member = slot && book.viewOf(slot.member)?.overlay;
   if (slot === undefined || member === undefined) return undefined;
-  return { member, room: slot.seq, release: () => balancer.releaseSlot(slot) };
+  return { member, reservationId: slot.seq, release: () => balancer.releaseSlot(slot) };
 }

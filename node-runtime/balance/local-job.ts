@@ -2,7 +2,7 @@
 import type { JobFacts } from './core/job-choice.ts';
 import type { Cooldown } from './core/job-cooldowns.ts';
 import { maskAllows } from '../home/core/job-mask.ts';
-import { imageCapacity } from '../home/core/migration/image-capacity.ts';
+import { imageCapacity } from '../home/core/transfer/image-capacity.ts';
 import type { Handle } from '../model/load-message.ts';
 import type { GuestReading } from './guest-readings.ts';
 import type { MemberBook } from './member-book.ts';

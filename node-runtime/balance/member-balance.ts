@@ -13,7 +13,7 @@ import { type MemoryState, shortMemory } from './core/memory-pressure.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { figuresIn } from './core/node-load.ts';
 import { BALANCE, type BalanceSettings } from './core/settings.ts';
-import type { CpuSlot, ReservedPlacement, HomeBalance, SlotRequest } from '../home/core/home-context.ts';
+import type { CpuSlot, ReservedPlacement, HomeBalance, SlotRequest } from '../home/core/home-deps.ts';
 import { shareOf } from '../job/core/fair-share.ts';
 import { maskAllows } from '../home/core/job-mask.ts';
 import type { Job } from '../job/core/job.ts';
@@ -110,9 +110,10 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   /** Claims the capacity that this balancer granted for a guest, if any, and then calls the host's `reserve`. */
   reserve(ref: GuestRef, want: Reservation, reserve: () => Promise<void>): Promise<void> {
     const from = this.#book.at(want.source ?? ref.home);
-    const { room } = want;
-    const claim = () => (from === undefined || room === undefined ? undefined : this.#balancer.arriving(from, room));
-    if (room !== undefined) return this.#arrivals.reserve(guestKey(ref), claim, reserve);
+    const { reservationId } = want;
+    const claim = () =>
+      from === undefined || reservationId === undefined ? undefined : this.#balancer.arriving(from, reservationId);
+    if (reservationId !== undefined) return this.#arrivals.reserve(guestKey(ref), claim, reserve);
     // From now on the job shows up as a guest. Expire its entry, or a job that ends before the next reading would
     // keep counting.
     const isOwn = ref.home === this.#deps.self && this.#placed.has(ref.id);
@@ -136,11 +137,11 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   place(job: Job, memoryBytes: number): Promise<ReservedPlacement | undefined> {
     const { clock, self } = this.#deps;
     if (this.#knobs().quiet || clock.now() - this.#lastReceivedMs > BALANCE.maxAgeMs) return Promise.resolve(undefined);
-    const { where, hints, mask } = job.wish;
+    const { where, hints, mask } = job.options;
     const weight = hints?.includes('iojob') === true ? 25 : 100;
     const isAllowed = (member: Handle) =>
       (typeof where !== 'object' || where.includes(this.#overlayOf(member) ?? '')) &&
-      this.#book.runs(member, job.wish) &&
+      this.#book.runs(member, job.options) &&
       this.#book.serves(member, this.#book.self) &&
       maskAllows(mask, this.#book.viewOf(member)?.number);
     return new Promise((resolve) =>
@@ -149,7 +150,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
         ({ member, seq, unsure }) => {
           const there = unsure === true ? undefined : this.#overlayOf(member);
           if (there === self) this.#placed.set(job.id, clock.now() + PLACED_MS);
-          resolve(there === undefined ? undefined : { member: there, room: seq });
+          resolve(there === undefined ? undefined : { member: there, reservationId: seq });
         },
       ),
     );
@@ -263,7 +264,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const overlay = this.#overlayOf(to);
     if (overlay === undefined || this.#closed) return this.#balancer.moveRefused(to, seq);
     const why = reason === 'memory' || reason === 'leave' ? reason : 'load';
-    void this.#requestOffload(reading, { to: overlay, room: seq, why }).then(({ outcome, begun }) => {
+    void this.#requestOffload(reading, { to: overlay, reservationId: seq, why }).then(({ outcome, begun }) => {
       if (this.#closed) return;
       if (outcome === 'moved' || outcome === 'failed') this.#balancer.moveEnded(to, outcome === 'moved');
       else this.#balancer.moveRefused(to, begun ? undefined : seq);

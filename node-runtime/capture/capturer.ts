@@ -15,6 +15,7 @@ import { highestLimits, privateBytesOf } from './core/process.ts';
 import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere } from './inspect.ts';
 import { FrozenRefusal } from './linux/copier.ts';
 import type { ProcessLocks } from './process-locks.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 
 export interface CapturerDeps {
   /** What a start needs, as it is now. */
@@ -163,7 +164,7 @@ export class Capturer {
       full.signal,
       (kind) => kind === 'queued' && queueMicrotask(() => full.abort(limit)),
     );
-    if ('job' in answer && answer.job.end === undefined) return answer.job;
+    if ('job' in answer && !hasEnded(answer.job)) return answer.job;
     // Either the job has ended at once, or that of an earlier attempt is still being removed.
     throw new PlumpError('PLUMP_BUSY', `cannot capture process ${pid}: its job has ended`);
   }

@@ -19,6 +19,7 @@ import { type Capturable, inspect } from './inspect.ts';
 import { Copier } from './linux/copier.ts';
 import { readMappings } from './linux/read-process.ts';
 import { ageMsOf, readAgain, readStrings } from './linux/read-stat.ts';
+import type { StoredJob } from '../home/wire/journal-entry.ts';
 
 export interface CopiesDeps {
   readonly guests: Pick<Guests, 'all'>;
@@ -29,7 +30,7 @@ export interface CopiesDeps {
 }
 
 /** The text by which the capture program recognises a committed capture in the journal. */
-const COMMITTED = `"capture":"${'decided' satisfies Job['capture']}"`;
+const COMMITTED = `"capture":"${'decided' satisfies StoredJob['capture']}"`;
 /** The deputy shows at most this much of the command line, which must fit into the capture program's scratch area. */
 const MAX_ARGS = 400;
 const MAX_ARG_BYTES = 32 * 1024;

@@ -27,6 +27,7 @@ import { readDescendants } from './linux/read-process.ts';
 import { ageMsOf, numbersIn, readAgain, readOwner, readStrings } from './linux/read-stat.ts';
 import { type ListedProcess, ProcessList } from './process-list.ts';
 import { ProcessLocks } from './process-locks.ts';
+import { captureOf, hasEnded } from '../job/core/job-state.ts';
 
 export interface ProcessesDeps extends Omit<CapturerDeps, 'locks' | 'inspected'> {
   readonly balance: Pick<MemberBalance, 'loadOf' | 'allows'>;
@@ -98,7 +99,7 @@ export class Processes implements Disposable {
     if (this.#isDeputy(pid)) return false;
     if (job === undefined) return true;
     const start = readStat(pid)?.start;
-    return start !== undefined && (start !== job.deputy.start || job.capture === 'open');
+    return start !== undefined && (start !== job.deputy.start || captureOf(job) === 'open');
   }
 
   why(uid: number, pid: number): Promise<WhyView> {
@@ -156,9 +157,7 @@ export class Processes implements Disposable {
   #isDeputy(pid: number): boolean {
     const { home } = this.#deps.run();
     const job = home.byPid(pid);
-    return (
-      (job !== undefined && job.end === undefined) || home.queued().some(({ request }) => request.deputy.pid === pid)
-    );
+    return (job !== undefined && !hasEnded(job)) || home.queued().some(({ request }) => request.deputy.pid === pid);
   }
 
   async #view(stat: ProcessStat, uid: number): Promise<ProcessView> {

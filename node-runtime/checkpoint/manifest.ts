@@ -34,7 +34,13 @@ export function segmentsOf({ pages, images }: Pick<Manifest, 'pages' | 'images'>
   return [...pages, ...images];
 }
 
-export function encodeManifest(content: Manifest): Buffer {
+/** The file has the job's options under the name `wish`. */
+type StoredManifest = Omit<Manifest, 'checkpoint'> & {
+  readonly checkpoint: Omit<Checkpoint, 'options'> & { readonly wish: Checkpoint['options'] };
+};
+
+export function encodeManifest({ checkpoint: { options, ...checkpoint }, ...segments }: Manifest): Buffer {
+  const content: StoredManifest = { checkpoint: { ...checkpoint, wish: options }, ...segments };
   return Buffer.from(`${JSON.stringify({ version: VERSION, crc32: crc32(JSON.stringify(content)), content })}\n`);
 }
 
@@ -47,7 +53,9 @@ export function decodeManifest(text: string): Manifest {
   if (typeof version === 'number' && version !== VERSION)
     throw new PlumpError('PLUMP_INPUT', `it has the format ${version}, and this PlumpOS reads the format ${VERSION}`);
   if (version !== VERSION || content === undefined || sum !== crc32(JSON.stringify(content))) throw damaged();
-  return content as Manifest;
+  const { checkpoint: stored, ...segments } = content as StoredManifest;
+  const { wish, ...checkpoint } = stored;
+  return { checkpoint: { ...checkpoint, options: wish }, ...segments };
 }
 
 function parse(text: string): Readonly<Record<string, unknown>> {

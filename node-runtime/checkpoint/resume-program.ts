@@ -10,7 +10,7 @@ import {
 } from '../home/core/checkpoints/checkpoint-store.ts';
 import { continuedOutputs } from '../home/core/checkpoints/saved-files.ts';
 import type { Home } from '../home/core/home.ts';
-import type { StartAnswer } from '../home/core/launch.ts';
+import type { StartAnswer } from '../home/core/hooks.ts';
 import type { Caller } from '../home/linux/caller.ts';
 import { USER_FILES } from '../home/linux/user-files.ts';
 import type { Say } from '../home/run-server.ts';
@@ -20,6 +20,7 @@ import { processState } from '../linux/process-state.ts';
 import { findNode } from '../model/find-node.ts';
 import type { JobSpec, JobUser, Stdio } from '../model/job-spec.ts';
 import type { NodeView } from '../model/member.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 
 export interface ResumeDeps {
   readonly home: Pick<Home, 'checkpoints' | 'start' | 'jobs' | 'deputyGone'>;
@@ -46,7 +47,7 @@ export async function resumeProgram(
   say('resumed', describe(checkpoint));
   for (const { fd, path } of outputs) say('output', `${fd} ${Buffer.from(path, 'latin1').toString('hex')}`);
   for (const note of notesOn(checkpoint, outputs)) say('note', note);
-  for (const { port } of checkpoint.wish.publish) say('option', `publish=${port}`);
+  for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
   return await home.start({
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec,
@@ -55,7 +56,11 @@ export async function resumeProgram(
     ...(network !== 'host' && { address: network.address }),
     usedMs: checkpoint.usedMs,
     // The members of the old `--on` have other addresses after a reboot.
-    wish: { ...checkpoint.wish, resumes: id, where: where?.map((name) => findNode(members, name).overlay) ?? 'best' },
+    options: {
+      ...checkpoint.options,
+      resumes: id,
+      where: where?.map((name) => findNode(members, name).overlay) ?? 'best',
+    },
     now: true,
     withdrawn,
     onWait: () => say('waiting', ''),
@@ -71,7 +76,7 @@ function notesOn({ files, delivered }: Checkpoint, outputs: readonly SavedOutput
 
 /** The deputy of the previous job may have exited so recently that home has not noticed it. */
 async function endWithoutDeputy(home: ResumeDeps['home'], id: string): Promise<void> {
-  for (const job of home.jobs().filter((each) => each.end === undefined && checkpointIdOf(each) === id)) {
+  for (const job of home.jobs().filter((each) => !hasEnded(each) && checkpointIdOf(each) === id)) {
     const { pid, start } = currentDeputy(job);
     if (processState(pid)?.start !== start) await home.deputyGone(job);
   }

@@ -2,11 +2,12 @@
 import { is32Bit, NO_CRIU_ON_32_BIT } from '../model/architecture.ts';
 import type { Candidate } from './core/placement.ts';
 import { criuTrouble } from '../model/criu-trouble.ts';
-import type { Job } from '../job/core/job.ts';
+import { type Job, moveOf } from '../job/core/job.ts';
 import { registerTrouble } from '../model/cpu-compatibility.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import type { NodeView } from '../model/member.ts';
 import { homeRoleBlocker } from '../model/roles.ts';
+import { isStarting, isUnderWay } from '../job/core/job-state.ts';
 
 export interface CandidatesDeps {
   members(): readonly NodeView[];
@@ -44,10 +45,7 @@ export class Candidates {
     // The cached loads do not include jobs that are still starting on a member or migrating to it.
     const targets = this.#deps
       .jobs()
-      .flatMap(({ state, host, generation, move }) => [
-        ...(state === 'starting' && generation > 0 ? [host] : []),
-        ...(move === undefined ? [] : [move.to]),
-      ]);
+      .map((job) => (isStarting(job) && job.state.name !== 'unplaced' ? job.host : moveOf(job)?.to));
     return places.map((candidate) => {
       const arriving = targets.filter((target) => target === candidate.overlay).length;
       return arriving === 0 ? candidate : { ...candidate, runnable: candidate.runnable + arriving };
@@ -74,7 +72,7 @@ export class Candidates {
    * home's jobs on it, and it refuses a reservation itself if it is closed or full.
    */
   #unasked({ overlay, name, abi, cpuFlags, xsave, cpus, memoryMB }: NodeView): Candidate {
-    const runnable = this.#deps.jobs().filter(({ host, state }) => host === overlay && state === 'running').length;
+    const runnable = this.#deps.jobs().filter((job) => job.host === overlay && isUnderWay(job)).length;
     const load = { runnable, cpus, freeBytes: memoryMB * 2 ** 20, closed: undefined };
     return { overlay, name, self: false, abi, cpuFlags, xsave, ...load, immobile: NO_CRIU_ON_32_BIT };
   }

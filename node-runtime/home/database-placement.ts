@@ -9,7 +9,7 @@ import type { DatabaseHost, SharedFiles } from './shared-files.ts';
 
 /** The placement of a job that uses such a database. It replaces the user's own. */
 export interface DatabasePlacement {
-  readonly wish: { readonly where: DatabaseHost; readonly nomig?: true; readonly databases: readonly string[] };
+  readonly options: { readonly where: DatabaseHost; readonly nomig?: true; readonly databases: readonly string[] };
   readonly used: readonly UnfollowedMount[];
   /** Tells the user that the job does not run where they asked. */
   readonly note: string | undefined;
@@ -22,17 +22,17 @@ export interface DatabasePlacement {
 export function placeWithDatabases(
   { shared, members }: { readonly shared: Pick<SharedFiles, 'hostOf'>; readonly members: readonly NodeView[] },
   { databases }: Pick<HomeNeeds, 'databases'>,
-  wish: Pick<JobOptions, 'where' | 'mask'>,
+  options: Pick<JobOptions, 'where' | 'mask'>,
 ): DatabasePlacement | undefined {
   const paths = databases.map(({ path }) => path);
   if (paths.length === 0) return undefined;
-  const allowed = allowedMembers(members, wish);
+  const allowed = allowedMembers(members, options);
   const first = allowed.some(({ self }) => self) || databases.some(({ isOpen }) => isOpen) ? undefined : allowed[0];
   const where = shared.hostOf(paths) ?? (first === undefined ? 'home' : [first.overlay]);
   const host = members.find(({ self, overlay }) => (where === 'home' ? self : where.includes(overlay)));
   const isAsAsked = host !== undefined && allowed.includes(host);
   return {
-    wish: { where, databases: paths, ...(where === 'home' ? {} : { nomig: true }) },
+    options: { where, databases: paths, ...(where === 'home' ? {} : { nomig: true }) },
     used: where === 'home' ? paths.map((path) => ({ path, reason: WAL_REASON })) : [],
     note: isAsAsked
       ? undefined

@@ -5,6 +5,7 @@ import { pollAfter } from '../base/paced-polls.ts';
 import type { Home } from './core/home.ts';
 import { currentDeputy, type Job } from '../job/core/job.ts';
 import { processState } from '../linux/process-state.ts';
+import { isUnderWay } from '../job/core/job-state.ts';
 
 const POLL_INTERVAL_MS = 500;
 
@@ -42,7 +43,7 @@ export class Deputies implements Disposable {
         this.#gone.add(job.id);
         this.#home.deputyGone(job).catch(this.#onError);
       } else if (!state.stopped) this.#stopped.delete(job.id);
-      else if (!this.#stopped.has(job.id) && job.state === 'running') void this.#stop(job);
+      else if (!this.#stopped.has(job.id) && isUnderWay(job)) void this.#stop(job);
     }
     if (this.#gone.size + this.#stopped.size > all.length) this.#forget(new Set(all.map(({ id }) => id)));
     this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => this.#poll());

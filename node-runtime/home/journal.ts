@@ -8,15 +8,14 @@ import { replaceFile } from '../linux/replace-file.ts';
 import { PATHS } from '../model/paths.ts';
 import type { Journal } from './core/job-table.ts';
 import type { Job } from '../job/core/job.ts';
+import { hasEnded } from '../job/core/job-state.ts';
+import { jobFromStored, type StoredJob, storedJob } from './wire/journal-entry.ts';
 
 /** The content of a file. `self` is home's overlay address, which identifies the boot that the job belongs to. */
-interface Entry {
+interface Entry<Form = Job> {
   readonly self: string;
-  readonly job: Job;
+  readonly job: Form;
 }
-
-/** Defaults for the fields that earlier versions did not write. */
-const DEFAULTS = { signals: [] } as const;
 
 /** The file name suffix of an ended job. */
 const ENDED = '.ended';
@@ -57,11 +56,11 @@ export class JobFiles implements Journal {
       const entry = name.endsWith('.json') || name.endsWith(ENDED) ? readEntry(file) : undefined;
       if (entry !== undefined && name.endsWith(ENDED) && formerAddresses.includes(entry.self)) {
         const host = entry.job.host === entry.self ? this.#self : entry.job.host;
-        this.#ended.push({ ...DEFAULTS, ...entry.job, host });
+        this.#ended.push({ ...entry.job, host });
       } else if (entry?.self !== this.#self) {
-        if (entry !== undefined && entry.job.end === undefined) this.lost.push(entry.job);
+        if (entry !== undefined && !hasEnded(entry.job)) this.lost.push(entry.job);
         rmSync(file, { force: true });
-      } else (name.endsWith(ENDED) ? this.#ended : jobs).push({ ...DEFAULTS, ...entry.job });
+      } else (name.endsWith(ENDED) ? this.#ended : jobs).push(entry.job);
     }
     this.#ended.sort((a, b) => a.startedAt - b.startedAt);
     return jobs;
@@ -73,7 +72,7 @@ export class JobFiles implements Journal {
 
   /** Stores the job without its environment and mounts, which are large and not needed after its end. */
   async keepEnded(job: Job): Promise<void> {
-    const short = { ...job, spec: { ...job.spec, env: [], mounts: [] }, owed: [] };
+    const short = { ...job, spec: { ...job.spec, env: [], mounts: [] }, staleCopies: [] };
     await this.#put(`${job.id}${ENDED}`, short, false);
     this.#ended = [...this.#ended.filter(({ id }) => id !== job.id), short];
     for (const { id } of this.#ended.splice(0, Math.max(0, this.#ended.length - MAX_ENDED)))
@@ -90,7 +89,7 @@ export class JobFiles implements Journal {
   }
 
   #put(name: string, job: Job, durable: boolean): Promise<void> {
-    const text = JSON.stringify({ self: this.#self, job } satisfies Entry);
+    const text = JSON.stringify({ self: this.#self, job: storedJob(job) } satisfies Entry<StoredJob>);
     return this.#writes.run(name, () =>
       this.#replace(path.join(this.#directory, name), text, durable).catch((cause: unknown) => {
         throw writeError('the journal of jobs', this.#directory, cause);
@@ -153,7 +152,8 @@ export function readFormerAddresses(): string[] {
 /** Only the agent can write these files, so they need no decoder. Returns undefined for a truncated file. */
 function readEntry(file: string): Entry | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as Entry;
+    const { self, job } = JSON.parse(readFileSync(file, 'utf8')) as Entry<StoredJob>;
+    return { self, job: jobFromStored(job) };
   } catch {
     return undefined;
   }

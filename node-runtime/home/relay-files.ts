@@ -2,11 +2,12 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { writeError } from '../base/write-error.ts';
-import type { RelayTable } from './core/home-context.ts';
+import type { RelayTable } from './core/home-deps.ts';
 import type { Job } from '../job/core/job.ts';
 import { guestPaths } from '../model/guest-paths.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
 import { replaceFile } from '../linux/replace-file.ts';
+import { endOf } from '../job/core/job-state.ts';
 
 /**
  * Each job has a one-line file, out-ID, which the relay reads for every new connection. After each change the relay
@@ -37,10 +38,11 @@ export class RelayFiles implements RelayTable {
     return this.#put(job, `over ${status} ${text.replace(/\s+/g, ' ')}`);
   }
 
-  async remove({ id, end }: Job): Promise<void> {
+  async remove(job: Job): Promise<void> {
+    const { id } = job;
     rmSync(this.#file(id), { force: true });
     // A deputy that has reported success has closed its connection in order.
-    if (end?.status !== 0) await relayClose(id);
+    if (endOf(job)?.status !== 0) await relayClose(id);
   }
 
   async #put({ id, spec, deputy }: Job, where: string): Promise<void> {

@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { is32Bit } from '../model/architecture.ts';
 import { PlumpError } from '../base/errors.ts';
-import type { HomeSettings } from './core/home-context.ts';
+import type { HomeSettings } from './core/home-deps.ts';
 import { checkMask, maskOfNames } from './core/job-mask.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { Home } from './core/home.ts';
 import { jobLimits } from '../job/core/job-limits.ts';
-import type { StartAnswer } from './core/launch.ts';
+import type { StartAnswer } from './core/hooks.ts';
 import { findNode } from '../model/find-node.ts';
 import type { HomeKernel, UnfollowedMount } from '../model/guest-ops.ts';
 import { type HomeMount, type JobSpec, MAX_MOUNTS, MAX_TASKS } from '../model/job-spec.ts';
@@ -61,7 +61,7 @@ export async function runProgram(
   for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
   const { cpus, memoryBytes, nomig, cpuBaseline, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
-  const wish = { where, nomig, cpuBaseline, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
+  const options = { where, nomig, cpuBaseline, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
   return startAsAtHome(deps, request, { followed, unfollowed }, say, {
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec: {
@@ -83,7 +83,7 @@ export async function runProgram(
     },
     used: isSmallHome ? [NOT_EXPORTED] : excessMounts(mounts),
     hostNetwork: request.hostNetwork || isSmallHome,
-    wish: { ...wish, ...architectureOf(request, say), ...(mask.filter ? { mask } : {}) },
+    options: { ...options, ...architectureOf(request, say), ...(mask.filter ? { mask } : {}) },
     now: request.now,
     isCapture: deps.capture !== undefined,
     withdrawn,
@@ -112,18 +112,19 @@ async function startAsAtHome(
   say: Say,
   start: StartRequest,
 ): Promise<StartAnswer> {
-  const { spec, wish } = start;
-  const isSentAway = typeof wish.where === 'object' || !allowedMembers(deps.members, wish).some(({ self }) => self);
+  const { spec, options } = start;
+  const isSentAway =
+    typeof options.where === 'object' || !allowedMembers(deps.members, options).some(({ self }) => self);
   const needs = findHomeNeeds(request, { cwd: spec.cwd, uid: spec.user.uid, ...mounts, isSentAway });
-  const database = deps.shared && placeWithDatabases({ ...deps, shared: deps.shared }, needs, wish);
+  const database = deps.shared && placeWithDatabases({ ...deps, shared: deps.shared }, needs, options);
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
-  using _reserved = database && deps.shared?.reserve(database.wish.databases, database.wish.where);
-  const { mask: _mask, ...unmasked } = wish;
+  using _reserved = database && deps.shared?.reserve(database.options.databases, database.options.where);
+  const { mask: _mask, ...unmasked } = options;
   const appends = needs.appends.length > 0 && { appends: needs.appends };
   const answer = await deps.home.start({
     ...start,
     used: [...start.used, ...needs.used, ...(database?.used ?? [])],
-    wish: { ...(database ? { ...unmasked, ...database.wish } : wish), ...appends },
+    options: { ...(database ? { ...unmasked, ...database.options } : options), ...appends },
   });
   if (appends) deps.shared?.check();
   return answer;

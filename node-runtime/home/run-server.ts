@@ -6,7 +6,8 @@ import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { FAILURE_STATUS } from '../job/core/job.ts';
 import { canRewind } from './core/checkpoints/checkpoint-store.ts';
-import { execStatus, type StartAnswer } from './core/launch.ts';
+import type { StartAnswer } from './core/hooks.ts';
+import { execStatus } from './core/launch.ts';
 import {
   type DeputyRequest,
   decodeDeputyRequest,

@@ -4,11 +4,12 @@ import type { Clock } from '../base/clock.ts';
 import { withoutControls } from '../base/controls.ts';
 import { pollAfter } from '../base/paced-polls.ts';
 import { isServed, mountOf } from '../job/core/home-mounts.ts';
-import { isSettled, type Job } from '../job/core/job.ts';
+import type { Job } from '../job/core/job.ts';
 import type { SharedFile } from '../model/shared-file.ts';
 import { WAL_REASON } from './home-needs.ts';
 import { withFileOn } from './linux/file-on-mount.ts';
 import { type LocalWrites, watchLocalWrites } from './linux/local-writes.ts';
+import { hasEnded, isSettled } from '../job/core/job-state.ts';
 
 /** What the watcher needs of its home. */
 export interface SharedFilesHome {
@@ -61,8 +62,8 @@ export class SharedFiles implements Disposable {
 
   /** Returns where the jobs that use one of these databases run, if there are any. */
   hostOf(databases: readonly string[]): DatabaseHost | undefined {
-    const live = this.#home.jobs().filter(({ end }) => end === undefined);
-    const users = live.map(({ wish }) => ({ databases: wish.databases ?? [], where: wish.where }));
+    const live = this.#home.jobs().filter((job) => !hasEnded(job));
+    const users = live.map(({ options }) => ({ databases: options.databases ?? [], where: options.where }));
     const where = [...users, ...this.#starting].find((user) => user.databases.some((file) => databases.includes(file)));
     return where?.where === 'best' ? 'home' : where?.where;
   }
@@ -105,7 +106,7 @@ export class SharedFiles implements Disposable {
   #uses(): Map<string, Use> {
     const uses = new Map<string, Use>();
     for (const job of this.#home.jobs().filter(isSettled)) {
-      const predicted = (job.wish.appends ?? []).map((path) => ({ kind: 'append', path }) as const);
+      const predicted = (job.options.appends ?? []).map((path) => ({ kind: 'append', path }) as const);
       for (const file of [...predicted, ...this.#home.sharedFiles(job)]) {
         const key = `${job.spec.user.uid} ${file.kind} ${file.path}`;
         const use = uses.get(key) ?? { ...file, jobs: [] };

@@ -4,13 +4,14 @@ import type { Clock } from '../base/clock.ts';
 import { VERSION } from '../base/version.ts';
 import type { HpcFacts, HpcGuest } from './core/hpc-files.ts';
 import type { HpcJob } from './core/job-files.ts';
-import { isSettled, type Job } from '../job/core/job.ts';
+import { type Job, moveOf } from '../job/core/job.ts';
 import { LOCKED } from '../home/core/placement.ts';
 import { NO_MASK } from '../model/job-mask.ts';
 import type { Guest } from '../host/guest.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import type { Jobs } from '../agent/jobs.ts';
 import type { NodeView } from '../model/member.ts';
+import { hasEnded, isSettled } from '../job/core/job-state.ts';
 
 export interface FactsDeps {
   jobs(): Jobs | undefined;
@@ -46,7 +47,7 @@ export class HpcFactsSource {
     if (jobs === undefined) return undefined;
     const all = nodes();
     const numbers = new Map(all.map(({ overlay, number, self }) => [overlay, self ? 0 : number]));
-    const living = jobs.home.jobs().filter(({ end, host }) => end === undefined && host !== '');
+    const living = jobs.home.jobs().filter((job) => !hasEnded(job));
     this.#checkNextJob(jobs, living);
     return {
       settings: settings.get(),
@@ -60,7 +61,8 @@ export class HpcFactsSource {
   }
 
   #job(job: Job, numbers: ReadonlyMap<string, number>): HpcJob {
-    const { deputy, spec, host, move, moves, pinned, wish } = job;
+    const { deputy, spec, host, moves, pinned, options } = job;
+    const move = moveOf(job);
     return {
       pid: deputy.pid,
       uid: spec.user.uid,
@@ -68,8 +70,8 @@ export class HpcFactsSource {
       goingTo: move === undefined ? undefined : (numbers.get(move.to) ?? 0),
       moves,
       locked: pinned.includes(LOCKED),
-      mask: wish.mask ?? NO_MASK,
-      hints: wish.hints ?? [],
+      mask: options.mask ?? NO_MASK,
+      hints: options.hints ?? [],
       cantmove: [...pinned, ...(this.#reasons.get(job)?.found ?? [])],
     };
   }
@@ -77,7 +79,7 @@ export class HpcFactsSource {
   #checkNextJob({ home }: Jobs, living: readonly Job[]): void {
     const now = this.#deps.clock.now();
     if (now - this.#checkedMs < CHECK_INTERVAL_MS) return;
-    for (const job of this.#reasons.keys()) if (job.end !== undefined) this.#reasons.delete(job);
+    for (const job of this.#reasons.keys()) if (hasEnded(job)) this.#reasons.delete(job);
     const at = (job: Job) => {
       const known = this.#reasons.get(job);
       return known === undefined || known.of !== generationKey(job) ? Number.NEGATIVE_INFINITY : known.at;

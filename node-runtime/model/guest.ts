@@ -46,7 +46,7 @@ export const decodeReservation = object({
   /** The job uses /mfs, so a member without it must refuse before the job is frozen. */
   usesMfs: optional(boolean),
   /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
-  room: optional(integer(0, 2 ** 32 - 1)),
+  reservationId: optional(integer(0, 2 ** 32 - 1)),
 });
 export type Reservation = Decoded<typeof decodeReservation>;
 
@@ -175,7 +175,7 @@ export const decodeOffloadRequest = object({
   /** Overlay address of the member that has reserved capacity for the guest. */
   to: overlayAddressText,
   /** ID of that reservation. A job that goes to its files has none. */
-  room: optional(integer(0, 2 ** 32 - 1)),
+  reservationId: optional(integer(0, 2 ** 32 - 1)),
   why: choice(...OFFLOAD_REASONS),
 });
 export type OffloadRequest = Decoded<typeof decodeOffloadRequest>;

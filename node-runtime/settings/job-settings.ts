@@ -1,7 +1,7 @@
 // The settings that `plumpos ctl` changes, and the file that stores them. See docs/settings.md.
 import { readFileSync } from 'node:fs';
 import { boolean, choice, type Decoded, integer, object, optional } from '../base/decoder.ts';
-import type { HomeSettings } from '../home/core/home-context.ts';
+import type { HomeSettings } from '../home/core/home-deps.ts';
 import { PlumpError } from '../base/errors.ts';
 import { Listeners } from '../base/listeners.ts';
 import { DECAY, type Decay, MAX_INTERVAL_S } from '../model/decay.ts';

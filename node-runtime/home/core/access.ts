@@ -3,8 +3,10 @@
 import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
 import type { JobUser } from '../../model/job-spec.ts';
-import type { Job } from '../../job/core/job.ts';
+import { clearingOn, type Job, moveOf } from '../../job/core/job.ts';
 import { type Lease, Linger, type LingerDeps } from './linger.ts';
+import { hasEnded } from '../../job/core/job-state.ts';
+import type { Ended, JobHook } from './hooks.ts';
 
 /** A member's access to home's files as one user. */
 export type AccessState = 'granted' | 'held' | 'fenced' | 'revoked';
@@ -13,8 +15,6 @@ export interface AccessDeps extends LingerDeps {
   readonly self: string;
   readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'hold' | 'fence' | 'revoke'>;
   jobs(): readonly Job[];
-  /** The member on which the job waits for a stale copy to be removed (the `clear` step). */
-  waitsFor(job: Job): string | undefined;
   answers(member: string): boolean;
   /** Asks the member to unmount the files that it keeps for the user's next job. */
   unmount(member: string, user: JobUser): Promise<void>;
@@ -36,16 +36,16 @@ function identityOf({ uid, gid, groups }: JobUser): string {
  * `isIdle` means that nothing there has to be stopped, so the member may keep its access for a while.
  */
 function requiredAccess(
-  { self, jobs, waitsFor, answers }: AccessDeps,
+  { self, jobs, answers }: AccessDeps,
   member: string,
   user: JobUser,
 ): { readonly state: AccessState; readonly isIdle: boolean } {
   const identity = identityOf(user);
   const userJobs = jobs().filter((job) => identityOf(job.spec.user) === identity);
   const hasLiveJob = userJobs.some(
-    (job) => job.end === undefined && waitsFor(job) !== member && usesExports(self, job, member),
+    (job) => !hasEnded(job) && clearingOn(job) !== member && usesExports(self, job, member),
   );
-  const stale = userJobs.flatMap((job) => job.owed).filter((copy) => copy.member === member);
+  const stale = userJobs.flatMap((job) => job.staleCopies).filter((copy) => copy.member === member);
   if (hasLiveJob)
     return { state: !answers(member) && stale.some(({ runs }) => runs) ? 'held' : 'granted', isIdle: false };
   if (stale.length === 0) return { state: 'revoked', isIdle: true };
@@ -54,11 +54,11 @@ function requiredAccess(
 
 function usesExports(self: string, job: Job, member: string): boolean {
   const hosted = job.host === member && !(member === self && job.local);
-  return hosted || job.move?.to === member;
+  return hosted || moveOf(job)?.to === member;
 }
 
 /** Keeps home's kernel consistent with the job table. Changes for one member and user are serialised. */
-export class Access {
+export class Access implements JobHook {
   readonly #deps: AccessDeps;
   readonly #queues = new KeyedSerialQueue();
   readonly #applied = new Map<string, AccessState>();
@@ -109,23 +109,23 @@ export class Access {
     });
   }
 
-  /** Records how a job has ended. Its host keeps the user's access only after a `clean` end. Call `settle` next. */
-  ended(job: Job, clean: boolean): void {
-    for (const member of [job.host, ...(job.move === undefined ? [] : [job.move.to])]) {
+  /** Records how a job has ended. Its host keeps the user's access only after a clean end. Call `settle` next. */
+  ended(job: Job, { isClean, target }: Ended): void {
+    for (const member of [job.host, ...(target === undefined ? [] : [target])]) {
       const lease = this.#leases.get(keyOf(member, job.spec.user));
-      if (lease === undefined || !usesExports(this.#deps.self, job, member)) continue;
-      lease.mayLinger = clean;
+      if (lease === undefined || (member !== target && !usesExports(this.#deps.self, job, member))) continue;
+      lease.mayLinger = isClean;
       lease.idleSince = undefined;
       // This starts the linger now, so that a slow answer to `discard` does not prolong it.
-      if (clean) this.#wanted(member, job.spec.user);
+      if (isClean) this.#wanted(member, job.spec.user);
     }
   }
 
   /** Ends the linger after a job whose end had already been recorded as clean. */
   async killed(job: Job): Promise<void> {
-    this.ended(job, false);
+    this.ended(job, { isClean: false, target: undefined });
     // While the job has a copy, its removal does the rest.
-    if (job.owed.length === 0) await this.#withdraw({ member: job.host, user: job.spec.user });
+    if (job.staleCopies.length === 0) await this.#withdraw({ member: job.host, user: job.spec.user });
   }
 
   /** Withdraws all access that only lingers. */

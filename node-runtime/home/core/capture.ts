@@ -1,21 +1,29 @@
 // Coordinates the capture of an ordinary process into a job that has just started at home. See docs/capture.md.
 import { messageOf, PlumpError } from '../../base/errors.ts';
-import { FAILURE_STATUS, type Job } from '../../job/core/job.ts';
-import type { CapturedProgram, CaptureOps } from './capture-ops.ts';
-import { endJob } from './end.ts';
-import type { HomeContext } from './home-context.ts';
-import { startJob } from './start.ts';
+import type { Job } from '../../job/core/job.ts';
+import { captureOf, endOf } from '../../job/core/job-state.ts';
+import type { Started } from '../../model/guest.ts';
+import type { CaptureOps } from './capture-ops.ts';
+import type { Uses } from './home-parts.ts';
+import type { JobHook } from './hooks.ts';
+
+type Deps = Uses<'clock' | 'event' | 'relay' | 'captures' | 'life' | 'ending'>;
+type StartProgram = () => Promise<Started>;
+
+export function captureHook(home: Deps): JobHook {
+  return { start: (job, startProgram) => captureOf(job) && captureInto(home, job, startProgram) };
+}
 
 /**
  * Starts the job and fills it with the process. After a failure the job has ended, and the process runs as before.
- * Recovery calls this again: it abandons an `open` capture and finishes a `decided` one.
+ * Recovery calls this again: it abandons an open capture and finishes a committed one.
  */
-export async function captureInto(home: HomeContext, job: Job): Promise<undefined> {
+async function captureInto(home: Deps, job: Job, startProgram: StartProgram): Promise<undefined> {
   const { captures } = home;
   if (captures === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member cannot capture processes');
   try {
     try {
-      if (job.capture === 'open') await commit(home, job, await prepare(home, job, captures));
+      if (captureOf(job) === 'open') await copyAndCommit(home, job, captures, startProgram);
       await captures.handOver(job);
     } finally {
       await captures.release(job);
@@ -29,38 +37,28 @@ export async function captureInto(home: HomeContext, job: Job): Promise<undefine
 }
 
 /** Ends the job without a text, because nothing was lost. The process gets the signals that were held for the job. */
-async function abandon(home: HomeContext, job: Job, captures: CaptureOps): Promise<void> {
-  job.capture = 'open';
-  home.withoutDeputy.add(job);
-  await endJob(home, job, { status: FAILURE_STATUS, text: '' });
+async function abandon({ life, ending, relay }: Deps, job: Job, captures: CaptureOps): Promise<void> {
+  life.revokeCapture(job);
+  job.isDeputyGone = true;
+  await ending.fail(job, '');
   for (const { signal } of job.signals) await captures.signal(job, signal);
-  await home.relay.remove(job);
+  await relay.remove(job);
 }
 
 /** The process keeps running while its job starts, and is frozen only for the copy. */
-async function prepare(home: HomeContext, job: Job, captures: CaptureOps): Promise<CapturedProgram> {
-  const started = await startJob(home, job);
+async function copyAndCommit(home: Deps, job: Job, captures: CaptureOps, startProgram: StartProgram): Promise<void> {
+  const started = await startProgram();
   if (started.exec !== undefined) throw new PlumpError('PLUMP_SYSTEM', `its job cannot start: ${started.text}`);
   // The deputy connects as soon as it exists, which may be while no agent runs.
   await home.relay.wait(job);
   checkAlive(job);
-  return await captures.copy(job);
-}
-
-/** The commit point. The write need not be durable, because neither the process nor its job survives a power cut. */
-async function commit(home: HomeContext, job: Job, { argv, cwd, ageMs }: CapturedProgram): Promise<void> {
+  const { argv, cwd, ageMs } = await captures.copy(job);
   checkAlive(job);
-  const before = { spec: job.spec, startedAt: job.startedAt, capture: job.capture };
-  Object.assign(job, { spec: { ...job.spec, argv, cwd }, startedAt: home.clock.wall() - ageMs, capture: 'decided' });
-  try {
-    await home.table.save(job);
-    checkAlive(job);
-  } catch (error) {
-    Object.assign(job, before);
-    throw error;
-  }
+  await home.life.commitCapture(job, { spec: { ...job.spec, argv, cwd }, startedAt: home.clock.wall() - ageMs });
+  checkAlive(job);
 }
 
-function checkAlive({ end }: Job): void {
+function checkAlive(job: Job): void {
+  const end = endOf(job);
   if (end !== undefined) throw new PlumpError('PLUMP_STOPPED', end.text || 'it has exited');
 }

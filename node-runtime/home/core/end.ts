@@ -1,76 +1,105 @@
 // Ends a job: records the end, removes or fences its copies, and then tells the deputy.
-import { markStale, reapStaleCopies } from './stale-copies.ts';
-import { resumeHint } from './checkpoints/checkpoint-store.ts';
-import type { HomeContext } from './home-context.ts';
-import { tryThenRetryInBackground, retryForever } from './retry.ts';
-import {
-  FAILURE_STATUS,
-  addressOf,
-  type Job,
-  type JobEnd,
-  type StaleCopy,
-  STOPPED_STATUS,
-} from '../../job/core/job.ts';
+import { addressOf, FAILURE_STATUS, type Job, moveOf, type StaleCopy, STOPPED_STATUS } from '../../job/core/job.ts';
+import { endOf, hasEnded, type JobEnd } from '../../job/core/job-state.ts';
+import type { Access } from './access.ts';
+import type { HomeDeps } from './home-deps.ts';
+import { firstAnswer, type JobHook } from './hooks.ts';
+import type { HostLiveness } from './host-liveness.ts';
+import { cpuMsOf, type HostReports } from './host-reports.ts';
+import type { JobLife } from './job-life.ts';
+import type { JobTable } from './job-table.ts';
+import { type RetryDeps, retryForever, tryThenRetryInBackground } from './retry.ts';
+import type { StaleCopies } from './stale-copies.ts';
 
-/** A member that has been silent for this long is fenced first, without waiting for another request to time out. */
-export const SILENT_MS = 5000;
 /** A shell reports a program that a signal has killed as this plus the signal's number. */
 export const SIGNALLED_STATUS = 128;
-const SIGKILL_STATUS = SIGNALLED_STATUS + 9;
+export const SIGKILL_STATUS = SIGNALLED_STATUS + 9;
 
-/**
- * Writes the end to the journal, removes the copies on members that answer and fences the others. The deputy is told
- * last, so that whoever learns of the end can rely on the job making no more writes. A second call does nothing.
- */
-export async function endJob(home: HomeContext, job: Job, end: JobEnd): Promise<void> {
-  if (job.end !== undefined) return;
-  home.ended(job);
-  job.end = end;
-  job.state = 'ended';
-  const exited = hasExited(home, job, end);
-  if (job.generation > 0) markStale(job, { member: job.host, generation: job.generation, runs: !exited, exited });
-  home.access.ended(job, exited && (end.status ?? 0) <= SIGNALLED_STATUS);
-  if (job.move !== undefined) markStale(job, { member: job.move.to, generation: job.move.generation, runs: false });
-  job.move = undefined;
-  job.resuming = undefined;
-  await home.table.update(job);
-  if (end.text !== '')
-    home.event(end.status === STOPPED_STATUS ? 'job.saved' : 'job.lost', `job ${job.deputy.pid}: ${end.text}`, {
-      pid: job.deputy.pid,
-      id: job.id,
+interface Deps extends RetryDeps, Pick<HomeDeps, 'kernel' | 'relay'> {
+  readonly table: JobTable;
+  readonly life: JobLife;
+  readonly hooks: readonly JobHook[];
+  readonly access: Access;
+  readonly liveness: HostLiveness;
+  readonly reports: HostReports;
+  readonly staleCopies: StaleCopies;
+}
+
+export class Ending {
+  readonly #home: Deps;
+
+  constructor(home: Deps) {
+    this.#home = home;
+  }
+
+  /**
+   * Writes the end to the journal, removes the copies on members that answer and fences the others. The deputy is told
+   * last, so that whoever learns of the end can rely on the job making no more writes. A second call does nothing.
+   */
+  async end(job: Job, end: JobEnd): Promise<void> {
+    if (hasEnded(job)) return;
+    const { life, event } = this.#home;
+    const exited = hasExited(job, end);
+    await life.end(job, end, { exited, isClean: exited && (end.status ?? 0) <= SIGNALLED_STATUS });
+    const { pid } = job.deputy;
+    const type = end.status === STOPPED_STATUS ? 'job.saved' : 'job.lost';
+    if (end.text !== '') event(type, `job ${pid}: ${end.text}`, { pid, id: job.id });
+    await this.finish(job);
+  }
+
+  /** Ends the job with the status of a failure of PlumpOS. */
+  fail(job: Job, text: string): Promise<void> {
+    return this.end(job, { status: FAILURE_STATUS, text });
+  }
+
+  /** Gives up the job's current copy. The job goes on if a hook knows how, and fails otherwise. */
+  async lose(job: Job, reason: string): Promise<void> {
+    if (hasEnded(job)) return;
+    const { hooks, life, reports } = this.#home;
+    const recovery = firstAnswer(hooks, (hook) => hook.recoveryOf?.(job));
+    if (recovery === undefined) await this.fail(job, reason);
+    else life.replace(job, reason, recovery, cpuMsOf(job, reports));
+  }
+
+  /** The part of {@link end} after the journal write. Recovery repeats it if the agent was killed in between. */
+  async finish(job: Job): Promise<void> {
+    const home = this.#home;
+    const end = endOf(job);
+    if (end === undefined) return;
+    const address = addressOf(job);
+    // If a stale copy lingers for long, a new job may have been given the address.
+    const isReassigned = home.table.live().some((other) => addressOf(other) === address);
+    if (address !== undefined && !isReassigned)
+      await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.options.publish));
+    // A silent member is fenced first, without waiting for another request to time out.
+    const silent = job.staleCopies.some(({ member }) => !home.liveness.answers(member));
+    const fence = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
+    if (silent) await Promise.all(job.staleCopies.map(fence));
+    else await home.staleCopies.reap(job);
+    await this.#tellDeputy(job, end);
+    if (silent) await home.staleCopies.reap(job);
+  }
+
+  #tellDeputy(job: Job, end: JobEnd): Promise<void> {
+    const { liveness, hooks, relay } = this.#home;
+    // The deputy prints this text only if it has not received the exit status from the shim.
+    const lost = `the job ended on ${liveness.name(job.host)}, but its exit status was lost`;
+    const text = end.text || (end.status === undefined ? lost : '');
+    const hasFailed = end.text !== '' && end.status !== STOPPED_STATUS;
+    const note = hasFailed ? firstAnswer(hooks, (hook) => hook.endNote?.(job)) : undefined;
+    // A status without a text comes from the deputy itself, unless home has killed the job.
+    const isKnown = text === '' && end.status !== SIGKILL_STATUS;
+    return tryThenRetryInBackground(this.#home, async () => {
+      if (isKnown || job.isDeputyGone) return;
+      await relay.over(job, end.status ?? FAILURE_STATUS, note ? `${text}; ${note}` : text);
     });
-  await finishEnd(home, job);
+  }
 }
 
 /**
  * Whether the job's PID 1 has reported the end or has exited. It does so only after all other tasks are gone and their
  * writes have reached home, so the user's next job on that host need not wait for this one to be removed.
  */
-function hasExited(home: HomeContext, job: Job, { status, text }: JobEnd): boolean {
-  return text === '' && status !== SIGKILL_STATUS && job.move === undefined && !home.withoutDeputy.has(job);
-}
-
-/** The part of {@link endJob} after the journal write. Recovery repeats it if the agent was killed in between. */
-export async function finishEnd(home: HomeContext, job: Job): Promise<void> {
-  const end = job.end;
-  if (end === undefined) return;
-  const address = addressOf(job);
-  // If a stale copy lingers for long, a new job may have been given the address.
-  const isReassigned = home.table.live().some((other) => addressOf(other) === address);
-  if (address !== undefined && !isReassigned)
-    await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.wish.publish));
-  const silent = job.owed.some(({ member }) => home.liveness.silentMs(member) > SILENT_MS);
-  const fence = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
-  if (silent) await Promise.all(job.owed.map(fence));
-  else await reapStaleCopies(home, job);
-  // The deputy prints this text only if it has not received the exit status from the shim.
-  const lost = `the job ended on ${home.liveness.name(job.host)}, but its exit status was lost`;
-  const text = end.text || (end.status === undefined ? lost : '');
-  const hint = end.text === '' || end.status === STOPPED_STATUS ? undefined : resumeHint(home.checkpoints, job);
-  const notifyDeputy = () => home.relay.over(job, end.status ?? FAILURE_STATUS, hint ? `${text}; ${hint}` : text);
-  // A status without a text comes from the deputy itself, unless home has killed the job.
-  const isKnown = text === '' && end.status !== SIGKILL_STATUS;
-  const needsNotice = () => !isKnown && !home.withoutDeputy.has(job);
-  await tryThenRetryInBackground(home, () => (needsNotice() ? notifyDeputy() : Promise.resolve()));
-  if (silent) await reapStaleCopies(home, job);
+function hasExited(job: Job, { status, text }: JobEnd): boolean {
+  return text === '' && status !== SIGKILL_STATUS && moveOf(job) === undefined && !job.isDeputyGone;
 }

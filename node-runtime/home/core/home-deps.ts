@@ -1,15 +1,13 @@
-// The dependencies of a home, and the state that its parts share.
+// What a home needs from the rest of the agent.
 import type { Clock } from '../../base/clock.ts';
-import type { GuestView } from '../../model/guest.ts';
 import type { HomeKernel, HostOps } from '../../model/guest-ops.ts';
 import type { NodeView } from '../../model/member.ts';
 import type { Role } from '../../model/roles.ts';
-import type { Access } from './access.ts';
 import type { CaptureOps } from './capture-ops.ts';
 import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';
-import type { HostLiveness, MemberMemory } from './host-liveness.ts';
-import type { JobTable, Journal } from './job-table.ts';
-import type { Job, StaleCopy } from '../../job/core/job.ts';
+import type { MemberMemory } from './host-liveness.ts';
+import type { Journal } from './job-table.ts';
+import type { Job } from '../../job/core/job.ts';
 import type { Candidate } from './placement.ts';
 import type { UserFiles } from './user-files.ts';
 
@@ -45,27 +43,27 @@ export interface HomeSettings {
   readonly role?: Role;
 }
 
-/** The member that the balancer chose for a new job. `room` is the id of its reservation; home itself needs none. */
+/** The member that the balancer chose for a new job. Home itself needs no reservation. */
 export interface ReservedPlacement {
   readonly member: string;
-  readonly room: number | undefined;
+  readonly reservationId: number | undefined;
 }
 
-/** A free CPU that a member has reserved for a queued job. `room` is the id of the reservation. */
+/** A free CPU that a member has reserved for a queued job. */
 export interface CpuSlot {
   readonly member: string;
-  readonly room: number;
+  readonly reservationId: number;
   /** Returns the slot if the job will not start on it. */
   release(): void;
 }
 
 /** What a job requires of a slot. */
-export interface SlotWish {
+export interface SlotNeed {
   readonly memoryBytes: number;
   mayBeOn(member: NodeView): boolean;
 }
 
-export interface SlotRequest extends SlotWish {
+export interface SlotRequest extends SlotNeed {
   readonly user: string;
   /** The number of this user's jobs that run or wait for a slot. */
   userJobs(): number;
@@ -95,6 +93,8 @@ export interface HomeDeps {
   readonly self: string;
   readonly clock: Clock;
   readonly random: () => number;
+  /** Aborts when the agent stops. */
+  readonly stop: AbortSignal;
   readonly kernel: HomeKernel;
   readonly journal: Journal;
   readonly memory: MemberMemory;
@@ -123,57 +123,4 @@ export interface HomeDeps {
   /** Returns 32 unpredictable hexadecimal digits. */
   newToken(): string;
   event(type: string, text: string, fields?: Readonly<Record<string, unknown>>): void;
-}
-
-/** The dependencies together with the state that the parts of a home share. */
-export interface HomeContext extends HomeDeps {
-  readonly table: JobTable;
-  readonly access: Access;
-  readonly liveness: HostLiveness;
-  /** Announces that the job now runs on its host, so that the host's reports count and held signals are delivered. */
-  settled(job: Job): void;
-  /** The host's latest report about the job. */
-  seen(job: Job): GuestView | undefined;
-  /** The slots of new jobs, until their start uses them. */
-  readonly slots: WeakMap<Job, CpuSlot>;
-  /** New jobs that are only reserving a host. They are not lost if that host fails. */
-  readonly placing: Set<Job>;
-  /** Jobs that wait for a stale copy to be removed, and the member that has it. They get no file access there yet. */
-  readonly waiting: Map<Job, string>;
-  /** The retry state of stale copies that their hosts failed to remove. */
-  readonly cleanupBackoffs: WeakMap<StaleCopy, CleanupBackoff>;
-  /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
-  readonly temporaryPins: WeakMap<Job, { readonly text: string; readonly untilMs: number }>;
-  /** The time of each job's last migration, on the monotonic clock. */
-  readonly movedAt: WeakMap<Job, number>;
-  /** Jobs whose deputies have exited, so that nobody waits for their status. */
-  readonly withoutDeputy: WeakSet<Job>;
-  /** Releases the slot of a job that has ended. */
-  ended(job: Job): void;
-  /** Resumes or restarts a job that was lost, in the background. */
-  relaunch(job: Job): void;
-  /** Aborts when the agent stops. */
-  readonly stop: AbortSignal;
-}
-
-/** The initial per-job state that is not stored in the journal. */
-export function emptyJobTables(): Pick<
-  HomeContext,
-  'slots' | 'placing' | 'waiting' | 'cleanupBackoffs' | 'temporaryPins' | 'withoutDeputy' | 'movedAt'
-> {
-  return {
-    slots: new WeakMap(),
-    placing: new Set(),
-    waiting: new Map(),
-    cleanupBackoffs: new WeakMap(),
-    temporaryPins: new WeakMap(),
-    withoutDeputy: new WeakSet(),
-    movedAt: new WeakMap(),
-  };
-}
-
-/** When home next asks a reachable host to remove a stale copy, and the backoff delay that led to that time. */
-export interface CleanupBackoff {
-  readonly retryAtMs: number;
-  readonly waitMs: number;
 }

@@ -20,6 +20,8 @@ export interface MemberMemory {
 }
 
 const MAX_REMEMBERED = 4096;
+/** A member that has been silent for longer is not expected to answer the next request in time. */
+const SILENT_MS = 5000;
 
 export class HostLiveness {
   readonly #clock: Clock;
@@ -57,6 +59,10 @@ export class HostLiveness {
     if (last !== undefined) return this.#clock.now() - last;
     this.heard(member);
     return 0;
+  }
+
+  answers(member: string): boolean {
+    return this.silentMs(member) <= SILENT_MS;
   }
 
   /** Takes the current member list, and saves any changes. */

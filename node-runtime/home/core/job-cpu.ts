@@ -31,7 +31,7 @@ export function cpuNeedAfterMove(
   members: readonly NodeView[],
 ): Pick<CpuFacts, 'cpuFlags' | 'xsave'> {
   const need = cpuNeedOf(job, members);
-  if (job.wish.cpuBaseline === true) return need;
+  if (job.options.cpuBaseline === true) return need;
   const added = members.find(({ overlay }) => overlay === target)?.cpuFlags ?? [];
   return { ...need, cpuFlags: [...new Set([...need.cpuFlags, ...added])] };
 }

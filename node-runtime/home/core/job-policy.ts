@@ -4,11 +4,14 @@ import { PlumpError } from '../../base/errors.ts';
 import type { JobHint } from '../../model/job.ts';
 import type { JobMask } from '../../model/job-mask.ts';
 import type { NodeView } from '../../model/member.ts';
-import type { HomeContext } from './home-context.ts';
-import { currentRef, isSettled, type Job } from '../../job/core/job.ts';
+import type { Uses } from './home-parts.ts';
+import { currentRef, type Job } from '../../job/core/job.ts';
 import { checkMask } from './job-mask.ts';
 import { traitsOf } from './job-traits.ts';
 import { LOCKED } from './placement.ts';
+import { hasEnded, isSettled } from '../../job/core/job-state.ts';
+
+type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'members' | 'table'>;
 
 export interface JobPolicyChange {
   /** A locked job stays on its current host. */
@@ -21,12 +24,12 @@ const RETRY_DELAY_MS = 1000;
 
 /** Stores a change at home, which approves every migration, and forwards it to the balancer of the job's host. */
 export class JobPolicyUpdater {
-  readonly #home: HomeContext;
+  readonly #home: Deps;
   /** Jobs whose hosts have not yet received the latest change. */
   readonly #changed = new Set<Job>();
   readonly #notifying = new Set<Job>();
 
-  constructor(home: HomeContext) {
+  constructor(home: Deps) {
     this.#home = home;
   }
 
@@ -38,13 +41,17 @@ export class JobPolicyUpdater {
     if (mask !== undefined) checkMask(mask, this.#requestedMembers(job));
     const pinned = locked === undefined ? job.pinned : pinnedWith(job, locked);
     job.pinned = pinned;
-    job.wish = { ...job.wish, ...(mask === undefined ? {} : { mask }), ...(hints === undefined ? {} : { hints }) };
+    job.options = {
+      ...job.options,
+      ...(mask === undefined ? {} : { mask }),
+      ...(hints === undefined ? {} : { hints }),
+    };
     await this.#home.table.save(job);
     this.#changed.add(job);
     void this.#notifyHost(job).catch(() => {});
   }
 
-  #requestedMembers({ wish: { where } }: Job): readonly NodeView[] {
+  #requestedMembers({ options: { where } }: Job): readonly NodeView[] {
     const all = this.#home.members();
     return typeof where === 'object' ? all.filter(({ overlay }) => where.includes(overlay)) : all;
   }
@@ -55,11 +62,11 @@ export class JobPolicyUpdater {
     const { host, self, clock, stop } = this.#home;
     this.#notifying.add(job);
     try {
-      for (; this.#changed.has(job) && job.end === undefined; await sleep(clock, RETRY_DELAY_MS, stop)) {
+      for (; this.#changed.has(job) && !hasEnded(job); await sleep(clock, RETRY_DELAY_MS, stop)) {
         if (!isSettled(job)) continue;
         this.#changed.delete(job);
         await host(job.host)
-          .steer(currentRef(self, job), traitsOf(this.#home, job))
+          .steer(currentRef(self, job), traitsOf(clock, job))
           .catch((error: unknown) => {
             // PLUMP_PROTOCOL means that the host is too old to know this request, so a retry cannot succeed.
             if (error instanceof PlumpError && error.code !== 'PLUMP_PROTOCOL') this.#changed.add(job);

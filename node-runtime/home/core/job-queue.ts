@@ -1,9 +1,13 @@
 // Holds start requests until the limit on this home's jobs admits them, and then until a CPU is free somewhere.
 import type { Job } from '../../job/core/job.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
-import type { CpuSlot, HomeContext } from './home-context.ts';
+import type { CpuSlot } from './home-deps.ts';
+import type { Uses } from './home-parts.ts';
 import type { StartRequest } from './new-job.ts';
-import { slotWishOf } from './slot-wish.ts';
+import { slotNeedOf } from './slot-need.ts';
+import type { Ended, JobHook } from './hooks.ts';
+
+type Deps = Uses<'self' | 'clock' | 'kernel' | 'members' | 'settings' | 'balance' | 'table'>;
 
 /** A start request that has no job in the table yet. */
 export interface Queued {
@@ -19,12 +23,12 @@ export interface Queued {
  * Jobs that wait for a CPU count towards the `jobs` limit and not towards the `queue` limit. A busy cluster therefore
  * refuses no job that an idle one would accept, and the balancer sees only a bounded number of them.
  */
-export class JobQueue {
-  readonly #home: HomeContext;
+export class JobQueue implements JobHook {
+  readonly #home: Deps;
   readonly #admitted: FairSemaphore;
   readonly #entries = new Set<Queued>();
 
-  constructor(home: HomeContext) {
+  constructor(home: Deps) {
     this.#home = home;
     this.#admitted = new FairSemaphore(
       () => home.settings().jobs,
@@ -51,10 +55,11 @@ export class JobQueue {
   }
 
   /**
-   * Waits for the request's turn and creates its job, which counts towards the limit until {@link ended} is called.
+   * Waits for the request's turn and creates its job, which counts towards the limit until it ends. The caller
+   * must use or release the slot.
    * @throws PlumpError PLUMP_BUSY if the queue is full; the reason of `withdrawn` if that aborts first
    */
-  async admit(entry: Queued, create: (request: StartRequest) => Promise<Job>): Promise<Job> {
+  async enter(entry: Queued, create: (request: StartRequest) => Promise<Job>) {
     const { request } = entry;
     const user = String(request.spec.user.uid);
     const waitFor = (what: Queued['waitsFor']) => {
@@ -65,9 +70,9 @@ export class JobQueue {
     await this.#admitted.enter(request.withdrawn, onQueued, user);
     let slot: CpuSlot | undefined;
     try {
-      const wish = slotWishOf(this.#home, request);
+      const need = slotNeedOf(this.#home, request);
       const turn = { user, userJobs: () => this.#admitted.slotsOf(user), onWait: () => waitFor('cpu') };
-      slot = wish && (await this.#home.balance?.awaitSlot({ ...wish, ...turn }, request.withdrawn));
+      slot = need && (await this.#home.balance?.awaitSlot({ ...need, ...turn }, request.withdrawn));
       const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request.spec);
       entry.waitsFor = undefined;
       entry.job = await create({ ...request, spec });
@@ -76,8 +81,7 @@ export class JobQueue {
       this.#admitted.leave(user);
       throw error;
     }
-    if (slot !== undefined) this.#home.slots.set(entry.job, slot);
-    return entry.job;
+    return { job: entry.job, slot };
   }
 
   /** Counts a job that was running under the previous agent. */
@@ -85,12 +89,12 @@ export class JobQueue {
     this.#admitted.occupy(String(job.spec.user.uid));
   }
 
-  ended(job: Job): void {
-    this.#admitted.leave(String(job.spec.user.uid));
+  ended(job: Job, { next }: Ended): void {
+    if (next === undefined) this.#admitted.leave(String(job.spec.user.uid));
   }
 
   /** Admits more jobs if the limit was raised. */
-  recheck(): void {
+  round(): void {
     this.#admitted.admit();
   }
 

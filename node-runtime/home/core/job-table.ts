@@ -1,5 +1,6 @@
 // The in-memory table of a home's jobs, backed by the journal.
 import type { Job } from '../../job/core/job.ts';
+import { endOf, hasEnded } from '../../job/core/job-state.ts';
 
 /** Persistent storage from which a restarted agent recovers its jobs. */
 export interface Journal {
@@ -46,7 +47,7 @@ export class JobTable {
   }
 
   live(): Job[] {
-    return this.all().filter((job) => job.end === undefined);
+    return this.all().filter((job) => !hasEnded(job));
   }
 
   /** The recently ended jobs, oldest first. */
@@ -81,11 +82,11 @@ export class JobTable {
 
   async save(job: Job, { durable = false } = {}): Promise<void> {
     if (this.#replaced.has(job)) return;
-    if (job.end !== undefined) this.#remember(job);
-    if (job.end !== undefined && job.owed.length === 0) {
+    if (hasEnded(job)) this.#remember(job);
+    if (hasEnded(job) && job.staleCopies.length === 0) {
       this.#jobs.delete(job.id);
       job.spec = shortened(job.spec);
-      if (job.end.status !== undefined) await this.#journal.keepEnded(job).catch(this.#onError);
+      if (endOf(job)?.status !== undefined) await this.keepEnded(job);
       await this.#journal.remove(job.id);
       return;
     }
@@ -98,10 +99,8 @@ export class JobTable {
     await this.save(job).catch(this.#onError);
   }
 
-  /** Records the exit status of a job that ended before its status was known. */
-  async recordStatus(job: Job, status: number, text?: string): Promise<void> {
-    if (job.end === undefined || job.end.status !== undefined) return;
-    job.end = { status, text: text ?? job.end.text };
+  /** Stores an ended job again after its status has become known. */
+  async keepEnded(job: Job): Promise<void> {
     await this.#journal.keepEnded(job).catch(this.#onError);
   }
 

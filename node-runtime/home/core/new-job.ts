@@ -1,9 +1,11 @@
 // Creates the record of a job from a start request.
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
-import type { HomeContext } from './home-context.ts';
+import type { Uses } from './home-parts.ts';
 import type { Deputy, Job, JobOptions } from '../../job/core/job.ts';
 import { pinnedReasons, staysHome, withGroupsForNfs } from './placement.ts';
+
+type Deps = Uses<'self' | 'clock' | 'newToken' | 'table'>;
 
 /** A user's request to run a program. */
 export interface StartRequest {
@@ -13,7 +15,7 @@ export interface StartRequest {
   /** The mounts that the job uses and that cannot be exported, each with the reason. */
   readonly used: readonly UnfollowedMount[];
   readonly hostNetwork: boolean;
-  readonly wish: JobOptions;
+  readonly options: JobOptions;
   /** The job does not wait for a free CPU: it has `--now`, or a user waits at its terminal. */
   readonly now?: boolean;
   /** The `deputy` is an ordinary process that is to be captured, and the spec names its placeholder. */
@@ -31,24 +33,22 @@ export interface StartRequest {
 
 /** Returns a job that has no host yet. @param address allocates an IP address for it */
 export function newJob(
-  { table, newToken, clock, self }: HomeContext,
-  { deputy, spec: requested, used, hostNetwork, wish, isCapture, usedMs = 0 }: StartRequest,
+  { table, newToken, clock, self }: Deps,
+  { deputy, spec: requested, used, hostNetwork, options, isCapture, usedMs = 0 }: StartRequest,
   address: () => string,
 ): Job {
   const network = hostNetwork ? 'host' : { address: address() };
-  const pinned = pinnedReasons({ ...requested, network }, wish.nomig, used);
+  const pinned = pinnedReasons({ ...requested, network }, options.nomig, used);
   const spec: JobSpec = {
     ...requested,
     user: withGroupsForNfs(requested.user),
     network,
-    stays: staysHome(pinned, wish.where),
+    stays: staysHome(pinned, options.where),
   };
   let id = newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);
-  const start = { state: 'starting', host: self, local: true, generation: 0, lastGeneration: 0, token: '' } as const;
-  const rest = { cpuFlags: [], moves: 0, move: undefined, resuming: undefined, owed: [], signals: [], usedMs };
-  const capture = isCapture === true ? ({ capture: 'open' } as const) : {};
-  const recovery = wish.resumes === undefined ? {} : ({ recovery: 'checkpoint' } as const);
-  const initial = { ...start, ...rest, ...capture, ...recovery };
-  return { id, deputy, spec, wish, pinned, startedAt: clock.wall(), ...initial, end: undefined };
+  const origin = isCapture === true ? 'capture' : options.resumes === undefined ? 'new' : 'checkpoint';
+  const noHost = { host: self, local: true, generation: 0, lastGeneration: 0, token: '', cpuFlags: [] };
+  const history = { startedAt: clock.wall(), moves: 0, usedMs, staleCopies: [], signals: [] };
+  return { id, deputy, spec, options, pinned, state: { name: 'unplaced', origin }, ...noHost, ...history };
 }

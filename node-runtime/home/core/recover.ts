@@ -1,43 +1,35 @@
 // Continues a job from the journal after an agent restart. See "Recovery" in docs/migration-protocol.md.
-import { abortMove, resumeSource } from './migration/abort.ts';
-import { finishMove } from './migration/finish.ts';
-import { reapStaleCopies } from './stale-copies.ts';
-import { finishEnd } from './end.ts';
-import type { HomeContext } from './home-context.ts';
-import { connect, retryForever } from './retry.ts';
-import { addressOf, type Job } from '../../job/core/job.ts';
+import { type Job, moveOf } from '../../job/core/job.ts';
+import { hasEnded, isSettled } from '../../job/core/job-state.ts';
+import type { Uses } from './home-parts.ts';
+import { connect, publishPorts, routeToHost } from './job-links.ts';
+import { abortMove } from './migration/abort.ts';
+import { type FinishDeps, finishMove } from './migration/finish.ts';
+import { retryForever } from './retry.ts';
+import { resumeOnHost } from './transfer/resume-on-host.ts';
+
+type Deps = FinishDeps & Uses<'access' | 'hooks'>;
 
 /**
- * Aborts an open migration, finishes a decided one and removes stale copies. A running job gets its file access, route,
- * published ports and relay entry back.
+ * Aborts an open migration, finishes a committed one and removes stale copies. A running job gets its file access,
+ * route, published ports and relay entry back. A job that was starting is launched again instead.
  */
-export async function recoverJob(home: HomeContext, job: Job): Promise<void> {
-  if (job.end !== undefined) return finishEnd(home, job);
+export async function recoverJob(home: Deps, job: Job): Promise<void> {
+  if (hasEnded(job)) return home.ending.finish(job);
   // Publish the ports without waiting for the other steps, or another job could take them.
-  await Promise.all([publish(home, job), continueJob(home, job)]);
+  await Promise.all([retryForever(home, () => publishPorts(home, job)), continueJob(home, job)]);
 }
 
-async function publish(home: HomeContext, job: Job): Promise<void> {
-  const address = addressOf(job);
-  if (address === undefined) return;
-  await retryForever(home, async () => {
-    if (job.end === undefined) await home.kernel.publish(job.id, address, job.wish.publish);
-  });
-}
-
-async function continueJob(home: HomeContext, job: Job): Promise<void> {
+async function continueJob(home: Deps, job: Job): Promise<void> {
+  // Only a job that is `running` can begin something new meanwhile, and that is not for recovery to undo.
+  const { name } = job.state;
   await retryForever(home, () => home.access.settle(job.host, job.spec.user));
-  if (job.move?.phase === 'decided') return finishMove(home, job);
-  if (job.move !== undefined) return abortMove(home, job, job.move);
-  await reapStaleCopies(home, job);
-  if (job.resuming !== undefined) return resumeSource(home, job);
-  const address = addressOf(job);
-  if (address !== undefined) await retryForever(home, () => route(home, job, address));
-  home.settled(job);
+  if (name === 'arriving') return finishMove(home, job);
+  if (name === 'migrating') return abortMove(home, job);
+  if (moveOf(job) === undefined) await home.staleCopies.reap(job);
+  if (name !== 'running') return resumeOnHost(home, job);
+  await retryForever(home, () => routeToHost(home, job));
+  if (!isSettled(job)) return;
+  for (const hook of home.hooks) hook.running?.(job);
   await connect(home, job);
-}
-
-async function route(home: HomeContext, job: Job, address: string): Promise<void> {
-  if (job.end === undefined)
-    await home.kernel.route(job.id, address, job.host === home.self ? 'here' : { member: job.host }, job.spec.user.uid);
 }

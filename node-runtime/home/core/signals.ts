@@ -1,9 +1,13 @@
 // Delivers signals to jobs, and queues them while a job starts or migrates.
 import { sleep } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
-import { endJob } from './end.ts';
-import type { HomeContext } from './home-context.ts';
-import { currentRef, type HeldSignal, isSettled, type Job } from '../../job/core/job.ts';
+import { SIGKILL_STATUS } from './end.ts';
+import type { Uses } from './home-parts.ts';
+import { currentRef, type HeldSignal, type Job } from '../../job/core/job.ts';
+import { isInTransit, isSettled, originOf } from '../../job/core/job-state.ts';
+import type { JobHook } from './hooks.ts';
+
+type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'newToken' | 'table' | 'ending'>;
 
 const SIGKILL = 9;
 const RETRY_DELAY_MS = 1000;
@@ -12,13 +16,13 @@ const RETRY_DELAY_MS = 1000;
  * A migrating job has two stopped copies, of which only one will continue. Signals are therefore queued in the journal
  * and delivered to that copy afterwards. SIGKILL does not wait: it ends the job and all of its copies.
  */
-export class Signals {
-  readonly #home: HomeContext;
+export class Signals implements JobHook {
+  readonly #home: Deps;
   /** The callers of {@link send} that are still waiting, by the signal's token. */
   readonly #senders = new Map<string, PromiseWithResolvers<void>>();
   readonly #delivering = new WeakSet<Job>();
 
-  constructor(home: HomeContext) {
+  constructor(home: Deps) {
     this.#home = home;
   }
 
@@ -33,12 +37,16 @@ export class Signals {
     this.#senders.set(held.token, sender);
     job.signals = [...job.signals, held];
     await this.#home.table.update(job);
-    this.deliver(job);
+    this.#deliver(job);
     await sender.promise.finally(() => this.#senders.delete(held.token));
   }
 
+  running(job: Job): void {
+    this.#deliver(job);
+  }
+
   /** Delivers the queued signals in order, for as long as the job is neither starting nor migrating. */
-  deliver(job: Job): void {
+  #deliver(job: Job): void {
     if (this.#delivering.has(job)) return;
     this.#delivering.add(job);
     this.#deliverAll(job).catch(() => {
@@ -78,10 +86,10 @@ export class Signals {
 
   /** Kills every copy of the job, and abandons its migration. */
   async #kill(job: Job): Promise<void> {
-    await endJob(this.#home, job, { status: 128 + SIGKILL, text: '' });
+    await this.#home.ending.end(job, { status: SIGKILL_STATUS, text: '' });
   }
 }
 
-function isMigrating({ move, resuming, recovery }: Job): boolean {
-  return move !== undefined || resuming !== undefined || recovery !== undefined;
+function isMigrating(job: Job): boolean {
+  return isInTransit(job) || originOf(job) === 'checkpoint' || originOf(job) === 'retry';
 }

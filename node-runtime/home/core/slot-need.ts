@@ -3,26 +3,33 @@ import { architectureBlocker } from '../../model/architecture.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
 import { homeRoleBlocker } from '../../model/roles.ts';
 import { isSentAway } from './constraints.ts';
-import type { HomeContext, SlotWish } from './home-context.ts';
+import type { SlotNeed } from './home-deps.ts';
+import type { Uses } from './home-parts.ts';
 import { maskAllows } from './job-mask.ts';
 import type { StartRequest } from './new-job.ts';
 import { pinnedReasons } from './placement.ts';
-import { bytesOf } from './start.ts';
+import { bytesOf } from './start-offers.ts';
+
+type Deps = Uses<'self' | 'members' | 'settings'>;
 
 /** Returns undefined for a job that starts at once. That includes one that no member can ever take, so that it fails. */
-export function slotWishOf(home: HomeContext, request: StartRequest): SlotWish | undefined {
-  const { wish, spec, used, hostNetwork } = request;
-  if (request.now === true || wish.where !== 'best') return undefined;
-  const pinned = pinnedReasons({ user: spec.user, network: hostNetwork ? 'host' : { address: '' } }, wish.nomig, used);
+export function slotNeedOf(home: Deps, request: StartRequest): SlotNeed | undefined {
+  const { options, spec, used, hostNetwork } = request;
+  if (request.now === true || options.where !== 'best') return undefined;
+  const pinned = pinnedReasons(
+    { user: spec.user, network: hostNetwork ? 'host' : { address: '' } },
+    options.nomig,
+    used,
+  );
   const sentAway = isSentAway(home, request);
   const mayBeOn = (member: NodeView) => {
     const { stayHome, role } = home.settings();
     if (!sentAway && (pinned.length > 0 || stayHome)) return member.self;
     if (!member.self && homeRoleBlocker(role, member.role) !== undefined) return false;
-    return maskAllows(wish.mask, member.number) && architectureBlocker(wish, member) === undefined;
+    return maskAllows(options.mask, member.number) && architectureBlocker(options, member) === undefined;
   };
   const couldTake = (member: NodeView) =>
-    isLiving(member) && mayBeOn(member) && member.memoryMB * 2 ** 20 > wish.memoryBytes;
+    isLiving(member) && mayBeOn(member) && member.memoryMB * 2 ** 20 > options.memoryBytes;
   if ((sentAway && pinned.length > 0) || !home.members().some(couldTake)) return undefined;
   return { memoryBytes: bytesOf(request), mayBeOn };
 }

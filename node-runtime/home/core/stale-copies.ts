@@ -1,87 +1,134 @@
 // Removes copies of a job that may still exist but must not run. See "Stale copies" in docs/migration-protocol.md.
-import { messageOf, PlumpError } from '../../base/errors.ts';
 import { nextBackoffMs } from '../../base/backoff.ts';
+import { messageOf, PlumpError } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { CLEANUP_BACKOFF } from '../../job/core/cleanup-backoff.ts';
-import type { HomeContext } from './home-context.ts';
-import { type Job, type StaleCopy, refOf } from '../../job/core/job.ts';
+import { isSameCopy, type Job, refOf, type StaleCopy, withStale } from '../../job/core/job.ts';
+import { endOf, hasEnded } from '../../job/core/job-state.ts';
+import type { Access } from './access.ts';
+import type { HomeDeps } from './home-deps.ts';
+import type { HostLiveness } from './host-liveness.ts';
+import type { JobLife } from './job-life.ts';
+import type { JobTable } from './job-table.ts';
 
 /** Added to a job's `orphan-ttl`. After that time a host that cannot reach home has certainly killed the guest. */
 const ORPHAN_MARGIN_MS = 60_000;
+/** A host normally removes an ended job in a second or two. The timeout is the limit for a slow one. */
+const CLEAR_POLL = { intervalMs: 100, timeoutMs: 30_000 } as const;
 
-/**
- * Discards the job's stale copies on members that answer, and updates those members' file access. A copy on an
- * unreachable member stays in `job.owed`. Idempotent, and safe to call at any time.
- */
-export async function reapStaleCopies(home: HomeContext, job: Job): Promise<void> {
-  const members = new Set(job.owed.map(({ member }) => member));
-  await Promise.all([...members].map((member) => reapOnMember(home, job, member)));
+interface Deps extends Pick<HomeDeps, 'self' | 'clock' | 'stop' | 'host' | 'event'> {
+  readonly table: JobTable;
+  readonly life: JobLife;
+  readonly access: Access;
+  readonly liveness: HostLiveness;
 }
 
-async function reapOnMember(home: HomeContext, job: Job, member: string): Promise<void> {
-  const removed: StaleCopy[] = [];
-  for (const copy of job.owed.filter((other) => other.member === member)) {
-    if (!(await isGone(home, job, copy))) continue;
-    job.owed = job.owed.filter((other) => other.member !== member || other.generation !== copy.generation);
-    removed.push(copy);
-  }
-  try {
-    // Update the kernel before the journal, so that the next agent repeats both if this one is killed in between.
-    await home.access.settle(member, job.spec.user);
-  } catch (error) {
-    // Keep the copies in the journal until the member's access has been withdrawn.
-    for (const copy of removed) markStale(job, copy);
-    home.event('job.trouble', messageOf(error));
-  }
-  if (removed.length > 0) await home.table.update(job);
-}
+export class StaleCopies {
+  readonly #home: Deps;
+  /** For copies that their hosts failed to remove: when home asks again, and the delay that led to that time. */
+  readonly #backoffs = new WeakMap<StaleCopy, { readonly retryAtMs: number; readonly waitMs: number }>();
 
-async function isGone(home: HomeContext, job: Job, copy: StaleCopy): Promise<boolean> {
-  const { member, generation } = copy;
-  if (home.liveness.statusOf(member) !== 'there') return true;
-  const backoff = home.cleanupBackoffs.get(copy);
-  if (backoff !== undefined && home.clock.now() < backoff.retryAtMs) return false;
-  try {
-    const { text } = await home.host(member).discard(refOf(home.self, job, generation));
-    fetchExitReason(home, job, { member, generation, text });
-    return true;
-  } catch (error) {
-    if (!(error instanceof PlumpError) || error.code !== 'PLUMP_UNREACHABLE') {
-      const text = `${home.liveness.name(member)} could not remove a stale copy yet: ${messageOf(error)}`;
-      if (backoff === undefined) home.event('job.left-over', text);
+  constructor(home: Deps) {
+    this.#home = home;
+  }
+
+  /**
+   * Discards the job's stale copies on members that answer, and updates those members' file access. A copy on an
+   * unreachable member stays listed. Idempotent, and safe to call at any time.
+   */
+  async reap(job: Job): Promise<void> {
+    const members = new Set(job.staleCopies.map(({ member }) => member));
+    await Promise.all([...members].map((member) => this.#reapOn(job, member)));
+  }
+
+  /**
+   * The `clear` step. Waits until the member has removed this user's stale copies that may be running, because granting
+   * access would let them write again. A job that has just ended is such a copy until its host has removed it.
+   * @throws PlumpError PLUMP_REFUSED if a copy is not removed
+   */
+  async untilCleared(job: Job, member: string): Promise<void> {
+    const { table, clock, stop, life } = this.#home;
+    const userJobs = table.all().filter((other) => other.spec.user.uid === job.spec.user.uid);
+    const running = () => userJobs.flatMap((other) => other.staleCopies.filter((c) => c.member === member && c.runs));
+    // Ignore jobs that end from now on. With many short jobs there would always be another one.
+    const copies = new Set(running());
+    const remaining = () => running().filter((copy) => copies.has(copy));
+    const isOver = () => remaining().length === 0 || hasEnded(job) || !remaining().every((copy) => this.isGoing(copy));
+    await pollUntil(isOver, { ...CLEAR_POLL, clock, signal: stop });
+    if (remaining().length > 0)
+      throw new PlumpError('PLUMP_REFUSED', "the member must first remove a stale copy of this user's job");
+    life.cleared(job);
+  }
+
+  /** Whether the copy's member answers and has not failed to remove it. */
+  isGoing(copy: StaleCopy): boolean {
+    return this.#home.liveness.answers(copy.member) && !this.#backoffs.has(copy);
+  }
+
+  /** Whether the copy may still be running with access to home's files. Home cannot fence a copy on itself. */
+  mayStillWrite(job: Job, { member, runs }: StaleCopy): boolean {
+    return runs && (member === this.#home.self || !this.#home.access.isFenced(member, job.spec.user));
+  }
+
+  /** Whether the job's IP address is still in use by the job or by a stale copy. */
+  holdsAddress(job: Job): boolean {
+    return !hasEnded(job) || job.staleCopies.some((copy) => !this.#hasExpired(job, copy));
+  }
+
+  /** Adds the host's explanation of why the kernel killed the job, which arrives after the end. Only the first counts. */
+  explainExit(job: Job, copy: Pick<StaleCopy, 'member' | 'generation'>, text: string | undefined): void {
+    const { life, event, liveness } = this.#home;
+    const { host, generation, deputy, id } = job;
+    const end = endOf(job);
+    if (text === undefined || end?.text !== '' || end.status === 0) return;
+    if (!isSameCopy(copy, { member: host, generation })) return;
+    life.amendEnd(job, { text });
+    event('job.killed', `job ${deputy.pid} on ${liveness.name(host)}: ${text}`, { pid: deputy.pid, id });
+  }
+
+  async #reapOn(job: Job, member: string): Promise<void> {
+    const { access, event, table } = this.#home;
+    const removed: StaleCopy[] = [];
+    for (const copy of job.staleCopies.filter((other) => other.member === member)) {
+      if (!(await this.#isGone(job, copy))) continue;
+      job.staleCopies = job.staleCopies.filter((other) => !isSameCopy(other, copy));
+      removed.push(copy);
+    }
+    try {
+      // Update the kernel before the journal, so that the next agent repeats both if this one is killed in between.
+      await access.settle(member, job.spec.user);
+    } catch (error) {
+      // Keep the copies in the journal until the member's access has been withdrawn.
+      job.staleCopies = withStale(job.staleCopies, ...removed);
+      event('job.trouble', messageOf(error));
+    }
+    if (removed.length > 0) await table.update(job);
+  }
+
+  async #isGone(job: Job, copy: StaleCopy): Promise<boolean> {
+    const { liveness, clock, host, self, event } = this.#home;
+    const { member, generation } = copy;
+    if (liveness.statusOf(member) !== 'there') return true;
+    const backoff = this.#backoffs.get(copy);
+    if (backoff !== undefined && clock.now() < backoff.retryAtMs) return false;
+    try {
+      const { text } = await host(member).discard(refOf(self, job, generation));
+      this.explainExit(job, copy, text);
+      return true;
+    } catch (error) {
+      // A copy that was running may have left pending writes, so its member stays fenced until it answers.
+      if (error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE')
+        return !copy.runs && this.#hasExpired(job, copy);
+      if (backoff === undefined)
+        event('job.left-over', `${liveness.name(member)} could not remove a stale copy yet: ${messageOf(error)}`);
       const waitMs = nextBackoffMs(CLEANUP_BACKOFF, backoff?.waitMs);
-      home.cleanupBackoffs.set(copy, { retryAtMs: home.clock.now() + waitMs, waitMs });
+      this.#backoffs.set(copy, { retryAtMs: clock.now() + waitMs, waitMs });
       return false;
     }
-    // A copy that was running may have left pending writes, so its member stays fenced until it answers.
-    return !copy.runs && hasOrphanExpired(home, job, copy);
   }
-}
 
-/** Whether the member has been silent for so long that it has killed this copy itself. */
-function hasOrphanExpired({ liveness }: HomeContext, { spec }: Job, { member }: StaleCopy): boolean {
-  return liveness.silentMs(member) > spec.orphanMs + ORPHAN_MARGIN_MS;
-}
-
-/** Whether the job's IP address is still in use by the job or by a stale copy. */
-export function holdsAddress(home: HomeContext, job: Job): boolean {
-  return job.end === undefined || job.owed.some((copy) => !hasOrphanExpired(home, job, copy));
-}
-
-/** Adds the host's explanation of why the kernel killed the job, which arrives after the end. Only the first counts. */
-export function fetchExitReason(
-  home: HomeContext,
-  job: Job,
-  { member, generation, text }: Pick<StaleCopy, 'member' | 'generation'> & { readonly text: string | undefined },
-): void {
-  const { end, host, deputy, id } = job;
-  if (text === undefined || end?.text !== '' || end.status === 0 || host !== member || job.generation !== generation)
-    return;
-  job.end = { ...end, text };
-  home.event('job.killed', `job ${deputy.pid} on ${home.liveness.name(member)}: ${text}`, { pid: deputy.pid, id });
-}
-
-/** Adds a stale copy to the job. The caller must save the job. */
-export function markStale(job: Job, copy: StaleCopy): void {
-  const same = (other: StaleCopy) => other.member === copy.member && other.generation === copy.generation;
-  job.owed = [...job.owed.filter((other) => !same(other)), copy];
+  /** Whether the member has been silent for so long that it has killed this copy itself. */
+  #hasExpired({ spec }: Job, { member }: StaleCopy): boolean {
+    return this.#home.liveness.silentMs(member) > spec.orphanMs + ORPHAN_MARGIN_MS;
+  }
 }

@@ -4,7 +4,8 @@ import { numberText } from '../../model/find-node.ts';
 import type { HostLiveness } from './host-liveness.ts';
 import { type Job, statusOf } from '../../job/core/job.ts';
 import { LOCKED } from './placement.ts';
-import type { HostReports } from './watch.ts';
+import type { HostReports } from './host-reports.ts';
+import { endOf, hasEnded, isStarting } from '../../job/core/job-state.ts';
 
 /** A job is shown as `lost` when its host has been silent for this long. */
 const LOST_MS = 10_000;
@@ -17,7 +18,8 @@ interface QueuedProgram {
 }
 
 export function viewOf(job: Job, self: string, liveness: HostLiveness, lastReports: HostReports): JobView {
-  const seen = job.end === undefined ? lastReports.get(job.id) : undefined;
+  const end = endOf(job);
+  const seen = end === undefined ? lastReports.get(job.id) : undefined;
   const status = statusOf(job);
   return {
     pid: job.deputy.pid,
@@ -36,7 +38,7 @@ export function viewOf(job: Job, self: string, liveness: HostLiveness, lastRepor
     ...maskView(job, liveness),
     argv: job.spec.argv,
     ...(status === undefined ? {} : { status }),
-    ...(job.end === undefined || job.end.text === '' ? {} : { text: job.end.text }),
+    ...(end === undefined || end.text === '' ? {} : { text: end.text }),
   };
 }
 
@@ -59,7 +61,7 @@ export function queuedView({ request: { deputy, spec }, since, waitsFor }: Queue
   };
 }
 
-function maskView({ wish: { mask } }: Job, liveness: HostLiveness): Pick<JobView, 'only' | 'not'> {
+function maskView({ options: { mask } }: Job, liveness: HostLiveness): Pick<JobView, 'only' | 'not'> {
   if (mask?.filter !== true) return {};
   const known = liveness.members();
   const names = mask.nodes.map((node) => known.find(({ number }) => number === node)?.name ?? numberText(node));
@@ -67,8 +69,8 @@ function maskView({ wish: { mask } }: Job, liveness: HostLiveness): Pick<JobView
 }
 
 function stateOf(job: Job, liveness: HostLiveness): JobState {
-  if (job.end !== undefined) return 'ended';
+  if (hasEnded(job)) return 'ended';
   if (job.host !== '' && liveness.silentMs(job.host) >= LOST_MS) return 'lost';
-  if (job.move !== undefined || (job.resuming !== undefined && job.resuming !== job.saving)) return 'moving';
-  return job.state;
+  if (isStarting(job)) return 'starting';
+  return job.state.name === 'running' || job.state.name === 'saving' ? 'running' : 'moving';
 }

@@ -1,60 +1,57 @@
 // Polls the hosts of this home's jobs. See "Lost members" in docs/migration-protocol.md.
 import type { GuestView } from '../../model/guest.ts';
 import { messageOf } from '../../base/errors.ts';
-import { reapStaleCopies } from './stale-copies.ts';
-import { loseJob } from './checkpoints/lose-job.ts';
-import { endJob } from './end.ts';
-import type { HomeContext } from './home-context.ts';
-import type { Job } from '../../job/core/job.ts';
+import type { JobHook } from './hooks.ts';
+import { currentCopyIn, reportAt } from './host-reports.ts';
+import type { Uses } from './home-parts.ts';
+import { type Job, moveOf } from '../../job/core/job.ts';
+import { hasEnded, isUnderWay } from '../../job/core/job-state.ts';
+
+type Deps = Uses<
+  | 'self'
+  | 'clock'
+  | 'event'
+  | 'host'
+  | 'ping'
+  | 'members'
+  | 'table'
+  | 'hooks'
+  | 'access'
+  | 'liveness'
+  | 'reports'
+  | 'staleCopies'
+  | 'ending'
+>;
 
 /** How often each host is asked for its guests. */
 export const POLL_INTERVAL_MS = 2000;
-
-/** A host's latest report about a guest. */
-export interface HostReport extends GuestView {
-  readonly atMs: number;
-  /** The percentage of one CPU used since the previous report. Missing in the first report. */
-  readonly cpuPercent?: number;
-}
-
-/** The key is the job id. */
-export type HostReports = Map<string, HostReport>;
-
-function reportAt(atMs: number, view: GuestView, before: HostReport | undefined): HostReport {
-  if (before === undefined || atMs <= before.atMs) return { ...view, atMs };
-  return { ...view, atMs, cpuPercent: (100 * Math.max(0, view.cpuMs - before.cpuMs)) / (atMs - before.atMs) };
-}
 
 /**
  * Compares each host's guests with the job table. It ends jobs whose host has rebooted, left or been silent for too
  * long, and removes stale copies that could not be removed earlier.
  */
-export class HostWatch {
-  readonly #home: HomeContext;
+export class HostWatch implements JobHook {
+  readonly #home: Deps;
   readonly #settledAt = new Map<string, number>();
   readonly #polling = new Set<string>();
   readonly #pinging = new Set<string>();
   readonly #reaping = new Set<string>();
   /** Members that were polled since they became alive. The first poll finds guests that an earlier agent left there. */
   readonly #polled = new Set<string>();
-  readonly lastReports: HostReports = new Map();
-  readonly #onReport: (job: Job, view: GuestView) => void;
 
-  /** @param onReport receives each report about a running job */
-  constructor(home: HomeContext, onReport: (job: Job, view: GuestView) => void) {
+  constructor(home: Deps) {
     this.#home = home;
-    this.#onReport = onReport;
   }
 
   /** Marks the job as running on its current host, and drops the report of its previous host. */
-  settled(job: Job): void {
-    this.lastReports.delete(job.id);
+  running(job: Job): void {
+    this.#home.reports.delete(job.id);
     this.#settledAt.set(job.id, this.#home.clock.now());
   }
 
-  forget(job: Job): void {
+  ended(job: Job): void {
     this.#settledAt.delete(job.id);
-    this.lastReports.delete(job.id);
+    this.#home.reports.delete(job.id);
   }
 
   /** Starts one round of polls without waiting for the answers, and ends the jobs of failed hosts. */
@@ -62,16 +59,16 @@ export class HostWatch {
     const { liveness, table } = this.#home;
     liveness.see(this.#home.members());
     for (const member of this.#membersToPoll()) void this.#poll(member);
-    for (const job of table.live()) if (!this.#home.placing.has(job)) this.#checkHost(job);
+    for (const job of table.live()) if (job.state.name !== 'reserving') this.#checkHost(job);
     // A migration removes its own stale copies. The source's is marked before the commit, which may yet fail.
-    for (const job of table.all()) if (job.owed.length > 0 && job.move === undefined) void this.#reap(job);
+    for (const job of table.all()) if (job.staleCopies.length > 0 && moveOf(job) === undefined) void this.#reap(job);
   }
 
   #membersToPoll(): Set<string> {
     const { table, liveness } = this.#home;
     const holders = table
       .all()
-      .flatMap((job) => [...(job.end === undefined ? [job.host] : []), ...job.owed.map(({ member }) => member)]);
+      .flatMap((job) => [...(!hasEnded(job) ? [job.host] : []), ...job.staleCopies.map(({ member }) => member)]);
     // Poll a member again when it returns from a long absence: it may still have guests that home has given up.
     const alive = new Set(liveness.members().flatMap(({ state, overlay }) => (state === 'alive' ? [overlay] : [])));
     for (const member of this.#polled) if (!alive.has(member)) this.#polled.delete(member);
@@ -112,7 +109,7 @@ export class HostWatch {
     if (this.#reaping.has(job.id)) return;
     this.#reaping.add(job.id);
     try {
-      await reapStaleCopies(this.#home, job);
+      await this.#home.staleCopies.reap(job);
     } catch (error) {
       this.#home.event('job.trouble', messageOf(error));
     } finally {
@@ -124,11 +121,11 @@ export class HostWatch {
     const { table, self } = this.#home;
     for (const job of table.live()) {
       if (job.host !== member || !this.#isSettled(job, polledAt)) continue;
-      const view = views.find(({ ref }) => ref.id === job.id && ref.generation === job.generation);
-      const before = this.lastReports.get(job.id);
-      if (view !== undefined) this.lastReports.set(job.id, reportAt(this.#home.clock.now(), view, before));
+      const view = currentCopyIn(views, job);
+      const before = this.#home.reports.get(job.id);
+      if (view !== undefined) this.#home.reports.set(job.id, reportAt(this.#home.clock.now(), view, before));
       this.#checkGuest(job, view, before);
-      if (view?.state === 'running') this.#onReport(job, view);
+      if (view?.state === 'running') for (const hook of this.#home.hooks) hook.reported?.(job, view);
     }
     for (const view of views)
       if (view.ref.home === self && this.#isStray(member, view)) void this.#discardStray(member, view);
@@ -136,7 +133,7 @@ export class HostWatch {
 
   #isSettled(job: Job, polledAt: number): boolean {
     const since = this.#settledAt.get(job.id);
-    return job.state === 'running' && job.move === undefined && since !== undefined && since < polledAt;
+    return isUnderWay(job) && moveOf(job) === undefined && since !== undefined && since < polledAt;
   }
 
   #checkGuest(job: Job, view: GuestView | undefined, before: GuestView | undefined): void {
@@ -153,21 +150,23 @@ export class HostWatch {
     const silent = liveness.unresponsiveMs(job.host);
     if (fate === 'rebooted') this.#end(job, `its host ${name} was rebooted`);
     else if (fate === 'left') this.#end(job, `its host ${name} left the cluster`);
-    else if (silent >= job.wish.lostTtlMs)
+    else if (silent >= job.options.lostTtlMs)
       this.#end(job, `its host ${name} has been silent for ${Math.round(silent / 1000)} s`);
   }
 
   #end(job: Job, text: string): void {
-    const ended = text === '' ? endJob(this.#home, job, { status: undefined, text }) : loseJob(this.#home, job, text);
+    const { ending } = this.#home;
+    const ended = text === '' ? ending.end(job, { status: undefined, text }) : ending.lose(job, text);
     void ended.catch((error: unknown) => this.#home.event('job.trouble', messageOf(error)));
   }
 
   #isStray(member: string, { ref }: GuestView): boolean {
     const job = this.#home.table.get(ref.id);
     if (job === undefined) return true;
-    const current = job.end === undefined && job.host === member && job.generation === ref.generation;
-    const coming = job.move?.to === member && job.move.generation === ref.generation;
-    const stale = job.owed.some((copy) => copy.member === member && copy.generation === ref.generation);
+    const current = !hasEnded(job) && job.host === member && job.generation === ref.generation;
+    const move = moveOf(job);
+    const coming = move?.to === member && move.generation === ref.generation;
+    const stale = job.staleCopies.some((copy) => copy.member === member && copy.generation === ref.generation);
     return !current && !coming && !stale;
   }
 

@@ -1,4 +1,4 @@
-// A job as its home records it. The journal stores these objects as JSON, so their property names must not change.
+// A job as its home records it. home/wire/journal-entry.ts converts it to the form that the journal stores.
 import { type ProgramNeeds } from '../../model/architecture.ts';
 import type { XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { GuestRef } from '../../model/guest.ts';
@@ -6,6 +6,7 @@ import type { PublishedPort } from '../../model/guest-ops.ts';
 import type { JobHint } from '../../model/job.ts';
 import type { JobMask } from '../../model/job-mask.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
+import { endOf, type JobState, type Move } from './job-state.ts';
 
 /** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
 export const FAILURE_STATUS = 125;
@@ -13,7 +14,7 @@ export const FAILURE_STATUS = 125;
 /** The exit status of `plumpos run` after `plumpos checkpoint --stop`: EX_TEMPFAIL of sysexits.h. */
 export const STOPPED_STATUS = 75;
 
-/** The options of `plumpos run` that home needs after the start. */
+/** The options of `plumpos run` that home needs after the start. Their names are stored, and must not change. */
 export interface JobOptions extends ProgramNeeds {
   /** Where the job should start. A list holds the overlay addresses of the members in `--on`. */
   readonly where: 'best' | 'home' | readonly string[];
@@ -47,14 +48,6 @@ export interface Deputy {
   readonly token: string;
 }
 
-/** A migration in progress. It is `open` before the commit point. Once `decided`, the target owns the job. */
-export interface Move {
-  readonly phase: 'open' | 'decided';
-  readonly to: string;
-  readonly generation: number;
-  readonly token: string;
-}
-
 /** A copy of the job that may still exist but must not run. Home discards it as soon as its member answers. */
 export interface StaleCopy {
   readonly member: string;
@@ -72,67 +65,81 @@ export interface HeldSignal {
   readonly token: string;
 }
 
-export interface JobEnd {
-  /** The exit status as a shell reports it. Undefined until the deputy has reported it. */
-  readonly status: number | undefined;
-  /** Why PlumpOS ended the job. Empty if the program exited by itself. */
-  readonly text: string;
+/** What has happened to a job that went on after the loss of its host. */
+export interface Losses {
+  /** Why the job was last lost. */
+  readonly reason: string;
+  /** How often it was started again, and how often it was resumed from the checkpoint with this token. */
+  readonly retried?: number;
+  readonly resumed?: { readonly token: string; readonly times: number };
 }
 
-export interface Job {
+/** The part of a job that only the transitions of home/core/job-life.ts change. */
+export interface JobProgress {
+  readonly state: JobState;
+  /** The overlay address of the member that owns the job. It is home's while the job is `unplaced`. */
+  readonly host: string;
+  /** The generation of the current copy, or 0 while the job is `unplaced`. */
+  readonly generation: number;
+  readonly token: string;
+  /** The highest generation assigned so far. None is used twice. */
+  readonly lastGeneration: number;
+  /** The job started at home and has never migrated, so it uses home's files directly and not over NFS. */
+  readonly local: boolean;
+  /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
+  readonly cpuFlags: readonly string[];
+  /** The XSAVE layout of its first host. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
+  readonly xsave?: XsaveLayout;
+  /** The start time on the wall clock. */
+  readonly startedAt: number;
+  /** The number of committed migrations. */
+  readonly moves: number;
+  /** When the last migration finished, on the monotonic clock. The journal does not store it. */
+  readonly movedAtMs?: number;
+  /** The CPU time that the job used on earlier hosts. */
+  readonly usedMs: number;
+  /** The generation of the last checkpoint that was begun. */
+  readonly lastSave?: number;
+  readonly losses?: Losses;
+}
+
+export interface Job extends JobProgress {
   readonly id: string;
   readonly deputy: Deputy;
   /** Set once the program has exited while background processes run on: their deputy, and the program's status. */
   successor?: Pick<Deputy, 'pid' | 'start'> & { readonly status: number };
+  /** Nobody waits for the job's status any more. The journal does not store this. */
+  isDeputyGone?: true;
   spec: JobSpec;
-  /** The user's options. The mask and the hints can change while the job runs. */
-  wish: JobOptions;
+  /** The mask and the hints can change while the job runs. */
+  options: JobOptions;
   /** The reasons why the job cannot migrate, such as a lock or `--net host`. Empty if it can. */
   pinned: readonly string[];
-  state: 'starting' | 'running' | 'ended';
-  /** The overlay address of the member that owns the job. */
-  host: string;
-  /** The generation of the current copy, or 0 while no host is chosen. */
-  generation: number;
-  token: string;
-  /** The highest generation assigned so far. None is used twice. */
-  lastGeneration: number;
-  /** The job started at home and has never migrated, so it uses home's files directly and not over NFS. */
-  local: boolean;
-  /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
-  cpuFlags: readonly string[];
-  /** The XSAVE layout of its first host. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
-  xsave?: XsaveLayout;
-  /** The start time on the wall clock. */
-  startedAt: number;
-  /** Set if the job was captured from an ordinary process. It is `open` before that capture's commit point. */
-  capture?: 'open' | 'decided';
-  /** The number of committed migrations. */
-  moves: number;
-  move: Move | undefined;
-  /** The generation of an aborted migration or of a checkpoint, until the host confirms that it has resumed the job. */
-  resuming: number | undefined;
-  /** The generation of the last checkpoint that was begun. */
-  saving?: number;
-  /** Set while a `starting` job continues from its checkpoint, or starts again after a loss. */
-  recovery?: 'checkpoint' | 'start';
-  /** Why the job was last lost, if it went on afterwards. */
-  lostBecause?: string;
-  /** How often it was started again, and how often it was resumed from the checkpoint with this token. */
-  retried?: number;
-  resumed?: { readonly token: string; readonly times: number };
-  /** The stale copies that home has yet to remove. */
-  owed: readonly StaleCopy[];
+  staleCopies: readonly StaleCopy[];
   /** The undelivered signals in order of arrival. */
   signals: readonly HeldSignal[];
-  /** The CPU time that the job used on earlier hosts. */
-  usedMs: number;
-  end: JobEnd | undefined;
 }
 
-/** Whether the job is running on its host, with no migration or abort in progress. */
-export function isSettled({ state, move, resuming }: Job): boolean {
-  return state === 'running' && move === undefined && resuming === undefined;
+/** The job's migration, before or after its commit point. */
+export function moveOf(job: Pick<Job, 'state' | 'host' | 'generation' | 'token'>): Move | undefined {
+  const { state, host, generation, token } = job;
+  if (state.name === 'migrating') return state.move;
+  return state.name === 'arriving' ? { to: host, generation, token } : undefined;
+}
+
+/** The member on which the job waits for stale copies to be removed, if any. */
+export function clearingOn({ state, host }: Job): string | undefined {
+  if (!('isCleared' in state) || state.isCleared) return undefined;
+  return state.name === 'migrating' ? state.move.to : host;
+}
+
+/** Returns the stale copies with these added. A copy that is listed already takes the new values. */
+export function withStale(copies: readonly StaleCopy[], ...added: readonly StaleCopy[]): readonly StaleCopy[] {
+  return [...copies.filter((copy) => !added.some((other) => isSameCopy(copy, other))), ...added];
+}
+
+export function isSameCopy(a: Pick<StaleCopy, 'member' | 'generation'>, b: typeof a): boolean {
+  return a.member === b.member && a.generation === b.generation;
 }
 
 /** The process that now represents the job at home. The job keeps the PID of its first deputy as its name. */
@@ -142,7 +149,7 @@ export function currentDeputy(job: Job): Pick<Deputy, 'pid' | 'start'> {
 
 /** The exit status that the job's caller got, once there is one. */
 export function statusOf(job: Job): number | undefined {
-  return job.successor?.status ?? job.end?.status;
+  return job.successor?.status ?? endOf(job)?.status;
 }
 
 /** Identifies the job's current copy. */

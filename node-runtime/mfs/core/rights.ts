@@ -1,9 +1,10 @@
 // Decides with whose rights a file server acts for a caller. See "Rights" in docs/mfs.md.
 import { PlumpError } from '../../base/errors.ts';
-import type { Job } from '../../job/core/job.ts';
+import { type Job, moveOf } from '../../job/core/job.ts';
 import type { JobUser } from '../../model/job-spec.ts';
 import type { Claim, Confirmation } from '../../model/mfs.ts';
 import type { Hello } from './hello.ts';
+import { hasEnded } from '../../job/core/job-state.ts';
 
 const NOBODY = 65_534;
 
@@ -50,7 +51,7 @@ function anonymous(id: number, shownAs: JobUser | undefined, isLocal: boolean): 
 }
 
 /** What a home needs to know about a job to confirm a claim. */
-export type HomeJob = Pick<Job, 'id' | 'host' | 'generation' | 'move' | 'end'> & {
+export type HomeJob = Pick<Job, 'id' | 'host' | 'generation' | 'token' | 'state'> & {
   readonly spec: Pick<Job['spec'], 'user'>;
 };
 
@@ -62,8 +63,8 @@ export type HomeJob = Pick<Job, 'id' | 'host' | 'generation' | 'move' | 'end'> &
 export function confirmedUser(self: string, jobs: readonly HomeJob[], claim: Claim): JobUser | undefined {
   const { host, job: ref } = claim;
   if (ref === undefined && host === self) return undefined;
-  const job = jobs.find(({ id, end }) => ref?.home === self && id === ref.id && end === undefined);
-  const copies = job === undefined ? [] : [{ to: job.host, generation: job.generation }, job.move];
+  const job = jobs.find((each) => ref?.home === self && each.id === ref.id && !hasEnded(each));
+  const copies = job === undefined ? [] : [{ to: job.host, generation: job.generation }, moveOf(job)];
   if (copies.some((copy) => copy?.to === host && copy.generation === ref?.generation)) return job?.spec.user;
   throw new PlumpError('PLUMP_DENIED', `this home has no such job or user on ${host}`);
 }

@@ -1,6 +1,7 @@
 // Checks the invariants that must hold for a job in a MoveRoom after a fault has played out.
 import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
+import { hasEnded, isInTransit } from '#runtime/job/core/job-state.ts';
 
 export interface Expectation {
   readonly room: MoveRoom;
@@ -21,7 +22,7 @@ export async function violations(expected: Expectation): Promise<string[]> {
   const written = room.files.written(job.id).length;
   await room.clock.passGently(SETTLE_MS);
   const now = room.home.jobs().find(({ id }) => id === job.id);
-  if (!room.member('home').agent || now === undefined || now.end !== undefined) return violationsOfEndedJob(expected);
+  if (!room.member('home').agent || now === undefined || hasEnded(now)) return violationsOfEndedJob(expected);
   const lives = room.files.written(job.id).length > written;
   return [...(lives ? [] : ['it does not run']), ...violationsOfLiveJob({ ...expected, job: now })];
 }
@@ -31,8 +32,8 @@ function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[
   return [
     ...(status === undefined ? [] : ['the job should have ended']),
     ...mismatch('signals', room.signals.heard(job), room.signals.wanted(job)),
-    ...(job.move === undefined && job.resuming === undefined ? [] : ['the migration has not finished']),
-    ...(job.owed.length === 0 ? [] : ['a stale copy remains']),
+    ...(!isInTransit(job) ? [] : ['the migration has not finished']),
+    ...(job.staleCopies.length === 0 ? [] : ['a stale copy remains']),
     ...mismatch('copies', room.copies(), [{ on: host, runs: true, state: 'running' }]),
     ...mismatch('images', room.images(), []),
     ...mismatch('access', [...room.kernel.access.keys()], job.local ? [] : [`1000 ${job.host}`]),

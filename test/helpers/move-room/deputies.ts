@@ -1,5 +1,5 @@
 // In-memory deputies and relay table for a MoveRoom.
-import type { RelayTable } from '#runtime/home/core/home-context.ts';
+import type { RelayTable } from '#runtime/home/core/home-deps.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 
 /** The status with which a deputy exits, and the message that it prints. */

@@ -63,8 +63,11 @@ export class MemoryHost implements HostOps {
     this.#world = world;
   }
 
-  async reserve(ref: GuestRef, want: Pick<Reservation, 'token' | 'uid' | 'imageBytes' | 'room'>): Promise<void> {
-    this.promised.push(want.room);
+  async reserve(
+    ref: GuestRef,
+    want: Pick<Reservation, 'token' | 'uid' | 'imageBytes' | 'reservationId'>,
+  ): Promise<void> {
+    this.promised.push(want.reservationId);
     await this.#work('reserve');
     const { clock } = this.#world;
     const fresh = {

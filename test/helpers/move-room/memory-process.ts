@@ -6,6 +6,7 @@ import type { Job } from '#runtime/job/core/job.ts';
 import { MoveRoom } from './move-room.ts';
 import { jobsIn, startRequest } from './start-request.ts';
 import { killable } from './wire.ts';
+import { captureOf, hasEnded } from '#runtime/job/core/job-state.ts';
 
 const STEP_MS = 100;
 
@@ -63,14 +64,14 @@ export class MemoryProcess {
   }
 
   #isCommitted({ id }: Job): boolean {
-    return jobsIn(this.room.journal).some((job) => job.id === id && job.capture === 'decided' && job.end === undefined);
+    return jobsIn(this.room.journal).some((job) => job.id === id && captureOf(job) === 'decided' && !hasEnded(job));
   }
 
   #handOver(job: Job): void {
     const copy = this.#copyOf(job);
     if (this.state !== 'frozen') return;
     if (copy === undefined) return this.#resume(job);
-    if (!jobsIn(this.room.journal).some(({ capture }) => capture === 'decided'))
+    if (!jobsIn(this.room.journal).some((each) => captureOf(each) === 'decided'))
       this.violations.push('it became the deputy before the commit');
     [this.state, copy.runs] = ['deputy', true];
   }

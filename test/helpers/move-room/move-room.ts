@@ -2,10 +2,10 @@
 import { sleep } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
-import type { HomeDeps, RelayTable } from '#runtime/home/core/home-context.ts';
+import type { HomeDeps, RelayTable } from '#runtime/home/core/home-deps.ts';
 import { Home } from '#runtime/home/core/home.ts';
 import type { Job } from '#runtime/job/core/job.ts';
-import type { StartAnswer } from '#runtime/home/core/launch.ts';
+import type { StartAnswer } from '#runtime/home/core/hooks.ts';
 import type { HomeKernel, HomeOps } from '#runtime/model/guest-ops.ts';
 import type { SweepReport } from '#runtime/model/job.ts';
 import { expelGuests } from '#runtime/agent/sweep.ts';
@@ -23,6 +23,7 @@ import { SentSignals } from './sent-signals.ts';
 import { jobsIn, nextAgentPromise, type Program, SETTINGS, startRequest } from './start-request.ts';
 import { hostConnections } from './host-connections.ts';
 import { failsOnce, homeOverWire, type MessageFault, killable, transfer } from './wire.ts';
+import { storedJob } from '#runtime/home/wire/journal-entry.ts';
 
 const TICK_MS = 500;
 /** The time that agent/jobs.ts gives guests to leave. */
@@ -268,7 +269,7 @@ export class MoveRoom {
     this.#nextAgent = nextAgentPromise();
   }
 
-  #deps(alive: () => boolean): Omit<HomeDeps, 'clock'> {
+  #deps(alive: () => boolean): Omit<HomeDeps, 'clock' | 'stop'> {
     const self = this.homeAddress;
     const room = {
       clock: this.clock,
@@ -285,7 +286,7 @@ export class MoveRoom {
         {
           put: (job: Job, durable: boolean) => this.#put(job, durable),
           remove: async (id: string) => void this.journal.delete(id),
-          keepEnded: async (job: Job) => void this.ended.set(job.id, JSON.stringify(job)),
+          keepEnded: async (job: Job) => void this.ended.set(job.id, JSON.stringify(storedJob(job))),
           ended: () => jobsIn(this.ended),
         },
         alive,
@@ -309,7 +310,7 @@ export class MoveRoom {
     this.point(`the ${durable ? 'durable ' : ''}journal write begins`);
     if (!this.member('home').power) await NEVER;
     if (this.diskFull) throw new PlumpError('PLUMP_DISK', 'no space left');
-    this.journal.set(job.id, JSON.stringify(job));
+    this.journal.set(job.id, JSON.stringify(storedJob(job)));
     this.point('the journal write has finished');
   }
 

@@ -1,6 +1,6 @@
 // The options of a MoveRoom.
 import type { CaptureOps } from '#runtime/home/core/capture-ops.ts';
-import type { HomeBalance } from '#runtime/home/core/home-context.ts';
+import type { HomeBalance } from '#runtime/home/core/home-deps.ts';
 import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { MemoryHost } from './memory-host.ts';
 

@@ -2,6 +2,7 @@
 import type { PlumpError } from '#runtime/base/errors.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
+import { hasEnded } from '#runtime/job/core/job-state.ts';
 
 interface Sent {
   readonly id: string;
@@ -22,7 +23,7 @@ export class SentSignals {
   send({ id }: Job, ...signals: readonly number[]): void {
     for (const signal of signals) {
       const job = this.#room.home.jobs().find((other) => other.id === id);
-      if (job === undefined || job.end !== undefined) continue;
+      if (job === undefined || hasEnded(job)) continue;
       const sent: Sent = { id, signal };
       this.#sent.push(sent);
       this.#room.home.signal(job, signal).then(

@@ -1,10 +1,11 @@
 // The default settings and start requests of a MoveRoom.
-import type { HomeSettings } from '#runtime/home/core/home-context.ts';
+import type { HomeSettings } from '#runtime/home/core/home-deps.ts';
 import type { StartRequest } from '#runtime/home/core/new-job.ts';
 import type { Job, JobOptions } from '#runtime/job/core/job.ts';
 import type { ProgramNeeds } from '#runtime/model/architecture.ts';
 import type { JobMask } from '#runtime/model/job-mask.ts';
 import { jobSpec } from '../job-spec.ts';
+import { jobFromStored } from '#runtime/home/wire/journal-entry.ts';
 
 /** Longer than the longest link cut in the fault table. */
 const ORPHAN_MS = 330_000;
@@ -66,7 +67,7 @@ export function startRequest(
     }),
     used: [],
     hostNetwork: false,
-    wish: {
+    options: {
       where,
       nomig,
       ...(cpuBaseline && { cpuBaseline }),
@@ -92,5 +93,5 @@ export function nextAgentPromise(): PromiseWithResolvers<undefined> {
 
 /** Parses the entries of an in-memory journal. */
 export function jobsIn(journal: ReadonlyMap<string, string>): Job[] {
-  return [...journal.values()].map((text) => JSON.parse(text) as Job);
+  return [...journal.values()].map((text) => jobFromStored(JSON.parse(text)));
 }

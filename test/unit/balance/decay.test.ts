@@ -8,7 +8,7 @@ async function countsWithSleeper(decay: Decay): Promise<Record<string, number>> 
   cluster.decay = decay;
   cluster.knobs.set('home', { stay: true });
   const sleeper = await cluster.room.run('home', { pid: 1 });
-  Object.assign(sleeper.wish, { hints: ['slowdecay'] });
+  Object.assign(sleeper.options, { hints: ['slowdecay'] });
   await cluster.room.outcome(cluster.room.home.steer(sleeper, {}));
   await cluster.room.clock.passGently(5000);
   cluster.sleeping.add(sleeper.id);

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { maskOf } from '#runtime/home/core/job-mask.ts';
-import type { Job } from '#runtime/job/core/job.ts';
+import { type Job, moveOf } from '#runtime/job/core/job.ts';
 import { BalancedRoom } from '../../helpers/balanced-room.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 
@@ -28,7 +28,7 @@ test('jobs started with --best are placed evenly and need no migration', async (
 
 test('a job still starts when the balancer has received no gossip yet', async (t) => {
   const cluster = new BalancedRoom('n1');
-  t.is(await cluster.at('home').place({ id: '0badcafe', wish: { where: 'best' } } as Job, 0), undefined);
+  t.is(await cluster.at('home').place({ id: '0badcafe', options: { where: 'best' } } as Job, 0), undefined);
   await cluster.start('best', 1);
   t.is(cluster.room.copies().length, 1);
 });
@@ -36,7 +36,7 @@ test('a job still starts when the balancer has received no gossip yet', async (t
 test('a host balances its guests by asking their home', async (t) => {
   const cluster = new BalancedRoom('n1', 'n2');
   const jobs = await cluster.start('n1', 4);
-  for (const { wish } of jobs) Object.assign(wish, { where: 'home' });
+  for (const { options } of jobs) Object.assign(options, { where: 'home' });
   // The jobs were started for n1 only, and their host keeps its own copy of that restriction.
   for (const guest of cluster.room.member('n1').host.guests.values())
     Object.assign(guest, { spec: { ...guest.spec, traits: { hints: [], locked: false, ageMs: 0 } } });
@@ -59,7 +59,7 @@ test('jobs that are restricted to their host do not hold up other jobs', async (
   for (let pid = 1; pid <= 4; pid++) {
     const job = await cluster.room.run('n1', { pid });
     await cluster.room.outcome(cluster.room.home.steer(job, { mask: maskOf(undefined, [1]) }));
-    Object.assign(job.wish, { where: 'best' });
+    Object.assign(job.options, { where: 'best' });
     await cluster.room.outcome(cluster.room.home.steer(job, {}));
   }
   await cluster.room.clock.passGently(90_000);
@@ -126,7 +126,7 @@ test('a target is not penalized if the job cannot be dumped or is killed during 
   const { overlay } = cluster.room.member('n1').host;
   const [killed] = await cluster.start('home', 2);
   cluster.room.member('home').host.faults.push({ on: 'dump', what: 'is refused' });
-  const moving = () => cluster.room.home.jobs().find(({ move }) => move !== undefined);
+  const moving = () => cluster.room.home.jobs().find((job) => moveOf(job) !== undefined);
   const untilMoving = async () => {
     while (moving() === undefined) await cluster.room.clock.passGently(100);
     return moving() ?? killed;
@@ -201,7 +201,7 @@ test('a job that its home would not migrate for load is evicted under memory pre
 test('a member that is out of memory evicts a guest, and the event gives the reason', async (t) => {
   const cluster = new BalancedRoom('n1', 'n2');
   const [job] = await cluster.start('n1', 1);
-  Object.assign(job?.wish ?? {}, { where: 'best' });
+  Object.assign(job?.options ?? {}, { where: 'best' });
   for (const guest of cluster.room.member('n1').host.guests.values())
     Object.assign(guest, { spec: { ...guest.spec, traits: { hints: [], locked: false, ageMs: 0 } } });
   cluster.freeMB.set('n1', 10);
@@ -238,7 +238,7 @@ test('a blocking home takes its own jobs back when it is less loaded', async (t)
   cluster.knobs.set('home', { block: true });
   cluster.knobs.set('n2', { block: true });
   const jobs = await cluster.start('n1', 4);
-  for (const { wish } of jobs) Object.assign(wish, { where: 'home' });
+  for (const { options } of jobs) Object.assign(options, { where: 'home' });
   for (const guest of cluster.room.member('n1').host.guests.values())
     Object.assign(guest, { spec: { ...guest.spec, traits: { hints: [], locked: false, ageMs: 0 } } });
   await cluster.room.clock.passGently(60_000);

@@ -5,7 +5,7 @@ import { VirtualClock } from '../../helpers/virtual-clock.ts';
 test('two jobs that cannot migrate anywhere count against a target only once', (t) => {
   const clock = new VirtualClock();
   const past = new PastMoves(clock);
-  const place = { to: 'fd00::1', room: 1, why: 'load' } as const;
+  const place = { to: 'fd00::1', reservationId: 1, why: 'load' } as const;
   const judged: string[] = [];
   for (let round = 0; round < 4; round++)
     for (const id of ['0badcafe', 'cafebabe']) {

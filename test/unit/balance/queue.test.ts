@@ -3,6 +3,7 @@ import { maskOf } from '#runtime/home/core/job-mask.ts';
 import { BalancedRoom } from '../../helpers/balanced-room.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
 import type { Program } from '../../helpers/move-room/start-request.ts';
+import { hasEnded } from '#runtime/job/core/job-state.ts';
 
 /** A home and hosts with one CPU each, which already know each other's load. */
 async function idleCluster(...hosts: string[]): Promise<BalancedRoom> {
@@ -17,7 +18,7 @@ async function submit({ room }: BalancedRoom, first: number, count: number, prog
   await room.clock.passGently(2000);
 }
 
-const live = ({ room }: BalancedRoom) => room.home.jobs().filter(({ end }) => end === undefined);
+const live = ({ room }: BalancedRoom) => room.home.jobs().filter((job) => !hasEnded(job));
 const running = (cluster: BalancedRoom) =>
   live(cluster)
     .map(({ deputy }) => deputy.pid)

@@ -6,6 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
 import { JobFiles } from '#runtime/home/journal.ts';
 import { MoveRoom } from '../../helpers/move-room/move-room.ts';
+import { endOf } from '#runtime/job/core/job-state.ts';
 
 const SELF = 'fd00::1';
 
@@ -23,13 +24,13 @@ test('the last 100 ended jobs are kept without their environment, apart from the
       ...job,
       id: i.toString(16).padStart(8, '0'),
       startedAt: i,
-      end: { status: i, text: '' },
+      state: { name: 'ended', end: { status: i, text: '' } },
     });
   await journal.put(job, false);
   const next = new JobFiles(directory, SELF);
   t.deepEqual(next.load(), JSON.parse(JSON.stringify([job])));
   t.deepEqual(
-    next.ended().map(({ end }) => end?.status),
+    next.ended().map((ended) => endOf(ended)?.status),
     Array.from({ length: 100 }, (_, i) => i + 20),
   );
   t.deepEqual(next.ended()[0]?.spec.env, []);
@@ -39,7 +40,7 @@ test('all jobs of another boot are deleted, and those that were running are list
   const { directory, job } = await setUp(t);
   const journal = new JobFiles(directory, SELF);
   await journal.put(job, true);
-  await journal.keepEnded({ ...job, id: '0a0b0c0d', end: { status: 0, text: '' } });
+  await journal.keepEnded({ ...job, id: '0a0b0c0d', state: { name: 'ended', end: { status: 0, text: '' } } });
   const next = new JobFiles(directory, 'fd00::2');
   t.deepEqual(next.load(), []);
   t.deepEqual(next.ended(), []);

@@ -12,11 +12,11 @@ const LOG: SharedFile = { kind: 'append', path: '/nowhere/log' };
 const DATABASE: SharedFile = { kind: 'wal', path: '/nowhere/results.db' };
 
 /** A home with one running job for each entry, in the order of their start. */
-function homeWith(...entries: readonly { host: string; files: SharedFile[]; uid?: number; wish?: object }[]) {
-  const jobs = entries.map(({ host, uid = 1000, wish = {} }, index) => {
+function homeWith(...entries: readonly { host: string; files: SharedFile[]; uid?: number; options?: object }[]) {
+  const jobs = entries.map(({ host, uid = 1000, options = {} }, index) => {
     const spec = jobSpec({ user: { uid, gid: uid, groups: [] }, mounts: [] });
-    const state = { state: 'running', local: host === 'head', startedAt: index };
-    return { id: `${index}`, deputy: { pid: index, token: `${index}` }, host, spec, wish, ...state } as Job;
+    const state = { state: { name: 'running' }, local: host === 'head', startedAt: index };
+    return { id: `${index}`, deputy: { pid: index, token: `${index}` }, host, spec, options, ...state } as Job;
   });
   const failed: string[] = [];
   const home = {
@@ -38,7 +38,7 @@ test('appends warn only if they come from different members', (t) => {
 });
 
 test('an append that the command names counts even if no host has seen the file open', (t) => {
-  const predicted = { host: 'n2', files: [], wish: { appends: [LOG.path] } };
+  const predicted = { host: 'n2', files: [], options: { appends: [LOG.path] } };
   t.deepEqual(homeWith({ host: 'n1', files: [LOG] }, predicted).warned, ['0', '1']);
 });
 
@@ -56,10 +56,10 @@ test('a job runs where its WAL database is already in use, and says so if it was
   const { shared } = homeWith();
   const place = (where: 'best' | string[], isOpen = false) =>
     placeWithDatabases({ shared, members: MEMBERS }, { databases: [{ path: DATABASE.path, isOpen }] }, { where });
-  t.is(place('best')?.wish.where, 'home');
-  t.like(place(['n2']), { wish: { where: ['n2'], nomig: true }, note: undefined });
+  t.is(place('best')?.options.where, 'home');
+  t.like(place(['n2']), { options: { where: ['n2'], nomig: true }, note: undefined });
   t.regex(place(['n2'], true)?.note ?? '', /^the job runs on head, where \S+results.db is open/);
   using _first = shared.reserve([DATABASE.path], ['n1']);
-  t.like(place('best', true), { wish: { where: ['n1'] }, note: undefined });
+  t.like(place('best', true), { options: { where: ['n1'] }, note: undefined });
   t.regex(place(['n2'], true)?.note ?? '', /^the job runs on n1/);
 });

@@ -3,21 +3,28 @@ import { confirmedUser, type HomeJob, rightsOf } from '#runtime/mfs/core/rights.
 
 const [HOME, SOURCE, TARGET] = ['fd00::1', 'fd00::2', 'fd00::3'];
 const user = { uid: 1000, gid: 1000, groups: [] };
-const job: HomeJob = { id: '0000000a', host: SOURCE, generation: 2, move: undefined, end: undefined, spec: { user } };
+const job: HomeJob = {
+  id: '0000000a',
+  host: SOURCE,
+  generation: 2,
+  token: '',
+  state: { name: 'running' },
+  spec: { user },
+};
 const confirm = (patch: Partial<HomeJob>, host: string, generation: number, home = HOME) =>
   confirmedUser(HOME, [{ ...job, ...patch }], { host, job: { home, id: job.id, generation } });
 
 test('a home confirms the current copy of a job, and the target of its migration', (t) => {
-  const move = { phase: 'open', to: TARGET, generation: 3, token: '' } as const;
-  t.is(confirm({ move }, SOURCE, 2), user);
-  t.is(confirm({ move }, TARGET, 3), user);
+  const move = { to: TARGET, generation: 3, token: '' } as const;
+  t.is(confirm({ state: { name: 'migrating', move, isCleared: true } }, SOURCE, 2), user);
+  t.is(confirm({ state: { name: 'migrating', move, isCleared: true } }, TARGET, 3), user);
 });
 
 test("a home denies a stale copy, an ended job, another home's job and another member's local user", (t) => {
   const claims = [
     () => confirm({}, SOURCE, 1),
     () => confirm({}, TARGET, 2),
-    () => confirm({ end: { status: 125, text: 'lost' } }, SOURCE, 2),
+    () => confirm({ state: { name: 'ended', end: { status: 125, text: 'lost' } } }, SOURCE, 2),
     () => confirm({}, SOURCE, 2, TARGET),
     () => confirmedUser(HOME, [job], { host: SOURCE }),
   ];

@@ -13,6 +13,7 @@ import { Shares } from '#runtime/mfs/shares.ts';
 
 const copy = mkdtempSync(path.join(os.tmpdir(), 'plumpos-release-'));
 const state = (name: string) => path.join(copy, 'state', name);
+const readJson = (file: string) => JSON.parse(readFileSync(file, 'utf8'));
 const log = {
   warn(text: string) {
     throw new Error(text);
@@ -33,9 +34,43 @@ test('the journal opens', (t) => {
   t.like(journal.ended(), [{ id: '99756388', deputy: { pid: 554 }, spec: { argv: ['./steps', '24'] } }]);
 });
 
+test('a journal with jobs in every state is read correctly, and written back unchanged', async (t) => {
+  const move = { to: 'fd00::3', generation: 2 };
+  const expected = {
+    'new-with-host': { name: 'starting', origin: 'new' },
+    'capture-open-with-host': { name: 'starting', origin: 'capture' },
+    'capture-decided-with-host': { name: 'handingOver' },
+    'recovery-start-without-host': { name: 'unplaced', origin: 'retry' },
+    'recovery-start-with-host': { name: 'starting', origin: 'retry' },
+    'recovery-checkpoint-without-host': { name: 'unplaced', origin: 'checkpoint' },
+    'recovery-checkpoint-with-host': { name: 'starting', origin: 'checkpoint' },
+    running: { name: 'running' },
+    'move-open': { name: 'migrating', move },
+    'move-decided': { name: 'arriving' },
+    abort: { name: 'aborting', generation: 3 },
+    checkpoint: { name: 'saving', generation: 2 },
+    ended: { name: 'ended', end: { status: 125 } },
+  };
+  for (const [name, jobState] of Object.entries(expected)) {
+    const [original, directory] = [path.join(copy, 'journal', `${name}.json`), path.join(copy, name)];
+    const journal = new JobFiles(directory, 'fd00::1');
+    cpSync(original, journal.fileOf('a08ff49b'));
+    const [job] = journal.load();
+    t.like(job, { state: jobState, options: { publish: [{ port: 8080 }] } }, name);
+    await journal.put(job!, false);
+    t.deepEqual(readJson(journal.fileOf('a08ff49b')), readJson(original), name);
+  }
+});
+
 test("a checkpoint's manifest opens", (t) => {
   const manifest = decodeManifest(readFileSync(state('checkpoints/99756388-1000.json'), 'utf8'));
-  t.like(manifest.checkpoint, { id: '99756388', generation: 3, files: undefined, spec: { argv: ['./steps', '24'] } });
+  t.like(manifest.checkpoint, {
+    id: '99756388',
+    generation: 3,
+    files: undefined,
+    options: { nomig: false },
+    spec: { argv: ['./steps', '24'] },
+  });
   t.is(segmentsOf(manifest).length, 6);
 });
 

@@ -11,6 +11,7 @@ import { startMemberServer } from '#runtime/rpc/member-server.ts';
 import { NO_IMAGES } from '../../helpers/no-images.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 import { MoveRoom } from '../../helpers/move-room/move-room.ts';
+import { hasEnded } from '#runtime/job/core/job-state.ts';
 
 const HOSTILE = '::1';
 const TOKEN = 'a'.repeat(32);
@@ -62,7 +63,7 @@ async function victim(t: ExecutionContext) {
     t.true(room.files.written(job.id).length > before, 'the job runs on');
     t.deepEqual(room.files.violations, []);
     t.deepEqual(room.copies(), [{ on: 'n1', runs: true, state: 'running' }]);
-    t.is(room.home.jobs()[0]?.end, undefined);
+    t.false(room.home.jobs().some(hasEnded));
   };
   return { room, job, port, ask, untouched };
 }
@@ -136,13 +137,13 @@ test("home refuses reports from a job's former host, and from its target before 
   const denied = { code: 'PLUMP_DENIED' };
   const move = room.home.move(job, { member: n2 });
   await room.clock.passGently(400);
-  t.is(job.move?.phase, 'open');
+  t.is(job.state.name, 'migrating');
   await t.throwsAsync(room.home.opsFor(n2).exited(coming, {}), denied);
   await room.outcome(move);
   await t.throwsAsync(room.home.opsFor(n1).exited(before, {}), denied);
   await t.throwsAsync(room.home.opsFor(n1).exited(coming, {}), denied);
   await t.throwsAsync(room.home.opsFor(n1).takeAway(before), denied);
-  t.is(room.home.jobs()[0]?.end, undefined);
+  t.false(room.home.jobs().some(hasEnded));
 });
 
 test("the reason for a job's exit is accepted once and only from its host, even after the job has ended", async (t) => {

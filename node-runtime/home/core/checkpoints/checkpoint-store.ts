@@ -16,8 +16,8 @@ export interface SavedOutput extends FileState {
   readonly appends: boolean;
 }
 
-/** Everything that a resume needs besides the images. It is stored as JSON, so its property names must not change. */
-export interface Checkpoint extends Pick<Job, 'spec' | 'wish' | 'cpuFlags' | 'xsave' | 'usedMs'> {
+/** Everything that a resume needs besides the images. checkpoint/manifest.ts stores it under these names, apart from `options`. */
+export interface Checkpoint extends Pick<Job, 'spec' | 'options' | 'cpuFlags' | 'xsave' | 'usedMs'> {
   /** The id of the first job that it was taken of. A job has one checkpoint, which each newer one replaces. */
   readonly id: string;
   /** The job, and the generation and token of the attempt that took it. */
@@ -79,8 +79,8 @@ export interface CheckpointStore {
 }
 
 /** The id under which the job's checkpoint is stored. A job from `plumpos resume` keeps that of its predecessor. */
-export function checkpointIdOf({ id, wish }: Pick<Job, 'id' | 'wish'>): string {
-  return wish.resumes ?? id;
+export function checkpointIdOf({ id, options }: Pick<Job, 'id' | 'options'>): string {
+  return options.resumes ?? id;
 }
 
 export function checkpointOf(store: CheckpointStore | undefined, job: Job): Checkpoint | undefined {
@@ -95,8 +95,8 @@ export function resumeHint(store: CheckpointStore | undefined, job: Job): string
 }
 
 /** Whether the job's deputy keeps its input, and can therefore serve a copy that has gone back in time. */
-export function canRewind({ wish }: Pick<Job, 'wish'>): boolean {
-  return wish.checkpointMs !== undefined || wish.retries !== undefined || wish.resumes !== undefined;
+export function canRewind({ options }: Pick<Job, 'options'>): boolean {
+  return options.checkpointMs !== undefined || options.retries !== undefined || options.resumes !== undefined;
 }
 
 /** The reason why `plumpos resume` cannot continue such a job, if any. A new deputy has only its own stdio to offer. */

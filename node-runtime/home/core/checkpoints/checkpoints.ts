@@ -1,13 +1,11 @@
 // The checkpoints of a home: takes them on time or on request, lists and removes them, and admits a resume.
-import { sleep } from '../../../base/clock.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
-import { isSettled, type Job, STOPPED_STATUS } from '../../../job/core/job.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
+import { type Job, STOPPED_STATUS } from '../../../job/core/job.ts';
+import { endOf, hasEnded, isSettled, originOf } from '../../../job/core/job-state.ts';
 import type { CheckpointReport, CheckpointView } from '../../../model/checkpoint.ts';
-import { SILENT_MS } from '../end.ts';
 import { FairSemaphore } from '../fair-semaphore.ts';
-import type { HomeContext } from '../home-context.ts';
-import type { StartAnswer } from '../launch.ts';
-import type { Mover } from '../migration/mover.ts';
+import type { JobHook, Recovery, StartAnswer } from '../hooks.ts';
 import { LOCKED } from '../placement.ts';
 import {
   type CheckpointEntry,
@@ -17,8 +15,9 @@ import {
   resumeBlocker,
   resumeHint,
 } from './checkpoint-store.ts';
-import { mayStillWrite, relaunch } from './relaunch.ts';
-import { takeCheckpoint } from './take-checkpoint.ts';
+import { recoveryOf } from './recovery.ts';
+import { relaunch, type RelaunchDeps } from './relaunch.ts';
+import { takeCheckpoint, type TakeDeps } from './take-checkpoint.ts';
 
 /** All checkpoints share home's network and disk, so more at one time would only pause each job for longer. */
 const MAX_TRANSFERS = 2;
@@ -30,9 +29,19 @@ const MAX_GENERATION = 990_000;
 const REPORT_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 100;
 
-export class Checkpoints {
-  readonly #home: HomeContext;
-  readonly #mover: Mover;
+type Deps = TakeDeps & RelaunchDeps;
+
+/** What checkpoints need from the part that migrates jobs. */
+export interface Moves {
+  /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
+  withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T>;
+  /** The job's resources that prevent a migration. */
+  held(job: Job): Promise<readonly string[]>;
+}
+
+export class Checkpoints implements JobHook {
+  readonly #home: Deps;
+  readonly #moves: Moves;
   readonly #saves = transferLimit();
   readonly #restores = transferLimit();
   /** When each job's next checkpoint is due, on the monotonic clock. It is infinite while one is taken. */
@@ -40,20 +49,20 @@ export class Checkpoints {
   /** Why each job's last checkpoint failed. */
   readonly #problems = new WeakMap<Job, string>();
 
-  constructor(home: HomeContext, mover: Mover) {
+  constructor(home: Deps, moves: Moves) {
     this.#home = home;
-    this.#mover = mover;
+    this.#moves = moves;
   }
 
   /** Begins the checkpoints that are due. */
   round(): void {
     const { table, clock, liveness } = this.#home;
     for (const job of table.live()) {
-      const intervalMs = job.wish.checkpointMs;
+      const intervalMs = job.options.checkpointMs;
       if (intervalMs === undefined || !isSettled(job) || job.successor !== undefined) continue;
       if (!this.#dueAt.has(job)) this.#dueAt.set(job, clock.now() + this.#firstDelayMs(job, intervalMs));
       const isDue = clock.now() >= (this.#dueAt.get(job) ?? 0);
-      if (isDue && liveness.silentMs(job.host) <= SILENT_MS) void this.#takeOnTime(job, intervalMs);
+      if (isDue && liveness.answers(job.host)) void this.#takeOnTime(job, intervalMs);
     }
   }
 
@@ -67,7 +76,7 @@ export class Checkpoints {
       if (hasTurn) this.#saves.leave();
       hasTurn = false;
     };
-    const report = await this.#mover
+    const report = await this.#moves
       .withoutMoves(job, async (isUrgent) => {
         await this.#checkSavable(job);
         return await takeCheckpoint(this.#home, this.#store, job, { stops, isUrgent, onSent });
@@ -106,41 +115,50 @@ export class Checkpoints {
   }
 
   /**
-   * Checks a new job before it enters the table.
-   * @param others all other jobs, including those that are not in the table yet
+   * Refuses checkpoints for a job that cannot migrate, and a resume while the job's predecessor may still run.
    * @throws PlumpError PLUMP_REFUSED, or PLUMP_BUSY while a host that answers removes the job's predecessor
    */
   admit(job: Job, others: readonly Job[]): void {
-    const { checkpointMs, resumes } = job.wish;
-    const { liveness, cleanupBackoffs } = this.#home;
+    const { checkpointMs, resumes } = job.options;
+    const { liveness, staleCopies } = this.#home;
     if (checkpointMs !== undefined && job.spec.stays) throw cannotSave(job.pinned);
     for (const other of resumes === undefined ? [] : others.filter((each) => checkpointIdOf(each) === resumes)) {
-      if (other.end === undefined) throw cannotResume(job, `it still runs as job ${other.deputy.pid}`);
-      const copy = other.owed.find((each) => mayStillWrite(this.#home, other, each));
+      if (!hasEnded(other)) throw cannotResume(job, `it still runs as job ${other.deputy.pid}`);
+      const copy = other.staleCopies.find((each) => staleCopies.mayStillWrite(other, each));
       if (copy === undefined) continue;
-      const isGoing = liveness.silentMs(copy.member) <= SILENT_MS && !cleanupBackoffs.has(copy);
+      const isGoing = staleCopies.isGoing(copy);
       throw cannotResume(job, `it may still run on ${liveness.name(copy.member)}`, isGoing ? 'PLUMP_BUSY' : undefined);
     }
   }
 
-  relaunch(job: Job): Promise<StartAnswer> {
-    return relaunch(this.#home, job, this.#restores);
+  launch(job: Job): Promise<StartAnswer> | undefined {
+    const origin = originOf(job);
+    return origin === 'checkpoint' || origin === 'retry' ? relaunch(this.#home, job, this.#restores) : undefined;
+  }
+
+  recoveryOf(job: Job): Recovery | undefined {
+    return recoveryOf(this.#home.checkpoints, job);
+  }
+
+  endNote(job: Job): string | undefined {
+    return resumeHint(this.#home.checkpoints, job);
   }
 
   /**
    * Removes the checkpoint of a program that has succeeded. After any other status it stays, because the program may
    * have been ended by a shutdown.
    */
-  async finished(job: Job, status: number): Promise<void> {
-    const id = checkpointIdOf(job);
-    if (status !== 0 || (job.saving === undefined && job.wish.resumes === undefined)) return;
-    await this.#home.checkpoints?.remove(id);
-  }
-
-  /** The message for the user of a program that has exited with this status, if it leaves a checkpoint. */
-  advice(job: Job, status: number): string | undefined {
-    const hint = status === 0 ? undefined : resumeHint(this.#home.checkpoints, job);
-    return hint && `the job did not succeed, so ${hint}`;
+  exited(job: Job, status: number): string | undefined {
+    const { checkpoints, event, stop } = this.#home;
+    if (status !== 0) {
+      const hint = resumeHint(checkpoints, job);
+      return hint && `the job did not succeed, so ${hint}`;
+    }
+    if (job.lastSave === undefined && job.options.resumes === undefined) return undefined;
+    checkpoints?.remove(checkpointIdOf(job)).catch((error: unknown) => {
+      if (!stop.aborted) event('job.trouble', messageOf(error));
+    });
+    return undefined;
   }
 
   /**
@@ -152,7 +170,7 @@ export class Checkpoints {
     if (job?.deputy.token !== deputyToken) throw new PlumpError('PLUMP_DENIED', `there is no job ${id} of yours`);
     const checkpoint = checkpointOf(this.#store, job);
     if (checkpoint?.job !== id) return [0, job.lastGeneration];
-    if (delivered.length > 0 && job.end?.status === STOPPED_STATUS)
+    if (delivered.length > 0 && endOf(job)?.status === STOPPED_STATUS)
       await this.#store.setDelivered(checkpoint.id, delivered);
     return [checkpoint.generation, job.lastGeneration];
   }
@@ -171,15 +189,15 @@ export class Checkpoints {
 
   async #takeOnTime(job: Job, intervalMs: number): Promise<void> {
     const { clock, event, stop } = this.#home;
-    const before = job.saving;
+    const before = job.lastSave;
     this.#dueAt.set(job, Number.POSITIVE_INFINITY);
     try {
       await this.take(job, { stops: false });
       this.#dueAt.set(job, clock.now() + intervalMs);
     } catch (error) {
-      this.#dueAt.set(job, clock.now() + (job.saving === before ? Math.min(intervalMs, RETRY_MS) : intervalMs));
+      this.#dueAt.set(job, clock.now() + (job.lastSave === before ? Math.min(intervalMs, RETRY_MS) : intervalMs));
       const [problem, { pid }] = [messageOf(error), job.deputy];
-      if (job.end !== undefined || stop.aborted || this.#problems.get(job) === problem) return;
+      if (hasEnded(job) || stop.aborted || this.#problems.get(job) === problem) return;
       this.#problems.set(job, problem);
       event('job.unsaved', `job ${pid} got no new checkpoint: ${problem}`, { pid, id: job.id });
     }
@@ -192,16 +210,15 @@ export class Checkpoints {
     const places = await this.#home.places(({ overlay }) => overlay === job.host);
     const host = places.find(({ overlay }) => overlay === job.host);
     if (host?.immobile !== undefined) throw cannotSave([`${host.name} ${host.immobile}`]);
-    const reasons = [...job.pinned.filter((reason) => reason !== LOCKED), ...(await this.#mover.held(job))];
+    const reasons = [...job.pinned.filter((reason) => reason !== LOCKED), ...(await this.#moves.held(job))];
     if (reasons.length > 0) throw cannotSave(reasons);
   }
 
   /** A resume that follows at once must know where the output continues. */
   async #untilReported(job: Job): Promise<void> {
-    const { clock, stop, withoutDeputy } = this.#home;
-    const isOver = () => checkpointOf(this.#store, job)?.delivered !== undefined || withoutDeputy.has(job);
-    for (let waited = 0; waited < REPORT_TIMEOUT_MS && !isOver(); waited += POLL_INTERVAL_MS)
-      await sleep(clock, POLL_INTERVAL_MS, stop);
+    const { clock, stop } = this.#home;
+    const isOver = () => checkpointOf(this.#store, job)?.delivered !== undefined || job.isDeputyGone;
+    await pollUntil(isOver, { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: REPORT_TIMEOUT_MS, signal: stop });
   }
 
   #liveJob(id: string): Job | undefined {
@@ -234,6 +251,6 @@ function cannotSave(reasons: readonly string[]): PlumpError {
   return new PlumpError('PLUMP_REFUSED', `a job that cannot migrate cannot have checkpoints: ${reasons.join('; ')}`);
 }
 
-function cannotResume({ wish }: Job, reason: string, code: PlumpError['code'] = 'PLUMP_REFUSED'): PlumpError {
-  return new PlumpError(code, `cannot resume checkpoint ${wish.resumes}: ${reason}`);
+function cannotResume({ options }: Job, reason: string, code: PlumpError['code'] = 'PLUMP_REFUSED'): PlumpError {
+  return new PlumpError(code, `cannot resume checkpoint ${options.resumes}: ${reason}`);
 }

@@ -4,13 +4,18 @@ import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';
 import { UNKNOWN_LAYOUT } from '../../../model/cpu-compatibility.ts';
 import type { Reservation } from '../../../model/guest.ts';
 import { mayBeOn } from '../constraints.ts';
-import type { HomeContext } from '../home-context.ts';
+import type { Uses } from '../home-parts.ts';
+import { type SpecDeps, specFor } from '../host-spec.ts';
+import { routeToHost } from '../job-links.ts';
 import { cpuNeedAfterMove } from '../job-cpu.ts';
-import { imageCapacity } from '../migration/image-capacity.ts';
+import { imageCapacity } from '../transfer/image-capacity.ts';
 import { bestCandidates, type Candidate, placementBlockers } from '../placement.ts';
-import { markStale } from '../stale-copies.ts';
-import { routeToHost, specFor, untilCleared } from '../start.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
+import { hasEnded } from '../../../job/core/job-state.ts';
+
+export type RestoreDeps = SpecDeps &
+  Uses<'stop' | 'random' | 'kernel' | 'host' | 'members' | 'places' | 'settings' | 'checkpoints'> &
+  Uses<'life' | 'liveness' | 'staleCopies'>;
 
 export interface RestoreFailure {
   readonly text: string;
@@ -22,13 +27,13 @@ export interface RestoreFailure {
  * The members to try in order, and why the others cannot take the job. Home is the last resort of a lost job, as it is
  * for a job whose host shuts down.
  */
-export async function targetsFor(home: HomeContext, job: Job, checkpoint: Checkpoint) {
+export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkpoint) {
   const { cpuFlags, xsave = UNKNOWN_LAYOUT, dump } = checkpoint;
   const need = { memoryBytes: memoryOf(job, checkpoint) + dump.bytes, cpuFlags, xsave, moves: true };
   const places = await home.places();
-  const isKept = home.settings().stayHome && typeof job.wish.where !== 'object';
+  const isKept = home.settings().stayHome && typeof job.options.where !== 'object';
   const isAllowed = ({ overlay, self }: Candidate) => (isKept ? self : mayBeOn(home, job, overlay));
-  const fallback = places.filter((place) => place.self && !isAllowed(place) && job.lostBecause !== undefined);
+  const fallback = places.filter((place) => place.self && !isAllowed(place) && job.losses !== undefined);
   const groups = [places.filter(isAllowed), fallback];
   return {
     targets: groups.flatMap((group) => bestCandidates(group, need, home.random).map(({ overlay }) => overlay)),
@@ -38,18 +43,18 @@ export async function targetsFor(home: HomeContext, job: Job, checkpoint: Checkp
 
 /** Returns undefined once the job runs on the member. After a failure the job has no host again. */
 export async function restoreOn(
-  home: HomeContext,
+  home: RestoreDeps,
   job: Job,
   checkpoint: Checkpoint,
   member: string,
 ): Promise<RestoreFailure | undefined> {
   let reached: 'nothing' | 'images' | 'go' = 'nothing';
   const step = <T>(work: () => Promise<T>) =>
-    job.end === undefined ? work() : Promise.reject(new PlumpError('PLUMP_STOPPED', 'the job has ended'));
-  home.placing.add(job);
+    !hasEnded(job) ? work() : Promise.reject(new PlumpError('PLUMP_STOPPED', 'the job has ended'));
   try {
-    await untilCleared(home, job, member);
-    await step(() => choose(home, job, member));
+    await home.staleCopies.untilCleared(job, member);
+    // Even at home the copy uses NFS, because CRIU must not open the job's files as root.
+    await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false }));
     const [host, ref, { generation, token }] = [home.host(member), currentRef(home.self, job), job];
     await step(() => host.reserve(ref, reservationFor(home, job, checkpoint)));
     const spec = await step(() => specFor(home, job, member));
@@ -63,41 +68,26 @@ export async function restoreOn(
     reached = 'go';
     await step(() => host.go(ref));
     const { cpuFlags, xsave = UNKNOWN_LAYOUT } = checkpoint;
-    if (job.end === undefined) Object.assign(job, { cpuFlags, xsave, spec: { ...job.spec, mounts: spec.mounts } });
-    Object.assign(job, cpuNeedAfterMove(job, member, home.members()));
+    if (!hasEnded(job)) job.spec = { ...job.spec, mounts: spec.mounts };
+    home.life.reserved(job, cpuNeedAfterMove({ ...job, cpuFlags, xsave }, member, home.members()));
     return undefined;
   } catch (error) {
     home.stop.throwIfAborted();
-    if (job.end === undefined) abandonCopy(home, job, { runs: reached === 'go' });
-    await home.table.update(job);
+    if (!hasEnded(job)) await home.life.dropHost(job, { runs: reached === 'go' });
     const isSilent = error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE';
     return {
       text: `${home.liveness.name(member)}: ${messageOf(error)}`,
       isRestore: reached !== 'nothing' && !isSilent,
     };
-  } finally {
-    home.placing.delete(job);
   }
 }
 
-/** Marks the job's copy as stale, if it has one. The caller must save the job. */
-export function abandonCopy(home: HomeContext, job: Job, { runs }: { readonly runs: boolean }): void {
-  if (job.generation > 0) markStale(job, { member: job.host, generation: job.generation, runs });
-  Object.assign(job, { host: home.self, generation: 0, local: true });
+function memoryOf({ options }: Job, { memoryBytes }: Checkpoint): number {
+  return Math.max(memoryBytes, options.memoryBytes);
 }
 
-/** Even at home the copy uses NFS, because CRIU must not open the job's files as root. */
-function choose(home: HomeContext, job: Job, member: string): Promise<void> {
-  Object.assign(job, { host: member, generation: ++job.lastGeneration, token: home.newToken(), local: false });
-  return home.table.save(job);
-}
-
-function memoryOf({ wish }: Job, { memoryBytes }: Checkpoint): number {
-  return Math.max(memoryBytes, wish.memoryBytes);
-}
-
-function reservationFor({ self }: HomeContext, job: Job, checkpoint: Checkpoint): Reservation {
-  const { spec, wish, token } = job;
+function reservationFor({ self }: RestoreDeps, job: Job, checkpoint: Checkpoint): Reservation {
+  const { spec, options, token } = job;
   const address = addressOf(job);
   return {
     token,
@@ -105,7 +95,7 @@ function reservationFor({ self }: HomeContext, job: Job, checkpoint: Checkpoint)
     memoryBytes: memoryOf(job, checkpoint),
     imageBytes: imageCapacity(checkpoint.dump.bytes),
     cpuFlags: checkpoint.cpuFlags,
-    ...(wish.cpuBaseline && { cpuBaseline: true }),
+    ...(options.cpuBaseline && { cpuBaseline: true }),
     source: self,
     ...(address !== undefined && { address, ...(spec.ownResolver === true && { ownResolver: true }) }),
   };

@@ -5,18 +5,21 @@ import { settleBoth } from '../../../base/settle-both.ts';
 import { currentRef, type Job, refOf, STOPPED_STATUS } from '../../../job/core/job.ts';
 import type { CheckpointReport } from '../../../model/checkpoint.ts';
 import type { ImageTarget } from '../../../model/guest.ts';
-import { endJob } from '../end.ts';
-import type { HomeContext } from '../home-context.ts';
+import type { Uses } from '../home-parts.ts';
+import { cpuMsOf, currentCopyIn } from '../host-reports.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
-import { resumeSource } from '../migration/abort.ts';
-import { precopy } from '../migration/precopy.ts';
-import { Steps } from '../migration/steps.ts';
+import { type ResumeDeps, resumeOnHost } from '../transfer/resume-on-host.ts';
+import { precopy } from '../transfer/precopy.ts';
+import { Steps } from '../transfer/steps.ts';
 import { type Checkpoint, checkpointIdOf, type CheckpointStore, type Intake } from './checkpoint-store.ts';
 import { saveFiles } from './saved-files.ts';
+import { endOf } from '../../../job/core/job-state.ts';
 
 /** Each incremental checkpoint adds files. Above these limits the next one sends all memory, and replaces them. */
 const MAX_FILES = 256;
 const MAX_SIZE_TO_MEMORY = 1.5;
+
+export type TakeDeps = ResumeDeps & Uses<'newToken' | 'members' | 'files' | 'reports'>;
 
 export interface TakeOptions {
   /** The job ends at the checkpoint instead of running on. */
@@ -29,7 +32,7 @@ export interface TakeOptions {
 
 /** @throws PlumpError that says why there is no new checkpoint. The job then runs on, and its older one is whole. */
 export async function takeCheckpoint(
-  home: HomeContext,
+  home: TakeDeps,
   store: CheckpointStore,
   job: Job,
   options: TakeOptions,
@@ -38,7 +41,12 @@ export async function takeCheckpoint(
   const id = checkpointIdOf(job);
   const { memoryBytes, base } = await look(home, store, job);
   checkAlive(job);
-  const to = { overlay: home.self, generation: ++job.lastGeneration, token: home.newToken(), checkpoint: base };
+  const to = {
+    overlay: home.self,
+    generation: home.life.nextGeneration(job),
+    token: home.newToken(),
+    checkpoint: base,
+  };
   const ref = refOf(home.self, job, to.generation);
   const isIncremental = base.base !== undefined;
   await using intake = store.open({
@@ -50,12 +58,10 @@ export async function takeCheckpoint(
     isIncremental,
   });
   const steps = new Steps(home.clock);
-  // With this in the journal, the next agent resumes the job if this one is killed.
-  job.resuming = job.saving = to.generation;
-  const resume = () => steps.time('resume', resumeSource(home, job));
+  const resume = () => steps.time('resume', resumeOnHost(home, job));
   let checkpoint: Checkpoint;
   try {
-    await home.table.save(job);
+    await home.life.beginSave(job, to.generation);
     checkpoint = { id, memoryBytes, ...(await transfer(home, job, to, { steps, ...options }).finally(options.onSent)) };
     if (options.stops) await commit(intake, job, checkpoint);
   } catch (error) {
@@ -64,7 +70,7 @@ export async function takeCheckpoint(
     throw error;
   }
   const text = `the job was stopped: 'plumpos resume ${id}' continues it`;
-  if (options.stops) await steps.time('resume', endJob(home, job, { status: STOPPED_STATUS, text }));
+  if (options.stops) await steps.time('resume', home.ending.end(job, { status: STOPPED_STATUS, text }));
   else await settleBoth(commit(intake, job, checkpoint), resume());
   return {
     id,
@@ -78,9 +84,8 @@ export async function takeCheckpoint(
 }
 
 /** Asks the host for the job's size, and decides whether the new checkpoint may build on the stored one. */
-async function look(home: HomeContext, store: CheckpointStore, job: Job) {
-  const views = await home.host(job.host).list();
-  const seen = views.find(({ ref }) => ref.id === job.id && ref.generation === job.generation);
+async function look(home: TakeDeps, store: CheckpointStore, job: Job) {
+  const seen = currentCopyIn(await home.host(job.host).list(), job);
   const { checkpoint, files = 0, bytes = 0 } = store.get(checkpointIdOf(job)) ?? {};
   const isCompact = files < MAX_FILES && bytes <= MAX_SIZE_TO_MEMORY * (seen?.imageBytes ?? 0);
   const base: NonNullable<ImageTarget['checkpoint']> = checkpoint && isCompact ? { base: checkpoint.token } : {};
@@ -89,7 +94,7 @@ async function look(home: HomeContext, store: CheckpointStore, job: Job) {
 
 /** The steps from `link` to `send`. Afterwards home has all images, and the job is stopped. */
 async function transfer(
-  home: HomeContext,
+  home: TakeDeps,
   job: Job,
   to: ImageTarget,
   { steps, isUrgent }: Pick<TakeOptions, 'isUrgent'> & { readonly steps: Steps },
@@ -106,10 +111,10 @@ async function transfer(
   const takenAt = home.clock.wall();
   const sent = runStep('send', () => host.send(ref, images));
   const [, saved] = await settleBoth(sent, home.files ? saveFiles(home.files, job, files) : Promise.resolve({}));
-  const usedMs = job.usedMs + (home.seen(job)?.cpuMs ?? 0);
-  const { id, spec, wish } = job;
+  const usedMs = cpuMsOf(job, home.reports);
+  const { id, spec, options } = job;
   const attempt = { job: id, generation: to.generation, token: to.token };
-  return { ...attempt, takenAt, spec, wish, ...cpuNeedOf(job, home.members()), usedMs, dump, ...saved };
+  return { ...attempt, takenAt, spec, options, ...cpuNeedOf(job, home.members()), usedMs, dump, ...saved };
 }
 
 /** A job that has ended may be resumed from the stored checkpoint already, so that one must stay. */
@@ -118,6 +123,7 @@ async function commit(intake: Intake, job: Job, checkpoint: Checkpoint): Promise
   await intake.commit(checkpoint);
 }
 
-function checkAlive({ end }: Job): void {
+function checkAlive(job: Job): void {
+  const end = endOf(job);
   if (end !== undefined) throw new PlumpError('PLUMP_STOPPED', `the job ended${end.text && `: ${end.text}`}`);
 }

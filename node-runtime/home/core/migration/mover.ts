@@ -3,20 +3,26 @@ import { sleep } from '../../../base/clock.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { isUrgentReason, type OffloadRequest } from '../../../model/guest.ts';
 import type { MoveProgress, MoveReport, WhyView } from '../../../model/job.ts';
-import type { HomeContext } from '../home-context.ts';
-import { currentRef, type Job } from '../../../job/core/job.ts';
+import type { Uses } from '../home-parts.ts';
+import { currentRef, type Job, moveOf } from '../../../job/core/job.ts';
 import { bestCandidates, placementBlockers, type Need, type Candidate } from '../placement.ts';
 import { FairSemaphore } from '../fair-semaphore.ts';
 import { maskBlocker, mayBeOn } from '../constraints.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
-import { moveJob } from './move.ts';
-import { Steps } from './steps.ts';
+import { currentCopyIn } from '../host-reports.ts';
+import { type MoveDeps, moveJob, UnmovableError } from './move.ts';
+import { Steps } from '../transfer/steps.ts';
+import { hasEnded, isInTransit, isStarting } from '../../../job/core/job-state.ts';
+
+type Deps = MoveDeps & Uses<'random' | 'places' | 'settings'>;
 
 /** The maximum number of waiting migrations per member, and of stored reports. */
 const MAX_WAITING = 256;
 /** The maximum number of targets that are tried for `best`. */
 const MAX_TRIES = 3;
 const POLL_INTERVAL_MS = 100;
+/** How long a job is assumed to stay unmovable after a dump has shown that. Checking again costs a whole dump. */
+const PIN_MS = 600_000;
 /** The suffix of the `job.moved` event for each of the balancer's reasons. */
 const REASON_SUFFIX = {
   load: ' for load',
@@ -26,13 +32,13 @@ const REASON_SUFFIX = {
 } as const;
 
 /** Why the balancer wants a migration. It has reserved no capacity for a process that it has just captured. */
-type Automatic = Pick<OffloadRequest, 'why' | 'room'>;
+type Automatic = Pick<OffloadRequest, 'why' | 'reservationId'>;
 
 /** The target of a migration. `given` is the balancer's request if the migration is automatic. */
 export type Destination = 'best' | { readonly member: string; readonly given?: Automatic };
 
 export class Mover {
-  readonly #home: HomeContext;
+  readonly #home: Deps;
   readonly #slots = new Map<string, FairSemaphore>();
   readonly #inProgress = new Set<string>();
   /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
@@ -41,10 +47,12 @@ export class Mover {
   readonly #steps = new WeakMap<Job, Steps>();
   /** Jobs whose host is waiting to be rid of them. */
   readonly #urgent = new WeakSet<Job>();
+  /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
+  readonly #pins = new WeakMap<Job, { readonly text: string; readonly untilMs: number }>();
   /** The reports of the latest migrations, oldest first. */
   readonly reports: MoveReport[] = [];
 
-  constructor(home: HomeContext) {
+  constructor(home: Deps) {
     this.#home = home;
   }
 
@@ -70,8 +78,7 @@ export class Mover {
     try {
       const lastReport = () => this.reports.findLast(({ id }) => id === job.id);
       const before = lastReport();
-      while (job.end === undefined && this.#isMigrating(job))
-        await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+      while (!hasEnded(job) && this.#isMigrating(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
       checkRunning(job);
       const report = lastReport();
       if (report !== undefined && report !== before && (to === 'best' || to.member === job.host)) return report;
@@ -87,7 +94,10 @@ export class Mover {
       const targets = await this.#targets(job, to);
       if (to === 'best' || to.given === undefined) return await this.#tryTargets(job, targets);
       // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
-      if (to.given.room !== undefined && this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull()))
+      if (
+        to.given.reservationId !== undefined &&
+        this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull())
+      )
         throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
       return await this.#tryTargets(job, targets, to.given);
     } finally {
@@ -101,16 +111,14 @@ export class Mover {
    */
   async moveAfter(job: Job, where: () => Destination | undefined): Promise<void> {
     const { clock, stop } = this.#home;
-    while (job.end === undefined && (job.state === 'starting' || this.#isTaken(job)))
-      await sleep(clock, POLL_INTERVAL_MS, stop);
-    const to = job.end === undefined ? where() : undefined;
+    while (!hasEnded(job) && (isStarting(job) || this.#isTaken(job))) await sleep(clock, POLL_INTERVAL_MS, stop);
+    const to = !hasEnded(job) ? where() : undefined;
     if (to !== undefined) await this.move(job, to);
   }
 
   /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
   async withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T> {
-    while (job.end === undefined && this.#isTaken(job))
-      await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+    while (!hasEnded(job) && this.#isTaken(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
     checkRunning(job);
     this.#inProgress.add(job.id);
     try {
@@ -134,13 +142,13 @@ export class Mover {
   /** Returns how far the job's migration has come. It has no step while none is under way. */
   async progress(job: Job): Promise<MoveProgress> {
     const steps = this.#steps.get(job);
-    if (steps === undefined || job.move === undefined) return {};
+    const move = moveOf(job);
+    if (steps === undefined || move === undefined) return {};
     const { current: step, done } = steps;
     const round = done.filter(({ name }) => name === 'precopy').length + 1;
-    const to = this.#home.liveness.name(job.move.to);
+    const to = this.#home.liveness.name(move.to);
     const views = step === 'precopy' || step === 'dump' ? await this.#home.host(job.host).list() : [];
-    const seen = views.find(({ ref }) => ref.id === job.id && ref.generation === job.generation);
-    return { to, step, ...(step === 'precopy' && { round }), ...seen?.transfer };
+    return { to, step, ...(step === 'precopy' && { round }), ...currentCopyIn(views, job)?.transfer };
   }
 
   #isTaken(job: Job): boolean {
@@ -148,19 +156,19 @@ export class Mover {
   }
 
   #isMigrating(job: Job): boolean {
-    return this.#inProgress.has(job.id) || job.move !== undefined || job.resuming !== undefined;
+    return this.#inProgress.has(job.id) || isInTransit(job);
   }
 
   /** The reasons why the job cannot migrate to any member. The list is empty if it can. */
   async #cantmove(job: Job, all: readonly Candidate[]): Promise<string[]> {
     const here = all.find(({ overlay }) => overlay === job.host);
     const immobile = here?.immobile === undefined ? [] : [`${here.name} ${here.immobile}`];
-    const pin = this.#temporaryPin(job);
+    const pin = this.temporaryPin(job);
     return [...job.pinned, ...immobile, ...(pin === undefined ? [] : [pin]), ...(await this.held(job))].map(asCantmove);
   }
 
-  #temporaryPin(job: Job): string | undefined {
-    const pin = this.#home.temporaryPins.get(job);
+  temporaryPin(job: Job): string | undefined {
+    const pin = this.#pins.get(job);
     return pin !== undefined && pin.untilMs > this.#home.clock.now() ? pin.text : undefined;
   }
 
@@ -190,9 +198,9 @@ export class Mover {
 
   /** The target needs memory for the job and, during the restore, for its images too. */
   #needOf(job: Job): Need {
-    const used = this.#home.seen(job)?.memoryBytes ?? 0;
+    const used = this.#home.reports.get(job.id)?.memoryBytes ?? 0;
     const cpu = cpuNeedOf(job, this.#home.members());
-    return { memoryBytes: Math.max(used, job.wish.memoryBytes) + used, ...cpu, moves: true };
+    return { memoryBytes: Math.max(used, job.options.memoryBytes) + used, ...cpu, moves: true };
   }
 
   async #targets(job: Job, to: Destination): Promise<Candidate[]> {
@@ -224,7 +232,9 @@ export class Mover {
         return await this.#moveWithSlots(job, target.overlay, given);
       } catch (error) {
         errors.push(error);
-        if (job.end !== undefined || job.host === target.overlay || this.#temporaryPin(job) !== undefined) break;
+        if (error instanceof UnmovableError)
+          this.#pins.set(job, { text: error.message, untilMs: this.#home.clock.now() + PIN_MS });
+        if (hasEnded(job) || job.host === target.overlay || this.temporaryPin(job) !== undefined) break;
       }
     }
     const { event, liveness } = this.#home;
@@ -243,13 +253,12 @@ export class Mover {
         entered.push(semaphore);
       }
       // Wait for pending signals to be delivered, so that none reaches both copies.
-      while (job.end === undefined && job.signals.length > 0)
-        await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+      while (!hasEnded(job) && job.signals.length > 0) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
       checkRunning(job);
       const steps = new Steps(this.#home.clock);
       this.#steps.set(job, steps);
       const isUrgent = () => this.#urgent.has(job) || (given !== undefined && isUrgentReason(given.why));
-      const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.room, isUrgent });
+      const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.reservationId, isUrgent });
       this.reports.push(report);
       if (this.reports.length > MAX_WAITING) this.reports.shift();
       const text = `job ${report.pid} moved from ${report.from} to ${report.to}`;
@@ -288,6 +297,6 @@ function alreadyMoving(job: Job): PlumpError {
 }
 
 function checkRunning(job: Job): void {
-  if (job.end !== undefined) throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} has ended`);
-  if (job.state !== 'running') throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is still starting`);
+  if (hasEnded(job)) throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} has ended`);
+  if (isStarting(job)) throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is still starting`);
 }

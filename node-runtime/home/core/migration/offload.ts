@@ -2,19 +2,22 @@
 import { withoutControls } from '../../../base/controls.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { OffloadRequest, OffloadResult } from '../../../model/guest.ts';
-import type { HomeContext } from '../home-context.ts';
+import type { Uses } from '../home-parts.ts';
 import type { Job } from '../../../job/core/job.ts';
 import { LOCKED } from '../placement.ts';
 import { maskBlocker } from '../constraints.ts';
 import { TargetError } from './move.ts';
 import type { Mover } from './mover.ts';
 
+type Deps = Uses<'self' | 'stop' | 'event' | 'members' | 'settings' | 'balance' | 'liveness'>;
+
 /** The reason why home forbids this automatic migration, or undefined if it allows it. */
-function objection(home: HomeContext, job: Job, { to, why }: OffloadRequest): string | undefined {
+function objection(home: Deps, job: Job, { to, why }: OffloadRequest): string | undefined {
   const { stay, stayHome } = home.settings();
-  const { pinned, wish } = job;
+  const { pinned, options } = job;
   if (pinned.length > 0) return pinned.find((reason) => reason !== LOCKED) ?? LOCKED;
-  if (typeof wish.where === 'object' && !wish.where.includes(to)) return 'it was started for other members (--on)';
+  if (typeof options.where === 'object' && !options.where.includes(to))
+    return 'it was started for other members (--on)';
   const masked = maskBlocker(home, job, to);
   if (masked !== undefined) return masked;
   // stay and lstay apply only to optional migrations. A guest that stayed on a leaving host would be killed.
@@ -24,12 +27,7 @@ function objection(home: HomeContext, job: Job, { to, why }: OffloadRequest): st
 }
 
 /** Checks the request against the job's policy and home's settings, and then migrates the job in the usual way. */
-export async function offload(
-  home: HomeContext,
-  mover: Mover,
-  job: Job,
-  request: OffloadRequest,
-): Promise<OffloadResult> {
+export async function offload(home: Deps, mover: Mover, job: Job, request: OffloadRequest): Promise<OffloadResult> {
   const reason = objection(home, job, request);
   if (reason !== undefined) return { outcome: 'stays', text: reason };
   // `busy` rather than `stays`, because the job may go to another member and needs no cooldown.
@@ -43,7 +41,7 @@ export async function offload(
     home.stop.throwIfAborted();
     const text = sanitise(messageOf(error));
     const begun = job.lastGeneration > before;
-    const outcome = home.temporaryPins.has(job) ? 'stays' : outcomeOf(error, begun);
+    const outcome = mover.temporaryPin(job) !== undefined ? 'stays' : outcomeOf(error, begun);
     // A migration that began has already produced its own event.
     if (outcome !== 'stays') return { outcome, ...(begun && { begun }), text };
     const { pid } = job.deputy;

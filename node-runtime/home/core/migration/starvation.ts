@@ -2,10 +2,13 @@
 import { messageOf } from '../../../base/errors.ts';
 import type { GuestView } from '../../../model/guest.ts';
 import { FairShare } from '../../../job/core/fair-share.ts';
-import type { HomeContext } from '../home-context.ts';
-import type { Job } from '../../../job/core/job.ts';
+import type { Uses } from '../home-parts.ts';
+import { type Job, moveOf } from '../../../job/core/job.ts';
 import { mayBeOn } from '../constraints.ts';
 import type { Mover } from './mover.ts';
+import type { JobHook } from '../hooks.ts';
+
+type Deps = Uses<'self' | 'clock' | 'event' | 'members' | 'settings' | 'balance' | 'table' | 'liveness'>;
 
 /** How long the set of members with migrations in progress is cached. */
 const MOVING_CACHE_MS = 100;
@@ -17,8 +20,8 @@ const PROBATION_MS = 120_000;
  * Takes back one starving job first, and the others only if they still starve afterwards. The problem may be over
  * by then, and migrating all of its jobs would prolong it. The balancer is told to avoid the host.
  */
-export class Starvation {
-  readonly #home: HomeContext;
+export class Starvation implements JobHook {
+  readonly #home: Deps;
   readonly #mover: Mover;
   readonly #shares = new FairShare();
   /** Hosts from which the first job is being taken back. */
@@ -29,13 +32,12 @@ export class Starvation {
   #moving: ReadonlySet<string | undefined> = new Set();
   #movingAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(home: HomeContext, mover: Mover) {
+  constructor(home: Deps, mover: Mover) {
     this.#home = home;
     this.#mover = mover;
   }
 
-  /** Processes a host's report about a job. */
-  onReport(job: Job, view: GuestView): void {
+  reported(job: Job, view: GuestView): void {
     const { balance, clock, self } = this.#home;
     // A job with a positive nice value is expected to wait.
     if (balance === undefined || job.host === self || job.spec.nice > 0) return;
@@ -47,7 +49,7 @@ export class Starvation {
       void this.#takeBack(job);
   }
 
-  forget(job: Job): void {
+  ended(job: Job): void {
     this.#shares.forget(job.id);
   }
 
@@ -56,8 +58,8 @@ export class Starvation {
     const now = this.#home.clock.now();
     // A host reports all of its jobs at once, so cache the set instead of rebuilding it for each job.
     if (now - this.#movingAtMs > MOVING_CACHE_MS) {
-      const moving = this.#home.table.live().filter(({ move }) => move !== undefined);
-      this.#moving = new Set(moving.flatMap(({ host, move }) => [host, move?.to]));
+      const moving = this.#home.table.live().filter((job) => moveOf(job) !== undefined);
+      this.#moving = new Set(moving.flatMap((job) => [job.host, moveOf(job)?.to]));
       this.#movingAtMs = now;
     }
     return this.#moving.has(member);

@@ -1,8 +1,11 @@
 // Retries the requests without which a stopped job cannot continue: `go` after a commit and `resume` after an abort.
 import { sleep } from '../../../base/clock.ts';
 import { PlumpError } from '../../../base/errors.ts';
-import type { HomeContext } from '../home-context.ts';
+import type { Uses } from '../home-parts.ts';
 import type { Job } from '../../../job/core/job.ts';
+import { hasEnded } from '../../../job/core/job-state.ts';
+
+type Deps = Uses<'clock' | 'stop'>;
 
 const RETRY_DELAY_MS = 1000;
 /** The job is given up after this many unexpected errors from its host. */
@@ -14,12 +17,12 @@ const MAX_FAILURES = 20;
  * @throws the host's error if it refuses, or has failed MAX_FAILURES times
  */
 export async function retryUntilAcknowledged(
-  home: HomeContext,
+  home: Deps,
   job: Job,
   request: () => Promise<void>,
   beforeRetry: () => Promise<void> = () => Promise.resolve(),
 ): Promise<void> {
-  for (let failures = 0; job.end === undefined; ) {
+  for (let failures = 0; !hasEnded(job); ) {
     try {
       await request();
       return;

@@ -4,6 +4,7 @@ import test from 'ava';
 import { violations } from '../../../helpers/move-room/aftermath.ts';
 import { type Fault, FAULTS, type MigrationCase, type Scene } from '../../../helpers/move-room/faults.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { isStarting } from '#runtime/job/core/job-state.ts';
 
 const HOUR_MS = 3_600_000;
 /** A host is `lost` after 10 s, and may then be forgotten. */
@@ -31,7 +32,7 @@ async function cutOff({ room, from }: Scene): Promise<void> {
 
 async function forget({ room, job }: Scene): Promise<void> {
   await room.home.forget(job);
-  while (room.home.jobs()[0]?.state === 'starting') await new Promise<void>((done) => void room.clock.after(100, done));
+  while (room.home.jobs().some(isStarting)) await new Promise<void>((done) => void room.clock.after(100, done));
 }
 
 const AWAY = { from: 'n1', to: 'n2', locks: true } as const;

@@ -3,6 +3,7 @@ import test from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 import { type Program, startRequest } from '../../../helpers/move-room/start-request.ts';
+import { endOf, hasEnded } from '#runtime/job/core/job-state.ts';
 
 const EVERY_20_S = { recovery: { checkpointMs: 20_000 }, lostTtlMs: 15_000 } as const;
 
@@ -10,13 +11,13 @@ async function running(program: Program = EVERY_20_S, ms = 30_000) {
   const room = new MoveRoom();
   const job = await room.run('n1', program);
   await room.clock.passGently(ms);
-  const now = () => room.home.jobs().find(({ end }) => end === undefined) as Job;
+  const now = () => room.home.jobs().find((job) => !hasEnded(job)) as Job;
   return { room, job, now, told: () => room.deputies.told.get(job.id) };
 }
 
 function resume(room: MoveRoom, id: string, pid: number) {
   const request = startRequest('best', { pid });
-  return room.outcome(room.home.start({ ...request, wish: { ...request.wish, resumes: id } }));
+  return room.outcome(room.home.start({ ...request, options: { ...request.options, resumes: id } }));
 }
 
 test('a job is saved at its interval, and resumes from the newest checkpoint when its host loses power', async (t) => {
@@ -49,7 +50,7 @@ test("a job is not resumed while its silent host keeps the user's access for ano
   await room.clock.passGently(200_000);
   t.like(
     room.home.jobs().find(({ id }) => id === job.id),
-    { state: 'running', host: room.homeAddress },
+    { state: { name: 'running' }, host: room.homeAddress },
   );
   t.deepEqual(room.files.violations, []);
 });
@@ -144,7 +145,7 @@ test('success removes the checkpoint, and any other status keeps it and says so'
 
 test('a job that cannot be saved runs on, and the list and one event say why', async (t) => {
   const { room, job } = await running({ ...EVERY_20_S, argv: ['io_uring'] }, 90_000);
-  t.is(job.end, undefined);
+  t.is(endOf(job), undefined);
   t.regex(room.home.checkpoints.list(1000)[0]?.problem ?? '', /cannot have checkpoints: io_uring/);
   t.is(room.events.filter((event) => event.startsWith('job.unsaved')).length, 1);
 });

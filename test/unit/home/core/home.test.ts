@@ -2,6 +2,8 @@
 import test from 'ava';
 import { violations } from '../../../helpers/move-room/aftermath.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { endOf, hasEnded } from '#runtime/job/core/job-state.ts';
+import { moveOf } from '#runtime/job/core/job.ts';
 
 test('a job starts on the least loaded member, and an unreachable member is skipped', async (t) => {
   const room = new MoveRoom();
@@ -158,7 +160,7 @@ test('50 simultaneous migrations all finish, within the limit per member', async
   moves.finally(() => (over = true)).catch(() => {});
   while (!over) {
     await room.clock.passGently(50);
-    peak = Math.max(peak, room.home.jobs().filter((job) => job.move !== undefined).length);
+    peak = Math.max(peak, room.home.jobs().filter((job) => moveOf(job) !== undefined).length);
   }
   t.is(peak, room.settings.movesPerMember);
   t.true(room.copies().every(({ on, runs }) => on === 'n2' && runs));
@@ -187,8 +189,8 @@ test("a lost job blocks its user's other job on that host until the stale copy i
   const long = await room.run('n1', { pid: 5002, lostTtlMs: 3_600_000 });
   room.cut('home', 'n1');
   await room.clock.passGently(100_000);
-  t.is(short.end?.status, 125);
-  t.is(long.end, undefined);
+  t.is(endOf(short)?.status, 125);
+  t.is(endOf(long), undefined);
   t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
   room.cut('home', 'n1', false);
   await room.clock.passGently(20_000);
@@ -205,7 +207,7 @@ test('a host that answers too late keeps its jobs until it stops answering', asy
   const job = await room.run('n1', { lostTtlMs: 60_000 });
   room.member('n1').lateMs = 30_000;
   await room.clock.passGently(600_000);
-  t.deepEqual([room.home.view(job).state, job.end], ['lost', undefined]);
+  t.deepEqual([room.home.view(job).state, endOf(job)], ['lost', undefined]);
   room.member('n1').lateMs = undefined;
   await room.clock.passGently(10_000);
   t.is(room.home.view(job).state, 'running');
@@ -213,8 +215,8 @@ test('a host that answers too late keeps its jobs until it stops answering', asy
   await room.clock.passGently(100_000);
   room.powerOff('n1');
   await room.clock.passGently(65_000);
-  t.is(job.end?.status, 125);
-  t.regex(job.end?.text ?? '', /^its host n1 has been silent for 6\d s$/);
+  t.is(endOf(job)?.status, 125);
+  t.regex(endOf(job)?.text ?? '', /^its host n1 has been silent for 6\d s$/);
   t.deepEqual(room.files.violations, []);
 });
 
@@ -267,7 +269,7 @@ test('a host that returns after its job was lost has its copy removed', async (t
   const member = room.member('n1');
   member.agent = false;
   await room.clock.passGently(17 * 60_000);
-  t.true(room.home.jobs().every(({ end }) => end !== undefined));
+  t.true(room.home.jobs().every(hasEnded));
   t.deepEqual([...room.kernel.access.values()], ['fenced'], 'the host may still have pending writes');
   member.agent = true;
   await room.clock.passGently(60_000);
@@ -279,7 +281,7 @@ test("a restarted agent publishes a job's ports without waiting for the rest of 
   const room = new MoveRoom();
   const job = await room.run('n1');
   void room.home.move(job, { member: room.member('n2').host.overlay }).catch(() => {});
-  while (job.move === undefined) await room.clock.passGently(10);
+  while (moveOf(job) === undefined) await room.clock.passGently(10);
   room.cut('home', 'n2');
   room.killAgent('home');
   // The published ports do not survive the agent.
@@ -314,7 +316,7 @@ test('nice and immediate signals are refused during a migration', async (t) => {
   const job = await room.run('n1', { pid: 6201 });
   const moving = room.home.move(job, { member: room.member('n2').host.overlay });
   await room.clock.passGently(300);
-  t.not(job.move, undefined);
+  t.not(moveOf(job), undefined);
   await t.throwsAsync(room.outcome(room.home.nice(job, 5)), { code: 'PLUMP_BUSY' });
   await t.throwsAsync(room.outcome(room.home.signalNow(job, 19)), { code: 'PLUMP_BUSY' });
   await room.outcome(moving);

@@ -24,7 +24,7 @@ for (const cpuBaseline of [false, true])
     await t.throwsAsync(room.outcome(room.home.move(job, 'best')), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
     const { members } = await room.outcome(room.home.why(job));
     t.regex(members.find(({ name }) => name === 'n2')?.reasons.join() ?? '', OTHER_LAYOUT);
-    t.like(job, { state: 'running', moves: 0 });
+    t.like(job, { state: { name: 'running' }, moves: 0 });
   });
 
 test('a job with a baseline migrates between Intel and AMD in both directions', async (t) => {

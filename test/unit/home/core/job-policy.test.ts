@@ -48,7 +48,7 @@ test('a running job can be locked, masked and unlocked, and its host is informed
   const room = new MoveRoom();
   const job = await room.run('n1');
   const n2 = { member: room.member('n2').host.overlay };
-  Object.assign(job.wish, { where: 'best' });
+  Object.assign(job.options, { where: 'best' });
   await room.outcome(room.home.steer(job, { locked: true, hints: ['cpujob'] }));
   await room.clock.passGently(3000);
   t.like(traitsOn(room, 'n1'), { locked: true, hints: ['cpujob'] });

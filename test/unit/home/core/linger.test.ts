@@ -2,6 +2,7 @@
 import test from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { hasEnded } from '#runtime/job/core/job-state.ts';
 
 const accessOf = (room: MoveRoom) => room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`) ?? 'revoked';
 
@@ -78,7 +79,7 @@ test('a lost job is fenced although an earlier job began a linger', async (t) =>
   const room = await lingering();
   const job = await room.run('n1', { pid: 2, lostTtlMs: 6000 });
   room.cut('home', 'n1');
-  while (job.end === undefined) await room.clock.passGently(100);
+  while (!hasEnded(job)) await room.clock.passGently(100);
   await room.clock.passGently(100);
   t.is(accessOf(room), 'fenced');
 });

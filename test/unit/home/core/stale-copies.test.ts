@@ -1,6 +1,7 @@
 // How a stale copy that its host cannot remove affects the other jobs of its user.
 import test from 'ava';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { hasEnded } from '#runtime/job/core/job-state.ts';
 
 const leftOver = (room: MoveRoom) => room.events.filter((event) => event.startsWith('job.left-over'));
 
@@ -35,7 +36,7 @@ test("a migration gets no file access on the target until the user's stale copy 
   };
   for (let i = 0; i < 3; i++) host.faults.push({ on: 'discard', what: 'is refused' });
   room.deputies.kill(job);
-  while (job.end === undefined) await room.clock.passGently(50);
+  while (!hasEnded(job)) await room.clock.passGently(50);
   const move = () => room.home.move(other, { member: host.overlay });
   const refused = t.throwsAsync(move(), { message: /must first remove a stale copy of this user's job/ });
   await room.clock.passGently(10_000);

@@ -2,7 +2,7 @@
 // suitable. The caller must get a running job or an error message, and nothing may be left behind.
 import test from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
-import type { StartAnswer } from '#runtime/home/core/launch.ts';
+import type { StartAnswer } from '#runtime/home/core/hooks.ts';
 import { violations } from '../../../helpers/move-room/aftermath.ts';
 import { type Fault, FAULTS, type Scene } from '../../../helpers/move-room/faults.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';

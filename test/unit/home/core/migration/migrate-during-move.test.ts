@@ -1,6 +1,6 @@
 // `plumpos migrate` while the balancer is moving the same job.
 import test from 'ava';
-import type { Job } from '#runtime/job/core/job.ts';
+import { type Job, moveOf } from '#runtime/job/core/job.ts';
 import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
 
 function member(room: MoveRoom, name: string) {
@@ -11,14 +11,14 @@ function member(room: MoveRoom, name: string) {
 function offload(room: MoveRoom, job: Job, to: string) {
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
   const { host } = room.member(room.hostName(job));
-  return room.homeFor(host).giveAway(ref, { to: member(room, to).member, room: 7, why: 'load' });
+  return room.homeFor(host).giveAway(ref, { to: member(room, to).member, reservationId: 7, why: 'load' });
 }
 
 /** A job that the balancer is moving from home to n1. */
 async function jobInTransit(room = new MoveRoom()) {
   const job = await room.run('home');
   const balanced = offload(room, job, 'n1');
-  while (job.move === undefined) await room.clock.passGently(1);
+  while (moveOf(job) === undefined) await room.clock.passGently(1);
   return { room, job, balanced };
 }
 

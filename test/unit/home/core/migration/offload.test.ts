@@ -19,14 +19,14 @@ function offload(room: MoveRoom, job: Job, to: string, why: 'load' | 'memory' | 
   const host = [...room.members.values()].find(({ host: candidate }) => candidate.overlay === job.host)?.host;
   if (host === undefined) throw new Error('the job has no host');
   const ref: GuestRef = { home: room.homeAddress, id: job.id, generation: job.generation };
-  const place = { to: room.member(to).host.overlay, room: RESERVATION_ID, why };
+  const place = { to: room.member(to).host.overlay, reservationId: RESERVATION_ID, why };
   return room.outcome(room.homeFor(host).giveAway(ref, place));
 }
 
 test('home migrates a job to the member that the balancer chose, and logs the reason', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
-  Object.assign(job.wish, { where: 'best' });
+  Object.assign(job.options, { where: 'best' });
   t.like(await offload(room, job, 'n2'), { outcome: 'moved' });
   t.deepEqual(room.copies(), [{ on: 'n2', runs: true, state: 'running' }]);
   t.true(room.events.includes('job.moved: job 4711 moved from n1 to n2 for load'), room.events.join('\n'));
@@ -94,7 +94,7 @@ test('only the host of a job may request its migration', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   const ref = { home: room.homeAddress, id: job.id, generation: job.generation };
-  const place = { to: room.member('n2').host.overlay, room: RESERVATION_ID, why: 'load' } as const;
+  const place = { to: room.member('n2').host.overlay, reservationId: RESERVATION_ID, why: 'load' } as const;
   await t.throwsAsync(room.outcome(room.homeFor(room.member('n2').host).giveAway(ref, place)), {
     code: 'PLUMP_DENIED',
   });

@@ -1,4 +1,4 @@
-// Creates this member's home from the journal, together with the service that captures ordinary processes for it.
+// Wires up this member as a home: its journal, the watch on its deputies, and the capture of ordinary processes.
 import { randomBytes } from 'node:crypto';
 import os from 'node:os';
 import path from 'node:path';
@@ -22,9 +22,11 @@ import { PATHS } from '../model/paths.ts';
 import { withFaults } from '../rpc/faults.ts';
 import type { MemberClient } from '../rpc/member-client.ts';
 import type { JobsDeps } from './jobs-deps.ts';
+import { messageOf } from '../base/errors.ts';
+import { Deputies } from '../home/deputies.ts';
 
 /** The services that a home works with. */
-export interface HomeParts extends Pick<CopiesDeps, 'guests'> {
+interface HomePeers extends Pick<CopiesDeps, 'guests'> {
   readonly client: MemberClient;
   readonly guard: HostRequestGuard;
   readonly kernel: HomeKernel;
@@ -36,8 +38,8 @@ export interface HomeParts extends Pick<CopiesDeps, 'guests'> {
 
 const MAX_LOST_SHOWN = 5;
 
-/** The caller disposes of both. */
-export function makeHome(deps: JobsDeps, parts: HomeParts): { readonly home: Home; readonly processes: Processes } {
+/** The caller calls `home.begin()` when the host can reach this home. */
+export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts: HomePeers) {
   const { client, guard, guests, kernel, balance, loadAt } = parts;
   const { overlay, clock, events, settings, members } = deps;
   const self = overlay.self.overlay;
@@ -77,7 +79,10 @@ export function makeHome(deps: JobsDeps, parts: HomeParts): { readonly home: Hom
   );
   const fixed = { home, kernel, passable: new PassableMounts(clock) };
   const run = () => ({ ...fixed, settings: settings.forHome(), members: members(), hostName: os.hostname() });
-  return { home, processes: new Processes({ ...deps, balance, copies, run, places: () => places.get() }) };
+  services.use(home);
+  const processes = services.use(new Processes({ ...deps, balance, copies, run, places: () => places.get() }));
+  services.use(new Deputies(clock, home, (error) => deps.log.error('cannot end a job', { error: messageOf(error) })));
+  return { home, processes };
 }
 
 /** Names the jobs that were running at the last shutdown. Their deputies are gone and cannot report them. */

@@ -1,0 +1,24 @@
+// Opens the clients for other members, the network of jobs, and the export of this home's files.
+import { startHomeKernel } from '../exports/home-kernel.ts';
+import { openJobNetwork } from '../job/linux/job-network.ts';
+import { PATHS } from '../model/paths.ts';
+import { OVERLAY_NAMESPACE } from '../overlay/overlay.ts';
+import { ImageClient } from '../rpc/image-client.ts';
+import { MemberClient } from '../rpc/member-client.ts';
+import type { JobsDeps } from './jobs-deps.ts';
+import { lanPaths } from './lan-paths.ts';
+
+export type Connections = Awaited<ReturnType<typeof openConnections>>;
+
+export async function openConnections(services: AsyncDisposableStack, deps: JobsDeps) {
+  const { overlay, clock, log, stateDirectory } = deps;
+  const nameOf = (member: string) => deps.members().find((view) => view.overlay === member)?.name ?? member;
+  const connectTcp = (address: string, port: number) => overlay.connectTcp(address, port);
+  const client = services.use(new MemberClient({ connectTcp, nameOf }));
+  const images = services.use(new ImageClient({ connectTcp, nameOf, lanPathTo: lanPaths(deps), log }));
+  const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, overlay.self.overlay));
+  const kernel = services.use(
+    startHomeKernel({ network, run: PATHS.run, clock, state: stateDirectory, log: log.child({ service: 'exports' }) }),
+  );
+  return { nameOf, client, images, network, kernel };
+}

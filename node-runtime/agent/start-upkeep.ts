@@ -1,0 +1,65 @@
+// Starts the small services that keep this machine fit for its jobs: the relay's address, disks, tunnels and sleep.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Home } from '../home/core/home.ts';
+import { DiskWatch } from '../home/disk-watch.ts';
+import { inhibitSleep, StayAwake } from '../home/stay-awake.ts';
+import { sweepTunnels } from '../home/sweep-tunnels.ts';
+import type { Guests } from '../host/guests.ts';
+import { moveOf } from '../job/core/job.ts';
+import { mountsAtLastChange } from '../linux/mount-table.ts';
+import { runCommand } from '../linux/run-command.ts';
+import { PATHS } from '../model/paths.ts';
+import { PORTS } from '../model/ports.ts';
+import type { JobsDeps } from './jobs-deps.ts';
+import { recallOnRoleChange } from './start-pool.ts';
+
+/** Syncing a USB stick can take minutes. */
+const SYNC_TIMEOUT_MS = 10 * 60_000;
+
+interface UpkeepParts {
+  readonly home: Home;
+  readonly guests: Pick<Guests, 'all'>;
+  readonly links: Parameters<typeof sweepTunnels>[1];
+}
+
+export function startUpkeep(
+  services: AsyncDisposableStack,
+  deps: JobsDeps,
+  { home, guests, links }: UpkeepParts,
+): void {
+  const self = deps.overlay.self.overlay;
+  const others = () => partnersOf(home, guests).filter((member) => member !== self);
+  services.use(listenForRelay(self));
+  services.use(watchDisks(deps, home));
+  services.use(recallOnRoleChange(deps, home));
+  services.use(sweepTunnels(deps, links, () => [...deps.members().map((view) => view.overlay), ...others()]));
+  services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock: deps.clock }));
+}
+
+/** Returns the members that host a job of this home, and the homes of the guests here. */
+function partnersOf(home: Home, guests: Pick<Guests, 'all'>): string[] {
+  const hosts = home.away().flatMap((job) => [job.host, moveOf(job)?.to ?? job.host]);
+  return [...hosts, ...guests.all().map(({ ref }) => ref.home)];
+}
+
+function watchDisks({ clock, log }: JobsDeps, home: Home): Disposable {
+  // A systemd service that started later may hold a copy of a mount made for jobs. umount then does not flush the disk.
+  let hadJobs = false;
+  const busy = () => (hadJobs ||= home.jobs().length > 0);
+  return new DiskWatch({
+    busy,
+    mounts: mountsAtLastChange,
+    sync: () => runCommand('sync', [], { timeoutMs: SYNC_TIMEOUT_MS }),
+    clock,
+    log,
+  });
+}
+
+/** Writes the file that tells the relay where to listen. */
+function listenForRelay(self: string): Disposable {
+  const file = path.join(PATHS.run, 'relay', 'listen');
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeFileSync(file, `${self} ${PORTS.relay}\n`, { mode: 0o600 });
+  return { [Symbol.dispose]: () => rmSync(file, { force: true }) };
+}

@@ -1,0 +1,18 @@
+// Builds the specification with which a member starts or restores a job.
+import { mountsNow } from '../../job/core/home-mounts.ts';
+import { type Job, moveOf } from '../../job/core/job.ts';
+import type { JobSpec } from '../../model/job-spec.ts';
+import { withBaselineTunables } from './cpu-baseline.ts';
+import type { Uses } from './home-parts.ts';
+import { traitsOf } from './job-traits.ts';
+
+export type SpecDeps = Uses<'self' | 'clock' | 'access'>;
+
+/** Also grants the member NFS access. A job that has never left home needs none. */
+export async function specFor({ self, clock, access }: SpecDeps, job: Job, member: string): Promise<JobSpec> {
+  const env = job.options.cpuBaseline === true ? withBaselineTunables(job.spec.env, job.cpuFlags) : job.spec.env;
+  const spec = { ...job.spec, env, traits: traitsOf(clock, job) };
+  if (member === self && job.local && moveOf(job) === undefined) return spec;
+  const { fateOf, ...nfs } = await access.open(member, job.spec.user);
+  return { ...spec, mounts: mountsNow(spec.mounts, fateOf), nfs };
+}
