@@ -4,7 +4,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 
 /**
  * Frame types. A frame is a u32le payload length, a u32le session ID, a u8 type and the payload.
- * node-runtime/native/lab-agent/frame.h must match; test/unit/builder/lab/lab-agent.test.ts checks that.
+ * builder/lab/native/lab-agent/frame.h must match; test/unit/builder/lab/lab-agent.test.ts checks that.
  */
 export const FRAME = {
   /** Host: flags (u8), then argv, with a NUL after each argument. */

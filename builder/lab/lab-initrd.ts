@@ -11,7 +11,7 @@ import { unpackPackages } from '../steps/unpack-packages.ts';
 import { type LabKernel, modulesFor } from './lab-kernel.ts';
 import type { LabSupplies } from './supplies.ts';
 
-const native = path.resolve(import.meta.dirname, '../../node-runtime/native');
+const root = path.resolve(import.meta.dirname, '../..');
 
 /** The contents of an initrd in addition to busybox and lab-agent. */
 export interface LabInitrdParts {
@@ -46,7 +46,7 @@ export async function labInitrd(supplies: LabSupplies, parts: LabInitrdParts): P
 async function labPrograms(supplies: LabSupplies): Promise<Record<string, string>> {
   const wanted = await supplies.apt.exact(['busybox-static']);
   const packages = await unpackPackages(supplies.cacheFolder, supplies.apt, wanted);
-  const { folder: directory } = await compileNative(supplies.cache, supplies.image, native);
+  const { folder: directory } = await compileNative(supplies.cache, supplies.image, root);
   return {
     'bin/busybox': findBusybox(packages),
     'bin/lab-agent': path.join(directory, 'lab-agent'),

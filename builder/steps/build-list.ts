@@ -107,11 +107,7 @@ async function makeNode(context: BuildContext, report: StepReport): Promise<stri
 }
 
 async function makeNative(context: BuildContext): Promise<string | undefined> {
-  const result = await compileNative(
-    context.cache,
-    made(context, 'tools'),
-    path.join(context.plan.root, 'node-runtime/native'),
-  );
+  const result = await compileNative(context.cache, made(context, 'tools'), context.plan.root);
   context.native = result.folder;
   return result.why;
 }
@@ -132,7 +128,6 @@ async function makeTree(context: BuildContext): Promise<string | undefined> {
     packages: context.packages,
     node: made(context, 'node'),
     native: made(context, 'native'),
-    nativeSources: path.join(plan.root, 'node-runtime/native'),
     bundle: made(context, 'bundle'),
     files: path.join(plan.root, 'rootfs/root'),
     licensed: {

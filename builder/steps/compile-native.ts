@@ -1,12 +1,12 @@
-// Compiles the C programs in node-runtime/native with the GCC and musl of the tool tree.
-import { existsSync, globSync, readdirSync } from 'node:fs';
+// Compiles the C programs with the GCC and musl of the tool tree.
+import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { hashFolder } from '../cache/hash-files.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
 import type { CrossTools } from '../host/cross-tools.ts';
 import { findGcc } from '../host/gcc.ts';
 import type { Tools } from '../host/tool-tree.ts';
+import { C_PROGRAMS, cInputs, type CProgram, isLibrary, PREPROCESSOR_FLAGS, sourcesOf, TRACERS } from './c-programs.ts';
 
 const MUSL_LIB = 'usr/lib/x86_64-linux-musl';
 
@@ -30,35 +30,22 @@ const STATIC_PIE = ['-static', '-pie', '--no-dynamic-linker', '-z', 'text'];
 /** Shared libraries get no stack protector, because its failure handler is in the C library. */
 const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
 
-/** The programs that use `common/tracing`, as all shared libraries do. */
-const TRACERS = ['capture', 'freeze'];
-
-/** Lists the C programs, one per directory. `common` contains their shared code. */
-export function nativePrograms(native: string): string[] {
-  if (!existsSync(native)) return [];
-  return readdirSync(native, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && entry.name !== 'common')
-    .map((entry) => entry.name)
-    .filter((name) => globSync(`${name}/*.c`, { cwd: native }).length > 0)
-    .toSorted();
-}
-
 /**
  * Compiles each program to a static binary, or to a shared library if its name ends in .so. cc1, as and ld are run
  * directly, because the gcc driver would start them without the tool tree's loader and libraries.
  * @returns the directory that contains the programs.
  */
-export async function compileNative(cache: StepCache, tools: Tools, native: string): Promise<StepResult> {
+export async function compileNative(cache: StepCache, tools: Tools, root: string): Promise<StepResult> {
   const versions = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'].map(
     (name) => tools.packages.find((pkg) => pkg.name === name)?.version ?? '',
   );
   const inputs = {
-    sources: await hashFolder(native, '**/*.{c,h}'),
+    sources: await cInputs(root),
     compiler: versions,
     flags: [...CC1_FLAGS, ...LIBRARY_FLAGS, ...LINK_FLAGS, ...STATIC_PIE],
   };
   return cache.result('native', inputs, async (directory) => {
-    for (const name of nativePrograms(native)) await compileProgram(tools, native, name, directory);
+    for (const name of C_PROGRAMS) await compileProgram(tools, root, name, directory);
   });
 }
 
@@ -67,33 +54,27 @@ export async function compileNative(cache: StepCache, tools: Tools, native: stri
  * So is /mfs, because that kernel has no FUSE.
  * @returns the directory that contains the programs.
  */
-export async function compileNativeI586(cache: StepCache, cross: CrossTools, native: string): Promise<StepResult> {
-  const inputs = { sources: await hashFolder(native, '**/*.{c,h}'), compiler: cross.versions, flags: I586_FLAGS };
-  const names = nativePrograms(native).filter(
-    (name) => !['criu-probe', ...TRACERS, 'mfs', 'stress-load'].includes(name) && !name.endsWith('.so'),
+export async function compileNativeI586(cache: StepCache, cross: CrossTools, root: string): Promise<StepResult> {
+  const inputs = { sources: await cInputs(root), compiler: cross.versions, flags: I586_FLAGS };
+  const names = C_PROGRAMS.filter(
+    (name) => !['criu-probe', ...TRACERS, 'mfs', 'stress-load'].includes(name) && !isLibrary(name),
   );
   return cache.result('native-i586', inputs, async (directory) => {
     for (const name of names) {
-      const sources = globSync(`{${name},common}/*.c`, { cwd: native }).toSorted();
-      const args = [...I586_FLAGS, '-I', 'common', ...sources, '-o', path.join(directory, name)];
-      await cross.run('i586-cc', args, { cwd: native });
+      const args = [...I586_FLAGS, ...PREPROCESSOR_FLAGS, ...sourcesOf(root, name), '-o', path.join(directory, name)];
+      await cross.run('i586-cc', args, { cwd: root });
     }
   });
 }
 
-async function compileProgram(tools: Tools, native: string, name: string, out: string): Promise<void> {
-  const library = name.endsWith('.so');
-  const isTracer = library || TRACERS.includes(name);
-  const directories = [name, ...(library ? [] : ['common']), ...(isTracer ? ['common/tracing'] : [])];
-  const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fPIE']), ...includes(tools), '-I', 'common'];
+async function compileProgram(tools: Tools, root: string, name: CProgram, out: string): Promise<void> {
+  const library = isLibrary(name);
+  const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fPIE']), ...includes(tools), ...PREPROCESSOR_FLAGS];
   const objects: string[] = [];
-  for (const source of globSync(
-    directories.map((directory) => `${directory}/*.c`),
-    { cwd: native },
-  ).toSorted()) {
+  for (const source of sourcesOf(root, name)) {
     const stem = path.join(out, `.${name}-${source.replaceAll('/', '-')}`);
     // Compile with relative paths, so that no path of this machine ends up in the program.
-    await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: native });
+    await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: root });
     await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`], { cwd: out });
     objects.push(`${stem}.o`);
   }

@@ -6,6 +6,7 @@ import type { Io } from '#runtime/base/verb.ts';
 import { openTools } from '../host/open-tools.ts';
 import { cFilesToCheck } from './c-files.ts';
 import { scriptsToCheck } from './shell-scripts.ts';
+import { PREPROCESSOR_FLAGS } from '../steps/c-programs.ts';
 
 /** The result of one linter; `notes` is its output. */
 export interface CheckResult {
@@ -23,7 +24,7 @@ const NPM_CHECKS: readonly (readonly [string, string, ...string[]])[] = [
   ['no file, export or dependency is unused (knip)', 'knip', '--no-progress', '--no-config-hints'],
 ];
 
-const C_FLAGS = ['-xc', '-std=gnu11', '-nostdinc', '-Inode-runtime/native', '-Inode-runtime/native/common'];
+const C_FLAGS = ['-xc', '-std=gnu11', '-nostdinc', ...PREPROCESSOR_FLAGS];
 const C_HEADERS = ['usr/lib/llvm-14/lib/clang/*/include', 'usr/include/x86_64-linux-gnu', 'usr/include'];
 
 /** Runs the linters one after the other, on the pinned Node.js in the checkout `root`. */

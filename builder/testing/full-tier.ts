@@ -54,7 +54,7 @@ export const FULL_PARTS: readonly Part[] = [
     'test/fuzz/',
     'builder/formats/',
     ...NETWORK,
-    ...runtime('balance/wire/', 'native/', 'commands/batch/'),
+    ...runtime('balance/wire/', 'native/', 'home/native/', 'host/native/', 'job/native/', 'commands/batch/'),
   ),
   part('build-input', 'build', 'bad kernels, full disks, no network, Ctrl-C', ...BUILD),
   part('build-output', 'build', 'a custom image, its records, reproducible bytes', 'rootfs/', ...BUILD),

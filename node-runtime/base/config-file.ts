@@ -1,4 +1,4 @@
-// Reads the default option values from plumpos.config.json. native/plumpos/config.c does the same for `run`.
+// Reads the default option values from plumpos.config.json. home/native/plumpos/config.c does the same for `run`.
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { decodeText, utf16Encoding } from './decode-text.ts';

@@ -17,6 +17,8 @@ export interface ProcessStat {
   readonly cpuMs: number;
   readonly nice: number;
   readonly residentBytes: number;
+  readonly codeEnd: number;
+  readonly stackStart: number;
   /** The mask of the blocked signals, without the real-time signals. */
   readonly blockedSignals: number;
   readonly isRealTime: boolean;
@@ -50,6 +52,8 @@ export function parseProcessStat(text: string): ProcessStat | undefined {
     nice: field(19),
     start: String(field(22)),
     residentBytes: field(24) * PAGE_BYTES,
+    codeEnd: field(27),
+    stackStart: field(28),
     blockedSignals: field(32),
     exitSignal: field(38),
     isRealTime: REAL_TIME.includes(field(41)),

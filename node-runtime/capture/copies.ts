@@ -12,7 +12,7 @@ import type { HomeKernel } from '../model/guest-ops.ts';
 import { fieldOf } from './core/confinement.ts';
 import { copySteps } from './core/copy-steps.ts';
 import type { Forwarded } from './core/descriptors.ts';
-import { DEPUTY_VARIABLE, deputyVariable, isSameForwarding } from './core/job-request.ts';
+import { deputyVariable, isSameForwarding } from './core/job-request.ts';
 import type { ProcessFacts } from './core/process.ts';
 import { type Step, step } from './core/step.ts';
 import { type Capturable, inspect } from './inspect.ts';
@@ -20,6 +20,7 @@ import { Copier } from './linux/copier.ts';
 import { readMappings } from './linux/read-process.ts';
 import { ageMsOf, readAgain, readStrings } from './linux/read-stat.ts';
 import type { StoredJob } from '../home/wire/journal-entry.ts';
+import { C_CONSTANTS } from '../model/c-constants.ts';
 
 export interface CopiesDeps {
   readonly guests: Pick<Guests, 'all'>;
@@ -86,7 +87,7 @@ export class Copies implements CaptureOps {
     for (let waited = 0; isTraced() && waited < HAND_OVER_TIMEOUT_MS; waited += POLL_INTERVAL_MS)
       await sleep(this.#deps.clock, POLL_INTERVAL_MS);
     const environment = await readStrings(pid, 'environ');
-    if (!environment.some((variable) => variable.startsWith(`${DEPUTY_VARIABLE}=${job.id} `)))
+    if (!environment.some((variable) => variable.startsWith(`${C_CONSTANTS.CAPTURED_VARIABLE}=${job.id} `)))
       throw new PlumpError('PLUMP_SYSTEM', 'it has not become the deputy');
   }
 

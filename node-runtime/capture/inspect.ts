@@ -21,6 +21,7 @@ import { findOutsiders } from './linux/outsiders.ts';
 import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
 import { readConfinement, readDescendants, readProcess } from './linux/read-process.ts';
 import { readAgain } from './linux/read-stat.ts';
+import { C_CONSTANTS } from '../model/c-constants.ts';
 
 /** A process whose owner has been checked. */
 export interface OwnedProcess extends ProcessId {
@@ -47,15 +48,13 @@ export interface InspectOptions extends Pick<NeedsContext, 'followed' | 'unfollo
 }
 
 const CAN_CAPTURE = process.arch === 'x64';
-/** The limit of native/capture/freeze.c. */
-const MAX_PROCESSES = 256;
 const MAX_REASONS = 32;
 const MAX_REASON_LENGTH = 500;
 
 /** @throws PlumpError PLUMP_REFUSED if the process has exited */
 export async function inspect(process: OwnedProcess, options: InspectOptions): Promise<Inspection> {
   if (!CAN_CAPTURE) return { reasons: ['only x86-64 members can capture processes'] };
-  const stats = readDescendants(stillThere(process), MAX_PROCESSES);
+  const stats = readDescendants(stillThere(process), C_CONSTANTS.MAX_CAPTURED_PROCESSES);
   const confined = treeConfinement(stats, process.uid, options.copier);
   const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, options);
   // Everything above was read by pid.
@@ -75,7 +74,8 @@ function displayable(reason: string): string {
 }
 
 function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: number | undefined): string[] {
-  if (stats.length > MAX_PROCESSES) return [`it has more than ${MAX_PROCESSES - 1} descendants`];
+  if (stats.length > C_CONSTANTS.MAX_CAPTURED_PROCESSES)
+    return [`it has more than ${C_CONSTANTS.MAX_CAPTURED_PROCESSES - 1} descendants`];
   const reasonsOf = ({ pid, state }: ProcessStat) =>
     state === 'Z'
       ? ['it has exited, but has not been waited for']

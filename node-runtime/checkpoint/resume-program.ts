@@ -88,7 +88,7 @@ function lostGroup(before: JobUser, now: JobUser): string | undefined {
   return lost === undefined ? undefined : `the job is in the group ${lost}, and you are not`;
 }
 
-/** Tells the deputy which descriptors it must serve, in the form that native/plumpos/resume.c reads. */
+/** Tells the deputy which descriptors it must serve, in the form that home/native/plumpos/resume.c reads. */
 function describe({ spec, delivered = [0, 0, 0] }: Checkpoint): string {
   return [spec.stdio.map(letterOf).join(''), fileCount(spec), ...delivered].join(' ');
 }

@@ -1,4 +1,4 @@
-// `plumpos checkpoint` saves a job and manages the saved ones. native/plumpos implements `plumpos resume`.
+// `plumpos checkpoint` saves a job and manages the saved ones. home/native/plumpos implements `plumpos resume`.
 import { withoutControls } from '../base/controls.ts';
 import { durationText } from '../base/duration.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';

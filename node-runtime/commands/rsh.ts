@@ -1,4 +1,4 @@
-// The help of `plumpos rsh`, which native/plumpos implements without Node.js.
+// The help of `plumpos rsh`, which home/native/plumpos implements without Node.js.
 import { defineVerb } from '../base/verb.ts';
 import { noAgent } from '../client/no-agent.ts';
 

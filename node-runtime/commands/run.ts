@@ -1,4 +1,4 @@
-// The help and option tables of `plumpos run` and `plumpos sh`. native/plumpos implements both without Node.js.
+// The help and option tables of `plumpos run` and `plumpos sh`. home/native/plumpos implements both without Node.js.
 import { CPU_LEVELS } from '../model/architecture.ts';
 import { defineVerb } from '../base/verb.ts';
 import { noAgent } from '../client/no-agent.ts';

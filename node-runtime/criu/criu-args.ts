@@ -1,4 +1,5 @@
 // Builds the command lines with which CRIU dumps and restores a job.
+import { C_CONSTANTS } from '../model/c-constants.ts';
 /** The parameters of a dump. */
 export interface DumpRequest {
   /** A pre-dump takes only the memory, and lets the tasks continue before it sends the pages. */
@@ -23,8 +24,6 @@ export interface RestoreRequest {
 
 /** The name of the job's network namespace in its images. */
 const NET = 'jobnet';
-/** The descriptor on which the shim passes that namespace to a restore. */
-const NET_FD = 9;
 /** CRIU copies deleted open files ("ghost files") into the image, each up to this size. */
 export const GHOST_LIMIT_MB = 128;
 /**
@@ -59,7 +58,9 @@ export function dumpArgs({ kind, parent, pid, images, externals, netInode, atHom
 /** Returns CRIU's arguments for a restore that leaves the tasks stopped. */
 export function restoreArgs({ root, images, externals }: RestoreRequest): string[] {
   return [
-    ...splitArgs(`restore -d -o restore.log ${COMMON} ${CPU_CHECK} ${REMAP} --inherit-fd fd[${NET_FD}]:${NET}`),
+    ...splitArgs(
+      `restore -d -o restore.log ${COMMON} ${CPU_CHECK} ${REMAP} --inherit-fd fd[${C_CONSTANTS.FD_RESTORE_NET}]:${NET}`,
+    ),
     '-D',
     images,
     '--root',

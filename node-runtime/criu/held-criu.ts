@@ -1,4 +1,4 @@
-// Starts CRIU ahead of a job's pause and holds it before its main function (native/common/hold.h).
+// Starts CRIU ahead of a job's pause and holds it before its main function (native/hold.h).
 import type { Clock } from '../base/clock.ts';
 import { type ShimCall, type ShimEnd, type ShimStart, runShim, startShim } from '../linux/shim.ts';
 import type { Child } from '../linux/spawn.ts';

@@ -1,4 +1,4 @@
-// Tests a CRIU binary by dumping and restoring a tiny process (native/criu-probe) through the agent's page server.
+// Tests a CRIU binary by dumping and restoring a tiny process (criu/native/criu-probe) through the agent's page server.
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { messageOf, PlumpError } from '../base/errors.ts';

@@ -47,7 +47,7 @@ function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
 
 /**
  * Flushes a running job that is about to be killed, so that its writes survive as they would at home. A job that exits
- * normally is flushed by its shim (native/shim/flush.h).
+ * normally is flushed by its shim (host/native/shim/flush.h).
  */
 export async function flushKilled(guest: Guest): Promise<void> {
   const { cgroup, record, context } = guest;

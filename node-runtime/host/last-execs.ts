@@ -4,11 +4,9 @@ import { readText } from '../linux/read-text.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { TaskStatus } from '../model/task.ts';
 import type { Guest } from './guest.ts';
+import { parseProcessStat } from '../base/process-stat.ts';
 
-/** The index of `endcode` in /proc/PID/stat, counted from the field after the name. `startstack` follows it. */
-const CODE_FIELD = 24;
-
-/** native/mfs/links.c reads this file. Each line is `STACK MEMBER`. */
+/** mfs/native/mfs/links.c reads this file. Each line is `STACK MEMBER`. */
 const fileOf = ({ paths }: Guest) => `${paths.folder}/execs`;
 
 /**
@@ -26,8 +24,8 @@ export function readLastExecs(guest: Guest, tasks: readonly TaskStatus[]): NonNu
 
 /** Adds the end of the code, which tells two programs apart even without address randomisation. */
 function stackOf({ hostPid }: TaskStatus): number {
-  const fields = readText(`/proc/${hostPid}/stat`).split(') ').at(-1)?.split(' ') ?? [];
-  return Number(fields[CODE_FIELD]) + Number(fields[CODE_FIELD + 1]);
+  const stat = parseProcessStat(readText(`/proc/${hostPid}/stat`));
+  return stat === undefined ? 0 : stat.codeEnd + stat.stackStart;
 }
 
 /** Stores the list of a guest that is being restored. */

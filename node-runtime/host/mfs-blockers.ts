@@ -28,7 +28,7 @@ export function mfsBlockers({ pid, resources }: Holder): string[] {
   ];
 }
 
-/** Whether the guest has used a member's files. native/mfs/connection.c creates this file on its first use. */
+/** Whether the guest has used a member's files. mfs/native/mfs/connection.c creates this file on its first use. */
 export function usesMfs({ paths }: { readonly paths: GuestPaths }): boolean {
   return existsSync(`${paths.folder}/uses-mfs`);
 }

@@ -25,7 +25,7 @@ export function signalGuest(guest: Guest, signal: number, token: string): void {
   const program = tasks.find(({ pid }) => pid === guest.spec.pid);
   const init = tasks.find(({ pid }) => pid === 1);
   if (program === undefined) for (const task of tasks) if (task !== init) send(task.hostPid, signal);
-  // SIGUSR1 is the request to the shim (native/shim/lifetime.h).
+  // SIGUSR1 is the request to the shim (host/native/shim/lifetime.h).
   if (program !== undefined && init !== undefined && ENDING.has(signal)) send(init.hostPid, SIGUSR1);
   if (program !== undefined && !(PAUSING.has(signal) && send(-program.hostPid, signal))) send(program.hostPid, signal);
   guest.update({ signalled: [...signalled, token].slice(-MAX_SIGNAL_TOKENS) });

@@ -2,10 +2,7 @@
 import { list, text } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
 import { readState, saveState } from '../linux/state-file.ts';
-
-/** These must match native/mfs/attributes.c. */
-const FIRST_ID = 0x7000_0000;
-const MAX_IDS = 10_000;
+import { C_CONSTANTS } from '../model/c-constants.ts';
 
 /** The table lasts as long as the scratch directory, which is until the next boot. */
 export class AnonymousIds {
@@ -14,18 +11,21 @@ export class AnonymousIds {
 
   constructor(file: string) {
     this.#file = file;
-    this.#users = readState(file, list(text(), MAX_IDS)) ?? [];
+    this.#users = readState(file, list(text(), C_CONSTANTS.MAX_ANONYMOUS_IDS)) ?? [];
   }
 
   /** An id is saved before it is used, and never given to a second user. @throws PlumpError PLUMP_DENIED */
   of(homeKey: string, uid: number): number {
     const user = `${homeKey} ${uid}`;
     if (!this.#users.includes(user)) {
-      if (this.#users.length >= MAX_IDS)
-        throw new PlumpError('PLUMP_DENIED', `${MAX_IDS} users have used this node's files, which is the maximum`);
+      if (this.#users.length >= C_CONSTANTS.MAX_ANONYMOUS_IDS)
+        throw new PlumpError(
+          'PLUMP_DENIED',
+          `${C_CONSTANTS.MAX_ANONYMOUS_IDS} users have used this node's files, which is the maximum`,
+        );
       saveState(this.#file, [...this.#users, user]);
       this.#users = [...this.#users, user];
     }
-    return FIRST_ID + this.#users.indexOf(user);
+    return C_CONSTANTS.FIRST_ANONYMOUS_ID + this.#users.indexOf(user);
   }
 }

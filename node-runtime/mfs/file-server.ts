@@ -116,7 +116,7 @@ function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof PlumpError && error.code === code;
 }
 
-/** A `struct response` of native/mfs/protocol.h. */
+/** A `struct response` of mfs/native/mfs/protocol.h. */
 function denial(): Buffer {
   const response = Buffer.alloc(8);
   response.writeInt32LE(os.constants.errno.EACCES, 4);

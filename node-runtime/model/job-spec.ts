@@ -45,7 +45,7 @@ export type Stdio = Decoded<typeof decodeStdio>;
 
 /**
  * An inherited descriptor above 2. `in` and `out` are pipes. `real` is the caller's own descriptor, for a job that stays
- * at home; the number is that of the deputy's socket from which the shim takes it (native/shim/borrow.c).
+ * at home; the number is that of the deputy's socket from which the shim takes it (host/native/shim/borrow.c).
  */
 const decodeExtra = object({
   fd: integer(3, 2 ** 20),
@@ -55,7 +55,6 @@ const decodeExtra = object({
   ),
 });
 export type Extra = Decoded<typeof decodeExtra>;
-/** The limits of native/common/stream.h and tunnel.h. */
 export const MAX_EXTRAS = 64;
 export const MAX_FORWARDED_PORTS = 64;
 

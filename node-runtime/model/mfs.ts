@@ -5,9 +5,9 @@ import { decodeJobUser, overlayAddressText } from './job-spec.ts';
 import type { MemberCall } from './member-api.ts';
 import { PATHS } from './paths.ts';
 
-/** These names must match native/mfs. */
 export const MFS = {
   directory: '/mfs',
+  /** updatedb skips this type by default. */
   type: 'fuse.mfs',
   source: 'plumpos-mfs',
   /** The files through which the agent and the file system's process inform each other. */

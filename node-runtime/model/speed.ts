@@ -17,7 +17,7 @@ export interface LogicalCpu {
   readonly maxKHz: number;
 }
 
-/** Rounds per millisecond of the two kernels of `native/calibrate`. */
+/** Rounds per millisecond of the two kernels of `balance/native/calibrate`. */
 export interface Rates {
   readonly integer: number;
   readonly float: number;

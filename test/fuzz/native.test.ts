@@ -6,23 +6,24 @@ import { execa } from 'execa';
 import { compileC } from '../helpers/compile-c.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 import { CORPUS } from '../helpers/native-corpus.ts';
+import { PREPROCESSOR_FLAGS } from '#builder/steps/c-programs.ts';
 
 const SECONDS_PER_TARGET = 5;
 const SOURCES = [
-  '../../test/fixtures/fuzz/*.c',
-  'common/*.c',
-  'relay/route.c',
-  'shim/{spec,tasks,inject}.c',
-  'plumpos/{config,jobserver,link,local,option-values,terminal,warnings}.c',
+  'test/fixtures/fuzz/*.c',
+  'node-runtime/native/*.c',
+  'node-runtime/job/native/relay/route.c',
+  'node-runtime/host/native/shim/{spec,tasks,inject}.c',
+  'node-runtime/home/native/plumpos/{config,jobserver,link,local,option-values,terminal,warnings}.c',
 ];
-const native = path.resolve(import.meta.dirname, '../../node-runtime/native');
+const root = path.resolve(import.meta.dirname, '../..');
 const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');
 const program = path.join(directory, 'fuzz');
 const explores = process.env['PLUMPOS_SEED'] !== undefined;
 
 test.before(async () => {
-  const flags = ['-Wall', '-Wextra', '-Werror', '-I', '.', '-D', `RELAY_DIR="${directory}"`];
-  await compileC(program, globSync(SOURCES, { cwd: native }), { cwd: native, flags, sanitize: true, fuzz: true });
+  const flags = ['-Wall', '-Wextra', '-Werror', ...PREPROCESSOR_FLAGS, '-D', `RELAY_DIR="${directory}"`];
+  await compileC(program, globSync(SOURCES, { cwd: root }), { cwd: root, flags, sanitize: true, fuzz: true });
 });
 test.after.always(() => rmSync(directory, { recursive: true }));
 

@@ -23,6 +23,6 @@ export async function engineProgram(): Promise<string> {
 export async function programs32(): Promise<readonly string[]> {
   const cross = await openCrossTools(options);
   const engine = await makeEngine(cross, options, root, 'i586');
-  const native = await compileNativeI586(new StepCache(options.cache), cross, path.join(root, 'node-runtime/native'));
+  const native = await compileNativeI586(new StepCache(options.cache), cross, root);
   return [engine.folder, native.folder];
 }

@@ -77,7 +77,7 @@ class SourceBuild {
 
   async makeNative(): Why {
     const { cache, plan } = this.#context;
-    const result = await compileNativeI586(cache, this.#cross, path.join(plan.root, 'node-runtime/native'));
+    const result = await compileNativeI586(cache, this.#cross, plan.root);
     this.#context.native = result.folder;
     return result.why;
   }

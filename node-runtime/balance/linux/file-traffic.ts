@@ -1,4 +1,4 @@
-// Reads the report in which /mfs gives each job's traffic of the last second (native/mfs/traffic.c).
+// Reads the report in which /mfs gives each job's traffic of the last second (mfs/native/mfs/traffic.c).
 import { existsSync } from 'node:fs';
 import { readText } from '../../linux/read-text.ts';
 import { MFS } from '../../model/mfs.ts';

@@ -23,7 +23,7 @@ const SHELL = /^(r?bash|a?sh|dash|zsh|m?ksh|t?csh|fish|yash|nu|elvish|xonsh|pwsh
 const EDITOR = /^([gn]?vim?|view|emacs|nano|pico|joe|jed|mg|ne|ed|micro|hx|helix|kak|mcedit|mc)([-.\d].*)?$/;
 /** Toolkits rather than libX11, which many batch programs link without opening a window. */
 const DESKTOP_LIBRARY = /^lib(gtk-|Qt\dWidgets|Qt\dQuick)/;
-/** These import every call, so their scripts are read instead (native/common/clues.c). */
+/** These import every call, so their scripts are read instead (native/clues.c). */
 const INTERPRETER = /^(python|perl|ruby|node|php|lua|R|julia|busybox)([-.\d].*)?$/;
 const LOCAL_CALLS = new Set(['flock', 'semget', 'msgget', 'shmget', 'shm_open', 'sem_open', 'mq_open']);
 /** The environment's form of `plumpos run --nomig`. */

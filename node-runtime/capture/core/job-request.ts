@@ -1,6 +1,7 @@
 // Describes a process to be captured as its deputy would, and tells the later deputy what it needs to know.
 import type { Forwarded } from './descriptors.ts';
 import { accessMode, OPEN, type ProcessFacts } from './process.ts';
+import { C_CONSTANTS } from '../../model/c-constants.ts';
 
 /** A terminal's size and its struct termios. */
 export interface TerminalState {
@@ -11,8 +12,6 @@ export interface TerminalState {
 
 /** The job starts with this program, which only waits until it is turned into the copy. */
 const PLACEHOLDER = ['/dev/.plumpos/init', 'wait'];
-/** The variable that makes `plumpos` the deputy of an existing job (native/plumpos/captured.c). */
-export const DEPUTY_VARIABLE = 'PLUMPOS_CAPTURED';
 
 /** The indices of the flag words in struct termios, and their bits (termios(3)). */
 const [INPUT, OUTPUT, LOCAL] = [0, 1, 3];
@@ -66,7 +65,7 @@ export function controlsTerminal(process: ProcessFacts, terminal: TerminalState)
   return !isLineMode && process.foreground === process.group && !feedsPipeline(process);
 }
 
-/** Gives the job's terminal the settings that `plumpos run` would (native/plumpos/local.c). */
+/** Gives the job's terminal the settings that `plumpos run` would (home/native/plumpos/local.c). */
 function terminalText(process: ProcessFacts, terminal: TerminalState): string {
   const flags = flagsOf(terminal);
   const change = (index: number, set: number, clear = 0) => void (flags[index] = ((flags[index] ?? 0) | set) & ~clear);
@@ -87,7 +86,7 @@ function terminalText(process: ProcessFacts, terminal: TerminalState): string {
 /** Returns `ID TOKEN PARENT FD:KIND…`, in which KIND is the first letter of how the descriptor is forwarded. */
 export function deputyVariable(id: string, token: string, parent: number, forwarded: readonly Forwarded[]): string {
   const kinds = forwarded.map(({ descriptor, as }) => ` ${descriptor.fd}:${as.charAt(0)}`);
-  return `${DEPUTY_VARIABLE}=${id} ${token} ${parent}${kinds.join('')}`;
+  return `${C_CONSTANTS.CAPTURED_VARIABLE}=${id} ${token} ${parent}${kinds.join('')}`;
 }
 
 /** Whether the job that was started for `before` fits the descriptors as they are now. */

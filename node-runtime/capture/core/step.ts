@@ -1,4 +1,4 @@
-// The commands that the capture program executes (native/capture/main.c).
+// The commands that the capture program executes (capture/native/capture/main.c).
 
 /** A string is passed as its bytes (latin1). */
 export type Argument = number | bigint | string;

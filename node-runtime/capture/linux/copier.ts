@@ -1,4 +1,4 @@
-// Runs the capture program (native/capture) for one capture.
+// Runs the capture program (capture/native/capture) for one capture.
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { textOf } from '../../base/byte-text.ts';

@@ -6,6 +6,7 @@ import type { JobsClient } from '../../client/jobs-client.ts';
 import { findNode } from '../../model/find-node.ts';
 import type { JobView } from '../../model/job.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
+import { C_CONSTANTS } from '../../model/c-constants.ts';
 
 export interface Place {
   /** Undefined inside a job. */
@@ -16,8 +17,6 @@ export interface Place {
   listJobs(): Promise<readonly JobView[]>;
 }
 
-/** The shim of every job. native/plumpos/main.c looks for the same file. */
-const SHIM = '/dev/.plumpos/init';
 const RECOUNT_MS = 10_000;
 /** All jobs that wait for their start share one answer for this long. */
 const LIST_MS = 100;
@@ -31,7 +30,7 @@ export const LOCAL_PROCESSES: Place = {
 
 /** @param members the names in --only and --not @throws PlumpError if no agent runs, or a member is unknown */
 export async function findPlace(members: readonly string[]): Promise<Place> {
-  if (existsSync(SHIM)) return LOCAL_PROCESSES;
+  if (existsSync(C_CONSTANTS.SHIM_INSIDE)) return LOCAL_PROCESSES;
   const agent = agentClient();
   const nodes = await agent.nodes();
   for (const name of members) findNode(nodes, name);

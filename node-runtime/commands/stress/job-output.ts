@@ -1,4 +1,4 @@
-// Verifies the output of one job of `plumpos stress`, whose format native/stress-load/main.c describes.
+// Verifies the output of one job of `plumpos stress`, whose format commands/stress/native/stress-load/main.c describes.
 import type { Workload } from './workloads.ts';
 
 /** The work that a job has done, and the time for it on the job's own clock. */

@@ -1,8 +1,8 @@
-// The workloads of `plumpos stress`. native/stress-load implements them.
+// The workloads of `plumpos stress`. commands/stress/native/stress-load implements them.
 import type { StressPlan } from './plan.ts';
 
 export interface Workload {
-  /** Its name in native/stress-load. */
+  /** Its name in commands/stress/native/stress-load. */
   readonly name: string;
   readonly title: string;
   /** What it counts, in the plural. */

@@ -1,7 +1,7 @@
 // Predicts from a command's text what it will do with files that NFS cannot share as a local disk does.
 import path from 'node:path';
 
-/** A command, with the lines of its script that the deputy selected (native/common/clues.c). All text is latin1. */
+/** A command, with the lines of its script that the deputy selected (native/clues.c). All text is latin1. */
 export interface CommandText {
   readonly cwd: string;
   readonly argv: readonly string[];

@@ -1,12 +1,11 @@
 // The parts of a job's environment that stand in for things of its home: directories, services and descriptors.
 import type { Extra, JobSpec } from '../../model/job-spec.ts';
+import { C_CONSTANTS } from '../../model/c-constants.ts';
 
 /** The mount point of `run --scratch`. */
 export const SCRATCH_DIRECTORY = '/dev/scratch';
 /** It is in the job's private /dev/shm, so it migrates with the job. */
 const RUNTIME_DIRECTORY = '/dev/shm/runtime';
-/** Must match native/shim/listeners.c. */
-const SSH_AGENT_SOCKET = '/dev/.plumpos/ssh-agent';
 /** The port that stands for the ssh-agent in a `forward` record. */
 const SSH_AGENT_PORT = 0;
 
@@ -18,7 +17,7 @@ export function environmentRecords(spec: JobSpec): (readonly [key: string, value
   const hasAgent = spec.sshAgent === true && valueOf('SSH_AUTH_SOCK') !== undefined;
   const replaced = Object.entries({
     ...(lacksRuntime && { XDG_RUNTIME_DIR: RUNTIME_DIRECTORY }),
-    ...(hasAgent && { SSH_AUTH_SOCK: SSH_AGENT_SOCKET }),
+    ...(hasAgent && { SSH_AUTH_SOCK: C_CONSTANTS.SSH_AGENT_SOCKET }),
     ...(spec.scratch === true && { TMPDIR: SCRATCH_DIRECTORY }),
   });
   const kept = spec.env.filter((entry) => !replaced.some(([key]) => entry.startsWith(`${key}=`)));

@@ -1,4 +1,4 @@
-// Starts the process that holds a session's NFS mounts in a mount namespace of its own (native/shim/session.c).
+// Starts the process that holds a session's NFS mounts in a mount namespace of its own (host/native/shim/session.c).
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { PlumpError } from '../../base/errors.ts';

@@ -21,7 +21,7 @@ export async function findWalks(pid: number): Promise<string[]> {
   return (await Promise.all(reasons)).flat();
 }
 
-/** These are the calls that a freeze ends early and that native/common/tracing does not continue. */
+/** These are the calls that a freeze ends early and that native/tracing does not continue. */
 export async function findBatchCalls(pid: number): Promise<string[]> {
   return (await readBlockedCalls(pid)).flatMap(({ number, args: [, , count = 0n, flags = 0n] }) => {
     if (number === SENDMMSG) return ['it is in the middle of sendmmsg'];

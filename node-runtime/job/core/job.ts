@@ -7,12 +7,12 @@ import type { JobHint } from '../../model/job.ts';
 import type { JobMask } from '../../model/job-mask.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import { endOf, type JobState, type Move } from './job-state.ts';
+import { C_CONSTANTS } from '../../model/c-constants.ts';
 
 /** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
 export const FAILURE_STATUS = 125;
 
-/** The exit status of `plumpos run` after `plumpos checkpoint --stop`: EX_TEMPFAIL of sysexits.h. */
-export const STOPPED_STATUS = 75;
+export const { STOPPED_STATUS } = C_CONSTANTS;
 
 /** The options of `plumpos run` that home needs after the start. Their names are stored, and must not change. */
 export interface JobOptions extends ProgramNeeds {

@@ -1,4 +1,4 @@
-// Encodes and decodes the frames of the stream between deputy and shim. native/common/stream.h is the C side.
+// Encodes and decodes the frames of the stream between deputy and shim. native/stream.h is the C side.
 import { PlumpError } from '../../base/errors.ts';
 
 /**

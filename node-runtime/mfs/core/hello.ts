@@ -1,4 +1,4 @@
-// Decodes the line with which a member introduces a caller to a file server (native/mfs/caller.c).
+// Decodes the line with which a member introduces a caller to a file server (mfs/native/mfs/caller.c).
 import { PlumpError } from '../../base/errors.ts';
 import { decodeGuestRef, type GuestRef } from '../../model/guest.ts';
 import { decodeJobUser, type JobUser } from '../../model/job-spec.ts';

@@ -1,4 +1,4 @@
-// Formats the list from which /mfs takes its directories (native/mfs/members.c).
+// Formats the list from which /mfs takes its directories (mfs/native/mfs/members.c).
 import { is32Bit } from '../../model/architecture.ts';
 import { numberText } from '../../model/find-node.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import http from 'node:http';
 import os from 'node:os';
 import path from 'node:path';
@@ -12,16 +12,16 @@ import test from 'ava';
 import { Channel } from '#builder/lab/channel.ts';
 import { encodeFrame, FrameReader } from '#builder/lab/frames.ts';
 import { compileC } from '../../../helpers/compile-c.ts';
+import { PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/c-programs.ts';
 
-const native = path.resolve(import.meta.dirname, '../../../../node-runtime/native');
+const root = path.resolve(import.meta.dirname, '../../../..');
 const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-lab-agent-'));
 const program = path.join(directory, 'lab-agent');
 const within = () => AbortSignal.timeout(20_000);
 
 test.before(async () => {
-  const sources = globSync(['lab-agent/*.c', 'common/*.c'], { cwd: native });
-  const flags = ['-Wall', '-Wextra', '-Werror'];
-  await compileC(program, sources, { cwd: native, flags, sanitize: true });
+  const flags = ['-Wall', '-Wextra', '-Werror', ...PREPROCESSOR_FLAGS];
+  await compileC(program, sourcesOf(root, 'lab-agent'), { cwd: root, flags, sanitize: true });
 });
 
 test.after.always(() => rmSync(directory, { recursive: true }));

@@ -1,0 +1,52 @@
+// Lists the C programs, each of which lies in the feature that it serves, and says what they are compiled from.
+import { globSync } from 'node:fs';
+import { C_CONSTANTS } from '#runtime/model/c-constants.ts';
+import { hashFolder } from '../cache/hash-files.ts';
+
+/** The sources of a program are in FEATURE/native/NAME. A name that ends in .so is a shared library. */
+const FEATURE_OF = {
+  calibrate: 'node-runtime/balance',
+  capture: 'node-runtime/capture',
+  'criu-probe': 'node-runtime/criu',
+  'dump-pipes.so': 'node-runtime/criu',
+  exporter: 'node-runtime/exports',
+  freeze: 'node-runtime/host',
+  'lab-agent': 'builder/lab',
+  mfs: 'node-runtime/mfs',
+  plumpos: 'node-runtime/home',
+  relay: 'node-runtime/job',
+  'restore-tty.so': 'node-runtime/criu',
+  shim: 'node-runtime/host',
+  'stress-load': 'node-runtime/commands/stress',
+} as const;
+
+export type CProgram = keyof typeof FEATURE_OF;
+export const C_PROGRAMS = Object.keys(FEATURE_OF) as readonly CProgram[];
+
+/** The code that all programs share. Its directory `tracing` is only for the TRACERS and the shared libraries. */
+const SHARED = 'node-runtime/native';
+export const TRACERS: readonly CProgram[] = ['capture', 'freeze'];
+
+/** The include path and the shared constants, for a compiler that runs in the checkout's root. */
+export const PREPROCESSOR_FLAGS: readonly string[] = [
+  '-Inode-runtime',
+  ...Object.entries(C_CONSTANTS).map(([name, value]) => `-D${name}=${JSON.stringify(value)}`),
+];
+
+export function isLibrary(name: CProgram): boolean {
+  return name.endsWith('.so');
+}
+
+/** The program's C files, relative to the checkout `root`. */
+export function sourcesOf(root: string, name: CProgram): string[] {
+  const isTracer = isLibrary(name) || TRACERS.includes(name);
+  const shared = [...(isLibrary(name) ? [] : [SHARED]), ...(isTracer ? [`${SHARED}/tracing`] : [])];
+  const patterns = [`${FEATURE_OF[name]}/native/${name}`, ...shared].map((directory) => `${directory}/*.c`);
+  return globSync(patterns, { cwd: root }).toSorted();
+}
+
+/** What a cache key needs to notice any change of the programs. */
+export async function cInputs(root: string) {
+  const directories = [SHARED, ...C_PROGRAMS.map((name) => `${FEATURE_OF[name]}/native/${name}`)];
+  return { files: await hashFolder(root, `{${directories.join(',')}}/**/*.{c,h}`), macros: PREPROCESSOR_FLAGS };
+}

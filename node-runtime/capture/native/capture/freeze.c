@@ -1,0 +1,214 @@
+/* Stops the originals with ptrace. Unlike SIGSTOP, that is invisible to the shell that waits for them. */
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/kcmp.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "native/tracing/interrupted-call.h"
+#include "process.h"
+#include "state.h"
+
+enum { MAX_THREADS = 4096 };
+enum { OPTIONS = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC };
+/* The kernel kills the copies if this program dies, because the originals then resume. */
+enum { COPY_OPTIONS = OPTIONS | PTRACE_O_EXITKILL | PTRACE_O_TRACEFORK | PTRACE_O_TRACECLONE };
+
+struct process processes[MAX_CAPTURED_PROCESSES];
+size_t process_count;
+
+/* The status file belongs to root if the process is not dumpable, as after a set-user-ID exec. */
+static void check_identity(pid_t pid, uint64_t start, uid_t uid)
+{
+	char wanted[64];
+	struct stat file;
+	char *status = proc_read(pid, "status");
+	int fd = proc_open(pid, "status", O_RDONLY);
+	snprintf(wanted, sizeof wanted, "\nUid:\t%u\t%u\t%u\t%u\n", uid, uid, uid, uid);
+	if (start != 0 && read_stat(pid, STAT_START_TIME) != start)
+		fail("the process has exited", ESRCH);
+	if (uid == 0 || status == NULL || strstr(status, wanted) == NULL || fstat(fd, &file) < 0 || file.st_uid != uid)
+		fail("checking its owner", EPERM);
+	close(fd);
+	free(status);
+}
+
+/* Returns the signal of the stop, which is SIGTRAP unless the task was stopped before, or 0 if the task has exited. */
+static int interrupt(pid_t tid)
+{
+	ptrace(PTRACE_INTERRUPT, tid, 0, 0);
+	for (;;) {
+		int status = task_wait(tid);
+		if (status == -1)
+			fail("waiting for it to stop", ETIMEDOUT);
+		if (!WIFSTOPPED(status))
+			return 0;
+		if (status >> 16 == PTRACE_EVENT_STOP)
+			return WSTOPSIG(status);
+		/* Another stop came first and has used up the request. A signal is delivered as usual. */
+		ptrace(PTRACE_INTERRUPT, tid, 0, 0);
+		ptrace(PTRACE_CONT, tid, 0, (long)(status >> 16 == 0 ? WSTOPSIG(status) : 0));
+	}
+}
+
+/* The pid may be reused at any time until the process is seized, and it may exec until it has stopped. */
+static int seize_process(pid_t pid, uint64_t start, uid_t uid, long options)
+{
+	check_identity(pid, start, uid);
+	if (ptrace(PTRACE_SEIZE, pid, 0, OPTIONS) < 0)
+		fail("ptrace", errno);
+	check_identity(pid, start, uid);
+	int stop = interrupt(pid);
+	check_identity(pid, start, uid);
+	if (stop == 0 || ptrace(PTRACE_SETOPTIONS, pid, 0, options) < 0)
+		fail("the process has exited", ESRCH);
+	return stop;
+}
+
+/* A preempted restartable sequence must be aborted (rseq(2)). The kernel would forget that after an injected call. */
+static void abort_restartable_sequence(struct task *task)
+{
+	struct {
+		uint64_t version_and_flags, start, length, abort;
+	} sequence;
+	uint64_t area = rseq_of(task).area, current = 0;
+	if (area != 0)
+		space_read(task->space, area + 8, &current, sizeof current);
+	if (current == 0)
+		return;
+	space_read(task->space, current, &sequence, sizeof sequence);
+	if (task->regs.rip - sequence.start < sequence.length)
+		task->regs.rip = sequence.abort;
+}
+
+static long map_in_task(void *task, const uint64_t arguments[6])
+{
+	return task_syscall(task, SYS_mmap, arguments);
+}
+
+/* The original keeps the changed registers, so its call also continues if the capture fails. */
+static void add_thread(struct process *process, pid_t tid, const struct sleep *before)
+{
+	struct task *task = &process->originals[process->thread_count++];
+	task_load(task, tid, &process->original);
+	if (task->regs.cs != CODE_SEGMENT_64)
+		refuse("a thread runs 32-bit code");
+	abort_restartable_sequence(task);
+	struct stopped_thread thread = { tid, task->regs, map_in_task, task };
+	continue_wait(&thread, before);
+	continue_transfer(&thread);
+	task->regs = thread.regs;
+	if (ptrace(PTRACE_SETREGS, tid, 0, &task->regs) < 0)
+		fail("registers", errno);
+	if (syscall(SYS_kcmp, process->pid, tid, KCMP_FILES, 0, 0) != 0 ||
+	    syscall(SYS_kcmp, process->pid, tid, KCMP_FS, 0, 0) != 0)
+		refuse("a thread has descriptors or a directory of its own");
+}
+
+static int has_thread(const struct process *process, pid_t tid)
+{
+	for (size_t i = 0; i < process->thread_count; i++)
+		if (process->originals[i].tid == tid)
+			return 1;
+	return 0;
+}
+
+/* Returns 0 if the thread has exited in the meantime. */
+static int seize_thread(const struct process *process, pid_t tid)
+{
+	if (process->thread_count == MAX_THREADS)
+		fail("too many threads", EAGAIN);
+	if (ptrace(PTRACE_SEIZE, tid, 0, OPTIONS) < 0)
+		return 0;
+	if (syscall(SYS_tgkill, process->pid, tid, 0) < 0) /* the id was reused */
+		fail("a thread has exited", ESRCH);
+	return interrupt(tid) != 0;
+}
+
+/* Returns how many threads were not frozen before. Those may have created further ones. */
+static int freeze_new_threads(struct process *process)
+{
+	struct dirent *entry;
+	int found = 0;
+	DIR *threads = fdopendir(proc_open(process->pid, "task", O_RDONLY | O_DIRECTORY));
+	while (threads != NULL && (entry = readdir(threads)) != NULL) {
+		pid_t tid = atoi(entry->d_name);
+		if (tid == 0 || has_thread(process, tid))
+			continue;
+		found++;
+		struct sleep before = sleep_observe(tid);
+		if (seize_thread(process, tid))
+			add_thread(process, tid, &before);
+	}
+	if (threads == NULL || closedir(threads) < 0)
+		fail("listing its threads", errno);
+	return found;
+}
+
+static void freeze_process(pid_t pid, uint64_t start, uid_t uid)
+{
+	enum { MAX_ROUNDS = 100 };
+	if (process_count == MAX_CAPTURED_PROCESSES)
+		fail("too many processes", EAGAIN);
+	struct process *process = &processes[process_count++];
+	process->pid = pid;
+	process->originals = calloc(MAX_THREADS, sizeof(struct task));
+	process->copies = calloc(MAX_THREADS, sizeof(struct task));
+	if (process->originals == NULL || process->copies == NULL)
+		fail("memory", ENOMEM);
+	struct sleep before = sleep_observe(pid);
+	process->was_stopped = seize_process(pid, start, uid, OPTIONS) != SIGTRAP;
+	space_open(&process->original, pid, 1);
+	add_thread(process, pid, &before);
+	for (int round = 0; freeze_new_threads(process) > 0; round++)
+		if (round == MAX_ROUNDS)
+			fail("stopping its threads", EAGAIN);
+}
+
+static void freeze_children(pid_t pid, pid_t tid, uid_t uid)
+{
+	char name[48], *rest = NULL;
+	snprintf(name, sizeof name, "task/%d/children", (int)tid);
+	char *list = proc_read(pid, name);
+	if (list == NULL)
+		fail("listing its children", errno);
+	for (char *child = strtok_r(list, " \n", &rest); child != NULL; child = strtok_r(NULL, " \n", &rest)) {
+		freeze_process(atoi(child), 0, uid);
+		processes[process_count - 1].is_child_of_thread = tid != pid;
+	}
+	free(list);
+}
+
+/* A frozen parent can neither create nor reap children, so its list of them is final. */
+void freeze_tree(pid_t pid, uint64_t start, uid_t uid)
+{
+	freeze_process(pid, start, uid);
+	for (size_t i = 0; i < process_count; i++)
+		for (size_t k = 0; k < processes[i].thread_count; k++)
+			freeze_children(processes[i].pid, processes[i].originals[k].tid, uid);
+}
+
+void attach_placeholder(pid_t pid, uint64_t start, uid_t uid)
+{
+	struct process *first = &processes[0];
+	seize_process(pid, start, uid, COPY_OPTIONS);
+	space_open(&first->copy, pid, 0);
+	task_load(&first->copies[0], pid, &first->copy);
+	first->copies[0].blocked = ~0ULL;
+	scratch_map(&first->copies[0], 0);
+	/* Our own children are now created in the job's pid namespace, where they can choose its next pid. */
+	int pids = proc_open(pid, "ns/pid", O_RDONLY);
+	if (setns(pids, CLONE_NEWPID) < 0)
+		fail("setns", errno);
+	close(pids);
+}

@@ -1,0 +1,36 @@
+/* Takes part in CRIU's freeze of each thread, so that the thread's interrupted system call continues afterwards. */
+#define _GNU_SOURCE
+#include <stdarg.h>
+#include <sys/ptrace.h>
+
+#include "native/tracing/interrupted-call.h"
+
+/* If the thread has exited, CRIU finds that out when it waits for it. */
+static long interrupt(pid_t tid)
+{
+	struct user_regs_struct regs;
+	if (interrupt_thread(tid, &regs) == 0) {
+		reentry_mark(&regs);
+		trace(PTRACE_SETREGS, tid, 0, &regs);
+	}
+	return 0;
+}
+
+long ptrace(int request, ...)
+{
+	static pid_t seized;
+	va_list rest;
+	va_start(rest, request);
+	pid_t tid = va_arg(rest, pid_t);
+	uint64_t address = va_arg(rest, uint64_t);
+	void *data = va_arg(rest, void *);
+	va_end(rest);
+	/* A freeze is an interrupt right after the seize. The later interrupts are for CRIU's own code in the thread. */
+	int is_freeze = request == PTRACE_INTERRUPT && tid == seized;
+	seized = request == PTRACE_SEIZE ? tid : 0;
+	if (is_freeze)
+		return interrupt(tid);
+	if (request == PTRACE_DETACH)
+		reentry_apply(tid);
+	return ptrace_as_usual(request, tid, address, data);
+}

@@ -1,0 +1,59 @@
+/* Requests a job from the agent, and reports how it ended. */
+#ifndef PLUMPOS_ASK_H
+#define PLUMPOS_ASK_H
+
+#include "native/stream.h"
+#include "native/text.h"
+
+/* A job that `plumpos resume` continues. */
+struct resumed {
+	int is_set;
+	char stdio[4]; /* for each of its descriptors 0 to 2: p for a pipe, t for its terminal, - for anything else */
+	int files;     /* the number of its inherited files above 2 */
+	int screen;    /* takes the output of its terminal if we have none, or -1 */
+	int outputs[3]; /* the files in which its stdout and stderr continue, or 0 */
+	uint64_t delivered[CHANNEL_SCREEN + 1]; /* the output that its previous deputy has written */
+};
+
+struct job {
+	char id[16];
+	char token[72];
+	int can_rewind; /* the job may be resumed from a checkpoint or started again */
+	struct resumed resumed;
+	void (*on_wait)(void *context); /* called whenever the job has to wait in the queue; may be NULL */
+	void *context;
+};
+
+enum { ASK_NO_AGENT = -2 };
+
+/* Each checkpoint and each migration of a job begins with a higher generation. */
+struct generations {
+	long long saved; /* of its newest whole checkpoint, or 0 */
+	long long last;  /* the highest so far */
+};
+
+/*
+ * Returns 0 and the job, or an exit status after printing the reason. Returns ASK_NO_AGENT if no agent was reached
+ * within a minute, or within two seconds without `keep_trying`.
+ */
+int ask_run(const struct text *request, struct job *job, int keep_trying);
+
+/* Prints that there is no agent, and returns the exit status. */
+int no_agent(void);
+
+/* Reports the raw wait status to the agent. With `keep_trying`, retries for up to five minutes. */
+void ask_ended(const struct job *job, int wait_status, int keep_trying);
+
+/* Reports the status of a program whose background processes run on. The calling process becomes the job's deputy. */
+void ask_outlived(const struct job *job, int wait_status);
+
+/* Returns -1 if the agent does not answer within a second. */
+int ask_generations(const struct job *job, struct generations *generations);
+
+/* Reports how much output was written before the job was stopped at a checkpoint. */
+void ask_delivered(const struct job *job);
+
+/* Makes ask_ended do nothing, because another process has become the deputy. */
+void ask_hand_over(void);
+
+#endif

@@ -1,0 +1,326 @@
+/*
+ * plumpos: the command on the PATH. It implements `run`, `sh`, `rsh` and the openMosix aliases itself, and then becomes
+ * the job's deputy. It passes every other command to the Node.js tools.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "native/exec.h"
+#include "native/io.h"
+#include "native/records.h"
+#include "native/stream.h"
+#include "caller.h"
+#include "native/clues.h"
+#include "captured.h"
+#include "deputy.h"
+#include "extras.h"
+#include "files.h"
+#include "jobserver.h"
+#include "options.h"
+#include "resume.h"
+#include "rsh.h"
+#include "services.h"
+#include "starter.h"
+
+/* Carries the request's records, one per line, across the exec that gives the deputy the program's own argv. */
+#define ENVIRONMENT "PLUMPOS_DEPUTY"
+
+extern char **environ;
+
+/*
+ * Executes the Node.js tools, which are next to this program or, on a node, in /usr/lib/plumpos. If we were called by
+ * an openMosix name, that name is the command.
+ */
+static int exec_tools(const char *name, char **argv)
+{
+	char path[4096];
+	ssize_t length = readlink("/proc/self/exe", path, sizeof path - 32);
+	path[length < 0 ? 0 : length] = 0;
+	char *slash = strrchr(path, '/');
+	strcpy(slash == NULL ? path : slash + 1, "plumpos-tools");
+	if (strcmp(name, "plumpos") == 0)
+		argv++;
+	else
+		argv[0] = (char *)name;
+	size_t count = 1;
+	while (argv[count - 1] != NULL)
+		count++;
+	char *args[count + 1];
+	args[0] = path;
+	memcpy(args + 1, argv, count * sizeof *argv);
+	caller_save();
+	execv(path, args);
+	execv("/usr/lib/plumpos/plumpos-tools", args);
+	fprintf(stderr, "plumpos: plumpos-tools: %s\n", strerror(errno));
+	return 1;
+}
+
+static void describe_process(struct text *request)
+{
+	struct rlimit limit;
+	struct stat directory;
+	uint64_t ignored = caller_ignored_signals();
+	mode_t mask = umask(0);
+	umask(mask);
+	if (stat("/proc/self/cwd", &directory) == 0)
+		text_record(request, "cwdinode=%llu", (unsigned long long)directory.st_ino);
+	text_record(request, "umask=%o", mask);
+	text_record(request, "nice=%d", getpriority(PRIO_PROCESS, 0));
+	for (int i = 0; i < RLIM_NLIMITS; i++)
+		if (getrlimit(i, &limit) == 0)
+			text_record(request, "rlimit=%d:%llu:%llu", i, (unsigned long long)limit.rlim_cur, (unsigned long long)limit.rlim_max);
+	if (ignored != 0)
+		text_record(request, "ignore=%llx", (unsigned long long)ignored);
+}
+
+static void add_args(struct text *request, const char *key, char **args)
+{
+	for (; *args != NULL; args++) {
+		text_add(request, key, strlen(key));
+		text_add(request, *args, strlen(*args) + 1);
+	}
+}
+
+/* Removes our variable from the environment and returns its value. */
+static char *take_options(void)
+{
+	const char *set = getenv(ENVIRONMENT);
+	char *options = set == NULL ? NULL : strdup(set);
+	unsetenv(ENVIRONMENT);
+	return options;
+}
+
+/*
+ * Exits as the job did, so that the shell sees the same signal. A signal from a terminal key goes to the whole process
+ * group, because it would have reached a surrounding script too.
+ */
+static int exit_like_job(int wait_status, const struct local *local)
+{
+	struct rlimit none = { 0, 0 };
+	sigset_t set;
+	if (!WIFSIGNALED(wait_status)) {
+		if (local->interrupt != 0) /* the job caught it or had just exited; the script must still stop */
+			kill(0, local->interrupt);
+		return WEXITSTATUS(wait_status);
+	}
+	int number = WTERMSIG(wait_status);
+	setrlimit(RLIMIT_CORE, &none);
+	signal(number, SIG_DFL);
+	kill(number == local->interrupted ? 0 : getpid(), number);
+	sigemptyset(&set);
+	sigaddset(&set, number);
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	return 128 + number;
+}
+
+static int report_exec_failure(char **program, struct exec_failure failure)
+{
+	fprintf(stderr, "plumpos run: %s: %s\n", program[0], failure.text);
+	return failure.error == ENOENT || failure.error == ENOTDIR ? 127 : 126;
+}
+
+static int run_here(char **program)
+{
+	struct exec_failure failure;
+	exec_program(program, environ, &failure);
+	return report_exec_failure(program, failure);
+}
+
+/* Adds the user's options, which are one record per line. Returns whether they send the job to other members. */
+static int add_options(struct text *request, char *lines)
+{
+	int is_sent_away = 0;
+	for (char *next; (next = cut_at(lines, '\n')) != NULL; lines = next) {
+		text_record(request, "%s", lines);
+		services_option(lines);
+		is_sent_away |= strncmp(lines, "on=", 3) == 0 || strncmp(lines, "only=", 5) == 0;
+	}
+	return is_sent_away;
+}
+
+/* Whether a user is waiting at the job's terminal. Background jobs and the commands of make only inherit a terminal. */
+static int is_interactive(const struct local *local, int tty, int shell)
+{
+	return tty > 0 || (!shell && local->kind[0] == KIND_TTY && tcgetpgrp(local->terminal) == getpgrp());
+}
+
+static int run_deputy(char *options, char **program)
+{
+	struct text request = { 0 };
+	struct local local;
+	const char *name = strrchr(program[0], '/');
+	int status;
+	int starter = (int)strtol(options, &options, 10), tty = (int)strtol(options, &options, 10), shell = (int)strtol(options, &options, 10);
+	struct starter pending = { starter, &local };
+	struct job job = { .on_wait = starter_release, .context = &pending };
+	prctl(PR_SET_NAME, name == NULL ? program[0] : name + 1);
+	text_record(&request, "verb=run");
+	int is_sent_away = add_options(&request, options + (*options == '\n'));
+	fcntl(starter, F_SETFD, FD_CLOEXEC);
+	if (local_inspect(&local, tty, shell) < 0) {
+		fprintf(stderr, "plumpos: --tty: there is no terminal here (PLUMP_USAGE)\n");
+		return 2;
+	}
+	if (starter >= 0)
+		local_release_pipes(&local, 0);
+	if (is_interactive(&local, tty, shell))
+		text_record(&request, "now=1");
+	local_describe(&local, &request);
+	clues_read(program);
+	jobserver_find();
+	if (extras_describe(&local, is_sent_away, &request) < 0) {
+		fprintf(stderr, "plumpos run: more than %d descriptors are inherited, so %s runs here\n", MAX_EXTRAS, program[0]);
+		starter_notify(starter, 0);
+		return run_here(program);
+	}
+	clues_describe(&request);
+	services_describe(&request);
+	describe_process(&request);
+	files_describe(program[0], &request);
+	add_args(&request, "arg=", program);
+	add_args(&request, "env=", environ);
+	status = request.failed ? 125 : ask_run(&request, &job, !shell);
+	free(request.bytes);
+	if (status == ASK_NO_AGENT && shell)
+		return run_here(program);
+	if (status == ASK_NO_AGENT)
+		status = no_agent();
+	if (status == 0)
+		starter_release(&pending);
+	starter_notify(pending.fd, status);
+	if (status != 0 || !deputy(&job, &local, &status))
+		return status;
+	ask_ended(&job, status, starter >= 0);
+	return exit_like_job(status, &local);
+}
+
+/* A captured process starts here, with its job already running. */
+static int run_captured(const char *description)
+{
+	struct job job = { .can_rewind = 0 };
+	struct local local;
+	int status;
+	if (captured_adopt(description, &job, &local) < 0) {
+		fprintf(stderr, "plumpos: " CAPTURED_VARIABLE " is invalid; only the agent sets it\n");
+		return 125;
+	}
+	if (!deputy(&job, &local, &status))
+		return status;
+	ask_ended(&job, status, 0);
+	return exit_like_job(status, &local);
+}
+
+/* A job has no agent and is already placed, so programs that it starts run directly inside it. */
+static int is_job(void)
+{
+	return access(SHIM_INSIDE, F_OK) == 0;
+}
+
+/* Detaches a program that runs locally. The daemon reports a status only if the exec fails. */
+static int detach_here(char **program)
+{
+	struct local local = { .terminal = -1 };
+	struct exec_failure failure;
+	int starter = starter_detach(0), err = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
+	if (starter < 0 || fcntl(starter, F_SETFD, FD_CLOEXEC) < 0)
+		return 125;
+	local_release_pipes(&local, 1);
+	exec_program(program, environ, &failure);
+	dup2(err, STDERR_FILENO);
+	int status = report_exec_failure(program, failure);
+	starter_notify(starter, status);
+	return status;
+}
+
+/* `plumpos resume`: becomes the deputy of a job that continues from a checkpoint. */
+static int resume(char **args)
+{
+	struct options options;
+	struct local local = { .terminal = -1 };
+	int status;
+	resume_parse(&options, args);
+	if (options.help)
+		return exec_tools("help", (char *[]){ "help", "resume", NULL });
+	struct starter pending = { options.detach ? starter_detach(125) : -1, &local };
+	struct job job = { .on_wait = starter_release, .context = &pending };
+	status = ask_run(&options.request, &job, 1);
+	if (status == ASK_NO_AGENT)
+		status = no_agent();
+	if (status == 0)
+		starter_release(&pending);
+	starter_notify(pending.fd, status);
+	if (status != 0)
+		return status;
+	resume_inspect(&job.resumed, &local, options.detach);
+	if (!deputy(&job, &local, &status))
+		return status;
+	ask_ended(&job, status, options.detach);
+	return exit_like_job(status, &local);
+}
+
+/* `plumpos batch` names itself in PLUMPOS_PARENT, so that its jobs end even if it is killed. Jobs do not inherit that. */
+static void end_with_parent(void)
+{
+	const char *text = getenv("PLUMPOS_PARENT");
+	if (text == NULL)
+		return;
+	long parent = read_number(text, 1 << 22);
+	unsetenv("PLUMPOS_PARENT");
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		exit(125);
+}
+
+static int start(const char *command, char **args)
+{
+	struct options options;
+	struct text line = { 0 };
+	end_with_parent();
+	options_parse(&options, command, args);
+	rsh_describe(&options.request);
+	if (options.help)
+		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
+	if (is_job())
+		return options.detach ? detach_here(options.program) : run_here(options.program);
+	int starter = options.detach ? starter_detach(125) : -1;
+	text_record(&line, "%d %d %d", starter, options.tty, strcmp(command, "sh") == 0);
+	line.bytes[--line.length] = '\n';
+	for (size_t i = 0; i < options.request.length; i++)
+		text_add(&line, options.request.bytes[i] == 0 ? "\n" : &options.request.bytes[i], 1);
+	text_add(&line, "", 1);
+	setenv(ENVIRONMENT, line.bytes, 1);
+	execv("/proc/self/exe", options.program);
+	/* the exec failed (too many arguments), so keep the current argv */
+	return run_deputy(take_options(), options.program);
+}
+
+int main(int argc, char **argv)
+{
+	char *options = take_options();
+	const char *name = strrchr(argv[0], '/');
+	name = name == NULL ? argv[0] : name + 1;
+	if (getenv(CAPTURED_VARIABLE) != NULL)
+		return run_captured(getenv(CAPTURED_VARIABLE));
+	if (options != NULL && argc > 0)
+		return run_deputy(options, argv);
+	caller_restore();
+	if (options_is_ours(name) && strcmp(name, "sh") != 0 && strcmp(name, "run") != 0)
+		return start(name, argv + 1);
+	if (argc > 1 && strcmp(name, "plumpos") == 0 && options_is_ours(argv[1]))
+		return start(argv[1], argv + 2);
+	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "rsh") == 0 && !rsh_wants_help(argv + 2))
+		return start("run", rsh_translate(argv + 2, is_job()));
+	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "resume") == 0)
+		return resume(argv + 2);
+	return exec_tools(name, argv);
+}

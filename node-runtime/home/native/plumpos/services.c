@@ -1,0 +1,168 @@
+/*
+ * Connects a job to its home's local services. The deputy decides about every connection and makes it as the user, so a
+ * host reaches only these ports, and only for as long as it has the job.
+ */
+#define _GNU_SOURCE
+#include "services.h"
+
+#include <errno.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "native/channel-table.h"
+#include "native/clock.h"
+#include "native/tunnel.h"
+#include "native/unix.h"
+
+enum { REFRESH_MS = 1000, STATE_LISTEN = 10 };
+
+struct ports {
+	unsigned at[MAX_FORWARDED_PORTS];
+	size_t count;
+};
+
+static struct ports forwarded, published, announced;
+static int forwards_agent, shares_network;
+static long long refresh_at;
+
+static int has(const struct ports *ports, unsigned port)
+{
+	for (size_t i = 0; i < ports->count; i++)
+		if (ports->at[i] == port)
+			return 1;
+	return 0;
+}
+
+static void add(struct ports *ports, unsigned port)
+{
+	if (ports->count < MAX_FORWARDED_PORTS && !has(ports, port))
+		ports->at[ports->count++] = port;
+}
+
+void services_option(const char *record)
+{
+	const char *colon = strrchr(record, ':');
+	if (strncmp(record, "forward=", 8) == 0)
+		add(&forwarded, (unsigned)atoi(record + 8));
+	else if (strncmp(record, "publish=", 8) == 0)
+		add(&published, (unsigned)atoi(colon == NULL ? record + 8 : colon + 1));
+	forwards_agent |= strcmp(record, "sshagent=1") == 0;
+	shares_network |= strcmp(record, "net=host") == 0;
+}
+
+/* Returns the family of the loopback address at which the socket accepts connections, or 0 if it accepts none there. */
+static int loopback_family(const struct inet_diag_msg *socket)
+{
+	const uint32_t *address = socket->id.idiag_src;
+	if (socket->idiag_family == AF_INET)
+		return address[0] == 0 || address[0] == htonl(INADDR_LOOPBACK) ? AF_INET : 0;
+	if (address[0] != 0 || address[1] != 0)
+		return 0;
+	if (address[2] == htonl(0xffff)) /* an IPv4-mapped address, as Java uses */
+		return address[3] == 0 || address[3] == htonl(INADDR_LOOPBACK) ? AF_INET : 0;
+	return address[2] == 0 && (address[3] == 0 || address[3] == htonl(1)) ? AF_INET6 : 0;
+}
+
+static void note_listener(const struct inet_diag_msg *socket, struct ports *ipv4, struct ports *ipv6)
+{
+	int family = loopback_family(socket);
+	unsigned port = ntohs(socket->id.idiag_sport);
+	/* The job itself must be able to bind a port that it publishes. */
+	if (family != 0 && socket->idiag_uid == geteuid() && !has(&published, port))
+		add(family == AF_INET ? ipv4 : ipv6, port);
+}
+
+/* Lists the user's listening ports with sock_diag(7). /proc/net/tcp would walk the table of all connections too. */
+static void find_listeners(struct ports *ipv4, struct ports *ipv6)
+{
+	struct {
+		struct nlmsghdr header;
+		struct inet_diag_req body;
+	} request = { { .nlmsg_len = sizeof request, .nlmsg_type = TCPDIAG_GETSOCK, .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP },
+		      { .idiag_states = 1 << STATE_LISTEN } };
+	static long buffer[1024];
+	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+	int is_done = send(fd, &request, sizeof request, 0) < 0;
+	while (!is_done) {
+		ssize_t left = recv(fd, buffer, sizeof buffer, 0);
+		is_done = left <= 0;
+		for (struct nlmsghdr *message = (void *)buffer; !is_done && NLMSG_OK(message, left); message = NLMSG_NEXT(message, left)) {
+			is_done = message->nlmsg_type != TCPDIAG_GETSOCK;
+			if (!is_done)
+				note_listener(NLMSG_DATA(message), ipv4, ipv6);
+		}
+	}
+	close(fd);
+}
+
+static struct ports reachable_ports(void)
+{
+	struct ports all = forwarded;
+	find_listeners(&all, &all);
+	return all;
+}
+
+void services_describe(struct text *request)
+{
+	if (shares_network)
+		return;
+	announced = reachable_ports();
+	for (size_t i = forwarded.count; i < announced.count; i++)
+		text_record(request, "forward=%u", announced.at[i]);
+}
+
+static int connect_loopback(int family, unsigned port)
+{
+	struct sockaddr_in ipv4 = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	struct sockaddr_in6 ipv6 = { .sin6_family = AF_INET6, .sin6_port = ipv4.sin_port, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
+	int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int result = family == AF_INET ? connect(fd, (struct sockaddr *)&ipv4, sizeof ipv4) : connect(fd, (struct sockaddr *)&ipv6, sizeof ipv6);
+	if (result == 0 || errno == EINPROGRESS)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* The owner of a port is checked for each connection, because another user may have taken it since it was announced. */
+static int connect_service(unsigned port)
+{
+	struct ports ipv4 = { .count = 0 }, ipv6 = { .count = 0 };
+	const char *agent = getenv("SSH_AUTH_SOCK");
+	if (port == PORT_SSH_AGENT)
+		return forwards_agent && agent != NULL ? unix_connect(agent, SOCK_NONBLOCK) : -1;
+	find_listeners(&ipv4, &ipv6);
+	if (has(&ipv6, port) && !has(&ipv4, port))
+		return connect_loopback(AF_INET6, port);
+	return has(&ipv4, port) || has(&forwarded, port) ? connect_loopback(AF_INET, port) : -1;
+}
+
+void services_open(void)
+{
+	tunnel_open((struct tunnel_end){ .out = &sources[CHANNEL_TUNNEL_IN], .in = &sinks[CHANNEL_TUNNEL_OUT], .connect = connect_service });
+	refresh_at = monotonic_ms() + REFRESH_MS;
+}
+
+void services_announce_again(void)
+{
+	announced.count = SIZE_MAX;
+}
+
+long services_refresh(void)
+{
+	long long now = monotonic_ms();
+	if (shares_network)
+		return -1;
+	if (now < refresh_at)
+		return refresh_at - now;
+	struct ports current = reachable_ports();
+	int has_changed = current.count != announced.count || memcmp(current.at, announced.at, current.count * sizeof *current.at) != 0;
+	if (has_changed && tunnel_send_ports(current.at, current.count))
+		announced = current;
+	refresh_at = now + REFRESH_MS;
+	return REFRESH_MS;
+}

@@ -1,0 +1,29 @@
+/* Hands a job over to a child of its deputy, which stays in the caller's process group as a background process would. */
+#define _GNU_SOURCE
+#include "successor.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "native/io.h"
+#include "witness.h"
+
+int successor_fork(const struct job *job, int wait_status)
+{
+	int ends[2];
+	char byte;
+	witness_stop();
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return -1;
+	pid_t child = fork();
+	/* The agent ends a job whose deputy is gone, so the original waits until the agent knows the successor. */
+	if (child == 0)
+		ask_outlived(job, wait_status);
+	close(ends[1]);
+	if (child > 0) {
+		read_some(ends[0], &byte, 1);
+		ask_hand_over();
+	}
+	close(ends[0]);
+	return child < 0 ? -1 : child == 0;
+}

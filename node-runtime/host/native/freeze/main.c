@@ -1,0 +1,33 @@
+/*
+ * freeze DIRECTORY: freezes a cgroup. The kernel's freezer alone would cut blocked writes short and make waits fail, as a
+ * signal does. This program therefore holds the threads first, and continues their calls.
+ */
+#define _GNU_SOURCE
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <unistd.h>
+
+#include "native/tracing/interrupted-call.h"
+
+/* Such a thread may wait for a file server for long, and a freeze does not interrupt it. */
+static int is_uninterruptible(pid_t tid)
+{
+	return strstr(tracee_file(tid, "status"), "\nState:\tD") != NULL;
+}
+
+/* The exit releases the threads, which then meet the freezer before they run. */
+int main(int argc, char **argv)
+{
+	struct user_regs_struct regs;
+	FILE *threads = argc == 2 && chdir(argv[1]) == 0 ? fopen("cgroup.threads", "re") : NULL;
+	if (threads == NULL) {
+		fprintf(stderr, "usage: freeze CGROUP-DIRECTORY\n");
+		return 2;
+	}
+	for (int tid; fscanf(threads, "%d", &tid) == 1;)
+		if (!is_uninterruptible(tid) && trace(PTRACE_SEIZE, tid, 0, NULL) == 0)
+			interrupt_thread(tid, &regs);
+	return write(open("cgroup.freeze", O_WRONLY | O_CLOEXEC), "1", 1) != 1;
+}

@@ -1,0 +1,43 @@
+/* A job's program, and its stdio as channels of the job stream. */
+#ifndef SHIM_CHANNELS_H
+#define SHIM_CHANNELS_H
+
+#include <poll.h>
+#include <sys/types.h>
+
+#include "native/channel-table.h"
+
+struct program {
+	pid_t pid;
+	pid_t parent;       /* the stand-in for its parent (parent.h) while that lives, or 0 */
+	int exited, wait_status;
+	int alone;          /* no task of the job is left */
+	int stopped;        /* the signal that stopped it, or 0 */
+	long long changed;  /* when it last stopped, continued or exited, in monotonic ms */
+};
+
+void channels_open(void);
+
+/* Returns a bit for each channel from `first` up to `end` that began as a pipe, and not as a file. */
+uint64_t channels_pipes(int first, int end);
+
+/* channels_poll fills in one poll entry per channel, and channels_move acts on the results. */
+void channels_poll(struct pollfd *fds);
+void channels_move(const struct pollfd *fds, const struct program *program);
+
+/* Closes a channel whose reader at home is gone. */
+void channel_close(struct source *source);
+
+/* Whether all output has been read and sent, after the program's exit. */
+int channels_drained(void);
+
+/* Whether the output up to the program's exit has been sent. Other tasks may still be adding to it. */
+int channels_sent_program_output(void);
+
+/* Returns the terminal's mode as stream_mode bits. `ask` is a stream_ask. */
+int channels_mode(int ask);
+
+/* Reaps children, and records whether the program has exited, stopped or continued. */
+void program_collect(struct program *program);
+
+#endif

@@ -1,0 +1,73 @@
+/*
+ * shim: starts a job and is its pid 1 (inside the job, under the name `init`). Only the agent calls it.
+ * - launch <SPEC: prints `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`.
+ * - criu -- PROGRAM… <SPEC: runs CRIU in the job's cgroup, groups and mounts, with the job's network namespace as
+ *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
+ * - session <SPEC: holds home's NFS mounts for a user's jobs and launches them. Prints `mounted PID`.
+ * - access <SPEC: prints which `arg=` files the job's user could not reopen.
+ * - describe <SPEC: prints what the script and the arguments of a command tell about its needs.
+ * - identify <SPEC: prints the identity, size and time of each `arg=` file, as the job's user sees it.
+ * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
+ * - unlock PID…: prints the locks and releases them.
+ * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
+ * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
+ * - continue PID…: continues stopped processes without their noticing.
+ * - flush DIRECTORY…: flushes the writes below the directories to home, and prints a line for each failure.
+ * - wait: does nothing. It is a job's program until a captured process replaces it.
+ * - cpuid: prints the results of CPUID and XGETBV.
+ */
+#define _GNU_SOURCE
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "access.h"
+#include "continue.h"
+#include "cpu.h"
+#include "describe.h"
+#include "flush.h"
+#include "identify.h"
+#include "launch.h"
+#include "parent.h"
+#include "serve.h"
+#include "session.h"
+#include "tasks.h"
+#include "with-spec.h"
+
+int main(int argc, char **argv)
+{
+	const char *command = argc > 1 ? argv[1] : "";
+	if (argc >= 2 && strcmp(argv[0], INIT_NAME) == 0)
+		return serve(atoi(command), argc > 2 ? atoi(argv[2]) : 0);
+	if (argc == 2 && strcmp(argv[0], PARENT_NAME) == 0)
+		return parent_serve(atoi(command));
+	if (argc == 2 && strcmp(command, "describe") == 0)
+		return with_spec(describe_command, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "identify") == 0)
+		return with_spec(identify_files, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "launch") == 0)
+		return with_spec(launch, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "session") == 0)
+		return with_spec(session_hold, NULL, FD_PAGES);
+	if (argc == 2 && strcmp(command, "access") == 0)
+		return with_spec(access_check, NULL, STDERR_FILENO);
+	if (argc > 3 && strcmp(command, "criu") == 0 && strcmp(argv[2], "--") == 0)
+		return with_spec(run_criu, argv + 3, FD_PAGES);
+	if (argc > 2 && (strcmp(command, "locks") == 0 || strcmp(command, "unlock") == 0))
+		return locks_list(argv + 2, *command == 'u');
+	if (argc > 2 && strcmp(command, "relock") == 0)
+		return locks_take(argv + 2);
+	if (argc > 2 && strcmp(command, "unrepair") == 0)
+		return sockets_unrepair(argv + 2);
+	if (argc > 2 && strcmp(command, "continue") == 0)
+		return continue_unnoticed(argv + 2);
+	if (argc > 2 && strcmp(command, "flush") == 0)
+		return flush_directories(argv + 2);
+	while (argc == 2 && strcmp(command, "wait") == 0)
+		pause();
+	if (argc == 2 && strcmp(command, "cpuid") == 0)
+		return cpu_print();
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | identify | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	return 2;
+}

@@ -1,0 +1,166 @@
+/*
+ * relay: runs once per member, under init. It connects deputies and other members' relays to the shims of jobs, and
+ * forwards every byte so that the agent is not in the data path. It is stateless: the routes are in RELAY_DIR.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "native/clock.h"
+#include "native/io.h"
+#include "native/unix.h"
+#include "overlay.h"
+#include "pair.h"
+
+enum { POLL_LOCAL, POLL_CONTROL, POLL_OVERLAY, POLL_PAIRS, TICK_MS = 1000 };
+
+static struct pair *pairs;
+static int pair_count;
+
+static struct pair *accept_one(int listener)
+{
+	struct sockaddr_in6 from = { 0 };
+	struct ucred peer = { .uid = (uid_t)-1 };
+	socklen_t size = sizeof from, peer_size = sizeof peer;
+	int fd = accept4(listener, (struct sockaddr *)&from, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	struct pair *pair = fd < 0 ? NULL : pair_new(fd, monotonic_ms());
+	if (pair == NULL)
+		return NULL;
+	if (from.sin6_family == AF_INET6)
+		overlay_set_keepalive(fd);
+	else
+		pair->from_deputy = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0;
+	pair->user = peer.uid;
+	pair->home = from.sin6_addr;
+	pair->next = pairs;
+	pairs = pair;
+	pair_count++;
+	return pair;
+}
+
+/* A job has one deputy, so only its newest connection may wait. That bounds the number of waiting connections. */
+static void drop_other_waiters(const struct pair *newest)
+{
+	for (struct pair *pair = pairs; pair != NULL; pair = pair->next)
+		if (pair != newest && pair->state == PAIR_WAITING && strcmp(pair->id, newest->id) == 0)
+			pair->state = PAIR_OVER;
+}
+
+static void handle_events(struct pair *pair, const struct pollfd fds[2])
+{
+	int was_greeting = pair->state == PAIR_GREETING;
+	pair_handle_events(pair, fds);
+	if (was_greeting && pair->state == PAIR_WAITING)
+		drop_other_waiters(pair);
+}
+
+/* Handles `close ID`. No earlier route of that job forwards data after the answer. A waiting deputy is routed again. */
+static void control(int fd)
+{
+	char line[MAX_LINE];
+	ssize_t n = read_some(fd, line, sizeof line - 1);
+	if (n > 6) {
+		line[n] = 0;
+		line[strcspn(line, "\n")] = 0;
+		for (struct pair *pair = pairs; pair != NULL; pair = pair->next) {
+			if (strncmp(line, "close ", 6) != 0 || strcmp(pair->id, line + 6) != 0)
+				continue;
+			if (pair->state == PAIR_WAITING)
+				pair_route(pair);
+			else
+				pair->state = PAIR_OVER;
+		}
+	}
+	write_all(fd, "ok\n", 3);
+	close(fd);
+}
+
+/* Frees finished and timed-out pairs. If too many have not sent their greeting, also frees the oldest of those. */
+static void sweep(void)
+{
+	long long now = monotonic_ms();
+	struct pair **oldest = NULL;
+	int ungreeted = 0;
+	for (struct pair **link = &pairs; *link != NULL;) {
+		struct pair *pair = *link;
+		if (pair->state == PAIR_WAITING && now > pair->deadline)
+			pair_route(pair);
+		if (pair->state == PAIR_OVER || (pair->state != PAIR_OPEN && now > pair->deadline)) {
+			*link = pair->next;
+			pair_free(pair);
+			pair_count--;
+			continue;
+		}
+		if (pair->state == PAIR_GREETING) {
+			ungreeted++;
+			oldest = link;
+		}
+		link = &pair->next;
+	}
+	if (ungreeted > MAX_UNGREETED) {
+		struct pair *pair = *oldest;
+		*oldest = pair->next;
+		pair_free(pair);
+		pair_count--;
+	}
+}
+
+static void serve(int local, int ctl)
+{
+	struct pollfd *fds = NULL;
+	int control_client = -1; /* the agent's connection, whose request may arrive later */
+	for (;;) {
+		struct pollfd *larger = realloc(fds, (POLL_PAIRS + 2 * (size_t)pair_count) * sizeof *fds);
+		if (larger != NULL)
+			fds = larger;
+		nfds_t count = POLL_PAIRS;
+		fds[POLL_LOCAL] = (struct pollfd){ .fd = local, .events = POLLIN };
+		fds[POLL_CONTROL] = (struct pollfd){ .fd = control_client < 0 ? ctl : control_client, .events = POLLIN };
+		fds[POLL_OVERLAY] = (struct pollfd){ .fd = overlay_listener(), .events = POLLIN };
+		for (struct pair *pair = pairs; pair != NULL; pair = pair->next, count += 2)
+			pair_poll(pair, fds + count);
+		poll(fds, count, TICK_MS);
+		count = POLL_PAIRS;
+		for (struct pair *pair = pairs; pair != NULL; pair = pair->next, count += 2)
+			handle_events(pair, fds + count);
+		if (fds[POLL_CONTROL].revents && control_client >= 0) {
+			control(control_client);
+			control_client = -1;
+		} else if (fds[POLL_CONTROL].revents)
+			control_client = accept4(ctl, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+		sweep();
+		if (fds[POLL_LOCAL].revents)
+			accept_one(local);
+		if (fds[POLL_OVERLAY].revents)
+			accept_one(fds[POLL_OVERLAY].fd);
+	}
+}
+
+int main(void)
+{
+	struct rlimit files;
+	signal(SIGPIPE, SIG_IGN);
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+		files.rlim_cur = files.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &files);
+	}
+	umask(022);
+	if ((mkdir(RUN_DIR, 0755) < 0 && errno != EEXIST) || (mkdir(RELAY_DIR, 0700) < 0 && errno != EEXIST)) {
+		perror("relay: " RELAY_DIR);
+		return 1;
+	}
+	int local = unix_listen(RELAY_SOCKET, 0666), ctl = unix_listen(RUN_DIR "/relay.ctl", 0600);
+	if (local < 0 || ctl < 0) {
+		perror("relay: " RELAY_SOCKET);
+		return 1;
+	}
+	serve(local, ctl);
+}

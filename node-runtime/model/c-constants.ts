@@ -1,0 +1,34 @@
+// The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
+import { MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
+import { MAX_SHARES, MFS } from './mfs.ts';
+import { PATHS } from './paths.ts';
+import { NFS_PORTS, PORTS } from './ports.ts';
+
+export const C_CONSTANTS = {
+  RUN_DIR: PATHS.run,
+  /** The path of PID 1's executable inside a job. CRIU can restore it only if it is below the job's own root. */
+  SHIM_INSIDE: '/dev/.plumpos/init',
+  /** The name that PID 1 takes once the job's program runs. */
+  INIT_NAME: 'init',
+  /** Only the job's own processes can reach this directory. */
+  SSH_AGENT_SOCKET: '/dev/.plumpos/ssh-agent',
+  /** The descriptor on which the shim passes the job's network namespace to a restore. */
+  FD_RESTORE_NET: 9,
+  /** The exit status of `plumpos run` after `plumpos checkpoint --stop`: EX_TEMPFAIL of sysexits.h. */
+  STOPPED_STATUS: 75,
+  /** The variable that makes `plumpos` the deputy of a captured job. It holds `ID TOKEN PARENT FD:KIND…`. */
+  CAPTURED_VARIABLE: 'PLUMPOS_CAPTURED',
+  MAX_CAPTURED_PROCESSES: 256,
+  MAX_EXTRAS,
+  MAX_FORWARDED_PORTS,
+  FIRST_NFS_PORT: NFS_PORTS.first,
+  LAST_NFS_PORT: NFS_PORTS.last,
+  MFS_PORT: PORTS.mfs,
+  MFS_TYPE: MFS.type,
+  MFS_SOURCE: MFS.source,
+  /** The users' shares, and the scratch directory. */
+  MAX_SERVED_SHARES: MAX_SHARES + 1,
+  /** The range of the ids that a node gives to the users of other homes in /mfs. */
+  FIRST_ANONYMOUS_ID: 0x7000_0000,
+  MAX_ANONYMOUS_IDS: 10_000,
+} as const;
