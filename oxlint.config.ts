@@ -2,10 +2,11 @@
 import { defineConfig, type OxlintOverride } from 'oxlint';
 import * as engine from './node-runtime/engine/api.ts';
 
+/** The directories of node-runtime that the agent, the tools and the builder may all import. */
+const SHARED = ['base', 'model', 'display', 'cli'];
 /** The directories of node-runtime that make up the agent. Each may import only those before it. */
 const FEATURES = [
-  'base',
-  'model',
+  ...SHARED,
   'linux',
   'events',
   'head',
@@ -96,10 +97,10 @@ function only(directory: string, allowed: readonly string[]): Restriction {
 
 /** @param up the relative path from the importing file to its feature's directory */
 function pure(up: string): Restriction {
-  const allowed = [`${up}/../base/*`, `${up}/../model/*`, `${up}/../*/core/**`];
+  const allowed = [`${up}/../base/*`, `${up}/../model/*`, `${up}/../display/*`, `${up}/../*/core/**`];
   return {
     group: [`${up}/**`, ...allowed.map((pattern) => `!${pattern}`), ...IO_MODULES],
-    message: 'core/ is pure: it imports only base, model and other core/ directories, and does no I/O',
+    message: 'core/ is pure: it imports only base, model, display and other core/ directories, and does no I/O',
   };
 }
 
@@ -110,6 +111,12 @@ function featureRules(feature: string, index: number): OxlintOverride[] {
     restrict(`node-runtime/${feature}/core/*.ts`, order, pure('..')),
     restrict(`node-runtime/${feature}/core/*/*.ts`, order, pure('../..')),
   ];
+}
+
+const HOME_ORDER = only('home', FEATURES.slice(0, FEATURES.indexOf('home')));
+
+function notBeside(directory: string): Restriction {
+  return { group: [`../${directory}/*`], message: 'migrations and checkpoints share code only through transfer/' };
 }
 
 export default defineConfig({
@@ -140,45 +147,38 @@ export default defineConfig({
     },
     ENGINE_RULES,
     ...FEATURES.flatMap(featureRules),
+    restrict('node-runtime/home/core/migration/*.ts', HOME_ORDER, pure('../..'), notBeside('checkpoints')),
+    restrict('node-runtime/home/core/checkpoints/*.ts', HOME_ORDER, pure('../..'), notBeside('migration')),
     restrict('node-runtime/engine/**/*.ts', only('engine', [])),
     restrict('node-runtime/balance/simulator/*.ts', {
       group: ['../**', '!../core/*', '!../../base/*', '!../../model/*', '!../../*/core/**'],
       message: 'the simulator imports only base, model and core/ directories',
     }),
-    restrict('node-runtime/client/**/*.ts', only('client', ['base', 'model'])),
-    restrict('node-runtime/terminal/**/*.ts', only('terminal', ['base', 'model'])),
-    restrict(
-      'node-runtime/commands/**/*.ts',
-      only('commands', ['base', 'model', 'linux', 'head', 'client', 'terminal']),
-    ),
-    restrict(
-      'node-runtime/commands/join.ts',
-      only('commands', ['base', 'model', 'linux', 'head', 'client', 'overlay']),
-    ),
-    restrict('node-runtime/commands/admit.ts', only('commands', ['base', 'model', 'linux', 'admit'])),
-    restrict('node-runtime/admit/run-admit.ts', only('admit', ['base', 'model', 'linux', 'terminal'])),
-    restrict('node-runtime/commands/serve.ts', only('commands', ['base', 'model', 'serve'])),
+    restrict('node-runtime/client/**/*.ts', only('client', SHARED)),
+    restrict('node-runtime/terminal/**/*.ts', only('terminal', SHARED)),
+    restrict('node-runtime/commands/**/*.ts', only('commands', [...SHARED, 'linux', 'head', 'client', 'terminal'])),
+    restrict('node-runtime/commands/join.ts', only('commands', [...SHARED, 'linux', 'head', 'client', 'overlay'])),
+    restrict('node-runtime/commands/admit.ts', only('commands', [...SHARED, 'linux', 'admit'])),
+    restrict('node-runtime/admit/run-admit.ts', only('admit', [...SHARED, 'linux', 'terminal'])),
+    restrict('node-runtime/commands/serve.ts', only('commands', [...SHARED, 'serve'])),
     restrict(
       'node-runtime/serve/*.ts',
-      only('serve', ['base', 'model', 'linux', 'head', 'nic', 'overlay', 'admit', 'client', 'terminal']),
+      only('serve', [...SHARED, 'linux', 'head', 'nic', 'overlay', 'admit', 'client', 'terminal']),
     ),
-    restrict('node-runtime/commands/sim.ts', only('commands', ['base', 'model', 'terminal', 'balance'])),
-    restrict('node-runtime/commands/web.ts', only('commands', ['base', 'model', 'web'])),
-    restrict('node-runtime/web/*.ts', only('web', ['base', 'model', 'client'])),
+    restrict('node-runtime/commands/sim.ts', only('commands', [...SHARED, 'terminal', 'balance'])),
+    restrict('node-runtime/commands/web.ts', only('commands', [...SHARED, 'web'])),
+    restrict('node-runtime/web/*.ts', only('web', [...SHARED, 'client'])),
     restrict(
       'node-runtime/web/demo/*.ts',
-      only('web', ['base', 'model', 'balance', 'history', 'home', 'events', 'settings', 'pools']),
+      only('web', [...SHARED, 'balance', 'history', 'home', 'events', 'settings', 'pools']),
     ),
-    restrict('node-runtime/web/page/**', only('web', ['base', 'model'])),
+    restrict('node-runtime/web/page/**', only('web', SHARED)),
     restrict('node-runtime/base/free-now.ts', only('base', [])),
-    restrict('node-runtime/rpc/compressed-stream.ts', only('rpc', ['base', 'model'])),
-    restrict(
-      'node-runtime/commands/installed-agent.ts',
-      only('commands', ['base', 'model', 'linux', 'head', 'client']),
-    ),
+    restrict('node-runtime/rpc/compressed-stream.ts', only('rpc', SHARED)),
+    restrict('node-runtime/commands/installed-agent.ts', only('commands', [...SHARED, 'linux', 'head', 'client'])),
     restrict('builder/**/*.ts', {
-      group: ['#runtime/**', '!#runtime/base/*', '!#runtime/model/*', '**/test/**'],
-      message: 'the builder imports only base and model of node-runtime',
+      group: ['#runtime/**', ...SHARED.map((name) => `!#runtime/${name}/*`), '**/test/**'],
+      message: `the builder imports only these directories of node-runtime: ${SHARED.join(', ')}`,
     }),
     restrict('builder/formats/**/*.ts', {
       group: ['../**', '#runtime/**', '!#runtime/base/*', '!#runtime/model/*'],

@@ -1,7 +1,7 @@
 // The entry point of the workstation commands (build, boot, lab and so on).
-import { runProgram } from '#runtime/base/cli.ts';
-import { MEMBER_VERBS } from '#runtime/base/other-verbs.ts';
-import { printed, processIo } from '#runtime/base/process-io.ts';
+import { runProgram } from '#runtime/cli/cli.ts';
+import { MEMBER_VERBS } from '#runtime/cli/other-verbs.ts';
+import { printed, processIo } from '#runtime/cli/process-io.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import { builderVerbs } from './commands/verbs.ts';
 

@@ -21,7 +21,7 @@ import { Listeners } from './base/listeners.ts';
 import { startHpc } from './hpc/start-hpc.ts';
 import { peerUid } from './linux/peer-credentials.ts';
 import { Shares } from './mfs/shares.ts';
-import { moveLines } from './model/moves.ts';
+import { moveLines } from './display/moves.ts';
 import { PATHS } from './model/paths.ts';
 import { lanPorts } from './model/ports.ts';
 import { OwnFirewall } from './overlay/own-firewall.ts';

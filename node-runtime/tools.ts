@@ -1,9 +1,9 @@
 // The entry point of the command-line tools on a member. If they are called by an openMosix name such as showmap, the
 // launcher passes that name as the first argument.
-import { runProgram } from './base/cli.ts';
+import { runProgram } from './cli/cli.ts';
 import { messageOf } from './base/errors.ts';
-import { WORKSTATION_VERBS } from './base/other-verbs.ts';
-import { processIo } from './base/process-io.ts';
+import { WORKSTATION_VERBS } from './cli/other-verbs.ts';
+import { processIo } from './cli/process-io.ts';
 import { VERSION } from './base/version.ts';
 import { toolVerbs } from './commands/verbs.ts';
 import { OLD_NAMES } from './model/old-names.ts';

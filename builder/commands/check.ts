@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/base/verb.ts';
+import { defineVerb } from '#runtime/cli/verb.ts';
 import { checkCriu, type KernelFinding } from '#runtime/model/kernel-needs.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { openApt, openTools } from '../host/open-tools.ts';

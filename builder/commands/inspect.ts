@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { withoutControls } from '#runtime/base/controls.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/base/verb.ts';
+import { defineVerb } from '#runtime/cli/verb.ts';
 import { type Inspection, inspectIso } from '../host/inspect-iso.ts';
 
 const ROOT_SHELL = { none: 'none', open: 'open to anyone at the console', password: 'with a password' } as const;

@@ -1,7 +1,7 @@
 // `plumpos test` runs the gate, and `plumpos test full` the parts of the full tier.
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Io } from '#runtime/base/verb.ts';
+import { defineVerb, type Io } from '#runtime/cli/verb.ts';
 import { jsonReport, type TestReport, textReport } from '../progress/test-report.ts';
 import { changedFiles, partsForFiles } from '../testing/changed-parts.ts';
 import { chooseParts, type Part, stageOfPart } from '../testing/full-tier.ts';

@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/base/verb.ts';
+import type { Io } from '#runtime/cli/verb.ts';
 import type { Arch } from '../plan/arch.ts';
 
 /**

@@ -46,7 +46,7 @@ export function sourcesOf(root: string, name: CProgram): string[] {
 }
 
 /** What a cache key needs to notice any change of the programs. */
-export async function cInputs(root: string) {
+export async function cInputs(root: string): Promise<readonly string[]> {
   const directories = [SHARED, ...C_PROGRAMS.map((name) => `${FEATURE_OF[name]}/native/${name}`)];
-  return { files: await hashFolder(root, `{${directories.join(',')}}/**/*.{c,h}`), macros: PREPROCESSOR_FLAGS };
+  return [await hashFolder(root, `{${directories.join(',')}}/**/*.{c,h}`), ...PREPROCESSOR_FLAGS];
 }

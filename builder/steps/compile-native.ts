@@ -1,5 +1,5 @@
 // Compiles the C programs with the GCC and musl of the tool tree.
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
@@ -46,6 +46,7 @@ export async function compileNative(cache: StepCache, tools: Tools, root: string
   };
   return cache.result('native', inputs, async (directory) => {
     for (const name of C_PROGRAMS) await compileProgram(tools, root, name, directory);
+    await removeHidden(directory);
   });
 }
 
@@ -72,15 +73,16 @@ async function compileProgram(tools: Tools, root: string, name: CProgram, out: s
   const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fPIE']), ...includes(tools), ...PREPROCESSOR_FLAGS];
   const objects: string[] = [];
   for (const source of sourcesOf(root, name)) {
-    const stem = path.join(out, `.${name}-${source.replaceAll('/', '-')}`);
+    const stem = path.join(out, `.${library ? 'library' : 'program'}-${source.replaceAll('/', '-')}`);
+    objects.push(`${stem}.o`);
+    // An earlier program may have compiled the shared code.
+    if (existsSync(`${stem}.o`)) continue;
     // Compile with relative paths, so that no path of this machine ends up in the program.
     await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: root });
     await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`], { cwd: out });
-    objects.push(`${stem}.o`);
   }
   await (library ? linkLibrary : link)(tools, objects, path.join(out, name));
   await tools.run('strip', [path.join(out, name)]);
-  await removeHidden(out);
 }
 
 function includes(tools: Tools): string[] {

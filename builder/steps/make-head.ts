@@ -124,7 +124,6 @@ async function addNewerCriu(tree: RootTree, context: BuildContext, work: string)
 }
 
 function addRuntime(tree: RootTree, context: BuildContext): void {
-  const { plan } = context;
   for (const name of ['agent.cjs', 'tools.cjs', WEB_BUNDLE])
     tree.add(`plumpos/${name}`, {
       kind: 'file',

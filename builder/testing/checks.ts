@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import type { Io } from '#runtime/base/verb.ts';
+import type { Io } from '#runtime/cli/verb.ts';
 import { openTools } from '../host/open-tools.ts';
 import { cFilesToCheck } from './c-files.ts';
 import { scriptsToCheck } from './shell-scripts.ts';

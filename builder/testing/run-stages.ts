@@ -1,6 +1,6 @@
 // Runs the stages of either tier, times them and reports the result.
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/base/verb.ts';
+import type { Io } from '#runtime/cli/verb.ts';
 import { buildCurrentImage } from '../host/build-current-image.ts';
 import type { StageTime, TestOutcome, TestReport } from '../progress/test-report.ts';
 import { IMAGE_BUDGET_MINUTES } from './gate.ts';

@@ -1,7 +1,7 @@
 // Carries out `plumpos admit`: lists the waiting nodes, or admits some of them.
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { readLine } from '../base/read-line.ts';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import { lanInterfaces } from '../linux/lan-interfaces.ts';
 import { BOOT_PORTS } from '../model/boot-ports.ts';
 import { tableText } from '../terminal/table.ts';

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import type { Fields, Log } from '../base/log.ts';
-import { parseOptions } from '../base/options.ts';
+import { parseOptions } from '../cli/options.ts';
 import { withPacedPolls } from '../base/paced-polls.ts';
 import { EventRing } from '../events/events.ts';
 import { machineFacts } from '../linux/machine-facts.ts';

@@ -1,6 +1,6 @@
 // The operations on jobs and guests that the local HTTP API offers, with their ownership checks.
 import os from 'node:os';
-import { sleep, type Clock } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Processes } from '../capture/processes.ts';
 import type { Checkpoints } from '../home/core/checkpoints/checkpoints.ts';
@@ -30,6 +30,7 @@ import type { SettingsFile } from '../settings/job-settings.ts';
 import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
 import { hasEnded } from '../job/core/job-state.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 /** What the jobs API needs. */
 export interface JobsApiDeps {
@@ -167,19 +168,13 @@ export class JobsApi {
   /** Returns the job once its exit status is known, or its current state after a timeout. */
   async wait(uid: number, pid: number): Promise<JobView> {
     const { home } = this.#jobs();
-    for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
-      const queued = this.#queued(uid, pid);
-      if (!queued) break;
-      if (waited >= WAIT_TIMEOUT_MS) return queuedView(queued);
-      await sleep(this.#deps.clock, POLL_INTERVAL_MS);
-    }
+    const polling = { clock: this.#deps.clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: WAIT_TIMEOUT_MS };
+    await pollUntil(() => !this.#queued(uid, pid), polling);
+    const queued = this.#queued(uid, pid);
+    if (queued) return queuedView(queued);
     let job = this.#find(uid, pid, { ended: true });
-    for (let waited = 0; waited < WAIT_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
-      if (statusOf(job) !== undefined) break;
-      await sleep(this.#deps.clock, POLL_INTERVAL_MS);
-      // A job that is lost and goes on has a new record.
-      job = home.jobs().find(({ id }) => id === job.id) ?? job;
-    }
+    // A job that is lost and goes on has a new record.
+    await pollUntil(() => statusOf((job = home.jobs().find(({ id }) => id === job.id) ?? job)) !== undefined, polling);
     return home.view(job);
   }
 

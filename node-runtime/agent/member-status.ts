@@ -4,7 +4,7 @@ import { isLiving } from '../model/member.ts';
 import type { Clock } from '../base/clock.ts';
 import type { NodeConfig } from '../model/node-config.ts';
 import { ROLES } from '../model/roles.ts';
-import { nicStateText } from '../model/nic-text.ts';
+import { nicStateText } from '../display/nic-text.ts';
 import type { Check, NicStatus, Phase, Status } from '../model/status.ts';
 import type { Cluster } from './cluster.ts';
 import { type AgentIdentity, ownName, usableNics } from '../membership/own-facts.ts';

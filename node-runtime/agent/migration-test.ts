@@ -1,7 +1,7 @@
 // Starts the test of CRIU once the member has joined, so that it never delays joining, and announces the result.
 import type { MigrationSupport } from '../criu/migration-support.ts';
 import type { EventRing } from '../events/events.ts';
-import { migrationText } from '../model/migration-text.ts';
+import { migrationText } from '../display/migration-text.ts';
 import type { Phase } from '../model/status.ts';
 import type { Cluster } from './cluster.ts';
 

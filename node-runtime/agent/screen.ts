@@ -1,8 +1,8 @@
 // Renders the status screen that a node shows on tty1, and keeps its file up to date.
 import type { Clock } from '../base/clock.ts';
-import { loadBars } from '../model/load-bars.ts';
+import { loadBars } from '../display/load-bars.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
-import { nicStateText } from '../model/nic-text.ts';
+import { nicStateText } from '../display/nic-text.ts';
 import type { Status } from '../model/status.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 

@@ -35,6 +35,16 @@ export function object<const S extends Shape>(shape: S): Decoder<FromShape<S>> {
   };
 }
 
+/** An object with at least these fields. It is returned whole, so that fields of a newer sender pass through. */
+export function having<T>(shape: { readonly [K in keyof T]?: Decoder<unknown> }): Decoder<T> {
+  return (value, where) => {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) throw refuse(where, 'an object', value);
+    for (const [key, decode] of Object.entries(shape as Shape))
+      decode((value as Record<string, unknown>)[key], `${where}.${key}`);
+    return value as T;
+  };
+}
+
 /** A list of at most `max` items. */
 export function list<T>(item: Decoder<T>, max = MAX_ITEMS): Decoder<readonly T[]> {
   return (value, where) => {

@@ -1,5 +1,5 @@
 // The steps of a capture that act on the process: freezing and copying it, and turning it into the deputy.
-import { type Clock, sleep } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { CaptureOps, CapturedProgram } from '../home/core/capture-ops.ts';
 import type { Guests } from '../host/guests.ts';
@@ -21,6 +21,7 @@ import { readMappings } from './linux/read-process.ts';
 import { ageMsOf, readAgain, readStrings } from './linux/read-stat.ts';
 import type { StoredJob } from '../home/wire/journal-entry.ts';
 import { C_CONSTANTS } from '../model/c-constants.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 export interface CopiesDeps {
   readonly guests: Pick<Guests, 'all'>;
@@ -84,8 +85,8 @@ export class Copies implements CaptureOps {
     // The previous agent's capture program finishes by itself.
     const { pid } = job.deputy;
     const isTraced = () => readAgain(job.deputy) !== undefined && readTask(pid)?.tracer !== 0;
-    for (let waited = 0; isTraced() && waited < HAND_OVER_TIMEOUT_MS; waited += POLL_INTERVAL_MS)
-      await sleep(this.#deps.clock, POLL_INTERVAL_MS);
+    const polling = { clock: this.#deps.clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: HAND_OVER_TIMEOUT_MS };
+    await pollUntil(() => !isTraced(), polling);
     const environment = await readStrings(pid, 'environ');
     if (!environment.some((variable) => variable.startsWith(`${C_CONSTANTS.CAPTURED_VARIABLE}=${job.id} `)))
       throw new PlumpError('PLUMP_SYSTEM', 'it has not become the deputy');

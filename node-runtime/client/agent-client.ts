@@ -17,7 +17,7 @@ import { PATHS } from '../model/paths.ts';
 import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
 import type { Status } from '../model/status.ts';
 import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.ts';
-import { decodeAnswer, decodeEvent, decodeNodes, decodeStatus } from './decode.ts';
+import { decodeEvents, decodeNodes, decodeStatus, responseList } from './decode.ts';
 import { readEventStream } from './event-stream.ts';
 import { historyClient } from './history-client.ts';
 import { type JobsClient, jobsClient } from './jobs-client.ts';
@@ -63,7 +63,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
   return {
     status: async () => decodeStatus(await get('/v1/status')),
     nodes: async (ask) => decodeNodes(await get(ask === undefined ? '/v1/nodes' : `/v1/nodes?ask=${ask}`)),
-    events: async (after = 0) => decodeAnswer(await get(`/v1/events?after=${after}`), 'events', decodeEvent),
+    events: async (after = 0) => decodeEvents(await get(`/v1/events?after=${after}`)),
     follow: (after, until) => readEventStream(PATHS.agentSocket, after, until),
     tune: async () => decodeSpeedView(await post('/v1/speed/tune', {}), 'the speed'),
     leave: async () => void (await post('/v1/leave', {}, LEAVE_TIMES.asked)),
@@ -77,7 +77,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
       const results = await (isRead
         ? get(`/v1/members/ctl${query}`)
         : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
-      return decodeAnswer(results, 'the results', (result) => decodeControlResult(result, 'a result'));
+      return responseList(decodeControlResult, 'results')(results);
     },
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),

@@ -1,7 +1,7 @@
 // `plumpos admit` gives the cluster key to nodes that booted without it.
 import path from 'node:path';
 import { PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { readKeyFile, readKeyFileIfThere, readKeyFileIn } from '../linux/key-file.ts';
 import { PATHS } from '../model/paths.ts';
 

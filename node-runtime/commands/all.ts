@@ -1,7 +1,7 @@
 // `plumpos all` is like dsh: it runs a command as the caller's job here and on every member that takes guests.
 import { CPU_LEVELS, type CpuLevel, hasCpuLevel, is32Bit } from '../model/architecture.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { PlaceView } from '../model/job.ts';
 import type { NodeView } from '../model/member.ts';

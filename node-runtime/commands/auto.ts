@@ -1,6 +1,6 @@
 // `plumpos auto` lets the balancer migrate the caller's ordinary processes.
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 
 const ON = 'auto is on: your CPU-bound processes migrate when another member would run them faster';

@@ -1,5 +1,5 @@
 // `plumpos batch` runs one command for each of many arguments, in the notation of GNU parallel.
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { BATCH_OPTIONS } from './batch/batch-options.ts';
 import { toLongOptions } from './batch/gnu-spellings.ts';
 

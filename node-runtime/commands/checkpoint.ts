@@ -2,7 +2,7 @@
 import { withoutControls } from '../base/controls.ts';
 import { durationText } from '../base/duration.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { noAgent } from '../client/no-agent.ts';
 import type { CheckpointReport, CheckpointView } from '../model/checkpoint.ts';

@@ -1,7 +1,7 @@
 // `plumpos completion bash` prints the completion script.
-import { completionScript } from '../base/completion.ts';
+import { completionScript } from '../cli/completion.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 
 export const completionVerb = defineVerb({
   name: 'completion',

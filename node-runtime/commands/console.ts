@@ -1,7 +1,7 @@
 // `plumpos console` implements the keys on a node's tty1 (rootfs/root/usr/lib/plumpos/boot/screen).
 import { existsSync, writeFileSync } from 'node:fs';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode } from '../model/join-code.ts';
 import { PATHS } from '../model/paths.ts';

@@ -2,7 +2,7 @@
 import { textOf } from '../base/byte-text.ts';
 import { withoutControls } from '../base/controls.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { localZone } from '../model/hours.ts';
 import type { ControlRequest, ControlResult } from '../model/member-control.ts';

@@ -1,7 +1,7 @@
 // `plumpos ctl`, openMosix's mosctl, shows and changes a member's settings.
 import { withoutControls } from '../base/controls.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { SweepReport } from '../model/job.ts';
 import { rejectExtraArgs, CTL_KNOBS } from './ctl-knobs.ts';

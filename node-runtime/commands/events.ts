@@ -1,7 +1,7 @@
 // `plumpos events` prints this member's event log.
 import { withoutControls } from '../base/controls.ts';
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { ClusterEvent } from '../model/event.ts';
 

@@ -1,9 +1,9 @@
 // `plumpos history` exports a head's history, and `plumpos mark` adds a note to it.
 import { withoutControls } from '../base/controls.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
-import { csvText, EXPORT_COLUMNS, EXPORT_TABLES, exportRows, jsonText } from '../model/history-export.ts';
+import { csvText, EXPORT_COLUMNS, EXPORT_TABLES, exportRows, jsonText } from '../display/history-export.ts';
 import { tableText } from '../terminal/table.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -1,9 +1,9 @@
 // What `plumpos join` does on an ordinary PC: the first installation, an upgrade, or a restart of the agent.
 import path from 'node:path';
-import { completionScript } from '../base/completion.ts';
+import { completionScript } from '../cli/completion.ts';
 import { PlumpError } from '../base/errors.ts';
-import { manPage } from '../base/man-page.ts';
-import type { Io, Program } from '../base/verb.ts';
+import { manPage } from '../cli/man-page.ts';
+import type { Io, Program } from '../cli/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { type HeadPlan, headSecret, installHead, isHead, wakeHead } from '../head/head-install.ts';
 import { findHeadTree, type HeadTreeSource, noHeadTree } from '../head/head-tree.ts';

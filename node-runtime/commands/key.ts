@@ -1,9 +1,9 @@
 // `plumpos key` shows the cluster secret as a join code, creates a new one, or encrypts a file with it.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { pasteable } from '../base/called.ts';
+import { pasteable } from '../cli/called.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '../model/join-code.ts';
 import { PATHS } from '../model/paths.ts';
 import { readKeyFile, readKeyFileIfThere, writeKeyFile } from '../linux/key-file.ts';

@@ -2,7 +2,7 @@
 import pLimit from 'p-limit';
 import os from 'node:os';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
-import { defineVerb, type Io, type Verb } from '../base/verb.ts';
+import { defineVerb, type Io, type Verb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { pidOf } from './pid-word.ts';
 

@@ -1,6 +1,6 @@
 // `plumpos leave` leaves the cluster, which the other members learn at once. On a head it also undoes the join.
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { noAgent } from '../client/no-agent.ts';
 import type { Status } from '../model/status.ts';

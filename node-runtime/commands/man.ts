@@ -1,7 +1,7 @@
 // `plumpos man` prints the manual page plumpos(1).
 import { EXIT } from '../base/errors.ts';
-import { manPage } from '../base/man-page.ts';
-import { defineVerb } from '../base/verb.ts';
+import { manPage } from '../cli/man-page.ts';
+import { defineVerb } from '../cli/verb.ts';
 
 export const manVerb = defineVerb({
   name: 'man',

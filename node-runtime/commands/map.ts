@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { decodeText } from '../base/decode-text.ts';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
-import { defineVerb, type Io } from '../base/verb.ts';
+import { defineVerb, type Io } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { type MapLine, mapNumbers, mapOf, mapText, parseLocatedMap } from '../model/cluster-map.ts';
 import { isHostAddress } from '../model/ipv4.ts';

@@ -1,6 +1,6 @@
 // Shows the progress of `plumpos migrate` in one line of the terminal.
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import type { MoveProgress } from '../model/job.ts';
 import { bytesText } from '../terminal/bytes.ts';
 

@@ -1,6 +1,6 @@
 // `plumpos migrate` moves a running job to another member.
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { MoveReport } from '../model/job.ts';
 import { bytesText } from '../terminal/bytes.ts';

@@ -1,5 +1,5 @@
 // The key bindings of `plumpos mon`.
-import { BAR_KINDS, type BarKind } from '../model/load-bars.ts';
+import { BAR_KINDS, type BarKind } from '../display/load-bars.ts';
 import type { MonView } from './mon-picture.ts';
 
 const CTRL_C = '\u0003';

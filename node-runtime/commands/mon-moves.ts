@@ -1,7 +1,7 @@
 // Follows the agent's migration events for `plumpos mon`.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { AgentClient } from '../client/agent-client.ts';
-import { isMove, MAX_MOVES, moveLines } from '../model/moves.ts';
+import { isMove, MAX_MOVES, moveLines } from '../display/moves.ts';
 
 /** The delay before reconnecting to the agent. */
 const RETRY_DELAY_MS = 1000;

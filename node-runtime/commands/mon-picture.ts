@@ -1,6 +1,6 @@
 // Renders the chart of `plumpos mon` as lines of text.
 import { withoutControls } from '../base/controls.ts';
-import { type BarKind, loadBars, type PictureSize } from '../model/load-bars.ts';
+import { type BarKind, loadBars, type PictureSize } from '../display/load-bars.ts';
 import { isLiving, type NodeView } from '../model/member.ts';
 import { STANDARD_SPEED } from '../model/speed.ts';
 

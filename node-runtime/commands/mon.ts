@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { systemClock } from '../base/clock.ts';
-import { defineVerb, type Io } from '../base/verb.ts';
+import { defineVerb, type Io } from '../cli/verb.ts';
 import { AGENT_AWAY_MS, type AgentClient, agentClient } from '../client/agent-client.ts';
 import type { ClusterEvent } from '../model/event.ts';
-import { BAR_KINDS, type BarKind } from '../model/load-bars.ts';
-import { isMove, moveLines } from '../model/moves.ts';
+import { BAR_KINDS, type BarKind } from '../display/load-bars.ts';
+import { isMove, moveLines } from '../display/moves.ts';
 import { PATHS } from '../model/paths.ts';
 import { pause } from './mon-moves.ts';
 import { type MonView, monPicture } from './mon-picture.ts';

@@ -1,7 +1,7 @@
 // `plumpos nodes` lists the members of the cluster.
 import { cpuLevelOf, is32Bit } from '../model/architecture.ts';
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { findNode, numberText } from '../model/find-node.ts';
 import type { NodeView } from '../model/member.ts';

@@ -1,11 +1,12 @@
 // `plumpos renice`, `wait` and `forget`, which each act on one job.
 import { existsSync } from 'node:fs';
-import { sleep, systemClock } from '../base/clock.ts';
+import { systemClock } from '../base/clock.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { AGENT_AWAY_MS, agentClient } from '../client/agent-client.ts';
 import { PATHS } from '../model/paths.ts';
 import { pidOf } from './pid-word.ts';
+import { retryUntil } from '../base/poll-until.ts';
 
 const RETRY_DELAY_MS = 1000;
 
@@ -49,17 +50,15 @@ export const waitVerb = defineVerb({
 });
 
 /** Retries while the agent restarts, since it keeps its jobs. Fails at once on a machine where no agent has run. */
-async function retryWhileAgentRestarts<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  const clock = systemClock();
-  const deadline = clock.now() + AGENT_AWAY_MS;
-  for (;;)
-    try {
-      return await request();
-    } catch (error) {
-      const isAway = error instanceof PlumpError && (error.code === 'PLUMP_NO_AGENT' || error.code === 'PLUMP_BUSY');
-      if (!isAway || clock.now() > deadline || !existsSync(PATHS.run)) throw error;
-      await sleep(clock, RETRY_DELAY_MS, signal);
-    }
+function retryWhileAgentRestarts<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  const isAway = (error: unknown) =>
+    error instanceof PlumpError && ['PLUMP_NO_AGENT', 'PLUMP_BUSY'].includes(error.code) && existsSync(PATHS.run);
+  return retryUntil(request, isAway, {
+    clock: systemClock(),
+    intervalMs: RETRY_DELAY_MS,
+    timeoutMs: AGENT_AWAY_MS,
+    signal,
+  });
 }
 
 export const forgetVerb = defineVerb({

@@ -1,6 +1,6 @@
 // `plumpos prove` measures the cluster's speed-up with the experiment of the 2003 article.
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { whoRuns } from './who-runs.ts';
 

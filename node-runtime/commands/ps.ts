@@ -2,7 +2,7 @@
 import pLimit from 'p-limit';
 import { withoutControls } from '../base/controls.ts';
 import { EXIT, messageOf } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { HostedView, JobView, QueueView, WhyView } from '../model/job.ts';
 import type { ProcessView } from '../model/process.ts';

@@ -1,5 +1,5 @@
 // The help of `plumpos rsh`, which home/native/plumpos implements without Node.js.
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { noAgent } from '../client/no-agent.ts';
 
 export const rshVerb = defineVerb({

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import { asUser, type RunAs } from './who-runs.ts';
 
 const PLUMPOS = 'plumpos';

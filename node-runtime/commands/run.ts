@@ -1,6 +1,6 @@
 // The help and option tables of `plumpos run` and `plumpos sh`. home/native/plumpos implements both without Node.js.
 import { CPU_LEVELS } from '../model/architecture.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { noAgent } from '../client/no-agent.ts';
 
 /** This is reached only from a checkout on a machine that is not a member. */

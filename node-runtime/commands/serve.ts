@@ -1,6 +1,6 @@
 // `plumpos serve` boots the PCs of a network from final/pxe.
 import { PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { BOOT_PORTS } from '../model/boot-ports.ts';
 
 export const serveVerb = defineVerb({

@@ -1,6 +1,6 @@
 // `plumpos showmap` prints the map of the cluster in openMosix's format.
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { numberText } from '../model/find-node.ts';
 import { type NodeView, isLiving } from '../model/member.ts';

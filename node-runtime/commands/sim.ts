@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
-import { defineVerb, type Io } from '../base/verb.ts';
+import { defineVerb, type Io } from '../cli/verb.ts';
 import type { Scenario } from '../balance/simulator/scenario.ts';
 import type { SimResult } from '../balance/simulator/sim-result.ts';
 import { tableText } from '../terminal/table.ts';

@@ -1,10 +1,10 @@
 // `plumpos status` shows this member's state and the checks that explain why it is alone.
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { numberText } from '../model/find-node.ts';
-import { migrationText } from '../model/migration-text.ts';
-import { nicStateText } from '../model/nic-text.ts';
+import { migrationText } from '../display/migration-text.ts';
+import { nicStateText } from '../display/nic-text.ts';
 import type { NicStatus, Status } from '../model/status.ts';
 import { durationText } from '../base/duration.ts';
 import { tableText } from '../terminal/table.ts';

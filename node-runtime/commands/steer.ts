@@ -1,6 +1,6 @@
 // `plumpos lock`, `unlock` and `mask` restrict where a job may run.
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { JobView } from '../model/job.ts';
 import { pidOf } from './pid-word.ts';

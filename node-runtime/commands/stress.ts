@@ -1,6 +1,6 @@
 // `plumpos stress` is the successor of the openMosix stress test.
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { whoRuns } from './who-runs.ts';
 

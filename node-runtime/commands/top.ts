@@ -1,7 +1,7 @@
 // `plumpos top` shows the table of `plumpos ps` and refreshes it.
 import { setTimeout as wait } from 'node:timers/promises';
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { jobsText } from './ps.ts';
 

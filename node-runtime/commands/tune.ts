@@ -1,6 +1,6 @@
 // `plumpos tune` measures this member's speed again.
 import { EXIT } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { SpeedView } from '../model/speed.ts';
 

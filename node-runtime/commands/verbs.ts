@@ -1,5 +1,5 @@
 // The list of commands that are available on a member.
-import type { Verb } from '../base/verb.ts';
+import type { Verb } from '../cli/verb.ts';
 import { admitVerb } from './admit.ts';
 import { allVerb } from './all.ts';
 import { autoVerb } from './auto.ts';

@@ -1,22 +1,25 @@
 // Polls the agent after `plumpos join` until it is in the cluster.
-import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../base/errors.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { Status } from '../model/status.ts';
+import { systemClock } from '../base/clock.ts';
+import { type Polling, pollUntil } from '../base/poll-until.ts';
 
 const POLL_INTERVAL_MS = 300;
 const MIGRATION_TEST_WAIT_MS = 10_000;
 
 /** Waits briefly for the agent's test of CRIU, which starts after joining. Returns the newest status in any case. */
 export async function waitMigrationTested(joined: Status, signal: AbortSignal): Promise<Status> {
-  const deadline = performance.now() + MIGRATION_TEST_WAIT_MS;
+  if (joined.migration?.state !== 'untested') return joined;
   const agent = agentClient();
   let status = joined;
-  while (status.migration?.state === 'untested' && performance.now() < deadline) {
-    await wait(POLL_INTERVAL_MS, undefined, { signal });
-    status = await agent.status().catch(() => joined);
-  }
+  const isTested = async () => (status = await agent.status().catch(() => joined)).migration?.state !== 'untested';
+  await pollUntil(isTested, polling(MIGRATION_TEST_WAIT_MS, signal));
   return status;
+}
+
+function polling(timeoutMs: number, signal: AbortSignal): Polling {
+  return { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs, signal };
 }
 
 /**
@@ -26,15 +29,15 @@ export async function waitMigrationTested(joined: Status, signal: AbortSignal): 
 export async function waitJoined(seconds: number, signal: AbortSignal): Promise<Status> {
   let last: Status | undefined;
   const agent = agentClient();
-  for (let waited = 0; waited < seconds * 1000; waited += POLL_INTERVAL_MS) {
-    signal.throwIfAborted();
+  const statusIfJoined = async () => {
     last = await agent.status().catch((error: unknown) => {
       if (error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT') return undefined;
       throw error;
     });
-    if (last?.phase === 'joined') return last;
-    await wait(POLL_INTERVAL_MS, undefined, { signal });
-  }
+    return last?.phase === 'joined' && last;
+  };
+  const joined = await pollUntil(statusIfJoined, polling(seconds * 1000, signal));
+  if (joined !== undefined) return joined;
   const why = last?.checks.filter(({ ok }) => !ok).map(({ text }) => text) ?? ['the agent does not answer'];
   throw new PlumpError(
     'PLUMP_TIMEOUT',

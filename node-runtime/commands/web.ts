@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import { defineVerb } from '../base/verb.ts';
+import { defineVerb } from '../cli/verb.ts';
 import { runVerb } from './run.ts';
 
 /** The builder defines this in a bundle, which keeps the server out of the tools and lets them start quickly. */

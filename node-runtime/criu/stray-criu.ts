@@ -1,9 +1,10 @@
 // Ends a CRIU process that outlived the agent that started it.
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { type Clock, sleep } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { GIVE_UP_MS } from '../linux/shim.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 const KILL_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 20;
@@ -15,14 +16,11 @@ const POLL_INTERVAL_MS = 20;
  * @throws PlumpError PLUMP_TIMEOUT if CRIU survives SIGKILL
  */
 export async function killStrayCriu(images: string, clock: Clock, graceMs = GIVE_UP_MS): Promise<void> {
-  const killAt = clock.now() + graceMs;
-  const deadline = killAt + KILL_TIMEOUT_MS;
-  for (let pids = findCriuPids(images); pids.length > 0; pids = findCriuPids(images)) {
-    if (clock.now() >= killAt) for (const pid of pids) kill(pid);
-    if (clock.now() > deadline)
-      throw new PlumpError('PLUMP_TIMEOUT', `criu (pid ${pids.join()}) did not exit after SIGKILL`);
-    await sleep(clock, POLL_INTERVAL_MS);
-  }
+  const polling = { clock, intervalMs: POLL_INTERVAL_MS };
+  if (await pollUntil(() => findCriuPids(images).length === 0, { ...polling, timeoutMs: graceMs })) return;
+  const killAll = () => findCriuPids(images).map((pid) => kill(pid)).length === 0;
+  if (await pollUntil(killAll, { ...polling, timeoutMs: KILL_TIMEOUT_MS })) return;
+  throw new PlumpError('PLUMP_TIMEOUT', `criu (pid ${findCriuPids(images).join()}) did not exit after SIGKILL`);
 }
 
 function findCriuPids(images: string): number[] {

@@ -2,12 +2,13 @@
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
 import { PATHS } from '../model/paths.ts';
 import { runCommand } from '../linux/run-command.ts';
 import { writeDurably } from './durable.ts';
 import { HEAD_TREE } from './head-tree.ts';
+import { systemClock } from '../base/clock.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 const UNITS = '/etc/systemd/system';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
@@ -181,7 +182,7 @@ function restartLoop(name: string, command: readonly string[]) {
       const pid = runningLoop(file);
       if (pid === undefined) return;
       process.kill(pid, 'SIGTERM');
-      for (let waited = 0; waited < LEAVE_TIMES.killed && isRunning(pid); waited += 100) await wait(100);
+      await pollUntil(() => !isRunning(pid), { clock: systemClock(), intervalMs: 100, timeoutMs: LEAVE_TIMES.killed });
       if (isRunning(pid)) process.kill(-pid, 'SIGKILL');
     },
   };

@@ -1,7 +1,6 @@
 // The source's `dump` and `send` steps: checkpoints a guest with CRIU and sends its images to the target.
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { settleBoth } from '../base/settle-both.ts';
 import type { DumpRecord, ImageTarget } from '../model/guest.ts';
@@ -30,6 +29,7 @@ import { readHeldFiles } from './linux/held-files.ts';
 import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
 const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;
@@ -136,9 +136,8 @@ async function restopWithSigstop(guest: Guest): Promise<void> {
   if (stopped.length === 0) return;
   cgroup.freeze();
   try {
-    for (let waited = 0; !cgroup.isFrozen && waited < FREEZE_TIMEOUT_MS; waited += POLL_INTERVAL_MS)
-      await sleep(context.clock, POLL_INTERVAL_MS);
-    if (!cgroup.isFrozen) return;
+    const polling = { clock: context.clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: FREEZE_TIMEOUT_MS };
+    if (!(await pollUntil(() => cgroup.isFrozen, polling))) return;
     for (const { hostPid } of stopped)
       for (const signal of ['SIGCONT', 'SIGSTOP'] as const) process.kill(hostPid, signal);
   } finally {

@@ -1,13 +1,13 @@
 // The source's `quiet` step, and helpers that list a guest's tasks.
 import { connect } from 'node:net';
 import type { QuiesceRecord } from '../model/guest.ts';
-import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { encodeJobFrame } from '../job/wire/frame.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
 import type { TaskStatus } from '../model/task.ts';
 import { readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 /** A shim that is traced or out of memory never answers, and waiting for it would also block the abort. */
 const CLOSE_TIMEOUT_MS = 10_000;
@@ -42,8 +42,11 @@ export function isStopped({ state }: TaskStatus): boolean {
  */
 export async function untilStopped(guest: Guest): Promise<void> {
   const { clock } = guest.context;
-  const deadline = clock.now() + STOP_TIMEOUT_MS;
-  while (!tasksOf(guest).every(isStopped) && clock.now() < deadline) await sleep(clock, STOP_POLL_MS);
+  await pollUntil(() => tasksOf(guest).every(isStopped), {
+    clock,
+    intervalMs: STOP_POLL_MS,
+    timeoutMs: STOP_TIMEOUT_MS,
+  });
 }
 
 /** Returns the PIDs, as seen inside the job, of the tasks that were already stopped before the migration. */

@@ -1,6 +1,6 @@
 // Mounts /mfs and a node's scratch directory, and keeps the list of members current.
 import { existsSync, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { type Clock, sleep } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Listeners } from '../base/listeners.ts';
 import type { Log } from '../base/log.ts';
@@ -14,6 +14,7 @@ import type { NodeView } from '../model/member.ts';
 import { MFS } from '../model/mfs.ts';
 import { memberListText, withEarlier } from './core/member-list.ts';
 import { SCRATCH } from './shares.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 export interface MountDeps {
   members(): readonly NodeView[];
@@ -47,8 +48,7 @@ export async function mountMfs(program: string, deps: MountDeps): Promise<AsyncD
   parts.defer(closeMfsMount);
   const spec = { file: program, args: ['mount', MFS.directory], pidFile: `${MFS.run}/mount.pid` };
   parts.use(new SupervisedProcess(spec, clock, log));
-  for (const limit = clock.now() + MOUNT_TIMEOUT_MS; mountsAtMfs().length === 0 && clock.now() < limit; )
-    await sleep(clock, POLL_INTERVAL_MS);
+  await pollUntil(() => mountsAtMfs().length > 0, { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: MOUNT_TIMEOUT_MS });
   return parts.move();
 }
 

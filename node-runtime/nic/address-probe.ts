@@ -1,7 +1,8 @@
 // Checks with ARP probes whether another machine uses an address.
-import { type Clock, sleep } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
 import { ARP, arpConflict, arpProbe } from './wire/arp.ts';
 import { openPacketSocket, type PacketSocket } from './linux/packet-socket.ts';
+import { pollUntil } from '../base/poll-until.ts';
 
 const PROBES = 3;
 /** RFC 5227 waits seconds between probes to suit the slowest networks. A wired LAN answers in milliseconds. */
@@ -18,10 +19,8 @@ export async function addressInUse(nic: string, mac: string, address: string, cl
   using socket = openPacketSocket(nic, ARP);
   for (let probe = 0; probe < PROBES; probe++) {
     socket.broadcast(arpProbe(mac, address));
-    for (let waited = 0; waited < PROBE_INTERVAL_MS; waited += POLL_INTERVAL_MS) {
-      await sleep(clock, POLL_INTERVAL_MS);
-      if (isClaimed(socket, mac, address)) return true;
-    }
+    const polling = { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: PROBE_INTERVAL_MS };
+    if (await pollUntil(() => isClaimed(socket, mac, address), polling)) return true;
   }
   return false;
 }

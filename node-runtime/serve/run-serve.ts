@@ -5,7 +5,7 @@ import { offerBootRecord } from '../admit/boot-record-socket.ts';
 import { newKeyPair } from '../admit/key-exchange.ts';
 import { LanClient } from '../admit/lan-client.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { isEthernetLike } from '../linux/ethernet-like.ts';
 import { type LanInterface, lanInterfaces } from '../linux/lan-interfaces.ts';

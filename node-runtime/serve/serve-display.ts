@@ -1,6 +1,6 @@
 // Shows the PCs of `plumpos serve`: as a table that is redrawn on a terminal, and otherwise as one line per change.
 import { withoutControls } from '../base/controls.ts';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import { tableText } from '../terminal/table.ts';
 import type { Pc } from './pc-table.ts';
 

@@ -1,5 +1,5 @@
 // Full-screen drawing and key input on the terminal's alternate screen.
-import type { PictureSize } from '../model/load-bars.ts';
+import type { PictureSize } from '../display/load-bars.ts';
 
 /** The parts of standard input and output that are used. */
 export interface Terminal {

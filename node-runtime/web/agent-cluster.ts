@@ -1,7 +1,7 @@
 // The real cluster for the web server. It has exactly the rights that the local agent gives the calling user.
 import os from 'node:os';
 import path from 'node:path';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { LocalRuns } from './local-runs.ts';
 import type { WebCluster } from './web-cluster.ts';

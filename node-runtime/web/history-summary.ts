@@ -1,5 +1,5 @@
 // Reduces the history to what the page draws: the charts and statistics of a period, or the state of one moment.
-import { allRecords } from '../model/history-export.ts';
+import { allRecords } from '../display/history-export.ts';
 import type { HistoryMove, HistorySample, HistoryView, MemberSample, Period } from '../model/history.ts';
 import type { HistorySummary, JobRow, MemberStatistics, Moment, Spread } from './wire.ts';
 

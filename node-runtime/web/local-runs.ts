@@ -7,7 +7,7 @@ import { open } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import type { Io } from '../base/verb.ts';
+import type { Io } from '../cli/verb.ts';
 import type { Runs, StartRequest } from './web-cluster.ts';
 import type { Output, RunRow } from './wire.ts';
 

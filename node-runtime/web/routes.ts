@@ -2,8 +2,8 @@
 import os from 'node:os';
 import { boolean, choice, integer, object, text } from '../base/decoder.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
-import type { OptionTable } from '../base/options.ts';
-import { csvText, EXPORT_TABLES, exportRows, jsonText } from '../model/history-export.ts';
+import type { OptionTable } from '../cli/options.ts';
+import { csvText, EXPORT_TABLES, exportRows, jsonText } from '../display/history-export.ts';
 import type { Period } from '../model/history.ts';
 import type { WhyView } from '../model/job.ts';
 import { decodeControlRequest } from '../model/member-control.ts';

@@ -1,8 +1,8 @@
 // The entry point of the web bundle, which `plumpos web` loads: it serves the page until the command is stopped.
 import { once } from 'node:events';
 import { PlumpError } from '../base/errors.ts';
-import type { OptionTable } from '../base/options.ts';
-import type { Io } from '../base/verb.ts';
+import type { OptionTable } from '../cli/options.ts';
+import type { Io } from '../cli/verb.ts';
 import { agentCluster } from './agent-cluster.ts';
 import { tlsFrom, tokenFrom } from './credentials.ts';
 import { pageFiles } from './page-files.ts';

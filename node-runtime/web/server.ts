@@ -6,7 +6,7 @@ import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import os from 'node:os';
 import { type ErrorCode, messageOf, PlumpError } from '../base/errors.ts';
-import type { OptionTable } from '../base/options.ts';
+import type { OptionTable } from '../cli/options.ts';
 import type { PageFiles } from '../model/page-build.ts';
 import { Feed } from './feed.ts';
 import { Guards, HttpError, SECURITY_HEADERS } from './guards.ts';

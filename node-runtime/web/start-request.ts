@@ -1,7 +1,7 @@
 // Turns the page's form into the arguments of `plumpos run`.
 import { list, object, optional, text } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
-import type { OptionTable } from '../base/options.ts';
+import type { OptionTable } from '../cli/options.ts';
 import type { StartRequest } from './web-cluster.ts';
 
 /** The server itself decides how a job's input and output are connected. */

@@ -1,5 +1,5 @@
 // The JSON that the web server sends to its page. Times are milliseconds since 1970.
-import type { OptionTable } from '../base/options.ts';
+import type { OptionTable } from '../cli/options.ts';
 import type { HistoryMark, HistoryMove, Period } from '../model/history.ts';
 import type { JobState, JobView } from '../model/job.ts';
 import type { MemberSettings } from '../model/member-control.ts';

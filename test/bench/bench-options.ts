@@ -1,7 +1,7 @@
 // Parses the command line of a benchmark.
-import { runProgram } from '#runtime/base/cli.ts';
-import type { OptionTable, Values } from '#runtime/base/options.ts';
-import { defineVerb } from '#runtime/base/verb.ts';
+import { runProgram } from '#runtime/cli/cli.ts';
+import type { OptionTable, Values } from '#runtime/cli/options.ts';
+import { defineVerb } from '#runtime/cli/verb.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import { scriptIo } from '../helpers/script-io.ts';
 

@@ -1,8 +1,8 @@
 // Generates docs/commands.md from the option tables of the commands.
 
-import { isSetInColumns, optionName, optionText, otherNames, usageOf } from '#runtime/base/help.ts';
-import { COMMON_OPTIONS } from '#runtime/base/options.ts';
-import type { Verb } from '#runtime/base/verb.ts';
+import { isSetInColumns, optionName, optionText, otherNames, usageOf } from '#runtime/cli/help.ts';
+import { COMMON_OPTIONS } from '#runtime/cli/options.ts';
+import type { Verb } from '#runtime/cli/verb.ts';
 
 const HEAD = `# Commands
 

@@ -9,7 +9,7 @@ import { inspect } from 'node:util';
 import { execa } from 'execa';
 import { labVerb } from '#builder/commands/lab.ts';
 import type { MachineView } from '#builder/lab/control/room-answers.ts';
-import { runProgram } from '#runtime/base/cli.ts';
+import { runProgram } from '#runtime/cli/cli.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import type { ClusterEvent } from '#runtime/model/event.ts';
 import type { NodeView } from '#runtime/model/member.ts';

@@ -1,6 +1,6 @@
 // `plumpos soak migrate`: migrates jobs at random while agents, links and nodes fail, then verifies every job.
 import { EXIT } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/base/verb.ts';
+import { defineVerb } from '#runtime/cli/verb.ts';
 import { leftOver } from '../helpers/left-over.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';

@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Io } from '#runtime/base/verb.ts';
+import { defineVerb, type Io } from '#runtime/cli/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { copyFrom, copyTo, type StartProgram } from '../../lab/control/copy-file.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';

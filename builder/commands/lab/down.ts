@@ -1,15 +1,15 @@
 // `plumpos lab down`: stops the lab and waits until its process and directory are gone.
 
 import { existsSync, readFileSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { systemClock } from '#runtime/base/clock.ts';
+import { pollUntil } from '#runtime/base/poll-until.ts';
 import { EXIT } from '#runtime/base/errors.ts';
 import { parseProcessStat } from '#runtime/base/process-stat.ts';
-import { defineVerb } from '#runtime/base/verb.ts';
+import { defineVerb } from '#runtime/cli/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 
-const POLL_INTERVAL_MS = 20;
-const MAX_POLLS = 500;
+const EXIT_POLL = { clock: systemClock(), intervalMs: 20, timeoutMs: 10_000 };
 
 export const downVerb = defineVerb({
   name: 'down',
@@ -19,7 +19,7 @@ export const downVerb = defineVerb({
   async run({ values, io }) {
     const directory = labDirectory(io.env);
     const { pid } = (await askLab(directory, { verb: 'down' }, io.signal)) as { pid: number };
-    for (let i = 0; i < MAX_POLLS && (existsSync(directory) || isRunning(pid)); i++) await wait(POLL_INTERVAL_MS);
+    await pollUntil(() => !existsSync(directory) && !isRunning(pid), EXIT_POLL);
     if (values.json) io.out(`${JSON.stringify({ down: true })}\n`);
     return EXIT.done;
   },

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { bytesOf } from '../../base/byte-text.ts';
 import { EXIT, PlumpError } from '../../base/errors.ts';
-import type { Io } from '../../base/verb.ts';
+import type { Io } from '../../cli/verb.ts';
 import { ArgumentLists, type ListSource, splitCommandLine } from './argument-lists.ts';
 import type { BatchOptions } from './batch-options.ts';
 import { CommandTemplate } from './command-template.ts';

@@ -1,5 +1,5 @@
 // The options of `plumpos batch`. Those that GNU parallel has keep its names.
-import type { OptionTable, Values } from '../../base/options.ts';
+import type { OptionTable, Values } from '../../cli/options.ts';
 import { CPU_LEVELS } from '../../model/architecture.ts';
 
 export const BATCH_OPTIONS = {

@@ -3,10 +3,10 @@ import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync } from 'node:fs';
 import path from 'node:path';
 import { bytesOf, textOf } from '../../base/byte-text.ts';
-import { exportedFunctions } from '../../base/caller.ts';
+import { exportedFunctions } from '../../cli/caller.ts';
 import { withoutControls } from '../../base/controls.ts';
 import { PlumpError } from '../../base/errors.ts';
-import type { Io } from '../../base/verb.ts';
+import type { Io } from '../../cli/verb.ts';
 import { type JobInput, MARKERS, markPlaceholders, type Notation, type Placeholder } from './placeholders.ts';
 import { type Quoting, ShellCommand, WORD_END, WORD_START } from './shell-context.ts';
 

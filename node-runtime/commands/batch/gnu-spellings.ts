@@ -1,6 +1,6 @@
 // Translates the ways in which GNU parallel's options are typed, such as -kj4 and --lb, into our long options.
 import { PlumpError } from '../../base/errors.ts';
-import type { OptionTable } from '../../base/options.ts';
+import type { OptionTable } from '../../cli/options.ts';
 import { BATCH_OPTIONS } from './batch-options.ts';
 
 const TABLE: OptionTable = BATCH_OPTIONS;

@@ -1,7 +1,7 @@
 // Runs the jobs of a batch through `plumpos run`, and retries those that fail.
 import { closeSync, openSync, writeSync } from 'node:fs';
 import os from 'node:os';
-import { callerIgnores } from '../../base/caller.ts';
+import { callerIgnores } from '../../cli/caller.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { JobView } from '../../model/job.ts';
 import { Deputy } from './deputy.ts';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { PlumpError } from '../../base/errors.ts';
-import type { Io } from '../../base/verb.ts';
+import type { Io } from '../../cli/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
 import { decodeAutoView } from '../../model/process.ts';
 import { asUser, type RunAs } from '../who-runs.ts';

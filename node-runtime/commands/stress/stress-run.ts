@@ -1,7 +1,7 @@
 // The state of one run of `plumpos stress`: its jobs and what it has found.
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
-import type { Io } from '../../base/verb.ts';
+import type { Io } from '../../cli/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
 import { withoutControls } from '../../base/controls.ts';
 import type { RunAs } from '../who-runs.ts';

@@ -2,12 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type Clock, sleep } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { ownMemory } from './cgroup-memory.ts';
 import { FREEZE } from '../../linux/native-program.ts';
 import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 
 const FREEZE_TIMEOUT_MS = 1000;
 
@@ -171,16 +172,12 @@ export class GuestCgroup {
    */
   async kill(clock: Clock, timeoutMs: number): Promise<void> {
     if (!this.exists) return;
-    const deadline = clock.now() + timeoutMs;
     this.killNow();
-    while (this.populated) {
-      if (clock.now() > deadline)
-        throw new PlumpError(
-          'PLUMP_TIMEOUT',
-          `${this.pids().length} tasks in ${this.directory} did not exit after SIGKILL`,
-        );
-      await sleep(clock, POLL_INTERVAL_MS);
-    }
+    if (await pollUntil(() => !this.populated, { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs })) return;
+    throw new PlumpError(
+      'PLUMP_TIMEOUT',
+      `${this.pids().length} tasks in ${this.directory} did not exit after SIGKILL`,
+    );
   }
 
   remove(): void {

@@ -1,6 +1,7 @@
 // Waits for pending ARP resolution on a NIC.
 import { readFileSync } from 'node:fs';
-import { type Clock, sleep } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 
 const POLL_INTERVAL_MS = 20;
 /** The kernel sends three ARP requests, one second apart. */
@@ -11,8 +12,7 @@ const TIMEOUT_MS = 2000;
  * resolution, and drops them if the NIC loses its address first.
  */
 export async function untilResolved(nic: string, clock: Clock): Promise<void> {
-  for (let waited = 0; waited < TIMEOUT_MS && hasPendingNeighbour(nic); waited += POLL_INTERVAL_MS)
-    await sleep(clock, POLL_INTERVAL_MS);
+  await pollUntil(() => !hasPendingNeighbour(nic), { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: TIMEOUT_MS });
 }
 
 /**

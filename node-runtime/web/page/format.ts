@@ -28,7 +28,7 @@ export function megabytesText(megabytes: number): string {
   return `${value < 10 && value > 0 ? value.toFixed(1) : Math.round(value)} ${unit}`;
 }
 
-export function bytesText(bytes: number): string {
+export function sizeText(bytes: number): string {
   return megabytesText(bytes / 2 ** 20);
 }
 

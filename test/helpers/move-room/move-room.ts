@@ -20,10 +20,9 @@ import { MemoryKernel } from './memory-kernel.ts';
 import type { RoomOptions } from './room-options.ts';
 import { placesOf, type RoomMember, viewsOf } from './room-member.ts';
 import { SentSignals } from './sent-signals.ts';
-import { jobsIn, nextAgentPromise, type Program, SETTINGS, startRequest } from './start-request.ts';
+import { entryOf, jobsIn, nextAgentPromise, type Program, SETTINGS, startRequest } from './start-request.ts';
 import { hostConnections } from './host-connections.ts';
 import { failsOnce, homeOverWire, type MessageFault, killable, transfer } from './wire.ts';
-import { storedJob } from '#runtime/home/wire/journal-entry.ts';
 
 const TICK_MS = 500;
 /** The time that agent/jobs.ts gives guests to leave. */
@@ -286,7 +285,7 @@ export class MoveRoom {
         {
           put: (job: Job, durable: boolean) => this.#put(job, durable),
           remove: async (id: string) => void this.journal.delete(id),
-          keepEnded: async (job: Job) => void this.ended.set(job.id, JSON.stringify(storedJob(job))),
+          keepEnded: async (job: Job) => void this.ended.set(job.id, entryOf(job)),
           ended: () => jobsIn(this.ended),
         },
         alive,
@@ -310,7 +309,7 @@ export class MoveRoom {
     this.point(`the ${durable ? 'durable ' : ''}journal write begins`);
     if (!this.member('home').power) await NEVER;
     if (this.diskFull) throw new PlumpError('PLUMP_DISK', 'no space left');
-    this.journal.set(job.id, JSON.stringify(storedJob(job)));
+    this.journal.set(job.id, entryOf(job));
     this.point('the journal write has finished');
   }
 

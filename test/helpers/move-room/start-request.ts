@@ -5,7 +5,7 @@ import type { Job, JobOptions } from '#runtime/job/core/job.ts';
 import type { ProgramNeeds } from '#runtime/model/architecture.ts';
 import type { JobMask } from '#runtime/model/job-mask.ts';
 import { jobSpec } from '../job-spec.ts';
-import { jobFromStored } from '#runtime/home/wire/journal-entry.ts';
+import { jobFromStored, storedJob } from '#runtime/home/wire/journal-entry.ts';
 
 /** Longer than the longest link cut in the fault table. */
 const ORPHAN_MS = 330_000;
@@ -89,6 +89,10 @@ export function nextAgentPromise(): PromiseWithResolvers<undefined> {
   const next = Promise.withResolvers<undefined>();
   next.promise.catch(() => {});
   return next;
+}
+
+export function entryOf(job: Job): string {
+  return JSON.stringify(storedJob(job));
 }
 
 /** Parses the entries of an in-memory journal. */

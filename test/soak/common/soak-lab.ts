@@ -1,5 +1,5 @@
 // Provides the lab that a soak test runs in.
-import type { Io } from '#runtime/base/verb.ts';
+import type { Io } from '#runtime/cli/verb.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 

@@ -1,6 +1,6 @@
 // Command-line scaffolding that the soak tests share: entry point, progress log and final report.
-import { runProgram } from '#runtime/base/cli.ts';
-import type { Io, Verb } from '#runtime/base/verb.ts';
+import { runProgram } from '#runtime/cli/cli.ts';
+import type { Io, Verb } from '#runtime/cli/verb.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import { scriptIo } from '../../helpers/script-io.ts';
 

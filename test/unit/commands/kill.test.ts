@@ -1,5 +1,5 @@
 import test from 'ava';
-import { parseOptions } from '#runtime/base/options.ts';
+import { parseOptions } from '#runtime/cli/options.ts';
 import { killVerb } from '#runtime/commands/kill.ts';
 
 test('kill takes the signal as kill(1) does, and as an option', (t) => {

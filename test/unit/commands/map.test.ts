@@ -1,5 +1,5 @@
 import test from 'ava';
-import { parseOptions } from '#runtime/base/options.ts';
+import { parseOptions } from '#runtime/cli/options.ts';
 import { mapVerb } from '#runtime/commands/map.ts';
 
 const parse = (words: string) =>

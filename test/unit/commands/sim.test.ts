@@ -1,6 +1,6 @@
 import test from 'ava';
-import { runProgram } from '#runtime/base/cli.ts';
-import type { Io } from '#runtime/base/verb.ts';
+import { runProgram } from '#runtime/cli/cli.ts';
+import type { Io } from '#runtime/cli/verb.ts';
 import { simVerb } from '#runtime/commands/sim.ts';
 
 async function sim(...words: string[]): Promise<{ status: number; out: string; err: string }> {

@@ -20,7 +20,7 @@ import { VirtualClock } from '#runtime/balance/simulator/virtual-clock.ts';
 import { HistoryFile, IN_MEMORY } from '#runtime/history/history-file.ts';
 import { MAX_MARKS_PER_USER, MAX_RECORDS, writeBatch } from '#runtime/history/history-tables.ts';
 import { History } from '#runtime/history/history.ts';
-import { allRecords, csvText, exportRows } from '#runtime/model/history-export.ts';
+import { allRecords, csvText, exportRows } from '#runtime/display/history-export.ts';
 import type { JobView } from '#runtime/model/job.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 

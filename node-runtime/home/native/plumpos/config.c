@@ -1,4 +1,4 @@
-/* A small JSON parser that reads the defaults of `run` from plumpos.config.json, like base/config-file.ts. */
+/* A small JSON parser that reads the defaults of `run` from plumpos.config.json, like cli/config-file.ts. */
 #define _GNU_SOURCE
 #include "config.h"
 

@@ -1,6 +1,6 @@
 // The history: charts of a period, the cluster at one moment of it, marks, statistics and export.
 import { useState } from 'preact/hooks';
-import { EXPORT_TABLES } from '../../../model/history-export.ts';
+import { EXPORT_TABLES } from '../../../display/history-export.ts';
 import { MAX_MARK_LENGTH, type Period } from '../../../model/history.ts';
 import type { HistorySummary, MemberStatistics, Spread } from '../../wire.ts';
 import type { Actions, ViewProps } from '../actions.ts';

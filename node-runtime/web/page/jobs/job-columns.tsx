@@ -1,6 +1,6 @@
 // The columns of the job tables.
 import type { JobRow } from '../../wire.ts';
-import { bytesText, clockText, cpuText } from '../format.ts';
+import { sizeText, clockText, cpuText } from '../format.ts';
 import type { Column } from '../sorted-table.tsx';
 
 const ifPlaced = (job: JobRow, text: string) => (job.state === 'queued' ? '–' : text);
@@ -26,7 +26,7 @@ export const JOB_COLUMNS = {
     title: 'Memory',
     kind: 'number extra',
     value: ({ memoryBytes }) => memoryBytes,
-    cell: (job) => ifPlaced(job, bytesText(job.memoryBytes)),
+    cell: (job) => ifPlaced(job, sizeText(job.memoryBytes)),
   },
   started: {
     title: 'Started',

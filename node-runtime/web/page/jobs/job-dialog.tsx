@@ -4,7 +4,7 @@ import type { HistoryMove } from '../../../model/history.ts';
 import type { JobDetails, JobRow, Output, RunRow } from '../../wire.ts';
 import type { Actions, ViewProps } from '../actions.ts';
 import { withQuery } from '../api.ts';
-import { bytesText, clockText, cpuText, dateText, millisecondsText, MOVE_REASONS, sentence } from '../format.ts';
+import { sizeText, clockText, cpuText, dateText, millisecondsText, MOVE_REASONS, sentence } from '../format.ts';
 import { useFetched } from '../hooks.ts';
 import { JobState } from './job-columns.tsx';
 import { detailsPath, refusalOf } from './targets.ts';
@@ -58,7 +58,7 @@ function Facts({ job }: { readonly job: JobRow }) {
     [job.state === 'queued' ? 'Queued' : 'Started', dateText(job.started)],
     ['CPU', job.cpuPercent === undefined ? '–' : `${job.cpuPercent} %`],
     ['CPU time', cpuText(job.cpuMs)],
-    ['Memory', bytesText(job.memoryBytes)],
+    ['Memory', sizeText(job.memoryBytes)],
   ] as const;
   return (
     <dl class="job-facts">
@@ -169,7 +169,7 @@ function Migrations({ moves }: { readonly moves: readonly HistoryMove[] }) {
             </time>
             <span class="move">
               <span class="cut">{`${source} → ${target}`}</span>
-              <small class="muted">{`${MOVE_REASONS[why] ?? why}, ${bytesText(bytes)} in ${millisecondsText(totalMs)}`}</small>
+              <small class="muted">{`${MOVE_REASONS[why] ?? why}, ${sizeText(bytes)} in ${millisecondsText(totalMs)}`}</small>
             </span>
             <span>{`frozen ${millisecondsText(frozenMs)}`}</span>
           </li>

@@ -1,6 +1,6 @@
 // The form that starts a job. Its fields come from the option table of `plumpos run`.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { OptionSpec } from '../../../base/options.ts';
+import type { OptionSpec } from '../../../cli/options.ts';
 import type { StartForm } from '../../wire.ts';
 import type { ViewProps } from '../actions.ts';
 import { useFetched } from '../hooks.ts';

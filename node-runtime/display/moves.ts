@@ -1,5 +1,5 @@
 // Selects and formats the migration events that the monitors list.
-import type { ClusterEvent } from './event.ts';
+import type { ClusterEvent } from '../model/event.ts';
 
 /** Maximum number of migrations to list. It is more than any screen shows. */
 export const MAX_MOVES = 100;

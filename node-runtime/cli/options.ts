@@ -1,7 +1,7 @@
 // Parses a command's options from its arguments, the environment and the configuration file.
 import { homedir } from 'node:os';
 import { parseArgs } from 'node:util';
-import { messageOf, PlumpError } from './errors.ts';
+import { messageOf, PlumpError } from '../base/errors.ts';
 
 /** One option of a command. A `list` may be repeated, and a `choice` takes one of `choices`. */
 export interface OptionSpec {

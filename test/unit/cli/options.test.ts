@@ -1,6 +1,6 @@
 import test from 'ava';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { type OptionTable, parseOptions } from '#runtime/base/options.ts';
+import { type OptionTable, parseOptions } from '#runtime/cli/options.ts';
 
 const table = {
   memory: { type: 'integer', min: 1, help: 'MB' },

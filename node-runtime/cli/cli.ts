@@ -2,9 +2,9 @@
 import { pasteable } from './called.ts';
 import { completionScript } from './completion.ts';
 import { readConfigFile } from './config-file.ts';
-import { EXIT, messageOf, PlumpError } from './errors.ts';
+import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { overviewHelp, verbHelp } from './help.ts';
-import { knownError } from './known-error.ts';
+import { knownError } from '../base/known-error.ts';
 import { parseOptions } from './options.ts';
 import { manPage } from './man-page.ts';
 import type { Io, Part, Program, Verb } from './verb.ts';

@@ -1,6 +1,6 @@
 // Exports a table of the history as CSV or JSON, for `plumpos history` and the web page.
 import { withoutControls } from '../base/controls.ts';
-import { HISTORY_PAGE, type HistoryRecords, type HistoryView, type Period } from './history.ts';
+import { HISTORY_PAGE, type HistoryRecords, type HistoryView, type Period } from '../model/history.ts';
 
 /** The columns of each exported table. */
 export const EXPORT_COLUMNS = {

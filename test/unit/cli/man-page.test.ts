@@ -1,7 +1,7 @@
 import test from 'ava';
 import { builderVerbs } from '#builder/commands/verbs.ts';
-import { manPage } from '#runtime/base/man-page.ts';
-import { defineVerb, type Verb } from '#runtime/base/verb.ts';
+import { manPage } from '#runtime/cli/man-page.ts';
+import { defineVerb, type Verb } from '#runtime/cli/verb.ts';
 import { toolVerbs } from '#runtime/commands/verbs.ts';
 
 const program = { examples: [], version: '7' };

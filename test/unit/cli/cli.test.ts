@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import test from 'ava';
-import { runProgram } from '#runtime/base/cli.ts';
+import { runProgram } from '#runtime/cli/cli.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Io } from '#runtime/base/verb.ts';
+import { defineVerb, type Io } from '#runtime/cli/verb.ts';
 
 function recorder(): { io: Io; out: string[]; err: string[] } {
   const out: string[] = [];

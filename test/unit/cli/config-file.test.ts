@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { readConfigFile } from '#runtime/base/config-file.ts';
-import { parseOptions } from '#runtime/base/options.ts';
+import { readConfigFile } from '#runtime/cli/config-file.ts';
+import { parseOptions } from '#runtime/cli/options.ts';
 import { folderWith } from '../../helpers/folder-with.ts';
 
 const build = {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { pasteable } from '#runtime/base/called.ts';
+import { pasteable } from '#runtime/cli/called.ts';
 
 const TEXT = "next: plumpos lab exec n1 -- plumpos nodes; ./plumpos build; 'sudo plumpos join'; a defect of plumpos";
 

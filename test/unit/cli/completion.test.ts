@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { builderVerbs } from '#builder/commands/verbs.ts';
-import { completionScript } from '#runtime/base/completion.ts';
+import { completionScript } from '#runtime/cli/completion.ts';
 import { toolVerbs } from '#runtime/commands/verbs.ts';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
 

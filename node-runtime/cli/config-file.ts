@@ -1,12 +1,12 @@
 // Reads the default option values from plumpos.config.json. home/native/plumpos/config.c does the same for `run`.
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { decodeText, utf16Encoding } from './decode-text.ts';
-import { messageOf, PlumpError } from './errors.ts';
-import { propertyKey, scanJson } from './json-lines.ts';
+import { decodeText, utf16Encoding } from '../base/decode-text.ts';
+import { messageOf, PlumpError } from '../base/errors.ts';
+import { propertyKey, scanJson } from '../base/json-lines.ts';
 import { nearest } from './nearest.ts';
 import type { OptionTable } from './options.ts';
-import { findUntrustedPath } from './trusted-path.ts';
+import { findUntrustedPath } from '../base/trusted-path.ts';
 
 const FILE_NAME = 'plumpos.config.json';
 /** The C reader has the same limit. */

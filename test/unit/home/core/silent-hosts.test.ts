@@ -1,0 +1,85 @@
+// A home in a simulated cluster whose hosts fall silent, answer too late or return.
+import test from 'ava';
+import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { endOf, hasEnded } from '#runtime/job/core/job-state.ts';
+
+test('a job on a silent host is lost and can be forgotten, and its copy is killed when the host returns', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1', { lostTtlMs: 3_600_000 });
+  await t.throwsAsync(room.home.forget(job), { code: 'PLUMP_REFUSED', message: /answers/ });
+  room.cut('home', 'n1');
+  await room.clock.passGently(15_000);
+  t.is(room.home.view(job).state, 'lost');
+  await room.outcome(room.home.forget(job));
+  t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'fenced');
+  room.cut('home', 'n1', false);
+  await room.clock.passGently(15_000);
+  t.deepEqual(room.copies(), []);
+  t.deepEqual([...room.kernel.access], []);
+  t.deepEqual(room.files.violations, []);
+});
+
+test("a lost job blocks its user's other job on that host until the stale copy is killed", async (t) => {
+  const room = new MoveRoom();
+  const short = await room.run('n1', { pid: 5001, lostTtlMs: 60_000 });
+  const long = await room.run('n1', { pid: 5002, lostTtlMs: 3_600_000 });
+  room.cut('home', 'n1');
+  await room.clock.passGently(100_000);
+  t.is(endOf(short)?.status, 125);
+  t.is(endOf(long), undefined);
+  t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
+  room.cut('home', 'n1', false);
+  await room.clock.passGently(20_000);
+  t.deepEqual(room.copies(), [{ on: 'n1', runs: true, state: 'running' }]);
+  t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'granted');
+  const written = room.files.written(long.id).length;
+  await room.clock.passGently(10_000);
+  t.true(room.files.written(long.id).length > written);
+  t.deepEqual(room.files.violations, []);
+});
+
+test('a host that answers too late keeps its jobs until it stops answering', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1', { lostTtlMs: 60_000 });
+  room.member('n1').lateMs = 30_000;
+  await room.clock.passGently(600_000);
+  t.deepEqual([room.home.view(job).state, endOf(job)], ['lost', undefined]);
+  room.member('n1').lateMs = undefined;
+  await room.clock.passGently(10_000);
+  t.is(room.home.view(job).state, 'running');
+  room.member('n1').lateMs = 30_000;
+  await room.clock.passGently(100_000);
+  room.powerOff('n1');
+  await room.clock.passGently(65_000);
+  t.is(endOf(job)?.status, 125);
+  t.regex(endOf(job)?.text ?? '', /^its host n1 has been silent for 6\d s$/);
+  t.deepEqual(room.files.violations, []);
+});
+
+test("a user's access stays held on a host that answers too late to kill a stale copy", async (t) => {
+  const room = new MoveRoom();
+  const forgotten = await room.run('n1', { pid: 5001 });
+  await room.run('n1', { pid: 5002 });
+  room.member('n1').lateMs = 8000;
+  await room.clock.passGently(30_000);
+  await room.outcome(room.home.forget(forgotten));
+  for (let second = 0; second < 60; second++) {
+    t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
+    await room.clock.passGently(1000);
+  }
+  t.deepEqual(room.files.violations, []);
+});
+
+test('a host that returns after its job was lost has its copy removed', async (t) => {
+  const room = new MoveRoom();
+  await room.run('n1', { lostTtlMs: 60_000 });
+  const member = room.member('n1');
+  member.agent = false;
+  await room.clock.passGently(17 * 60_000);
+  t.true(room.home.jobs().every(hasEnded));
+  t.deepEqual([...room.kernel.access.values()], ['fenced'], 'the host may still have pending writes');
+  member.agent = true;
+  await room.clock.passGently(60_000);
+  t.deepEqual(room.copies(), []);
+  t.deepEqual([...room.kernel.access.values()], []);
+});
