@@ -8,14 +8,16 @@ import { startFuzz } from '../helpers/fuzz.ts';
 import { LocalBatch, type Outcome } from '../helpers/local-batch.ts';
 
 /** The full tier sets a fresh seed. */
-const CASES = process.env['PLUMPOS_SEED'] === undefined ? 100 : 400;
+const ROUNDS = process.env['PLUMPOS_SEED'] === undefined ? 1 : 4;
+const CASES = 100;
+
+const fuzz = startFuzz();
+const generator = new BatchCases(fuzz);
 
 /** The programs word their messages differently, and GNU parallel's status is the number of failed jobs. */
 const comparable = ({ status, stdout, files }: Outcome) => ({ succeeded: status === 0, stdout, files });
 
-test('generated command lines give the output and the files that GNU parallel gives', async (t) => {
-  const fuzz = startFuzz();
-  const generator = new BatchCases(fuzz);
+const likeParallel = test.macro(async (t) => {
   const tools = await openTools('parallel', { env: process.env, notice: () => {} });
   using local = await LocalBatch.open();
   let withResults = 0;
@@ -38,3 +40,6 @@ test('generated command lines give the output and the files that GNU parallel gi
   t.true(differences.length === 0, differences.join('\n\n'));
   t.true(withResults > 0.9 * CASES);
 });
+
+for (let round = 1; round <= ROUNDS; round++)
+  test.serial(`generated command lines give the output and the files that GNU parallel gives (${round})`, likeParallel);

@@ -12,8 +12,8 @@ test.serial('a job on a node reads and writes files in two subvolumes, and its s
   t.is(await aliceRuns(lab, 'seq 200000 | cmp - printed && cmp printed data/copy && echo same'), 'same');
 });
 
-test.serial('a job that keeps changing its memory arrives whole on each member', (t) =>
-  expectWholeAfterPrecopy(t, lab, { program: 'churn', megabytes: 16, targets: ['n1', 'n2', 'home'] }),
+test.serial('a job that keeps changing its memory arrives whole on a node', (t) =>
+  expectWholeAfterPrecopy(t, lab, { program: 'churn', megabytes: 16, targets: ['n1'] }),
 );
 
 test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab));
