@@ -23,7 +23,7 @@ export interface Engine extends StepResult {
 /** Debian 12 has no QuickJS. */
 const QUICKJS_SUITE = 'trixie';
 /** The interpreter and its libraries, without quickjs-libc.c: node-runtime/engine makes the system calls. */
-const QUICKJS_UNITS = ['quickjs', 'libregexp', 'libunicode', 'cutils', 'dtoa'];
+export const QUICKJS_UNITS = ['quickjs', 'libregexp', 'libunicode', 'cutils', 'dtoa'];
 const COMPILERS = { amd64: 'host-cc', i586: 'i586-cc' } as const;
 const COMMON_FLAGS = ['-O2', '-fwrapv', '-D_GNU_SOURCE', '-ffunction-sections', '-fdata-sections'];
 /** QuickJS counts the leading zeros of a BigInt's top word even if that is 0, and then prints an extra digit. */
@@ -66,6 +66,10 @@ export async function makeEngine(
   return { ...result, quickjs };
 }
 
+export function quickjsFlags({ version }: DebianSource): string[] {
+  return [...COMMON_FLAGS, ...DEFINED_CLZ, `-DCONFIG_VERSION="${version}"`];
+}
+
 /** Returns the path of the static program alone. QuickJS is cached separately, because it takes longest to compile. */
 export async function compileEngine(
   cross: CrossTools,
@@ -75,7 +79,7 @@ export async function compileEngine(
 ): Promise<{ readonly program: string; readonly quickjs: DebianSource }> {
   const cache = cacheOf(options);
   const quickjs = await debianSource(cross, options, 'quickjs', QUICKJS_SUITE);
-  const flags = [...COMMON_FLAGS, ...DEFINED_CLZ, `-DCONFIG_VERSION="${quickjs.version}"`];
+  const flags = quickjsFlags(quickjs);
   const libraryInputs = { source: quickjs.hash, compiler: cross.versions, flags };
   const library = await cache.result(`quickjs-${arch}`, libraryInputs, async (folder) => {
     options.notice(`compiling QuickJS ${quickjs.version}`);

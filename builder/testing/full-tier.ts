@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Kind, Stage } from './kinds.ts';
+import { SANITIZER_SUITES } from './sanitizer-suites.ts';
 
 const PART_BUDGET_MINUTES = 9;
 
@@ -55,6 +56,13 @@ export const FULL_PARTS: readonly Part[] = [
     'builder/formats/',
     ...NETWORK,
     ...runtime('balance/wire/', 'native/', 'home/native/', 'host/native/', 'job/native/', 'commands/batch/'),
+  ),
+  part(
+    'sanitizers',
+    'integration',
+    'the C programs and the engine under ASan and UBSan',
+    ...JOBS,
+    ...runtime('capture/native/', 'mfs/native/', 'engine/native/'),
   ),
   part('build-input', 'build', 'bad kernels, full disks, no network, Ctrl-C', ...BUILD),
   part('build-output', 'build', 'a custom image, its records, reproducible bytes', 'rootfs/', ...BUILD),
@@ -171,6 +179,6 @@ export function stageOfPart(chosen: Part, env: Readonly<Record<string, string | 
     name: chosen.name,
     budgetMinutes: PART_BUDGET_MINUTES,
     needs32BitImage: chosen.name.startsWith('i586'),
-    lanes: [[suite]],
+    lanes: [chosen.name === 'sanitizers' ? SANITIZER_SUITES : [suite]],
   };
 }

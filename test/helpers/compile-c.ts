@@ -14,13 +14,15 @@ export interface CompileOptions {
   readonly flags?: readonly string[];
   /** Build with ASan and UBSan, which abort the program on the first error. */
   readonly sanitize?: boolean;
+  /** Further sources, which are compiled without the sanitizers. */
+  readonly unchecked?: readonly string[];
   /** Link with libFuzzer. The sources define its entry point and the coverage function. */
   readonly fuzz?: boolean;
 }
 
 /** The program runs with the C library of Debian 12 or later. The sanitizers are linked statically. */
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
-  const { cwd, flags = [], sanitize = false, fuzz = false } = options;
+  const { cwd, flags = [], unchecked = [], sanitize = false, fuzz = false } = options;
   const open = (set: ToolSet) => openTools(set, { env: process.env, notice: () => {} });
   const trees = { tools: await open('image'), libc: await open('libc') };
   const { tools } = trees;
@@ -35,13 +37,16 @@ export async function compileC(out: string, sources: readonly string[], options:
       '-fPIE',
       '-fno-omit-frame-pointer',
       ...includes(trees),
-      ...checked,
       ...(fuzz ? ['-fsanitize-coverage=trace-pc,trace-cmp'] : []),
       ...flags,
     ];
-    const objects = sources.map(async (source, index) => {
+    const objects = [...sources, ...unchecked].map(async (source, index) => {
       const stem = path.join(work, String(index));
-      await tools.run(findGcc(tools).cc1, [...all, '-o', `${stem}.s`, source], { cwd });
+      await tools.run(
+        findGcc(tools).cc1,
+        [...all, ...(index < sources.length ? checked : []), '-o', `${stem}.s`, source],
+        { cwd },
+      );
       await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`]);
       return `${stem}.o`;
     });

@@ -5,6 +5,7 @@ import { StepCache } from '#builder/cache/step-cache.ts';
 import { openCrossTools } from '#builder/host/cross-tools.ts';
 import { compileNativeI586 } from '#builder/steps/compile-native.ts';
 import { compileEngine, makeEngine } from '#builder/steps/make-engine.ts';
+import { SANITIZED, sanitizedEngine } from './sanitized-programs.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const options = {
@@ -16,7 +17,8 @@ const options = {
 
 /** Returns the path of the program alone. */
 export async function engineProgram(): Promise<string> {
-  return (await compileEngine(await openCrossTools(options), options, root, 'i586')).program;
+  const { program, quickjs } = await compileEngine(await openCrossTools(options), options, root, 'i586');
+  return SANITIZED.includes('engine') ? await sanitizedEngine(quickjs) : program;
 }
 
 /** Returns the directories of the engine with its bytecode, and of the C programs. */

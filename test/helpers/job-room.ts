@@ -11,7 +11,6 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
-  readdirSync,
   readlinkSync,
   renameSync,
   rmSync,
@@ -25,7 +24,8 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
 import { encodeJobFrame } from '#runtime/job/wire/frame.ts';
 import { type PeerCredentials, peerCredentials } from '#runtime/linux/peer-credentials.ts';
-import { FOUND_FOLDER, nativePrograms, sanitizedPrograms } from './member-programs.ts';
+import { nativePrograms, sanitizedPrograms } from './member-programs.ts';
+import { sanitizerReports } from './sanitized-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
 
 /** A deputy's request: the values of each key, in order. */
@@ -57,6 +57,7 @@ export class JobRig implements AsyncDisposable {
   #relay: ChildProcess | undefined;
   readonly #jobs = new Map<string, number>();
   readonly #children: ChildProcess[] = [];
+  readonly #earlierReports = sanitizerReports();
 
   private constructor() {
     this.folder = mkdtempSync(path.join(tmpdir(), 'plumpos-jobs-'));
@@ -67,9 +68,6 @@ export class JobRig implements AsyncDisposable {
 
   static async open({ sanitized = false } = {}): Promise<JobRig> {
     const rig = new JobRig();
-    rmSync(FOUND_FOLDER, { recursive: true, force: true });
-    mkdirSync(FOUND_FOLDER);
-    chmodSync(FOUND_FOLDER, 0o777);
     // Copy the programs, because the test users may not be able to read root's cache.
     cpSync(await (sanitized ? sanitizedPrograms() : nativePrograms()), rig.programs, { recursive: true });
     chmodSync(rig.programs, 0o755);
@@ -133,9 +131,9 @@ export class JobRig implements AsyncDisposable {
     await wait(0);
   }
 
-  /** The names of the sanitizers' report files. */
+  /** The names of the sanitizers' report files since the rig was opened. */
   get found(): string[] {
-    return readdirSync(FOUND_FOLDER);
+    return sanitizerReports().filter((name) => !this.#earlierReports.includes(name));
   }
 
   /** Returns the host's directory for a job. */

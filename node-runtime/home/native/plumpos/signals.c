@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "terminal.h"
@@ -71,7 +72,8 @@ int signals_open(void)
 		if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
 			sigdelset(&set, number);
 	sigaddset(&set, SIGPIPE);
-	sigprocmask(SIG_SETMASK, &set, NULL);
+	/* glibc's sigprocmask, which the sanitized build has, would leave the signals of its threads unblocked. */
+	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &set, NULL, (NSIG - 1) / 8);
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 

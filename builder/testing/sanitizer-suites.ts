@@ -1,0 +1,27 @@
+// The suites of the part `sanitizers`, which repeats the gate's tests of C programs with ASan and UBSan.
+import { C_PROGRAMS, isLibrary } from '../steps/c-programs.ts';
+import type { Suite } from './kinds.ts';
+
+/** The libraries and the probe work only inside or under CRIU, and the lab's agent is always sanitized in its test. */
+const PROGRAMS = C_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-probe' && name !== 'lab-agent');
+
+/** The gate runs job-rewind, job-services and job-stream with the sanitizers already. */
+const JOB_TESTS = 'job-{descriptors,home-needs,lifetime,stdio,terminal,verbs}';
+const OTHER_TESTS = '{cant-move,freeze,mfs,nfs-session,queue,relay,rsh,run-at-home,speed,stopped-tasks,stress-load}';
+
+function suite(programs: readonly string[], ...globs: string[]): Suite {
+  const files = globs.map((glob) => `test/${glob}.test.ts`);
+  return { kind: 'integration', globs: files, env: { PLUMPOS_SANITIZE: programs.join(' ') } };
+}
+
+export const SANITIZER_SUITES: readonly Suite[] = [
+  suite(PROGRAMS, 'full/sanitizers/first'),
+  suite(PROGRAMS, `integration/${JOB_TESTS}`, `integration/${OTHER_TESTS}`),
+  // A captured job's PID 1 starts where no dynamic loader can be reached, so the shim stays static.
+  suite(
+    PROGRAMS.filter((name) => name !== 'shim'),
+    'integration/capture{,-refusals}',
+  ),
+  suite(['engine'], 'build/engine'),
+  suite([], 'full/sanitizers/last'),
+];
