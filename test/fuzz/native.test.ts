@@ -14,7 +14,7 @@ const SOURCES = [
   'node-runtime/native/*.c',
   'node-runtime/job/native/relay/route.c',
   'node-runtime/host/native/shim/{spec,tasks,inject}.c',
-  'node-runtime/home/native/plumpos/{config,jobserver,link,local,option-values,terminal,warnings}.c',
+  'node-runtime/home/native/plumpos/!(main).c',
 ];
 const root = path.resolve(import.meta.dirname, '../..');
 const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');
@@ -22,7 +22,8 @@ const program = path.join(directory, 'fuzz');
 const explores = process.env['PLUMPOS_SEED'] !== undefined;
 
 test.before(async () => {
-  const flags = ['-Wall', '-Wextra', '-Werror', ...PREPROCESSOR_FLAGS, '-D', `RELAY_DIR="${directory}"`];
+  const flags = ['-Wall', '-Wextra', '-Werror', ...PREPROCESSOR_FLAGS, '-URUN_DIR'];
+  flags.push(`-DRUN_DIR="${directory}"`, `-DRELAY_DIR="${directory}"`);
   await compileC(program, globSync(SOURCES, { cwd: root }), { cwd: root, flags, sanitize: true, fuzz: true });
 });
 test.after.always(() => rmSync(directory, { recursive: true }));

@@ -7,6 +7,9 @@ function frame(type: string, channel: number, offset: number, payload = Buffer.a
   return Buffer.concat([head, payload]);
 }
 
+const HELLO = frame('H', 0, 0, Buffer.alloc(40));
+const EXITED = frame('X', 0, 0, Buffer.alloc(24, 255));
+
 const SPEC = `id=ab netns=/n root=/r uid=1000 gid=1000 group=4 group=5 pid=77 umask=022 nice=-5 rlimit=7:1024:4096
   rlimit=1:18446744073709551615:1 ignore=8000 fd=0:pipe fd=1:same:0 fd=2:file:1:0:/x tty=24:80:00
   mount=bind\t/\t/\tro\t cwd=/ host=h socket=/s arg=a arg=b env=A=1 `.replace(/[ \n]+/g, '\0');
@@ -33,11 +36,23 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
     'lock:\t1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF\n',
     '{"inside":5,"fd":3,"kind":"flock","mode":"write","start":0,"end":-1,"file":"00:13:1"}',
   ],
+  deputy: [
+    Buffer.concat([Buffer.from([0]), HELLO, frame('D', 1, 0, Buffer.from('out')), frame('A', 0, 0), EXITED]),
+    Buffer.concat([Buffer.from([0]), HELLO, frame('R', 6, 0), frame('T', 20, 0)]),
+    Buffer.concat([Buffer.from([0]), HELLO, frame('T', 11, 0)]),
+    ...[1, 2].map((kind) => Buffer.concat([Buffer.from([kind]), frame('P', 0, 0, Buffer.alloc(256)), HELLO, EXITED])),
+  ],
   answer: ['+\n', '-125 the job is lost\n', '-7\n'],
   config: [
     '{ "build": {"x":[1,{"y":null}]},\n"run": {"mem":"2\\u0047", "on":["n1","n\\\\2"], "cpu":2e0,"home" : true } }\n',
   ],
   script: ['#!/bin/sh\n# flock\nflock lock echo >>log\nopen("x", "a")\n'],
   value: ['512M', '90s', '192.168.1.5:8080', '4', '16777217T'],
+  arguments: [
+    'run\0--on=n1,n2\0--mem\x002G\0--publish\x0080\0--\0awk',
+    'mosrun\x002-4\0awk',
+    'sh\0-c\0ls',
+    'run\0--no',
+  ],
   makeflags: ['-j2 --jobserver-auth=fifo:tokens -k'],
 };

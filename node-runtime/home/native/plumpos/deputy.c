@@ -3,6 +3,7 @@
 #include "deputy.h"
 
 #include <poll.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -88,7 +89,8 @@ static int receive(const struct stream_frame *frame)
 		greeted = window_due = 1;
 		rewind_connected();
 	} else if (frame->type == STREAM_STOPPED) {
-		if (frame->arg != 0)
+		/* The host must not choose a signal that would end the deputy instead of stopping it. */
+		if (frame->arg == SIGSTOP || frame->arg == SIGTSTP || frame->arg == SIGTTIN || frame->arg == SIGTTOU)
 			signals_stop(frame->arg, &sources[CHANNEL_SIGNALS], local);
 	} else if (frame->type == STREAM_MODE) {
 		terminal_mode(local, frame->arg);
