@@ -31,7 +31,8 @@ export interface CrossOptions {
 /**
  * A cross compiler and the tools of a source build. Besides make, bison, flex, m4, bc, patch, xz and bzip2, it has:
  * - `i586-cc`, which compiles for the Pentium and links statically against musl;
- * - `host-cc`, which does the same for this machine, for programs that run during a build;
+ * - `i586-pie-cc`, which does the same for a position-independent program;
+ * - `host-cc`, which is like `i586-cc` for this machine, for programs that run during a build;
  * - `i686-linux-gnu-gcc`, the bare compiler, and binutils such as `i686-linux-gnu-strip`.
  */
 export interface CrossTools {
@@ -120,10 +121,12 @@ function wrapperScripts(tree: Tools, musl: string): Map<string, string> {
     scripts.set(`${triplet}/specs.musl`, muslSpecs(libraries));
     const flags = [
       ...(triplet === TARGET ? I586_FLAGS : []),
-      '-static -fno-pie -no-pie -nostdinc',
+      '-nostdinc',
       ...includes.map((directory) => `-isystem ${directory}`),
     ];
-    scripts.set(`bin/${name}-cc`, script([`${triplet}-gcc`, `-specs=$CROSS_TOOLS/${triplet}/specs.musl`, ...flags]));
+    const compiler = [`${triplet}-gcc`, `-specs=$CROSS_TOOLS/${triplet}/specs.musl`, ...flags];
+    scripts.set(`bin/${name}-cc`, script([...compiler, '-static -fno-pie -no-pie']));
+    if (triplet === TARGET) scripts.set(`bin/${name}-pie-cc`, script([...compiler, '-static-pie -fPIE']));
   }
   return scripts;
 }
@@ -131,7 +134,7 @@ function wrapperScripts(tree: Tools, musl: string): Map<string, string> {
 /** Replaces glibc's start files and libraries. GCC's own start files are compiled for the 686, and C needs none. */
 function muslSpecs(libraries: string): string {
   const specs = {
-    startfile: `${libraries}/crt1.o ${libraries}/crti.o`,
+    startfile: `%{static-pie:${libraries}/rcrt1.o;:${libraries}/crt1.o} ${libraries}/crti.o`,
     endfile: `${libraries}/crtn.o`,
     link_libgcc: `-L${libraries} %D`,
     libgcc: '-lgcc',

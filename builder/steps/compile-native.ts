@@ -21,6 +21,7 @@ const COMMON_FLAGS = [
   '-fdata-sections',
 ];
 const CC1_FLAGS = ['-quiet', ...COMMON_FLAGS, '-march=x86-64', '-nostdinc'];
+const I586_COMPILER = 'i586-pie-cc';
 const I586_FLAGS = [...COMMON_FLAGS, '-s', '-Wl,--gc-sections,--build-id=none,-z,noexecstack,-z,relro'];
 
 const LINK_FLAGS = ['--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z', 'relro'];
@@ -56,14 +57,14 @@ export async function compileNative(cache: StepCache, tools: Tools, root: string
  * @returns the directory that contains the programs.
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, root: string): Promise<StepResult> {
-  const inputs = { sources: await cInputs(root), compiler: cross.versions, flags: I586_FLAGS };
+  const inputs = { sources: await cInputs(root), compiler: cross.versions, flags: [I586_COMPILER, ...I586_FLAGS] };
   const names = C_PROGRAMS.filter(
     (name) => !['criu-probe', ...TRACERS, 'mfs', 'stress-load'].includes(name) && !isLibrary(name),
   );
   return cache.result('native-i586', inputs, async (directory) => {
     for (const name of names) {
       const args = [...I586_FLAGS, ...PREPROCESSOR_FLAGS, ...sourcesOf(root, name), '-o', path.join(directory, name)];
-      await cross.run('i586-cc', args, { cwd: root });
+      await cross.run(I586_COMPILER, args, { cwd: root });
     }
   });
 }
