@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/types.h>
 
 #include "caller.h"
 #include "native/process-stat.h"
@@ -18,6 +19,7 @@ const char *const LINK_NAMES[] = { "here", "home", "selected", "magic", "lastexe
 /* The limit is MARK with two fields, each a member's number plus one. */
 #define MARK (0x6d66ULL << 40)
 enum { SELECTED_SHIFT = 20, MAGIC_SHIFT = 0, FIELD_MASK = 0xfffff };
+
 static int read_limit(const struct kernel_request *request, struct rlimit *limit)
 {
 	errno = ESRCH;
