@@ -8,7 +8,8 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
 import { releasedHead } from '../../helpers/released-head.ts';
 
-const ROUTES = ['status', 'nodes', 'ctl', 'shares', 'jobs', 'checkpoints', 'auto', 'history/jobs'];
+const ROUTES = `status nodes speed ctl members/ctl shares jobs queue places checkpoints auto history/jobs
+  history/marks`.split(/\s+/);
 const BATCH = 'plumpos batch --joblog batch.log --resume echo :::';
 
 const lab = new LabUnderTest();
@@ -16,9 +17,9 @@ const alice = (command: string) => aliceRuns(lab, command);
 const step = (words: string) => alice(`timeout 300 bash checkpoint.sh ${words}`);
 const ask = (route: string) => lab.answer('head', `/v1/${route}`, { user: 'alice' });
 
-/** The fields of the answers while a job with a checkpoint runs. */
+/** The fields of the answers about a running job, of which this takes a checkpoint. */
 async function fieldsOfAnswers(): Promise<string[]> {
-  const fields = [];
+  const fields = fieldsOf(JSON.parse(await alice('plumpos checkpoint $(cat pid) --json')), 'checkpoint');
   for (const route of ROUTES) fields.push(...fieldsOf(await ask(route), route));
   return fields;
 }
@@ -45,9 +46,8 @@ test.before(async () => {
   await join(archive);
   await giveAlice(lab, 'steps.c', 'checkpoint.sh');
   await lab.on('head', 'plumpos', 'share', '--read-only', '/usr/share');
-  await alice(`plumpos auto on; ${BATCH} a 'b c'`);
+  await alice(`plumpos auto on; plumpos mark start; ${BATCH} a 'b c'`);
   await step('start --home');
-  await alice('plumpos checkpoint $(cat pid)');
   const fields = await fieldsOfAnswers();
   const { id } = JSON.parse(await alice('plumpos checkpoint $(cat pid) --json --stop')) as CheckpointReport;
   await step('ended');
@@ -69,7 +69,6 @@ test.serial("a batch continues the release's job log", async (t) => {
 
 test.serial("the release's checkpoint resumes with a notice, and the answers have the release's fields", async (t) => {
   await step(`resume ${released.id}`);
-  await alice('plumpos checkpoint $(cat pid)');
   const fields = await fieldsOfAnswers();
   const notice = 'plumpos resume: an earlier release wrote this checkpoint, so its files cannot be checked';
   t.regex(await step('finish'), new RegExp(`^status 0\nthe output is right\n[^]*${notice}`));
