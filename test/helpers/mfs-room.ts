@@ -65,7 +65,8 @@ export class MfsRoom implements AsyncDisposable {
   /** Replaces the job table of a home. */
   setJobs(home: Name, jobs: readonly RoomJob[]): void {
     const table = jobs.map(({ id, host, uid }) => {
-      return { id, host: addressOf(host), generation: 1, spec: { user: { uid, gid: uid, groups: [2000] } } };
+      const spec = { user: { uid, gid: uid, groups: [2000] } };
+      return { id, state: { name: 'running' }, host: addressOf(host), generation: 1, spec };
     });
     writeFileSync(this.#file(home, '/run/jobs.json'), JSON.stringify(table));
   }
