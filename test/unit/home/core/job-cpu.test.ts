@@ -38,7 +38,7 @@ test('a job with a baseline migrates between Intel and AMD in both directions', 
 test('a job from an earlier journal takes the layout of its host if it has never migrated', async (t) => {
   const room = roomOf({ home: 'haswell', n1: 'broadwell', n2: 'skylakeSp' });
   const job = await room.run('home');
-  delete job.xsave;
+  Object.assign(job, { xsave: undefined });
   await t.throwsAsync(move(room, job, 'n2'), { message: OTHER_LAYOUT });
   await move(room, job, 'n1');
   t.like(job, { xsave: { mask: 0x7, bytes: 832 } });
@@ -48,7 +48,7 @@ test('a job from an earlier journal stays where it is if it has migrated before'
   const room = roomOf({ home: 'haswell', n1: 'haswell', n2: 'haswell' });
   const job = await room.run('home');
   await move(room, job, 'n1');
-  delete job.xsave;
+  Object.assign(job, { xsave: undefined });
   await t.throwsAsync(move(room, job, 'n2'), { message: /differs from the job's \(unknown\)$/ });
 });
 
