@@ -16,12 +16,7 @@ function suite(programs: readonly string[], ...globs: string[]): Suite {
 
 export const SANITIZER_SUITES: readonly Suite[] = [
   suite(PROGRAMS, 'full/sanitizers/first'),
-  suite(PROGRAMS, `integration/${JOB_TESTS}`, `integration/${OTHER_TESTS}`),
-  // A captured job's PID 1 starts where no dynamic loader can be reached, so the shim stays static.
-  suite(
-    PROGRAMS.filter((name) => name !== 'shim'),
-    'integration/capture{,-refusals}',
-  ),
+  suite(PROGRAMS, `integration/${JOB_TESTS}`, `integration/${OTHER_TESTS}`, 'integration/capture{,-refusals}'),
   suite(['engine'], 'build/engine'),
   suite([], 'full/sanitizers/last'),
 ];

@@ -10,6 +10,7 @@ import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { readMounts } from '#runtime/linux/mount-table.ts';
 import { bundledRuntime, nativePrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
+import { SANITIZED } from './sanitized-programs.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
@@ -93,7 +94,8 @@ export class HomeRig implements AsyncDisposable {
   /** Installs the programs as on a member. The tools are bundled, because sources load slowly on an emulated PC. */
   async #install(): Promise<void> {
     const programs = this.path('upper/plumpos');
-    cpSync(await nativePrograms(), programs, { recursive: true });
+    // A sanitized shim needs a dynamic loader, which a job's PID 1 cannot reach on this member. JobRig sanitizes it.
+    cpSync(await nativePrograms(SANITIZED.filter((name) => name !== 'shim')), programs, { recursive: true });
     const [node, script] = [this.path('tools/node'), this.path('tools/tools.cjs')];
     const tools = `#!/bin/sh\nexec ${node} --disable-warning=ExperimentalWarning ${script} "$@"\n`;
     mkdirSync(this.path('tools'));

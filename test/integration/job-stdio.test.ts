@@ -7,6 +7,10 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { JobRig } from '../helpers/job-room.ts';
+import { SANITIZED } from '../helpers/sanitized-programs.ts';
+
+/** The sanitizers need several megabytes themselves. */
+const MAX_RESIDENT_KB = SANITIZED.length === 0 ? 1024 : 32_768;
 
 // Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let rig: JobRig;
@@ -202,7 +206,7 @@ test.serial('256 MB pass through intact in bounded memory while connections keep
   t.is(status, 0);
   t.is(createHash('sha256').update(stdout).digest('hex'), createHash('sha256').update(bytes).digest('hex'));
   t.log(peaks);
-  for (const [name, peak] of Object.entries(peaks)) t.true(peak > 0 && peak < 1024, `${name}: ${peak} kB`);
+  for (const [name, peak] of Object.entries(peaks)) t.true(peak > 0 && peak < MAX_RESIDENT_KB, `${name}: ${peak} kB`);
 });
 
 test.serial('every catchable signal reaches the program, and its exit status is preserved', async (t) => {
@@ -241,7 +245,7 @@ test.serial('ps shows the deputy with the name and arguments of the program', as
     relay: residentKb(rig.relayPid),
   });
   const deputy = residentKb(child.pid ?? 0);
-  t.true(deputy > 0 && deputy < 1024, `${deputy} kB`);
+  t.true(deputy > 0 && deputy < MAX_RESIDENT_KB, `${deputy} kB`);
   child.kill('SIGINT');
   t.deepEqual(await once(child, 'exit'), [null, 'SIGINT']);
 });
