@@ -5,7 +5,7 @@ import type { JobHook } from './hooks.ts';
 import { currentCopyIn, reportAt } from './host-reports.ts';
 import type { Uses } from './home-parts.ts';
 import { type Job, moveOf } from '../../job/core/job.ts';
-import { hasEnded, isUnderWay } from '../../job/core/job-state.ts';
+import { hasEnded, isOwnedByHost, isUnderWay } from '../../job/core/job-state.ts';
 
 type Deps = Uses<
   | 'self'
@@ -59,7 +59,7 @@ export class HostWatch implements JobHook {
     const { liveness, table } = this.#home;
     liveness.see(this.#home.members());
     for (const member of this.#membersToPoll()) void this.#poll(member);
-    for (const job of table.live()) if (job.state.name !== 'reserving') this.#checkHost(job);
+    for (const job of table.live()) if (isOwnedByHost(job)) this.#checkHost(job);
     // A migration removes its own stale copies. The source's is marked before the commit, which may yet fail.
     for (const job of table.all()) if (job.staleCopies.length > 0 && moveOf(job) === undefined) void this.#reap(job);
   }

@@ -62,6 +62,11 @@ export function isStarting(job: Stateful): boolean {
   return originOf(job) !== undefined;
 }
 
+/** Whether the job is lost if its host fails. */
+export function isOwnedByHost({ state }: Stateful): boolean {
+  return state.name !== 'unplaced' && state.name !== 'reserving' && state.name !== 'ended';
+}
+
 /** Whether the job has started and has not ended. It may be migrating. */
 export function isUnderWay(job: Stateful): boolean {
   return !isStarting(job) && !hasEnded(job);

@@ -30,6 +30,14 @@ test('a job is saved at its interval, and resumes from the newest checkpoint whe
   t.regex(room.events.join('\n'), /job.resumed: job 4711 resumed on home from a checkpoint of \d+ s ago: its host n1/);
 });
 
+test('a job that waits for a host is not lost because home has not asked itself for a while', async (t) => {
+  const { room } = await running();
+  await room.run('n1', { pid: 4712, lostTtlMs: 60_000 });
+  room.cut('home', 'n1');
+  await room.clock.passGently(90_000);
+  t.regex(room.events.join('\n'), /job.resumed: job 4711 resumed on .*: its host n1 has been silent/);
+});
+
 test('a job that was sent to a node returns to it after a reboot', async (t) => {
   const { room, now } = await running({ ...EVERY_20_S, lostTtlMs: 120_000 });
   room.powerOff('n1');
