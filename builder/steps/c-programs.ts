@@ -11,6 +11,7 @@ const FEATURE_OF = {
   'dump-pipes.so': 'node-runtime/criu',
   exporter: 'node-runtime/exports',
   freeze: 'node-runtime/host',
+  homefs: 'node-runtime/exports',
   'lab-agent': 'builder/lab',
   mfs: 'node-runtime/mfs',
   plumpos: 'node-runtime/home',

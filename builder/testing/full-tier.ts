@@ -64,6 +64,12 @@ export const FULL_PARTS: readonly Part[] = [
     ...JOBS,
     ...runtime('capture/native/', 'mfs/native/', 'engine/native/'),
   ),
+  part(
+    'homefs',
+    'integration',
+    'the FUSE client and the file server, without a cluster',
+    ...runtime('exports/native/', 'native/'),
+  ),
   part('build-input', 'build', 'bad kernels, full disks, no network, Ctrl-C', ...BUILD),
   part('build-output', 'build', 'a custom image, its records, reproducible bytes', 'rootfs/', ...BUILD),
   part('install', 'build', 'a copy that npm installed builds an ISO', ...BUILD),

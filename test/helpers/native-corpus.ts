@@ -1,4 +1,5 @@
 // Valid inputs for each fuzz target of test/fixtures/fuzz, and inputs that once crashed one.
+import { CLIENT_CORPUS, SERVER_CORPUS } from './homefs-corpus.ts';
 
 function frame(type: string, channel: number, offset: number, payload = Buffer.alloc(0)): Buffer {
   const head = Buffer.from([type.charCodeAt(0), channel, ...new Uint8Array(14)]);
@@ -42,6 +43,8 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
     Buffer.concat([Buffer.from([0]), HELLO, frame('T', 11, 0)]),
     ...[1, 2].map((kind) => Buffer.concat([Buffer.from([kind]), frame('P', 0, 0, Buffer.alloc(256)), HELLO, EXITED])),
   ],
+  'file-server': SERVER_CORPUS,
+  'file-client': CLIENT_CORPUS,
   answer: ['+\n', '-125 the job is lost\n', '-7\n'],
   config: [
     '{ "build": {"x":[1,{"y":null}]},\n"run": {"mem":"2\\u0047", "on":["n1","n\\\\2"], "cpu":2e0,"home" : true } }\n',

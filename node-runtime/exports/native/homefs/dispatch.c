@@ -1,0 +1,142 @@
+/* Decodes the host's requests and runs them in order. */
+#include "dispatch.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "attributes.h"
+#include "changes.h"
+#include "contents.h"
+#include "entries.h"
+#include "handles.h"
+#include "locks.h"
+#include "process.h"
+
+/* What follows the struct of a request. A name is one component of a path, and a text is any string. */
+enum strings { NONE, NAME, TWO_NAMES, NAME_AND_TEXT, TEXT };
+/* What an operation needs of its node. */
+enum needs { OPEN_NODE, KNOWN_NODE, NO_NODE };
+enum { FUSE_TMPFILE_OPCODE = 51, COMPATIBLE_SETXATTR_BYTES = 8 };
+
+static int forget(struct request *request)
+{
+	struct node *node = node_at(request->ticket.volume, request->head->nodeid);
+	if (node != NULL)
+		node_forget(node, ((const struct fuse_forget_in *)request->body)->nlookup);
+	return NO_REPLY;
+}
+
+static int forget_many(struct request *request)
+{
+	const struct fuse_forget_one *items = (const void *)request->data;
+	for (size_t i = 0; i < request->data_length / sizeof *items; i++) {
+		struct node *node = node_at(request->ticket.volume, items[i].nodeid);
+		if (node != NULL)
+			node_forget(node, items[i].nlookup);
+	}
+	return NO_REPLY;
+}
+
+static const struct kind {
+	operation *run;
+	size_t body_bytes;
+	enum strings strings;
+	enum needs needs;
+} KINDS[] = {
+	[FUSE_LOOKUP] = { entries_look_up, 0, NAME, OPEN_NODE },
+	[FUSE_FORGET] = { forget, sizeof(struct fuse_forget_in), NONE, NO_NODE },
+	[FUSE_BATCH_FORGET] = { forget_many, sizeof(struct fuse_batch_forget_in), NONE, NO_NODE },
+	[FUSE_SYMLINK] = { entries_symlink, 0, NAME_AND_TEXT, OPEN_NODE },
+	[FUSE_MKNOD] = { entries_make_node, sizeof(struct fuse_mknod_in), NAME, OPEN_NODE },
+	[FUSE_MKDIR] = { entries_make_directory, sizeof(struct fuse_mkdir_in), NAME, OPEN_NODE },
+	[FUSE_LINK] = { entries_link, sizeof(struct fuse_link_in), NAME, OPEN_NODE },
+	[FUSE_UNLINK] = { entries_remove, 0, NAME, OPEN_NODE },
+	[FUSE_RMDIR] = { entries_remove, 0, NAME, OPEN_NODE },
+	[FUSE_RENAME] = { entries_rename, sizeof(struct fuse_rename_in), TWO_NAMES, OPEN_NODE },
+	[FUSE_RENAME2] = { entries_rename, sizeof(struct fuse_rename2_in), TWO_NAMES, OPEN_NODE },
+	[FUSE_GETATTR] = { attributes_get, 0, NONE, OPEN_NODE },
+	[FUSE_SETATTR] = { attributes_set, sizeof(struct fuse_setattr_in), NONE, OPEN_NODE },
+	[FUSE_ACCESS] = { attributes_access, sizeof(struct fuse_access_in), NONE, OPEN_NODE },
+	[FUSE_READLINK] = { attributes_read_link, 0, NONE, OPEN_NODE },
+	[FUSE_STATFS] = { attributes_of_volume, 0, NONE, KNOWN_NODE },
+	[FUSE_GETXATTR] = { attributes_get_extended, sizeof(struct fuse_getxattr_in), TEXT, OPEN_NODE },
+	[FUSE_LISTXATTR] = { attributes_get_extended, sizeof(struct fuse_getxattr_in), NONE, OPEN_NODE },
+	[FUSE_SETXATTR] = { attributes_set_extended, COMPATIBLE_SETXATTR_BYTES, TEXT, OPEN_NODE },
+	[FUSE_REMOVEXATTR] = { attributes_remove_extended, 0, TEXT, OPEN_NODE },
+	[FUSE_OPEN] = { handles_open, sizeof(struct fuse_open_in), NONE, OPEN_NODE },
+	[FUSE_OPENDIR] = { handles_open, sizeof(struct fuse_open_in), NONE, OPEN_NODE },
+	[FUSE_CREATE] = { handles_create, sizeof(struct fuse_create_in), NAME, OPEN_NODE },
+	[FUSE_TMPFILE_OPCODE] = { handles_create_unnamed, sizeof(struct fuse_create_in), NONE, OPEN_NODE },
+	[FUSE_FLUSH] = { locks_flush, sizeof(struct fuse_flush_in), NONE, KNOWN_NODE },
+	[FUSE_RELEASE] = { locks_release, sizeof(struct fuse_release_in), NONE, KNOWN_NODE },
+	[FUSE_RELEASEDIR] = { locks_release, sizeof(struct fuse_release_in), NONE, KNOWN_NODE },
+	[FUSE_READ] = { contents_read, sizeof(struct fuse_read_in), NONE, OPEN_NODE },
+	[FUSE_READDIR] = { contents_list, sizeof(struct fuse_read_in), NONE, OPEN_NODE },
+	[FUSE_WRITE] = { contents_write, sizeof(struct fuse_write_in), NONE, OPEN_NODE },
+	[FUSE_FSYNC] = { contents_sync, sizeof(struct fuse_fsync_in), NONE, OPEN_NODE },
+	[FUSE_FSYNCDIR] = { contents_sync, sizeof(struct fuse_fsync_in), NONE, OPEN_NODE },
+	[FUSE_FALLOCATE] = { contents_allocate, sizeof(struct fuse_fallocate_in), NONE, OPEN_NODE },
+	[FUSE_LSEEK] = { contents_seek, sizeof(struct fuse_lseek_in), NONE, OPEN_NODE },
+	[FUSE_GETLK] = { locks_test, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
+	[FUSE_SETLK] = { locks_set, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
+	[FUSE_SETLKW] = { locks_set, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
+	[FUSE_INTERRUPT] = { locks_interrupt, sizeof(struct fuse_interrupt_in), NONE, NO_NODE },
+};
+
+/* Takes the next string from the request's data. Returns NULL if it is missing, or is not the name that it must be. */
+static const char *take_string(struct request *request, int is_name)
+{
+	const char *text = request->data, *end = memchr(text, 0, request->data_length);
+	if (end == NULL)
+		return NULL;
+	request->data = end + 1;
+	request->data_length -= (size_t)(end + 1 - text);
+	int leaves_directory = *text == 0 || strchr(text, '/') || strcmp(text, ".") == 0 || strcmp(text, "..") == 0;
+	return is_name && leaves_directory ? NULL : text;
+}
+
+static int decode(struct request *request, const struct kind *kind)
+{
+	if (request->data_length < kind->body_bytes)
+		return -EINVAL;
+	request->data += kind->body_bytes;
+	request->data_length -= kind->body_bytes;
+	if (kind->strings != NONE && (request->name = take_string(request, kind->strings != TEXT)) == NULL)
+		return -EINVAL;
+	if ((kind->strings == TWO_NAMES || kind->strings == NAME_AND_TEXT) &&
+	    (request->second = take_string(request, kind->strings == TWO_NAMES)) == NULL)
+		return -EINVAL;
+	if (kind->needs == NO_NODE)
+		return 0;
+	request->subject = request->node = node_at(request->ticket.volume, request->head->nodeid);
+	if (request->node == NULL)
+		return -ESTALE;
+	request->node->looked_up_at = 0;
+	return kind->needs == OPEN_NODE && (request->fd = node_fd(request->node)) < 0 ? -errno : 0;
+}
+
+void dispatch(const struct frame *frame, const void *payload)
+{
+	static uint64_t out[MAX_REPLY / sizeof(uint64_t)];
+	const struct fuse_in_header *head = payload;
+	if (frame->type != FRAME_REQUEST || frame->length < sizeof *head || frame->volume >= MAX_VOLUMES)
+		die("the host has sent an invalid frame of type %u", frame->type);
+	struct request request = {
+		.ticket = { head->unique, frame->cost, frame->handle, frame->volume, frame->flags & FLAG_ANSWERED },
+		.head = head,
+		.body = head + 1,
+		.data = (const char *)(head + 1),
+		.data_length = frame->length - sizeof *head,
+		.fd = -1,
+		.out = out,
+	};
+	const struct kind *kind = head->opcode < sizeof KINDS / sizeof KINDS[0] ? &KINDS[head->opcode] : &KINDS[0];
+	/* A request must see the changes that were made at home before it arrived. */
+	changes_read(NULL);
+	int result = kind->run == NULL ? -ENOSYS : decode(&request, kind);
+	if (result == 0)
+		result = kind->run(&request);
+	if (result != NO_REPLY)
+		reply(&request.ticket, request.subject, result, out);
+	changes_trim();
+}

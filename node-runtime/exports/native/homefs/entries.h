@@ -1,0 +1,13 @@
+/* The operations that look up, create, rename and remove names. */
+#ifndef HOMEFS_ENTRIES_H
+#define HOMEFS_ENTRIES_H
+
+#include "request.h"
+
+operation entries_look_up, entries_symlink, entries_make_node, entries_make_directory, entries_link;
+operation entries_remove, entries_rename;
+
+/* Answers with the file of this O_PATH descriptor, which has the request's name, if any, in the request's node. */
+int entries_answer(struct request *request, int fd);
+
+#endif

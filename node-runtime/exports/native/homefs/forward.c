@@ -1,0 +1,200 @@
+/* Decides which of the kernel's requests go home, and takes the server's frames. */
+#define _GNU_SOURCE
+#include "forward.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "kernel.h"
+#include "process.h"
+
+/* The version of Linux 5.15. The bits for later kernels are missing in older headers. */
+enum { PROTOCOL_MINOR = 34, MAX_BACKGROUND = 1024, DIRECT_IO_ALLOW_MMAP = 1 << (36 - 32) };
+/* A 32-bit node may have only 48 MB of RAM. */
+enum { MAX_BACKLOG = sizeof(long) == 4 ? 512 * 1024 : 4 << 20 };
+enum { REPLY_COST = 256, FORWARDED = -1 };
+
+static uint8_t rights[MAX_NODES];
+static struct handle_state {
+	uint32_t unconfirmed_writes;
+	int has_failed;
+} handles[MAX_HANDLES];
+static size_t backlog;
+
+int forward_has_room(void)
+{
+	return backlog < MAX_BACKLOG;
+}
+
+/* The kernel's writeback cache stays off, because it would trust its own idea of a file's size over home's. */
+static void negotiate(unsigned volume, const struct fuse_in_header *head)
+{
+	const struct fuse_init_in *offer = (const void *)(head + 1);
+	uint32_t wanted = FUSE_ASYNC_READ | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS | FUSE_ATOMIC_O_TRUNC |
+	                  FUSE_BIG_WRITES | FUSE_DONT_MASK | FUSE_AUTO_INVAL_DATA | FUSE_PARALLEL_DIROPS |
+	                  FUSE_MAX_PAGES | FUSE_CACHE_SYMLINKS | FUSE_HANDLE_KILLPRIV_V2 | FUSE_INIT_EXT;
+	struct fuse_init_out out = {
+		.major = FUSE_KERNEL_VERSION,
+		.minor = PROTOCOL_MINOR,
+		.max_readahead = offer->max_readahead,
+		.flags = offer->flags & wanted,
+		.flags2 = offer->flags & FUSE_INIT_EXT ? offer->flags2 & DIRECT_IO_ALLOW_MMAP : 0,
+		.max_background = MAX_BACKGROUND,
+		.congestion_threshold = MAX_BACKGROUND,
+		.max_write = MAX_DATA,
+		.time_gran = 1,
+		.max_pages = MAX_DATA / 4096,
+	};
+	kernel_reply(volume, head->unique, 0, &out, sizeof out);
+}
+
+static int allows(uint8_t known, unsigned wanted)
+{
+	return (known & wanted) == wanted;
+}
+
+/* Returns whether the open is of a system file, and has answered it then. */
+static int open_here(unsigned volume, const struct fuse_in_header *head, uint8_t known)
+{
+	static uint64_t count;
+	uint32_t flags = ((const struct fuse_open_in *)(head + 1))->flags;
+	if ((flags & (O_WRONLY | O_RDWR | O_TRUNC)) != 0 ||
+	    !allows(known, RIGHT_SYSTEM | R_OK | (flags & OPEN_FOR_EXEC ? X_OK : 0)))
+		return 0;
+	uint32_t caching = FOPEN_KEEP_CACHE | (head->opcode == FUSE_OPENDIR ? FOPEN_CACHE_DIR : FOPEN_NOFLUSH);
+	struct fuse_open_out out = { .fh = LOCAL_HANDLE | ++count, .open_flags = caching };
+	kernel_reply(volume, head->unique, 0, &out, sizeof out);
+	return 1;
+}
+
+/* Returns the errno or 0 with which the client answers by itself, or FORWARDED. */
+static int own_answer(const struct fuse_in_header *head, uint8_t known)
+{
+	const void *body = head + 1;
+	uint64_t handle;
+	switch (head->opcode) {
+	case FUSE_ACCESS:
+		return allows(known, RIGHT_KNOWN | ((const struct fuse_access_in *)body)->mask) ? 0 : FORWARDED;
+	case FUSE_IOCTL:
+		return ENOTTY;
+	case FUSE_GETXATTR:
+		/* The kernel asks at each exec. File capabilities have no effect on a nosuid mount. */
+		return strcmp((const char *)body + sizeof(struct fuse_getxattr_in), "security.capability") == 0
+		               ? ENODATA
+		               : FORWARDED;
+	case FUSE_FLUSH:
+		handle = ((const struct fuse_flush_in *)body)->fh;
+		if (handle < MAX_HANDLES && (handles[handle].unconfirmed_writes > 0 || handles[handle].has_failed))
+			return FORWARDED;
+		return known & RIGHT_LOCKED ? FORWARDED : 0;
+	case FUSE_RELEASE:
+	case FUSE_RELEASEDIR:
+		handle = ((const struct fuse_release_in *)body)->fh;
+		return handle < MAX_HANDLES || (known & RIGHT_LOCKED) ? FORWARDED : 0;
+	default:
+		return FORWARDED;
+	}
+}
+
+/* Acknowledges an ordinary write at once. A failure is reported by the next write, close, fsync or unlock. */
+static void acknowledge_write(struct frame *frame, const struct fuse_in_header *head)
+{
+	const struct fuse_write_in *in = (const void *)(head + 1);
+	if (in->fh >= MAX_HANDLES || handles[in->fh].has_failed || (in->write_flags & FUSE_WRITE_CACHE) ||
+	    (in->flags & O_DSYNC))
+		return;
+	handles[in->fh].unconfirmed_writes++;
+	frame->handle = (uint32_t)in->fh;
+	frame->flags = FLAG_ANSWERED;
+	kernel_reply(frame->volume, head->unique, 0, &(struct fuse_write_out){ .size = in->size },
+	             sizeof(struct fuse_write_out));
+}
+
+static void forget_failure(uint64_t handle)
+{
+	if (handle < MAX_HANDLES)
+		handles[handle].has_failed = 0;
+}
+
+static void send_request(unsigned volume, const struct fuse_in_header *head)
+{
+	struct frame frame = { .type = FRAME_REQUEST, .volume = (uint8_t)volume, .cost = head->len + REPLY_COST };
+	const void *body = head + 1;
+	switch (head->opcode) {
+	case FUSE_FORGET:
+	case FUSE_BATCH_FORGET:
+	case FUSE_INTERRUPT:
+	case FUSE_SETLKW: /* It may wait for a request that the backlog would otherwise hold back. */
+		frame.cost = 0;
+		break;
+	case FUSE_READ:
+	case FUSE_READDIR:
+		frame.cost += ((const struct fuse_read_in *)body)->size;
+		break;
+	case FUSE_WRITE:
+		acknowledge_write(&frame, head);
+		break;
+	case FUSE_RELEASE:
+		forget_failure(((const struct fuse_release_in *)body)->fh);
+		break;
+	default:
+		break;
+	}
+	backlog += frame.cost;
+	wire_send(frame, head, head->len, NULL, 0);
+}
+
+void forward_request(unsigned volume, const struct fuse_in_header *head)
+{
+	uint64_t slot = node_slot(volume, head->nodeid);
+	uint8_t known = slot < MAX_NODES ? rights[slot] : 0;
+	if (head->opcode == FUSE_INIT)
+		return negotiate(volume, head);
+	if ((head->opcode == FUSE_OPEN || head->opcode == FUSE_OPENDIR) && open_here(volume, head, known))
+		return;
+	int error = own_answer(head, known);
+	if (error == FORWARDED)
+		send_request(volume, head);
+	else
+		kernel_reply(volume, head->unique, error, NULL, 0);
+}
+
+/* Prints `unsaved VOLUME PID ERRNO PATH` and a NUL. The pid is 0 for a write through a mapping. */
+static void report_unsaved(const struct frame *frame, const struct unsaved *unsaved)
+{
+	handles[frame->handle].has_failed = 1;
+	dprintf(STDOUT_FILENO, "unsaved %u %u %u %.*s%c", frame->volume, unsaved->pid, unsaved->error,
+	        (int)(frame->length - sizeof *unsaved), (const char *)(unsaved + 1), 0);
+}
+
+/* Other notifications would let the server store data in the kernel, or fetch it from there. */
+static int is_valid_message(const struct frame *frame, const struct fuse_out_header *head)
+{
+	if (frame->length < sizeof *head)
+		return 0;
+	if (frame->type == FRAME_REPLY)
+		return head->unique != 0;
+	return frame->type == FRAME_INVALIDATE && head->unique == 0 &&
+	       (head->error == FUSE_NOTIFY_INVAL_INODE || head->error == FUSE_NOTIFY_INVAL_ENTRY);
+}
+
+void forward_receive(const struct frame *frame, const void *payload)
+{
+	if (frame->volume >= device_count || frame->node >= MAX_NODES || frame->handle >= MAX_HANDLES ||
+	    frame->cost > backlog)
+		die("home has sent a frame for something that does not exist");
+	backlog -= frame->cost;
+	if (frame->node != 0)
+		rights[frame->node] = frame->rights;
+	if (frame->type == FRAME_UNSAVED && frame->length >= sizeof(struct unsaved))
+		report_unsaved(frame, payload);
+	else if (frame->type == FRAME_REPLY && (frame->flags & FLAG_ANSWERED))
+		handles[frame->handle].unconfirmed_writes--;
+	else if (is_valid_message(frame, payload))
+		kernel_deliver(frame, payload);
+	else
+		die("home has sent an invalid frame of type %u", frame->type);
+}

@@ -1,0 +1,15 @@
+/* Decides which of the kernel's requests go home, and takes the server's frames. */
+#ifndef HOMEFS_FORWARD_H
+#define HOMEFS_FORWARD_H
+
+#include "wire.h"
+
+/* False while so much is under way that further requests must wait in the kernel. */
+int forward_has_room(void);
+
+void forward_request(unsigned volume, const struct fuse_in_header *head);
+
+/* The server is not trusted. An invalid frame ends the client. */
+frame_handler forward_receive;
+
+#endif

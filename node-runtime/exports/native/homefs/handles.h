@@ -1,0 +1,29 @@
+/* The files and directories that the host has open. */
+#ifndef HOMEFS_HANDLES_H
+#define HOMEFS_HANDLES_H
+
+#include "request.h"
+
+struct handle {
+	struct node *node;
+	int fd;
+	int appends;
+	/* The errno of a write that the host had already acknowledged. Every later write, close and fsync gets it. */
+	int error;
+};
+
+operation handles_open, handles_create, handles_create_unnamed;
+
+/* Returns NULL unless this is a handle of the server for the node. */
+struct handle *handle_of(const struct node *node, uint64_t id);
+
+/* This may free the node. */
+void handle_close(struct handle *handle);
+
+/* Opens the node's file anew. Returns -1 with errno, also if it is neither a regular file nor a directory. */
+int reopen_node(struct node *node, int flags);
+
+/* Returns a new descriptor for reading through a handle of the server or of the client, or -1 with errno. */
+int handle_duplicate(struct node *node, uint64_t id);
+
+#endif

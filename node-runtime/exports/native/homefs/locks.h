@@ -1,0 +1,12 @@
+/* The requests for locks, the waits for them, and the closes that release them. */
+#ifndef HOMEFS_LOCKS_H
+#define HOMEFS_LOCKS_H
+
+#include "request.h"
+
+operation locks_set, locks_test, locks_interrupt, locks_flush, locks_release;
+
+/* Tries again the locks that tasks wait for. Returns the milliseconds until the next try, or -1. */
+int locks_retry(void);
+
+#endif

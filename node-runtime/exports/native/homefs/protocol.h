@@ -1,0 +1,84 @@
+/*
+ * The frames between a host's client and home's server. Most carry a FUSE message as the kernel defines it, so the
+ * client forwards requests and replies unchanged. Integers are little-endian, and a payload is padded to eight bytes.
+ */
+#ifndef HOMEFS_PROTOCOL_H
+#define HOMEFS_PROTOCOL_H
+
+#include <linux/fuse.h>
+#include <stdint.h>
+
+enum {
+	/* A volume is one file system of home, and one mount on the host. */
+	MAX_VOLUMES = 64,
+	MAX_NODES = 1 << 19,
+	MAX_HANDLES = 1 << 14,
+	MAX_DATA = 256 * 1024,
+	MAX_PAYLOAD = MAX_DATA + 8192,
+	TOKEN_BYTES = 32,
+};
+
+enum frame_type {
+	FRAME_ACK,
+	FRAME_REQUEST,
+	FRAME_REPLY,
+	/* A FUSE notification that a name or a node has changed at home. */
+	FRAME_INVALIDATE,
+	/* A write has failed that its program took for done. The payload is a struct unsaved and the file's path. */
+	FRAME_UNSAVED,
+};
+
+enum frame_flag {
+	/* The client has answered the kernel already. The reply has no payload, and only returns the request's cost. */
+	FLAG_ANSWERED = 1,
+	/* The reply must not reach the kernel before the invalidations that precede it. */
+	FLAG_ORDERED = 2,
+	/* The kernel may still be processing the lookup whose result this frame invalidates. */
+	FLAG_MAY_RACE = 4,
+};
+
+/* What the client may assume about a node until it is invalidated. The lowest bits are R_OK, W_OK and X_OK. */
+enum right {
+	RIGHT_KNOWN = 8,
+	/* The node and its directory are root's and not writable for the user, so the client opens it by itself. */
+	RIGHT_SYSTEM = 16,
+	/* This host holds a lock on the node, so the server must learn of each close. */
+	RIGHT_LOCKED = 32,
+};
+
+struct frame {
+	uint32_t length;
+	uint8_t type, volume, flags;
+	/* The rights of `node`, if that is not 0. */
+	uint8_t rights;
+	/* The number of frames that the sender has received, which the other side need not keep any longer. */
+	uint64_t received;
+	/* The request's share of the client's backlog. A reply repeats it, and the handle. */
+	uint32_t cost, handle;
+	/* See node_slot. */
+	uint32_t node, padding;
+};
+
+struct unsaved {
+	uint32_t pid, error;
+};
+
+/* Each side sends this first on every connection. */
+struct hello {
+	char token[TOKEN_BYTES];
+	uint64_t received;
+};
+
+/* Marks the handles that the client has made for system files. The server's are below MAX_HANDLES. */
+#define LOCAL_HANDLE (1ULL << 63)
+
+/* The kernel passes this flag with an open for execve(2). */
+enum { OPEN_FOR_EXEC = 0x20 };
+
+/* The root of every mount has the id 1. Other ids are above MAX_VOLUMES, which leaves a slot for each root. */
+static inline uint64_t node_slot(unsigned volume, uint64_t id)
+{
+	return id == FUSE_ROOT_ID ? volume + 1 : id;
+}
+
+#endif

@@ -1,0 +1,85 @@
+/* Opens the file systems that the server offers, and refuses those that a host must never reach. */
+#define _GNU_SOURCE
+#include "volumes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "process.h"
+
+/* For open_tree(2), which not every C library has. */
+enum { OPEN_TREE = 428, TREE_CLONE = 1 };
+
+/* The magic numbers of statfs(2). */
+static const uint32_t LOCAL_TYPES[] = {
+	0xef53,     /* ext2, ext3, ext4 */
+	0x58465342, /* xfs */
+	0x9123683e, /* btrfs */
+	0xf2f52010, /* f2fs */
+	0x3153464a, /* jfs */
+	0x52654973, /* reiserfs */
+	0x2fc12fc1, /* zfs */
+	0x01021994, /* tmpfs */
+	0x794c7630, /* overlay */
+	0x4d44,     /* vfat */
+	0x2011bab0, /* exfat */
+	0x7366746e, /* ntfs3 */
+	0x73717368, /* squashfs */
+	0x9660,     /* iso9660 */
+	0x15013346, /* udf */
+	0,
+};
+static const uint32_t STACKED_TYPES[] = {
+	0x6969,     /* nfs */
+	0x65735546, /* fuse */
+	0xff534d42, /* cifs */
+	0xfe534d42, /* smb2 */
+	0xf15f,     /* ecryptfs */
+	0x00c36400, /* ceph */
+	0,
+};
+
+static int has_type(int root, const uint32_t *types)
+{
+	struct statfs state;
+	if (fstatfs(root, &state) < 0)
+		return 0;
+	while (*types != 0 && *types != (uint32_t)state.f_type)
+		types++;
+	return *types != 0;
+}
+
+int volume_open(const char *path)
+{
+	int root = (int)syscall(OPEN_TREE, AT_FDCWD, path, TREE_CLONE | O_CLOEXEC);
+	if (root < 0)
+		die("cannot open %s: %s", path, strerror(errno));
+	return root;
+}
+
+/* /dev and /run have the type of any other tmpfs, and may be mounted at other paths too. */
+static int is_mounted_at(int root, const char *directory)
+{
+	struct stat own, other, top;
+	if (fstat(root, &own) < 0 || stat(directory, &other) < 0 || stat("/", &top) < 0)
+		return 1;
+	return own.st_dev == other.st_dev && other.st_dev != top.st_dev;
+}
+
+void volume_check(int root, const char *path)
+{
+	if (!has_type(root, LOCAL_TYPES) && !has_type(root, STACKED_TYPES))
+		die("%s is not served, because it is not a known file system for ordinary files", path);
+	if (is_mounted_at(root, "/dev") || is_mounted_at(root, "/run"))
+		die("%s is not served, because it belongs to this machine's /dev or /run", path);
+}
+
+int volume_reports_changes(int root)
+{
+	return has_type(root, LOCAL_TYPES);
+}

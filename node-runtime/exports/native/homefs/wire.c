@@ -1,0 +1,208 @@
+/* A stream of frames that outlives its TCP connections. */
+#define _GNU_SOURCE
+#include "wire.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "native/io.h"
+#include "process.h"
+
+enum {
+	/* An honest client has a few megabytes under way. The rest is for invalidations while the link is cut. */
+	MAX_KEPT_BYTES = 128 << 20,
+	ACK_AFTER_BYTES = 64 * 1024,
+	MAX_PARTS = 64,
+	/* TCP alone would retry a cut link at intervals of up to two minutes. */
+	SILENCE_S = 10,
+};
+
+struct message {
+	struct message *next;
+	size_t length;
+	unsigned char bytes[];
+};
+
+static char token[TOKEN_BYTES];
+static int connection = -1;
+/* The frames that the peer has not counted, and the first of them that this connection has not sent whole. */
+static struct message *oldest, *newest, *unsent;
+static size_t unsent_offset, kept_bytes, unacknowledged_bytes;
+static uint64_t acknowledged, queued, received;
+static uint64_t input[(sizeof(struct frame) + MAX_PAYLOAD) / sizeof(uint64_t)];
+static size_t input_length;
+
+static size_t frame_bytes(size_t payload)
+{
+	return sizeof(struct frame) + (payload + 7) / 8 * 8;
+}
+
+void wire_read_token(void)
+{
+	for (size_t length = 0; length < sizeof token;) {
+		ssize_t count = read_some(STDIN_FILENO, token + length, sizeof token - length);
+		if (count <= 0)
+			die("stdin must hold a token of %d bytes", TOKEN_BYTES);
+		length += (size_t)count;
+	}
+}
+
+static void disconnect(void)
+{
+	if (connection >= 0)
+		close(connection);
+	connection = -1;
+	input_length = 0;
+}
+
+void wire_send(struct frame frame, const void *first, size_t first_length, const void *second, size_t second_length)
+{
+	size_t length = frame_bytes(first_length + second_length);
+	if ((kept_bytes += length) > MAX_KEPT_BYTES)
+		die("the other member has left more than %d MB unacknowledged", MAX_KEPT_BYTES >> 20);
+	struct message *message = allocate(sizeof *message + length);
+	frame.length = (uint32_t)(first_length + second_length);
+	frame.received = received;
+	message->length = length;
+	memcpy(message->bytes, &frame, sizeof frame);
+	if (first_length > 0)
+		memcpy(message->bytes + sizeof frame, first, first_length);
+	if (second_length > 0)
+		memcpy(message->bytes + sizeof frame + first_length, second, second_length);
+	*(oldest == NULL ? &oldest : &newest->next) = message;
+	newest = message;
+	if (unsent == NULL)
+		unsent = message;
+	queued++;
+	unacknowledged_bytes = 0;
+}
+
+/* Returns -1 if the count includes a frame that was not sent. A frame that is sent again carries an old count. */
+static int acknowledge(uint64_t count)
+{
+	for (; acknowledged < count; acknowledged++) {
+		struct message *message = oldest;
+		if (message == NULL || message == unsent)
+			return -1;
+		oldest = message->next;
+		kept_bytes -= message->length;
+		free(message);
+	}
+	return 0;
+}
+
+static void send_some(void)
+{
+	struct iovec parts[MAX_PARTS];
+	size_t count = 0, skipped = unsent_offset;
+	for (struct message *each = unsent; each != NULL && count < MAX_PARTS; each = each->next, skipped = 0)
+		parts[count++] = (struct iovec){ each->bytes + skipped, each->length - skipped };
+	ssize_t sent = writev(connection, parts, (int)count);
+	if (sent < 0 && errno != EAGAIN && errno != EINTR)
+		disconnect();
+	for (unsent_offset += sent < 0 ? 0 : (size_t)sent; unsent != NULL && unsent_offset >= unsent->length;) {
+		unsent_offset -= unsent->length;
+		unsent = unsent->next;
+	}
+}
+
+struct pollfd wire_flush(void)
+{
+	if (unacknowledged_bytes >= ACK_AFTER_BYTES)
+		wire_send((struct frame){ .type = FRAME_ACK }, NULL, 0, NULL, 0);
+	if (connection >= 0 && unsent != NULL)
+		send_some();
+	return (struct pollfd){ connection, (short)(POLLIN | (unsent == NULL ? 0 : POLLOUT)), 0 };
+}
+
+void wire_receive(frame_handler *handle)
+{
+	unsigned char *bytes = (unsigned char *)input;
+	ssize_t count = read_some(connection, bytes + input_length, sizeof input - input_length);
+	if (count <= 0) {
+		if (count == 0 || errno != EAGAIN)
+			disconnect();
+		return;
+	}
+	size_t at = 0;
+	for (input_length += (size_t)count; input_length - at >= sizeof(struct frame);) {
+		const struct frame *frame = (const void *)(bytes + at);
+		if (frame->length > MAX_PAYLOAD || acknowledge(frame->received) < 0)
+			die("the other member has sent an invalid frame");
+		size_t length = frame_bytes(frame->length);
+		if (input_length - at < length)
+			break;
+		at += length;
+		received++;
+		unacknowledged_bytes += length;
+		if (frame->type != FRAME_ACK)
+			handle(frame, frame + 1);
+	}
+	if (at > 0)
+		memmove(bytes, bytes + at, input_length -= at);
+}
+
+void newcomer_open(struct newcomer *newcomer, int fd)
+{
+	if (newcomer->fd >= 0)
+		close(newcomer->fd);
+	*newcomer = (struct newcomer){ .fd = fd };
+}
+
+int wire_greet(int fd)
+{
+	struct hello hello = { .received = received };
+	memcpy(hello.token, token, sizeof token);
+	return write(fd, &hello, sizeof hello) == sizeof hello ? 0 : -1;
+}
+
+static void tune(int fd)
+{
+	static const int options[][3] = {
+		{ IPPROTO_TCP, TCP_NODELAY, 1 },
+		{ SOL_SOCKET, SO_KEEPALIVE, 1 },
+		{ IPPROTO_TCP, TCP_KEEPIDLE, SILENCE_S },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, 1 },
+		{ IPPROTO_TCP, TCP_USER_TIMEOUT, SILENCE_S * 1000 },
+	};
+	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++)
+		setsockopt(fd, options[i][0], options[i][1], &options[i][2], sizeof(int));
+}
+
+static int has_token(const struct hello *hello)
+{
+	int difference = 0;
+	for (size_t i = 0; i < sizeof token; i++)
+		difference |= hello->token[i] ^ token[i];
+	return difference == 0;
+}
+
+int wire_adopt(struct newcomer *newcomer, int answers)
+{
+	const struct hello *hello = &newcomer->hello;
+	ssize_t count = read_some(newcomer->fd, (char *)hello + newcomer->length, sizeof *hello - newcomer->length);
+	if (count < 0 && errno == EAGAIN)
+		return 0;
+	if (count > 0 && (newcomer->length += (size_t)count) < sizeof *hello)
+		return 0;
+	int is_peer = count > 0 && has_token(hello) && (!answers || wire_greet(newcomer->fd) == 0);
+	int has_other_counts = is_peer && (hello->received < acknowledged || hello->received > queued);
+	if (!is_peer || has_other_counts) {
+		newcomer_open(newcomer, -1);
+		return -has_other_counts;
+	}
+	disconnect();
+	unsent = NULL;
+	acknowledge(hello->received);
+	unsent = oldest;
+	unsent_offset = 0;
+	tune(connection = newcomer->fd);
+	newcomer->fd = -1;
+	return 0;
+}

@@ -1,0 +1,61 @@
+// A host answers most calls from its caches, and still sees every change at home after a barrier.
+import test from 'ava';
+import { startFuzz } from '../../helpers/fuzz.ts';
+import { HomefsRig } from '../../helpers/homefs-rig.ts';
+
+const rig = await HomefsRig.open();
+// The host gets this machine's programs, with `home` as /mnt.
+const { link } = await rig.addHost({ root: '/', work: 'home' });
+await rig.asRoot('mount --bind work root/mnt; mount --bind /dev root/dev; mount -t proc proc root/proc');
+test.after.always(() => rig[Symbol.asyncDispose]());
+
+/** Lists the requests of the command's third run, after a barrier as at the start of a job. */
+async function warmRequests(command: string): Promise<number[]> {
+  for (let run = 0; run < 3; run++) {
+    await rig.sh('stat -f work');
+    link.requests = [];
+    const output = await rig.sh(`cd /mnt; export HOME=/mnt TMPDIR=/dev/shm; exec ${command}`, 'root');
+    if (output !== '') throw new Error(output);
+  }
+  return link.requests;
+}
+
+test.serial('a warm start of Python waits for at most 5 requests', async (t) => {
+  const requests = await warmRequests('python3 -c pass');
+  t.log(requests.length);
+  t.true(requests.length <= 5, `opcodes ${requests}`);
+});
+
+test.serial('a warm gcc -c waits for at most 45 requests', async (t) => {
+  await rig.sh(`cd home; echo 'int twice(int);' >a.h; echo 'enum { TWO = 2 };' >b.h
+    printf '#include %s\\n' '<stdio.h>' '<stdlib.h>' '<string.h>' '"a.h"' '"b.h"' >a.c; echo 'int twice(int n) { return TWO * n; }' >>a.c`);
+  const requests = await warmRequests('gcc -O2 -c a.c');
+  t.log(requests.length);
+  t.true(requests.length <= 45, `opcodes ${requests}`);
+});
+
+test.serial(
+  'system files that are created, changed, replaced or closed to the user are seen after a barrier',
+  async (t) => {
+    await rig.asRoot('mkdir system; mount -t tmpfs -o mode=755 system system');
+    await rig.addHost({ usr: 'system' });
+    const after = async (change: string) => {
+      await rig.asRoot(`cd system; ${change}`);
+      return await rig.sh('stat -f usr >/dev/null; for i in 1 2; do ls usr; cat usr/d/f; done 2>&1 | tail -n 2');
+    };
+    t.is(await after('mkdir d'), 'd\ncat: usr/d/f: No such file or directory\n');
+    t.is(await after('echo one >d/f'), 'd\none\n');
+    t.is(await after('echo two >d/f; touch e'), 'e\ntwo\n');
+    t.is(await after('echo six >d/g; mv d/g d/f; rm e'), 'd\nsix\n');
+    t.is(await after('chmod 600 d/f'), 'd\ncat: usr/d/f: Permission denied\n');
+    t.is(await after('chmod 644 d/f'), 'd\nsix\n');
+    t.is(await after('chmod 700 d'), 'd\ncat: usr/d/f: Permission denied\n');
+  },
+);
+
+test.serial('a home on FUSE, whose changes inotify misses, gives the results of a local disk', async (t) => {
+  await rig.addHost({ stacked: 'work' });
+  await rig.sh('mkdir home/local home/random');
+  const script = `python3 fixtures/random-operations.py ${startFuzz().seed} 3000 home/local work/random stacked/random`;
+  t.is(await rig.sh(script), 'same results\n');
+});

@@ -1,0 +1,51 @@
+// Valid frames for the fuzz targets of homefs.
+
+/** Numbers are u32le, bigints u64le, and strings get a NUL. */
+type Field = number | bigint | string;
+
+function bytesOf(fields: readonly Field[]): Buffer {
+  const parts = fields.map((field) => {
+    if (typeof field === 'string') return Buffer.from(`${field}\0`);
+    return Buffer.from((typeof field === 'bigint' ? BigUint64Array.of(field) : Uint32Array.of(field)).buffer);
+  });
+  return Buffer.concat(parts);
+}
+
+function frame(typeAndFlags: number, ...fields: Field[]): Buffer {
+  const payload = bytesOf(fields);
+  const head = bytesOf([payload.length, typeAndFlags, 0n, 0n, 0n]);
+  return Buffer.concat([head, payload, Buffer.alloc(-payload.length & 7)]);
+}
+
+const request = (opcode: number, node: bigint, ...body: Field[]) => frame(1, 0, opcode, 7n, node, 0n, 0n, ...body);
+
+/** The ids that a new server gives to the root and to its first two files. */
+const [ROOT, FIRST, SECOND] = [1n, 65n, 66n];
+const create = (name: string) => request(35, ROOT, 0o102, 0o644, 0, 0, name);
+const lock = (opcode: number, owner: bigint, flags: number) =>
+  request(opcode, FIRST, 0n, owner, 128n, 128n, 1, 0, flags, 0);
+
+export const SERVER_CORPUS = [
+  [create('f'), request(16, FIRST, 0n, 0n, 4, 0, 0n, 0, 0, 'abc'), request(15, FIRST, 0n, 0n, 9, 0, 0n, 0n)],
+  [create('f'), request(4, FIRST, 0x39, 0, ...Array(7).fill(5n), 0, 0o600, 0n, 0n), request(18, FIRST, 0n, 0n, 0n)],
+  [create('f'), request(13, ROOT, FIRST, 'g'), request(10, ROOT, 'f'), request(2, FIRST, 2n), request(1, ROOT, 'g')],
+  [create('f'), request(21, FIRST, 2, 0, 'user.a', 'b'), request(22, FIRST, 9, 0, 'user.a'), request(17, ROOT)],
+  [create('d-shm'), lock(32, 1n, 0), lock(33, 2n, 0), lock(31, 3n, 0), lock(32, 4n, 1), request(25, FIRST, 0n, 0n, 1n)],
+  [
+    request(9, ROOT, 0o755, 0, 'd'),
+    request(6, FIRST, 'l', '..'),
+    request(5, SECOND),
+    request(12, FIRST, ROOT, 'l', 'm'),
+  ],
+  [
+    request(27, ROOT, 0n),
+    request(28, ROOT, 0n, 0n, 4096, 0, 0n, 0n),
+    request(30, ROOT, 0n, 0n),
+    request(1, ROOT, '..'),
+  ],
+].map((frames) => Buffer.concat(frames));
+
+export const CLIENT_CORPUS = [
+  Buffer.concat([frame(3, 40, 2, 0n, 65n, 0n, 0n), frame(0x2_0002, 16, 0, 7n)]),
+  Buffer.concat([frame(4, 77, 28, '/file'), frame(0x1_0002)]),
+];

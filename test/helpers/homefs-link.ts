@@ -1,0 +1,82 @@
+// The network between a homefs client and its server. It counts requests, and can delay, cut and break connections.
+import { once } from 'node:events';
+import net from 'node:net';
+
+const [HELLO_BYTES, FRAME_BYTES, FRAME_REQUEST, FLAG_ANSWERED] = [40, 32, 1, 1];
+/** FORGET, RELEASE, RELEASEDIR, INTERRUPT and BATCH_FORGET, for which no task waits. */
+const IN_BACKGROUND = new Set([2, 18, 29, 36, 42]);
+
+export class HomefsLink implements Disposable {
+  /** The FUSE opcodes of the requests for which a task has waited. */
+  requests: number[] = [];
+  /** The delay of what the server sends. */
+  delayMs = 0;
+  /** Each connection breaks after it has carried this many bytes. */
+  breaksAfter = Number.POSITIVE_INFINITY;
+  connections = 0;
+  #isCut = false;
+  readonly #listener = net.createServer({ noDelay: true });
+  readonly #sockets = new Set<net.Socket>();
+
+  static async to(port: number): Promise<HomefsLink> {
+    const link = new HomefsLink();
+    link.#listener.on('connection', (client) => link.#connect(client, port)).listen(0, '::1');
+    await once(link.#listener, 'listening');
+    return link;
+  }
+
+  get port(): number {
+    return (this.#listener.address() as net.AddressInfo).port;
+  }
+
+  setCut(isCut: boolean): void {
+    this.#isCut = isCut;
+    if (isCut) for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #connect(client: net.Socket, port: number): void {
+    if (this.#isCut) return void client.destroy();
+    this.connections++;
+    const server = net.connect({ host: '::1', port, noDelay: true });
+    let carried = 0;
+    const carry = (to: net.Socket, bytes: Buffer) => {
+      const room = this.breaksAfter - carried;
+      carried += bytes.length;
+      if (room >= bytes.length) to.write(bytes);
+      else if (room >= 0) to.write(bytes.subarray(0, room), () => to.destroy());
+    };
+    const count = this.#requestCounter();
+    client.on('data', (bytes: Buffer) => (count(bytes), carry(server, bytes)));
+    server.on('data', (bytes: Buffer) =>
+      this.delayMs === 0 ? carry(client, bytes) : setTimeout(() => carry(client, bytes), this.delayMs),
+    );
+    for (const [socket, other] of [
+      [client, server],
+      [server, client],
+    ] as const) {
+      this.#sockets.add(socket);
+      socket.on('error', () => {}).on('close', () => (this.#sockets.delete(socket), other.destroy()));
+    }
+  }
+
+  #requestCounter(): (bytes: Buffer) => void {
+    let [pending, skip] = [Buffer.alloc(0), HELLO_BYTES];
+    return (bytes) => {
+      pending = Buffer.concat([pending, bytes]);
+      for (;;) {
+        const skipped = Math.min(skip, pending.length);
+        [pending, skip] = [pending.subarray(skipped), skip - skipped];
+        if (pending.length < FRAME_BYTES + 8) return;
+        const opcode = pending.readUInt32LE(FRAME_BYTES + 4);
+        const isAwaited = pending[4] === FRAME_REQUEST && pending[6] !== FLAG_ANSWERED && !IN_BACKGROUND.has(opcode);
+        if (isAwaited) this.requests.push(opcode);
+        skip = FRAME_BYTES + 8 * Math.ceil(pending.readUInt32LE(0) / 8);
+      }
+    };
+  }
+
+  [Symbol.dispose](): void {
+    this.setCut(true);
+    this.#listener.close();
+  }
+}

@@ -1,0 +1,106 @@
+// A directory at home, and hosts that mount it through real servers and clients. All of it is in one mount namespace.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { endsWithUs } from '#builder/host/ends-with-us.ts';
+import { runCommand } from '#runtime/linux/run-command.ts';
+import { HomefsLink } from './homefs-link.ts';
+import { nativePrograms } from './member-programs.ts';
+import { endOf } from './room-command.ts';
+
+const USER = 1000;
+/** More than the 16 that NFS carries. */
+const GROUPS = [USER, ...Array.from({ length: 40 }, (_, index) => 5000 + index)];
+const ENV = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C', PYTHONDONTWRITEBYTECODE: '1' };
+
+export interface Host {
+  readonly server: ChildProcess;
+  readonly client: ChildProcess;
+  readonly link: HomefsLink;
+  /** What the client has printed. */
+  output: string;
+}
+
+export class HomefsRig implements AsyncDisposable {
+  /** Commands start here. `home` is a tmpfs of the user, and `fixtures` has the files of test/fixtures/homefs. */
+  readonly directory = mkdtempSync('/tmp/plumpos-homefs-');
+  /** What servers and clients have printed on stderr. */
+  log = '';
+  readonly #children: ChildProcess[] = [];
+  readonly #links: HomefsLink[] = [];
+  #namespace = 0;
+
+  static async open(): Promise<HomefsRig> {
+    if (!existsSync('/dev/fuse')) await runCommand('modprobe', ['fuse']);
+    const rig = new HomefsRig();
+    chmodSync(rig.directory, 0o755);
+    cpSync(path.join(await nativePrograms(), 'homefs'), path.join(rig.directory, 'homefs'));
+    cpSync(path.resolve(import.meta.dirname, '../fixtures/homefs'), path.join(rig.directory, 'fixtures'), {
+      recursive: true,
+    });
+    const holder = rig.#start(['unshare', '-m', '--propagation', 'private', 'sh', '-c', 'echo; exec cat']);
+    await once(holder.stdout!, 'data');
+    rig.#namespace = holder.pid!;
+    await rig.asRoot(`mkdir home; mount -t tmpfs -o uid=${USER},gid=${USER},mode=755 home home`);
+    return rig;
+  }
+
+  /** Mounts each volume at the mount point that is its key. @param limits a command that limits the server */
+  async addHost(volumes: Readonly<Record<string, string>>, limits = ':'): Promise<Host> {
+    const token = randomBytes(16).toString('hex');
+    const start = async (prefix: string, args: string) => {
+      const child = this.#start(this.#inside(`${prefix}; exec ./homefs ${args}`));
+      child.stdin!.end(token);
+      const [line] = await Promise.race([once(child.stdout!, 'data'), once(child, 'close')]);
+      if (typeof line !== 'string') throw new Error(this.log);
+      return { child, line };
+    };
+    const server = await start(limits, `serve ::1 0 ${USER} ${GROUPS.join()} ${Object.values(volumes).join(' ')}`);
+    const link = await HomefsLink.to(Number(server.line.split(' ')[1]));
+    this.#links.push(link);
+    const points = Object.keys(volumes).join(' ');
+    const client = await start(`mkdir -p ${points}`, `mount ::1 ${link.port} ${USER} ${points}`);
+    const host = { server: server.child, client: client.child, link, output: '' };
+    client.child.stdout!.on('data', (text: string) => void (host.output += text));
+    return host;
+  }
+
+  /** Runs a script as the user, and returns all of its output. @param root the directory that becomes its root */
+  async sh(script: string, root = '/'): Promise<string> {
+    const user = `--userspec=${USER}:${USER} --groups=${GROUPS.join()} ${root === '/' ? '--skip-chdir' : ''}`;
+    return await this.#run(`exec chroot ${user} ${root} bash -c "$0" 2>&1`, script);
+  }
+
+  /** @throws if the script fails */
+  async asRoot(script: string): Promise<string> {
+    const output = await this.#run(`sh -ec "$0" 2>&1 && echo ok`, script);
+    if (!output.endsWith('ok\n')) throw new Error(`${script}: ${output}`);
+    return output.slice(0, -'ok\n'.length);
+  }
+
+  async #run(wrapper: string, script: string): Promise<string> {
+    const [file = '', ...args] = [...this.#inside(wrapper), script];
+    return (await endOf(spawn(file, args, { cwd: '/', env: ENV }), '')).stdout.toString();
+  }
+
+  #inside(script: string): string[] {
+    return ['nsenter', '-t', `${this.#namespace}`, '-m', 'sh', '-c', `cd ${this.directory}; ${script}`];
+  }
+
+  #start(argv: readonly string[]): ChildProcess {
+    const [file, ...args] = endsWithUs([...argv], 'KILL');
+    const child = spawn(file, args, { cwd: '/', env: ENV });
+    child.stdout.setEncoding('utf8');
+    child.stderr.setEncoding('utf8').on('data', (text: string) => void (this.log += text));
+    this.#children.push(child);
+    return child;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const child of this.#children.toReversed()) if (child.kill('SIGKILL')) await once(child, 'exit');
+    for (const link of this.#links) link[Symbol.dispose]();
+    rmSync(this.directory, { recursive: true });
+  }
+}
