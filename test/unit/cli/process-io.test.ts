@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 
-const processIo = path.resolve(import.meta.dirname, '../../../node-runtime/base/process-io.ts');
+const processIo = path.resolve(import.meta.dirname, '../../../node-runtime/cli/process-io.ts');
 const tools = path.resolve(import.meta.dirname, '../../../node-runtime/tools.ts');
 
 test('a command works in a deleted working directory', async (t) => {
