@@ -92,6 +92,8 @@ export function localAva(
 ): StartAva {
   return (avaArgs) => {
     const bin = avaFolder(root);
+    // Each test file would otherwise strip the types of all its imports again.
+    const compileCache = path.join(root, 'node_modules/.cache/compiled');
     const [file, ...args] = endsWithUs(['nice', '-n', String(nice), path.join(bin, 'ava'), ...avaArgs], 'TERM');
     const child = execa(file, args, {
       cwd: root,
@@ -99,7 +101,7 @@ export function localAva(
       cancelSignal: signal,
       gracefulCancel: false,
       forceKillAfterDelay: 20_000,
-      env: { ...env, PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1' },
+      env: { ...env, PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1', NODE_COMPILE_CACHE: compileCache },
       buffer: { stdout: false },
     });
     // A process that a test left behind may still hold the pipes open. Do not wait for it.

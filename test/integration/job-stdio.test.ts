@@ -160,7 +160,7 @@ test.serial('a reader that exits stops the writer, in both directions', async (t
   const status = await rig.sh('{ plumpos run yes; echo $? >&2; } | head -1');
   t.regex(status.stderr, /^141$/m);
   t.is(
-    `${(await rig.sh('{ yes; echo gone >&2; } | plumpos run sh -c "exec <&-; sleep 60 & wait \\$!" & sleep 1; kill $!')).stderr.includes('gone')}`,
+    `${(await rig.sh('{ yes; echo gone >&2; } | plumpos run sh -c "exec sleep 60 <&-" & sleep 1; kill $!')).stderr.includes('gone')}`,
     'true',
   );
 });
