@@ -15,6 +15,9 @@ const cache = new StepCache(cacheFolder(process.env));
 /** The programs that the part `sanitizers` asks for. */
 export const SANITIZED: readonly string[] = process.env['PLUMPOS_SANITIZE']?.split(' ') ?? [];
 
+/** What a limit on a program's memory must allow for the sanitizers themselves. */
+export const SANITIZER_KB = SANITIZED.length === 0 ? 0 : 32_768;
+
 /** The sanitizers write their reports to `found.PID` here, because the programs' stderr belongs to the job. */
 export const REPORTS_DIRECTORY = '/tmp/plumpos-sanitizers';
 

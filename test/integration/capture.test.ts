@@ -12,6 +12,7 @@ import {
   PlainProcess,
   until,
 } from '../helpers/plain-process.ts';
+import { SANITIZER_KB } from '../helpers/sanitized-programs.ts';
 
 let rig: HomeRig;
 test.before(async () => {
@@ -113,7 +114,7 @@ test.serial('a captured process keeps its memory, threads, descriptors, signals,
   t.is(await capture(rig, plain.pid), 'captured');
   const after = readStat(plain.pid);
   t.like(after, { name: 'python3', parent: before?.parent, start: before?.start });
-  t.true(Number(after?.residentBytes) < 4 * 2 ** 20, 'the deputy has freed the memory');
+  t.true(Number(after?.residentBytes) < 1024 * (4096 + SANITIZER_KB), 'the deputy has freed the memory');
   t.is(readFileSync(`/proc/${plain.pid}/cmdline`, 'utf8'), 'python3\0state.py\0');
   t.regex(
     `${(await rig.sh('plumpos ps')).stdout}`,

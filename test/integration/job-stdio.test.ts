@@ -7,10 +7,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { JobRig } from '../helpers/job-room.ts';
-import { SANITIZED } from '../helpers/sanitized-programs.ts';
+import { SANITIZER_KB } from '../helpers/sanitized-programs.ts';
 
-/** The sanitizers need several megabytes themselves. */
-const MAX_RESIDENT_KB = SANITIZED.length === 0 ? 1024 : 32_768;
+const MAX_RESIDENT_KB = 1024 + SANITIZER_KB;
 
 // Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let rig: JobRig;

@@ -9,6 +9,7 @@ import path from 'node:path';
 import test from 'ava';
 import { buffer } from 'node:stream/consumers';
 import { nativePrograms } from '../helpers/member-programs.ts';
+import { SANITIZER_KB } from '../helpers/sanitized-programs.ts';
 
 const programs = await nativePrograms();
 const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-relay-'));
@@ -163,5 +164,5 @@ test.serial('a stalled reader blocks the writer, and a close command ends all co
         return 0;
       }
     });
-  t.true(Math.max(...sizes) < 1024, `${sizes}`);
+  t.true(Math.max(...sizes) < 1024 + SANITIZER_KB, `${sizes}`);
 });
