@@ -120,7 +120,8 @@ export const FULL_PARTS: readonly Part[] = [
     'a head of the last release is upgraded',
     ...runtime('head/', 'checkpoint/', 'history/', 'model/'),
   ),
-  part('capture', 'cluster', 'ordinary processes migrate, prove --plain', ...JOBS, ...runtime('capture/')),
+  part('capture', 'cluster', 'ordinary processes migrate on request', ...JOBS, ...runtime('capture/')),
+  part('plain', 'cluster', 'prove --plain on a node', ...BALANCE, ...runtime('capture/')),
   part(
     'zdtm',
     'cluster',

@@ -1,9 +1,8 @@
-// Ordinary processes migrate between real members: on request, through /run/hpc, and by themselves on a node.
+// Ordinary processes migrate between real members on request and through /run/hpc.
 import { mkdtempDisposable } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import type { ProveReport } from '#runtime/commands/prove/report.ts';
 import { script } from '../../helpers/job-scripts.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 import { copyProgram, migratePipeline } from '../../helpers/plain-lab.ts';
@@ -32,17 +31,6 @@ test.serial('sleeps, waits and large writes continue through a capture, migratio
 test.serial('a job does not migrate in the middle of a directory walk, and does afterwards', async (t) => {
   const { stdout, stderr } = await lab.as('head', 'alice', script('directory-walk.sh'));
   t.regex(stdout, /cantmove: it is in the middle of reading the directory \/home\/alice\/walk .*\nmoved\n$/, stderr);
-});
-
-test.serial("prove --plain spreads loops from a node, where the account's processes migrate by default", async (t) => {
-  const { status, stdout, stderr } = await lab.exec(
-    'n1',
-    'plumpos prove --plain --seconds 25 --per-cpu 0 --json'.split(' '),
-  );
-  t.is(status, 0, `${stderr}${stdout}`);
-  const { right, runs } = JSON.parse(stdout) as ProveReport;
-  const membersOf = (name: string) => [...new Set(runs[name]?.jobs.flatMap(({ ran }) => ran))].toSorted();
-  t.deepEqual([right, membersOf('held'), membersOf('balanced')], [true, ['n1'], ['n1', 'n2']]);
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);
