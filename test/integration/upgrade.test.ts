@@ -86,7 +86,7 @@ stat -c 'mode %a' /usr/lib/plumpos /usr/lib/plumpos/share/plumpos.1 /etc/systemd
   const { JobFiles, readFormerAddresses } = await import('$checkout/node-runtime/home/journal.ts');
   const journal = new JobFiles('/var/lib/plumpos/jobs', 'fd00::2');
   journal.load(readFormerAddresses());
-  for (const { deputy, end, host } of journal.ended()) console.log('ended', [deputy.pid, end.status, host].join(' '));"
+  for (const { deputy, state, host } of journal.ended()) console.log('ended', [deputy.pid, state.end.status, host].join(' '));"
 try_join
 ${LEAVE}`);
   t.deepEqual(labelled(out, 'status'), ['0', '75'], 'the second join finds the same build');
