@@ -76,7 +76,10 @@ test.serial('the /run/hpc files block, stay, bring, goto and lock do what the co
   t.true(Number(await textOf('head', `nodes/${n2}/load`)) > 0);
   await endLoops(lab);
   t.is(await done, 'whole\n'.repeat(4));
-  t.not((await shell('head', `test -e /run/hpc/${pid}`)).status, 0, 'its directory is removed');
+  await lab.until(
+    () => shell('head', `test -e /run/hpc/${pid}`),
+    ({ status }) => status !== 0,
+  );
   await shell('head', 'echo 0 >/run/hpc/admin/stay');
 });
 

@@ -4,7 +4,7 @@ import test from 'ava';
 import type { ControlResult, SettingsChange } from '#runtime/model/member-control.ts';
 import { script } from '../../helpers/job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
-import { lastSeq } from '../../helpers/lab-events.ts';
+import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 import { jobsOf, Loops } from '../../helpers/loops.ts';
 
@@ -97,7 +97,11 @@ test.serial('an adaptive member takes guests only in its hours, and a key drives
   const seq = await lastSeq(lab);
   t.log(`frozen ${await onN2(script('press-key.sh'))} ms after the key`);
   await loops.untilSettled({ n2: 0 });
-  t.true((await lab.events('head', seq)).some(({ type, fields }) => type === 'job.moved' && fields['from'] === 'n2'));
+  // A job runs on its target before the event of that migration is published.
+  await lab.until(
+    () => movesAfter(lab, seq),
+    (moves) => moves.some(({ fields }) => fields['from'] === 'n2'),
+  );
 });
 
 test.serial('a member takes no guest beyond its load limit', async (t) => {
