@@ -13,6 +13,10 @@ const set = (settings: Readonly<Record<string, boolean | number | string>>) =>
 /** Without a hold, the balancer starts a migration well within this time. */
 const HOLD_SECONDS = 10;
 
+test.afterEach.always(async (t) => {
+  if (!t.passed) t.log((await lab.events('head')).map(({ time, text }) => `${time} ${text}`).join('\n'));
+});
+
 test.serial('stay, lstay and quiet keep jobs at home, block refuses guests and expel removes them', async (t) => {
   const holds = ['stay', 'lstay', 'quiet'];
   await set({ stay: true });
