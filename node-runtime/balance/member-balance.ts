@@ -63,6 +63,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   #memory: MemoryState = { somePercent: 0, freeMB: 0, totalMB: 0 };
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #blockedUntilMs = Number.NEGATIVE_INFINITY;
+  #expelling = 0;
   #closed = false;
   #timer: Disposable;
 
@@ -92,10 +93,16 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     this.#balancer.setKnobs(CLOSED_KNOBS);
   }
 
-  /** Refuses automatic arrivals for a while, because all guests are being expelled. */
-  keepClear(): void {
-    this.#blockedUntilMs = this.#deps.clock.now() + EXPEL_BLOCK_MS;
+  /** Refuses automatic arrivals while `expel` sends all guests away, and for a while afterwards. */
+  async keepClear<T>(expel: () => Promise<T>): Promise<T> {
+    this.#expelling++;
     if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
+    try {
+      return await expel();
+    } finally {
+      this.#expelling--;
+      this.#blockedUntilMs = this.#deps.clock.now() + EXPEL_BLOCK_MS;
+    }
   }
 
   /** Handles a datagram from another member. @throws PlumpError PLUMP_PROTOCOL if it is malformed */
@@ -320,7 +327,8 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   #knobs(): Knobs {
     const knobs = this.#deps.knobs();
-    return this.#deps.clock.now() < this.#blockedUntilMs ? { ...knobs, block: true } : knobs;
+    const isClear = this.#expelling > 0 || this.#deps.clock.now() < this.#blockedUntilMs;
+    return isClear ? { ...knobs, block: true } : knobs;
   }
 
   /** Reads the member list and the state of this machine. */

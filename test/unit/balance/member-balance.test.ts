@@ -220,13 +220,15 @@ test('a leaving member sends its guests away and receives no new ones', async (t
   t.deepEqual(cluster.counts(), { home: 3, n1: 0, n2: 3 });
 });
 
-test('after expel a member receives no jobs for a minute, and then gets its share again', async (t) => {
+test('a member receives no jobs during a slow expel and for a minute after it, and then gets its share', async (t) => {
   const cluster = new BalancedRoom('n1');
   await cluster.start('home', 4);
   await cluster.room.clock.passGently(30_000);
   t.deepEqual(cluster.counts(), { home: 2, n1: 2 });
-  cluster.at('n1').keepClear();
-  await cluster.room.outcome(cluster.room.expel('n1'));
+  await cluster.at('n1').keepClear(async () => {
+    await cluster.room.outcome(cluster.room.expel('n1'));
+    await cluster.room.clock.passGently(90_000);
+  });
   await cluster.room.clock.passGently(45_000);
   t.deepEqual(cluster.counts(), { home: 4, n1: 0 });
   await cluster.room.clock.passGently(90_000);
