@@ -37,3 +37,9 @@ export const MIN_RAM_BY_ARCH = { amd64: MIN_RAM_MB, i586: { cd: 48, pxe: 64 } } 
 
 /** The oldest CPU model of QEMU that runs each image. */
 export const DEFAULT_CPU = { amd64: 'qemu64', i586: 'pentium' } as const;
+
+/**
+ * With RDRAND, the kernel seeds its random number generator before it starts a second CPU. It patches its own code at
+ * that moment, and the threads of QEMU 7.2 can miss such a patch, which ends in a panic.
+ */
+export const LAB_CPU = { ...DEFAULT_CPU, amd64: 'qemu64,+rdrand' } as const;

@@ -39,7 +39,7 @@ const OPTIONS = {
   cpu: {
     type: 'list',
     value: '[NAME=]MODEL',
-    help: 'CPU model, e.g. Nehalem, core2duo, max (default qemu64; i586: pentium)',
+    help: 'CPU model, e.g. Nehalem, core2duo, max (default qemu64,+rdrand; i586: pentium)',
   },
   cpus: { type: 'list', value: '[NAME=]COUNT', help: 'number of CPUs of a machine (default 1)' },
   speed: { type: 'list', value: '[NAME=]FRACTION', help: 'slow a machine down: at 0.5 it runs half of the time' },

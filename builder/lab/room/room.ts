@@ -4,7 +4,7 @@ import pLimit from 'p-limit';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { type Arch, DEFAULT_CPU } from '../../plan/arch.ts';
+import { type Arch, LAB_CPU } from '../../plan/arch.ts';
 import { checkFirmware, type Medium } from '../boot-request.ts';
 import { headImage } from '../head/head-image.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';
@@ -207,7 +207,7 @@ export class Lab implements AsyncDisposable {
     return {
       ...boot,
       memoryMB: memoryOf(slot, memory(name), boot),
-      cpu: cpu(name) ?? DEFAULT_CPU[slot.kind === 'node' ? arch(name) : 'amd64'],
+      cpu: cpu(name) ?? LAB_CPU[slot.kind === 'node' ? arch(name) : 'amd64'],
       cpus: cpus(name),
       disk: disk(name),
       accel: supplies.accel,
