@@ -15,10 +15,9 @@ const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', 
 const set = (settings: Readonly<Record<string, boolean | number | string>>) =>
   lab.answer('head', '/v1/ctl', { body: settings });
 
-const STARTS = 8;
-
 test.serial('an idle member that refuses every job is asked less often, and all jobs run', async (t) => {
   await Promise.all([faultyAgents(lab, ['n1']), lab.on('n2', 'plumpos', 'ctl', 'block')]);
+  t.teardown(() => Promise.all([failAt(lab, 'n1', []), ctl('n2', 'noblock')]));
   const always = Array.from({ length: 100 }, (_, k) => ({ place: 'guests.reserve', action: `fail ${k}` }));
   const refusals = async () => (await lab.exec('n1', ['cat', '/run/plumpos/fault.done'])).stdout.length;
   /** Starts a job and reports whether home asked n1 to take it. */
@@ -30,15 +29,17 @@ test.serial('an idle member that refuses every job is asked less often, and all 
   await using _ = await Loops.start(lab, 1, '--nomig');
   await failAt(lab, 'n1', always);
   t.true(await lab.until(isAsked, (asked) => asked), 'the load sends jobs to n1');
-  let asked = 0;
-  for (let start = 0; start < STARTS; start++) asked += Number(await isAsked());
-  t.true(asked <= STARTS / 2, `asked for ${asked} of ${STARTS}`);
-  await Promise.all([failAt(lab, 'n1', []), lab.on('n2', 'plumpos', 'ctl', 'noblock')]);
+  // The pause doubles with each refusal, so it soon outlasts three starts, however slow they are.
+  const history = [true];
+  const isSpared = () => history.slice(-3).every((asked) => !asked);
+  while (history.length < 16 && !isSpared()) history.push(await isAsked());
+  t.true(isSpared(), history.join(' '));
 });
 
 test.serial('a host that starves a job loses it and gets no other for a while', async (t) => {
   const seq = await lastSeq(lab);
   await ctl('n1', 'block');
+  t.teardown(() => ctl('n1', 'noblock'));
   await using loops = await Loops.start(lab, 2);
   await lab.until(
     () => loops.counts(),
@@ -48,6 +49,7 @@ test.serial('a host that starves a job loses it and gets no other for a while', 
   const throttle = (quota: string) =>
     lab.on('n2', 'sh', '-c', `echo ${quota} 100000 >/sys/fs/cgroup/plumpos-jobs/cpu.max`);
   await throttle('5000');
+  t.teardown(() => throttle('max'));
   const back = await lab.until(
     () => loops.counts(),
     (counts) => counts('head') === 2,
@@ -59,8 +61,6 @@ test.serial('a host that starves a job loses it and gets no other for a while', 
   // A job counts as at home from the commit on, while its migration is still finishing.
   await loops.untilSettled({ head: 2 });
   t.deepEqual(await loops.migrationsWithin(15), []);
-  await throttle('max');
-  await ctl('n1', 'noblock');
 });
 
 /** Allocates one incompressible megabyte after the other, and finally verifies all of them. */

@@ -8,7 +8,7 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
 import { releasedHead } from '../../helpers/released-head.ts';
 
-const ROUTES = `status nodes speed ctl members/ctl shares jobs queue places checkpoints auto history/jobs
+const ROUTES = `status nodes speed ctl members/ctl shares queue places checkpoints auto history/jobs
   history/marks`.split(/\s+/);
 const BATCH = 'plumpos batch --joblog batch.log --resume echo :::';
 
@@ -21,7 +21,9 @@ const ask = (route: string) => lab.answer('head', `/v1/${route}`, { user: 'alice
 async function fieldsOfAnswers(): Promise<string[]> {
   const fields = fieldsOf(JSON.parse(await alice('plumpos checkpoint $(cat pid) --json')), 'checkpoint');
   for (const route of ROUTES) fields.push(...fieldsOf(await ask(route), route));
-  return fields;
+  // The CPU use of a job is known from its host's second report on.
+  const readJobs = async () => fieldsOf(await ask('jobs'), 'jobs');
+  return [...fields, ...(await lab.until(readJobs, (names) => names.includes('jobs[].cpuPercent: number')))];
 }
 
 async function recordedJobs(): Promise<string[]> {
