@@ -25,7 +25,7 @@ const faultsSoak = defineVerb({
     'plumpos soak faults --count 20 --seed 4711 --skip 20',
   ],
   options: {
-    only: { type: 'string', value: 'TEXT', help: 'run only the cases whose name contains TEXT' },
+    only: { type: 'list', value: 'TEXT', help: 'run only the cases whose name contains TEXT' },
     count: { type: 'integer', value: 'N', min: 1, help: 'number of rounds (default: all)' },
     skip: {
       type: 'integer',
@@ -44,9 +44,11 @@ const faultsSoak = defineVerb({
     json: { type: 'flag', help: 'print the report as one JSON object' },
   },
   async run({ values: { only, count, skip, seed: givenSeed, list, json }, io }) {
-    const chosen = allCases().filter(({ name }) => name.includes(only ?? ''));
+    const chosen = allCases().filter(({ name }) => only.length === 0 || only.some((text) => name.includes(text)));
     if (chosen.length === 0)
-      throw new PlumpError('PLUMP_USAGE', `no case has '${only}' in its name`, { hint: 'plumpos soak faults --list' });
+      throw new PlumpError('PLUMP_USAGE', `no case has '${only.join("' or '")}' in its name`, {
+        hint: 'plumpos soak faults --list',
+      });
     if (list) {
       const names = chosen.map(({ name }) => name);
       io.out(json ? `${JSON.stringify(names)}\n` : `${names.join('\n')}\n`);
