@@ -42,7 +42,11 @@ export interface MembershipService extends AsyncDisposable {
 
 /** The leave message is sent twice, one gossip interval apart. The socket stays open until both have gone out. */
 const LEAVE_GRACE_MS = LAN.gossipMs + 100;
-const RECEIVE_BUFFER = 2 ** 20;
+/**
+ * A 32-bit PC may handle only ten datagrams per second. Behind a long queue it would answer every probe too late, and the
+ * retries would keep the queue full.
+ */
+const RECEIVE_BUFFER_BYTES = { amd64: 2 ** 20, i386: 2 ** 13 } as const;
 
 /** Starts probing and gossiping. */
 export async function startMembership(deps: MembershipServiceDeps, signal: AbortSignal): Promise<MembershipService> {
@@ -52,7 +56,7 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
   const socket = overlay.udpSocket(PORTS.gossip);
   socket.on('error', (error) => log.warn('the gossip socket reported an error', { error: error.message }));
   try {
-    socket.setRecvBufferSize(RECEIVE_BUFFER);
+    socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES[self.abi]);
   } catch {
     // A smaller buffer only loses datagrams in a burst, and gossip is retransmitted.
   }
