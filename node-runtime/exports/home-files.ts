@@ -1,12 +1,10 @@
 // Grants, suspends and revokes the access of hosts to the home's files.
 import { hash, randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { textOf } from '../base/byte-text.ts';
 import { type Decoded, choice, integer, list, object, text, bytes } from '../base/decoder.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
-import { type ChosenMounts, touchedMounts } from '../job/core/home-mounts.ts';
-import type { GrantedAccess, MountFate, UnfollowedMount } from '../model/guest-ops.ts';
+import type { ChosenMounts } from '../job/core/home-mounts.ts';
+import type { GrantedAccess } from '../model/guest-ops.ts';
 import { type HomeMount, type JobUser, MAX_MOUNTS } from '../model/job-spec.ts';
 import { NFS_PORTS } from '../model/ports.ts';
 import type { NetworkNamespace } from '../linux/netns.ts';
@@ -23,6 +21,7 @@ import {
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 import { saveState, readState } from '../linux/state-file.ts';
 import { type ExportTree, rootOf, type UserTree } from './export-tree.ts';
+import { fatesOf } from './mount-fates.ts';
 
 const decodeFiles = object({
   users: list(
@@ -256,13 +255,4 @@ function newIdentifier(grant: Pick<Grant, 'member' | 'slot'>): string {
 /** A host's kernel keeps an older identifier while an old mount exists, so a fence expires all with this prefix. */
 function identifierPrefix({ member, slot }: Pick<Grant, 'member' | 'slot'>): string {
   return `plumpos-${hash('sha256', member).slice(0, 16)}-${slot}-`;
-}
-
-function fatesOf(served: readonly HomeMount[], others: readonly UnfollowedMount[]): (path: string) => MountFate {
-  const paths = new Set(served.map(({ path }) => path));
-  return (path) => {
-    if (paths.has(path)) return 'served';
-    // A file system that is not exported may hang, so its path must not be accessed.
-    return touchedMounts(others, [path]).length > 0 || existsSync(textOf(path)) ? 'folder' : 'nothing';
-  };
 }

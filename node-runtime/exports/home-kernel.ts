@@ -1,10 +1,11 @@
 // Wires up the kernel side of a home: the NFS server, the NAT for its jobs, and their helper processes.
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import type { HomeKernel } from '../model/guest-ops.ts';
-import type { HomeMount, JobUser } from '../model/job-spec.ts';
+import { type HomeMount, type JobUser, userKey } from '../model/job-spec.ts';
+import { PATHS } from '../model/paths.ts';
 import { EXPORTER } from '../linux/native-program.ts';
 import { ExitForwards } from './linux/exit-forwards.ts';
 import type { JobNetwork } from '../job/linux/job-network.ts';
@@ -12,6 +13,7 @@ import { SupervisedProcess, type SupervisedProcessSpec } from './linux/supervise
 import { Nfsd } from './linux/nfsd.ts';
 import { runCommand } from '../linux/run-command.ts';
 import { ExportTree } from './export-tree.ts';
+import { FileServers } from './file-servers.ts';
 import { HomeFiles } from './home-files.ts';
 import { exitCommand, HomeNetwork } from './home-network.ts';
 import { PassableMounts } from './passable-mounts.ts';
@@ -29,19 +31,9 @@ export interface HomeKernelOptions {
 /** Each part starts on first use. Disposing the result stops and removes all of them. */
 export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncDisposable {
   const { run, clock, log } = options;
-  const { self, namespace, gate, links } = options.network;
+  const { namespace, gate, links } = options.network;
   const helpers = new Helpers(options);
-  const pipes = path.join(run, 'rpc_pipefs');
-  const nfsd = new Nfsd(namespace, { control: path.join(run, 'nfsd'), pipes }, runCommand);
-  const tree = new ExportTree(path.join(run, 'export'));
-  const startHelpers = () => {
-    helpers.startInside('nfsdcld', ['nfsdcld', ['-F', '-p', pipes, '-s', path.join(options.state, 'cld')]]);
-    helpers.startInside('answerer', [EXPORTER, ['answer']]);
-  };
-  const stateFile = path.join(run, 'exports.json');
-  const mounts = new PassableMounts(clock);
-  const passable = (user: JobUser, all: readonly HomeMount[]) => mounts.of(user, all);
-  const files = new HomeFiles({ namespace, nfsd, tree, gate, self, stateFile, passable, helpers: startHelpers });
+  const files = startFiles(options, helpers);
   const control = path.join(run, 'exit.api');
   const network = new HomeNetwork({
     links,
@@ -52,16 +44,46 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     startExit: (restarted) => helpers.start('exit', exitCommand(namespace.path, control), { restarted }),
   });
   return {
-    grant: (member, user) => files.grant(member, user),
-    grants: async () => files.grants(),
-    hold: (member, user) => files.hold(member, user),
-    fence: (member, user) => files.fence(member, user),
-    revoke: (member, user) => files.revoke(member, user),
+    ...files,
     route: (...args) => network.route(...args),
     publish: (id, address, ports) => network.publish(id, address, ports),
     release: (...args) => network.release(...args),
+  };
+}
+
+/** A member keeps the file system that it has for a user until its access is revoked. */
+function startFiles(
+  { network: { self, namespace, gate }, run, state, clock, log }: HomeKernelOptions,
+  helpers: Helpers,
+) {
+  const pipes = path.join(run, 'rpc_pipefs');
+  const nfsd = new Nfsd(namespace, { control: path.join(run, 'nfsd'), pipes }, runCommand);
+  const tree = new ExportTree(path.join(run, 'export'));
+  const startHelpers = () => {
+    helpers.startInside('nfsdcld', ['nfsdcld', ['-F', '-p', pipes, '-s', path.join(state, 'cld')]]);
+    helpers.startInside('answerer', [EXPORTER, ['answer']]);
+  };
+  const mounts = new PassableMounts(clock);
+  const shared = { namespace, self, passable: (user: JobUser, all: readonly HomeMount[]) => mounts.of(user, all) };
+  const [nfsState, stateFile] = [path.join(run, 'exports.json'), path.join(run, 'file-servers.json')];
+  const nfs = new HomeFiles({ ...shared, nfsd, tree, gate, stateFile: nfsState, helpers: startHelpers });
+  const servers = new FileServers({ ...shared, stateFile, homeMounts: () => tree.homeMounts(), clock, log });
+  const filesOf = (member: string, user: JobUser) =>
+    [nfs, servers].find((kind) => kind.grants().some((it) => userKey(it.member, it.user) === userKey(member, user)));
+  const newFiles = () => (existsSync(PATHS.useHomefs) ? servers : nfs);
+  const change = (name: 'hold' | 'fence' | 'revoke') => async (member: string, user: JobUser) => {
+    await servers[name === 'hold' ? 'hold' : 'fence'](member, user);
+    await nfs[name](member, user);
+  };
+  return {
+    grant: (member: string, user: JobUser) => (filesOf(member, user) ?? newFiles()).grant(member, user),
+    grants: async () => [...nfs.grants(), ...servers.grants()],
+    hold: change('hold'),
+    fence: change('fence'),
+    revoke: change('revoke'),
     homeMounts: async () => tree.homeMounts(),
     async [Symbol.asyncDispose]() {
+      await servers[Symbol.asyncDispose]();
       nfsd.stop();
       await helpers[Symbol.asyncDispose]();
       tree.remove();

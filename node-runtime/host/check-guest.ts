@@ -7,7 +7,7 @@ import { externalMountKeys, type JobMount, launchMounts } from './core/job-mount
 import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
 import type { DumpRecord, HeldFile } from '../model/guest.ts';
-import type { JobSpec } from '../model/job-spec.ts';
+import { HOMEFS_TYPE, type JobSpec } from '../model/job-spec.ts';
 import { MFS } from '../model/mfs.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../criu/wire/decoded.ts';
 import { isRealTime, readLimits } from '../job/linux/process-limits.ts';
@@ -71,7 +71,12 @@ function replacedFiles({ files = [] }: DumpRecord, restored: readonly HeldFile[]
 /** The mounts that a job has on any host. A mask is optional if this machine's /proc lacks the file. */
 function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
   const ends = { home: guest.ref.home, self: guest.context.self };
-  const types: Partial<Record<JobMount['kind'], string>> = { bind: 'proc', mask: 'tmpfs', empty: 'tmpfs' };
+  const types: Partial<Record<JobMount['kind'], string>> = {
+    homefs: HOMEFS_TYPE,
+    bind: 'proc',
+    mask: 'tmpfs',
+    empty: 'tmpfs',
+  };
   const mounts = launchMounts(spec, guest.paths, ends).map(({ kind, target }) => ({
     path: target,
     type: target === '/dev' ? 'tmpfs' : (types[kind] ?? kind),

@@ -59,7 +59,8 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   const isCheckpoint = options.to.checkpoint !== undefined;
   if (isCheckpoint) await copyDeletedFiles(guest);
   // The flush mostly waits for home.
-  const [, dump] = await settleBoth(flushGuest(guest), completeImages(guest, memoryBytes));
+  const [locks, images] = await settleBoth(flushGuest(guest, guest.cgroup.pids()), completeImages(guest, memoryBytes));
+  const dump = { ...images, ...locks };
   // A task that is frozen first would not take its pending SIGSTOP.
   await untilStopped(guest);
   // The new copy starts before this one is killed, so a stray SIGCONT must not be able to continue this one.

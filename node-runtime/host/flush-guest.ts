@@ -1,4 +1,4 @@
-// Flushes a guest's cached NFS writes to its home, before a migration or before the guest is killed.
+// Flushes a guest's writes to its home, before a migration or before the guest is killed.
 import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { textOf } from '../base/byte-text.ts';
@@ -8,15 +8,34 @@ import { isServed } from '../job/core/home-mounts.ts';
 import { encodeJobFrame } from '../job/wire/frame.ts';
 import { flushFileSystems, isWriteError } from '../linux/flush-file-systems.ts';
 import { runCommand } from '../linux/run-command.ts';
+import { runShim } from '../linux/shim.ts';
+import type { DumpRecord } from '../model/guest.ts';
+import { clientDirectory } from './core/job-mounts.ts';
 import type { Guest } from './guest.ts';
+import { parseLocks } from './guest-locks.ts';
 
 const FLUSH_TIMEOUT_MS = 60_000;
 const NO_SPACE: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
 /** The timeout for a job that is being killed. It is short because home may be silent or may have fenced this host. */
 const FINAL_FLUSH_TIMEOUT_MS = 5000;
 
-/** Ends the `dump` step: the job's writes must reach home before the target, another NFS client, opens the files. */
-export async function flushGuest(guest: Guest): Promise<void> {
+/**
+ * Ends the `dump` step: the job's writes must reach home before the target opens the files.
+ * @param pids the stopped tasks, whose locks in homefs are returned
+ */
+export async function flushGuest(guest: Guest, pids: readonly number[] = []): Promise<Pick<DumpRecord, 'homeLocks'>> {
+  const { ref, spec } = guest;
+  if (spec.nfs?.volumes === undefined) return await flushNfs(guest).then(() => ({}));
+  const args = ['settle', ref.id, clientDirectory(ref.home, spec.nfs), ...pids.map(String)];
+  const { status, out, err } = await runShim({ args, timeoutMs: FLUSH_TIMEOUT_MS });
+  const unsaved = /^unsaved (\d+)/.exec(out)?.[1];
+  if (status === 0 && unsaved === undefined) return { homeLocks: parseLocks(out) };
+  if (unsaved !== undefined) await reportUnsaved(guest, Number(unsaved));
+  const reason = unsaved === undefined ? err.trim() || 'its home does not answer' : 'its home has refused a write';
+  throw new PlumpError('PLUMP_REFUSED', `the job cannot leave its host: ${reason}`);
+}
+
+async function flushNfs(guest: Guest): Promise<void> {
   if (!guest.spec.nfs) return;
   const served = guest.spec.mounts.filter(isServed);
   // Paths are stored as one character per byte.

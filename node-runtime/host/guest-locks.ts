@@ -14,13 +14,13 @@ const LIST_TIMEOUT_MS = 30_000;
  * home's NFS server. Killing the shim would leave the task with injected code and registers, so it waits until home
  * answers or the guest is killed.
  */
-const CHANGE_TIMEOUT_MS = 2 ** 31 - 1;
+export const CHANGE_TIMEOUT_MS = 2 ** 31 - 1;
 /** Matches /proc/PID/syscall of a task that is in fcntl or flock (x86-64). */
 const LOCK_SYSCALL = /^(72|73) /;
 
 /** Returns the locks that the guest's stopped tasks hold. */
 export async function readLocks(guest: Guest): Promise<Locks> {
-  return mayHoldLocks(guest.cgroup.pids()) ? parse((await shim(guest, 'locks')).out) : [];
+  return mayHoldLocks(guest.cgroup.pids()) ? parseLocks((await shim(guest, 'locks')).out) : [];
 }
 
 /** The `unlock` step: releases the guest's locks from inside its stopped tasks. */
@@ -48,7 +48,7 @@ export async function relockGuest(guest: Guest): Promise<void> {
   if (guest.record.sent && guest.spec.nfs !== undefined && locks.length > 0) await unlockGuest(guest);
   if (!guest.record.unlocked) return;
   guest.cgroup.thaw();
-  const end = await shim(guest, 'relock', locks.map((lock) => `${JSON.stringify(lock)}\n`).join(''));
+  const end = await shim(guest, 'relock', lockLines(locks));
   if (end.status !== 0) throw new PlumpError('PLUMP_BUSY', "another process now holds one of the job's file locks");
   guest.update({ unlocked: false });
 }
@@ -73,7 +73,11 @@ async function shim(guest: Guest, command: 'locks' | 'unlock' | 'relock', input 
   });
 }
 
-function parse(text: string): Locks {
+export function lockLines(locks: Locks): string {
+  return locks.map((lock) => `${JSON.stringify(lock)}\n`).join('');
+}
+
+export function parseLocks(text: string): Locks {
   const lines = text.split('\n').filter((line) => line !== '');
   const locks = lines.map((line) => JSON.parse(line) as unknown);
   return decodeQuiesceRecord({ stopped: [], locks }, 'shim').locks;

@@ -21,6 +21,7 @@ import { replaceFile } from '../linux/replace-file.ts';
 import { saveState } from '../linux/state-file.ts';
 import type { CheckpointBase } from './checkpoint-base.ts';
 import { Departure } from './departure.ts';
+import type { FileClients } from './file-clients.ts';
 import type { GuestRecord } from './guest-record.ts';
 import type { NfsSessions } from './nfs-sessions.ts';
 import { Restraint } from './restraint.ts';
@@ -33,6 +34,7 @@ export interface HostContext {
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
   readonly sessions: NfsSessions;
+  readonly clients: FileClients;
   /** Returns the CRIU binary to run. */
   criu(): string;
   readonly clock: Clock;

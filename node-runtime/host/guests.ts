@@ -10,7 +10,7 @@ import { GUESTS_FOLDER } from '../model/guest-paths.ts';
 import { imageBytes } from './linux/image-bytes.ts';
 import { readSharedFiles } from './linux/nfs-hazards.ts';
 import { readState } from '../linux/state-file.ts';
-import { flushKilled } from './flush-guest.ts';
+import { flushGuest, flushKilled } from './flush-guest.ts';
 import { Guest, type HostContext } from './guest.ts';
 import { exitOf } from './guest-exit.ts';
 import { decodeGuestRecord } from './guest-record.ts';
@@ -191,8 +191,10 @@ export class Guests implements HostOps, ImageReceiver {
   async #leaveSession(guest: Guest): Promise<void> {
     const { spec } = guest.record;
     if (spec?.nfs === undefined) return;
-    if (this.#killed.has(guest)) await this.#context.sessions.close(guest.ref.home, spec.user);
-    else this.#context.sessions.touch(guest.ref.home, spec.user);
+    if (!this.#killed.has(guest)) this.#context.sessions.touch(guest.ref.home, spec.user);
+    else if (spec.nfs.volumes === undefined) await this.#context.sessions.close(guest.ref.home, spec.user);
+    // A write that has failed no longer matters, and a client that is gone has dropped the rest.
+    else await flushGuest(guest).catch(() => {});
   }
 
   unmount(home: string, user: JobUser): Promise<void> {
@@ -213,7 +215,8 @@ export class Guests implements HostOps, ImageReceiver {
       const { memoryBytes, cpuMs, waitedMs } = guest.cgroup;
       const pids = guest.cgroup.pids();
       const { spec, want, state, pid: init } = guest.record;
-      const sharedFiles = spec?.nfs && state === 'running' ? readSharedFiles(pids.filter((pid) => pid !== init)) : [];
+      const usesNfs = spec?.nfs !== undefined && spec.nfs.volumes === undefined;
+      const sharedFiles = usesNfs && state === 'running' ? readSharedFiles(pids.filter((pid) => pid !== init)) : [];
       return {
         ref: guest.ref,
         uid: want.uid,

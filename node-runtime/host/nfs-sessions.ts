@@ -4,9 +4,9 @@ import { PlumpError } from '../base/errors.ts';
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
 import { CACHED_DIRECTORY, isWithin } from '../job/core/home-mounts.ts';
 import type { ShimRecord } from '../linux/shim.ts';
-import type { JobSpec, JobUser, NfsAccess } from '../model/job-spec.ts';
+import { type JobSpec, type JobUser, type NfsAccess, userKey } from '../model/job-spec.ts';
 import { type JobMount, mountRecord } from './core/job-mounts.ts';
-import { coveredDirectories, holdsAll, sessionKey, type SessionMounts, sessionMounts } from './core/session-mounts.ts';
+import { coveredDirectories, holdsAll, type SessionMounts, sessionMounts } from './core/session-mounts.ts';
 import type { NfsClientIdLock } from './linux/nfs-client-id-lock.ts';
 import type { SessionProcess } from './linux/session-process.ts';
 
@@ -66,8 +66,8 @@ export class NfsSessions implements AsyncDisposable {
    */
   async open(home: string, spec: JobSpec): Promise<OpenSession | undefined> {
     const { nfs, user } = spec;
-    if (nfs === undefined) return undefined;
-    const key = sessionKey(home, user);
+    if (nfs === undefined || nfs.volumes !== undefined) return undefined;
+    const key = userKey(home, user);
     const wanted = sessionMounts(spec, { home, self: this.#deps.self });
     const session = await this.#opening.run(key, async () => {
       const found = this.#reusable(key, nfs, wanted) ?? (await this.#mount(home, spec, nfs, wanted));
@@ -87,7 +87,7 @@ export class NfsSessions implements AsyncDisposable {
 
   /** Restarts the idle time of a session, because one of its jobs has ended. */
   touch(home: string, user: JobUser): void {
-    const key = sessionKey(home, user);
+    const key = userKey(home, user);
     const session = this.#sessions.get(key);
     if (session !== undefined) this.#closeWhenIdle(key, session);
   }
@@ -97,9 +97,9 @@ export class NfsSessions implements AsyncDisposable {
    * @throws PlumpError PLUMP_TIMEOUT if the unmount still waits for home. The call can then be repeated.
    */
   async close(home: string, user: JobUser): Promise<void> {
-    const key = sessionKey(home, user);
+    const key = userKey(home, user);
     this.#retire(key);
-    if (!(await this.#exits((session) => sessionKey(session.home, session.user) === key)))
+    if (!(await this.#exits((session) => userKey(session.home, session.user) === key)))
       throw new PlumpError('PLUMP_TIMEOUT', `unmounting the files of user ${user.uid} timed out: home does not answer`);
   }
 
@@ -129,7 +129,7 @@ export class NfsSessions implements AsyncDisposable {
 
   async #mount(home: string, spec: JobSpec, nfs: NfsAccess, mounts: readonly JobMount[]): Promise<Session> {
     const { user } = spec;
-    const key = sessionKey(home, user);
+    const key = userKey(home, user);
     // The kernel would reuse the fenced session's NFS client, with its old identifier, for as long as that exists.
     if (this.#sessions.get(key)?.nfs.identifier !== nfs.identifier) await this.close(home, user).catch(() => {});
     const session = await this.#deps.identifiers.use(nfs.identifier, async (): Promise<Session> => {

@@ -26,9 +26,10 @@ export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
     throw new PlumpError('PLUMP_REFUSED', `cannot prepare for job ${ref.id}: it may run only at its home`);
   await expectImages(guest);
   if (!guest.atHome && spec.network !== 'host') await context.links.tunnel(ref.home);
+  await context.clients.open(ref.home, spec);
   using session = await context.sessions.open(ref.home, spec);
   keepMounted(guest, spec, guest.stop.signal);
-  if (session !== undefined) await loadCriuForRestore(guest, spec, session);
+  await loadCriuForRestore(guest, spec, session);
 }
 
 /** A pre-copy can outlast the idle time of an NFS session. */

@@ -20,6 +20,7 @@ import { continueTasks } from './continue-tasks.ts';
 import { whyFailed } from './dump-memory.ts';
 import type { Guest } from './guest.ts';
 import { waitsForLock } from './guest-locks.ts';
+import { adoptHomeLocks, ownHomeLocks } from './home-locks.ts';
 import { writeLastExecs } from './last-execs.ts';
 import { tasksOf, untilStopped } from './quiesce-guest.ts';
 
@@ -89,11 +90,12 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   const init = tasksOf(guest).find(({ pid }) => pid === 1);
   guest.update({ ...(init ? { pid: init.hostPid } : {}), stopped: stoppedBefore(guest, dump) });
   await checkGuest(guest, spec, dump);
+  await adoptHomeLocks(guest, dump);
   guest.update({ state: 'prepared' });
 }
 
 /** Builds CRIU's sandbox and loads CRIU for the `restore` step, while the job still runs on the source. */
-export async function loadCriuForRestore(guest: Guest, spec: JobSpec, session: SessionMounts): Promise<void> {
+export async function loadCriuForRestore(guest: Guest, spec: JobSpec, session?: SessionMounts): Promise<void> {
   makeMountPoints(guest, spec);
   guest.cgroup.make({});
   await guest.criu.start(restoreCommand(guest, spec, session));
@@ -113,6 +115,7 @@ function restoreCommand(guest: Guest, spec: JobSpec, session: SessionMounts | un
 
 async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
   const { paths, context } = guest;
+  await context.clients.open(guest.ref.home, spec);
   using session = await context.sessions.open(guest.ref.home, spec);
   const end = await guest.criu.run({
     ...restoreCommand(guest, spec, session),
@@ -151,6 +154,7 @@ export async function activateGuest(guest: Guest): Promise<void> {
   if (guest.record.state === 'running') return;
   if (guest.record.state !== 'prepared')
     throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} is in the state ${guest.record.state}, not prepared`);
+  await ownHomeLocks(guest);
   await guest.connect();
   setWindowScaling(guest.names.namespace, true);
   guest.openRelay();

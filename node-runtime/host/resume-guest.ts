@@ -10,6 +10,7 @@ import { runCommand } from '../linux/run-command.ts';
 import { continueTasks } from './continue-tasks.ts';
 import type { Guest } from './guest.ts';
 import { relockGuest } from './guest-locks.ts';
+import { ownHomeLocks } from './home-locks.ts';
 import { removeRounds } from './precopy-guest.ts';
 
 const REPAIR_TIMEOUT_MS = 20_000;
@@ -26,6 +27,7 @@ export async function resumeGuest(guest: Guest): Promise<void> {
   // That agent may also have left the cgroup boosted.
   guest.cgroup.make(guest.limits);
   await relockGuest(guest);
+  await ownHomeLocks(guest);
   if (state === 'dumped' || state === 'dumping') {
     // CRIU leaves the job's TCP sockets in repair mode and its network locked.
     await runShim({ args: ['unrepair', ...guest.cgroup.pids().map(String)], timeoutMs: REPAIR_TIMEOUT_MS });

@@ -30,6 +30,7 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   // Connect first, so that a failure to connect means that the program never ran.
   await guest.connect();
   guest.openRelay();
+  await guest.context.clients.open(guest.ref.home, spec);
   using session = await guest.context.sessions.open(guest.ref.home, spec);
   const request = records(guest, spec, session);
   const started = parseAnswer(await (session?.launch(request, LAUNCH_TIMEOUT_MS) ?? launchHere(request)));

@@ -13,7 +13,8 @@ import { giveUpServer } from '../job/linux/lost-servers.ts';
 import { availableBytes } from '../linux/memory-state.ts';
 import { Guests } from './guests.ts';
 import type { Guest, HostContext } from './guest.ts';
-import { sessionKey } from './core/session-mounts.ts';
+import { userKey } from '../model/job-spec.ts';
+import { FileClients } from './file-clients.ts';
 import { startSessionProcess } from './linux/session-process.ts';
 import { mfsRefusal } from './mfs-blockers.ts';
 import { NfsSessions } from './nfs-sessions.ts';
@@ -53,9 +54,11 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
     namespaceFile: namespace.path,
     identifiers: new NfsClientIdLock(namespace, path.join(run, 'sysnet')),
     start: startSessionProcess,
-    cgroupsOf: (home, user) => cgroupsInSession(guests.all(), sessionKey(home, user)),
+    cgroupsOf: (home, user) => cgroupsInSession(guests.all(), userKey(home, user)),
     clock,
   });
+  const hasGuestsOf = (home: string) => guests.all().some(({ ref }) => ref.home === home);
+  const clients = new FileClients({ ...options, namespace, hasGuestsOf });
   const guests: Guests = new Guests(
     {
       self,
@@ -63,6 +66,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
       links,
       gate,
       sessions,
+      clients,
       criu: options.criu ?? (() => 'criu'),
       clock,
       log,
@@ -75,12 +79,18 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
       imageMemoryShortage: (bytes, promised) => imagesDoNotFit(bytes, promised, availableBytes()),
     },
   );
-  const watch = new GuestWatch({ ...options, guests, giveUpFiles: (home) => giveUpServer(namespace, home, clock) });
+  const watch = new GuestWatch({
+    ...options,
+    guests,
+    hasLostFiles: ({ ref, spec }) => clients.isLost(ref.home, spec),
+    giveUpFiles: (home) => clients.giveUp(home).then(() => giveUpServer(namespace, home, clock)),
+  });
   return Object.assign(guests, {
     async [Symbol.asyncDispose]() {
       watch[Symbol.dispose]();
       await guests.discardAll();
       await sessions[Symbol.asyncDispose]();
+      await clients[Symbol.asyncDispose]();
       removeGuestsCgroup(cgroups);
     },
   });
@@ -88,7 +98,7 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
 
 function cgroupsInSession(guests: readonly Guest[], key: string): string[] {
   return guests.flatMap(({ ref, record: { spec }, cgroup }) =>
-    spec?.nfs !== undefined && sessionKey(ref.home, spec.user) === key ? [cgroup.directory] : [],
+    spec?.nfs !== undefined && userKey(ref.home, spec.user) === key ? [cgroup.directory] : [],
   );
 }
 

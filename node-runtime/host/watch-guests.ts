@@ -20,6 +20,8 @@ export interface GuestWatchDeps {
   homeOf(member: string): HomeOps;
   /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
+  /** Whether the homefs client of a running guest is gone. */
+  hasLostFiles?(guest: Guest): boolean;
   /** Makes all pending NFS operations on this home's files fail. */
   giveUpFiles(home: string): Promise<void>;
   /** Called when a guest has exited on its own. */
@@ -93,7 +95,11 @@ export class GuestWatch implements Disposable {
     const { state } = guest.record;
     guest.retrySave();
     if (state === 'running' && !guest.cgroup.populated) this.#runExclusive(guest, () => this.#ended(guest));
-    else if (isAbandoned(this.#agesOf(guest))) {
+    else if (state === 'running' && this.#deps.hasLostFiles?.(guest) === true) {
+      // Home treats a guest that is missing from the list as lost.
+      this.#deps.log.warn("killing a guest that has lost its home's files", { job: guest.ref.id });
+      this.#runExclusive(guest, () => this.#remove(guest));
+    } else if (isAbandoned(this.#agesOf(guest))) {
       this.#deps.log.warn('killing an abandoned guest', { job: guest.ref.id, home: guest.ref.home });
       this.#runExclusive(guest, () => this.#remove(guest));
     }

@@ -13,6 +13,7 @@ export const PLUMPOS = [nativeProgram('plumpos')].find((file) => existsSync(file
 export const CAPTURE = nativeProgram('capture');
 export const FREEZE = nativeProgram('freeze');
 export const EXPORTER = nativeProgram('exporter');
+export const HOMEFS_PROGRAM = nativeProgram('homefs');
 export const MFS_PROGRAM = nativeProgram('mfs');
 export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');

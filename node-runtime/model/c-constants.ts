@@ -1,8 +1,8 @@
 // The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
-import { MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
+import { HOMEFS_TYPE, MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
-import { NFS_PORTS, PORTS } from './ports.ts';
+import { FILE_PORTS, NFS_PORTS, PORTS } from './ports.ts';
 
 export const C_CONSTANTS = {
   RUN_DIR: PATHS.run,
@@ -23,6 +23,8 @@ export const C_CONSTANTS = {
   MAX_FORWARDED_PORTS,
   FIRST_NFS_PORT: NFS_PORTS.first,
   LAST_NFS_PORT: NFS_PORTS.last,
+  LAST_FILE_PORT: FILE_PORTS.last,
+  HOMEFS_TYPE,
   MFS_PORT: PORTS.mfs,
   MFS_TYPE: MFS.type,
   MFS_SOURCE: MFS.source,

@@ -60,7 +60,7 @@ const lock = object({
   start: integer(),
   /** The last locked byte, or -1 for the end of the file. */
   end: integer(-1),
-  /** Device and inode. */
+  /** Device and inode. For a lock in homefs it is the ticket with which the target takes it over, if there is one. */
   file: text({ max: 64 }),
 });
 
@@ -99,6 +99,8 @@ export const decodeDumpRecord = object({
   frozenMs: amount,
   tasks: list(taskFacts),
   files: optional(list(decodeHeldFile)),
+  /** The locks in homefs, which are not in the images. */
+  homeLocks: optional(list(lock)),
   /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */
   execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
 });

@@ -28,6 +28,11 @@ export const inodeText = text({ max: 20, pattern: /^\d+$/ });
 export const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
 export type JobUser = Decoded<typeof decodeJobUser>;
 
+/** Identifies a user's access between home and one member. The same uid with other groups counts as another user. */
+export function userKey(member: string, { uid, gid, groups }: JobUser): string {
+  return [member, uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
+}
+
 /** A regular file as stdin, stdout or stderr. It is reopened inside the job, and must then have this inode. */
 const fileStdio = object({
   flags: integer(0, 2 ** 31),
@@ -91,6 +96,9 @@ const decodeHomeMount = object({
 });
 export type HomeMount = Decoded<typeof decodeHomeMount>;
 
+/** The type of homefs in mount tables. */
+export const HOMEFS_TYPE = 'fuse.homefs';
+
 /** A host's access to home's files as one user: the port of that user's NFS listener, and the secret client ID. */
 export const decodeNfsAccess = object({
   port: integer(1, 65_535),
@@ -99,6 +107,10 @@ export const decodeNfsAccess = object({
   identifier: text({ max: 128 }),
   /** The fsids of the exports. They change when another file system is mounted at one of the job's paths. */
   fsids: optional(text({ max: 4096 })),
+  /** Set if the port is that of a homefs server, whose token is `identifier`: the numbers of the mounts there. */
+  volumes: optional(
+    list(object({ path: bytes(4096), number: integer(0, MAX_MOUNTS - 1), isFile: boolean }), MAX_MOUNTS),
+  ),
   /** How long the host may keep the mounts after the user's last job. */
   lingerMs: optional(integer(0, 2 ** 30)),
 });

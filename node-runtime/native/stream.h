@@ -35,7 +35,10 @@ enum stream_type {
 	STREAM_BYE = 'B',    /* everything has arrived, so the shim may exit */
 	STREAM_REWIND = 'Z', /* before the hello: the job was resumed, so the tunnel begins anew */
 	STREAM_QUIET = 'Q',  /* from root on the host: the shim closes all its connections */
-	/* from root on the host: arg is the errno of a write that home refused, which EXITED then reports */
+	/*
+	 * From root on the host: arg is the errno of a write that home refused, which EXITED then reports. The shim sends
+	 * it to the deputy before EXITED, with the file's path, if it knows that.
+	 */
 	STREAM_UNSAVED = 'U',
 	/* Shim to deputy. */
 	STREAM_STOPPED = 'T', /* arg is the signal that stopped the program, or 0 if it continued */

@@ -22,7 +22,7 @@ export class HomeRig implements AsyncDisposable {
   readonly folder: string;
   readonly cgroups: string;
   readonly state: string;
-  #cpus: number | undefined;
+  #options = {};
   #holder: ChildProcess | undefined;
   #relay: ChildProcess | undefined;
   #agent: ChildProcess | undefined;
@@ -37,10 +37,15 @@ export class HomeRig implements AsyncDisposable {
   /**
    * @param settings the initial settings, as `plumpos ctl` would store them.
    * @param cpus gives the agent a balancer that sees this many CPUs. Without one, no job waits for a CPU.
+   * @param homefs makes jobs use the files through a homefs server and client.
    */
-  static async open(settings: Readonly<Record<string, unknown>> = {}, cpus?: number): Promise<HomeRig> {
+  static async open(
+    settings: Readonly<Record<string, unknown>> = {},
+    cpus?: number,
+    { homefs = false } = {},
+  ): Promise<HomeRig> {
     const rig = new HomeRig();
-    rig.#cpus = cpus;
+    rig.#options = { cpus, homefs };
     for (const name of ['run', 'upper/plumpos', 'work', 'state', 'work-here'])
       mkdirSync(rig.path(name), { recursive: true });
     chmodSync(rig.path('work-here'), 0o777);
@@ -78,7 +83,7 @@ export class HomeRig implements AsyncDisposable {
   async startAgent(): Promise<void> {
     for (const name of ['agent.sock', 'run.sock']) rmSync(this.path(`run/${name}`), { force: true });
     const script = path.join(root, 'test/fixtures/lone-agent.ts');
-    const options = JSON.stringify({ state: this.state, cgroups: this.cgroups, cpus: this.#cpus });
+    const options = JSON.stringify({ state: this.state, cgroups: this.cgroups, ...this.#options });
     const argv = [process.execPath, '--disable-warning=ExperimentalWarning', script, options];
     this.#agent = spawnTied(this.inside(...argv));
     while (!existsSync(this.path('run/run.sock'))) {

@@ -20,12 +20,17 @@ function frame(typeAndFlags: number, ...fields: Field[]): Buffer {
 const request = (opcode: number, node: bigint, ...body: Field[]) => frame(1, 0, opcode, 7n, node, 0n, 0n, ...body);
 
 /** The ids that a new server gives to the root and to its first two files. */
-const [ROOT, FIRST, SECOND] = [1n, 65n, 66n];
+const [ROOT, FIRST, SECOND] = [1n, 257n, 258n];
 const create = (name: string) => request(35, ROOT, 0o102, 0o644, 0, 0, name);
 const lock = (opcode: number, owner: bigint, flags: number) =>
   request(opcode, FIRST, 0n, owner, 128n, 128n, 1, 0, flags, 0);
 
+/** The ioctls of native/homefs-calls.h, with an argument of zeros. */
+const call = (number: number, bytes: number) =>
+  request(39, FIRST, 0n, 0, 0xc000_7000 + (bytes << 16) + number, 0n, bytes, bytes, ...Array(bytes / 8).fill(0n));
+
 export const SERVER_CORPUS = [
+  [create('f'), call(0xf2, 24), lock(32, 1n, 0), call(0xf1, 48), call(0xf0, 1024)],
   [create('f'), request(16, FIRST, 0n, 0n, 4, 0, 0n, 0, 0, 'abc'), request(15, FIRST, 0n, 0n, 9, 0, 0n, 0n)],
   [create('f'), request(4, FIRST, 0x39, 0, ...Array(7).fill(5n), 0, 0o600, 0n, 0n), request(18, FIRST, 0n, 0n, 0n)],
   [create('f'), request(13, ROOT, FIRST, 'g'), request(10, ROOT, 'f'), request(2, FIRST, 2n), request(1, ROOT, 'g')],
@@ -47,5 +52,5 @@ export const SERVER_CORPUS = [
 
 export const CLIENT_CORPUS = [
   Buffer.concat([frame(3, 40, 2, 0n, 65n, 0n, 0n), frame(0x2_0002, 16, 0, 7n)]),
-  Buffer.concat([frame(4, 77, 28, '/file'), frame(0x1_0002)]),
+  Buffer.concat([frame(4), frame(0x1_0002)]),
 ];

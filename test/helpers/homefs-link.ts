@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import net from 'node:net';
 
-const [HELLO_BYTES, FRAME_BYTES, FRAME_REQUEST, FLAG_ANSWERED] = [40, 32, 1, 1];
+const [HELLO_BYTES, FRAME_BYTES, FRAME_REQUEST, FLAG_ANSWERED] = [48, 32, 1, 1];
 /** FORGET, RELEASE, RELEASEDIR, INTERRUPT and BATCH_FORGET, for which no task waits. */
 const IN_BACKGROUND = new Set([2, 18, 29, 36, 42]);
 
@@ -38,6 +38,7 @@ export class HomefsLink implements Disposable {
     if (this.#isCut) return void client.destroy();
     this.connections++;
     const server = net.connect({ host: '::1', port, noDelay: true });
+    server.on('error', ({ code }: NodeJS.ErrnoException) => code === 'ECONNREFUSED' && this.#listener.close());
     let carried = 0;
     const carry = (to: net.Socket, bytes: Buffer) => {
       const room = this.breaksAfter - carried;

@@ -4,8 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import type { Duplex } from 'node:stream';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { runCommand } from '#runtime/linux/run-command.ts';
+import { FILE_PORTS } from '#runtime/model/ports.ts';
 import { HomefsLink } from './homefs-link.ts';
 import { nativePrograms } from './member-programs.ts';
 import { endOf } from './room-command.ts';
@@ -19,8 +21,8 @@ export interface Host {
   readonly server: ChildProcess;
   readonly client: ChildProcess;
   readonly link: HomefsLink;
-  /** What the client has printed. */
-  output: string;
+  /** Where the client's volumes are mounted by number. */
+  readonly directory: string;
 }
 
 export class HomefsRig implements AsyncDisposable {
@@ -36,7 +38,8 @@ export class HomefsRig implements AsyncDisposable {
     if (!existsSync('/dev/fuse')) await runCommand('modprobe', ['fuse']);
     const rig = new HomefsRig();
     chmodSync(rig.directory, 0o755);
-    cpSync(path.join(await nativePrograms(), 'homefs'), path.join(rig.directory, 'homefs'));
+    for (const name of ['homefs', 'shim'])
+      cpSync(path.join(await nativePrograms(), name), path.join(rig.directory, name));
     cpSync(path.resolve(import.meta.dirname, '../fixtures/homefs'), path.join(rig.directory, 'fixtures'), {
       recursive: true,
     });
@@ -47,24 +50,30 @@ export class HomefsRig implements AsyncDisposable {
     return rig;
   }
 
-  /** Mounts each volume at the mount point that is its key. @param limits a command that limits the server */
-  async addHost(volumes: Readonly<Record<string, string>>, limits = ':'): Promise<Host> {
+  /** Mounts each volume at the mount point that is its key. */
+  async addHost(volumes: Readonly<Record<string, string>>): Promise<Host> {
     const token = randomBytes(16).toString('hex');
-    const start = async (prefix: string, args: string) => {
-      const child = this.#start(this.#inside(`${prefix}; exec ./homefs ${args}`));
+    const directory = mkdtempSync(path.join(this.directory, 'client-'));
+    // The process reads its token from stdin, and the agent's answer from stdout.
+    const start = async (args: string) => {
+      const child = this.#start(this.#inside(`exec ./homefs ${args}`));
       child.stdin!.end(token);
       const [line] = await Promise.race([once(child.stdout!, 'data'), once(child, 'close')]);
       if (typeof line !== 'string') throw new Error(this.log);
-      return { child, line };
+      (child.stdout as Duplex).write('\n');
+      return { child, port: Number(line.split(' ')[2]) };
     };
-    const server = await start(limits, `serve ::1 0 ${USER} ${GROUPS.join()} ${Object.values(volumes).join(' ')}`);
-    const link = await HomefsLink.to(Number(server.line.split(' ')[1]));
+    const server = await start(`serve ::1 ${FILE_PORTS.first} ::1 ${USER} ${USER} ${GROUPS.join(' ')}`);
+    const link = await HomefsLink.to(server.port);
     this.#links.push(link);
-    const points = Object.keys(volumes).join(' ');
-    const client = await start(`mkdir -p ${points}`, `mount ::1 ${link.port} ${USER} ${points}`);
-    const host = { server: server.child, client: client.child, link, output: '' };
-    client.child.stdout!.on('data', (text: string) => void (host.output += text));
-    return host;
+    const client = await start(`connect ::1 ${link.port} ${USER} ${directory}`);
+    const steps = Object.entries(volumes).map(
+      ([point, source], number) => `id=$(findmnt -no ID -T ${source} | tail -n 1)
+        ./homefs offer ${server.port} ${number} $id $(realpath ${source})
+        ./homefs mount ${directory} ${number} directory; mkdir -p ${point}; mount --bind ${directory}/${number} ${point}`,
+    );
+    await this.asRoot(steps.join('\n'));
+    return { server: server.child, client: client.child, link, directory };
   }
 
   /** Runs a script as the user, and returns all of its output. @param root the directory that becomes its root */

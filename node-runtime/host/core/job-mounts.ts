@@ -1,7 +1,8 @@
 // Computes the mounts of a job for its launch and restore, and the matching external mounts for CRIU.
+import { hash } from 'node:crypto';
 import { textOf } from '../../base/byte-text.ts';
 import type { GuestRef } from '../../model/guest.ts';
-import type { GuestPaths } from '../../model/guest-paths.ts';
+import { CLIENTS_FOLDER, type GuestPaths } from '../../model/guest-paths.ts';
 import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
 import { jobDirectory } from '../../model/mfs.ts';
 import { CACHED_DIRECTORY, exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
@@ -12,6 +13,7 @@ import { SCRATCH_DIRECTORY } from './job-environment.ts';
  * - `tree`: a recursive bind that also receives later mounts
  * - `detach`: removes what is mounted at the target
  * - `clone`: a copy of the mount `source` in the session whose mount namespace is `data`
+ * - `homefs`: a bind of a volume that a homefs client has mounted
  * - `mask`: covers a file with /dev/null
  * - `empty`: covers a directory, if it exists, with an empty read-only one
  * - `mfs`: a bind of the job's directory in this member's /mfs, or like `empty` if there is none
@@ -22,6 +24,7 @@ export interface JobMount {
     | 'tree'
     | 'detach'
     | 'nfs4'
+    | 'homefs'
     | 'clone'
     | 'proc'
     | 'sysfs'
@@ -131,6 +134,11 @@ export function restoreExternals(spec: JobSpec, paths: GuestPaths): string[] {
   ];
 }
 
+/** Where the client of a homefs server mounts its volumes. */
+export function clientDirectory(home: string, { identifier }: NfsAccess): string {
+  return `${CLIENTS_FOLDER}/${hash('sha256', `${home} ${identifier}`).slice(0, 32)}`;
+}
+
 /** Encodes a mount for the shim as tab-separated fields. They are escaped, because a disk label can contain a tab. */
 export function mountRecord({ kind, source, target, flags, data = '' }: JobMount): string {
   return [kind, escaped(source), escaped(target), flags.join(','), escaped(data)].join('\t');
@@ -164,6 +172,10 @@ function bind(path: string, flags: JobMount['flags']): JobMount {
 
 function nfsMount(mount: HomeMount, nfs: NfsAccess, { home, self }: NfsAddresses, target: string): JobMount {
   if (mount.empty === true) return plain('empty', target);
+  if (nfs.volumes !== undefined) {
+    const volume = nfs.volumes.find(({ path }) => path === mount.path);
+    return { kind: 'homefs', source: `${clientDirectory(home, nfs)}/${volume?.number}`, target, flags: flagsOf(mount) };
+  }
   // A compiler tries hundreds of names that do not exist below /usr, and each would cost a round trip every time.
   const lookups = mount.path === CACHED_DIRECTORY ? 'all' : 'positive';
   return {

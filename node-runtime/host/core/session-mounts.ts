@@ -1,6 +1,6 @@
 // Splits a job's NFS mounts into those that its session holds, and the clones that the job gets of them.
 import { JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
-import type { JobSpec, JobUser } from '../../model/job-spec.ts';
+import type { JobSpec } from '../../model/job-spec.ts';
 import { type JobMount, type NfsAddresses, restoreMounts } from './job-mounts.ts';
 
 /** The mounts of an open session. */
@@ -34,11 +34,6 @@ export function clonedMounts(mounts: readonly JobMount[], session: SessionMounts
     if (session === undefined || held === undefined) return mount;
     return { ...mount, kind: 'clone', source: held.target, data: session.namespace };
   });
-}
-
-/** Identifies the session of a user. The same uid with other groups has another NFS listener at home. */
-export function sessionKey(home: string, { uid, gid, groups }: JobUser): string {
-  return [home, uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
 }
 
 function isSame(a: JobMount, b: JobMount): boolean {

@@ -1,6 +1,6 @@
 // The nftables rules of the overlay's network namespace.
 import { hash } from 'node:crypto';
-import { NFS_PORTS, PORTS } from '../../model/ports.ts';
+import { FILE_PORTS, NFS_PORTS, PORTS } from '../../model/ports.ts';
 import { OVERLAY_DEVICE } from './wireguard.ts';
 import { type Nft, nftProgram } from '../../linux/nft.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
@@ -28,7 +28,7 @@ const IPIP = 4;
 
 /**
  * Returns the body of the table for `nft -f`.
- * The input chain accepts replies and, from members, gossip, load reports, RPC, images, /mfs, relays, ping, job
+ * The input chain accepts replies and, from members, gossip, load reports, RPC, images, /mfs, homefs, relays, ping, job
  * tunnels, and NFS where a port is open to that member. The NFS rules precede the rule for established connections, so that
  * closing a port also cuts its existing connections.
  * The forward chain passes only packets with a job's address on that job's interfaces. Its five rules are for a guest's
@@ -57,6 +57,7 @@ function filterRules(prefix: string): string {
     ct state established,related accept
     ${member} udp dport { ${PORTS.gossip}, ${PORTS.load} } accept
     ${member} tcp dport { ${PORTS.api}, ${PORTS.images}, ${PORTS.mfs}, ${PORTS.relay} } accept
+    ${member} tcp dport ${FILE_PORTS.first}-${FILE_PORTS.last} accept
     ${member} meta l4proto ${IPIP} accept
     ${member} icmpv6 type echo-request accept
   }

@@ -27,6 +27,18 @@ test.serial('a cut link only blocks calls, and the host then sees what has chang
   t.is(await blocked, '4\nwritten\n');
 });
 
+test.serial('a stopped server only blocks calls, and ignores the connections that its client gave up', async (t) => {
+  const { server, link } = await rig.addHost({ held: 'home' });
+  server.kill('SIGSTOP');
+  const blocked = rig.sh('echo written >held/h; cat home/h');
+  for (const before = link.connections; link.connections < before + 3; await wait(250)) {
+    link.setCut(true);
+    link.setCut(false);
+  }
+  server.kill('SIGCONT');
+  t.is(await blocked, 'written\n');
+});
+
 test.serial("killing the server frees the host's locks and stops its writes", async (t) => {
   const { server, client } = await rig.addHost({ fenced: 'home' });
   const job = rig.sh("flock fenced/lock sh -c 'while echo line; do sleep 0.01; done >>fenced/lines'");
@@ -35,21 +47,17 @@ test.serial("killing the server frees the host's locks and stops its writes", as
   await once(server, 'exit');
   const script = 'cp home/lines home/before; flock -n home/lock echo free; sleep 0.5; cmp home/lines home/before';
   t.is(await rig.sh(script), 'free\n');
-  client.kill('SIGKILL');
   await job;
+  t.is(client.exitCode ?? (await once(client, 'exit'))[0], 1, 'the client ends, which releases the tasks');
 });
 
-test.serial(
-  'a write that a full disk refuses late fails its close and is reported, and other files are not',
-  async (t) => {
-    await rig.asRoot('mkdir small; mount -t tmpfs -o size=64k,uid=1000 small small');
-    const host = await rig.addHost({ full: 'small' });
-    const script = `exec 3>full/other; echo kept >&3; dd if=/dev/zero of=full/big bs=100k count=1 status=none; echo $?
+test.serial('a write that a full disk refuses late fails its close, and other files are not affected', async (t) => {
+  await rig.asRoot('mkdir small; mount -t tmpfs -o size=64k,uid=1000 small small');
+  await rig.addHost({ full: 'small' });
+  const script = `exec 3>full/other; echo kept >&3; dd if=/dev/zero of=full/big bs=100k count=1 status=none; echo $?
     echo more >&3; sync full/other; cat small/other`;
-    t.regex(await rig.sh(script), /^dd: closing .*big': No space left on device\n1\nkept\nmore\n$/);
-    t.regex(host.output, /^unsaved 0 \d+ 28 \/big\0$/);
-  },
-);
+  t.regex(await rig.sh(script), /^dd: closing .*big': No space left on device\n1\nkept\nmore\n$/);
+});
 
 test.serial("a host gets only the user's rights, and no device or other mount", async (t) => {
   await rig.asRoot(`mkdir home/private home/below; echo secret | tee home/secret >home/private/f; chmod 700 home/private home/secret
@@ -71,7 +79,9 @@ test.serial("a host gets only the user's rights, and no device or other mount", 
 test.serial('the server refuses /dev, proc and sysfs at any path', async (t) => {
   await rig.asRoot('mkdir hidden; mount --bind /dev hidden');
   for (const volume of ['/proc', '/sys', '/dev', 'hidden'])
-    await t.throwsAsync(rig.addHost({ refused: volume }), { message: new RegExp(`: ${volume} is not served`) });
+    await t.throwsAsync(rig.addHost({ refused: volume }), {
+      message: new RegExp(`${volume} is not served: it (is not|belongs)`),
+    });
 });
 
 test.serial(

@@ -1,17 +1,13 @@
-/* Mounts the volumes and runs the client's event loop. While home is silent, calls wait and nothing fails. */
+/* Runs the client's event loop. While home is silent, calls wait and nothing fails. */
 #define _GNU_SOURCE
 #include "client.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "control.h"
 #include "forward.h"
 #include "kernel.h"
 #include "native/clock.h"
@@ -19,24 +15,42 @@
 #include "wire.h"
 
 enum { NOBODY = 65534, RETRY_MS = 200, CONNECT_TIMEOUT_MS = 5000, SET_IO_FLUSHER = 57 };
-enum { POLL_WIRE, POLL_NEWCOMER, POLL_DEVICES };
+enum { POLL_WIRE, POLL_NEWCOMER, POLL_CONTROL, POLL_DEVICES };
 
 static struct newcomer newcomer = { .fd = -1 };
 static int has_greeted;
 static long long attempted_at = -CONNECT_TIMEOUT_MS;
 
-static int mount_at(const char *path)
+static struct pollfd fds[POLL_DEVICES + MAX_VOLUMES];
+
+static void set_device(unsigned volume, int fd)
 {
-	char options[128];
-	struct stat point;
-	int device = open("/dev/fuse", O_RDWR | O_NONBLOCK | O_CLOEXEC);
-	if (device < 0 || stat(path, &point) < 0)
-		die("cannot open %s: %s", device < 0 ? "/dev/fuse" : path, strerror(errno));
-	snprintf(options, sizeof options, "fd=%d,rootmode=%o,user_id=0,group_id=0,allow_other,max_read=%d", device,
-	         point.st_mode & S_IFMT, MAX_DATA);
-	if (mount("plumpos-home", path, "fuse.homefs", MS_NOSUID | MS_NODEV, options) < 0)
-		die("cannot mount %s: %s", path, strerror(errno));
-	return device;
+	devices[volume] = fd;
+	fds[POLL_DEVICES + volume] = (struct pollfd){ fd, POLLIN, 0 };
+}
+
+static int add_device(const struct control_message *message, int *fd)
+{
+	if (message->type != CONTROL_ADD_VOLUME)
+		return EINVAL;
+	while (device_count <= message->volume)
+		set_device(device_count++, -1);
+	set_device(message->volume, *fd);
+	*fd = -1;
+	return 0;
+}
+
+/* Home has fenced this host. The end of the client fails all calls, so that the tasks can exit. */
+static void end_without_server(void)
+{
+	die("home no longer serves its files to this host");
+}
+
+static void abandon_attempt(void)
+{
+	if (errno == ECONNREFUSED)
+		end_without_server();
+	newcomer_open(&newcomer, -1);
 }
 
 /* Begins a connection if one is due, and returns the milliseconds until the next attempt. */
@@ -48,23 +62,23 @@ static int reconnect(const struct sockaddr_in6 *server)
 	has_greeted = 0;
 	newcomer_open(&newcomer, socket(AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	if (connect(newcomer.fd, (const struct sockaddr *)server, sizeof *server) < 0 && errno != EINPROGRESS)
-		newcomer_open(&newcomer, -1);
+		abandon_attempt();
 	return RETRY_MS;
 }
 
 static void advance_newcomer(void)
 {
 	if (has_greeted && wire_adopt(&newcomer, 0) < 0)
-		die("the server is not the one that this client has used");
+		end_without_server();
 	if (!has_greeted++ && wire_greet(newcomer.fd) < 0)
-		newcomer_open(&newcomer, -1);
+		abandon_attempt();
 }
 
 /* Returns -1 if the volume was unmounted. */
 static int read_request(unsigned volume, uid_t uid)
 {
 	static uint64_t buffer[MAX_PAYLOAD / sizeof(uint64_t)];
-	const struct fuse_in_header *head = (const void *)buffer;
+	struct fuse_in_header *head = (void *)buffer;
 	if (read(devices[volume], buffer, sizeof buffer) < 0)
 		return errno == ENODEV ? -1 : 0;
 	/* Root sets up and dumps the jobs, and the kernel's own requests also have its id. */
@@ -75,18 +89,15 @@ static int read_request(unsigned volume, uid_t uid)
 	return 0;
 }
 
-void client_run(const struct sockaddr_in6 *server, uid_t uid, char **mount_points)
+void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *directory)
 {
-	static struct pollfd fds[POLL_DEVICES + MAX_VOLUMES];
-	for (; mount_points[device_count] != NULL; device_count++)
-		fds[POLL_DEVICES + device_count] =
-			(struct pollfd){ devices[device_count] = mount_at(mount_points[device_count]), POLLIN, 0 };
+	fds[POLL_CONTROL] = (struct pollfd){ control_listen(directory, add_device), POLLIN, 0 };
 	/* Under memory pressure the kernel must not make this process wait for the writes that only it can complete. */
 	prctl(SET_IO_FLUSHER, 1, 0, 0, 0);
 	become(NOBODY, NOBODY, NULL, 0);
 	kernel_start_notifier();
-	dprintf(STDOUT_FILENO, "mounted\n");
-	for (unsigned mounted = device_count; mounted > 0;) {
+	announce(0);
+	for (;;) {
 		fds[POLL_WIRE] = wire_flush();
 		int timeout_ms = fds[POLL_WIRE].fd < 0 ? reconnect(server) : -1;
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, has_greeted ? POLLIN : POLLOUT, 0 };
@@ -98,10 +109,9 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, char **mount_point
 		if (fds[POLL_NEWCOMER].revents != 0)
 			advance_newcomer();
 		for (unsigned volume = 0; volume < count; volume++)
-			if (fds[POLL_DEVICES + volume].revents != 0 && read_request(volume, uid) < 0) {
+			if (fds[POLL_DEVICES + volume].revents != 0 && read_request(volume, uid) < 0)
 				fds[POLL_DEVICES + volume].fd = -1;
-				mounted--;
-			}
+		if (fds[POLL_CONTROL].revents != 0)
+			control_serve();
 	}
-	_exit(0);
 }

@@ -10,6 +10,7 @@
 
 #include "changes.h"
 #include "handles.h"
+#include "jobs.h"
 #include "wire.h"
 #include "workers.h"
 
@@ -100,12 +101,10 @@ static size_t write_data(struct handle *handle, const struct fuse_write_in *in, 
 static void report_unsaved(const struct request *request, struct handle *handle, int error)
 {
 	const struct fuse_write_in *in = request->body;
-	char path[PATH_MAX];
-	ssize_t length = readlink(FD_PATH(handle->fd), path, sizeof path);
 	struct frame frame = { .type = FRAME_UNSAVED, .volume = request->ticket.volume, .handle = (uint32_t)in->fh };
-	struct unsaved unsaved = { request->head->pid, (uint32_t)error };
 	handle->error = error;
-	wire_send(frame, &unsaved, sizeof unsaved, path, length < 0 ? 0 : (size_t)length);
+	jobs_note_unsaved(handle, error);
+	wire_send(frame, NULL, 0, NULL, 0);
 }
 
 int contents_write(struct request *request)

@@ -9,6 +9,7 @@
 #include "contents.h"
 #include "entries.h"
 #include "handles.h"
+#include "jobs.h"
 #include "locks.h"
 #include "process.h"
 
@@ -16,7 +17,7 @@
 enum strings { NONE, NAME, TWO_NAMES, NAME_AND_TEXT, TEXT };
 /* What an operation needs of its node. */
 enum needs { OPEN_NODE, KNOWN_NODE, NO_NODE };
-enum { FUSE_TMPFILE_OPCODE = 51, COMPATIBLE_SETXATTR_BYTES = 8 };
+enum { COMPATIBLE_SETXATTR_BYTES = 8 };
 
 static int forget(struct request *request)
 {
@@ -80,6 +81,7 @@ static const struct kind {
 	[FUSE_GETLK] = { locks_test, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
 	[FUSE_SETLK] = { locks_set, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
 	[FUSE_SETLKW] = { locks_set, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
+	[FUSE_IOCTL] = { jobs_call, sizeof(struct fuse_ioctl_in), NONE, OPEN_NODE },
 	[FUSE_INTERRUPT] = { locks_interrupt, sizeof(struct fuse_interrupt_in), NONE, NO_NODE },
 };
 
@@ -119,7 +121,7 @@ void dispatch(const struct frame *frame, const void *payload)
 {
 	static uint64_t out[MAX_REPLY / sizeof(uint64_t)];
 	const struct fuse_in_header *head = payload;
-	if (frame->type != FRAME_REQUEST || frame->length < sizeof *head || frame->volume >= MAX_VOLUMES)
+	if (frame->type != FRAME_REQUEST || frame->length < sizeof *head)
 		die("the host has sent an invalid frame of type %u", frame->type);
 	struct request request = {
 		.ticket = { head->unique, frame->cost, frame->handle, frame->volume, frame->flags & FLAG_ANSWERED },

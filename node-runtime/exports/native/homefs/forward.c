@@ -5,14 +5,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "kernel.h"
+#include "native/homefs-calls.h"
+#include "native/io.h"
 #include "process.h"
 
 /* The version of Linux 5.15. The bits for later kernels are missing in older headers. */
-enum { PROTOCOL_MINOR = 34, MAX_BACKGROUND = 1024, DIRECT_IO_ALLOW_MMAP = 1 << (36 - 32) };
+enum { PROTOCOL_MINOR = 34, MAX_BACKGROUND = 65535, DIRECT_IO_ALLOW_MMAP = 1 << (36 - 32) };
 /* A 32-bit node may have only 48 MB of RAM. */
 enum { MAX_BACKLOG = sizeof(long) == 4 ? 512 * 1024 : 4 << 20 };
 enum { REPLY_COST = 256, FORWARDED = -1 };
@@ -79,7 +82,7 @@ static int own_answer(const struct fuse_in_header *head, uint8_t known)
 	case FUSE_ACCESS:
 		return allows(known, RIGHT_KNOWN | ((const struct fuse_access_in *)body)->mask) ? 0 : FORWARDED;
 	case FUSE_IOCTL:
-		return ENOTTY;
+		return is_homefs_call(((const struct fuse_ioctl_in *)body)->cmd) ? FORWARDED : ENOTTY;
 	case FUSE_GETXATTR:
 		/* The kernel asks at each exec. File capabilities have no effect on a nosuid mount. */
 		return strcmp((const char *)body + sizeof(struct fuse_getxattr_in), "security.capability") == 0
@@ -119,7 +122,34 @@ static void forget_failure(uint64_t handle)
 		handles[handle].has_failed = 0;
 }
 
-static void send_request(unsigned volume, const struct fuse_in_header *head)
+/* A job's cgroup is named ID-GENERATION. The task exists, because it waits for its request. */
+static uint32_t job_of(uint32_t pid)
+{
+	char path[32], text[4096] = "\n";
+	snprintf(path, sizeof path, "/proc/%u/cgroup", pid);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char *line = read_some(fd, text + 1, sizeof text - 2) < 0 ? NULL : strstr(text, "\n0::/");
+	close(fd);
+	return line == NULL ? 0 : (uint32_t)strtoul(strrchr(line, '/') + 1, NULL, 16);
+}
+
+static int needs_job(const struct fuse_in_header *head)
+{
+	switch (head->opcode) {
+	case FUSE_OPEN:
+		return (((const struct fuse_open_in *)(head + 1))->flags & (O_WRONLY | O_RDWR)) != 0;
+	case FUSE_CREATE:
+	case FUSE_TMPFILE_OPCODE:
+	case FUSE_SETLK:
+	case FUSE_SETLKW:
+	case FUSE_IOCTL:
+		return 1;
+	default:
+		return 0;
+	}
+}
+
+static void send_request(unsigned volume, struct fuse_in_header *head)
 {
 	struct frame frame = { .type = FRAME_REQUEST, .volume = (uint8_t)volume, .cost = head->len + REPLY_COST };
 	const void *body = head + 1;
@@ -143,11 +173,12 @@ static void send_request(unsigned volume, const struct fuse_in_header *head)
 	default:
 		break;
 	}
+	head->gid = needs_job(head) ? job_of(head->pid) : 0;
 	backlog += frame.cost;
 	wire_send(frame, head, head->len, NULL, 0);
 }
 
-void forward_request(unsigned volume, const struct fuse_in_header *head)
+void forward_request(unsigned volume, struct fuse_in_header *head)
 {
 	uint64_t slot = node_slot(volume, head->nodeid);
 	uint8_t known = slot < MAX_NODES ? rights[slot] : 0;
@@ -160,14 +191,6 @@ void forward_request(unsigned volume, const struct fuse_in_header *head)
 		send_request(volume, head);
 	else
 		kernel_reply(volume, head->unique, error, NULL, 0);
-}
-
-/* Prints `unsaved VOLUME PID ERRNO PATH` and a NUL. The pid is 0 for a write through a mapping. */
-static void report_unsaved(const struct frame *frame, const struct unsaved *unsaved)
-{
-	handles[frame->handle].has_failed = 1;
-	dprintf(STDOUT_FILENO, "unsaved %u %u %u %.*s%c", frame->volume, unsaved->pid, unsaved->error,
-	        (int)(frame->length - sizeof *unsaved), (const char *)(unsaved + 1), 0);
 }
 
 /* Other notifications would let the server store data in the kernel, or fetch it from there. */
@@ -189,8 +212,8 @@ void forward_receive(const struct frame *frame, const void *payload)
 	backlog -= frame->cost;
 	if (frame->node != 0)
 		rights[frame->node] = frame->rights;
-	if (frame->type == FRAME_UNSAVED && frame->length >= sizeof(struct unsaved))
-		report_unsaved(frame, payload);
+	if (frame->type == FRAME_UNSAVED)
+		handles[frame->handle].has_failed = 1;
 	else if (frame->type == FRAME_REPLY && (frame->flags & FLAG_ANSWERED))
 		handles[frame->handle].unconfirmed_writes--;
 	else if (is_valid_message(frame, payload))

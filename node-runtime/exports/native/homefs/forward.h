@@ -7,7 +7,7 @@
 /* False while so much is under way that further requests must wait in the kernel. */
 int forward_has_room(void);
 
-void forward_request(unsigned volume, const struct fuse_in_header *head);
+void forward_request(unsigned volume, struct fuse_in_header *head);
 
 /* The server is not trusted. An invalid frame ends the client. */
 frame_handler forward_receive;

@@ -24,16 +24,26 @@ struct handle *handle_of(const struct node *node, uint64_t id)
 	return id < MAX_HANDLES && handles[id].node == node ? &handles[id] : NULL;
 }
 
+unsigned handles_count_mappable(uint32_t job)
+{
+	unsigned count = 0;
+	for (unsigned id = 0; id < next_id; id++)
+		count += handles[id].is_mappable && handles[id].job == job;
+	return count;
+}
+
 static int is_full(void)
 {
 	return free_count == 0 && next_id == MAX_HANDLES;
 }
 
 /* The kernel splits a write that goes through its cache, and another member's append could fall between the parts. */
-static int add_handle(struct node *node, int fd, uint32_t flags, struct fuse_open_out *out)
+static int add_handle(const struct request *request, int fd, uint32_t flags, struct fuse_open_out *out)
 {
+	struct node *node = request->subject;
 	unsigned id = free_count > 0 ? free_ids[--free_count] : next_id++;
-	handles[id] = (struct handle){ node, fd, (flags & O_APPEND) != 0, 0 };
+	handles[id] =
+		(struct handle){ node, fd, (flags & O_APPEND) != 0, (flags & O_RDWR) != 0, request->head->gid, 0 };
 	node->handle_count++;
 	node_touch(node);
 	*out = (struct fuse_open_out){ .fh = id, .open_flags = flags & O_APPEND ? FOPEN_DIRECT_IO : 0 };
@@ -93,7 +103,7 @@ int handles_open(struct request *request)
 	if (node->rights == 0)
 		changes_describe(node, &attributes);
 	request->ticket.flags |= FLAG_ORDERED;
-	return add_handle(node, fd, flags, request->out);
+	return add_handle(request, fd, flags, request->out);
 }
 
 static int answer_with_handle(struct request *request, int fd, uint32_t flags)
@@ -106,7 +116,7 @@ static int answer_with_handle(struct request *request, int fd, uint32_t flags)
 		close(fd);
 		return length;
 	}
-	return length + add_handle(request->subject, fd, flags, (void *)((char *)request->out + length));
+	return length + add_handle(request, fd, flags, (void *)((char *)request->out + length));
 }
 
 /* Opens a file that someone else has created since the host's lookup. The kernel retries for anything but a file. */

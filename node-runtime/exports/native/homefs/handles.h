@@ -7,7 +7,9 @@
 struct handle {
 	struct node *node;
 	int fd;
-	int appends;
+	int appends, is_mappable;
+	/* The job that opened it for writing. */
+	uint32_t job;
 	/* The errno of a write that the host had already acknowledged. Every later write, close and fsync gets it. */
 	int error;
 };
@@ -16,6 +18,8 @@ operation handles_open, handles_create, handles_create_unnamed;
 
 /* Returns NULL unless this is a handle of the server for the node. */
 struct handle *handle_of(const struct node *node, uint64_t id);
+
+unsigned handles_count_mappable(uint32_t job);
 
 /* This may free the node. */
 void handle_close(struct handle *handle);

@@ -17,22 +17,12 @@
 
 #include "handles.h"
 #include "names.h"
+#include "native/homefs-calls.h"
 #include "process.h"
+#include "ranges.h"
 
-enum { DATABASE_BYTE = 128 };
-enum holder_kind { HOLDS_RANGES, HOLDS_FLOCK, HOLDS_DATABASE };
-
-struct holder {
-	struct list link;
-	enum holder_kind kind;
-	/* The owner is a process for POSIX locks, and an open file for the others. FUSE does not tell which. */
-	uint64_t owner, handle;
-	int fd;
-	/* The descriptor is a duplicate of the handle's, because the file's mode does not allow another open. */
-	int shares_handle;
-	/* Its lock on DATABASE_BYTE of a shared memory file. */
-	uint32_t database_lock;
-};
+enum { DATABASE_BYTE = 128, EXPECTED = 0 };
+struct list all_holders;
 
 static enum holder_kind kind_of(const struct fuse_lk_in *in)
 {
@@ -59,6 +49,17 @@ static int is_handle_shared(const struct node *node, uint64_t handle)
 	return 0;
 }
 
+static struct holder *add_with(struct node *node, enum holder_kind kind, uint64_t owner, uint64_t handle, int fd)
+{
+	struct holder *holder = allocate(sizeof *holder);
+	*holder = (struct holder){ .kind = kind, .owner = owner, .handle = handle, .fd = fd, .database_lock = F_UNLCK };
+	list_add(&node->lock_holders, &holder->link);
+	list_add(&all_holders, &holder->by_server);
+	node->handle_count++;
+	node_touch(node);
+	return holder;
+}
+
 /* Two owners on one descriptor would not exclude each other, so the second one is refused. Returns NULL with errno. */
 static struct holder *add(struct node *node, enum holder_kind kind, uint64_t owner, uint64_t handle)
 {
@@ -71,25 +72,42 @@ static struct holder *add(struct node *node, enum holder_kind kind, uint64_t own
 	errno = ENOLCK;
 	if (fd < 0)
 		return NULL;
-	struct holder *holder = allocate(sizeof *holder);
-	*holder = (struct holder){ { 0 }, kind, owner, handle, fd, shares_handle, F_UNLCK };
-	list_add(&node->lock_holders, &holder->link);
-	node->handle_count++;
-	node_touch(node);
+	struct holder *holder = add_with(node, kind, owner, handle, fd);
+	holder->shares_handle = (uint8_t)shares_handle;
 	return holder;
 }
 
 static void drop(struct node *node, struct holder *holder)
 {
-	if (holder->kind == HOLDS_FLOCK)
+	if (!holder->is_shared && holder->kind == HOLDS_FLOCK)
 		flock(holder->fd, LOCK_UN);
-	else
+	else if (!holder->is_shared)
 		fcntl(holder->fd, F_OFD_SETLK, &(struct flock){ .l_type = F_UNLCK });
+	ranges_clear(&holder->ranges);
+	list_remove(&holder->by_server);
 	close(holder->fd);
 	list_remove(&holder->link);
 	free(holder);
 	node->handle_count--;
 	node_touch(node);
+}
+
+static struct holder *expected_at(const struct node *node, enum holder_kind kind, uint64_t handle)
+{
+	LIST_EACH (link, &node->lock_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, link);
+		if (holder->kind == kind && holder->owner == EXPECTED && holder->handle == handle)
+			return holder;
+	}
+	return NULL;
+}
+
+struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t handle, int fd)
+{
+	struct holder *unused = expected_at(node, kind, handle);
+	if (unused != NULL)
+		drop(node, unused);
+	return fd < 0 ? add(node, kind, EXPECTED, handle) : add_with(node, kind, EXPECTED, handle, fd);
 }
 
 static int is_database_byte(const struct node *node, const struct fuse_lk_in *in)
@@ -151,34 +169,63 @@ static struct flock range_of(const struct fuse_file_lock *lock)
 	return (struct flock){ .l_type = (short)lock->type, .l_start = (off_t)lock->start, .l_len = length };
 }
 
-int holders_set(struct node *node, const struct fuse_lk_in *in)
+/* Returns NULL with errno. */
+static struct holder *add_owner(struct node *node, const struct fuse_lk_in *in, uint32_t job)
 {
-	uint32_t type = in->lk.type;
-	struct flock range = range_of(&in->lk);
-	struct holder *holder = find(node, kind_of(in), in->owner);
-	if (type != F_RDLCK && type != F_WRLCK && type != F_UNLCK)
-		return -EINVAL;
-	if (holder == NULL && type == F_UNLCK)
+	struct holder *holder = expected_at(node, kind_of(in), in->fh);
+	if (holder == NULL && (holder = add(node, kind_of(in), in->owner, in->fh)) != NULL)
+		holder->job = job;
+	if (holder != NULL) {
+		holder->owner = in->owner;
+		holder->pid = in->lk.pid;
+	}
+	return holder;
+}
+
+static int change_lock(struct holder *holder, const struct fuse_file_lock *lock)
+{
+	struct flock range = range_of(lock);
+	if (holder->is_shared)
 		return 0;
-	if (holder == NULL && (holder = add(node, kind_of(in), in->owner, in->fh)) == NULL)
+	if (holder->kind != HOLDS_FLOCK)
+		return checked(fcntl(holder->fd, F_OFD_SETLK, &range));
+	/* A conversion that fails has released the old lock. */
+	ranges_clear(&holder->ranges);
+	int operation = lock->type == F_UNLCK ? LOCK_UN : lock->type == F_RDLCK ? LOCK_SH : LOCK_EX;
+	return checked(flock(holder->fd, LOCK_NB | operation));
+}
+
+int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
+{
+	const struct fuse_file_lock *lock = &in->lk;
+	struct holder *holder = find(node, kind_of(in), in->owner);
+	if ((lock->type != F_RDLCK && lock->type != F_WRLCK && lock->type != F_UNLCK) || lock->start > lock->end ||
+	    lock->end > INT64_MAX)
+		return -EINVAL;
+	if (holder == NULL && lock->type == F_UNLCK)
+		return 0;
+	if (!ranges_have_room())
+		return -ENOLCK;
+	if (holder == NULL && (holder = add_owner(node, in, job)) == NULL)
 		return -errno;
-	if (holder->kind == HOLDS_FLOCK)
-		return checked(flock(holder->fd, LOCK_NB | (type == F_UNLCK   ? LOCK_UN
-		                                            : type == F_RDLCK ? LOCK_SH
-		                                                              : LOCK_EX)));
-	if (type != F_UNLCK && is_database_byte(node, in))
+	if (lock->type != F_UNLCK && is_database_byte(node, in))
 		return set_database_lock(node, holder, in);
-	if (type == F_UNLCK && in->lk.start <= DATABASE_BYTE && in->lk.end >= DATABASE_BYTE) {
+	if (lock->type == F_UNLCK && lock->start <= DATABASE_BYTE && lock->end >= DATABASE_BYTE) {
 		holder->database_lock = F_UNLCK;
 		release_unused_database(node);
 	}
-	return checked(fcntl(holder->fd, F_OFD_SETLK, &range));
+	int result = change_lock(holder, lock);
+	if (result == 0)
+		ranges_set(&holder->ranges, *lock);
+	return result;
 }
 
 int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_file_lock *conflict)
 {
-	const struct holder *holder = find(node, HOLDS_RANGES, in->owner);
+	struct holder *holder = find(node, HOLDS_RANGES, in->owner);
 	struct flock range = range_of(&in->lk);
+	if (holder != NULL && in->lk.start == HOMEFS_OPEN_FILE_PROBE)
+		holder->is_open_file = 1;
 	if (holders_have_database(node) && is_database_byte(node, in)) {
 		uint32_t held = strongest_database_lock(node, holder);
 		*conflict = (struct fuse_file_lock){ DATABASE_BYTE, DATABASE_BYTE, F_UNLCK, 0 };

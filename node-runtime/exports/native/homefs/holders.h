@@ -4,8 +4,35 @@
 
 #include "request.h"
 
+enum holder_kind { HOLDS_RANGES, HOLDS_FLOCK, HOLDS_DATABASE };
+
+struct holder {
+	struct list link, by_server, ranges;
+	enum holder_kind kind;
+	/* The owner is a process for POSIX locks, and an open file for the others. It is 0 while it is expected. */
+	uint64_t owner, handle;
+	uint32_t job, pid;
+	int fd;
+	/* The descriptor is a duplicate of the handle's, because the file's mode does not allow another open. */
+	uint8_t shares_handle;
+	/* See HOMEFS_OPEN_FILE_PROBE. */
+	uint8_t is_open_file;
+	/* Another server has the descriptor too, for another copy of the job. Its locks must stay as they are. */
+	uint8_t is_shared;
+	/* Its lock on the byte of a database's shared memory file. */
+	uint32_t database_lock;
+	/* The secrets of the ticket that it has issued, and of the one with which it came. */
+	uint64_t secret, borrowed_secret;
+};
+
+extern struct list all_holders;
+
 /* Sets or removes a lock without waiting. Returns 0 or a negative errno. */
-int holders_set(struct node *node, const struct fuse_lk_in *in);
+int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job);
+
+/* Adds the holder for the next new owner of the handle. It takes over `fd` unless that is -1. Returns NULL with errno.
+ */
+struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t handle, int fd);
 
 /* Finds a lock that conflicts with this one. Returns 0 or a negative errno. */
 int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_file_lock *conflict);

@@ -17,6 +17,7 @@ enum { MAX_WAITERS = 4096, MAX_DELAY_MS = 50 };
 static struct waiter {
 	struct ticket ticket;
 	uint64_t node;
+	uint32_t job;
 	struct fuse_lk_in in;
 } waiters[MAX_WAITERS];
 static size_t waiter_count;
@@ -30,9 +31,9 @@ static void retry_soon(void)
 }
 
 /* Whoever gets a lock must see what its last holder wrote, also through a mapping. */
-static int try_lock(struct node *node, const struct fuse_lk_in *in, struct ticket *ticket)
+static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job, struct ticket *ticket)
 {
-	int had_database = holders_have_database(node), result = holders_set(node, in);
+	int had_database = holders_have_database(node), result = holders_set(node, in, job);
 	if (result < 0 || in->lk.type == F_UNLCK)
 		return result;
 	changes_read(NULL);
@@ -51,7 +52,7 @@ static int error_of(const struct node *node, uint64_t id)
 int locks_set(struct request *request)
 {
 	const struct fuse_lk_in *in = request->body;
-	int result = try_lock(request->node, in, &request->ticket);
+	int result = try_lock(request->node, in, request->head->gid, &request->ticket);
 	retry_soon();
 	if (result == 0 && in->lk.type == F_UNLCK)
 		return error_of(request->node, in->fh);
@@ -59,7 +60,7 @@ int locks_set(struct request *request)
 		return result;
 	if (waiter_count == MAX_WAITERS)
 		return -ENOLCK;
-	waiters[waiter_count++] = (struct waiter){ request->ticket, request->head->nodeid, *in };
+	waiters[waiter_count++] = (struct waiter){ request->ticket, request->head->nodeid, request->head->gid, *in };
 	return NO_REPLY;
 }
 
@@ -74,8 +75,9 @@ int locks_retry(void)
 {
 	if (waiter_count > 0 && time_until(retry_at) == 0) {
 		for (size_t i = 0; i < waiter_count;) {
-			struct node *node = node_at(waiters[i].ticket.volume, waiters[i].node);
-			int result = node == NULL ? -ESTALE : try_lock(node, &waiters[i].in, &waiters[i].ticket);
+			struct waiter *waiter = &waiters[i];
+			struct node *node = node_at(waiter->ticket.volume, waiter->node);
+			int result = node == NULL ? -ESTALE : try_lock(node, &waiter->in, waiter->job, &waiter->ticket);
 			if (result == -EAGAIN)
 				i++;
 			else

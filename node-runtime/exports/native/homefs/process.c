@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "native/io.h"
@@ -47,6 +48,23 @@ void become(uid_t uid, gid_t gid, const gid_t *groups, size_t count)
 		die("root's files are not served");
 	if (setgroups(count, groups) < 0 || setgid(gid) < 0 || setuid(uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
 		die("cannot become the user %u: %s", (unsigned)uid, strerror(errno));
+}
+
+void announce(unsigned port)
+{
+	char byte;
+	setsid();
+	dprintf(STDOUT_FILENO, "ready %d %u\n", getpid(), port);
+	if (read_some(STDOUT_FILENO, &byte, 1) != 1)
+		die("the agent has not recorded this process");
+}
+
+uint64_t random_id(void)
+{
+	uint64_t id;
+	if (getrandom(&id, sizeof id, 0) != sizeof id)
+		die("cannot get random bytes: %s", strerror(errno));
+	return id | 1;
 }
 
 void start_thread(void *(*run)(void *))

@@ -10,7 +10,7 @@
 
 enum {
 	/* A volume is one file system of home, and one mount on the host. */
-	MAX_VOLUMES = 64,
+	MAX_VOLUMES = 256,
 	MAX_NODES = 1 << 19,
 	MAX_HANDLES = 1 << 14,
 	MAX_DATA = 256 * 1024,
@@ -20,11 +20,12 @@ enum {
 
 enum frame_type {
 	FRAME_ACK,
+	/* In an open for writing, a lock and an ioctl, the client replaces the caller's gid by the id of its job. */
 	FRAME_REQUEST,
 	FRAME_REPLY,
 	/* A FUSE notification that a name or a node has changed at home. */
 	FRAME_INVALIDATE,
-	/* A write has failed that its program took for done. The payload is a struct unsaved and the file's path. */
+	/* A write has failed that its program took for done. */
 	FRAME_UNSAVED,
 };
 
@@ -59,14 +60,12 @@ struct frame {
 	uint32_t node, padding;
 };
 
-struct unsaved {
-	uint32_t pid, error;
-};
-
-/* Each side sends this first on every connection. */
+/* Each side sends this first on every connection. A server refuses a client for good with one that is all zeros. */
 struct hello {
 	char token[TOKEN_BYTES];
 	uint64_t received;
+	/* A random number that tells the sender from another process with the same token. */
+	uint64_t sender;
 };
 
 /* Marks the handles that the client has made for system files. The server's are below MAX_HANDLES. */
@@ -74,6 +73,9 @@ struct hello {
 
 /* The kernel passes this flag with an open for execve(2). */
 enum { OPEN_FOR_EXEC = 0x20 };
+
+/* Older headers lack this opcode. */
+enum { FUSE_TMPFILE_OPCODE = 51 };
 
 /* The root of every mount has the id 1. Other ids are above MAX_VOLUMES, which leaves a slot for each root. */
 static inline uint64_t node_slot(unsigned volume, uint64_t id)

@@ -1,4 +1,4 @@
-/* Opens the volumes, gives up root and runs the server's event loop. */
+/* Gives up root and runs the server's event loop. */
 #define _GNU_SOURCE
 #include "server.h"
 
@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "changes.h"
+#include "control.h"
 #include "dispatch.h"
+#include "handover.h"
 #include "locks.h"
 #include "nodes.h"
 #include "process.h"
@@ -19,17 +21,42 @@
 
 /* Enough for all handles, their locks and the nodes that stay open. */
 enum { MAX_DESCRIPTORS = 4 * MAX_HANDLES };
-enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WORKERS, POLL_COUNT };
+enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
 
-static int listen_at(struct sockaddr_in6 *address)
+static int listen_from(struct sockaddr_in6 address)
 {
-	socklen_t length = sizeof *address;
 	int fd = socket(AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
-	if (bind(fd, (struct sockaddr *)address, length) < 0 || listen(fd, 4) < 0 ||
-	    getsockname(fd, (struct sockaddr *)address, &length) < 0)
-		die("cannot listen on port %u: %s", ntohs(address->sin6_port), strerror(errno));
-	return fd;
+	for (handover_port = ntohs(address.sin6_port);; handover_port++) {
+		address.sin6_port = htons((uint16_t)handover_port);
+		if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 4) == 0)
+			return fd;
+		if (errno != EADDRINUSE || handover_port >= LAST_FILE_PORT)
+			die("cannot listen on port %u: %s", handover_port, strerror(errno));
+	}
+}
+
+/* Another member may still be trying the port, which an earlier server had. */
+static void accept_host(int listener, const struct in6_addr *host, struct newcomer *newcomer)
+{
+	struct sockaddr_in6 peer;
+	int fd = accept4(listener, (struct sockaddr *)&peer, &(socklen_t){ sizeof peer }, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (fd >= 0 && memcmp(&peer.sin6_addr, host, sizeof *host) != 0) {
+		wire_refuse(fd);
+		close(fd);
+	} else {
+		newcomer_open(newcomer, fd);
+	}
+}
+
+static int obey(const struct control_message *message, int *fd)
+{
+	int given = *fd;
+	*fd = -1;
+	if (message->type == CONTROL_ADD_VOLUME)
+		return volume_add(message->volume, given, message->path);
+	close(given);
+	return (*fd = handover_lend(message->secret)) < 0 ? errno : 0;
 }
 
 static void raise_descriptor_limit(void)
@@ -41,35 +68,28 @@ static void raise_descriptor_limit(void)
 	setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-void server_start(const int *roots, unsigned count)
+void server_start(void)
 {
 	/* The calls that take no O_PATH descriptor then take its number as a path. See FD_PATH. */
 	if (chdir("/proc/self/fd") < 0)
 		die("cannot enter /proc/self/fd: %s", strerror(errno));
 	nodes_start();
-	for (unsigned volume = 0; volume < count; volume++)
-		nodes_add_root(volume, roots[volume], volume_reports_changes(roots[volume]));
 }
 
-void server_run(const struct sockaddr_in6 *address, const struct account *account, char **paths)
+void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host, const struct account *account)
 {
-	struct sockaddr_in6 bound = *address;
 	struct newcomer newcomer = { .fd = -1 };
-	int roots[MAX_VOLUMES], listener = listen_at(&bound);
-	unsigned count = 0;
-	for (; paths[count] != NULL; count++)
-		roots[count] = volume_open(paths[count]);
+	int listener = listen_from(*address);
 	raise_descriptor_limit();
-	become(account->uid, account->groups[0], account->groups, account->group_count);
-	for (unsigned volume = 0; volume < count; volume++)
-		volume_check(roots[volume], paths[volume]);
-	server_start(roots, count);
+	become(account->uid, account->groups[0], account->groups + 1, account->group_count - 1);
+	server_start();
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },
 		[POLL_CHANGES] = { nodes_inotify, POLLIN, 0 },
 		[POLL_WORKERS] = { workers_start(), POLLIN, 0 },
+		[POLL_CONTROL] = { control_listen(FD_PATH((int)handover_port), obey), POLLIN, 0 },
 	};
-	dprintf(STDOUT_FILENO, "listening %u\n", ntohs(bound.sin6_port));
+	announce(handover_port);
 	for (;;) {
 		int timeout_ms = locks_retry();
 		fds[POLL_WIRE] = wire_flush();
@@ -82,10 +102,12 @@ void server_run(const struct sockaddr_in6 *address, const struct account *accoun
 			workers_collect();
 		if (fds[POLL_WIRE].revents & ~POLLOUT)
 			wire_receive(dispatch);
-		if (fds[POLL_NEWCOMER].revents != 0)
-			wire_adopt(&newcomer, 1);
+		if (fds[POLL_CONTROL].revents != 0)
+			control_serve();
+		if (fds[POLL_NEWCOMER].revents != 0 && wire_adopt(&newcomer, 1) < 0)
+			die("the host's client has ended");
 		if (fds[POLL_LISTENER].revents != 0)
-			newcomer_open(&newcomer, accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC));
+			accept_host(listener, host, &newcomer);
 		changes_trim();
 	}
 }

@@ -12,11 +12,11 @@ struct account {
 	size_t group_count;
 };
 
-/* Prints `listening PORT`, and serves until it is killed. Its death releases the host's locks and ends its writes. */
-void server_run(const struct sockaddr_in6 *address, const struct account *account, char **paths)
+/* Serves the host on the first free port from the given one, until it is killed or the host's client is replaced. */
+void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host, const struct account *account)
 	__attribute__((noreturn));
 
-/* Prepares to serve the directories or files that these O_PATH descriptors refer to. It changes the directory. */
-void server_start(const int *roots, unsigned count);
+/* Prepares for volumes and requests. It changes the directory. */
+void server_start(void);
 
 #endif

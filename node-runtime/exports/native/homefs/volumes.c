@@ -1,19 +1,17 @@
-/* Opens the file systems that the server offers, and refuses those that a host must never reach. */
+/* Accepts the file systems that the server offers, and refuses those that a host must never reach. */
 #define _GNU_SOURCE
 #include "volumes.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "process.h"
+#include "nodes.h"
 
-/* For open_tree(2), which not every C library has. */
-enum { OPEN_TREE = 428, TREE_CLONE = 1 };
+char *volume_paths[MAX_VOLUMES];
 
 /* The magic numbers of statfs(2). */
 static const uint32_t LOCAL_TYPES[] = {
@@ -54,14 +52,6 @@ static int has_type(int root, const uint32_t *types)
 	return *types != 0;
 }
 
-int volume_open(const char *path)
-{
-	int root = (int)syscall(OPEN_TREE, AT_FDCWD, path, TREE_CLONE | O_CLOEXEC);
-	if (root < 0)
-		die("cannot open %s: %s", path, strerror(errno));
-	return root;
-}
-
 /* /dev and /run have the type of any other tmpfs, and may be mounted at other paths too. */
 static int is_mounted_at(int root, const char *directory)
 {
@@ -71,15 +61,23 @@ static int is_mounted_at(int root, const char *directory)
 	return own.st_dev == other.st_dev && other.st_dev != top.st_dev;
 }
 
-void volume_check(int root, const char *path)
+static int refusal(unsigned volume, int root)
 {
+	if (volume_paths[volume] != NULL)
+		return EEXIST;
 	if (!has_type(root, LOCAL_TYPES) && !has_type(root, STACKED_TYPES))
-		die("%s is not served, because it is not a known file system for ordinary files", path);
-	if (is_mounted_at(root, "/dev") || is_mounted_at(root, "/run"))
-		die("%s is not served, because it belongs to this machine's /dev or /run", path);
+		return EMEDIUMTYPE;
+	return is_mounted_at(root, "/dev") || is_mounted_at(root, "/run") ? EXDEV : 0;
 }
 
-int volume_reports_changes(int root)
+int volume_add(unsigned volume, int root, const char *path)
 {
-	return has_type(root, LOCAL_TYPES);
+	int error = refusal(volume, root);
+	if (error == 0 && (volume_paths[volume] = strdup(path)) == NULL)
+		error = ENOMEM;
+	if (error != 0)
+		close(root);
+	else /* inotify misses the changes that are made behind a FUSE or network mount */
+		nodes_add_root(volume, root, has_type(root, LOCAL_TYPES));
+	return error;
 }

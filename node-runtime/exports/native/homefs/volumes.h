@@ -1,14 +1,16 @@
-/* Opens the file systems that the server offers, and refuses those that a host must never reach. */
+/* Accepts the file systems that the server offers, and refuses those that a host must never reach. */
 #ifndef HOMEFS_VOLUMES_H
 #define HOMEFS_VOLUMES_H
 
-/* Returns a copy of the mount at the path, without the mounts below it. It needs root. */
-int volume_open(const char *path);
+#include "protocol.h"
 
-/* Ends the process unless the file system holds ordinary files. Call it as the user, whom a FUSE mount may require. */
-void volume_check(int root, const char *path);
+/* Where each volume is mounted at home. */
+extern char *volume_paths[MAX_VOLUMES];
 
-/* Whether inotify sees every change. It misses those that are made behind a FUSE or network mount. */
-int volume_reports_changes(int root);
+/*
+ * Takes over the descriptor of a mount. Returns 0 or an errno, which is EMEDIUMTYPE unless the file system holds
+ * ordinary files, and EXDEV if it is this machine's /dev or /run.
+ */
+int volume_add(unsigned volume, int root, const char *path);
 
 #endif

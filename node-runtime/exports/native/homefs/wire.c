@@ -30,6 +30,7 @@ struct message {
 };
 
 static char token[TOKEN_BYTES];
+static uint64_t own_id, peer_id;
 static int connection = -1;
 /* The frames that the peer has not counted, and the first of them that this connection has not sent whole. */
 static struct message *oldest, *newest, *unsent;
@@ -51,6 +52,7 @@ void wire_read_token(void)
 			die("stdin must hold a token of %d bytes", TOKEN_BYTES);
 		length += (size_t)count;
 	}
+	own_id = random_id();
 }
 
 static void disconnect(void)
@@ -157,9 +159,15 @@ void newcomer_open(struct newcomer *newcomer, int fd)
 
 int wire_greet(int fd)
 {
-	struct hello hello = { .received = received };
+	struct hello hello = { .received = received, .sender = own_id };
 	memcpy(hello.token, token, sizeof token);
 	return write(fd, &hello, sizeof hello) == sizeof hello ? 0 : -1;
+}
+
+void wire_refuse(int fd)
+{
+	struct hello hello = { 0 };
+	write_all(fd, &hello, sizeof hello);
 }
 
 static void tune(int fd)
@@ -191,12 +199,17 @@ int wire_adopt(struct newcomer *newcomer, int answers)
 		return 0;
 	if (count > 0 && (newcomer->length += (size_t)count) < sizeof *hello)
 		return 0;
-	int is_peer = count > 0 && has_token(hello) && (!answers || wire_greet(newcomer->fd) == 0);
-	int has_other_counts = is_peer && (hello->received < acknowledged || hello->received > queued);
-	if (!is_peer || has_other_counts) {
+	int is_stranger = count > 0 && !has_token(hello);
+	int is_successor = count > 0 && !is_stranger && peer_id != 0 && hello->sender != peer_id;
+	/* A stopped server finds the outdated hellos of connections that the client has given up. */
+	int is_outdated = hello->received < acknowledged || hello->received > queued;
+	if (is_stranger && answers)
+		wire_refuse(newcomer->fd);
+	if (count <= 0 || is_stranger || is_successor || is_outdated || (answers && wire_greet(newcomer->fd) < 0)) {
 		newcomer_open(newcomer, -1);
-		return -has_other_counts;
+		return is_successor || (is_stranger && !answers) ? -1 : 0;
 	}
+	peer_id = hello->sender;
 	disconnect();
 	unsent = NULL;
 	acknowledge(hello->received);

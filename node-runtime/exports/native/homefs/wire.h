@@ -37,9 +37,13 @@ void newcomer_open(struct newcomer *newcomer, int fd);
 /* Returns -1 if the hello cannot be sent. */
 int wire_greet(int fd);
 
+/* Tells the peer that it will never be served here. */
+void wire_refuse(int fd);
+
 /*
  * Reads the peer's hello, and continues the stream on this connection once it is whole and valid. The side that
- * `answers` sends its own hello only then. Returns -1 if the peer has the token but is not the earlier process.
+ * `answers` sends its own hello only then.
+ * Returns -1 if the stream can never continue, because the earlier peer is gone.
  */
 int wire_adopt(struct newcomer *newcomer, int answers);
 

@@ -62,7 +62,10 @@ export async function restoreOn(
     reached = 'images';
     await step(async () => home.checkpoints?.send(checkpoint.id, ref, { overlay: member, generation, token }));
     // Tasks that were stopped at the checkpoint run again: the signal that continued them since is not repeated.
-    const dump = { ...checkpoint.dump, quiet: { ...checkpoint.dump.quiet, stopped: [] } };
+    const quiet = { ...checkpoint.dump.quiet, stopped: [] };
+    // No server holds the checkpoint's locks any more, so their tickets are void.
+    const homeLocks = (checkpoint.dump.homeLocks ?? []).map((lock) => ({ ...lock, file: '' }));
+    const dump = { ...checkpoint.dump, quiet, homeLocks };
     if ((await step(() => host.restore(ref, spec, token, dump))) === 'queued') await step(() => host.prepared(ref));
     await step(() => routeToHost(home, job));
     reached = 'go';

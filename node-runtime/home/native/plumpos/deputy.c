@@ -45,7 +45,7 @@ static void handle_exit(const struct stream_frame *frame)
 {
 	exited |= frame->type == STREAM_EXITED;
 	if (frame->arg != 0)
-		outputs_report_loss(frame->arg);
+		outputs_report_loss(frame->arg, NULL, 0);
 	if (program_exited)
 		return;
 	program_exited = 1;
@@ -94,6 +94,8 @@ static int receive(const struct stream_frame *frame)
 			signals_stop(frame->arg, &sources[CHANNEL_SIGNALS], local);
 	} else if (frame->type == STREAM_MODE) {
 		terminal_mode(local, frame->arg);
+	} else if (frame->type == STREAM_UNSAVED) {
+		outputs_report_loss(frame->arg, frame->payload, frame->length);
 	} else if ((frame->type == STREAM_EXITED || frame->type == STREAM_OUTLIVED) && frame->length >= 24) {
 		handle_exit(frame);
 	} else {

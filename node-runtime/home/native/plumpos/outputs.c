@@ -33,12 +33,15 @@ static void reader_gone(struct sink *sink, const struct local *local)
 		local_replace_with_null(fd);
 }
 
-void outputs_report_loss(int error)
+void outputs_report_loss(int error, const unsigned char *path, size_t length)
 {
+	char shown[1024] = "";
 	if (is_incomplete || error == EPIPE)
 		return;
 	is_incomplete = 1;
-	fprintf(stderr, "plumpos run: could not write all output of the job: %s\n", strerror(error));
+	for (size_t i = 0; i < length && i < sizeof shown - 1; i++) /* the host must not control the terminal */
+		shown[i] = path[i] < ' ' || path[i] == 0x7f ? '?' : (char)path[i];
+	fprintf(stderr, "plumpos run: could not write all output of the job: %s%s%s\n", shown, length > 0 ? ": " : "", strerror(error));
 }
 
 int outputs_are_incomplete(void)
@@ -58,7 +61,7 @@ static void write_output(struct sink *sink, short events, const struct local *lo
 	for (int repeat = 1; repeat && n > 0 && ring_used(&sink->ring) > 0; repeat = is_nonblocking)
 		n = ring_write(&sink->ring, sink->fd, max);
 	if (n < 0 && errno != EAGAIN && errno != EINTR) {
-		outputs_report_loss(errno);
+		outputs_report_loss(errno, NULL, 0);
 		reader_gone(sink, local);
 	} else
 		sink->taken = sink->ring.base;

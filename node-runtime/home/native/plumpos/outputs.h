@@ -18,7 +18,7 @@ long outputs_timeout(void);
 void outputs_keep_stderr(int keeps);
 
 /* Reports once that output was lost. The job then cannot count as successful. */
-void outputs_report_loss(int error);
+void outputs_report_loss(int error, const unsigned char *path, size_t length);
 int outputs_are_incomplete(void);
 
 /* outputs_mark notes how much output has arrived, and outputs_reach_mark tells whether that much has been written. */

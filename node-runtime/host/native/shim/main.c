@@ -10,6 +10,7 @@
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
+ * - settle JOB DIRECTORY PID…, adopt JOB PID… <LOCKS, own JOB DIRECTORY: see home-files.h.
  * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
  * - continue PID…: continues stopped processes without their noticing.
  * - flush DIRECTORY…: flushes the writes below the directories to home, and prints a line for each failure.
@@ -27,6 +28,7 @@
 #include "cpu.h"
 #include "describe.h"
 #include "flush.h"
+#include "home-files.h"
 #include "identify.h"
 #include "launch.h"
 #include "parent.h"
@@ -57,7 +59,13 @@ int main(int argc, char **argv)
 	if (argc > 2 && (strcmp(command, "locks") == 0 || strcmp(command, "unlock") == 0))
 		return locks_list(argv + 2, *command == 'u');
 	if (argc > 2 && strcmp(command, "relock") == 0)
-		return locks_take(argv + 2);
+		return locks_take(argv + 2, NULL);
+	if (argc > 3 && strcmp(command, "settle") == 0)
+		return home_files_settle(argv + 2);
+	if (argc > 3 && strcmp(command, "adopt") == 0)
+		return home_files_adopt(argv + 2);
+	if (argc == 4 && strcmp(command, "own") == 0)
+		return home_files_own(argv + 2);
 	if (argc > 2 && strcmp(command, "unrepair") == 0)
 		return sockets_unrepair(argv + 2);
 	if (argc > 2 && strcmp(command, "continue") == 0)
@@ -68,6 +76,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | identify | locks PID... | unlock PID... | relock PID... | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | identify | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

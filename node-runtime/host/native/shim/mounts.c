@@ -135,7 +135,7 @@ static int bind_exactly(const char *source, const char *at, unsigned long more)
 static int mount_by_kind(const struct spec *spec, const char *kind, const char *source, const char *at, unsigned long flags, const char *data)
 {
 	struct stat state;
-	if (strcmp(kind, "bind") == 0)
+	if (strcmp(kind, "bind") == 0 || strcmp(kind, "homefs") == 0)
 		return bind_exactly(source, at, 0) < 0 ? -1 : flags == 0 ? 0 : 1;
 	if (strcmp(kind, "tree") == 0)
 		return bind_exactly(source, at, MS_REC) < 0 ? -1 : 1;

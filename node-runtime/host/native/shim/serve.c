@@ -4,6 +4,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -15,6 +16,7 @@
 #include "channels.h"
 #include "fds.h"
 #include "flush.h"
+#include "home-files.h"
 #include "lifetime.h"
 #include "listeners.h"
 #include "parent.h"
@@ -32,6 +34,19 @@ enum { POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_LISTENERS + MAX_CONNECTIONS }
 static struct stream client = { .fd = -1 }, newcomer = { .fd = -1 };
 static struct program program;
 static int sent_stop, mode_asked, sent_mode, outlived_sent, exit_sent, bye, write_error;
+/* The first write that failed after homefs had acknowledged it. */
+static struct homefs_job unsaved;
+/* The program may have seen any error, so its end is never reported. The agent removes the job, and home loses it. */
+static int has_lost_files;
+
+static void flush_homefs(void)
+{
+	struct homefs_job job;
+	if (home_files_flush_own(&job) < 0)
+		has_lost_files = 1;
+	else if (unsaved.error == 0)
+		unsaved = job;
+}
 
 static int get_u16le(const unsigned char *bytes)
 {
@@ -90,8 +105,10 @@ static void serve_newcomer(void)
 	int got = stream_read(&newcomer, &frame);
 	if (got > 0 && frame.type == STREAM_QUIET)
 		stream_open(&client, -1);
-	if (got > 0 && frame.type == STREAM_UNSAVED)
+	if (got > 0 && frame.type == STREAM_UNSAVED) {
 		write_error = frame.arg;
+		flush_homefs();
+	}
 	if (got > 0 && frame.type == STREAM_POSITION)
 		position_send(&newcomer);
 	else if (got > 0 && frame.type == STREAM_REWIND)
@@ -107,9 +124,13 @@ static int send_exit(uint8_t type)
 	unsigned char offsets[8 * (3 + MAX_EXTRAS)];
 	int count = 3 + channel_count - CHANNEL_EXTRA;
 	int error = flushed_for == type ? 0 : flush_files();
+	if (flushed_for != type)
+		flush_homefs();
 	flushed_for = type;
 	if (error != 0)
 		write_error = error;
+	if (has_lost_files || (unsaved.error != 0 && !stream_send(&client, STREAM_UNSAVED, (uint8_t)unsaved.error, 0, unsaved.path, (uint32_t)strlen(unsaved.path))))
+		return 0;
 	for (int i = 0; i < count; i++)
 		put_u64le(offsets + 8 * i, (uint64_t)lseek(FD_FILE + i, 0, SEEK_CUR)); /* FD_EXTRA follows the three files */
 	return stream_send(&client, type, (uint8_t)write_error, (uint32_t)program.wait_status, offsets, 8 * (uint32_t)count);

@@ -48,9 +48,10 @@ int lock_parse(const char *line, struct lock *lock)
 
 int lock_read(const char *line, int *inside, struct lock *lock)
 {
-	int n = sscanf(line, "{\"inside\":%d,\"fd\":%d,\"kind\":\"%7[a-z]\",\"mode\":\"%7[a-z]\",\"start\":%lld,\"end\":%lld", inside, &lock->fd, lock->kind,
-	               lock->mode, &lock->start, &lock->end);
-	return n == 6 && lock->fd >= 0;
+	*lock->file = 0;
+	int n = sscanf(line, "{\"inside\":%d,\"fd\":%d,\"kind\":\"%7[a-z]\",\"mode\":\"%7[a-z]\",\"start\":%lld,\"end\":%lld,\"file\":\"%63[0-9a-f:]", inside,
+	               &lock->fd, lock->kind, lock->mode, &lock->start, &lock->end, lock->file);
+	return n >= 6 && lock->fd >= 0;
 }
 
 /* Takes the lock, or releases it if `take` is 0. Returns 0 or -errno. */
@@ -74,7 +75,7 @@ static long change(pid_t pid, const struct lock *lock, int take)
 	return result;
 }
 
-static int print(int inside, const struct lock *lock, long result)
+int lock_print(int inside, const struct lock *lock, long result)
 {
 	printf(FORMAT, inside, lock->fd, lock->kind, lock->mode, lock->start, lock->end);
 	if (*lock->file != 0)
@@ -107,13 +108,13 @@ static int at_descriptor(const char *pid, const char *fd, int inside, int unlock
 	FILE *info = fopen(path, "re");
 	while (info != NULL && fgets(line, sizeof line, info) != NULL)
 		if (lock_parse(line, &lock))
-			failed |= print(inside, &lock, unlock ? change(atoi(pid), &lock, 0) : 0);
+			failed |= lock_print(inside, &lock, unlock ? change(atoi(pid), &lock, 0) : 0);
 	if (info != NULL)
 		fclose(info);
 	return failed;
 }
 
-static int each_descriptor(const char *pid, int (*visit)(const char *pid, const char *fd, int inside, int flag), int flag)
+int each_descriptor(const char *pid, int (*visit)(const char *pid, const char *fd, int inside, int flag), int flag)
 {
 	char path[64];
 	struct dirent *entry;
@@ -136,7 +137,7 @@ int locks_list(char **pids, int unlock)
 	return failed;
 }
 
-int locks_take(char **pids)
+int locks_take(char **pids, long (*before)(pid_t pid, const struct lock *lock))
 {
 	char line[512];
 	struct lock lock = { 0 };
@@ -147,9 +148,11 @@ int locks_take(char **pids)
 			return 1;
 		while (*pid != NULL && pid_inside(*pid) != inside)
 			pid++;
-		long result = *pid == NULL ? -ESRCH : change(atoi(*pid), &lock, 1);
+		long result = *pid == NULL ? -ESRCH : before == NULL ? 0 : before(atoi(*pid), &lock);
+		if (result == 0)
+			result = change(atoi(*pid), &lock, 1);
 		if (result != 0)
-			failed |= print(inside, &lock, result);
+			failed |= lock_print(inside, &lock, result);
 	}
 	return failed;
 }

@@ -10,7 +10,7 @@ struct lock {
 	char kind[8]; /* fcntl, flock, ofd, lease */
 	char mode[8]; /* read, write */
 	long long start, end; /* inclusive; an end of -1 is the end of the file */
-	char file[64]; /* device and inode */
+	char file[64]; /* device and inode, or the ticket of a lock at home */
 };
 
 /* Parses one line of fdinfo. Returns 1 for a lock, and 0 for anything else. */
@@ -22,8 +22,17 @@ int lock_read(const char *line, int *inside, struct lock *lock);
 /* Prints the tasks' locks, one JSON object per line, and releases them if `unlock` is set. Returns 1 on any failure. */
 int locks_list(char **pids, int unlock);
 
-/* Retakes the locks listed on stdin for these tasks, and prints those that it could not get. */
-int locks_take(char **pids);
+/*
+ * Retakes the locks listed on stdin for these tasks, and prints those that it could not get. `before`, unless it is
+ * NULL, precedes each lock and returns 0 or -errno.
+ */
+int locks_take(char **pids, long (*before)(pid_t pid, const struct lock *lock));
+
+/* Prints a line of `shim locks`, with the error unless `result` is 0. Returns whether it has one. */
+int lock_print(int inside, const struct lock *lock, long result);
+
+/* Calls `visit` for each descriptor of a task. Returns 1 if any call did. */
+int each_descriptor(const char *pid, int (*visit)(const char *pid, const char *fd, int inside, int flag), int flag);
 
 /* Ends the repair mode of every TCP socket. */
 int sockets_unrepair(char **pids);

@@ -1,0 +1,178 @@
+// Runs one homefs server for each member and user that has access to the home's files. See docs/homefs.md.
+import { randomBytes } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { textOf } from '../base/byte-text.ts';
+import type { Clock } from '../base/clock.ts';
+import { boolean, bytes, type Decoded, list, object, text } from '../base/decoder.ts';
+import { PlumpError } from '../base/errors.ts';
+import type { Log } from '../base/log.ts';
+import { KeyedSerialQueue } from '../base/serial-queue.ts';
+import type { ChosenMounts } from '../job/core/home-mounts.ts';
+import { continueHomefs, decodeHomefsProcess, haltHomefs, isRunning, startHomefs } from '../linux/homefs-process.ts';
+import { type MountEntry, readMounts } from '../linux/mount-table.ts';
+import { HOMEFS_PROGRAM } from '../linux/native-program.ts';
+import type { NetworkNamespace } from '../linux/netns.ts';
+import { runCommand } from '../linux/run-command.ts';
+import { readState, saveState } from '../linux/state-file.ts';
+import type { GrantedAccess } from '../model/guest-ops.ts';
+import { decodeJobUser, type HomeMount, type JobUser, MAX_MOUNTS, userKey } from '../model/job-spec.ts';
+import { FILE_PORTS } from '../model/ports.ts';
+import { fatesOf } from './mount-fates.ts';
+
+/** A mount that a server has. Its position in the list is its number, which is never reused. */
+const decodeVolume = object({ path: bytes(4096), identity: bytes(8192), isFile: boolean });
+type Volume = Decoded<typeof decodeVolume>;
+
+const decodeServer = object({
+  member: text(),
+  user: decodeJobUser,
+  token: text(),
+  process: decodeHomefsProcess,
+  volumes: list(decodeVolume),
+});
+type Server = Decoded<typeof decodeServer>;
+
+/** Takes the place of a volume until the server has accepted it. */
+const UNKNOWN_VOLUME: Volume = { path: '', identity: '', isFile: false };
+
+export interface FileServersDeps {
+  readonly namespace: Pick<NetworkNamespace, 'run'>;
+  /** The overlay address of this member. */
+  readonly self: string;
+  /** Lasts until the next boot, so that a restarted agent can continue. */
+  readonly stateFile: string;
+  homeMounts(): ChosenMounts;
+  /** Selects the mounts that the user can reach. A host must not see more than the user's programs see at home. */
+  passable(user: JobUser, mounts: readonly HomeMount[]): Promise<readonly HomeMount[]>;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** The requests for one member and user run one at a time. Disposing this fences all members. */
+export class FileServers implements AsyncDisposable {
+  readonly #deps: FileServersDeps;
+  readonly #queues = new KeyedSerialQueue();
+  readonly #servers: Map<string, Server>;
+
+  constructor(deps: FileServersDeps) {
+    this.#deps = deps;
+    const saved = readState(deps.stateFile, list(decodeServer)) ?? [];
+    this.#servers = new Map(saved.map((server) => [userKey(server.member, server.user), server]));
+  }
+
+  grant(member: string, user: JobUser): Promise<GrantedAccess> {
+    const key = userKey(member, user);
+    return this.#queues.run(key, async () => {
+      if (user.uid === 0) throw new PlumpError('PLUMP_REFUSED', "root's programs stay at home");
+      const { followed, unfollowed } = this.#deps.homeMounts();
+      const wanted = await this.#deps.passable(user, followed);
+      const before = this.#servers.get(key);
+      if (before !== undefined && isRunning(before.process)) continueHomefs(before.process);
+      else await this.#start(member, user);
+      const volumes = await this.#offer(key, wanted);
+      const { process, token, volumes: all } = this.#server(key);
+      const isCurrent = () => isRunning(process) && areMounted(all);
+      return {
+        port: process.port,
+        root: '',
+        identifier: token,
+        volumes,
+        isCurrent,
+        fateOf: fatesOf(wanted, unfollowed),
+      };
+    });
+  }
+
+  grants(): { readonly member: string; readonly user: JobUser }[] {
+    return [...this.#servers.values()].map(({ member, user }) => ({ member, user }));
+  }
+
+  /** Stops the server, so that file access blocks until the next grant. It keeps its locks. */
+  hold(member: string, user: JobUser): Promise<void> {
+    return this.#halt(userKey(member, user), 'SIGSTOP');
+  }
+
+  /** Kills the server, which ends all writes and frees the locks. The member's client then exits by itself. */
+  fence(member: string, user: JobUser): Promise<void> {
+    return this.#halt(userKey(member, user), 'SIGKILL');
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled([...this.#servers.keys()].map((key) => this.#halt(key, 'SIGKILL')));
+  }
+
+  #halt(key: string, signal: 'SIGSTOP' | 'SIGKILL'): Promise<void> {
+    return this.#queues.run(key, async () => {
+      const server = this.#servers.get(key);
+      if (server === undefined) return;
+      await haltHomefs(server.process, signal, this.#deps.clock);
+      if (signal === 'SIGKILL' && this.#servers.delete(key)) this.#save();
+    });
+  }
+
+  #start(member: string, user: JobUser): Promise<void> {
+    const { namespace, self, log } = this.#deps;
+    const token = randomBytes(16).toString('hex');
+    const args = ['serve', self, FILE_PORTS.first, member, user.uid, user.gid, ...user.groups].map(String);
+    const record = (process: Server['process']) => this.#store({ member, user, token, process, volumes: [] });
+    return startHomefs({ namespace, args, token, log, record });
+  }
+
+  /** Gives the server the mounts that it lacks. It keeps those that are gone, for the jobs that use them. */
+  async #offer(key: string, wanted: readonly HomeMount[]): Promise<NonNullable<GrantedAccess['volumes']>> {
+    const server = this.#server(key);
+    const table = readMounts();
+    const sources = wanted.map(({ path }) => ({ path, source: sourceOf(table, path) }));
+    const numberIn = (volumes: readonly Volume[], { path, source }: (typeof sources)[number]) =>
+      volumes.findIndex((volume) => volume.path === path && volume.identity === identityOf(source));
+    const missing = sources.filter((entry) => numberIn(server.volumes, entry) < 0);
+    const added = missing.map(({ path, source }) => ({ path, identity: identityOf(source), isFile: isFile(path) }));
+    const volumes = [...server.volumes, ...added];
+    if (volumes.length > MAX_MOUNTS)
+      throw new PlumpError('PLUMP_REFUSED', `home has had more than ${MAX_MOUNTS} file systems mounted by now`);
+    if (missing.length > 0) {
+      this.#store({ ...server, volumes: [...server.volumes, ...missing.map(() => UNKNOWN_VOLUME)] });
+      const args = missing.flatMap(({ path, source }, i) => [server.volumes.length + i, source?.id, textOf(path)]);
+      await this.#deps.namespace.run(() =>
+        runCommand(HOMEFS_PROGRAM, ['offer', server.process.port, ...args].map(String)),
+      );
+      this.#store({ ...server, volumes });
+    }
+    return sources.map((entry) => {
+      const number = numberIn(volumes, entry);
+      return { path: entry.path, number, isFile: volumes[number]?.isFile === true };
+    });
+  }
+
+  #server(key: string): Server {
+    return this.#servers.get(key) as Server;
+  }
+
+  #store(server: Server): void {
+    this.#servers.set(userKey(server.member, server.user), server);
+    this.#save();
+  }
+
+  #save(): void {
+    saveState(this.#deps.stateFile, [...this.#servers.values()]);
+  }
+}
+
+/** The topmost mount at the path. /usr is listed even where it is only a directory of the root file system. */
+function sourceOf(table: readonly MountEntry[], path: string): MountEntry | undefined {
+  return table.findLast((mount) => mount.path === path) ?? table.findLast((mount) => mount.path === '/');
+}
+
+/** A server's copy of a mount keeps its flags, so a remount makes another volume. */
+function identityOf(mount: MountEntry | undefined): string {
+  return [mount?.id, mount?.device, mount?.options[0], mount?.root].join(' ');
+}
+
+function isFile(path: string): boolean {
+  return !statSync(textOf(path)).isDirectory();
+}
+
+function areMounted(volumes: readonly Volume[]): boolean {
+  const table = readMounts();
+  return volumes.every(({ path, identity }) => identity === identityOf(sourceOf(table, path)));
+}

@@ -1,0 +1,98 @@
+/* The commands with which root gives further volumes to a running server or client. */
+#define _GNU_SOURCE
+#include "attach.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "control.h"
+#include "native/io.h"
+#include "process.h"
+#include "protocol.h"
+
+/* For open_tree(2), which not every C library has. */
+enum { OPEN_TREE = 428, TREE_CLONE = 1 };
+
+/* Unlike stat(2), this asks no file system, which may hang. Returns 0 for a descriptor of -1. */
+static unsigned mount_id_of(int fd)
+{
+	char path[64], text[512] = "";
+	snprintf(path, sizeof path, "/proc/self/fdinfo/%d", fd);
+	int info = open(path, O_RDONLY | O_CLOEXEC);
+	const char *field = read_some(info, text, sizeof text - 1) < 0 ? NULL : strstr(text, "mnt_id:");
+	close(info);
+	return field == NULL ? 0 : (unsigned)strtoul(field + strlen("mnt_id:"), NULL, 10);
+}
+
+static const char *refusal_text(int error)
+{
+	if (error == EMEDIUMTYPE)
+		return "it is not a known file system for ordinary files";
+	return error == EXDEV ? "it belongs to this machine's /dev or /run" : strerror(error);
+}
+
+/* A user who can write to a parent directory may have replaced the path since the agent read mountinfo. */
+void attach_to_server(const char *port, unsigned volume, unsigned mount_id, const char *path)
+{
+	struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS };
+	struct control_message message = { .type = CONTROL_ADD_VOLUME, .volume = (uint8_t)volume };
+	int top = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+	if (top < 0 || mount_id_of(top) != mount_id)
+		die("what is mounted at %s has just changed", path);
+	int root = (int)syscall(OPEN_TREE, top, "", AT_EMPTY_PATH | TREE_CLONE | O_CLOEXEC);
+	snprintf(message.path, sizeof message.path, "%s", path);
+	int error = root < 0 ? errno : control_call(port, &message, &root);
+	if (error != 0)
+		die("%s is not served: %s", path, refusal_text(error));
+	close(top);
+}
+
+static void mount_volume(const char *directory, const char *point, unsigned volume, mode_t type)
+{
+	struct control_message message = { .type = CONTROL_ADD_VOLUME, .volume = (uint8_t)volume };
+	char options[128];
+	int device = open("/dev/fuse", O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	if (device < 0)
+		die("cannot open /dev/fuse: %s", strerror(errno));
+	snprintf(options, sizeof options, "fd=%d,rootmode=%o,user_id=0,group_id=0,allow_other,max_read=%d", device,
+	         type, MAX_DATA);
+	if (((type == S_IFDIR ? mkdir(point, 0) : mknod(point, type, 0)) < 0 && errno != EEXIST) ||
+	    mount("plumpos-home", point, HOMEFS_TYPE, MS_NOSUID | MS_NODEV, options) < 0)
+		die("cannot mount %s: %s", point, strerror(errno));
+	int error = control_call(directory, &message, &device);
+	if (error != 0)
+		die("the client does not answer: %s", strerror(error));
+}
+
+void attach_to_client(const char *directory, unsigned volume, int is_file)
+{
+	char point[PATH_MAX];
+	snprintf(point, sizeof point, "%s/%u", directory, volume);
+	int parent = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (parent < 0 || flock(parent, LOCK_EX) < 0)
+		die("cannot lock %s: %s", directory, strerror(errno));
+	int top = open(point, O_PATH | O_CLOEXEC);
+	if (top < 0 || mount_id_of(top) == mount_id_of(parent))
+		mount_volume(directory, point, volume, is_file ? S_IFREG : S_IFDIR);
+	close(top);
+	close(parent);
+}
+
+void attach_await_changes(const char *directory)
+{
+	char point[PATH_MAX];
+	struct statfs state;
+	snprintf(point, sizeof point, "%s/0", directory);
+	if (statfs(point, &state) < 0)
+		die("home does not serve its files: %s", strerror(errno));
+}

@@ -1,0 +1,21 @@
+/* Passes a migrating job's locks to the target's server, so that they are never free. See "Jobs" in docs/homefs.md. */
+#ifndef HOMEFS_HANDOVER_H
+#define HOMEFS_HANDOVER_H
+
+#include "native/homefs-calls.h"
+#include "request.h"
+
+/* The server's port, which also names its control socket. */
+extern unsigned handover_port;
+
+/* These return 0 or a negative errno. */
+int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock);
+int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption);
+
+/* Returns a duplicate of the descriptor that holds the locks with this secret, or -1 with errno. */
+int handover_lend(uint64_t secret);
+
+/* Returns the number of the job's owners that hold a lock. With `owns`, their locks are no longer shared. */
+unsigned handover_count(uint32_t job, int owns);
+
+#endif

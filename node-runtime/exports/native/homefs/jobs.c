@@ -1,0 +1,73 @@
+/* What the server knows about each job on its host, and the shim's calls for it. */
+#define _GNU_SOURCE
+#include "jobs.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "handover.h"
+#include "volumes.h"
+
+enum { MAX_UNSAVED = 4096 };
+
+/* The first failed write of each job. Only the record of a killed job is never taken. */
+static struct homefs_job unsaved[MAX_UNSAVED];
+static unsigned unsaved_count;
+/* The errno of a failure that did not fit. Every job gets it from then on, because none may end in silence. */
+static uint32_t unrecorded_error;
+
+static struct homefs_job *unsaved_of(uint32_t job)
+{
+	for (unsigned i = 0; i < unsaved_count; i++)
+		if (unsaved[i].id == job)
+			return &unsaved[i];
+	return NULL;
+}
+
+void jobs_note_unsaved(const struct handle *handle, int error)
+{
+	char below[PATH_MAX] = "";
+	if (unsaved_of(handle->job) != NULL)
+		return;
+	if (unsaved_count == MAX_UNSAVED) {
+		unrecorded_error = (uint32_t)error;
+		return;
+	}
+	struct homefs_job *record = &unsaved[unsaved_count++];
+	*record = (struct homefs_job){ .id = handle->job, .error = (uint32_t)error };
+	/* The link is relative to the volume, which may be a single file. */
+	if (readlink(FD_PATH(handle->fd), below, sizeof below - 1) <= 1)
+		*below = 0;
+	const char *volume = volume_paths[handle->node->volume];
+	snprintf(record->path, sizeof record->path, "%.500s%.500s", strcmp(volume, "/") == 0 ? "" : volume, below);
+}
+
+static int describe_job(struct homefs_job *job, uint32_t caller)
+{
+	uint32_t id = job->id == 0 ? caller : job->id, actions = job->actions;
+	struct homefs_job *record = unsaved_of(id);
+	*job = record != NULL ? *record : (struct homefs_job){ .id = id, .error = unrecorded_error };
+	job->mappable_files = handles_count_mappable(id);
+	job->lock_holders = handover_count(id, (actions & HOMEFS_OWN_LOCKS) != 0);
+	if (record != NULL && (actions & HOMEFS_TAKE_UNSAVED))
+		*record = unsaved[--unsaved_count];
+	return 0;
+}
+
+/* Each call answers in the struct that it has sent. */
+int jobs_call(struct request *request)
+{
+	const struct fuse_ioctl_in *in = request->body;
+	struct fuse_ioctl_out *out = request->out;
+	void *argument = out + 1;
+	size_t size = in->cmd >> 16 & 0x3fff; /* _IOC_SIZE, which musl lacks */
+	if (!is_homefs_call(in->cmd) || request->data_length < size)
+		return -ENOTTY;
+	*out = (struct fuse_ioctl_out){ 0 };
+	memcpy(argument, request->data, size);
+	int result = in->cmd == (uint32_t)HOMEFS_JOB         ? describe_job(argument, request->head->gid)
+	             : in->cmd == (uint32_t)HOMEFS_LIST_LOCK ? handover_list(request->node, in->fh, argument)
+	                                                     : handover_adopt(request->node, in->fh, argument);
+	return result < 0 ? result : (int)(sizeof *out + size);
+}

@@ -1,0 +1,25 @@
+/* A job's calls to the server of its home's files. See "Jobs" in docs/homefs.md. */
+#ifndef SHIM_HOME_FILES_H
+#define SHIM_HOME_FILES_H
+
+#include "native/homefs-calls.h"
+
+/*
+ * For pid 1: waits until home has the job's writes, and takes the record of one that failed there. Returns -1 if this
+ * host has lost home's files, in which case the job's result cannot be trusted.
+ */
+int home_files_flush_own(struct homefs_job *job);
+
+/*
+ * Implements `shim settle JOB DIRECTORY PID…` for the mounts in a client's directory. It waits until home has the job's
+ * writes and prints `unsaved ERRNO` if one failed. It then prints the locks of the stopped tasks, as `shim locks` does.
+ */
+int home_files_settle(char **args);
+
+/* Implements `shim own JOB DIRECTORY`: this copy of the job goes on, and no other one shares its locks. */
+int home_files_own(char **args);
+
+/* Implements `shim adopt JOB PID… <LOCKS`: gives restored tasks the locks that `settle` has printed. */
+int home_files_adopt(char **args);
+
+#endif

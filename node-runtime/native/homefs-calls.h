@@ -1,0 +1,62 @@
+/* The ioctls with which the shim reaches the server of a job's files. See "Jobs" in docs/homefs.md. */
+#ifndef PLUMPOS_HOMEFS_CALLS_H
+#define PLUMPOS_HOMEFS_CALLS_H
+
+#include <stdint.h>
+#include <sys/ioctl.h>
+
+enum homefs_action {
+	/* The caller keeps the record of the failed write, so the server forgets it. */
+	HOMEFS_TAKE_UNSAVED = 1,
+	/* This copy of the job goes on, so its locks are no longer shared with another server. */
+	HOMEFS_OWN_LOCKS = 2,
+};
+
+struct homefs_job {
+	/* The job's id, or 0 for the caller's own job. The other fields are the answer. */
+	uint32_t id, actions;
+	/* The files that are open for reading and writing, and may therefore have dirty mappings. */
+	uint32_t mappable_files, lock_holders;
+	/* The errno and the file of the first write that failed after it was acknowledged. */
+	uint32_t error;
+	char path[1004];
+};
+
+enum homefs_owner { HOMEFS_PROCESS, HOMEFS_OPEN_FILE, HOMEFS_FLOCK };
+
+/* Lets another server of the same user borrow a holder's descriptor. A port of 0 stands for no holder. */
+struct homefs_ticket {
+	uint64_t secret;
+	uint32_t port, padding;
+};
+
+struct homefs_lock {
+	/* The position among the locks that were set through this descriptor. The other fields are the answer. */
+	uint32_t index;
+	uint32_t owner, pid, type;
+	uint64_t start, end;
+	struct homefs_ticket ticket;
+};
+
+/* Announces that the next lock through this descriptor belongs to the job, and is already held by the ticket's holder.
+ */
+struct homefs_adoption {
+	uint32_t job, is_flock;
+	struct homefs_ticket ticket;
+};
+
+#define HOMEFS_JOB _IOWR('p', 0xf0, struct homefs_job)
+/* Fails with ENOENT after the last lock, and with EBUSY if the locks cannot leave this host. */
+#define HOMEFS_LIST_LOCK _IOWR('p', 0xf1, struct homefs_lock)
+#define HOMEFS_ADOPT _IOWR('p', 0xf2, struct homefs_adoption)
+
+static inline int is_homefs_call(uint32_t command)
+{
+	return command == (uint32_t)HOMEFS_JOB || command == (uint32_t)HOMEFS_LIST_LOCK ||
+	       command == (uint32_t)HOMEFS_ADOPT;
+}
+
+/* FUSE does not tell OFD locks from POSIX locks. An F_OFD_GETLK of this byte shows the server the open file's id. */
+#define HOMEFS_OPEN_FILE_PROBE 0x7f686f6d65667300LL
+
+#endif
