@@ -41,8 +41,10 @@ export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly Ma
     for (const { algorithm, checksumValue } of entry.checksums ?? [])
       t.is(checksumValue.length, algorithm === 'SHA512' ? 128 : 64, entry.name);
   }
+  // The archive for heads has its own copies of some packages.
+  const inImage = sbom.packages.filter((entry) => !entry.SPDXID.endsWith('-head'));
   for (const { name, version, kind } of packages) {
-    const found = sbom.packages.filter((entry) => entry.name === name && entry.versionInfo === version);
+    const found = inImage.filter((entry) => entry.name === name && entry.versionInfo === version);
     t.is(found.length, 1, `${name} ${version}`);
     const locator = found[0]?.externalRefs?.[0]?.referenceLocator;
     if (kind === 'debian') t.regex(locator ?? '', /^pkg:deb\/debian\/.+@.+\?arch=(amd64|all)&distro=trixie$/);

@@ -156,7 +156,7 @@ test.serial('the manifest names the origin of every file', (t) => {
     [],
   );
   const licensed = new Set(
-    manifest.files.map(({ path }) => /^\/usr\/share\/licenses\/(?:npm\/)?([^/]+)\//.exec(path)?.[1]),
+    manifest.files.map(({ path }) => /^\/usr\/share\/licenses\/(?:npm\/)?((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1]),
   );
   for (const { name, kind } of manifest.packages)
     if (kind === 'debian' || kind === 'npm')
