@@ -3,7 +3,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { FULL_PARTS, globsOfPart } from './full-tier.ts';
 import { type Kind, KINDS, type Stage, type Suite } from './kinds.ts';
 
-/** The budget for building the image, which precedes the stages. With theirs it adds up to 33 minutes as root. */
+/** The budget for building the image, which precedes the stages. With theirs it adds up to 35 minutes as root. */
 export const IMAGE_BUDGET_MINUTES = 3;
 
 /** Which tests of the gate to run. */
@@ -39,13 +39,13 @@ export function gateStages({ kinds, isRoot, includeFullTier }: GateRequest): rea
   };
   // As root the integration tests mostly wait, which leaves the CPUs to the build tests. In virtual PCs they do not.
   const middle = isRoot
-    ? [stage(9, suite('integration'), suite('build', 19))]
+    ? [stage(8, suite('integration'), suite('build', 19))]
     : [stage(14, suite('integration')), stage(2, suite('build'))];
   return [
-    stage(6, [...suite('lint'), ...suite('unit'), ...suite('web')]),
+    stage(7, [...suite('lint'), ...suite('unit'), ...suite('web')]),
     ...middle,
     // A booting PC uses one CPU.
     stage(4, suite('boot'), suite('fuzz', 19)),
-    stage(11, suite('cluster')),
+    stage(13, suite('cluster')),
   ].filter(({ name }) => name !== '');
 }
