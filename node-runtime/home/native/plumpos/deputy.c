@@ -52,12 +52,7 @@ static void handle_exit(const struct stream_frame *frame)
 	wait_status = (int)frame->offset;
 	outputs_mark();
 	outputs_keep_stderr(1);
-	for (int i = 0; i < 3; i++) {
-		int64_t offset = (int64_t)get_u64le(frame->payload + 8 * i);
-		/* Adopt the job's offset only if the job changed it, because other processes may have advanced ours. */
-		if (local->kind[i] == KIND_FILE && offset >= 0 && offset != local->offset[i])
-			lseek(i, offset, SEEK_SET);
-	}
+	local_adopt_offsets(local, frame->payload);
 	extras_adopt_offsets(frame->payload + 24, frame->length - 24);
 	captured_stop_appending();
 }

@@ -14,6 +14,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "native/io.h"
 #include "terminal.h"
 
 /* The maximum number of sibling processes that are inspected. */
@@ -298,5 +299,15 @@ void local_unblock(int fd)
 	if (own >= 0) {
 		dup2(own, fd);
 		close(own);
+	}
+}
+
+void local_adopt_offsets(const struct local *local, const unsigned char *offsets)
+{
+	for (int i = 0; i < 3; i++) {
+		int64_t offset = (int64_t)get_u64le(offsets + 8 * i);
+		/* Adopt the job's offset only if the job changed it, because other processes may have advanced ours. */
+		if (local->kind[i] == KIND_FILE && offset >= 0 && offset != local->offset[i])
+			lseek(i, offset, SEEK_SET);
 	}
 }

@@ -57,4 +57,7 @@ void local_release_pipes(struct local *local, int now);
 /* Makes a descriptor non-blocking for this process only, if that is possible. */
 void local_unblock(int fd);
 
+/* Sets the file offsets of stdin, stdout and stderr to the three that the job reports when it exits. */
+void local_adopt_offsets(const struct local *local, const unsigned char *offsets);
+
 #endif
