@@ -71,16 +71,12 @@ function startFiles(
   const filesOf = (member: string, user: JobUser) =>
     [nfs, servers].find((kind) => kind.grants().some((it) => userKey(it.member, it.user) === userKey(member, user)));
   const newFiles = () => (existsSync(PATHS.useHomefs) ? servers : nfs);
-  const change = (name: 'hold' | 'fence' | 'revoke') => async (member: string, user: JobUser) => {
-    await servers[name === 'hold' ? 'hold' : 'fence'](member, user);
-    await nfs[name](member, user);
-  };
   return {
     grant: (member: string, user: JobUser) => (filesOf(member, user) ?? newFiles()).grant(member, user),
     grants: async () => [...nfs.grants(), ...servers.grants()],
-    hold: change('hold'),
-    fence: change('fence'),
-    revoke: change('revoke'),
+    hold: (member: string, user: JobUser) => servers.hold(member, user).then(() => nfs.hold(member, user)),
+    fence: (member: string, user: JobUser) => servers.fence(member, user).then(() => nfs.fence(member, user)),
+    revoke: (member: string, user: JobUser) => servers.fence(member, user).then(() => nfs.revoke(member, user)),
     homeMounts: async () => tree.homeMounts(),
     async [Symbol.asyncDispose]() {
       await servers[Symbol.asyncDispose]();
