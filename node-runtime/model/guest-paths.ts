@@ -41,5 +41,5 @@ export function guestPaths({ id, generation }: Pick<GuestRef, 'id' | 'generation
 }
 
 export const GUESTS_FOLDER = `${PATHS.run}/guests`;
-/** Has a directory for each homefs client, in which its volumes are mounted by number. */
+/** Each homefs client has a directory here, in which its volumes are mounted by number. */
 export const CLIENTS_FOLDER = `${PATHS.run}/files`;

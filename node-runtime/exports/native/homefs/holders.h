@@ -9,7 +9,7 @@ enum holder_kind { HOLDS_RANGES, HOLDS_FLOCK, HOLDS_DATABASE };
 struct holder {
 	struct list link, by_server, ranges;
 	enum holder_kind kind;
-	/* The owner is a process for POSIX locks, and an open file for the others. It is 0 while it is expected. */
+	/* The owner is a process for POSIX locks, and an open file for the others. It is 0 until the first lock. */
 	uint64_t owner, handle;
 	uint32_t job, pid;
 	int fd;

@@ -14,7 +14,7 @@ enum { MAX_UNSAVED = 4096 };
 /* The first failed write of each job. Only the record of a killed job is never taken. */
 static struct homefs_job unsaved[MAX_UNSAVED];
 static unsigned unsaved_count;
-/* The errno of a failure that did not fit. Every job gets it from then on, because none may end in silence. */
+/* The errno of a failure that did not fit in the table. Every job then reports it, so that no loss goes unnoticed. */
 static uint32_t unrecorded_error;
 
 static struct homefs_job *unsaved_of(uint32_t job)
