@@ -20,6 +20,7 @@ import { machineSpeed } from './balance/speed.ts';
 import { Listeners } from './base/listeners.ts';
 import { startHpc } from './hpc/start-hpc.ts';
 import { peerUid } from './linux/peer-credentials.ts';
+import { ListedMounts } from './exports/listed-mounts.ts';
 import { Shares } from './mfs/shares.ts';
 import { moveLines } from './display/moves.ts';
 import { PATHS } from './model/paths.ts';
@@ -44,14 +45,15 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const identity = { kind, config, facts, migration, role: () => settings.get().role } as const;
   const speed = services.use(machineSpeed(stateDirectory, settings, clock, publish));
   void speed.begin();
-  const mfs = { shares: new Shares(stateDirectory, !isHead, log), memberChanges: new Listeners() };
+  const [shares, listedMounts] = [new Shares(stateDirectory, !isHead, log), new ListedMounts(stateDirectory, log)];
+  const files = { shares, listedMounts, memberChanges: new Listeners() };
 
   // The cluster: overlay, membership, discovery and jobs. It calls back into two services that start after it.
   let phaseWatch: PhaseWatch | undefined;
   let nodeClock: NodeClock | undefined;
-  const onChange = () => (mfs.memberChanges.notify(), phaseWatch?.check());
+  const onChange = () => (files.memberChanges.notify(), phaseWatch?.check());
   const unfit = () => nodeClock?.unfit;
-  const startJobs = jobStarter({ settings, stateDirectory, clock, log, events, speed, unfit, migration, ...mfs });
+  const startJobs = jobStarter({ settings, stateDirectory, clock, log, events, speed, unfit, migration, ...files });
   const cluster = services.use(
     await Cluster.start({ identity, nics, clock, log, events, onChange, stateDirectory, startJobs }, stop),
   );
@@ -62,7 +64,7 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const admission = services.use(await awaitAdmission({ identity, cluster, nics, clock, log }));
 
   // The local interfaces: log files, a node's screen, the HTTP API, phase events and /run/hpc.
-  const parts = { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock, history, ...mfs };
+  const parts = { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock, history, ...files };
   const api = createAgentApi(parts, stop);
   services.use(new LogCut([`${PATHS.run}/agent.log`, `${PATHS.run}/relay.log`], clock));
   const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()), admission?.code);

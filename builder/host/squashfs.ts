@@ -50,8 +50,6 @@ async function pack(
     '-quiet',
     '-no-progress',
     '-no-xattrs',
-    // Allow NFS export, which is off by default for tar input.
-    '-exports',
     '-root-mode',
     '755',
     ...SQUASHFS_ARGS[options.compress],

@@ -9,7 +9,6 @@ const FEATURE_OF = {
   capture: 'node-runtime/capture',
   'criu-probe': 'node-runtime/criu',
   'dump-pipes.so': 'node-runtime/criu',
-  exporter: 'node-runtime/exports',
   freeze: 'node-runtime/host',
   homefs: 'node-runtime/exports',
   'lab-agent': 'builder/lab',

@@ -53,7 +53,7 @@ export async function compileNative(cache: StepCache, tools: Tools, root: string
 
 /**
  * Compiles the programs for the Pentium. CRIU does not run there, so whatever serves migrations is left out.
- * So is /mfs, because that kernel has no FUSE.
+ * So is /mfs, to save memory.
  * @returns the directory that contains the programs.
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, root: string): Promise<StepResult> {

@@ -112,6 +112,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('moves', 'cluster', 'many kinds of jobs migrate', ...JOBS),
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names, ports and disks", ...JOBS),
   part('at-home', 'cluster', 'deleted files, locks, appends, databases, background processes', ...JOBS),
+  part('homes', 'cluster', 'homes on NFS, autofs, FUSE and btrfs; a directory service', ...JOBS),
   part('precopy', 'cluster', 'pre-copy, its faults, and firewalls between members', ...JOBS),
   part('checkpoints', 'cluster', 'jobs outlive power cuts of hosts and home', ...JOBS, ...runtime('checkpoint/')),
   part(

@@ -32,6 +32,7 @@ export interface AgentServices {
   readonly history: History | undefined;
   readonly speed: Speed;
   readonly shares: AgentApi['shares'];
+  readonly listedMounts: AgentApi['listedMounts'];
   readonly settings: SettingsFile;
   readonly events: EventRing;
   readonly clock: Clock;
@@ -63,6 +64,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     jobMetrics: () => jobMetrics.lines(jobCounts(cluster)),
     history: services.history,
     shares: services.shares,
+    listedMounts: services.listedMounts,
   };
 }
 

@@ -1,4 +1,5 @@
 // The dependencies of a member's job services.
+import type { ListedMounts } from '../exports/listed-mounts.ts';
 import type { StartBalanceDeps } from '../balance/start-balance.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
@@ -11,6 +12,7 @@ import type { SettingsFile } from '../settings/job-settings.ts';
 
 /** What a member needs to be a home and a host. */
 export interface JobsDeps extends Pick<MfsDeps, 'shares' | 'memberChanges'> {
+  readonly listedMounts: Pick<ListedMounts, 'of'>;
   readonly overlay: Overlay;
   members(): readonly NodeView[];
   readonly settings: SettingsFile;

@@ -1,4 +1,4 @@
-// Opens the clients for other members, the network of jobs, and the export of this home's files.
+// Opens the clients for other members, the network of jobs, and the servers of this home's files.
 import { startHomeKernel } from '../exports/home-kernel.ts';
 import { openJobNetwork } from '../job/linux/job-network.ts';
 import { PATHS } from '../model/paths.ts';
@@ -11,14 +11,14 @@ import { lanPaths } from './lan-paths.ts';
 export type Connections = Awaited<ReturnType<typeof openConnections>>;
 
 export async function openConnections(services: AsyncDisposableStack, deps: JobsDeps) {
-  const { overlay, clock, log, stateDirectory } = deps;
+  const { overlay, clock, log } = deps;
   const nameOf = (member: string) => deps.members().find((view) => view.overlay === member)?.name ?? member;
   const connectTcp = (address: string, port: number) => overlay.connectTcp(address, port);
   const client = services.use(new MemberClient({ connectTcp, nameOf }));
   const images = services.use(new ImageClient({ connectTcp, nameOf, lanPathTo: lanPaths(deps), log }));
   const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, overlay.self.overlay));
   const kernel = services.use(
-    startHomeKernel({ network, run: PATHS.run, clock, state: stateDirectory, log: log.child({ service: 'exports' }) }),
+    startHomeKernel({ network, run: PATHS.run, clock, log: log.child({ service: 'exports' }) }),
   );
   return { nameOf, client, images, network, kernel };
 }

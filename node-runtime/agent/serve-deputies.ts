@@ -2,19 +2,18 @@
 import os from 'node:os';
 import path from 'node:path';
 import { resumeProgram } from '../checkpoint/resume-program.ts';
-import { PassableMounts } from '../exports/passable-mounts.ts';
+import { JobMounts } from '../exports/job-mounts.ts';
 import type { Home } from '../home/core/home.ts';
 import { runProgram } from '../home/run-program.ts';
 import { startRunServer } from '../home/run-server.ts';
-import { SharedFiles } from '../home/shared-files.ts';
+import { DatabaseUsers } from '../home/database-placement.ts';
 import type { HomeKernel } from '../model/guest-ops.ts';
 import { PATHS } from '../model/paths.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 
 export async function serveDeputies(services: AsyncDisposableStack, deps: JobsDeps, home: Home, kernel: HomeKernel) {
-  const passable = new PassableMounts(deps.clock);
-  const shared = services.use(new SharedFiles(home, deps.clock, (text) => deps.events.publish('job.trouble', text)));
-  const parts = { home, kernel, passable, shared };
+  const files = new JobMounts(kernel, deps.listedMounts, deps.clock);
+  const parts = { home, kernel, files, databases: new DatabaseUsers(() => home.jobs()) };
   const server = await startRunServer({
     socketPath: path.join(PATHS.run, 'run.sock'),
     run: (caller, request, withdrawn, notify) =>
@@ -29,7 +28,7 @@ export async function serveDeputies(services: AsyncDisposableStack, deps: JobsDe
       resume: (...args) => resumeProgram({ home, members: deps.members() }, ...args),
       progress: ({ id, token, delivered }) => home.checkpoints.progress(id, token, delivered),
     },
-    ended: (id, token, ...end) => shared.withWarning(token, home.ended(id, token, ...end)),
+    ended: (...args) => home.ended(...args),
   });
   services.use(server);
 }

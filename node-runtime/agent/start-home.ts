@@ -6,7 +6,7 @@ import type { MemberBalance } from '../balance/member-balance.ts';
 import { textOf } from '../base/byte-text.ts';
 import { Copies, type CopiesDeps } from '../capture/copies.ts';
 import { Processes } from '../capture/processes.ts';
-import { PassableMounts } from '../exports/passable-mounts.ts';
+import { JobMounts } from '../exports/job-mounts.ts';
 import { Candidates } from '../home/candidates.ts';
 import type { CheckpointStore } from '../home/core/checkpoints/checkpoint-store.ts';
 import { Home } from '../home/core/home.ts';
@@ -77,7 +77,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
     },
     recovered,
   );
-  const fixed = { home, kernel, passable: new PassableMounts(clock) };
+  const fixed = { home, kernel, files: new JobMounts(kernel, deps.listedMounts, clock) };
   const run = () => ({ ...fixed, settings: settings.forHome(), members: members(), hostName: os.hostname() });
   services.use(home);
   const processes = services.use(new Processes({ ...deps, balance, copies, run, places: () => places.get() }));

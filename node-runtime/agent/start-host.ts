@@ -36,7 +36,6 @@ export function startHost(services: AsyncDisposableStack, deps: JobsDeps, connec
       network,
       clock,
       send,
-      run: PATHS.run,
       cgroups: PATHS.jobCgroups,
       homeOf: peers.homeOf,
       ended: (ref) => peers.balance().ended(ref),

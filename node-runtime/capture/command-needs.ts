@@ -4,7 +4,6 @@ import { usesReason } from '../home/core/placement.ts';
 import { findHomeNeeds, type HomeNeeds, type NeedsContext, WAL_REASON } from '../home/home-needs.ts';
 import { decodeDeputyRequest } from '../home/wire/decode.ts';
 import { runShim, userRecords } from '../linux/shim.ts';
-import { appendDoubt } from './core/auto-rules.ts';
 import type { ProcessFacts, ProcessTree } from './core/process.ts';
 import { readStrings } from './linux/read-stat.ts';
 
@@ -14,11 +13,11 @@ type Mounts = Pick<NeedsContext, 'followed' | 'unfollowed'>;
 const MAX_COMMANDS = 8;
 const TIMEOUT_MS = 5000;
 
-/** Returns the reasons that forbid a capture, and one that forbids only an automatic capture. */
+/** Returns the reasons that forbid a capture. */
 export async function readCommandNeeds(
   tree: ProcessTree,
   mounts: Mounts,
-): Promise<{ readonly reasons: readonly string[]; readonly doubt: string | undefined }> {
+): Promise<readonly string[]> {
   const commands = [...new Map(tree.map((process) => [process.argv.join('\0'), process])).values()];
   const found = (await Promise.all(commands.slice(0, MAX_COMMANDS).map((one) => needsOf(one, mounts)))).flat();
   const reasons = found.flatMap((needs) =>
@@ -26,8 +25,7 @@ export async function readCommandNeeds(
       ? ['its script could not be read']
       : [...needs.used, ...needs.databases.map((database) => ({ ...database, reason: WAL_REASON }))].map(usesReason),
   );
-  const [appended] = found.flatMap((needs) => needs?.appends ?? []);
-  return { reasons: [...new Set(reasons)], doubt: appended && appendDoubt(appended) };
+  return [...new Set(reasons)];
 }
 
 /** A relative name is tried in the current directory and in the one in which the shell has started the process. */

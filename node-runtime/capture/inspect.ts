@@ -105,9 +105,9 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   ]);
   const around = { unexported, outsiders, denied };
   const found = judge(tree, around);
-  const reasons = [...('reasons' in found ? found.reasons : []), ...needs.reasons, ...ties];
+  const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties];
   if ('reasons' in found || reasons.length > 0) return { reasons };
-  const doubt = descriptorDoubt(found.plan, around) ?? needs.doubt;
+  const doubt = descriptorDoubt(found.plan, around);
   return doubt === undefined ? found : { ...found, doubt: displayable(doubt) };
 }
 

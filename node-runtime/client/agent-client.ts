@@ -12,6 +12,7 @@ import {
 } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
+import { decodeDirectories, type MountsChange } from '../model/listed-mounts.ts';
 import { decodeShares, type Share, type ShareChange } from '../model/mfs.ts';
 import { PATHS } from '../model/paths.ts';
 import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
@@ -46,6 +47,8 @@ export interface AgentClient {
   control(request: ControlRequest): Promise<ControlResult[]>;
   /** Applies the change, if there is one, and returns the directories that this member shares. */
   shares(change?: ShareChange): Promise<readonly Share[]>;
+  /** Applies the change, if there is one, and returns the caller's list of `plumpos mounts`. */
+  mounts(change?: MountsChange): Promise<readonly string[]>;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   readonly jobs: JobsClient;
@@ -79,6 +82,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
         : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
       return responseList(decodeControlResult, 'results')(results);
     },
+    mounts: async (change) => decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),
     checkpoints: checkpointsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),

@@ -25,6 +25,7 @@ import { psVerb } from './ps.ts';
 import { rshVerb } from './rsh.ts';
 import { runVerb, shVerb } from './run.ts';
 import { serveVerb } from './serve.ts';
+import { mountsVerb } from './mounts.ts';
 import { shareVerb } from './share.ts';
 import { showmapVerb } from './showmap.ts';
 import { simVerb } from './sim.ts';
@@ -68,6 +69,7 @@ export const toolVerbs: readonly Verb[] = [
   showmapVerb,
   mapVerb,
   shareVerb,
+  mountsVerb,
   statusVerb,
   eventsVerb,
   historyVerb,

@@ -11,8 +11,6 @@ export interface DumpRequest {
   readonly externals: readonly string[];
   /** The inode of the job's network namespace, or undefined if the job uses the host's network. */
   readonly netInode: number | undefined;
-  /** Whether the job's files are local, so that root could write anywhere among them. */
-  readonly atHome: boolean;
 }
 
 /** The parameters of a restore. */
@@ -27,11 +25,6 @@ const NET = 'jobnet';
 /** CRIU copies deleted open files ("ghost files") into the image, each up to this size. */
 export const GHOST_LIMIT_MB = 128;
 /**
- * Lets CRIU create a temporary link to an open file that was unlinked but has another name. CRIU creates it as root and
- * follows symbolic links on the way, so a dump may do this only over NFS, where home limits it to the user's rights.
- */
-const REMAP = '--link-remap';
-/**
  * The dump records the CPU in cpuinfo.img, and the restore refuses another XSAVE size. `none` comes first because the
  * default would add CRIU's comparison of all instruction sets, which knows neither hints nor `--cpu-baseline`.
  */
@@ -42,9 +35,9 @@ const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --gho
 const PAGES_FD = 3;
 
 /** Returns CRIU's arguments for a dump that sends the memory to the page server. A final one leaves the job stopped. */
-export function dumpArgs({ kind, parent, pid, images, externals, netInode, atHome }: DumpRequest): string[] {
+export function dumpArgs({ kind, parent, pid, images, externals, netInode }: DumpRequest): string[] {
   const net = netInode === undefined ? [] : [`net[${netInode}]:${NET}`];
-  const final = `${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables${atHome ? '' : ` ${REMAP}`}`;
+  const final = `${COMMON} ${CPU_CHECK} --force-irmap --network-lock nftables`;
   return [
     ...splitArgs(`${kind} -t ${pid} -o dump.log ${kind === 'dump' ? final : '-v2 --manage-cgroups=ignore'}`),
     ...splitArgs(`--page-server --ps-socket ${PAGES_FD}`),
@@ -59,7 +52,7 @@ export function dumpArgs({ kind, parent, pid, images, externals, netInode, atHom
 export function restoreArgs({ root, images, externals }: RestoreRequest): string[] {
   return [
     ...splitArgs(
-      `restore -d -o restore.log ${COMMON} ${CPU_CHECK} ${REMAP} --inherit-fd fd[${C_CONSTANTS.FD_RESTORE_NET}]:${NET}`,
+      `restore -d -o restore.log ${COMMON} ${CPU_CHECK} --inherit-fd fd[${C_CONSTANTS.FD_RESTORE_NET}]:${NET}`,
     ),
     '-D',
     images,

@@ -1,13 +1,11 @@
 // Runs one homefs server for each member and user that has access to the home's files. See docs/homefs.md.
 import { randomBytes } from 'node:crypto';
-import { statSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';
 import { boolean, bytes, type Decoded, list, object, text } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
-import type { ChosenMounts } from '../job/core/home-mounts.ts';
 import { continueHomefs, decodeHomefsProcess, haltHomefs, isRunning, startHomefs } from '../linux/homefs-process.ts';
 import { type MountEntry, readMounts } from '../linux/mount-table.ts';
 import { HOMEFS_PROGRAM } from '../linux/native-program.ts';
@@ -17,7 +15,8 @@ import { readState, saveState } from '../linux/state-file.ts';
 import type { GrantedAccess } from '../model/guest-ops.ts';
 import { decodeJobUser, type HomeMount, type JobUser, MAX_MOUNTS, userKey } from '../model/job-spec.ts';
 import { FILE_PORTS } from '../model/ports.ts';
-import { fatesOf } from './mount-fates.ts';
+import { fateOf, readMountsAgain } from './linux/read-home-mounts.ts';
+import type { PassableMounts } from './passable-mounts.ts';
 
 /** A mount that a server has. Its position in the list is its number, which is never reused. */
 const decodeVolume = object({ path: bytes(4096), identity: bytes(8192), isFile: boolean });
@@ -41,9 +40,8 @@ export interface FileServersDeps {
   readonly self: string;
   /** Lasts until the next boot, so that a restarted agent can continue. */
   readonly stateFile: string;
-  homeMounts(): ChosenMounts;
-  /** Selects the mounts that the user can reach. A host must not see more than the user's programs see at home. */
-  passable(user: JobUser, mounts: readonly HomeMount[]): Promise<readonly HomeMount[]>;
+  /** A host must not see more than the user's programs see at home. */
+  readonly passable: Pick<PassableMounts, 'of'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -60,26 +58,20 @@ export class FileServers implements AsyncDisposable {
     this.#servers = new Map(saved.map((server) => [userKey(server.member, server.user), server]));
   }
 
-  grant(member: string, user: JobUser): Promise<GrantedAccess> {
+  grant(member: string, user: JobUser, mounts: readonly HomeMount[] = []): Promise<GrantedAccess> {
     const key = userKey(member, user);
     return this.#queues.run(key, async () => {
       if (user.uid === 0) throw new PlumpError('PLUMP_REFUSED', "root's programs stay at home");
-      const { followed, unfollowed } = this.#deps.homeMounts();
-      const wanted = await this.#deps.passable(user, followed);
+      const { followed, unfollowed } = await readMountsAgain(user, mounts);
+      const wanted = await this.#deps.passable.of(user, followed);
       const before = this.#servers.get(key);
       if (before !== undefined && isRunning(before.process)) continueHomefs(before.process);
       else await this.#start(member, user);
       const volumes = await this.#offer(key, wanted);
       const { process, token, volumes: all } = this.#server(key);
       const isCurrent = () => isRunning(process) && areMounted(all);
-      return {
-        port: process.port,
-        root: '',
-        identifier: token,
-        volumes,
-        isCurrent,
-        fateOf: fatesOf(wanted, unfollowed),
-      };
+      const now = { followed: wanted, unfollowed };
+      return { port: process.port, token, volumes, isCurrent, fateOf: (path) => fateOf(now, path) };
     });
   }
 
@@ -113,31 +105,30 @@ export class FileServers implements AsyncDisposable {
   #start(member: string, user: JobUser): Promise<void> {
     const { namespace, self, log } = this.#deps;
     const token = randomBytes(16).toString('hex');
-    const args = ['serve', self, FILE_PORTS.first, member, user.uid, user.gid, ...user.groups].map(String);
+    const args = ['serve', self, FILE_PORTS.first, member, accountOf(user)].map(String);
     const record = (process: Server['process']) => this.#store({ member, user, token, process, volumes: [] });
     return startHomefs({ namespace, args, token, log, record });
   }
 
   /** Gives the server the mounts that it lacks. It keeps those that are gone, for the jobs that use them. */
-  async #offer(key: string, wanted: readonly HomeMount[]): Promise<NonNullable<GrantedAccess['volumes']>> {
+  async #offer(key: string, wanted: readonly HomeMount[]): Promise<GrantedAccess['volumes']> {
     const server = this.#server(key);
     const table = readMounts();
     const sources = wanted.map(({ path }) => ({ path, source: sourceOf(table, path) }));
     const numberIn = (volumes: readonly Volume[], { path, source }: (typeof sources)[number]) =>
       volumes.findIndex((volume) => volume.path === path && volume.identity === identityOf(source));
     const missing = sources.filter((entry) => numberIn(server.volumes, entry) < 0);
-    const added = missing.map(({ path, source }) => ({ path, identity: identityOf(source), isFile: isFile(path) }));
-    const volumes = [...server.volumes, ...added];
-    if (volumes.length > MAX_MOUNTS)
+    if (server.volumes.length + missing.length > MAX_MOUNTS)
       throw new PlumpError('PLUMP_REFUSED', `home has had more than ${MAX_MOUNTS} file systems mounted by now`);
     if (missing.length > 0) {
       this.#store({ ...server, volumes: [...server.volumes, ...missing.map(() => UNKNOWN_VOLUME)] });
-      const args = missing.flatMap(({ path, source }, i) => [server.volumes.length + i, source?.id, textOf(path)]);
-      await this.#deps.namespace.run(() =>
-        runCommand(HOMEFS_PROGRAM, ['offer', server.process.port, ...args].map(String)),
-      );
-      this.#store({ ...server, volumes });
+      const offers = missing.flatMap(({ path, source }, i) => [server.volumes.length + i, source?.id, textOf(path)]);
+      const args = ['offer', server.process.port, accountOf(server.user), ...offers].map(String);
+      const types = (await this.#deps.namespace.run(() => runCommand(HOMEFS_PROGRAM, args))).split('\n');
+      const added = missing.map(({ path, source }, i) => ({ path, identity: identityOf(source), isFile: types[i] === 'file' }));
+      this.#store({ ...server, volumes: [...server.volumes, ...added] });
     }
+    const { volumes } = this.#server(key);
     return sources.map((entry) => {
       const number = numberIn(volumes, entry);
       return { path: entry.path, number, isFile: volumes[number]?.isFile === true };
@@ -158,7 +149,11 @@ export class FileServers implements AsyncDisposable {
   }
 }
 
-/** The topmost mount at the path. /usr is listed even where it is only a directory of the root file system. */
+function accountOf({ uid, gid, groups }: JobUser): string {
+  return [uid, gid, ...groups].join();
+}
+
+/** The topmost mount at the path, or the root for a directory that only a checkpoint has as a mount. */
 function sourceOf(table: readonly MountEntry[], path: string): MountEntry | undefined {
   return table.findLast((mount) => mount.path === path) ?? table.findLast((mount) => mount.path === '/');
 }
@@ -166,10 +161,6 @@ function sourceOf(table: readonly MountEntry[], path: string): MountEntry | unde
 /** A server's copy of a mount keeps its flags, so a remount makes another volume. */
 function identityOf(mount: MountEntry | undefined): string {
   return [mount?.id, mount?.device, mount?.options[0], mount?.root].join(' ');
-}
-
-function isFile(path: string): boolean {
-  return !statSync(textOf(path)).isDirectory();
 }
 
 function areMounted(volumes: readonly Volume[]): boolean {

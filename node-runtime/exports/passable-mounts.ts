@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
-import { emptyMounts, passableMounts } from '../job/core/home-mounts.ts';
+import { emptyMounts, isWithin, passableMounts } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { HomeMount, JobUser } from '../model/job-spec.ts';
 import { checkFileAccess } from '../linux/access-check.ts';
@@ -34,7 +34,7 @@ export class PassableMounts {
   ): Promise<readonly HomeMount[]> {
     const atMs = this.#clock.now();
     for (const [key, answer] of this.#answers) if (atMs - answer.atMs >= CACHE_TTL_MS) this.#answers.delete(key);
-    const mounts = [...followed, ...emptyMounts(unfollowed)];
+    const mounts = [...followed, ...emptyMounts(unfollowed)].toSorted((a, b) => (a.path < b.path ? -1 : 1));
     if (user.uid === 0 || mounts.length < 2) return Promise.resolve(followed);
     const key = JSON.stringify([user, mounts, permissionsAbove(mounts)]);
     const cached = this.#answers.get(key);
@@ -52,7 +52,8 @@ function permissionsAbove(mounts: readonly HomeMount[]): string[] {
   const directories = new Set<string>();
   for (const mount of mounts)
     for (let at = checkedPath(mount); !directories.has(at); at = path.dirname(at)) directories.add(at);
-  return [...directories].map((directory) => {
+  const mayHang = (at: string) => mounts.some((mount) => (mount.remote ?? mount.empty) && isWithin(at, mount.path));
+  return [...directories].filter((directory) => !mayHang(directory)).map((directory) => {
     try {
       const { mode, uid, gid, ctimeMs } = statSync(Buffer.from(directory, 'latin1'));
       return `${mode} ${uid} ${gid} ${(mode & STICKY_AND_OPEN) === STICKY_AND_OPEN ? '' : ctimeMs}`;
@@ -63,7 +64,7 @@ function permissionsAbove(mounts: readonly HomeMount[]): string[] {
 }
 
 /**
- * An unexported file system may hang, so only its parent directory is checked. For the others the mount point itself is
+ * A file system that is not served may hang, so only its parent directory is checked. For the others the mount point itself is
  * checked, because on most PCs the EFI partition is closed to users.
  */
 function checkedPath(mount: HomeMount): string {

@@ -1,11 +1,39 @@
 // Keeps all jobs that use one SQLite database in WAL mode on one member.
 import { textOf } from '../base/byte-text.ts';
-import type { JobOptions } from '../job/core/job.ts';
+import type { Job, JobOptions } from '../job/core/job.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { NodeView } from '../model/member.ts';
 import { maskAllows } from './core/job-mask.ts';
 import { type HomeNeeds, WAL_REASON } from './home-needs.ts';
-import type { DatabaseHost, SharedFiles } from './shared-files.ts';
+
+/** Where a job that uses a database runs: at home, or on the member with this overlay address. */
+type DatabaseHost = 'home' | readonly string[];
+
+/** Knows where the jobs that use a database run. Elsewhere, a job would get SQLite's locking error. */
+export class DatabaseUsers {
+  readonly #jobs: () => readonly Job[];
+  /** The databases of requests that are not jobs yet. */
+  readonly #starting = new Set<{ readonly databases: readonly string[]; readonly where: DatabaseHost }>();
+
+  constructor(jobs: () => readonly Job[]) {
+    this.#jobs = jobs;
+  }
+
+  hostOf(databases: readonly string[]): DatabaseHost | undefined {
+    const live = this.#jobs().filter((job) => !hasEnded(job));
+    const users = live.map(({ options }) => ({ databases: options.databases ?? [], where: options.where }));
+    const first = [...users, ...this.#starting].find((user) => user.databases.some((file) => databases.includes(file)));
+    return first?.where === 'best' ? 'home' : first?.where;
+  }
+
+  /** Makes {@link hostOf} count a request while it is queued or starting. */
+  reserve(databases: readonly string[], where: DatabaseHost): Disposable {
+    const entry = { databases, where };
+    this.#starting.add(entry);
+    return { [Symbol.dispose]: () => this.#starting.delete(entry) };
+  }
+}
 
 /** The placement of a job that uses such a database. It replaces the user's own. */
 export interface DatabasePlacement {
@@ -20,7 +48,8 @@ export interface DatabasePlacement {
  * program at home has the database open. Returns undefined if the job has no such database.
  */
 export function placeWithDatabases(
-  { shared, members }: { readonly shared: Pick<SharedFiles, 'hostOf'>; readonly members: readonly NodeView[] },
+  users: Pick<DatabaseUsers, 'hostOf'>,
+  members: readonly NodeView[],
   { databases }: Pick<HomeNeeds, 'databases'>,
   options: Pick<JobOptions, 'where' | 'mask'>,
 ): DatabasePlacement | undefined {
@@ -28,7 +57,7 @@ export function placeWithDatabases(
   if (paths.length === 0) return undefined;
   const allowed = allowedMembers(members, options);
   const first = allowed.some(({ self }) => self) || databases.some(({ isOpen }) => isOpen) ? undefined : allowed[0];
-  const where = shared.hostOf(paths) ?? (first === undefined ? 'home' : [first.overlay]);
+  const where = users.hostOf(paths) ?? (first === undefined ? 'home' : [first.overlay]);
   const host = members.find(({ self, overlay }) => (where === 'home' ? self : where.includes(overlay)));
   const isAsAsked = host !== undefined && allowed.includes(host);
   return {

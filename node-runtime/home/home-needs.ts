@@ -5,7 +5,6 @@ import { textOf } from '../base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
 import type { HomeMount } from '../model/job-spec.ts';
-import { isInMfs } from '../model/mfs.ts';
 import { type Clues, findClues } from './core/clues.ts';
 import { withFileOn } from './linux/file-on-mount.ts';
 import type { RunRequest } from './wire/decode.ts';
@@ -16,7 +15,6 @@ export interface HomeNeeds {
   readonly used: readonly UnfollowedMount[];
   /** Messages for the user. */
   readonly notes: readonly string[];
-  readonly appends: readonly string[];
   /** Its SQLite databases in WAL mode. `isOpen` means that some process appears to have one open. */
   readonly databases: readonly { readonly path: string; readonly isOpen: boolean }[];
 }
@@ -25,7 +23,6 @@ export interface HomeNeeds {
 export interface NeedsContext {
   readonly cwd: string;
   readonly uid: number;
-  /** The mounts that the agent can inspect without the risk of hanging. */
   readonly followed: readonly HomeMount[];
   readonly unfollowed: readonly UnfollowedMount[];
   /** The user has chosen other members. That choice overrides a mere suspicion. */
@@ -50,6 +47,7 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     ...extras.flatMap(({ fd, kind }) =>
       typeof kind === 'object' && 'real' in kind ? [{ path: `descriptor ${fd}`, reason: cannotForward(fd) }] : [],
     ),
+    ...request.unreadable.map((file) => ({ path: file, reason: 'its user may execute it, but not read it' })),
     ...inMemory.filter(({ exists, isArgument }) => exists && isArgument).map(asSharedMemory),
   ];
   const suspected = [
@@ -58,10 +56,9 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
       path: file,
       reason: 'a FIFO or socket connects only processes of one member',
     })),
-    // With --home the job takes its locks here, and the host refuses a migration that would change their effect.
-    ...(clues.callsFlock && request.where !== 'home'
-      ? [{ path: 'flock', reason: 'its locks do not exclude those of programs on other members' }]
-      : []),
+    ...clues.locked
+      .filter((file) => inspect(file, context, (opened) => statSync(opened).isDirectory()) === true)
+      .map((directory) => ({ path: directory, reason: 'a flock on a directory holds only on one member' })),
     // With --home the job may migrate, and so has objects of its own.
     ...(clues.usesSystemV && request.where !== 'home' ? [{ path: 'System V IPC', reason: SYSTEM_V_REASON }] : []),
     ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
@@ -69,8 +66,6 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
   return {
     used: context.isSentAway ? certain : [...certain, ...suspected],
     notes: request.dropped.map((fd) => `the job does not get descriptor ${fd}, which cannot reach other members`),
-    // /mfs appends atomically from every member.
-    appends: clues.appends.filter((file) => !isInMfs(file)),
     databases,
   };
 }
@@ -91,12 +86,14 @@ function isPresent(file: string): boolean {
   }
 }
 
-function walDatabase(file: string, { asksForWal }: Clues, { followed, uid }: NeedsContext) {
+function inspect<T>(file: string, { followed }: NeedsContext, use: (opened: string) => T): T | undefined {
   const mount = mountOf(followed, file);
-  if (mount === undefined) return undefined;
-  const inspect = <T>(name: string, use: (opened: string) => T) => withFileOn(textOf(mount.path), textOf(name), use);
-  if (!asksForWal && inspect(file, (opened) => isInWalMode(opened, uid)) !== true) return undefined;
-  return { path: file, isOpen: inspect(`${file}-shm`, () => true) === true };
+  return mount === undefined || mount.remote === true ? undefined : withFileOn(textOf(mount.path), textOf(file), use);
+}
+
+function walDatabase(file: string, { asksForWal }: Clues, context: NeedsContext) {
+  if (!asksForWal && inspect(file, context, (opened) => isInWalMode(opened, context.uid)) !== true) return undefined;
+  return { path: file, isOpen: inspect(`${file}-shm`, context, () => true) === true };
 }
 
 /** The agent is root, so it reads only a file that the user may well be able to read too. */
@@ -106,11 +103,10 @@ function isInWalMode(file: string, uid: number): boolean {
   const header = Buffer.alloc(WRITE_VERSION_OFFSET + 1);
   let fd: number | undefined;
   try {
-    // Without O_NONBLOCK, the open would wait for the recall of an NFS delegation.
     fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     readSync(fd, header);
   } catch {
-    // A host has it open for writing, so assume the worse case.
+    // Assume the worse case.
     return true;
   } finally {
     if (fd !== undefined) closeSync(fd);

@@ -18,10 +18,9 @@ import { homeNames } from '../job/linux/job-names.ts';
 import { readLimits, readNice } from '../job/linux/process-limits.ts';
 import { programRemarks } from './linux/program-remarks.ts';
 import { firstUserPort } from './linux/user-ports.ts';
-import type { PassableMounts } from '../exports/passable-mounts.ts';
-import { allowedMembers, placeWithDatabases } from './database-placement.ts';
+import type { JobMounts } from '../exports/job-mounts.ts';
+import { allowedMembers, type DatabaseUsers, placeWithDatabases } from './database-placement.ts';
 import { findHomeNeeds, type NeedsContext } from './home-needs.ts';
-import type { SharedFiles } from './shared-files.ts';
 import type { StartRequest } from './core/new-job.ts';
 import type { Say } from './run-server.ts';
 
@@ -31,15 +30,15 @@ export interface RunDeps {
   readonly settings: HomeSettings;
   readonly members: readonly NodeView[];
   readonly hostName: string;
-  readonly passable: PassableMounts;
+  readonly files: Pick<JobMounts, 'of'>;
   /** Missing for a capture, because the open files of a running process are inspected instead. */
-  readonly shared?: SharedFiles;
+  readonly databases?: DatabaseUsers;
   /** Set if the caller is an ordinary process that is to be captured. */
   readonly capture?: { readonly parent: number; readonly limits: JobSpec['rlimits'] };
 }
 
-/** The 32-bit image has neither an NFS server nor the NAT for a job's own network, so its own jobs stay on it. */
-const NOT_EXPORTED: UnfollowedMount = { path: '/', reason: 'a 32-bit member does not export its files' };
+/** The 32-bit image lacks the NAT for a job's own network, so its own jobs stay on it. */
+const NOT_SERVED: UnfollowedMount = { path: '/', reason: 'a 32-bit member does not serve its files' };
 
 /** The caller's identity and working directory come from the kernel. Only the options come from the request. */
 export async function runProgram(
@@ -51,8 +50,7 @@ export async function runProgram(
 ): Promise<StartAnswer> {
   const { cwd } = caller;
   if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
-  const { followed, unfollowed } = await deps.kernel.homeMounts();
-  const mounts = await deps.passable.of(caller.user, followed, unfollowed);
+  const { followed, unfollowed, mounts } = await deps.files.of(caller.user, cwd);
   const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
   const mask = maskFor(deps, where, request);
@@ -81,7 +79,7 @@ export async function runProgram(
       },
       orphanMs: Math.max(deps.settings.orphanTtlMs, lostTtlMs),
     },
-    used: isSmallHome ? [NOT_EXPORTED] : excessMounts(mounts),
+    used: isSmallHome ? [NOT_SERVED] : excessMounts(mounts),
     hostNetwork: request.hostNetwork || isSmallHome,
     options: { ...options, ...architectureOf(request, say), ...(mask.filter ? { mask } : {}) },
     now: request.now,
@@ -93,7 +91,7 @@ export async function runProgram(
   });
 }
 
-/** Inspects the program only on an exportable local mount, because any other might hang the agent. */
+/** Inspects the program only on a local mount, because any other might hang the agent. */
 function remarksOn(
   { files: [file], program }: RunRequest,
   followed: readonly HomeMount[],
@@ -101,7 +99,7 @@ function remarksOn(
 ): readonly string[] {
   if (file === undefined || touchedMounts(unfollowed, [file]).length > 0) return [];
   const mount = mountOf(followed, file);
-  return mount === undefined ? [] : programRemarks(program.argv[0] ?? '', file, mount.path);
+  return mount === undefined || mount.remote === true ? [] : programRemarks(program.argv[0] ?? '', file, mount.path);
 }
 
 /** Adjusts the job's placement to what its command needs of home, and starts it. */
@@ -116,18 +114,15 @@ async function startAsAtHome(
   const isSentAway =
     typeof options.where === 'object' || !allowedMembers(deps.members, options).some(({ self }) => self);
   const needs = findHomeNeeds(request, { cwd: spec.cwd, uid: spec.user.uid, ...mounts, isSentAway });
-  const database = deps.shared && placeWithDatabases({ ...deps, shared: deps.shared }, needs, options);
+  const database = deps.databases && placeWithDatabases(deps.databases, deps.members, needs, options);
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
-  using _reserved = database && deps.shared?.reserve(database.options.databases, database.options.where);
+  using _reserved = database && deps.databases?.reserve(database.options.databases, database.options.where);
   const { mask: _mask, ...unmasked } = options;
-  const appends = needs.appends.length > 0 && { appends: needs.appends };
-  const answer = await deps.home.start({
+  return await deps.home.start({
     ...start,
     used: [...start.used, ...needs.used, ...(database?.used ?? [])],
-    options: { ...(database ? { ...unmasked, ...database.options } : options), ...appends },
+    options: database ? { ...unmasked, ...database.options } : options,
   });
-  if (appends) deps.shared?.check();
-  return answer;
 }
 
 function architectureOf({ architecture, files }: RunRequest, say: Say): RunRequest['architecture'] {

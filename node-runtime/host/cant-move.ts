@@ -9,7 +9,7 @@ import type { TaskStatus } from '../model/task.ts';
 import { outsidePeers } from './linux/unix-peers.ts';
 import { findBatchCalls, findWalks } from './linux/unfinished-work.ts';
 import type { Guest } from './guest.ts';
-import { mfsBlockers } from './mfs-blockers.ts';
+import { mfsBlockers, mfsLockBlockers } from './mfs-blockers.ts';
 import { type Holder, refusals } from './refused-files.ts';
 
 /** The tasks of a job and the environment in which they run. */
@@ -19,8 +19,6 @@ export interface JobTasks {
   readonly user: JobUser;
   /** The file of the job's network namespace. It is absent if the job uses its home's network. */
   readonly namespaceFile?: string;
-  /** True if the job uses this machine's files directly instead of through NFS. */
-  readonly atHome?: boolean;
   /** The shim executable to use instead of the installed one. */
   readonly shim?: string;
 }
@@ -34,10 +32,9 @@ export async function cantMove(guest: Guest): Promise<string[]> {
   const reasons = await findMigrationBlockers({
     pids: guest.cgroup.pids(),
     user: spec.user,
-    atHome: spec.nfs === undefined,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
-  return reasons.slice(0, MAX_REASONS).map(displayable);
+  return [...mfsLockBlockers(guest), ...reasons].slice(0, MAX_REASONS).map(displayable);
 }
 
 /** Makes a reason safe to display. It may contain file names, which are arbitrary bytes of arbitrary length. */

@@ -6,6 +6,7 @@ import { checkImages, checkNamespaces } from './core/image-check.ts';
 import { externalMountKeys, type JobMount, launchMounts } from './core/job-mounts.ts';
 import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
+import { C_CONSTANTS } from '../model/c-constants.ts';
 import type { DumpRecord, HeldFile } from '../model/guest.ts';
 import { HOMEFS_TYPE, type JobSpec } from '../model/job-spec.ts';
 import { MFS } from '../model/mfs.ts';
@@ -64,24 +65,30 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
 /** CRIU opens files by name, and home may have given a name to another file since the source looked it up. */
 function replacedFiles({ files = [] }: DumpRecord, restored: readonly HeldFile[]): string[] {
   const inodes = new Map(files.map(({ path, inode }) => [path, inode]));
-  const isOther = ({ path, inode }: HeldFile) => inode !== undefined && (inodes.get(path) ?? inode) !== inode;
+  const isOther = ({ path, inode }: HeldFile) => inode !== undefined && !isSameInode(inodes.get(path) ?? inode, inode);
   return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
+}
+
+/** homefs puts the device into the highest bits, and a reboot changes its number. */
+function isSameInode(a: string, b: string): boolean {
+  return BigInt.asUintN(C_CONSTANTS.INODE_BITS, BigInt(a) ^ BigInt(b)) === 0n;
 }
 
 /** The mounts that a job has on any host. A mask is optional if this machine's /proc lacks the file. */
 function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
-  const ends = { home: guest.ref.home, self: guest.context.self };
   const types: Partial<Record<JobMount['kind'], string>> = {
     homefs: HOMEFS_TYPE,
     bind: 'proc',
     mask: 'tmpfs',
     empty: 'tmpfs',
+    mfs: 'tmpfs',
+    text: 'tmpfs',
   };
-  const mounts = launchMounts(spec, guest.paths, ends).map(({ kind, target }) => ({
+  const mounts = launchMounts(spec, guest.paths, guest.ref).map(({ kind, target }) => ({
     path: target,
     type: target === '/dev' ? 'tmpfs' : (types[kind] ?? kind),
-    // The empty directory is absent if the directory that it would cover is gone.
-    optional: kind === 'empty' || (kind === 'mask' && !existsSync(target)),
+    // The empty directory is absent if the directory that it would cover is gone. A text goes when home replaces its file.
+    optional: ['empty', 'mfs', 'text'].includes(kind) || (kind === 'mask' && !existsSync(target)),
   }));
   // The list has /mfs as an empty directory, which it is on a member that lacks it.
   const mfs = spec.mounts.flatMap(({ path, mfs: isMfs }) => (isMfs ? [{ path, type: MFS.type, optional: true }] : []));

@@ -19,13 +19,13 @@ import { findWalks } from './linux/unfinished-work.ts';
 import { readHeldPaths } from '../linux/task-facts.ts';
 import { displayable } from './cant-move.ts';
 import { baseAfterDump } from './checkpoint-base.ts';
-import { copyDeletedFiles } from './copy-deleted-files.ts';
 import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
 import { readLastExecs } from './last-execs.ts';
 import { readHeldFiles } from './linux/held-files.ts';
+import { mfsLockBlockers } from './mfs-blockers.ts';
 import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
@@ -57,7 +57,6 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   await nameSharedFiles(guest.cgroup.pids());
   const memoryBytes = await dumpMemory(guest, options);
   const isCheckpoint = options.to.checkpoint !== undefined;
-  if (isCheckpoint) await copyDeletedFiles(guest);
   // The flush mostly waits for home.
   const [locks, images] = await settleBoth(flushGuest(guest, guest.cgroup.pids()), completeImages(guest, memoryBytes));
   const dump = { ...images, ...locks };
@@ -72,7 +71,8 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
 async function completeImages(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
   // The job has run since `cantMove` looked at it.
   const [walk] = (await Promise.all(guest.cgroup.pids().map(findWalks))).flat();
-  if (walk !== undefined) throw new PlumpError('PLUMP_REFUSED', `cantmove: ${displayable(walk)}`);
+  const blocker = walk ?? mfsLockBlockers(guest)[0];
+  if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', `cantmove: ${displayable(blocker)}`);
   await relocateGhosts(guest);
   await keepWipeOnFork(guest.paths.images, tasksOf(guest));
   return await recordOf(guest, memoryBytes);
@@ -168,8 +168,6 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
 export async function sendGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<void> {
   if (!guest.record.images)
     throw new PlumpError('PLUMP_REFUSED', `cannot send job ${guest.ref.id}: it has not been dumped`);
-  // Nobody restores a checkpoint while this copy lives, so its locks need no repair afterwards.
-  if (to.checkpoint === undefined) guest.update({ sent: true });
   const files = imageFiles(guest).filter(({ name }) => name !== 'init' || !guest.departureTo(to).hasSentInit);
   await send(guest.ref, to, 'rest', encodeFiles(files));
 }

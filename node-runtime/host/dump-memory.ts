@@ -48,7 +48,6 @@ export function dumpCommand(guest: Guest, run: Pick<DumpRun, 'kind' | 'parent' |
     images: run.directory,
     externals: dumpExternals(spec),
     netInode: guest.address === undefined ? undefined : namespaceInode(names.namespace),
-    atHome: spec.nfs === undefined,
   });
   const groups = spec.user.groups.map((group) => ['group', String(group)] as const);
   return {

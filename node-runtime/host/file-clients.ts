@@ -19,7 +19,7 @@ import type { NetworkNamespace } from '../linux/netns.ts';
 import { runCommand } from '../linux/run-command.ts';
 import { readState, saveState } from '../linux/state-file.ts';
 import { CLIENTS_FOLDER } from '../model/guest-paths.ts';
-import { type JobSpec, type NfsAccess, overlayAddressText } from '../model/job-spec.ts';
+import { type JobSpec, type FileAccess, overlayAddressText } from '../model/job-spec.ts';
 import { clientDirectory } from './core/job-mounts.ts';
 
 export interface FileClientsDeps {
@@ -65,13 +65,13 @@ export class FileClients implements AsyncDisposable {
    * Mounts the job's files unless they are mounted, and makes earlier changes at home visible.
    * @throws PlumpError PLUMP_REFUSED
    */
-  async open(home: string, { nfs, user }: Pick<JobSpec, 'nfs' | 'user'>): Promise<void> {
-    if (nfs?.volumes === undefined) return;
-    const directory = clientDirectory(home, nfs);
-    const volumes = nfs.volumes.flatMap(({ number, isFile }) => [`${number}`, isFile ? 'file' : 'directory']);
+  async open(home: string, { files, user }: Pick<JobSpec, 'files' | 'user'>): Promise<void> {
+    if (files === undefined) return;
+    const directory = clientDirectory(home, files);
+    const volumes = files.volumes.flatMap(({ number, isFile }) => [`${number}`, isFile ? 'file' : 'directory']);
     const args = ['mount', directory, ...volumes];
     try {
-      await this.#queues.run(directory, () => this.#start(directory, home, nfs, user.uid));
+      await this.#queues.run(directory, () => this.#start(directory, home, files, user.uid));
       await this.#deps.namespace.run(() => runCommand(HOMEFS_PROGRAM, args, { timeoutMs: MOUNT_TIMEOUT_MS }));
     } catch (cause) {
       const reason = messageOf(cause).replace(`${HOMEFS_PROGRAM} ${args.join(' ')}: `, '');
@@ -80,8 +80,8 @@ export class FileClients implements AsyncDisposable {
   }
 
   /** Whether the client of a job that has started here is gone, so that all of the job's file access fails. */
-  isLost(home: string, { nfs }: Pick<JobSpec, 'nfs'>): boolean {
-    return nfs?.volumes !== undefined && !this.#isRunning(clientDirectory(home, nfs));
+  isLost(home: string, { files }: Pick<JobSpec, 'files'>): boolean {
+    return files !== undefined && !this.#isRunning(clientDirectory(home, files));
   }
 
   /** Fails all pending calls on this home's files. */
@@ -99,7 +99,7 @@ export class FileClients implements AsyncDisposable {
     return client !== undefined && isRunning(client.process);
   }
 
-  async #start(directory: string, home: string, { port, identifier }: NfsAccess, uid: number): Promise<void> {
+  async #start(directory: string, home: string, { port, token }: FileAccess, uid: number): Promise<void> {
     const { namespace, log } = this.#deps;
     if (this.#isRunning(directory)) return;
     if (this.#clients.size >= MAX_CLIENTS) throw new Error(`this host has the files of ${MAX_CLIENTS} users mounted`);
@@ -112,7 +112,7 @@ export class FileClients implements AsyncDisposable {
       this.#clients.set(directory, { home, process });
     };
     const args = ['connect', home, `${port}`, `${uid}`, directory];
-    await startHomefs({ namespace, args, token: identifier, log, record });
+    await startHomefs({ namespace, args, token, log, record });
   }
 
   #sweepLater(): void {

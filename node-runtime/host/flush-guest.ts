@@ -1,13 +1,8 @@
 // Flushes a guest's writes to its home, before a migration or before the guest is killed.
 import { connect } from 'node:net';
-import { constants } from 'node:os';
-import { textOf } from '../base/byte-text.ts';
 import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
-import { isServed } from '../job/core/home-mounts.ts';
 import { encodeJobFrame } from '../job/wire/frame.ts';
-import { flushFileSystems, isWriteError } from '../linux/flush-file-systems.ts';
-import { runCommand } from '../linux/run-command.ts';
 import { runShim } from '../linux/shim.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import { clientDirectory } from './core/job-mounts.ts';
@@ -15,7 +10,6 @@ import type { Guest } from './guest.ts';
 import { parseLocks } from './guest-locks.ts';
 
 const FLUSH_TIMEOUT_MS = 60_000;
-const NO_SPACE: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
 /** The timeout for a job that is being killed. It is short because home may be silent or may have fenced this host. */
 const FINAL_FLUSH_TIMEOUT_MS = 5000;
 
@@ -25,8 +19,8 @@ const FINAL_FLUSH_TIMEOUT_MS = 5000;
  */
 export async function flushGuest(guest: Guest, pids: readonly number[] = []): Promise<Pick<DumpRecord, 'homeLocks'>> {
   const { ref, spec } = guest;
-  if (spec.nfs?.volumes === undefined) return await flushNfs(guest).then(() => ({}));
-  const args = ['settle', ref.id, clientDirectory(ref.home, spec.nfs), ...pids.map(String)];
+  if (spec.files === undefined) return {};
+  const args = ['settle', ref.id, clientDirectory(ref.home, spec.files), ...pids.map(String)];
   const { status, out, err } = await runShim({ args, timeoutMs: FLUSH_TIMEOUT_MS });
   const unsaved = /^unsaved (\d+)/.exec(out)?.[1];
   if (status === 0 && unsaved === undefined) return { homeLocks: parseLocks(out) };
@@ -35,26 +29,8 @@ export async function flushGuest(guest: Guest, pids: readonly number[] = []): Pr
   throw new PlumpError('PLUMP_REFUSED', `the job cannot leave its host: ${reason}`);
 }
 
-async function flushNfs(guest: Guest): Promise<void> {
-  if (!guest.spec.nfs) return;
-  const served = guest.spec.mounts.filter(isServed);
-  // Paths are stored as one character per byte.
-  const directories = served.map(({ path }) => `/proc/${guest.record.pid}/root${textOf(path)}`);
-  // The kernel reports a write error once per file system, so the first error may be another job's. Flush again.
-  const flushAll = () => flushFileSystems(directories, FLUSH_TIMEOUT_MS);
-  // A flush that timed out is retried once: the kernel has continued to write in the meantime.
-  const first = await flushAll().catch(flushAll);
-  const unsaved = first.find(({ errno }) => NO_SPACE.has(errno));
-  if (unsaved !== undefined) await reportUnsaved(guest, unsaved.errno);
-  const errors = first.length === 0 ? [] : await flushAll();
-  const refusal = unsaved ?? errors.find(isWriteError);
-  if (refusal !== undefined)
-    throw new PlumpError('PLUMP_REFUSED', `cannot flush the job's writes to its home: ${refusal.text}`);
-  if (errors.length > 0) await runCommand('sync', [], { timeoutMs: FLUSH_TIMEOUT_MS });
-}
-
 /**
- * Tells the shim that writes were lost. The kernel drops the data that did not fit at home and reports that only once.
+ * Tells the shim that writes were lost. The target has another server, which does not know that.
  * The shim reads the message when the job resumes, keeps it across later migrations and reports it when the job ends.
  */
 function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
@@ -66,7 +42,7 @@ function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
 
 /**
  * Flushes a running job that is about to be killed, so that its writes survive as they would at home. A job that exits
- * normally is flushed by its shim (host/native/shim/flush.h).
+ * normally is flushed by its shim (host/native/shim/home-files.h).
  */
 export async function flushKilled(guest: Guest): Promise<void> {
   const { cgroup, record, context } = guest;

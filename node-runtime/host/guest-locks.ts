@@ -11,7 +11,7 @@ type Locks = QuiesceRecord['locks'];
 const LIST_TIMEOUT_MS = 30_000;
 /**
  * The longest possible timer. The shim changes a lock by injecting a system call into the task, and that call waits for
- * home's NFS server. Killing the shim would leave the task with injected code and registers, so it waits until home
+ * home's file server. Killing the shim would leave the task with injected code and registers, so it waits until home
  * answers or the guest is killed.
  */
 export const CHANGE_TIMEOUT_MS = 2 ** 31 - 1;
@@ -37,15 +37,10 @@ export async function unlockGuest(guest: Guest): Promise<void> {
 
 /**
  * The Relock step of an abort: takes the guest's locks again.
- *
- * If the target may have asked for the locks, they are released first. When the source has been silent for an NFS
- * lease, that request makes home's server revoke all of the source's state. The source's kernel then treats the lock as
- * lost until the file is closed, and silently drops writes under it. Only releasing and retaking the lock repairs that.
  * @throws PlumpError PLUMP_BUSY while another process holds one of the locks
  */
 export async function relockGuest(guest: Guest): Promise<void> {
   const locks = guest.record.dump?.quiet.locks ?? [];
-  if (guest.record.sent && guest.spec.nfs !== undefined && locks.length > 0) await unlockGuest(guest);
   if (!guest.record.unlocked) return;
   guest.cgroup.thaw();
   const end = await shim(guest, 'relock', lockLines(locks));

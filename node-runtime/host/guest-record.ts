@@ -29,8 +29,6 @@ export const decodeGuestRecord = object({
   images: boolean,
   /** True if the source has released the job's locks. */
   unlocked: boolean,
-  /** True once `send` has begun. From then on the target may have asked home for the job's locks. */
-  sent: optional(boolean),
   /** The host PIDs of the tasks that were already stopped before the migration. */
   stopped: list(integer(1)),
   /** The tokens of the most recent signals, so that a retried request is not delivered twice. */

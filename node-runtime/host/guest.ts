@@ -23,7 +23,6 @@ import type { CheckpointBase } from './checkpoint-base.ts';
 import { Departure } from './departure.ts';
 import type { FileClients } from './file-clients.ts';
 import type { GuestRecord } from './guest-record.ts';
-import type { NfsSessions } from './nfs-sessions.ts';
 import { Restraint } from './restraint.ts';
 
 /** What all guests of a host share. */
@@ -33,7 +32,6 @@ export interface HostContext {
   readonly cgroups: string;
   readonly links: JobLinks;
   readonly gate: OverlayFirewall;
-  readonly sessions: NfsSessions;
   readonly clients: FileClients;
   /** Returns the CRIU binary to run. */
   criu(): string;
@@ -54,7 +52,7 @@ export interface GuestMove {
   readonly to: string;
 }
 
-/** How long killed tasks get to exit. A task that is blocked on NFS exits only when home answers or refuses. */
+/** How long killed tasks get to exit. A task that waits for home's files exits only when home answers or has fenced it. */
 const KILL_TIMEOUT_MS = 10_000;
 /** The states in which the guest has not run on this host yet. */
 export const ARRIVING_STATES: readonly string[] = ['reserved', 'receiving', 'starting', 'restoring', 'prepared'];

@@ -5,10 +5,9 @@ import { PlumpError } from '../base/errors.ts';
 import { sharesAddress } from '../job/core/addresses.ts';
 import type { HostOps, ImageReceiver, SendImages } from '../model/guest-ops.ts';
 import type { GuestExit, GuestRef, GuestView, Reservation } from '../model/guest.ts';
-import type { JobTraits, JobUser } from '../model/job-spec.ts';
+import type { JobTraits } from '../model/job-spec.ts';
 import { GUESTS_FOLDER } from '../model/guest-paths.ts';
 import { imageBytes } from './linux/image-bytes.ts';
-import { readSharedFiles } from './linux/nfs-hazards.ts';
 import { readState } from '../linux/state-file.ts';
 import { flushGuest, flushKilled } from './flush-guest.ts';
 import { Guest, type HostContext } from './guest.ts';
@@ -180,25 +179,12 @@ export class Guests implements HostOps, ImageReceiver {
     guest.cgroup.killNow();
     await guest.queue.run(async () => {
       await guest.remove();
-      await this.#leaveSession(guest);
+      // Its last writes must arrive before its next copy starts. One that has failed no longer matters.
+      if (this.#killed.has(guest)) await flushGuest(guest).catch(() => {});
       this.#guests.delete(keyOf(ref));
     });
     if (state === 'dumped') guest.reportMove(guest.context.self, target);
     return exit;
-  }
-
-  /** A killed guest may leave dirty pages, which must be flushed or dropped before home grants access again. */
-  async #leaveSession(guest: Guest): Promise<void> {
-    const { spec } = guest.record;
-    if (spec?.nfs === undefined) return;
-    if (!this.#killed.has(guest)) this.#context.sessions.touch(guest.ref.home, spec.user);
-    else if (spec.nfs.volumes === undefined) await this.#context.sessions.close(guest.ref.home, spec.user);
-    // A write that has failed no longer matters, and a client that is gone has dropped the rest.
-    else await flushGuest(guest).catch(() => {});
-  }
-
-  unmount(home: string, user: JobUser): Promise<void> {
-    return this.#context.sessions.close(home, user);
   }
 
   all(): Guest[] {
@@ -214,9 +200,7 @@ export class Guests implements HostOps, ImageReceiver {
     return [...this.#guests.values()].map((guest) => {
       const { memoryBytes, cpuMs, waitedMs } = guest.cgroup;
       const pids = guest.cgroup.pids();
-      const { spec, want, state, pid: init } = guest.record;
-      const usesNfs = spec?.nfs !== undefined && spec.nfs.volumes === undefined;
-      const sharedFiles = usesNfs && state === 'running' ? readSharedFiles(pids.filter((pid) => pid !== init)) : [];
+      const { spec, want, } = guest.record;
       return {
         ref: guest.ref,
         uid: want.uid,
@@ -228,7 +212,6 @@ export class Guests implements HostOps, ImageReceiver {
         cpuMs,
         waitedMs: Math.round(waitedMs),
         ...(guest.restraint.cpuPercent && { cpuShare: guest.restraint.cpuPercent }),
-        ...(sharedFiles.length > 0 && { sharedFiles }),
         ...(usesMfs(guest) && { usesMfs: true }),
         ...(guest.departure && { transfer: guest.departure.transfer }),
       };

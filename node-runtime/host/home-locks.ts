@@ -30,9 +30,9 @@ export async function adoptHomeLocks(guest: Guest, { homeLocks = [] }: DumpRecor
 }
 
 /** Call it before the guest runs again after a dump or a restore. Until then, closing a file releases no lock. */
-export async function ownHomeLocks({ ref, spec: { nfs }, record }: Guest): Promise<void> {
-  if (nfs?.volumes === undefined || (record.dump?.homeLocks ?? []).length === 0) return;
-  const args = ['own', ref.id, clientDirectory(ref.home, nfs)];
+export async function ownHomeLocks({ ref, spec: { files }, record }: Guest): Promise<void> {
+  if (files === undefined || (record.dump?.homeLocks ?? []).length === 0) return;
+  const args = ['own', ref.id, clientDirectory(ref.home, files)];
   const { status, err } = await runShim({ args, timeoutMs: OWN_TIMEOUT_MS });
   if (status !== 0) throw new PlumpError('PLUMP_REFUSED', `cannot keep the job's file locks: ${err.trim()}`);
 }

@@ -33,6 +33,11 @@ export function usesMfs({ paths }: { readonly paths: GuestPaths }): boolean {
   return existsSync(`${paths.folder}/uses-mfs`);
 }
 
+/** CRIU would drop such a lock silently. mfs/native/mfs/handles.c keeps this file while a locked file is open. */
+export function mfsLockBlockers({ paths }: { readonly paths: GuestPaths }): string[] {
+  return existsSync(`${paths.folder}/locks-mfs`) ? ['it has locked a file in /mfs, and still has it open'] : [];
+}
+
 /** Returns the reason why this member cannot take a job that uses /mfs, or undefined. */
 export function mfsRefusal(want: Reservation): string | undefined {
   const isMissing = want.usesMfs === true && !mountsAtMfs().some(({ isOurs }) => isOurs);

@@ -14,7 +14,6 @@ const EXTRA_IMAGE_BYTES = 4 * 2 ** 20;
 /** Idle timeouts for the memory and for the other images. They are longer than the sender's, so that it fails first. */
 const MEMORY_IDLE_TIMEOUT_MS = 140_000;
 const IDLE_TIMEOUT_MS = 30_000;
-const TOUCH_INTERVAL_MS = 2000;
 
 /** Enlarges a guest's reservation for images. @throws PlumpError PLUMP_REFUSED if this member lacks the memory */
 export type Widen = (guest: Guest, imageBytes: number) => void;
@@ -27,17 +26,7 @@ export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
   await expectImages(guest);
   if (!guest.atHome && spec.network !== 'host') await context.links.tunnel(ref.home);
   await context.clients.open(ref.home, spec);
-  using session = await context.sessions.open(ref.home, spec);
-  keepMounted(guest, spec, guest.stop.signal);
-  await loadCriuForRestore(guest, spec, session);
-}
-
-/** A pre-copy can outlast the idle time of an NFS session. */
-function keepMounted(guest: Guest, spec: JobSpec, discarded: AbortSignal): void {
-  const { context, record, ref } = guest;
-  if (record.state !== 'receiving' || discarded.aborted) return;
-  context.sessions.touch(ref.home, spec.user);
-  context.clock.after(TOUCH_INTERVAL_MS, () => keepMounted(guest, spec, discarded));
+  await loadCriuForRestore(guest, spec);
 }
 
 /** Receives memory: a round of a pre-copy, or that of the dump. */

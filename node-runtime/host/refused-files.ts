@@ -13,15 +13,13 @@ export interface Holder {
 /** Paths that are not on home's file systems: the job's private mounts and the kernel's unnamed files. */
 const NOT_HOME_FILE = /^\/(proc|sys|dev)(\/|$)|^\/(memfd:|SYSV|secretmem|anon_hugepage|\[aio\])/;
 const DELETED = / \(deleted\)$/;
-/** The name that an NFS client gives a deleted file while it is still open. */
-const SILLY_RENAMED = /\/\.nfs[0-9a-f]{16,}$/;
 
 /** Returns true for a path in /proc or /sys. */
 export const isKernelFile = (file: string) => /^\/(proc|sys)\//.test(file);
 
 /**
  * Lists the files in /proc and /sys that restored tasks hold although their user may not open them. CRIU opens whatever
- * an image names, as root. Home's files need no such check, because its NFS server applies the user's rights.
+ * an image names, as root. Home's files need no such check, because its file server applies the user's rights.
  */
 export async function openedByRoot(pids: readonly number[], user: JobUser, shim?: string): Promise<readonly string[]> {
   const held = (await Promise.all(pids.map(readOpenResources))).flat();
@@ -40,7 +38,7 @@ export async function openedByRoot(pids: readonly number[], user: JobUser, shim?
  */
 export async function refusals(
   holders: readonly Holder[],
-  { user, atHome, shim }: { readonly user: JobUser; readonly atHome?: boolean; readonly shim?: string },
+  { user, shim }: { readonly user: JobUser; readonly shim?: string },
 ): Promise<ReadonlyMap<number, readonly string[]>> {
   const root = holders[0]?.pid;
   // Root's jobs always stay at home, where root can open everything.
@@ -55,10 +53,7 @@ export async function refusals(
     place,
     [...files.values()].map(([file]) => file as WantedFile),
   );
-  // A deleted file with another link is an obstacle only at home, where CRIU may not link it (criu/criu-args.ts).
-  const relevant = ({ names, ...answer }: FileAnswer) =>
-    atHome && names !== undefined ? { ...answer, names } : answer;
-  const byFile = new Map([...files.keys()].map((key, index) => [key, relevant(answers[index] ?? {})]));
+  const byFile = new Map([...files.keys()].map((key, index) => [key, answers[index] ?? {}]));
   const reasons = await Promise.all(
     candidates.map(async ({ pid, resources }) => [pid, await reasonsOf(pid, resources, byFile)] as const),
   );
@@ -70,7 +65,7 @@ function isFile({ target, fd }: OpenResource): boolean {
 }
 
 function accessCheckFor(pid: number, { target, modes, fd }: OpenResource): WantedFile {
-  if (!DELETED.test(target) && !(SILLY_RENAMED.test(target) && fd !== undefined)) return { path: target, modes };
+  if (!DELETED.test(target)) return { path: target, modes };
   return { path: `/proc/${pid}/fd/${fd}`, modes: SIZE };
 }
 

@@ -7,9 +7,8 @@ import { isServed, JOB_PRIVATE_MOUNTS, mountOf } from '../job/core/home-mounts.t
 import type { Guest } from './guest.ts';
 
 /**
- * NFS keeps a deleted open file as `.nfsXXXX` in its directory, which then cannot be removed. CRIU's restore fails if
- * that directory is already gone, and the job's own `rm -r` would fail later. Each such file therefore moves to the
- * topmost directory above it in which the user can write, such as /tmp or the home directory.
+ * CRIU recreates such a file under its old name for a moment, which may belong to another file by now, in a directory
+ * that may be gone. Each one therefore moves to the topmost directory above it in which the user can write.
  */
 export async function relocateGhosts(guest: Pick<Guest, 'paths' | 'spec' | 'ref' | 'record'>): Promise<void> {
   const { paths, spec, ref, record } = guest;

@@ -4,7 +4,6 @@ import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { mayRunAway } from './core/host-rules.ts';
 import { mountRecord, restoreExternals, restoreMounts } from './core/job-mounts.ts';
-import { clonedMounts, type SessionMounts } from './core/session-mounts.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { keepVisibleCpuState } from '../criu/wire/cpu-info.ts';
@@ -13,6 +12,7 @@ import { rearmTimers } from '../criu/wire/timer-descriptors.ts';
 import { restoreArgs } from '../criu/criu-args.ts';
 import { withoutMounts } from '../criu/wire/without-mounts.ts';
 import { removeMounts } from './linux/guest-dev.ts';
+import { writeTexts } from './linux/guest-texts.ts';
 import { openNamespace } from '../linux/netns.ts';
 import type { ShimRecord, ShimStart } from '../linux/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
@@ -95,30 +95,35 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
 }
 
 /** Builds CRIU's sandbox and loads CRIU for the `restore` step, while the job still runs on the source. */
-export async function loadCriuForRestore(guest: Guest, spec: JobSpec, session?: SessionMounts): Promise<void> {
+export async function loadCriuForRestore(guest: Guest, spec: JobSpec): Promise<void> {
   makeMountPoints(guest, spec);
   guest.cgroup.make({});
-  await guest.criu.start(restoreCommand(guest, spec, session));
+  await guest.criu.start(restoreCommand(guest, spec));
 }
 
-function makeMountPoints({ paths }: Guest, { mounts }: JobSpec): void {
-  for (const [i] of mounts.entries()) if (i > 0) mkdirSync(`${paths.mounts}/${i}`, { recursive: true });
+function makeMountPoints({ paths }: Guest, spec: JobSpec): void {
+  writeTexts(paths, spec);
+  const files = new Set(spec.files?.volumes.flatMap(({ path, isFile }) => (isFile ? path : [])));
+  mkdirSync(paths.mounts, { recursive: true });
+  for (const [i, { path, text }] of spec.mounts.entries()) {
+    if (text !== undefined || files.has(path)) writeFileSync(`${paths.mounts}/${i}`, '');
+    else mkdirSync(`${paths.mounts}/${i}`, { recursive: true });
+  }
 }
 
-function restoreCommand(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimStart {
+function restoreCommand(guest: Guest, spec: JobSpec): ShimStart {
   const { paths, context } = guest;
   return {
     args: ['criu', '--', context.criu(), ...restoreArgs({ ...paths, externals: restoreExternals(spec, paths) })],
-    records: records(guest, spec, session),
+    records: records(guest, spec),
   };
 }
 
 async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
   const { paths, context } = guest;
   await context.clients.open(guest.ref.home, spec);
-  using session = await context.sessions.open(guest.ref.home, spec);
   const end = await guest.criu.run({
-    ...restoreCommand(guest, spec, session),
+    ...restoreCommand(guest, spec),
     timeoutMs: RESTORE_TIMEOUT_MS,
     signal: guest.stop.signal,
   });
@@ -175,10 +180,9 @@ export function freeImagesSoon(guest: Guest): void {
   if (guest.record.images) guest.context.clock.after(FREE_DELAY_MS, () => void guest.queue.run(free).catch(() => {}));
 }
 
-function records(guest: Guest, spec: JobSpec, session: SessionMounts | undefined): ShimRecord[] {
-  const { paths, names, ref, context } = guest;
-  const ends = { home: ref.home, self: context.self, ref };
-  const mounts = spec.nfs ? clonedMounts(restoreMounts(spec, spec.nfs, ends), session) : [];
+function records(guest: Guest, spec: JobSpec): ShimRecord[] {
+  const { paths, names, ref } = guest;
+  const mounts = restoreMounts(spec, paths, ref);
   return [
     ['cgroup', guest.cgroup.directory],
     ['netns', names.namespace],

@@ -2,7 +2,6 @@
 import { killStrayCriu } from '../criu/stray-criu.ts';
 import { removeMounts } from './linux/guest-dev.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
-import { removeLinkRemaps } from './linux/link-remaps.ts';
 import { runShim } from '../linux/shim.ts';
 import { nftProgram } from '../linux/nft.ts';
 import { openNamespace } from '../linux/netns.ts';
@@ -32,13 +31,12 @@ export async function resumeGuest(guest: Guest): Promise<void> {
     // CRIU leaves the job's TCP sockets in repair mode and its network locked.
     await runShim({ args: ['unrepair', ...guest.cgroup.pids().map(String)], timeoutMs: REPAIR_TIMEOUT_MS });
     await unlockNetwork(guest);
-    await removeLinkRemaps(guest.cgroup.pids());
   }
   await guest.connect();
   guest.openRelay();
   await continueTasks(guest);
   removeMounts([guest.paths.images]);
-  guest.update({ state: 'running', images: false, sent: false });
+  guest.update({ state: 'running', images: false });
 }
 
 async function unlockNetwork(guest: Guest): Promise<void> {

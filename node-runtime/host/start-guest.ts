@@ -5,14 +5,13 @@ import { mayRunAway } from './core/host-rules.ts';
 import { descriptorText, environmentRecords, expectedFile } from './core/job-environment.ts';
 import { isHomeFile } from '../job/core/home-mounts.ts';
 import { launchMounts, mountRecord } from './core/job-mounts.ts';
-import { clonedMounts } from './core/session-mounts.ts';
 import type { Started } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { makeGuestDev, removeMounts } from './linux/guest-dev.ts';
+import { writeTexts } from './linux/guest-texts.ts';
 import { runShim, type ShimRecord, userRecords } from '../linux/shim.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from './guest.ts';
-import type { OpenSession } from './nfs-sessions.ts';
 
 const LAUNCH_TIMEOUT_MS = 60_000;
 
@@ -31,21 +30,14 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   await guest.connect();
   guest.openRelay();
   await guest.context.clients.open(guest.ref.home, spec);
-  using session = await guest.context.sessions.open(guest.ref.home, spec);
-  const request = records(guest, spec, session);
-  const started = parseAnswer(await (session?.launch(request, LAUNCH_TIMEOUT_MS) ?? launchHere(request)));
+  const { out, err } = await runShim({ args: ['launch'], records: records(guest, spec), timeoutMs: LAUNCH_TIMEOUT_MS });
+  const started = parseAnswer(out || err);
   if (started.pid === undefined) {
     await guest.clear();
     guest.update({ started: started.started, state: 'over' });
     return started.started;
   }
   return markRunning(guest, started.pid);
-}
-
-/** Launches a job that uses home's files directly. Returns the shim's answer. */
-async function launchHere(records: readonly ShimRecord[]): Promise<string> {
-  const { out, err } = await runShim({ args: ['launch'], records, timeoutMs: LAUNCH_TIMEOUT_MS });
-  return out || err;
 }
 
 /** The program runs now, so a failed save must not fail the request: home would start the job again elsewhere. */
@@ -65,6 +57,7 @@ async function prepareEnvironment(guest: Guest): Promise<void> {
   mkdirSync(guest.paths.root, { recursive: true });
   removeMounts([guest.paths.dev]);
   makeGuestDev(guest.paths.dev);
+  writeTexts(guest.paths, guest.spec);
   guest.cgroup.make(guest.limits);
   await guest.makeOrReuseNetwork();
 }
@@ -77,9 +70,8 @@ function parseAnswer(line: string): { started: Started; pid?: number } {
   throw new PlumpError('PLUMP_REFUSED', `the job cannot be started: ${line.trim().slice(0, 500) || 'no answer'}`);
 }
 
-function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined): ShimRecord[] {
-  const { paths, names, ref, context } = guest;
-  const ends = { home: ref.home, self: context.self, ref };
+function records(guest: Guest, spec: JobSpec): ShimRecord[] {
+  const { paths, names, ref } = guest;
   const fixed: Record<string, string> = {
     id: ref.id,
     cgroup: guest.cgroup.directory,
@@ -94,7 +86,7 @@ function records(guest: Guest, spec: JobSpec, session: OpenSession | undefined):
     socket: '/dev/.plumpos/shim',
   };
   const { terminal } = spec;
-  const mounts = clonedMounts(launchMounts(spec, paths, ends), session);
+  const mounts = launchMounts(spec, paths, ref);
   return [
     ...Object.entries(fixed),
     ...(guest.address === undefined ? [] : [['netns', names.namespace] as const]),

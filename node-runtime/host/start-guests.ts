@@ -1,30 +1,22 @@
 // Starts the host service: the guest table, its admission rules and the watcher.
 import os from 'node:os';
-import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import { type HostState, imagesDoNotFit, refusal } from './core/host-rules.ts';
 import type { GuestRef } from '../model/guest.ts';
 import type { HomeOps, HostOps, ImageReceiver, SendImages } from '../model/guest-ops.ts';
 import { prepareGuestsCgroup, removeGuestsCgroup } from './linux/guest-cgroup.ts';
-import { NfsClientIdLock } from './linux/nfs-client-id-lock.ts';
 import type { JobNetwork } from '../job/linux/job-network.ts';
-import { giveUpServer } from '../job/linux/lost-servers.ts';
 import { availableBytes } from '../linux/memory-state.ts';
 import { Guests } from './guests.ts';
-import type { Guest, HostContext } from './guest.ts';
-import { userKey } from '../model/job-spec.ts';
+import type { HostContext } from './guest.ts';
 import { FileClients } from './file-clients.ts';
-import { startSessionProcess } from './linux/session-process.ts';
 import { mfsRefusal } from './mfs-blockers.ts';
-import { NfsSessions } from './nfs-sessions.ts';
 import { GuestWatch } from './watch-guests.ts';
 
 /** What the host service needs. */
 export interface GuestsOptions {
   readonly network: JobNetwork;
-  /** The directory for state that lasts until the next boot. */
-  readonly run: string;
   /** The parent directory of the guests' cgroups. */
   readonly cgroups: string;
   readonly send: SendImages;
@@ -46,17 +38,9 @@ export interface GuestsOptions {
 
 /** Recovers the guests of the previous agent and accepts new ones. Disposing it discards all guests. */
 export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & Pick<Guests, 'all'> & AsyncDisposable {
-  const { network, run, cgroups, clock, log } = options;
+  const { network, cgroups, clock, log } = options;
   const { self, namespace, links, gate } = network;
   prepareGuestsCgroup(cgroups);
-  const sessions = new NfsSessions({
-    self,
-    namespaceFile: namespace.path,
-    identifiers: new NfsClientIdLock(namespace, path.join(run, 'sysnet')),
-    start: startSessionProcess,
-    cgroupsOf: (home, user) => cgroupsInSession(guests.all(), userKey(home, user)),
-    clock,
-  });
   const hasGuestsOf = (home: string) => guests.all().some(({ ref }) => ref.home === home);
   const clients = new FileClients({ ...options, namespace, hasGuestsOf });
   const guests: Guests = new Guests(
@@ -65,7 +49,6 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
       cgroups,
       links,
       gate,
-      sessions,
       clients,
       criu: options.criu ?? (() => 'criu'),
       clock,
@@ -83,23 +66,16 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
     ...options,
     guests,
     hasLostFiles: ({ ref, spec }) => clients.isLost(ref.home, spec),
-    giveUpFiles: (home) => clients.giveUp(home).then(() => giveUpServer(namespace, home, clock)),
+    giveUpFiles: (home) => clients.giveUp(home),
   });
   return Object.assign(guests, {
     async [Symbol.asyncDispose]() {
       watch[Symbol.dispose]();
       await guests.discardAll();
-      await sessions[Symbol.asyncDispose]();
       await clients[Symbol.asyncDispose]();
       removeGuestsCgroup(cgroups);
     },
   });
-}
-
-function cgroupsInSession(guests: readonly Guest[], key: string): string[] {
-  return guests.flatMap(({ ref, record: { spec }, cgroup }) =>
-    spec?.nfs !== undefined && userKey(ref.home, spec.user) === key ? [cgroup.directory] : [],
-  );
 }
 
 function hostState({ cpuFlags }: GuestsOptions): HostState {

@@ -22,7 +22,7 @@ export interface GuestWatchDeps {
   silentMs(member: string): number;
   /** Whether the homefs client of a running guest is gone. */
   hasLostFiles?(guest: Guest): boolean;
-  /** Makes all pending NFS operations on this home's files fail. */
+  /** Makes all pending calls on this home's files fail. */
   giveUpFiles(home: string): Promise<void>;
   /** Called when a guest has exited on its own. */
   ended?(ref: GuestRef): void;
@@ -42,7 +42,7 @@ export class GuestWatch implements Disposable {
   readonly #busy = new Set<Guest>();
   /** The current backoff of each guest that could not be removed. */
   readonly #backoffMs = new WeakMap<Guest, number>();
-  /** The homes whose NFS connection is being aborted. One abort covers all of a home's guests. */
+  /** The homes whose clients are being killed. That covers all of a home's guests. */
   readonly #givingUp = new Set<string>();
   readonly #watches = new Map<Guest, Disposable>();
   #timer: (Disposable & { readonly ms: number }) | undefined;
@@ -137,7 +137,7 @@ export class GuestWatch implements Disposable {
     }
   }
 
-  /** The guests of one home share an NFS connection, so it is aborted only when all of them are orphans. */
+  /** The guests of one home share their clients, so those are killed only when all of them are orphans. */
   async #remove(guest: Guest): Promise<void> {
     const { guests } = this.#deps;
     const { home } = guest.ref;

@@ -17,6 +17,8 @@ export interface FileAnswer {
   /** The file's disk usage and link count, if its size was requested. */
   readonly bytes?: number;
   readonly names?: number;
+  /** The directory's path without symbolic links, if that was requested. */
+  readonly realPath?: string;
 }
 
 /** One answer per file, in order. `whole` is false if the check ended before it reached every file. */
@@ -35,6 +37,8 @@ export interface AccessContext {
 
 /** The mode that requests a file's size. The path is then resolved on this machine, not inside the job. */
 export const SIZE = 's';
+/** The mode that requests a directory's real path. */
+export const REAL_PATH = 'p';
 /** A file server that takes longer than this does not count as a reason against migration. */
 const CHECK_TIMEOUT_MS = 5000;
 
@@ -61,8 +65,10 @@ export async function checkFileAccess(
   return { answers: files.map((_, index) => answers.get(index) ?? {}), whole: status === 0 };
 }
 
-/** Parses `INDEX ERRNO` or `INDEX size BYTES LINKS`. */
+/** Parses `INDEX ERRNO`, `INDEX size BYTES LINKS` or `INDEX path PATH`. */
 function parseAnswer(line: string): [number, FileAnswer] {
+  const [, index, realPath] = /^(\d+) path (.*)$/s.exec(line) ?? [];
+  if (realPath !== undefined) return [Number(index), { realPath }];
   const [, number, bytes, names] = /^(\d+) size (\d+) (\d+)$/.exec(line) ?? [];
   if (number !== undefined) return [Number(number), { bytes: Number(bytes), names: Number(names) }];
   const [, refused, errno] = /^(\d+) (\d+)$/.exec(line) ?? [];

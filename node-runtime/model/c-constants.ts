@@ -2,7 +2,7 @@
 import { HOMEFS_TYPE, MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
-import { FILE_PORTS, NFS_PORTS, PORTS } from './ports.ts';
+import { FILE_PORTS, PORTS } from './ports.ts';
 
 export const C_CONSTANTS = {
   RUN_DIR: PATHS.run,
@@ -21,13 +21,13 @@ export const C_CONSTANTS = {
   MAX_CAPTURED_PROCESSES: 256,
   MAX_EXTRAS,
   MAX_FORWARDED_PORTS,
-  FIRST_NFS_PORT: NFS_PORTS.first,
-  LAST_NFS_PORT: NFS_PORTS.last,
   LAST_FILE_PORT: FILE_PORTS.last,
   HOMEFS_TYPE,
   MFS_PORT: PORTS.mfs,
   MFS_TYPE: MFS.type,
   MFS_SOURCE: MFS.source,
+  /** The bits of an inode number that homefs leaves as they are. */
+  INODE_BITS: 48,
   /** The users' shares, and the scratch directory. */
   MAX_SERVED_SHARES: MAX_SHARES + 1,
   /** The range of the ids that a node gives to the users of other homes in /mfs. */

@@ -12,7 +12,7 @@ import type {
   Reservation,
   Started,
 } from './guest.ts';
-import type { HomeMount, JobSpec, JobTraits, JobUser, NfsAccess } from './job-spec.ts';
+import type { HomeMount, JobSpec, JobTraits, JobUser, FileAccess } from './job-spec.ts';
 
 /**
  * The operations that a home requests from a host. host/guests.ts implements them locally, and the RPC client
@@ -59,8 +59,6 @@ export interface HostOps {
    * concurrent operation on the guest is rejected. Resolves to what the host knows about the guest's end.
    */
   discard(ref: GuestRef): Promise<GuestExit>;
-  /** Unmounts the files of a home that the host has kept mounted for this user's next job. */
-  unmount(home: string, user: JobUser): Promise<void>;
   /** Delivers a signal once per token. PLUMP_BUSY during a migration, which alone may continue the guest's tasks. */
   signal(ref: GuestRef, signal: number, token: string): Promise<void>;
   /** Fails with PLUMP_BUSY during a migration. */
@@ -115,42 +113,55 @@ export interface PublishedPort {
 export interface UnfollowedMount {
   readonly path: string;
   readonly reason: string;
-  /** It is /mfs, which a job has on every member without an export. */
+  /** It is /mfs, which a job has on every member without its home. */
   readonly mfs?: true;
+  /** Set for an automounter's directory: the served mounts in it, to which the reason does not apply. */
+  readonly except?: readonly string[];
+  /** It is served for a job that needs it. */
+  readonly isOptional?: true;
 }
 
-/** What is now at the path of an earlier mount: an exported mount, only the directory, or nothing. */
+/** Home's mounts, divided into those that a job has on every member and the others. */
+export interface ChosenMounts {
+  /** Ordered with `/` first and parents before children. */
+  readonly followed: readonly HomeMount[];
+  readonly unfollowed: readonly UnfollowedMount[];
+}
+
+/** What is now at the path of an earlier mount: a served mount, only the directory, or nothing. */
 export type MountFate = 'served' | 'folder' | 'nothing';
 
-/** NFS access to home's files, and which mounts it covers. */
-export interface GrantedAccess extends NfsAccess {
+/** Access to home's files, and which mounts it covers. */
+export interface GrantedAccess extends FileAccess {
   fateOf(path: string): MountFate;
-  /** False once home has unmounted one of the exported file systems. */
+  /** False once home has unmounted one of the served file systems. */
   isCurrent(): boolean;
 }
 
 /**
- * The exports, routes and ports in home's kernel. `member` is an overlay address and may be home's own, because a job
- * that has returned home uses a loopback NFS mount. Every operation is idempotent.
+ * Home's file servers, routes and ports. `member` is an overlay address and may be home's own, because a job
+ * that has returned home uses a file server too. Every operation is idempotent.
  */
 export interface HomeKernel {
-  /** Lets the member use home's files as this user. It also reopens what {@link hold} closed. */
-  grant(member: string, user: JobUser): Promise<GrantedAccess>;
-  /** The members and users that have not been revoked, including those of an earlier agent. */
+  /**
+   * Lets the member use home's files as this user. It also ends a {@link hold}.
+   * @param mounts those of a job that the member is to get
+   */
+  grant(member: string, user: JobUser, mounts?: readonly HomeMount[]): Promise<GrantedAccess>;
+  /** The members and users that have not been fenced, including those of an earlier agent. */
   grants(): Promise<readonly { readonly member: string; readonly user: JobUser }[]>;
-  /** Closes the NFS port without data loss: its users block until the next grant. */
+  /** Makes the member's calls block until the next grant. Nothing is lost. */
   hold(member: string, user: JobUser): Promise<void>;
-  /** Makes file handles stale, frees locks and rejects writes. The port stays open so that blocked tasks can exit. */
+  /** Ends the access for good, and frees the member's locks. A later grant does not reach the tasks that had this one. */
   fence(member: string, user: JobUser): Promise<void>;
-  /** Fences the member and closes the port. Call it only when none of the user's tasks is left there. */
-  revoke(member: string, user: JobUser): Promise<void>;
   /** Routes the packets for a job's address, which the other jobs with this uid can then reach. */
   route(id: string, address: string, to: RouteTarget, uid: number): Promise<void>;
   /** Sets all ports on which home listens for the job. */
   publish(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
   /** Removes the route and ports of an ended job, including those that an earlier agent opened. */
   release(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
-  homeMounts(): Promise<{ readonly followed: readonly HomeMount[]; readonly unfollowed: readonly UnfollowedMount[] }>;
+  /** @param wanted paths whose mounts are served even if they are `remote` */
+  homeMounts(wanted?: readonly string[]): Promise<ChosenMounts>;
 }
 
 /** The requests that a host sends to a job's home. The sender must be the job's current host. */

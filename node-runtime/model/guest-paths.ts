@@ -15,6 +15,8 @@ export interface GuestPaths {
   readonly root: string;
   /** Mount points of home's other mounts during a restore. */
   readonly mounts: string;
+  /** Directory of the files that the job has in place of home's. */
+  readonly texts: string;
   /** Directory of the CRIU images. It is a tmpfs while they exist. */
   readonly images: string;
   /** Directory of CRIU's small files from each round of a pre-copy. */
@@ -33,6 +35,7 @@ export function guestPaths({ id, generation }: Pick<GuestRef, 'id' | 'generation
     init: `${folder}/dev/.plumpos/init`,
     root: `${folder}/root`,
     mounts: `${folder}/m`,
+    texts: `${folder}/texts`,
     images: `${folder}/img`,
     rounds: `${folder}/rounds`,
     record: `${folder}/record.json`,

@@ -13,7 +13,6 @@ import {
 } from '../base/decoder.ts';
 import { inodeText, overlayAddressText, tokenText } from './job-spec.ts';
 import { decodeLoadFigures } from './load-figures.ts';
-import { decodeSharedFile, MAX_SHARED_FILES } from './shared-file.ts';
 
 /** Text that is shown to users must not contain terminal control characters. */
 const NO_CONTROLS = /^\P{Cc}*$/u;
@@ -84,7 +83,7 @@ const taskFacts = object({
 /** A file of home that the job has open or mapped. */
 const decodeHeldFile = object({
   path: bytes(4096),
-  /** Known if the job uses NFS, whose cached names may still lead to a file that home has replaced. */
+  /** Known if the job uses homefs, whose cached names may still lead to a file that home has replaced. */
   inode: optional(inodeText),
   /** It is a program, library or script, or is mapped privately. The job's memory depends on its contents. */
   isCode: boolean,
@@ -148,7 +147,6 @@ export const decodeGuestView = object({
   waitedMs: integer(),
   /** Its share of the host's CPU limit for guests, where 100 is one CPU. */
   cpuShare: optional(integer(1)),
-  sharedFiles: optional(list(decodeSharedFile, MAX_SHARED_FILES)),
   /** It has used a member's files through /mfs on this host. */
   usesMfs: optional(boolean),
   /** While it migrates away: the memory that was sent, and an estimate of that figure at the end of this round. */

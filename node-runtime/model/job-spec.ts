@@ -81,14 +81,21 @@ const terminal = object({
 export const MAX_TASKS = 4096;
 /** Maximum number of home's file systems that a job can mount. */
 export const MAX_MOUNTS = 256;
+export const MAX_TEXT_BYTES = 128 * 1024;
 
 /** A mount of home. Every host mounts them in order, parents first. */
 const decodeHomeMount = object({
   path: bytes(4096),
   readOnly: boolean,
   noexec: boolean,
-  /** Home cannot export this mount, so the job sees an empty, read-only directory. */
+  /** It is on FUSE, a network or an automounter. It can hang, and root may be locked out, so only its user touches it. */
+  remote: optional(boolean),
+  /** Home does not serve this mount, so the job sees an empty, read-only directory. */
   empty: optional(boolean),
+  /** It is an automounter's directory, which is empty apart from the job's mounts in it. */
+  automounts: optional(boolean),
+  /** The job has this text in place of home's file. */
+  text: optional(bytes(MAX_TEXT_BYTES)),
   /** It is /mfs, for which each host mounts its own instead of the empty directory, if it has one. */
   mfs: optional(boolean),
   /** Home has unmounted it, so it is absent on every later host. */
@@ -99,22 +106,13 @@ export type HomeMount = Decoded<typeof decodeHomeMount>;
 /** The type of homefs in mount tables. */
 export const HOMEFS_TYPE = 'fuse.homefs';
 
-/** A host's access to home's files as one user: the port of that user's NFS listener, and the secret client ID. */
-export const decodeNfsAccess = object({
+/** A host's access to home's files as one user: the port and secret of a server, and its numbers for the mounts. */
+export const decodeFileAccess = object({
   port: integer(1, 65_535),
-  /** Directory of the export in the NFS namespace, for example `/1000`. */
-  root: bytes(64),
-  identifier: text({ max: 128 }),
-  /** The fsids of the exports. They change when another file system is mounted at one of the job's paths. */
-  fsids: optional(text({ max: 4096 })),
-  /** Set if the port is that of a homefs server, whose token is `identifier`: the numbers of the mounts there. */
-  volumes: optional(
-    list(object({ path: bytes(4096), number: integer(0, MAX_MOUNTS - 1), isFile: boolean }), MAX_MOUNTS),
-  ),
-  /** How long the host may keep the mounts after the user's last job. */
-  lingerMs: optional(integer(0, 2 ** 30)),
+  token: tokenText,
+  volumes: list(object({ path: bytes(4096), number: integer(0, MAX_MOUNTS - 1), isFile: boolean }), MAX_MOUNTS),
 });
-export type NfsAccess = Decoded<typeof decodeNfsAccess>;
+export type FileAccess = Decoded<typeof decodeFileAccess>;
 
 /** The limits of a job's cgroup. */
 const limits = object({
@@ -141,7 +139,7 @@ export type JobTraits = Decoded<typeof decodeJobTraits>;
 
 /**
  * Everything that a member needs to start or restore a job. Home builds it from the caller's state, and takes the user
- * from the kernel. The user's strings are bytes, stored as latin1. `nfs` and `traits` differ between generations.
+ * from the kernel. The user's strings are bytes, stored as latin1. `files` and `traits` differ between generations.
  */
 export const decodeJobSpec = object({
   user: decodeJobUser,
@@ -168,10 +166,10 @@ export const decodeJobSpec = object({
   /** Signals that the caller ignores, as a hexadecimal mask in which bit n - 1 is signal n. */
   ignore: optional(text({ max: 16, pattern: /^[0-9a-f]+$/ })),
   mounts: list(decodeHomeMount, MAX_MOUNTS),
-  /** The job never leaves home, so it sees all mounts there, including those that cannot be exported, such as FUSE. */
+  /** The job never leaves home, so it sees all mounts there, including those that are not served. */
   stays: boolean,
-  /** Missing if the job runs on home's own root without NFS, which happens only when it starts at home. */
-  nfs: optional(decodeNfsAccess),
+  /** Missing if the job runs on home's own root, which happens only when it starts at home. */
+  files: optional(decodeFileAccess),
   /** The job's own IPv4 address, or `host` for home's network. */
   network: either(choice('host'), object({ address: text({ max: 15, pattern: /^[\d.]+$/ }) })),
   /** Home's resolver is reachable only on home itself, so the job's queries to 127.0.0.0/8 are forwarded there. */

@@ -129,14 +129,8 @@ const NEEDS: readonly Need[] = [
   {
     feature: 'home files',
     essential: false,
-    all: [o('NFS_FS', 'nfs'), o('NFS_V4', 'nfsv4'), o('NFS_V4_2')],
+    all: [o('FUSE_FS', 'fuse')],
     without: 'jobs of other members cannot see their files here',
-  },
-  {
-    feature: 'file server',
-    essential: false,
-    all: [o('NFSD', 'nfsd'), o('NFSD_V4')],
-    without: 'jobs started here cannot be sent away: their files cannot be served',
   },
   {
     feature: 'job network',

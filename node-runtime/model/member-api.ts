@@ -16,7 +16,7 @@ import {
   decodeStarted,
 } from './guest.ts';
 import type { HomeOps, HostOps } from './guest-ops.ts';
-import { decodeJobSpec, decodeJobTraits, decodeJobUser, overlayAddressText, tokenText } from './job-spec.ts';
+import { decodeJobSpec, decodeJobTraits, tokenText } from './job-spec.ts';
 
 /** One call: POST /v1/NAME on the overlay, with the arguments as a JSON array. */
 export interface MemberCall {
@@ -52,7 +52,6 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   go: { args: tuple(ref), ...done, ms: 15_000 },
   resume: { args: tuple(ref, move), ...done, ms: 90_000 },
   discard: { args: tuple(ref), value: decodeGuestExit, ms: 30_000 },
-  unmount: { args: tuple(overlayAddressText, decodeJobUser), ...done, ms: 5000 },
   signal: { args: tuple(ref, integer(1, 64), tokenText), ...done, ms: 5000 },
   nice: { args: tuple(ref, integer(-20, 19)), ...done, ms: 5000 },
   steer: { args: tuple(ref, decodeJobTraits), ...done, ms: 5000 },

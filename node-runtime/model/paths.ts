@@ -15,8 +15,6 @@ export const PATHS = {
   formerAddresses: '/run/plumpos/former-addresses',
   /** The parent of the cgroups of all jobs that run on this member. */
   jobCgroups: '/sys/fs/cgroup/plumpos-jobs',
-  /** While this file exists, a home serves new hosts with homefs instead of NFS. See docs/homefs.md. */
-  useHomefs: '/run/plumpos/use-homefs',
   headState: '/var/lib/plumpos',
   /** CRIU caches the kernel's features here. */
   criuCache: '/run/criu.kdat',

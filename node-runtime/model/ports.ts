@@ -30,6 +30,3 @@ export function lanPorts(wireguard: number | undefined): readonly number[] {
 
 /** TCP, overlay only: the servers of homefs. The range ends below the ephemeral ports. */
 export const FILE_PORTS = { first: 30_000, last: 32_767 } as const;
-
-/** TCP, overlay only: NFS. Each user with remote jobs has a port, and the port determines the user's identity. */
-export const NFS_PORTS = { first: 20_000, last: 29_999 } as const;

@@ -80,14 +80,11 @@ int clues_mention(const char *text)
 
 static int is_clue(const char *line, size_t length)
 {
-	static const char *const marks[] = { "flock", ">>", "tee -a", "'a", "\"a", ".db", ".sqlite", "journal_mode", "JOURNAL_MODE", "/dev/shm/",
+	static const char *const marks[] = { "flock", ".db", ".sqlite", "journal_mode", "JOURNAL_MODE", "/dev/shm/",
 		                             "semget", "msgget", "shmget", "sem_get", "msg_get_queue", "sysv_ipc", "IPC::" };
-	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-		/* A quoted `a` matters only as the mode of a file. */
-		int needs_open = marks[i][1] == 'a' && marks[i][2] == 0;
-		if (memmem(line, length, marks[i], strlen(marks[i])) != NULL && (!needs_open || memmem(line, length, "open", 4) != NULL))
+	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
+		if (memmem(line, length, marks[i], strlen(marks[i])) != NULL)
 			return 1;
-	}
 	return 0;
 }
 

@@ -11,7 +11,6 @@ import { bytesField, imageOf, varintField } from '#runtime/criu/wire/encode.ts';
 import { forgetSizes } from '#runtime/criu/wire/file-sizes.ts';
 import { ghostNames, withNames } from '#runtime/criu/wire/ghost-names.ts';
 import { decodeFiles, entryHeader } from '#runtime/criu/wire/image-stream.ts';
-import { linkedFiles, withGhosts } from '#runtime/criu/wire/linked-files.ts';
 import { rearmTimers } from '#runtime/criu/wire/timer-descriptors.ts';
 import { withWipeOnFork } from '#runtime/criu/wire/wipe-on-fork.ts';
 import { withoutMounts } from '#runtime/criu/wire/without-mounts.ts';
@@ -69,7 +68,7 @@ const DECODERS: Record<string, readonly [Buffer, (bytes: Buffer) => unknown]> = 
     (bytes) => [keepVisibleCpuState(bytes)],
   ],
   files: [FILES, (bytes) => [withNames(bytes, ghostNames(REMAPS, bytes)), forgetSizes(bytes), rearmTimers(bytes)]],
-  remaps: [REMAPS, (bytes) => [linkedFiles(bytes, FILES), withGhosts(bytes, new Map([[5n, 9n]]))]],
+  remaps: [REMAPS, (bytes) => [ghostNames(bytes, FILES)]],
   mappings: [image({ 14: message({ 1: 4096, 6: 8, 9: 0 }) }), (bytes) => withWipeOnFork(bytes, new Set([4096n]))],
   'image stream': [
     Buffer.concat([entryHeader('core-7.img', 4), Buffer.from('data'), entryHeader('', 0)]),

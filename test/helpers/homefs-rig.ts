@@ -13,8 +13,8 @@ import { nativePrograms } from './member-programs.ts';
 import { endOf } from './room-command.ts';
 
 const USER = 1000;
-/** More than the 16 that NFS carries. */
 const GROUPS = [USER, ...Array.from({ length: 40 }, (_, index) => 5000 + index)];
+const ACCOUNT = [USER, USER, ...GROUPS].join();
 const ENV = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C', PYTHONDONTWRITEBYTECODE: '1' };
 
 export interface Host {
@@ -63,13 +63,13 @@ export class HomefsRig implements AsyncDisposable {
       (child.stdout as Duplex).write('\n');
       return { child, port: Number(line.split(' ')[2]) };
     };
-    const server = await start(`serve ::1 ${FILE_PORTS.first} ::1 ${USER} ${USER} ${GROUPS.join(' ')}`);
+    const server = await start(`serve ::1 ${FILE_PORTS.first} ::1 ${ACCOUNT}`);
     const link = await HomefsLink.to(server.port);
     this.#links.push(link);
     const client = await start(`connect ::1 ${link.port} ${USER} ${directory}`);
     const steps = Object.entries(volumes).map(
       ([point, source], number) => `id=$(findmnt -no ID -T ${source} | tail -n 1)
-        ./homefs offer ${server.port} ${number} $id $(realpath ${source})
+        ./homefs offer ${server.port} ${ACCOUNT} ${number} $id $(realpath ${source})
         ./homefs mount ${directory} ${number} directory; mkdir -p ${point}; mount --bind ${directory}/${number} ${point}`,
     );
     await this.asRoot(steps.join('\n'));

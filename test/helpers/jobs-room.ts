@@ -2,7 +2,6 @@
 
 import { messageOf } from '#runtime/base/errors.ts';
 import type { JobView } from '#runtime/model/job.ts';
-import { PATHS } from '#runtime/model/paths.ts';
 import type { Ended, LabUnderTest } from './lab.ts';
 import { script } from './job-scripts.ts';
 import { jobsOf } from './loops.ts';
@@ -21,7 +20,6 @@ export async function upForJobs(lab: LabUnderTest, nodes: readonly string[], ...
   const memory = nodes.flatMap((name) => ['--memory', `${name}=${NODE_MB}`]);
   await lab.up(`${nodes.length}`, '--head', '--cpus', 'head=2', ...JUMBO_FRAMES, ...more, ...memory);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
-  if (process.env['PLUMPOS_TEST_HOMEFS'] === '1') await lab.on('head', 'touch', PATHS.useHomefs);
   await equallyFast(lab, ['head', ...nodes]);
 }
 

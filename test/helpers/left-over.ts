@@ -3,7 +3,7 @@
 import type { LabUnderTest } from './lab.ts';
 
 /**
- * Checks every member for guests, its own jobs and exports. `ip` is called by path, because a node's shell would use
+ * Checks every member for guests, its own jobs, and file servers and clients. `ip` is called by path, because a node's shell would use
  * the busybox applet, which does not support namespaces.
  */
 const CHECKS = [
@@ -11,22 +11,19 @@ const CHECKS = [
   'ls /run/netns | sed -n "s/^j/network namespace j/p"',
   'ls -d /sys/fs/cgroup/plumpos-jobs/*/ 2>/dev/null | sed "s/^/cgroup /"',
   'grep -o "/run/plumpos/guests[^ ]*" /proc/mounts | sed "s/^/mount /"',
-  'pidof shim | sed "s/^/session /"',
   'pidof criu | sed "s/^/criu /"',
   '/usr/bin/ip -n plumpos -o link | grep -o " v[0-9a-f]*-[0-9]*" | sed "s/^/cable/"',
   '/usr/bin/ip -n plumpos -4 route show table all | grep -o "198[.]18[.][0-9.]*" | sed "s/^/route to /"',
-  '/usr/bin/ip -n plumpos -6 route show type blackhole',
   'ls /run/plumpos/relay 2>/dev/null | sed -n -e "s/^in-/entry of the relay &/p" -e "s/^out-/entry of the relay &/p"',
   'ls /run/plumpos/jobs /var/lib/plumpos/jobs 2>/dev/null | sed -n "s/[.]json.*/ in the journal/p"',
-  'grep -o "\\"state\\":\\"[a-z]*\\"" /run/plumpos/exports.json 2>/dev/null | grep -v closed | sed "s/^/export with /"',
+  'pidof homefs | sed "s/^/homefs /"',
+  'ls /run/plumpos/files | sed "s/^/files of a home /"',
 ];
 /** Finds processes of alice, who has no account on a node. */
 const NODE_CHECK = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
-/** Finds the links that CRIU creates for deleted open files. */
-const HOME_CHECK = 'find /home/alice -maxdepth 2 -name "link_remap.*" | sed "s/^/file /"';
 /** Ends the linger of home's grants, which would otherwise delay each check by 30 s. */
 const END_LINGER =
-  'if grep -qs open /run/plumpos/exports.json; then plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30; fi';
+  'if grep -qs token /run/plumpos/file-servers.json; then plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30; fi';
 const WAIT_SECONDS = 180;
 
 /** Waits until the members have cleaned up, and returns what is still there at the timeout. */
@@ -36,7 +33,7 @@ export async function leftOver(
 ): Promise<string[]> {
   if (home !== undefined) await lab.on(home, 'sh', '-c', END_LINGER);
   const ofMember = async (member: string): Promise<string[]> => {
-    const script = [...CHECKS, member === home ? HOME_CHECK : NODE_CHECK, 'true'].join('; ');
+    const script = [...CHECKS, ...(member === home ? [] : [NODE_CHECK]), 'true'].join('; ');
     const check = () => lab.on(member, 'sh', '-c', script);
     const text = await lab.poll(check, (found) => found === '', WAIT_SECONDS);
     return text.split('\n').flatMap((line) => (line === '' ? [] : [`${line} on ${member}`]));

@@ -1,7 +1,7 @@
 // The capture service for test/fixtures/lone-agent.ts, with the fault points of test bundles switched on.
 import { Copies, type CopiesDeps } from '#runtime/capture/copies.ts';
 import { Processes, type ProcessesDeps } from '#runtime/capture/processes.ts';
-import { PassableMounts } from '#runtime/exports/passable-mounts.ts';
+import { JobMounts } from '#runtime/exports/job-mounts.ts';
 import type { Home } from '#runtime/home/core/home.ts';
 import type { JobFiles } from '#runtime/home/journal.ts';
 import { machineLoad } from '#runtime/linux/load.ts';
@@ -31,12 +31,12 @@ export function loneCapture(deps: LoneCaptureDeps) {
   const start = (home: Home) => {
     const startJob = home.start.bind(home);
     home.start = (request) => startJob(request.isCapture === true ? { ...request, hostNetwork: true } : request);
-    const passable = new PassableMounts(clock);
+    const files = new JobMounts(kernel, { of: () => [] }, clock);
     return new Processes({
       ...deps,
       copies,
       stateDirectory: deps.state,
-      run: () => ({ home, kernel, settings: settings.forHome(), members: [self], hostName: 'here', passable }),
+      run: () => ({ home, kernel, settings: settings.forHome(), members: [self], hostName: 'here', files }),
       places: async () => [{ ...self, ...machineLoad(), closed: undefined, immobile: undefined }],
       balance: { loadOf: () => undefined, allows: () => true },
     });

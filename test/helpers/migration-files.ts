@@ -46,6 +46,13 @@ export const FILES: readonly MigrationRow[] = [
     test: 'a deleted or replaced file in /mfs, or a watch there, keeps a job on its host',
   },
   {
+    what: 'a file in /mfs that the job has locked, until it closes the file',
+    moves: 'no',
+    how: '`it has locked a file in /mfs, and still has it open`',
+    openMosix: '',
+    test: 'a deleted or replaced file in /mfs, or a watch there, keeps a job on its host',
+  },
+  {
     what: 'a program with files open on a disk that home has unmounted',
     moves: 'no',
     how: '`it uses PATH, which home has unmounted`; only a dump detects this, so the first attempt pauses the job',
@@ -55,23 +62,23 @@ export const FILES: readonly MigrationRow[] = [
   {
     what: 'fcntl locks and flock',
     moves: 'yes',
-    how: 'the locks are handed over; if another process takes one at that moment, the job waits',
+    how: 'the locks stay held; in the first migration from home another process can take one, and the job then waits',
     openMosix: '',
     test: KINDS,
   },
   {
-    what: 'a flock on a directory, or an exclusive one on a read-only descriptor, before the first migration',
+    what: 'a flock on a directory, before the first migration',
     moves: 'no',
     how: '`its flock on PATH would not hold on another member`',
     openMosix: '',
-    test: 'a flock on a read-only descriptor or a directory keeps the job at home, where it holds',
+    test: 'a flock on a file holds after a migration, and one on a directory keeps the job at home',
   },
   {
     what: 'a SQLite database in WAL mode',
     moves: 'no',
     how: '`the SQLite database PATH is open in WAL mode`',
     openMosix: '',
-    test: 'jobs with one WAL database run on one member, or the second ends with the cause',
+    test: 'jobs with one WAL database run on one member, or wait for each other',
   },
   {
     what: 'a deleted file that is still open',
@@ -88,11 +95,11 @@ export const FILES: readonly MigrationRow[] = [
     test: `${REASON_TEST} a large deleted file`,
   },
   {
-    what: 'an open file whose name was deleted but which has another hard link, before the first migration',
+    what: 'an open file whose name was deleted but which has another name',
     moves: 'no',
     how: '`PATH was deleted, but the file has another name`',
     openMosix: '',
-    test: `${REASON_TEST.replace(' with', '')} at home with a deleted file that has another link`,
+    test: `${REASON_TEST} a deleted file that has another link`,
   },
   { what: 'inotify', moves: 'yes', how: '', openMosix: '', test: KINDS },
   {
@@ -110,9 +117,9 @@ export const FILES: readonly MigrationRow[] = [
     test: `${REASON_TEST} files that its user could not reopen`,
   },
   {
-    what: 'a program that [depends on](run.md#which-files-it-has) FUSE, autofs, a foreign NFS mount or /run',
+    what: 'a program that [depends on](run.md#which-files-it-has) /run, or a FUSE or network mount that is not listed',
     moves: 'no',
-    how: '`it uses PATH: fuse.sshfs cannot be served by NFS`',
+    how: '`it uses PATH: …`',
     openMosix: '',
     test: PINNED,
   },

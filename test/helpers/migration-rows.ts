@@ -72,13 +72,6 @@ const PROGRAMS: readonly MigrationRow[] = [
     test: PINNED,
   },
   {
-    what: 'a user in more than 16 supplementary groups',
-    moves: 'no',
-    how: '`its user is in 17 supplementary groups: NFS carries 16`',
-    openMosix: '',
-    test: PINNED,
-  },
-  {
     what: 'a job started with `--nomig`, nomig, runhome or runon',
     moves: 'no',
     how: '`locked (--nomig, plumpos lock)`',

@@ -1,5 +1,5 @@
 // Two nodes in namespaces, with the real agent: `old` has the 32-bit engine and C programs, and `new` has Node.js.
-// A veth pair stands in for WireGuard. There is no NFS, so jobs run only at home.
+// A veth pair stands in for WireGuard. Jobs run only at home.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {

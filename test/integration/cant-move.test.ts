@@ -75,15 +75,10 @@ test('the cantmove reason for a program with a large deleted file', async (t) =>
   t.deepEqual(await reasonsOf(held.pid), [text]);
 });
 
-test('the cantmove reason for a program at home with a deleted file that has another link', async (t) => {
+test('the cantmove reason for a program with a deleted file that has another link', async (t) => {
   using held = await holding(['renamed', own('linked')], alice);
   const text = `${own('linked')} was deleted, but the file has another name (holders, pid ${held.pid})`;
-  t.deepEqual(await reasonsOf(held.pid, { atHome: true }), [text]);
-  t.deepEqual(
-    await reasonsOf(held.pid),
-    [],
-    'on a host, the file is linked for the migration with the permissions of its user',
-  );
+  t.deepEqual(await reasonsOf(held.pid), [text]);
 });
 
 test('the cantmove reason for a program with a unix socket connected outside the job', async (t) => {

@@ -235,7 +235,6 @@ test.serial('ps --all --why says why a process that could migrate does not do so
 test.serial('plumpos auto leaves a process alone if its result might change', async (t) => {
   const parent = `python3 -c 'import os, subprocess, time; subprocess.Popen(["python3", "count.py"])\n${WAIT_FOR_STOP}'`;
   using polled = await PlainProcess.start(rig, `exec ${parent} >out`);
-  using appending = await PlainProcess.start(rig, `${countAfter('log = lambda: open("log", "a")')} >/dev/null`);
   using locking = await PlainProcess.start(rig, 'mkfifo never; flock never true & echo $! >pid; wait');
   await until('flock runs', () => readStat(locking.pid)?.name === 'flock');
   await plumpos('auto on');
@@ -244,7 +243,6 @@ test.serial('plumpos auto leaves a process alone if its result might change', as
   const reasonOf = ({ pid }: PlainProcess) => all.find((one) => one.pid === pid)?.notAutomatic ?? '';
   process.kill(locking.pid, 'SIGKILL');
   t.regex(reasonOf(polled), /^it could no longer seek in .*\/out, which process \d+ may write too$/);
-  t.regex(reasonOf(appending), /^it appends to .*\/log, /);
   t.regex(reasonOf(locking), /^its program can call flock, /);
 });
 

@@ -5,7 +5,6 @@ import { appendFileSync, chmodSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import test from 'ava';
-import { watchLocalWrites } from '#runtime/home/linux/local-writes.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 // Set up in a hook, so that a run that matches no test of this file does not pay for it.
@@ -65,14 +64,4 @@ test.serial('--ssh-agent connects a job to the socket of its caller', async (t) 
   const client = 'require("net").connect(process.env.SSH_AUTH_SOCK).pipe(process.stdout)';
   const job = `sh -c '[ $SSH_AUTH_SOCK != $PWD/agent ] && exec "$@"' sh ${rig.path('tools/node')} -e '${client}'`;
   t.is(await output(`SSH_AUTH_SOCK=$PWD/agent plumpos run --ssh-agent ${job}`), 'from the agent\n');
-});
-
-test.serial('a write by a local process is noticed once, even if the process has exited', async (t) => {
-  writeFileSync(file('watched'), '', { mode: 0o666 });
-  using watch = watchLocalWrites(file('watched'));
-  t.is(watch?.happened(), false);
-  await rig.sh('echo line >>watched', { uid: 0 });
-  t.deepEqual([watch?.happened(), watch?.happened()], [true, false]);
-  appendFileSync(file('other'), 'line\n');
-  t.is(watch?.happened(), false);
 });

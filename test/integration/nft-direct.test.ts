@@ -47,12 +47,10 @@ test.serial("the overlay's filter and its elements are the same without nft", as
     await firewall.placeJob('10.1.0.2', ['v1-1']);
     await firewall.placeOwnJob('10.1.0.3', ['v2-1'], 1000);
     await firewall.placeOwnJob('10.1.0.3', ['v2-1'], 1001);
-    await firewall.openNfs(`${PREFIX}::2`, 2049);
-    await firewall.closeNfs(`${PREFIX}::3`, 2049);
     await firewall.publish(8080, '10.1.0.2');
   }
   const expected = await real.ruleset();
-  t.regex(expected, /policy drop;[^]*ct count over 8/);
+  t.regex(expected, /policy drop;[^]*30000-32767/);
   t.is(await direct.ruleset(), expected);
 });
 

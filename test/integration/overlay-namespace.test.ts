@@ -9,7 +9,7 @@ import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { systemClock } from '#runtime/base/clock.ts';
 import { makeLog } from '#runtime/base/log.ts';
-import { NFS_PORTS, PORTS } from '#runtime/model/ports.ts';
+import { FILE_PORTS, PORTS } from '#runtime/model/ports.ts';
 import { startOverlay } from '#runtime/overlay/overlay.ts';
 import { connectInside, listenInside, udpInside } from '#runtime/overlay/linux/namespace-sockets.ts';
 import { openNamespace, removeNamespace } from '#runtime/linux/netns.ts';
@@ -109,17 +109,17 @@ test('a removed namespace leaves neither mount nor file, and removing it twice i
   t.false((await runCommand('cat', ['/proc/self/mountinfo'])).includes(directory));
 });
 
-test('the filter admits only gossip, load and API traffic, and only for addresses of the cluster', async (t) => {
+test('the filter admits only gossip, load, file and API traffic, and only for addresses of the cluster', async (t) => {
   await using lan = await Lan.make();
   const [one, two] = await pair(lan);
-  const servers = [PORTS.api, NFS_PORTS.first, 8080].map((port) => {
+  const servers = [PORTS.api, FILE_PORTS.last, 8080].map((port) => {
     const server = createServer((socket) => socket.end('x'));
     listenInside(two.namespace, server, '::', port);
     return server;
   });
   t.teardown(() => servers.forEach((server) => server.close()));
   t.true(await connects(one, `${PREFIX}::2`, PORTS.api));
-  t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.first), 'NFS is closed until it is opened to a member');
+  t.true(await connects(one, `${PREFIX}::2`, FILE_PORTS.last));
   t.false(await connects(one, `${PREFIX}::2`, 8080));
   const load = udpInside(two.namespace, '::', PORTS.load);
   const gossip = udpInside(two.namespace, '::', PORTS.gossip);
@@ -131,33 +131,6 @@ test('the filter admits only gossip, load and API traffic, and only for addresse
   for (const socket of [gossip, load]) socket.close();
   speaker.close();
   t.false(await connects(one, `${FOREIGN}::2`, PORTS.api), 'not an address of this cluster');
-});
-
-test('NFS is reachable only for the member that it was opened to, and closing it resets connections', async (t) => {
-  await using lan = await Lan.make();
-  const [one, two] = await pair(lan);
-  // The client never closes a connection that the firewall has reset.
-  const accepted = new Set<Socket>();
-  const server = createServer((socket) => accepted.add(socket) && socket.on('error', () => {}).write('x'));
-  listenInside(two.namespace, server, '::', NFS_PORTS.last);
-  t.teardown(() => {
-    for (const socket of accepted) socket.destroy();
-    server.close();
-  });
-  const firewall = new OverlayFirewall(nftProgram(await withNft(two)));
-  await firewall.openNfs(`${PREFIX}::7`, NFS_PORTS.last);
-  t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'the port is open to another member only');
-  for (const _ of [1, 2]) await firewall.openNfs(`${PREFIX}::1`, NFS_PORTS.last);
-  t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last));
-  const standing = connectInside(one.namespace, `${PREFIX}::2`, NFS_PORTS.last);
-  await once(standing, 'data');
-  await setFilter(await withNft(two), PREFIX);
-  t.true(await connects(one, `${PREFIX}::2`, NFS_PORTS.last), 'a restarted agent keeps the open ports');
-  for (const _ of [1, 2]) await firewall.closeNfs(`${PREFIX}::1`, NFS_PORTS.last);
-  const cut = new Promise((resolve) => standing.on('error', resolve));
-  standing.write('y');
-  t.like(await cut, { code: 'ECONNRESET' });
-  t.false(await connects(one, `${PREFIX}::2`, NFS_PORTS.last));
 });
 
 test("a job's address is tied to the interfaces that it was last placed on", async (t) => {

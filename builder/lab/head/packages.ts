@@ -8,8 +8,8 @@ export const HEAD_PACKAGES: readonly string[] = words(`
   base-files base-passwd bash bsdutils coreutils dash debianutils diffutils dpkg findutils grep gzip hostname
   init-system-helpers libc-bin login mount ncurses-base ncurses-bin passwd perl-base sed sysvinit-utils tar
   usr-is-merged util-linux apt debian-archive-keyring systemd-sysv dbus udev kmod libpam-systemd netbase
-  iproute2 iputils-ping nftables openssh-server procps psmisc sudo less nfs-common gcc libc6-dev make python3
-  perl nodejs tmux vim-tiny criu zstd e2fsprogs btrfs-progs
+  iproute2 iputils-ping nftables openssh-server procps psmisc sudo less gcc libc6-dev make python3
+  perl nodejs tmux vim-tiny criu zstd e2fsprogs btrfs-progs nfs-kernel-server autofs bindfs libnss-systemd
 `);
 
 /** Returns whether a file is left out of the root. This saves 60 MB of documentation and translations. */
@@ -23,6 +23,7 @@ export const MASKED_UNITS: readonly string[] = words(`
   e2scrub_reap.service systemd-timesyncd.service systemd-random-seed.service nftables.service
   systemd-journal-flush.service systemd-update-utmp.service systemd-update-utmp-runlevel.service
   rpcbind.service rpcbind.socket run-rpc_pipefs.mount nfs-client.target rpc-statd-notify.service getty.target
+  nfs-server.service nfs-blkmap.service proc-fs-nfsd.mount autofs.service
   systemd-networkd-wait-online.service systemd-pstore.service modprobe@drm.service
   modprobe@efi_pstore.service modprobe@dm_mod.service modprobe@loop.service systemd-binfmt.service
 `);

@@ -4,6 +4,7 @@ import type { NodeView } from '../../model/member.ts';
 import type { Phase, Status } from '../../model/status.ts';
 import type { EventRing } from '../../events/events.ts';
 import type { History } from '../../history/history.ts';
+import type { ListedMounts } from '../../exports/listed-mounts.ts';
 import type { Shares } from '../../mfs/shares.ts';
 import type { JobsApi } from '../jobs-api.ts';
 import type { Speed } from '../../balance/speed.ts';
@@ -31,6 +32,7 @@ export interface AgentApi {
   readonly speed: Pick<Speed, 'view' | 'tune'>;
   /** The directories that this member shares through /mfs. */
   readonly shares: Pick<Shares, 'list' | 'change'>;
+  readonly listedMounts: Pick<ListedMounts, 'list' | 'change'>;
   /** Returns the service counters by metric name, without the `plumpos_` prefix. */
   counters(): Readonly<Record<string, number>>;
   /** Returns the lines of the metrics on this home's jobs and migrations. */

@@ -11,6 +11,7 @@ import { HISTORY_ROUTES } from './history-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
 import { MEMBER_ROUTES } from './member-routes.ts';
 import { type Answer, ROUTES, type Route } from './routes.ts';
+import { MOUNT_ROUTES } from './mount-routes.ts';
 import { SHARE_ROUTES } from './share-routes.ts';
 
 /** What the server needs. */
@@ -29,6 +30,7 @@ export const ALL_ROUTES: readonly Route[] = [
   ...MEMBER_ROUTES,
   ...HISTORY_ROUTES,
   ...SHARE_ROUTES,
+  ...MOUNT_ROUTES,
 ];
 
 /** Large enough for the longest map file. */

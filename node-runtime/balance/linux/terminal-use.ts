@@ -22,7 +22,7 @@ export function terminalReadAt(hostPid: number): number | undefined {
   if (task < 0) return undefined;
   try {
     for (const theirs of [0, 1, 2]) {
-      // Skip other files: closing even a copy of an NFS or FUSE descriptor waits for the server.
+      // Skip other files: closing even a copy of a FUSE descriptor waits for its server.
       if (!PTY.test(readDescriptor(hostPid, theirs))) continue;
       const fd = libc.pidfd_getfd(task, theirs, 0);
       if (fd < 0) continue;

@@ -44,21 +44,14 @@ export function autoExclusion(traits: ProgramTraits): string | undefined {
 }
 
 /** Returns the reason why the balancer leaves a process with these descriptors alone, or undefined. */
-export function descriptorDoubt({ forwarded, origins }: DescriptorPlan, around: Surroundings): string | undefined {
+export function descriptorDoubt({ forwarded }: DescriptorPlan, around: Surroundings): string | undefined {
   for (const { descriptor, as } of forwarded) {
     const outsider = outsiderOf(descriptor, around);
     const isSeekable = as === 'pipe' && descriptor.kind === 'file' && (descriptor.flags & OPEN.append) === 0;
     if (isSeekable && outsider?.relation === 'ancestor')
       return `it could no longer seek in ${descriptor.target}, which process ${outsider.pid} may write too`;
   }
-  const appended = [...origins].find(
-    ([{ kind, flags }, origin]) => origin === 'path' && kind === 'file' && flags & OPEN.append,
-  );
-  return appended && appendDoubt(appended[0].target);
-}
-
-export function appendDoubt(file: string): string {
-  return `it appends to ${file}, where lines of several members could overwrite each other`;
+  return undefined;
 }
 
 /** A member that accepts guests. */

@@ -4,9 +4,9 @@ import { imageEntries, imageHead } from './entries.ts';
 import { readFields } from './protobuf.ts';
 
 /** Field numbers of remap_file_path_entry, and the value of its type for a ghost file (remap-file-path.proto). */
-export const ORIGINAL_ID = 1;
-export const REMAP_TYPE = 3;
-export const GHOST = 1n;
+const ORIGINAL_ID = 1;
+const REMAP_TYPE = 3;
+const GHOST = 1n;
 /** Field numbers of file_entry (fdinfo.proto) and of reg_file_entry.name (regfile.proto). */
 const FILE_ID = 2;
 const REGULAR = 3;
@@ -20,7 +20,7 @@ export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
 }
 
 /** Returns the paths (latin1) of all regular files by file id, given files.img. */
-export function fileNames(files: Buffer): Map<bigint, string> {
+function fileNames(files: Buffer): Map<bigint, string> {
   const names = new Map<bigint, string>();
   for (const entry of imageEntries(files)) {
     const id = fieldOf(entry, FILE_ID)?.value;
@@ -42,7 +42,7 @@ export function withNames(files: Buffer, names: ReadonlyMap<bigint, string>): Bu
   return Buffer.concat([imageHead(files), ...entries.flatMap(imageMessage)]);
 }
 
-export function fieldOf(message: Buffer, number: number) {
+function fieldOf(message: Buffer, number: number) {
   return readFields(message).find((field) => field.number === number);
 }
 

@@ -15,8 +15,6 @@ export interface SupervisedProcessSpec {
   readonly args: readonly string[];
   /** Holds the pid and start time for the next agent. The process's output goes to this path plus `.log`. */
   readonly pidFile: string;
-  /** Wraps the spawn call, for example to enter a namespace. */
-  readonly around?: <T>(action: () => T) => T;
   /** Called after each restart, because the process has lost its state. */
   readonly restarted?: () => void;
 }
@@ -52,11 +50,9 @@ export class SupervisedProcess implements AsyncDisposable {
   }
 
   #start(): void {
-    const { file, args, pidFile, around = (action) => action() } = this.#spec;
+    const { file, args, pidFile } = this.#spec;
     const out = openSync(`${pidFile}.log`, 'w', 0o600);
-    const child: ChildProcess = around(() =>
-      spawn(file, [...args], { detached: true, stdio: ['ignore', out, out], cwd: '/' }),
-    );
+    const child: ChildProcess = spawn(file, [...args], { detached: true, stdio: ['ignore', out, out], cwd: '/' });
     closeSync(out);
     child.on('error', (error) => this.#log.error(`cannot start ${file}`, { error: error.message }));
     child.unref();

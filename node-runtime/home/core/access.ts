@@ -2,36 +2,34 @@
 // See "Fencing" in docs/migration-protocol.md.
 import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
-import type { JobUser } from '../../model/job-spec.ts';
+import type { HomeMount, JobSpec, JobUser } from '../../model/job-spec.ts';
 import { clearingOn, type Job, moveOf } from '../../job/core/job.ts';
 import { type Lease, Linger, type LingerDeps } from './linger.ts';
 import { hasEnded } from '../../job/core/job-state.ts';
 import type { Ended, JobHook } from './hooks.ts';
 
 /** A member's access to home's files as one user. */
-export type AccessState = 'granted' | 'held' | 'fenced' | 'revoked';
+type AccessState = 'granted' | 'held' | 'fenced';
 
 export interface AccessDeps extends LingerDeps {
   readonly self: string;
-  readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'hold' | 'fence' | 'revoke'>;
+  readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'hold' | 'fence'>;
   jobs(): readonly Job[];
   answers(member: string): boolean;
-  /** Asks the member to unmount the files that it keeps for the user's next job. */
-  unmount(member: string, user: JobUser): Promise<void>;
   /** Receives the failures of changes that no caller waits for. */
   readonly onError: (error: unknown) => void;
 }
 
 const RETRY_DELAY_MS = 5000;
 
-/** Exports are per set of credentials, so the same uid with other groups counts as another user. */
+/** A server has one set of credentials, so the same uid with other groups counts as another user. */
 function identityOf({ uid, gid, groups }: JobUser): string {
   return [uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
 }
 
 /**
- * Access is `granted` where a job of the user is or is about to be, and `fenced` where only stale copies remain. If a
- * silent member has both, and a stale copy may be running, access is `held`: all writes block, but the live job loses
+ * Access is `granted` where a job of the user is or is about to be, and `fenced` elsewhere. If a silent member
+ * also has a stale copy that may be running, access is `held`: all writes block, but the live job loses
  * nothing. A member that answers stays granted, because it kills the copy, which may need home's files to exit.
  * `isIdle` means that nothing there has to be stopped, so the member may keep its access for a while.
  */
@@ -43,16 +41,15 @@ function requiredAccess(
   const identity = identityOf(user);
   const userJobs = jobs().filter((job) => identityOf(job.spec.user) === identity);
   const hasLiveJob = userJobs.some(
-    (job) => !hasEnded(job) && clearingOn(job) !== member && usesExports(self, job, member),
+    (job) => !hasEnded(job) && clearingOn(job) !== member && usesServer(self, job, member),
   );
   const stale = userJobs.flatMap((job) => job.staleCopies).filter((copy) => copy.member === member);
   if (hasLiveJob)
     return { state: !answers(member) && stale.some(({ runs }) => runs) ? 'held' : 'granted', isIdle: false };
-  if (stale.length === 0) return { state: 'revoked', isIdle: true };
-  return { state: 'fenced', isIdle: answers(member) && stale.every(({ exited }) => exited === true) };
+  return { state: 'fenced', isIdle: stale.every(({ exited }) => exited === true && answers(member)) };
 }
 
-function usesExports(self: string, job: Job, member: string): boolean {
+function usesServer(self: string, job: Job, member: string): boolean {
   const hosted = job.host === member && !(member === self && job.local);
   return hosted || moveOf(job)?.to === member;
 }
@@ -73,7 +70,7 @@ export class Access implements JobHook {
   /** Withdraws the access that lingered when the previous agent ended. */
   async recover(): Promise<void> {
     const grants = await this.#deps.kernel.grants();
-    const unused = grants.filter(({ member, user }) => requiredAccess(this.#deps, member, user).state === 'revoked');
+    const unused = grants.filter(({ member, user }) => requiredAccess(this.#deps, member, user).state === 'fenced');
     for (const { member, user } of grants) this.#leaseOf(member, user);
     await Promise.all(unused.map((grant) => this.#withdraw(grant)));
   }
@@ -87,25 +84,23 @@ export class Access implements JobHook {
       this.#applied.delete(key);
       if (wanted === 'granted') await this.#grant(member, user);
       else if (wanted === 'held') await this.#deps.kernel.hold(member, user);
-      else if (wanted === 'fenced') await this.#deps.kernel.fence(member, user);
-      else await this.#revoke(member, user);
+      else await this.#fence(member, user);
       this.#applied.set(key, wanted);
     });
   }
 
   /** Whether the kernel now refuses all writes that the member makes as this user. */
   isFenced(member: string, user: JobUser): boolean {
-    const applied = this.#applied.get(keyOf(member, user));
-    return applied === 'fenced' || applied === 'revoked';
+    return this.#applied.get(keyOf(member, user)) === 'fenced';
   }
 
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
-  open(member: string, user: JobUser): Promise<Omit<GrantedAccess, 'isCurrent'>> {
+  open(member: string, { user, mounts }: Pick<JobSpec, 'user' | 'mounts'>): Promise<Omit<GrantedAccess, 'isCurrent'>> {
     return this.#serialised(member, user, async () => {
       this.#applied.delete(keyOf(member, user));
-      const { isCurrent: _, ...access } = await this.#grant(member, user);
+      const { isCurrent: _, ...access } = await this.#grant(member, user, mounts);
       this.#applied.set(keyOf(member, user), 'granted');
-      return { ...access, lingerMs: this.#deps.lingerMs() };
+      return access;
     });
   }
 
@@ -113,7 +108,7 @@ export class Access implements JobHook {
   ended(job: Job, { isClean, target }: Ended): void {
     for (const member of [job.host, ...(target === undefined ? [] : [target])]) {
       const lease = this.#leases.get(keyOf(member, job.spec.user));
-      if (lease === undefined || (member !== target && !usesExports(this.#deps.self, job, member))) continue;
+      if (lease === undefined || (member !== target && !usesServer(this.#deps.self, job, member))) continue;
       lease.mayLinger = isClean;
       lease.idleSince = undefined;
       // This starts the linger now, so that a slow answer to `discard` does not prolong it.
@@ -133,18 +128,6 @@ export class Access implements JobHook {
     const leases = [...this.#leases.values()];
     for (const lease of leases) lease.mayLinger = false;
     await Promise.all(leases.map(({ member, user }) => this.settle(member, user)));
-  }
-
-  /**
-   * Handles a guest that is not in the journal. Access is revoked if the guest is `gone`. Otherwise it is fenced, so
-   * that tasks blocked in writes get Estale and can exit. Does nothing if the user has jobs on that member.
-   */
-  async stray(member: string, user: JobUser, gone: boolean): Promise<void> {
-    await this.#serialised(member, user, async () => {
-      if (requiredAccess(this.#deps, member, user).state !== 'revoked') return;
-      this.#applied.delete(keyOf(member, user));
-      await (gone ? this.#revoke(member, user) : this.#deps.kernel.fence(member, user));
-    });
   }
 
   /** Settles, and retries in the background after a failure: no job is left whose removal would do that. */
@@ -167,20 +150,13 @@ export class Access implements JobHook {
     return isIdle && this.#applied.get(key) === 'granted' && this.#linger.lasts(lease) ? 'granted' : state;
   }
 
-  async #grant(member: string, user: JobUser): Promise<GrantedAccess> {
+  async #grant(member: string, user: JobUser, mounts?: readonly HomeMount[]): Promise<GrantedAccess> {
     const lease = Object.assign(this.#leaseOf(member, user), { mayLinger: true, idleSince: undefined });
-    return (lease.access = await this.#deps.kernel.grant(member, user));
+    return (lease.access = await this.#deps.kernel.grant(member, user, mounts));
   }
 
-  /** The member is fenced first, so a slow unmount gains it nothing. Behind a closed port the unmount would hang. */
-  async #revoke(member: string, user: JobUser): Promise<void> {
-    const { kernel, isAlive, unmount } = this.#deps;
-    if (this.#leases.has(keyOf(member, user)) && isAlive(member)) {
-      await kernel.fence(member, user);
-      // A host that misses the request unmounts by itself a little later.
-      await unmount(member, user).catch(() => {});
-    }
-    await kernel.revoke(member, user);
+  async #fence(member: string, user: JobUser): Promise<void> {
+    await this.#deps.kernel.fence(member, user);
     this.#leases.delete(keyOf(member, user));
   }
 

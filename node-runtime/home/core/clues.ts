@@ -1,4 +1,4 @@
-// Predicts from a command's text what it will do with files that NFS cannot share as a local disk does.
+// Predicts from a command's text what it will do with things that members cannot share.
 import path from 'node:path';
 
 /** A command, with the lines of its script that the deputy selected (native/clues.c). All text is latin1. */
@@ -11,11 +11,10 @@ export interface CommandText {
 
 /** What a command appears to do. All paths are absolute. */
 export interface Clues {
-  readonly callsFlock: boolean;
+  /** The paths that it locks with flock(1). */
+  readonly locked: readonly string[];
   /** It looks up System V semaphores, message queues or shared memory. */
   readonly usesSystemV: boolean;
-  /** The files that it opens for appending. */
-  readonly appends: readonly string[];
   /** The files whose names are those of SQLite databases. */
   readonly databases: readonly string[];
   /** It switches a database to WAL mode. */
@@ -33,12 +32,9 @@ const MAX_CLUE_PATHS = 16;
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
 const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
-const FLOCK = /(?:^|[\s;|&(/.`'"])flock(?:[\s(]|$)/m;
+const FLOCK = /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
 /** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
 const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
-const SHELL_APPEND = /(?:>>|\btee +-a +) *["']?([^\s'"`;|&()<>]{1,4096})/g;
-/** Matches `open('results', 'a')` as in Python, Ruby, PHP or Lua. */
-const CALL_APPEND = /open\(["']([^'"\n]{1,4096})["'], *(?:mode *= *)?["']a/g;
 
 export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const args = argv.slice(0, MAX_ARGS);
@@ -46,15 +42,13 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const words = text.split(SEPARATORS);
   const files = (names: readonly string[]) =>
     distinct(names.slice(0, MAX_ARGS).flatMap((name) => resolved(name, cwd, env) ?? []));
-  const appended = [...text.matchAll(SHELL_APPEND), ...text.matchAll(CALL_APPEND)].map(([, name = '']) => name);
   const values = args.map((arg) => (arg.startsWith('-') ? arg.slice(arg.indexOf('=') + 1) : arg));
   const inMemory = (names: readonly string[]) => distinct(names.flatMap((name) => SHARED_MEMORY.exec(name) ?? []));
   const named = inMemory([cwd, ...values]);
   const variables = env.slice(0, MAX_ARGS).map((entry) => entry.slice(entry.indexOf('=') + 1));
   return {
-    callsFlock: FLOCK.test(text),
+    locked: files([...text.matchAll(FLOCK)].map(([, name = '']) => name)),
     usesSystemV: SYSTEM_V.test(text),
-    appends: files(appended).filter((file) => !/^\/(?:dev|proc)\//.test(file)),
     databases: files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word))),
     asksForWal: /journal_mode\W{1,4}wal/i.test(text),
     sharedMemory: inMemory([...named, ...words, ...variables]).map((entry) => ({

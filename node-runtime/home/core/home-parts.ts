@@ -19,7 +19,7 @@ export type Uses<Name extends keyof HomeParts> = Readonly<Pick<HomeParts, Name>>
 
 /** Each service is given only those that precede it. The caller fills `hooks` before the first job changes. */
 export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hooks: readonly JobHook[]) {
-  const { self, clock, event, members, settings } = given;
+  const { clock, event, members, settings } = given;
   const liveness = new HostLiveness(clock, given.memory);
   const host = (member: string) => withLivenessTracking(given.host(member), () => liveness.heard(member));
   const onJournalError = (error: unknown) => event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
@@ -30,7 +30,6 @@ export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hook
     answers: (member) => liveness.answers(member),
     isAlive: (member) => members().some(({ overlay, state }) => overlay === member && state === 'alive'),
     lingerMs: () => settings().lingerMs,
-    unmount: (member, user) => host(member).unmount(self, user),
     onError: (error) => event('job.trouble', messageOf(error)),
   });
   const base = { ...given, host, liveness, table, access, hooks, reports: new Map<string, HostReport>() };

@@ -6,7 +6,6 @@ import { endOf, hasEnded, isSettled, isStarting } from '../../job/core/job-state
 import type { GuestRef } from '../../model/guest.ts';
 import type { HomeOps } from '../../model/guest-ops.ts';
 import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../model/job.ts';
-import type { SharedFile } from '../../model/shared-file.ts';
 import { captureHook } from './capture.ts';
 import { Checkpoints } from './checkpoints/checkpoints.ts';
 import { SIGKILL_STATUS, SIGNALLED_STATUS } from './end.ts';
@@ -136,14 +135,6 @@ export class Home implements Disposable {
     if (status > SIGNALLED_STATUS) this.#inBackground(access.killed(job));
     const advice = successor === undefined ? hooks.map((hook) => hook.exited?.(job, status)) : [];
     return sigillAdvice(job, status, members()) ?? advice.find((text) => text !== undefined);
-  }
-
-  sharedFiles(job: Job): readonly SharedFile[] {
-    return this.#parts.reports.get(job.id)?.sharedFiles ?? [];
-  }
-
-  fail(job: Job, text: string): void {
-    this.#inBackground(this.#parts.ending.fail(job, text));
   }
 
   jobs(): readonly Job[] {

@@ -8,11 +8,11 @@ import { traitsOf } from './job-traits.ts';
 
 export type SpecDeps = Uses<'self' | 'clock' | 'access'>;
 
-/** Also grants the member NFS access. A job that has never left home needs none. */
+/** Also grants the member access to home's files, unless the job uses them directly. */
 export async function specFor({ self, clock, access }: SpecDeps, job: Job, member: string): Promise<JobSpec> {
   const env = job.options.cpuBaseline === true ? withBaselineTunables(job.spec.env, job.cpuFlags) : job.spec.env;
   const spec = { ...job.spec, env, traits: traitsOf(clock, job) };
   if (member === self && job.local && moveOf(job) === undefined) return spec;
-  const { fateOf, ...nfs } = await access.open(member, job.spec.user);
-  return { ...spec, mounts: mountsNow(spec.mounts, fateOf), nfs };
+  const { fateOf, ...files } = await access.open(member, job.spec);
+  return { ...spec, mounts: mountsNow(spec.mounts, fateOf), files };
 }

@@ -1,4 +1,6 @@
 // Holds start requests until the limit on this home's jobs admits them, and then until a CPU is free somewhere.
+import { isServed } from '../../job/core/home-mounts.ts';
+import type { HomeMount } from '../../model/job-spec.ts';
 import type { Job } from '../../job/core/job.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
 import type { CpuSlot } from './home-deps.ts';
@@ -73,7 +75,7 @@ export class JobQueue implements JobHook {
       const need = slotNeedOf(this.#home, request);
       const turn = { user, userJobs: () => this.#admitted.slotsOf(user), onWait: () => waitFor('cpu') };
       slot = need && (await this.#home.balance?.awaitSlot({ ...need, ...turn }, request.withdrawn));
-      const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request.spec);
+      const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request);
       entry.waitsFor = undefined;
       entry.job = await create({ ...request, spec });
     } catch (error) {
@@ -99,12 +101,11 @@ export class JobQueue implements JobHook {
   }
 
   /** Drops mounts that disappeared while the job was queued, such as a USB stick whose mount point was removed. */
-  async #withCurrentMounts(spec: StartRequest['spec']): Promise<StartRequest['spec']> {
+  async #withCurrentMounts({ spec, options }: StartRequest): Promise<StartRequest['spec']> {
     const { followed } = await this.#home.kernel.homeMounts();
     const mounted = new Set(followed.map((mount) => mount.path));
-    return {
-      ...spec,
-      mounts: spec.mounts.filter((mount, at) => at === 0 || mount.empty === true || mounted.has(mount.path)),
-    };
+    const isKept = (mount: HomeMount) => mount.remote === true || !isServed(mount) || mounted.has(mount.path);
+    // The images of a checkpoint refer to its mounts by their positions.
+    return options.resumes === undefined ? { ...spec, mounts: spec.mounts.filter((mount, at) => at === 0 || isKept(mount)) } : spec;
   }
 }

@@ -56,7 +56,7 @@ export class Linger {
     this.#deps.clock.after(Math.min(CHECK_INTERVAL_MS, this.#remainingMs(lease)), () => {
       this.#watched.delete(lease);
       if (lease.idleSince === undefined || this.#deps.stop.aborted) return;
-      // An export keeps its disk in use, so it must not outlast an unmount at home.
+      // A server keeps its disk in use, so it must not outlast an unmount at home.
       lease.mayLinger &&= lease.access?.isCurrent() === true;
       if (!this.lasts(lease)) void this.#onEnd(lease);
     });

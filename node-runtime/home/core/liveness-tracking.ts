@@ -30,7 +30,6 @@ export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
     go: (...args) => track(ops.go(...args)),
     resume: (...args) => track(ops.resume(...args)),
     discard: (...args) => track(ops.discard(...args)),
-    unmount: (...args) => track(ops.unmount(...args)),
     signal: (...args) => track(ops.signal(...args)),
     nice: (...args) => track(ops.nice(...args)),
     steer: (...args) => track(ops.steer(...args)),

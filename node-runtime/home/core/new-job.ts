@@ -3,7 +3,7 @@ import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import type { Uses } from './home-parts.ts';
 import type { Deputy, Job, JobOptions } from '../../job/core/job.ts';
-import { pinnedReasons, staysHome, withGroupsForNfs } from './placement.ts';
+import { pinnedReasons, staysHome } from './placement.ts';
 
 type Deps = Uses<'self' | 'clock' | 'newToken' | 'table'>;
 
@@ -12,7 +12,7 @@ export interface StartRequest {
   readonly deputy: Deputy;
   /** Home adds the network: the job gets its own address unless `hostNetwork` is set. */
   readonly spec: Omit<JobSpec, 'network' | 'stays'>;
-  /** The mounts that the job uses and that cannot be exported, each with the reason. */
+  /** The mounts that the job uses and that are not served, each with the reason. */
   readonly used: readonly UnfollowedMount[];
   readonly hostNetwork: boolean;
   readonly options: JobOptions;
@@ -41,7 +41,6 @@ export function newJob(
   const pinned = pinnedReasons({ ...requested, network }, options.nomig, used);
   const spec: JobSpec = {
     ...requested,
-    user: withGroupsForNfs(requested.user),
     network,
     stays: staysHome(pinned, options.where),
   };

@@ -86,36 +86,22 @@ export function bestCandidates(
     .map(({ candidate }) => candidate);
 }
 
-/** NFS carries the primary group and at most this many others (AUTH_SYS, RFC 5531 appendix A). */
-const MAX_GROUPS = 16;
-
-/**
- * The user with a list of groups that NFS can carry, if there is one. A login repeats the primary group in the list,
- * and Linux sends only the first 16 entries. The repetition is dropped if it would push out another group.
- */
-export function withGroupsForNfs(user: JobSpec['user']): JobSpec['user'] {
-  const others = [...new Set(user.groups)].filter((group) => group !== user.gid);
-  return user.groups.length > MAX_GROUPS && others.length <= MAX_GROUPS ? { ...user, groups: others } : user;
-}
-
 /** The pin reason of a job that is locked to its current host. Journals store this text, so it must not change. */
 export const LOCKED = 'locked (--nomig, plumpos lock)';
 
 /**
  * The reasons why a job cannot migrate. Every reason except LOCKED also makes it start at home.
- * @param used the mounts that the job uses and that cannot be exported
+ * @param used the mounts that the job uses and that are not served
  */
 export function pinnedReasons(
   spec: Pick<JobSpec, 'user' | 'network'>,
   nomig: boolean,
   used: readonly UnfollowedMount[],
 ): string[] {
-  const groups = new Set([spec.user.gid, ...spec.user.groups]).size - 1;
   return [
     ...(spec.user.uid === 0 ? ["root's programs stay at home"] : []),
     ...(spec.network === 'host' ? ['--net host: it uses the network of home itself'] : []),
     ...(nomig ? [LOCKED] : []),
-    ...(groups > MAX_GROUPS ? [`its user is in ${groups} supplementary groups: NFS carries ${MAX_GROUPS}`] : []),
     ...used.map(usesReason),
   ];
 }

@@ -91,8 +91,11 @@ class Start {
     const { overlay, self, xsave } = candidate;
     const cpuFlags =
       this.#job.options.cpuBaseline === true ? baselineFeatures(candidate, members()) : candidate.cpuFlags;
-    // A job that starts at home needs no file access, so stale copies there do not matter.
-    return life.chooseHost(this.#job, overlay, { local: self, isCleared: self, cpuFlags, xsave });
+    // The shim and CRIU are root, whom FUSE and NFS may lock out.
+    const { stays, mounts } = this.#job.spec;
+    const local = self && (stays || !mounts.some(({ remote }) => remote));
+    // Stale copies do not matter to a job that needs no file server.
+    return life.chooseHost(this.#job, overlay, { local, isCleared: local, cpuFlags, xsave });
   }
 
   /** Asks the chosen member for a reservation. Returns false if it refuses or does not answer. */

@@ -170,15 +170,9 @@ export class HostWatch implements JobHook {
     return !current && !coming && !stale;
   }
 
-  async #discardStray(member: string, { ref, uid }: GuestView): Promise<void> {
-    const { host, access, event, liveness } = this.#home;
+  async #discardStray(member: string, { ref }: GuestView): Promise<void> {
+    const { host, event, liveness } = this.#home;
     event('job.stray', `${liveness.name(member)} has a guest that is not in this home's journal`, { ...ref });
-    const gone = await host(member)
-      .discard(ref)
-      .then(
-        () => true,
-        () => false,
-      );
-    await access.stray(member, { uid, gid: uid, groups: [] }, gone);
+    await host(member).discard(ref).catch(() => {});
   }
 }

@@ -29,6 +29,8 @@ export interface RunRequest {
   readonly publish: readonly PublishedPort[];
   /** The resolved paths of the program and its script interpreters. The agent does not verify them. */
   readonly files: readonly string[];
+  /** Those of them that the user may only execute, so that her file server cannot read them. */
+  readonly unreadable: readonly string[];
   /** Lines of the program's script that may tell what it needs (core/clues.ts). */
   readonly clues: readonly string[];
   /** The FIFOs and sockets among the arguments. */
@@ -139,6 +141,7 @@ function runOf(records: Records): RunRequest {
     ...recoveryOf(records),
     publish: (records.get('publish') ?? []).map(portOf),
     files: records.get('file') ?? [],
+    unreadable: (records.get('unreadable') ?? []).slice(0, MAX_CLUES),
     clues: (records.get('clue') ?? []).slice(0, MAX_CLUES),
     specials: (records.get('special') ?? []).slice(0, MAX_CLUES),
     databases: (records.get('database') ?? []).slice(0, MAX_CLUES),

@@ -10,7 +10,7 @@ export interface ResourceTraits {
   readonly elsewhere?: 'mqueue' | 'outside';
   /** Set for a unix socket whose peer is outside the job: the peer's path, or empty if it has none. */
   readonly peer?: string;
-  /** Set if it has a flock that NFS cannot carry. */
+  /** Set if it has a flock that holds only on this machine. */
   readonly hasLocalLock?: boolean;
 }
 
@@ -64,7 +64,7 @@ function taskReasons(task: TaskTraits, host: string): string[] {
 }
 
 /** Finds the SQLite databases in WAL mode among a task's open files, other than those in the job's own memory. */
-export function walDatabases(files: readonly string[]): string[] {
+function walDatabases(files: readonly string[]): string[] {
   const indexed = files.flatMap((file) =>
     file.endsWith('-shm') && !file.startsWith('/dev/') ? file.slice(0, -4) : [],
   );

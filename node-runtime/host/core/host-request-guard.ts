@@ -82,7 +82,6 @@ export class HostRequestGuard {
           this.#discarded.add(keyOf(ref));
           return ops.discard(ref);
         }),
-      unmount: (_home, user) => ops.unmount(sender, user),
       list: async () => (await ops.list()).filter(({ ref }) => ref.home === sender),
     };
   }

@@ -49,8 +49,8 @@ function memoryShortage(what: string, wanted: number, free: number): string | un
  * Returns true if a job may run on a member other than its home. It must use its home's files and network rather than
  * the host's, and must be neither root's nor able to use real-time scheduling, which would starve the host's programs.
  */
-export function mayRunAway({ nfs, network, user, stays, rlimits, extras = [] }: JobSpec): boolean {
+export function mayRunAway({ files, network, user, stays, rlimits, extras = [] }: JobSpec): boolean {
   // The shim would take such a descriptor from a process of this host.
   if (extras.some(({ kind }) => typeof kind === 'object' && 'real' in kind)) return false;
-  return nfs !== undefined && network !== 'host' && user.uid !== 0 && !stays && !mayBeRealTime(rlimits);
+  return files !== undefined && network !== 'host' && user.uid !== 0 && !stays && !mayBeRealTime(rlimits);
 }

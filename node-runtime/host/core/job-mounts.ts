@@ -3,19 +3,19 @@ import { hash } from 'node:crypto';
 import { textOf } from '../../base/byte-text.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import { CLIENTS_FOLDER, type GuestPaths } from '../../model/guest-paths.ts';
-import type { HomeMount, JobSpec, NfsAccess } from '../../model/job-spec.ts';
+import type { FileAccess, HomeMount, JobSpec } from '../../model/job-spec.ts';
 import { jobDirectory } from '../../model/mfs.ts';
-import { CACHED_DIRECTORY, exportedAs, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
+import { isWithin, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
 import { SCRATCH_DIRECTORY } from './job-environment.ts';
 
 /**
  * A mount for the shim to create. `target` is relative to the root that the shim is given. The special kinds are:
  * - `tree`: a recursive bind that also receives later mounts
  * - `detach`: removes what is mounted at the target
- * - `clone`: a copy of the mount `source` in the session whose mount namespace is `data`
  * - `homefs`: a bind of a volume that a homefs client has mounted
+ * - `text`: a bind of a file that stands in for home's, if that exists
  * - `mask`: covers a file with /dev/null
- * - `empty`: covers a directory, if it exists, with an empty read-only one
+ * - `empty`: covers a directory, if it exists, with an empty read-only one. `data` lists mount points to create there.
  * - `mfs`: a bind of the job's directory in this member's /mfs, or like `empty` if there is none
  */
 export interface JobMount {
@@ -23,9 +23,8 @@ export interface JobMount {
     | 'bind'
     | 'tree'
     | 'detach'
-    | 'nfs4'
     | 'homefs'
-    | 'clone'
+    | 'text'
     | 'proc'
     | 'sysfs'
     | 'devpts'
@@ -39,14 +38,6 @@ export interface JobMount {
   readonly data?: string;
 }
 
-/** The overlay addresses of the NFS server and client. */
-export interface NfsAddresses {
-  readonly home: string;
-  readonly self: string;
-  /** The copy of the job, whose directory in /mfs is mounted. Without it, /mfs is empty. */
-  readonly ref?: GuestRef;
-}
-
 /** Files in /proc that reveal or control the host. */
 const MASKED = 'cmdline kcore keys key-users sysrq-trigger timer_list partitions diskstats swaps sched_debug'.split(
   ' ',
@@ -56,8 +47,8 @@ const TTY_GROUP = 5;
 const RESTRICTED = ['nosuid', 'nodev', 'noexec'] as const;
 
 /** Returns the mounts for starting a job, in order: its home's file systems, then its private ones. */
-export function launchMounts(spec: JobSpec, paths: GuestPaths, addresses: NfsAddresses): JobMount[] {
-  const files = homeFiles(spec, addresses);
+export function launchMounts(spec: JobSpec, paths: GuestPaths, ref: GuestRef): JobMount[] {
+  const files = spec.stays ? wholeTree() : spec.mounts.flatMap((_, i) => homeMount(spec, i, paths, ref) ?? []);
   const privateMounts: JobMount[] = [
     { kind: 'proc', source: 'proc', target: '/proc', flags: RESTRICTED },
     { kind: 'bind', source: paths.dev, target: '/dev', flags: ['nosuid'] },
@@ -92,23 +83,37 @@ function memoryMounts({ stays, scratch, user }: JobSpec): JobMount[] {
   ];
 }
 
-function homeFiles(spec: JobSpec, addresses: NfsAddresses): JobMount[] {
-  const { nfs, mounts, stays } = spec;
-  const mfs = (mount: HomeMount) => mfsMount(mount, spec, addresses, mount.path);
-  if (nfs) return mounts.filter(isMounted).map((mount) => mfs(mount) ?? nfsMount(mount, nfs, addresses, mount.path));
-  return stays
-    ? [{ ...bind('/', ['nosuid', 'nodev']), kind: 'tree' }, ...JOB_PRIVATE_MOUNTS.map((path) => plain('detach', path))]
-    : mounts.map((mount) => mfs(mount) ?? localMount(mount));
+function wholeTree(): JobMount[] {
+  const tree = { ...bind('/', ['nosuid', 'nodev']), kind: 'tree' } as const;
+  return [tree, ...JOB_PRIVATE_MOUNTS.map((path) => plain('detach', path))];
 }
 
 /** Returns home's mounts laid out side by side in the guest's directory, from where CRIU binds them into place. */
-export function restoreMounts(spec: JobSpec, nfs: NfsAccess, addresses: NfsAddresses): JobMount[] {
-  return spec.mounts.flatMap((mount, i) => {
-    const target = i === 0 ? '/root' : `/m/${i}`;
-    return isMounted(mount)
-      ? (mfsMount(mount, spec, addresses, target) ?? nfsMount(mount, nfs, addresses, target))
-      : [];
+export function restoreMounts(spec: JobSpec, paths: GuestPaths, ref: GuestRef): JobMount[] {
+  return spec.mounts.flatMap((_, i) => {
+    const mount = homeMount(spec, i, paths, ref);
+    return mount === undefined ? [] : { ...mount, target: i === 0 ? '/root' : `/m/${i}` };
   });
+}
+
+/** The host chooses each source, so neither home nor an image can give a job the files of another one. */
+function homeMount(spec: JobSpec, index: number, paths: GuestPaths, ref: GuestRef): JobMount | undefined {
+  const { files, mounts, user } = spec;
+  const mount = mounts[index];
+  if (mount === undefined || !isMounted(mount)) return undefined;
+  const common = { target: mount.path, flags: flagsOf(mount) };
+  if (mount.mfs === true) return { ...common, kind: 'mfs', source: jobDirectory(ref, user.uid) };
+  if (mount.text !== undefined) return { ...common, kind: 'text', source: `${paths.texts}/${index}` };
+  if (mount.empty === true) return { ...plain('empty', mount.path), data: mountPointsIn(mount, mounts.slice(index + 1)) };
+  if (files === undefined) return bind(mount.path, common.flags);
+  const volume = files.volumes.find(({ path }) => path === mount.path);
+  return { ...common, kind: 'homefs', source: `${clientDirectory(ref.home, files)}/${volume?.number}` };
+}
+
+/** The paths are relative, and separated by two slashes. */
+function mountPointsIn({ path }: HomeMount, later: readonly HomeMount[]): string {
+  const below = later.filter((mount) => isMounted(mount) && isWithin(mount.path, path));
+  return below.map((mount) => mount.path.slice(path.length + 1)).join('//');
 }
 
 /** Home's mounts other than the root, which are external to CRIU: their paths (bytes) and the numbers in their keys. */
@@ -135,8 +140,8 @@ export function restoreExternals(spec: JobSpec, paths: GuestPaths): string[] {
 }
 
 /** Where the client of a homefs server mounts its volumes. */
-export function clientDirectory(home: string, { identifier }: NfsAccess): string {
-  return `${CLIENTS_FOLDER}/${hash('sha256', `${home} ${identifier}`).slice(0, 32)}`;
+export function clientDirectory(home: string, { token }: FileAccess): string {
+  return `${CLIENTS_FOLDER}/${hash('sha256', `${home} ${token}`).slice(0, 32)}`;
 }
 
 /** Encodes a mount for the shim as tab-separated fields. They are escaped, because a disk label can contain a tab. */
@@ -152,41 +157,12 @@ function isMounted({ gone }: HomeMount): boolean {
   return gone !== true;
 }
 
-function localMount(mount: HomeMount): JobMount {
-  return mount.empty === true ? plain('empty', mount.path) : bind(mount.path, flagsOf(mount));
-}
-
-/** The host chooses the source, so neither home nor an image can give a job the directory of another one. */
-function mfsMount(mount: HomeMount, { user }: JobSpec, { ref }: NfsAddresses, target: string): JobMount | undefined {
-  if (mount.mfs !== true || ref === undefined) return undefined;
-  return { kind: 'mfs', source: jobDirectory(ref, user.uid), target, flags: ['nosuid', 'nodev'] };
-}
-
 function plain(kind: 'mask' | 'empty' | 'detach', target: string): JobMount {
   return { kind, source: '', target, flags: [] };
 }
 
 function bind(path: string, flags: JobMount['flags']): JobMount {
   return { kind: 'bind', source: path, target: path, flags };
-}
-
-function nfsMount(mount: HomeMount, nfs: NfsAccess, { home, self }: NfsAddresses, target: string): JobMount {
-  if (mount.empty === true) return plain('empty', target);
-  if (nfs.volumes !== undefined) {
-    const volume = nfs.volumes.find(({ path }) => path === mount.path);
-    return { kind: 'homefs', source: `${clientDirectory(home, nfs)}/${volume?.number}`, target, flags: flagsOf(mount) };
-  }
-  // A compiler tries hundreds of names that do not exist below /usr, and each would cost a round trip every time.
-  const lookups = mount.path === CACHED_DIRECTORY ? 'all' : 'positive';
-  return {
-    kind: 'nfs4',
-    source: `[${home}]:${exportedAs(nfs.root, mount.path)}`,
-    target,
-    flags: flagsOf(mount),
-    data:
-      `port=${nfs.port},vers=4.2,proto=tcp6,sec=sys,hard,actimeo=1,lookupcache=${lookups},` +
-      `addr=${home},clientaddr=${self}`,
-  };
 }
 
 function flagsOf(mount: HomeMount): JobMount['flags'] {

@@ -126,7 +126,7 @@ function changesSinceDump(
 
 /** A deleted file has a different name after a restore. That is harmless: it was opened with the user's rights. */
 function isDeleted(path: string): boolean {
-  return path.endsWith(' (deleted)') || path.includes('/.nfs');
+  return path.endsWith(' (deleted)');
 }
 
 function withoutDeletedSuffix(path: string): string {

@@ -168,7 +168,7 @@ export class GuestCgroup {
 
   /**
    * Kills all tasks and waits until the cgroup is empty.
-   * @throws PlumpError PLUMP_TIMEOUT if tasks remain. They are blocked on NFS until home answers or refuses.
+   * @throws PlumpError PLUMP_TIMEOUT if tasks remain. They wait for home's files until home answers or has fenced them.
    */
   async kill(clock: Clock, timeoutMs: number): Promise<void> {
     if (!this.exists) return;

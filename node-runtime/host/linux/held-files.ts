@@ -10,7 +10,7 @@ import type { TaskStatus } from '../../model/task.ts';
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
 
 /** CRIU saves the contents of deleted files, and /proc shows a newline in a mapping's name ambiguously. */
-const UNNAMED = / \(deleted\)$|\/\.nfs[0-9a-f]{16,}$|\\012/;
+const UNNAMED = / \(deleted\)$|\\012/;
 const MAPPING = /^\S+ ...(.) \S+ \S+ (\d+) +(\/.*)$/gm;
 /** These are read piece by piece while they run. */
 const SCRIPT_NAME = /\.(?:sh|bash|zsh|ksh|csh|[Rr]|pl|py|rb|lua|tcl|m|gp|awk|sql|jar)$/;
@@ -21,13 +21,13 @@ const FIRST_SHELL_FD = 10;
 const MAX_TASK_NAME = 15;
 const ACCESS_MODE = 3;
 
-export function readHeldFiles(tasks: readonly Task[], { mounts, nfs }: Pick<JobSpec, 'mounts' | 'nfs'>): HeldFile[] {
-  const isNamed = (name: string) => name.startsWith('/') && !UNNAMED.test(name) && isHomeFile(mounts, name);
+export function readHeldFiles(tasks: readonly Task[], spec: Pick<JobSpec, 'mounts' | 'files'>): HeldFile[] {
+  const isNamed = (name: string) => name.startsWith('/') && !UNNAMED.test(name) && isHomeFile(spec.mounts, name);
   const files = new Map<string, HeldFile>();
   for (const task of tasks)
     for (const { inode, ...file } of [...mappedFiles(task), ...openFiles(task, isNamed)]) {
       const isCode = file.isCode || files.get(file.path)?.isCode === true;
-      if (isNamed(file.path)) files.set(file.path, { ...file, isCode, ...(nfs && inode !== undefined && { inode }) });
+      if (isNamed(file.path)) files.set(file.path, { ...file, isCode, ...(spec.files && inode !== undefined && { inode }) });
     }
   return [...files.values()];
 }

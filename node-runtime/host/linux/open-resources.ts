@@ -18,7 +18,7 @@ export interface OpenResource {
   readonly protocol?: string;
   /** Set if it is on none of the mounts that the task sees. */
   readonly elsewhere?: 'mqueue' | 'outside';
-  /** Set if it has a flock that NFS cannot carry. */
+  /** Set if it has a flock that holds only on this machine. */
   readonly hasLocalLock?: boolean;
 }
 
@@ -27,7 +27,7 @@ const MODES = ['r', 'w', 'rw', 'rw'];
 /** How often a descriptor is read again before it is reported as opened outside the job. */
 const CONFIRMATION_READS = 20;
 const MAX_PAUSE_MS = 3;
-const NFS_MAGIC = 0x6969;
+const FUSE_MAGIC = 0x6573_5546;
 const MQUEUE_MAGIC = 0x1980_0202;
 /** Unnamed files on the kernel's internal mounts. CRIU does not treat them as files. */
 const KERNEL_INTERNAL = /^\/(memfd:|dev\/zero|SYSV|secretmem|anon_hugepage|\[aio\])/;
@@ -69,11 +69,11 @@ async function describeDescriptor(
 ): Promise<OpenResource> {
   const link = `/proc/${pid}/fd/${fd}`;
   if (target.startsWith('socket:')) return { target, fd, modes: '', ...socketKind(link) };
-  const { flags, mount, flock } = descriptorInfo(pid, fd);
+  const { flags, mount, hasFlock } = descriptorInfo(pid, fd);
   const modes = (flags & O_PATH) === 0 ? (MODES[flags & 3] ?? '') : '';
   const isFile = target.startsWith('/') && !KERNEL_INTERNAL.test(target);
   const known = !isFile || !(await isOutside(pid, fd, target, mount, mounts));
-  const hasLocalLock = isFile && flock !== undefined && (await isLocalLock(link, target, modes, flock));
+  const hasLocalLock = isFile && hasFlock && (await isLocalLock(link, target));
   return {
     target,
     fd,
@@ -83,16 +83,10 @@ async function describeDescriptor(
   };
 }
 
-/**
- * NFS turns a flock into a byte-range lock, which needs a descriptor that is open for writing if it is exclusive, and
- * for reading if it is shared. The lock of a directory never reaches the server, so it protects nothing once the job
- * has left home. A job that is already on NFS loses nothing more by moving.
- */
-async function isLocalLock(link: string, target: string, modes: string, flock: string): Promise<boolean> {
-  if (target.startsWith('/dev/') || (await statfs(link).catch(() => undefined))?.type === NFS_MAGIC) return false;
-  return (
-    !modes.includes(flock === 'WRITE' ? 'w' : 'r') || (await stat(link).catch(() => undefined))?.isDirectory() === true
-  );
+/** FUSE does not forward the lock of a directory. A job that already uses homefs loses nothing more by moving. */
+async function isLocalLock(link: string, target: string): Promise<boolean> {
+  if (target.startsWith('/dev/') || (await statfs(link).catch(() => undefined))?.type === FUSE_MAGIC) return false;
+  return (await stat(link).catch(() => undefined))?.isDirectory() === true;
 }
 
 /**
@@ -126,13 +120,13 @@ function socketKind(link: string): { protocol?: string } {
 function descriptorInfo(
   pid: number,
   fd: number,
-): { flags: number; mount: number | undefined; flock: string | undefined } {
+): { flags: number; mount: number | undefined; hasFlock: boolean } {
   const text = readText(`/proc/${pid}/fdinfo/${fd}`);
   const mount = /^mnt_id:\s+(\d+)/m.exec(text)?.[1];
   return {
     flags: Number.parseInt(/^flags:\s+(\d+)/m.exec(text)?.[1] ?? '0', 8),
     mount: mount === undefined ? undefined : Number(mount),
-    flock: /^lock:.* FLOCK +\w+ +(READ|WRITE) /m.exec(text)?.[1],
+    hasFlock: /^lock:.* FLOCK /m.test(text),
   };
 }
 

@@ -1,8 +1,7 @@
-// Decides which of home's mounts a job sees on other members. "Followed" mounts are those exported over NFS.
+// Decides which of home's mounts a job sees on other members. "Followed" mounts are those that home serves.
 import { isUtf8 } from 'node:buffer';
-import { createHash } from 'node:crypto';
 import type { HomeMount } from '../../model/job-spec.ts';
-import type { MountFate, UnfollowedMount } from '../../model/guest-ops.ts';
+import type { ChosenMounts, MountFate, UnfollowedMount } from '../../model/guest-ops.ts';
 import { MFS } from '../../model/mfs.ts';
 
 /** The fields of a /proc/PID/mountinfo line that these rules need. */
@@ -16,44 +15,44 @@ export interface SeenMount {
   readonly superOptions: readonly string[];
 }
 
-/** Home's mounts, divided into those that can be exported and those that cannot. */
-export interface ChosenMounts {
-  /** Ordered with `/` first and parents before children. */
-  readonly followed: readonly HomeMount[];
-  readonly unfollowed: readonly UnfollowedMount[];
-}
-
 /** Every job mounts its own file systems at these paths. */
 export const JOB_PRIVATE_MOUNTS = ['/proc', '/sys', '/dev'];
-/** Jobs have this directory as a mount of its own, in which their hosts also cache failed lookups for a second. */
-export const CACHED_DIRECTORY = '/usr';
 /** The runtime state of the machine. A job sees home's only while it is at home. */
 const RUNTIME_DIRECTORY = '/run';
-/** The file systems that have persistent file handles, which the kernel's NFS server requires. */
-const SERVABLE = new Set(
-  'ext2 ext3 ext4 xfs btrfs f2fs jfs reiserfs zfs tmpfs vfat exfat ntfs3 squashfs iso9660 udf'.split(' '),
-);
+/** The server has the same two lists (exports/native/homefs/volumes.c). */
+const LOCAL_TYPE =
+  /^(?:ext[234]|xfs|btrfs|bcachefs|f2fs|jfs|reiserfs|zfs|tmpfs|overlay|vfat|exfat|ntfs3|squashfs|erofs|iso9660|udf)$/;
+const REMOTE_TYPE = /^(?:nfs4?|cifs|smb3|ceph|9p|virtiofs|ecryptfs|fuse(?:blk)?(?:\..*)?)$/;
+const NOT_LISTED = "jobs get this file system only after 'plumpos mounts --add'";
 
-const MFS_MOUNT: UnfollowedMount = {
+const MFS_MOUNT = {
   path: MFS.directory,
   reason: "only a job that 'plumpos run' has started can migrate with these files",
   mfs: true,
-};
+} as const;
 
 /**
- * Selects the mounts that jobs see on every host, and gives a reason for each of the others.
- * @param hasHandles whether the file system at a path has persistent file handles; called only for suitable types
+ * Selects the mounts that a job sees on every host, and gives a reason for each of the others.
+ * @param wanted a FUSE, network or automounted file system is selected only if it holds one of these paths
  */
-export function chooseMounts(mounts: readonly SeenMount[], hasHandles: (path: string) => boolean): ChosenMounts {
+export function chooseMounts(mounts: readonly SeenMount[], wanted: readonly string[] = []): ChosenMounts {
   const followed: HomeMount[] = [];
-  const unfollowed: UnfollowedMount[] = [];
+  const unfollowed: (Omit<UnfollowedMount, 'except'> & { except?: string[] })[] = [];
   for (const mount of visible(mounts)) {
-    const above = unfollowed.find(({ path }) => isWithin(mount.path, path));
-    // A mount below an unfollowed one would have no mount point on another member.
-    const reason = above?.reason ?? unservable(mount) ?? (hasHandles(mount.path) ? undefined : withoutHandles(mount));
-    if (mount.path === MFS.directory && mount.source === MFS.source) unfollowed.push(MFS_MOUNT);
-    else if (reason !== undefined) unfollowed.push({ path: mount.path, reason });
-    else followed.push(homeMount(mount));
+    const { path, type } = mount;
+    const [above] = touchedMounts(unfollowed, [path]);
+    const isOptional = REMOTE_TYPE.test(type) || type === 'autofs' || above?.except !== undefined;
+    // Only an automounter's directory has mount points on other members without being served.
+    const reason = (above?.except === undefined ? above?.reason : undefined) ?? unservable(mount);
+    if (path === MFS.directory && mount.source === MFS.source) unfollowed.push(MFS_MOUNT);
+    else if (reason !== undefined) unfollowed.push({ path, reason });
+    else if (type === 'autofs') unfollowed.push({ path, reason: NOT_LISTED, isOptional: true, except: [] });
+    else if (isOptional && !wanted.some((each) => isWithin(each, path)))
+      unfollowed.push({ path, reason: NOT_LISTED, isOptional: true });
+    else {
+      followed.push(homeMount(mount, isOptional || mountOf(followed, path)?.remote === true));
+      for (const outer of unfollowed) if (isWithin(path, outer.path)) outer.except?.push(path);
+    }
   }
   return { followed, unfollowed };
 }
@@ -63,11 +62,18 @@ export function chooseMounts(mounts: readonly SeenMount[], hasHandles: (path: st
  * the mount, and its writes there would be hidden at home. /run needs none, because only root can write there.
  */
 export function emptyMounts(unfollowed: readonly UnfollowedMount[]): HomeMount[] {
-  const hidden = ({ path }: UnfollowedMount) =>
-    isWithin(path, RUNTIME_DIRECTORY) || unfollowed.some((other) => other.path !== path && isWithin(path, other.path));
+  const isHidden = (mount: UnfollowedMount) =>
+    isWithin(mount.path, RUNTIME_DIRECTORY) || unfollowed.some((other) => other !== mount && covers(other, mount.path));
   return unfollowed
-    .filter((entry) => entry.path !== '/' && !hidden(entry))
-    .map(({ path, mfs }) => ({ path, readOnly: true, noexec: true, empty: true, ...(mfs && { mfs }) }));
+    .filter((entry) => entry.path !== '/' && !isHidden(entry))
+    .map(({ path, mfs, except }) => ({
+      path,
+      readOnly: true,
+      noexec: true,
+      empty: true,
+      ...(mfs && { mfs }),
+      ...(except && { automounts: true }),
+    }));
 }
 
 /**
@@ -77,8 +83,9 @@ export function emptyMounts(unfollowed: readonly UnfollowedMount[]): HomeMount[]
 export function mountsNow(mounts: readonly HomeMount[], fateOf: (path: string) => MountFate): HomeMount[] {
   const now: HomeMount[] = [];
   for (const mount of mounts) {
-    const isCovered = now.some((above) => !isServed(above) && isWithin(mount.path, above.path));
-    const fate = isCovered ? 'nothing' : fateOf(mount.path);
+    const above = mountOf(now, mount.path);
+    const isCovered = above !== undefined && (above.gone === true || (above.empty === true && !above.automounts));
+    const fate = isCovered ? 'nothing' : mount.text === undefined ? fateOf(mount.path) : 'served';
     if (mount.gone || fate === 'nothing') now.push({ ...mount, gone: true });
     else if (mount.empty || fate === 'folder') now.push({ ...mount, readOnly: true, noexec: true, empty: true });
     else now.push(mount);
@@ -94,8 +101,12 @@ export function passableMounts(followed: readonly HomeMount[], isClosed: (index:
 
 /** The distinct unfollowed mounts that contain any of these paths. */
 export function touchedMounts(unfollowed: readonly UnfollowedMount[], paths: readonly string[]): UnfollowedMount[] {
-  const found = paths.flatMap((path) => unfollowed.findLast((mount) => isWithin(path, mount.path)) ?? []);
+  const found = paths.flatMap((path) => unfollowed.findLast((mount) => covers(mount, path)) ?? []);
   return [...new Set(found)];
+}
+
+function covers({ path: top, except = [] }: UnfollowedMount, path: string): boolean {
+  return isWithin(path, top) && !except.some((served) => isWithin(path, served));
 }
 
 /** The mount that contains the path. The comparison is textual and does not resolve links. */
@@ -111,21 +122,17 @@ export function isHomeFile(mounts: readonly HomeMount[], path: string): boolean 
   return mount !== undefined && isServed(mount);
 }
 
-/** Whether NFS can check a file handle against the file's parent directories. Overlayfs handles do not support that. */
-export function supportsSubtreeCheck(mount: Pick<SeenMount, 'type'>): boolean {
-  return mount.type !== 'overlay';
-}
-
 /** Whether a job on another member sees home's files in this mount. */
-export function isServed({ empty, gone }: HomeMount): boolean {
-  return !empty && !gone;
+export function isServed({ empty, gone, text }: HomeMount): boolean {
+  return !empty && !gone && text === undefined;
 }
 
-function homeMount(mount: SeenMount): HomeMount {
+function homeMount(mount: SeenMount, remote: boolean): HomeMount {
   return {
     path: mount.path,
     readOnly: mount.options.includes('ro') || mount.superOptions.includes('ro'),
     noexec: mount.options.includes('noexec'),
+    ...(remote && { remote }),
   };
 }
 
@@ -149,29 +156,14 @@ function visible(mounts: readonly SeenMount[]): SeenMount[] {
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/**
- * The path at which a mount is exported. It lies beside the user's exported root rather than below it, because a busy
- * mount point cannot be removed, and users remove that directory after unplugging a disk.
- */
-export function exportedAs(root: string, path: string): string {
-  return path === '/' ? root : `${root}-${createHash('sha256').update(path, 'latin1').digest('hex').slice(0, 32)}`;
-}
-
 /** The comparison is textual and does not resolve links. */
 export function isWithin(path: string, directory: string): boolean {
   return directory === '/' || path === directory || path.startsWith(`${directory}/`);
 }
 
-function unservable(mount: SeenMount): string | undefined {
-  if (!isUtf8(Buffer.from(mount.path, 'latin1'))) return 'its path is not valid UTF-8';
-  if (mount.options.includes('idmapped')) return 'it is an ID-mapped mount, which NFS cannot serve';
-  if (isWithin(mount.path, RUNTIME_DIRECTORY)) return 'it is local to this machine';
-  if (mount.type === 'overlay')
-    return mount.superOptions.includes('nfs_export=on') ? undefined : 'an overlay mounted without nfs_export=on';
-  return SERVABLE.has(mount.type) ? undefined : `${mount.type} cannot be served by NFS`;
-}
-
-/** An example is a squashfs that was built without export support. */
-function withoutHandles({ type }: SeenMount): string {
-  return `this ${type} has no file handles, so NFS cannot serve it`;
+function unservable({ path, type }: SeenMount): string | undefined {
+  if (!isUtf8(Buffer.from(path, 'latin1'))) return 'its path is not valid UTF-8';
+  if (isWithin(path, RUNTIME_DIRECTORY)) return 'it is local to this machine';
+  const isKnown = LOCAL_TYPE.test(type) || REMOTE_TYPE.test(type) || type === 'autofs';
+  return isKnown ? undefined : `a file system of the type ${type} cannot be served`;
 }

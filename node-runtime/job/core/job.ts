@@ -35,8 +35,7 @@ export interface JobOptions extends ProgramNeeds {
   /** The id of the checkpoint from which `plumpos resume` has started the job. */
   readonly resumes?: string;
   readonly publish: readonly PublishedPort[];
-  /** The files that the command appears to append to, and its SQLite databases in WAL mode. */
-  readonly appends?: readonly string[];
+  /** The command's SQLite databases in WAL mode. */
   readonly databases?: readonly string[];
 }
 
@@ -84,7 +83,7 @@ export interface JobProgress {
   readonly token: string;
   /** The highest generation assigned so far. None is used twice. */
   readonly lastGeneration: number;
-  /** The job started at home and has never migrated, so it uses home's files directly and not over NFS. */
+  /** The job started at home and has never migrated, so it uses home's files directly and not through homefs. */
   readonly local: boolean;
   /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
   readonly cpuFlags: readonly string[];

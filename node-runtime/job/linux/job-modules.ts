@@ -1,9 +1,9 @@
 // Loads the kernel modules that jobs need.
 import type { RunCommand } from '../../linux/run-command.ts';
 
-/** The modules for NFS, /mfs and job networks, and the socket diagnostics without which CRIU cannot dump any socket. */
+/** The modules for files and job networks, and the socket diagnostics without which CRIU cannot dump any socket. */
 const MODULES =
-  'nfsd nfsv4 fuse ip6_tunnel veth tun unix_diag inet_diag tcp_diag udp_diag raw_diag netlink_diag af_packet_diag'.split(
+  'fuse ip6_tunnel veth tun unix_diag inet_diag tcp_diag udp_diag raw_diag netlink_diag af_packet_diag'.split(
     ' ',
   );
 

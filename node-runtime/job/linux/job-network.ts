@@ -1,7 +1,6 @@
 // Opens the parts of the overlay's network namespace that jobs use.
 import { JobLinks } from './job-links.ts';
 import { loadJobModules } from './job-modules.ts';
-import { reachServers } from './lost-servers.ts';
 import { type NetworkNamespace, openNamespace } from '../../linux/netns.ts';
 import { NftSocket } from '../../linux/nftables/nft-direct.ts';
 import { OverlayFirewall } from '../../overlay/linux/overlay-firewall.ts';
@@ -20,7 +19,6 @@ export interface JobNetwork {
 export async function openJobNetwork(file: string, self: string): Promise<JobNetwork & Disposable> {
   await loadJobModules(runCommand);
   const namespace = openNamespace(file);
-  await reachServers(namespace);
   const links = new JobLinks(namespace, self);
   const nft = new NftSocket(namespace);
   return {

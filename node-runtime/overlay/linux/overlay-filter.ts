@@ -1,14 +1,12 @@
 // The nftables rules of the overlay's network namespace.
 import { hash } from 'node:crypto';
-import { FILE_PORTS, NFS_PORTS, PORTS } from '../../model/ports.ts';
+import { FILE_PORTS, PORTS } from '../../model/ports.ts';
 import { OVERLAY_DEVICE } from './wireguard.ts';
 import { type Nft, nftProgram } from '../../linux/nft.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 
 /** The names of the table's sets. Their elements change at run time while the rules stay the same. */
 export const FILTER_SETS = {
-  /** (member, port): the NFS listeners that are open to a member. */
-  nfsOpen: 'nfs_open',
   /** (interface, address): the address of each job, and the interfaces that its packets may use. */
   jobs: 'jobs',
   /** address -> uid: the owner of each job of this home. */
@@ -21,16 +19,13 @@ export const FILTER_SETS = {
 
 /** The interface through which a job's packets leave the namespace at home. */
 export const HOME_EXIT = 'psl0';
-/** The limit per member and NFS listener. It covers a client's connections plus those just lost to a loose cable. */
-const NFS_CONNECTIONS = 8;
 /** The protocol number of IPv4 in IPv6, which the tunnels for jobs' packets use. */
 const IPIP = 4;
 
 /**
  * Returns the body of the table for `nft -f`.
- * The input chain accepts replies and, from members, gossip, load reports, RPC, images, /mfs, homefs, relays, ping, job
- * tunnels, and NFS where a port is open to that member. The NFS rules precede the rule for established connections, so that
- * closing a port also cuts its existing connections.
+ * The input chain accepts replies and, from members, gossip, load reports, RPC, images, /mfs, homefs, relays, ping and
+ * job tunnels.
  * The forward chain passes only packets with a job's address on that job's interfaces. Its five rules are for a guest's
  * packets to and from its home, for a home's jobs to and from the exit, and for two jobs of one user at their home.
  * Only a host has an address on both a veth and a tunnel. A job can never reach the overlay itself.
@@ -38,12 +33,9 @@ const IPIP = 4;
  */
 function filterRules(prefix: string): string {
   const member = `iifname "${OVERLAY_DEVICE}" ip6 saddr ${prefix}::/64`;
-  const nfs = `tcp dport ${NFS_PORTS.first}-${NFS_PORTS.last}`;
   const [jobs, owners, owned] = [FILTER_SETS.jobs, FILTER_SETS.owners, FILTER_SETS.owned];
   const [fromJob, toJob] = [`iifname . ip saddr @${jobs}`, `oifname . ip daddr @${jobs}`];
   return `
-  set ${FILTER_SETS.nfsOpen} { type ipv6_addr . inet_service; }
-  set nfs_count { type ipv6_addr . inet_service; flags dynamic; }
   set ${jobs} { type ifname . ipv4_addr; }
   map ${owners} { type ipv4_addr : mark; }
   set ${owned} { type mark . ipv4_addr; }
@@ -51,9 +43,6 @@ function filterRules(prefix: string): string {
   chain input {
     type filter hook input priority filter; policy drop;
     iifname "lo" accept
-    ${member} ${nfs} ct state new add @nfs_count { ip6 saddr . tcp dport ct count over ${NFS_CONNECTIONS} } reject with tcp reset
-    ${member} ${nfs} ip6 saddr . tcp dport @${FILTER_SETS.nfsOpen} accept
-    iifname "${OVERLAY_DEVICE}" ${nfs} reject with tcp reset
     ct state established,related accept
     ${member} udp dport { ${PORTS.gossip}, ${PORTS.load} } accept
     ${member} tcp dport { ${PORTS.api}, ${PORTS.images}, ${PORTS.mfs}, ${PORTS.relay} } accept

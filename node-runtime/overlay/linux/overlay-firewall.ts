@@ -1,4 +1,4 @@
-// Changes the sets of the overlay's packet filter at run time: NFS access, job addresses, owners and ports.
+// Changes the sets of the overlay's packet filter at run time: job addresses, owners and ports.
 import { AsyncMemo } from '../../base/async-memo.ts';
 import type { Nft } from '../../linux/nft.ts';
 import { FILTER_SETS } from './overlay-filter.ts';
@@ -17,16 +17,6 @@ export class OverlayFirewall {
 
   constructor(nft: Nft) {
     this.#nft = nft;
-  }
-
-  /** Opens a port of home's NFS server to a member. */
-  async openNfs(member: string, port: number): Promise<void> {
-    await this.#apply(added(FILTER_SETS.nfsOpen, `${member} . ${port}`));
-  }
-
-  /** Closes the port to the member, which also cuts established connections. */
-  async closeNfs(member: string, port: number): Promise<void> {
-    await this.#apply(removed(FILTER_SETS.nfsOpen, `${member} . ${port}`));
   }
 
   /** Restricts the packets of a job's address to exactly these interfaces. */

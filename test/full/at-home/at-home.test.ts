@@ -1,4 +1,4 @@
-// Programs that NFS or a job's lifetime could trip up give the same result as at home, stay there, or say why not.
+// Programs that remote files or a job's lifetime could trip up give the same result as at home, or stay there.
 import test from 'ava';
 import { expectAsAtHome } from '../../helpers/as-at-home.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
@@ -18,25 +18,24 @@ test.serial('open files of removed directories migrate, and leave no file behind
   expectAsAtHome(t, lab, 'deleted', ['first', 'second', 'removed', 'cleaned up']),
 );
 
-test.serial('a flock on a read-only descriptor or a directory keeps the job at home, where it holds', (t) =>
+test.serial('a flock on a file holds after a migration, and one on a directory keeps the job at home', (t) =>
   expectAsAtHome(t, lab, 'locks', [
-    'its flock on file would not hold on another member',
     'held',
     'its flock on DIRECTORY would not hold on another member',
     'held',
   ]),
 );
 
-test.serial('jobs warn if another member or a program at home appends to the same file', (t) =>
-  expectAsAtHome(t, lab, 'appends', ['a: both', 'b: both', 'c: shared', 'd: ']),
+test.serial('appends from two members and from home keep every line', (t) =>
+  expectAsAtHome(t, lab, 'appends', ['900']),
 );
 
-test.serial('jobs with one WAL database run on one member, or the second ends with the cause', (t) =>
+test.serial('jobs with one WAL database run on one member, or wait for each other', (t) =>
   expectAsAtHome(t, lab, 'databases', [
     `second: 0 plumpos run: the job runs on n1, where named.db is open: ${WAL}`,
     'first: 0 ok 40',
-    `second: 125 plumpos run: the job was ended because hidden is also in use elsewhere: ${WAL}`,
-    'first: 0 ok 20',
+    'second: 0 ',
+    'first: 0 ok 40',
   ]),
 );
 

@@ -88,7 +88,7 @@ test.serial('a modules.tgz that is truncated, damaged or not an archive is rejec
 
 test.serial("'check' reports every problem of a kernel and builds nothing", async (t) => {
   await writeKernelFolder(kernel, place.path('poor'), (modules) => {
-    for (const removed of ['fs/overlayfs', 'drivers/net/wireguard', 'fs/nfsd'])
+    for (const removed of ['fs/overlayfs', 'drivers/net/wireguard', 'fs/fuse'])
       rmSync(path.join(modules, kernel.release, 'kernel', removed), { recursive: true, force: true });
   });
   const before = place.final();

@@ -50,51 +50,27 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   t.is((await asAlice('plumpos run --on n2 hostname')).stdout, 'head\n', 'the host accepts jobs from that home again');
 });
 
-const UNSAVED = /^plumpos run: could not write all output of the job: No space left on device$/m;
-
-const FILL = `touch /root/filling
-while [ -e /root/filling ]; do
-	dd if=/dev/zero bs=4k >>/home/alice/disk/full 2>/dev/null
-	sleep 0.2
-done
-rm /home/alice/disk/full`;
+const UNSAVED = /^plumpos run: .*\/home\/alice\/disk\/note.*No space left on device$/m;
 
 /** Keeps alice's second disk full until the result is disposed. */
 async function fullDisk(): Promise<AsyncDisposable> {
   await disksForHome(lab);
-  // The filler loops, because the NFS server frees the space of deleted files only later.
-  const filling = lab.on('head', 'sh', '-c', FILL);
-  await lab.until(
-    () => lab.as('head', 'alice', 'df --output=avail disk | tail -n 1'),
-    ({ stdout }) => stdout.trim() === '0',
-    60,
-  );
-  return {
-    async [Symbol.asyncDispose]() {
-      await lab.on('head', 'rm', '/root/filling');
-      await filling;
-    },
-  };
+  await asAlice('dd if=/dev/zero bs=64k of=disk/full; sync disk/full; dd if=/dev/zero bs=1k >>disk/full');
+  return { [Symbol.asyncDispose]: async () => void (await asAlice('rm disk/full')) };
 }
 
-test.serial("a remote job fails with an error when home's disk is full", async (t) => {
+test.serial("a job whose write failed on home's full disk ends with 1 and does not move, unlike its neighbour", async (t) => {
   await using _ = await fullDisk();
-  const { status, stderr } = await asAlice("plumpos run --on n1 -- sh -c 'echo words >disk/note'");
-  t.regex(stderr, UNSAVED);
-  t.is(status, 1);
-});
-
-test.serial("a write error from home's full disk is still reported after a migration", async (t) => {
-  await using _ = await fullDisk();
-  const program = 'echo words >disk/note; touch wrote; until [ -e ends ]; do sleep 0.5; done';
-  const job = asAlice(`plumpos run --on n1 -- sh -c '${program}'`);
+  const wait = 'until [ -e ends ]; do sleep 0.5; done';
+  const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; touch wrote; ${wait}'`);
   await asAlice('until [ -e wrote ]; do sleep 0.2; done');
   const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
-  const [first, second] = [await migrate(lab, pid, 'n2'), await migrate(lab, pid, 'n2')];
+  const other = await asAlice("plumpos run --on n1 -- sh -c 'echo words >elsewhere'");
+  const move = await migrate(lab, pid, 'n2');
   await asAlice('touch ends');
   const { status, stderr } = await job;
-  t.regex(first.stderr, /cannot flush the job's writes to its home: No space left on device/);
-  t.is(second.status, 0, second.stderr);
+  t.deepEqual([other.status, other.stderr], [0, '']);
+  t.regex(move.stderr, /its home has refused a write/);
   t.regex(stderr, UNSAVED);
   t.is(status, 1);
 });
@@ -121,20 +97,6 @@ test.serial(
     t.is((await asAlice('cat own')).stdout, 'mine\n');
   },
 );
-
-test.serial('root on a node gains no access at home through forged NFS file handles', async (t) => {
-  await disksForHome(lab);
-  await lab.ok('copy', jobFile('forge.c'), 'head:/root/forge.c');
-  const handles = await lab.on('head', 'sh', '-c', script('forged-home.sh'));
-  await lab.ok('copy', 'head:/root/forge', lab.file('forge'));
-  await lab.ok('copy', lab.file('forge'), 'n1:/tmp/forge');
-  const job = asAlice('plumpos run --on n1 sleep 1000');
-  t.is((await onlyJob(lab, 60))?.host, 'n1');
-  const read = await lab.on('n1', 'sh', '-c', `set -- ${handles.replaceAll('\n', ' ')}; ${script('forged.sh')}`);
-  t.is(read, 'mine\nnear\nnothing more');
-  await asAlice(`plumpos kill ${(await onlyJob(lab, 60))?.pid}`);
-  t.is((await job).status, 143);
-});
 
 test.serial("a symbolic link swapped in before a migration does not reach the target's own files", async (t) => {
   await lab.ok('copy', jobFile('led-away.py'), 'head:/home/alice/led-away.py');

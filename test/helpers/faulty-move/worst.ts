@@ -50,7 +50,6 @@ export const WORST = {
     locks: true,
     moments: [at('n1', 'host.precopy'), at('n2', 'host.receiveRound'), at('head', 'home.precopy.done')],
   },
-  // When the target asks for one lock, the NFS server revokes the source's locks for all of these jobs.
   sourceIsolated: {
     title: 'the source is cut off before the dump or before it releases its locks',
     blow: { kind: 'cut', of: ['n1'], seconds: 20 },

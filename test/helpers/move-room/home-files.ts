@@ -60,11 +60,11 @@ export class HomeFiles {
     if (this.#lockedBy.get(ref.id) === `${member} ${ref.generation}`) this.#lockedBy.delete(ref.id);
   }
 
-  /** Expires a member's NFS client, which frees its locks. A job that never left home has a local lock, which stays. */
+  /** Fences a member, which frees its locks. A job that never left home has a local lock, which stays. */
   expire(host: MemoryHost | undefined): void {
     const guests = [...(host?.guests.values() ?? [])];
     for (const [id, owner] of this.#lockedBy) {
-      const local = guests.some(({ ref, spec }) => ref.id === id && spec !== undefined && spec.nfs === undefined);
+      const local = guests.some(({ ref, spec }) => ref.id === id && spec !== undefined && spec.files === undefined);
       if (owner.startsWith(`${host?.overlay} `) && !local) this.#lockedBy.delete(id);
     }
   }

@@ -48,8 +48,6 @@ export class MemoryHost implements HostOps {
   readonly faults: HostFault[] = [];
   /** The files that its guests have open. */
   held: readonly string[] = [];
-  /** How often home has asked it to unmount a user's files. */
-  unmounts = 0;
   /** The number of rounds after which the stop rule ends a pre-copy, and the size of the copy on the target. */
   precopies = { rounds: 1, imageBytes: USED_BYTES };
   /** If true, guests are runnable but get no CPU time. */
@@ -262,10 +260,6 @@ export class MemoryHost implements HostOps {
     this.#world.files.unlock(this.overlay, ref);
     await sleep(this.#world.clock, STEP_MS);
     return {};
-  }
-
-  async unmount(): Promise<void> {
-    this.unmounts++;
   }
 
   /** As in the kernel, SIGCONT continues any stopped task, even one that should stay stopped. */

@@ -1,11 +1,11 @@
-// Home's exports, routes and ports in a MoveRoom. They survive an agent restart, but not a reboot.
+// Home's file servers, routes and ports in a MoveRoom. They survive an agent restart, but not a reboot.
 import type { GrantedAccess, HomeKernel, MountFate, PublishedPort, RouteTarget } from '#runtime/model/guest-ops.ts';
 import type { JobUser } from '#runtime/model/job-spec.ts';
 import { jobSpec } from '../job-spec.ts';
 
 export class MemoryKernel implements HomeKernel {
-  /** The key is `uid member`. Revoked access has no entry. */
-  readonly access = new Map<string, 'granted' | 'held' | 'fenced'>();
+  /** The key is `uid member`. Fenced access has no entry. */
+  readonly access = new Map<string, 'granted' | 'held'>();
   readonly routes = new Map<string, string>();
   /** The state of each mount point that home has unmounted. */
   readonly fates = new Map<string, MountFate>();
@@ -25,8 +25,8 @@ export class MemoryKernel implements HomeKernel {
     this.access.set(`${uid} ${member}`, 'granted');
     return Promise.resolve({
       port: 22_000,
-      root: `/${uid}`,
-      identifier: `x-u${uid}`,
+      token: 'a'.repeat(32),
+      volumes: [],
       fateOf: (path) => this.fates.get(path) ?? 'served',
       isCurrent: () => this.fates.size === 0,
     });
@@ -45,12 +45,6 @@ export class MemoryKernel implements HomeKernel {
   }
 
   fence(member: string, { uid }: JobUser): Promise<void> {
-    this.access.set(`${uid} ${member}`, 'fenced');
-    this.#expire(member);
-    return Promise.resolve();
-  }
-
-  revoke(member: string, { uid }: JobUser): Promise<void> {
     this.access.delete(`${uid} ${member}`);
     this.#expire(member);
     return Promise.resolve();

@@ -334,7 +334,7 @@ export class MoveRoom {
       if (!power) continue;
       for (const guest of host.guests.values()) {
         if (!guest.runs) continue;
-        const local = host.name === 'home' && guest.spec?.nfs === undefined;
+        const local = host.name === 'home' && guest.spec?.files === undefined;
         const isLinked = host.name === 'home' || !this.cuts.has(['home', host.name].toSorted().join(' '));
         const homeUp = this.members.get(guest.ref.home)?.power === true;
         if (local || (isLinked && homeUp && this.kernel.mayWrite(host.overlay, guest.uid)))

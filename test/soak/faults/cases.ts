@@ -60,7 +60,7 @@ export function allCases(): readonly Case[] {
     ...STEPS.flatMap(([step, machine]) => atStep(step, machine)),
     ...ABORT.flatMap(([step, machine]) => atStep(step, machine, ABORT_POINT)),
     ...PAIRS.map((pair) => makeCase({ machine: 'n1', operation: 'host.cantmove' }, cut(pair))),
-    // The source never gets `unlock`, so the target waits until home's NFS server expires the source's lock.
+    // The source is cut off while both copies share the lock.
     makeCase({ machine: 'head', operation: 'home.unlock' }, cut(['n1'])),
     // The source is cut off while it releases the lock, for longer than the request's timeout.
     makeCase({ machine: 'n1', operation: 'host.unlock' }, cut(['head', 'n1'], 60)),

@@ -90,7 +90,7 @@ test('the removal of an unkillable guest is retried with backoff', async (t) => 
   t.true(tries > 10 && tries < 25, `${tries} times in an hour`);
 });
 
-test('the NFS connection to a silent home is aborted once, and only when its last guest is an orphan', async (t) => {
+test('the files of a silent home are given up once, and only when its last guest is an orphan', async (t) => {
   const clock = new VirtualClock();
   const begun = clock.now();
   let guests = [10_000, 60_000, 60_000].map((orphanMs, generation) => {

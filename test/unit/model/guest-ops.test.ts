@@ -9,7 +9,7 @@ import {
   decodeReasons,
   decodeStarted,
 } from '#runtime/model/guest.ts';
-import { decodeJobSpec, decodeNfsAccess } from '#runtime/model/job-spec.ts';
+import { decodeJobSpec, decodeFileAccess } from '#runtime/model/job-spec.ts';
 import type { RouteTarget } from '#runtime/model/guest-ops.ts';
 import { jobSpec } from '../../helpers/job-spec.ts';
 
@@ -59,8 +59,8 @@ test('guest references, reservations and dump records are decoded strictly', (t)
   const lock = { inside: 5, fd: 3, kind: 'fcntl', mode: 'write', start: 0, end: -1, file: '8:1:42' };
   const quiet = { stopped: [5], locks: [lock] };
   t.deepEqual(decodeQuiesceRecord(clone(quiet), 'quiet'), quiet as never);
-  const nfs = { port: 22_000, root: '/1000', identifier: 'x-u1000' };
-  t.deepEqual(decodeNfsAccess(clone(nfs), 'nfs'), nfs);
+  const files = { port: 30_000, token: 'a'.repeat(32), volumes: [{ path: '/', number: 0, isFile: false }] };
+  t.deepEqual(decodeFileAccess(clone(files), 'files'), files);
   const dump = { quiet, bytes: 9, frozenMs: 1.5, tasks: [{ pid: 5, name: 'awk', stopped: false, files: ['/x'] }] };
   t.deepEqual(decodeDumpRecord(clone(dump), 'dump'), dump as never);
   const usage = { tasks: 2, memoryBytes: 1, imageBytes: 1, cpuMs: 1, waitedMs: 1 };

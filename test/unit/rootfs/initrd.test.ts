@@ -77,21 +77,6 @@ test('a removable drive of size 0 is probed, but a fixed one is not', async (t) 
   t.deepEqual(said.split('\n'), ['/dev/sda', '/dev/sdb']);
 });
 
-test('add-ons that do not fit into RAM stop the boot instead of being copied partially', async (t) => {
-  const stubs =
-    'mount_squashfs() { :; }\ndu() { echo 100 x; }\nmemory_kb() { echo 9000000; }\nmkdir() { :; }\numount() { :; }';
-  const run = (cp: string) =>
-    sh(
-      `${script('layers.sh')}\n${FAIL}\n${stubs}\nmount() { echo "$@"; }\ncp() { ${cp}; }\nfind() { seq 5000; }\nadd_addons; echo goes on`,
-    );
-  const { said, exitCode } = await run('return 1');
-  t.is(exitCode, 9);
-  t.regex(said, /the add-ons of this image cannot be read/);
-  const whole = (await run(':')).said;
-  t.regex(whole, /goes on/);
-  t.true(Number(/size=(\d+)k/.exec(whole)?.[1]) >= 5000 * 4, whole);
-});
-
 test('a node that finds no medium says to write the image raw, and names Ventoy and Rufus', async (t) => {
   const stubs = 'modprobe() { :; }\ncoldplug() { :; }\ndrives() { :; }\nsleep() { :; }\nsay() { :; }';
   const { said, exitCode } = await sh(`${script('medium.sh')}\n${FAIL}\n${stubs}\nfind_medium`);

@@ -72,7 +72,7 @@ const record = { quiet: { stopped: [], locks: [] }, bytes: 1, frozenMs: 1, tasks
 const target = { overlay: HOSTILE, generation: 2, token: TOKEN };
 const want = { token: TOKEN, uid: 0, memoryBytes: 1, imageBytes: 1, cpuFlags: [], source: HOSTILE };
 /** The arguments that follow the job reference, for each host operation. */
-const ARGUMENTS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list' | 'unmount'>, readonly unknown[]>> = {
+const ARGUMENTS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list'>, readonly unknown[]>> = {
   reserve: [want],
   start: [jobSpec({ user: { uid: 0, gid: 0, groups: [] } }), TOKEN],
   cantmove: [],

@@ -96,20 +96,6 @@ static int ends_with(const char *text, const char *end)
 	return rest == 0;
 }
 
-/*
- * An NFSv4 client opens a name that it has not looked up yet as if it were a regular file. For a FIFO, the server of Linux
- * 6.12 answers NFS4ERR_WRONG_TYPE, which the client reports as EIO. After a stat, the client knows the type and opens the
- * FIFO locally.
- */
-static long open_file(int directory, const char *path, int flags, long mode)
-{
-	struct stat status;
-	long result = call(SYS_openat, directory, (long)path, flags, mode);
-	if (result == -EIO && call(SYS_newfstatat, directory, (long)path, (long)&status, 0) == 0 && S_ISFIFO(status.st_mode))
-		return call(SYS_openat, directory, (long)path, flags, mode);
-	return result;
-}
-
 /* Our C library's headers may redefine this name, but CRIU's library calls it openat64. */
 #undef openat64
 int openat64(int directory, const char *path, int flags, ...)
@@ -119,7 +105,7 @@ int openat64(int directory, const char *path, int flags, ...)
 	long mode = (flags & (O_CREAT | O_TMPFILE)) != 0 ? va_arg(rest, int) : 0;
 	va_end(rest);
 	if (master < 0 || !is_pid_1() || !ends_with(path, "/ptmx"))
-		return (int)or_errno(open_file(directory, path, flags | O_LARGEFILE, mode));
+		return (int)or_errno(call(SYS_openat, directory, (long)path, flags | O_LARGEFILE, mode));
 	int opened = master;
 	master = -1;
 	call(SYS_fcntl, opened, F_SETFL, flags, 0);

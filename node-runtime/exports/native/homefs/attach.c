@@ -5,14 +5,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
+#include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "control.h"
@@ -42,18 +46,37 @@ static const char *refusal_text(int error)
 }
 
 /* A user who can write to a parent directory may have replaced the path since the agent read mountinfo. */
-void attach_to_server(const char *port, unsigned volume, unsigned mount_id, const char *path)
+int attach_open(const char *path, unsigned mount_id, const struct account *account)
 {
 	struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS };
-	struct control_message message = { .type = CONTROL_ADD_VOLUME, .volume = (uint8_t)volume };
-	int top = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
-	if (top < 0 || mount_id_of(top) != mount_id)
+	int top = dup(STDERR_FILENO), status = 1;
+	pid_t child = (pid_t)syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
+	if (child == 0) {
+		become(account, "0");
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+		if (fd < 0)
+			die("%s is not served: %s", path, strerror(errno));
+		_exit(dup2(fd, top) < 0 || close(fd) < 0);
+	}
+	if (child < 0 || waitpid(child, &status, 0) < 0 || status != 0)
+		_exit(1);
+	if (mount_id_of(top) != mount_id)
 		die("what is mounted at %s has just changed", path);
+	return top;
+}
+
+void attach_to_server(const char *port, unsigned volume, int top, const char *path)
+{
+	struct control_message message = { .type = CONTROL_ADD_VOLUME, .volume = (uint8_t)volume };
 	int root = (int)syscall(OPEN_TREE, top, "", AT_EMPTY_PATH | TREE_CLONE | O_CLOEXEC);
 	snprintf(message.path, sizeof message.path, "%s", path);
 	int error = root < 0 ? errno : control_call(port, &message, &root);
 	if (error != 0)
 		die("%s is not served: %s", path, refusal_text(error));
+	int inside = openat(top, ".", O_PATH | O_CLOEXEC);
+	puts(inside < 0 && errno == ENOTDIR ? "file" : "directory");
+	close(inside);
 	close(top);
 }
 

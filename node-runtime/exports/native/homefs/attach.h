@@ -2,8 +2,13 @@
 #ifndef HOMEFS_ATTACH_H
 #define HOMEFS_ATTACH_H
 
-/* Gives the server the mount at the path, without the mounts below it. It must still have this id in mountinfo. */
-void attach_to_server(const char *port, unsigned volume, unsigned mount_id, const char *path);
+#include "process.h"
+
+/* Opens the mount at the path as the user, because FUSE and NFS may lock root out. It must have this id in mountinfo. */
+int attach_open(const char *path, unsigned mount_id, const struct account *account);
+
+/* Gives the server that mount without the mounts below it, and prints `file` or `directory`. It closes `top`. */
+void attach_to_server(const char *port, unsigned volume, int top, const char *path);
 
 /* Mounts the volume at DIRECTORY/VOLUME for the client of that directory, unless it is mounted. */
 void attach_to_client(const char *directory, unsigned volume, int is_file);

@@ -94,7 +94,7 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 	fds[POLL_CONTROL] = (struct pollfd){ control_listen(directory, add_device), POLLIN, 0 };
 	/* Under memory pressure the kernel must not make this process wait for the writes that only it can complete. */
 	prctl(SET_IO_FLUSHER, 1, 0, 0, 0);
-	become(NOBODY, NOBODY, NULL, 0);
+	become(&(struct account){ .uid = NOBODY, .gid = NOBODY }, OOM_PROTECTED);
 	kernel_start_notifier();
 	announce(0);
 	for (;;) {

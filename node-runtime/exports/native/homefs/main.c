@@ -6,18 +6,9 @@
 
 #include "attach.h"
 #include "client.h"
-#include "native/records.h"
 #include "process.h"
 #include "server.h"
 #include "wire.h"
-
-static unsigned number_of(const char *text, long long max)
-{
-	long long number = read_number(text, max);
-	if (number < 0)
-		die("'%s' is not a number up to %lld", text, max);
-	return (unsigned)number;
-}
 
 static struct sockaddr_in6 address_of(const char *text, const char *port)
 {
@@ -28,13 +19,10 @@ static struct sockaddr_in6 address_of(const char *text, const char *port)
 	return address;
 }
 
-static void serve(char **args, size_t count)
+static void serve(char **args)
 {
 	struct sockaddr_in6 address = address_of(args[0], args[1]), host = address_of(args[2], "0");
-	struct account account = { .uid = number_of(args[3], UINT_MAX - 1), .group_count = count - 4 };
-	account.groups = allocate(account.group_count * sizeof(gid_t));
-	for (size_t i = 0; i < account.group_count; i++)
-		account.groups[i] = number_of(args[4 + i], UINT_MAX - 1);
+	struct account account = account_of(args[3]);
 	wire_read_token();
 	server_run(&address, &host.sin6_addr, &account);
 }
@@ -42,21 +30,25 @@ static void serve(char **args, size_t count)
 int main(int argc, char **argv)
 {
 	const char *command = argc > 1 ? argv[1] : "";
-	if (argc >= 7 && strcmp(command, "serve") == 0) {
-		serve(argv + 2, (size_t)argc - 2);
+	if (argc == 6 && strcmp(command, "serve") == 0) {
+		serve(argv + 2);
 	} else if (argc == 6 && strcmp(command, "connect") == 0) {
 		struct sockaddr_in6 address = address_of(argv[2], argv[3]);
 		wire_read_token();
 		client_run(&address, number_of(argv[4], UINT_MAX - 1), argv[5]);
-	} else if (argc % 3 == 0 && strcmp(command, "offer") == 0) {
-		for (char **at = argv + 3; *at != NULL; at += 3)
-			attach_to_server(argv[2], number_of(at[0], MAX_VOLUMES - 1), number_of(at[1], INT_MAX), at[2]);
+	} else if (argc % 3 == 1 && strcmp(command, "offer") == 0) {
+		static struct account account;
+		account = account_of(argv[3]);
+		for (char **at = argv + 4; *at != NULL; at += 3) {
+			int top = attach_open(at[2], number_of(at[1], INT_MAX), &account);
+			attach_to_server(argv[2], number_of(at[0], MAX_VOLUMES - 1), top, at[2]);
+		}
 	} else if (argc % 2 == 1 && strcmp(command, "mount") == 0) {
 		for (char **at = argv + 3; *at != NULL; at += 2)
 			attach_to_client(argv[2], number_of(at[0], MAX_VOLUMES - 1), strcmp(at[1], "file") == 0);
 		attach_await_changes(argv[2]);
 	} else {
-		die("usage: serve ADDRESS PORT HOST UID GID... | offer PORT [VOLUME MOUNT_ID PATH]... | "
+		die("usage: serve ADDRESS PORT HOST ACCOUNT | offer PORT ACCOUNT [VOLUME MOUNT_ID PATH]... | "
 		    "connect ADDRESS PORT UID DIRECTORY | mount DIRECTORY [VOLUME file|directory]...");
 	}
 	return 0;

@@ -227,5 +227,6 @@ int node_fd(struct node *node)
 
 uint64_t node_inode_mask(const struct node *node)
 {
-	return (node->identity.device ^ nodes[node->volume + 1]->identity.device) * 0x9e3779b97f4a7c15ULL >> 48 << 48;
+	uint64_t difference = node->identity.device ^ nodes[node->volume + 1]->identity.device;
+	return difference * 0x9e3779b97f4a7c15ULL >> INODE_BITS << INODE_BITS;
 }

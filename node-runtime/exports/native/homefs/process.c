@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -16,6 +17,7 @@
 #include <unistd.h>
 
 #include "native/io.h"
+#include "native/records.h"
 
 void die(const char *format, ...)
 {
@@ -36,17 +38,40 @@ void *allocate(size_t bytes)
 	return memory;
 }
 
-void become(uid_t uid, gid_t gid, const gid_t *groups, size_t count)
+unsigned number_of(const char *text, long long max)
 {
+	long long number = text == NULL ? -1 : read_number(text, max);
+	if (number < 0)
+		die("'%s' is not a number up to %lld", text == NULL ? "" : text, max);
+	return (unsigned)number;
+}
+
+struct account account_of(char *text)
+{
+	struct account account = { .groups = allocate((strlen(text) / 2 + 1) * sizeof(gid_t)) };
+	char *gid = cut_at(text, ','), *next = gid == NULL ? NULL : cut_at(gid, ',');
+	account.uid = number_of(text, UINT_MAX - 1);
+	account.gid = number_of(gid, UINT_MAX - 1);
+	for (char *group; (group = next) != NULL;) {
+		next = cut_at(group, ',');
+		account.groups[account.group_count++] = number_of(group, UINT_MAX - 1);
+	}
+	return account;
+}
+
+void become(const struct account *account, const char *oom_score)
+{
+	uid_t uid = account->uid;
 	/* A container may forbid this. The process then merely has the usual protection. */
 	int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-	write_all(score, "-1000", 5);
+	write_all(score, oom_score, strlen(oom_score));
 	close(score);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
 	if (uid == 0)
 		die("root's files are not served");
-	if (setgroups(count, groups) < 0 || setgid(gid) < 0 || setuid(uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
+	if (setgroups(account->group_count, account->groups) < 0 || setgid(account->gid) < 0 || setuid(uid) < 0 ||
+	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
 		die("cannot become the user %u: %s", (unsigned)uid, strerror(errno));
 }
 

@@ -12,8 +12,23 @@ void die(const char *format, ...) __attribute__((noreturn, format(printf, 1, 2))
 /* Returns zeroed memory, or ends the process. */
 void *allocate(size_t bytes);
 
-/* Protects the process from the OOM killer, gives up root, and keeps the account's other processes from tracing it. */
-void become(uid_t uid, gid_t gid, const gid_t *groups, size_t count);
+struct account {
+	uid_t uid;
+	gid_t gid, *groups;
+	size_t group_count;
+};
+
+/* Ends the process unless the text is a number up to `max`. */
+unsigned number_of(const char *text, long long max);
+
+/* Parses `UID,GID,GROUP…`, and changes the text. */
+struct account account_of(char *text);
+
+/* Sets the process's oom_score_adj, gives up root, and keeps the account's other processes from tracing it. */
+void become(const struct account *account, const char *oom_score);
+
+/* Jobs lose their files with such a process, so the OOM killer must spare it. */
+#define OOM_PROTECTED "-1000"
 
 /* Prints `ready PID PORT`, and returns once the agent has recorded that and answered with a byte on stdout. */
 void announce(unsigned port);

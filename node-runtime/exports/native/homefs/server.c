@@ -81,7 +81,7 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	struct newcomer newcomer = { .fd = -1 };
 	int listener = listen_from(*address);
 	raise_descriptor_limit();
-	become(account->uid, account->groups[0], account->groups + 1, account->group_count - 1);
+	become(account, OOM_PROTECTED);
 	server_start();
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },

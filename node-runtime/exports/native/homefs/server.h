@@ -3,14 +3,8 @@
 #define HOMEFS_SERVER_H
 
 #include <netinet/in.h>
-#include <sys/types.h>
 
-struct account {
-	uid_t uid;
-	/* The first is the primary group. */
-	gid_t *groups;
-	size_t group_count;
-};
+#include "process.h"
 
 /* Serves the host on the first free port from the given one, until it is killed or the host's client is replaced. */
 void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host, const struct account *account)

@@ -18,6 +18,7 @@ static const uint32_t LOCAL_TYPES[] = {
 	0xef53,     /* ext2, ext3, ext4 */
 	0x58465342, /* xfs */
 	0x9123683e, /* btrfs */
+	0xca451a4e, /* bcachefs */
 	0xf2f52010, /* f2fs */
 	0x3153464a, /* jfs */
 	0x52654973, /* reiserfs */
@@ -28,6 +29,7 @@ static const uint32_t LOCAL_TYPES[] = {
 	0x2011bab0, /* exfat */
 	0x7366746e, /* ntfs3 */
 	0x73717368, /* squashfs */
+	0xe0f5e1e2, /* erofs */
 	0x9660,     /* iso9660 */
 	0x15013346, /* udf */
 	0,
@@ -38,6 +40,7 @@ static const uint32_t STACKED_TYPES[] = {
 	0xff534d42, /* cifs */
 	0xfe534d42, /* smb2 */
 	0xf15f,     /* ecryptfs */
+	0x01021997, /* 9p */
 	0x00c36400, /* ceph */
 	0,
 };

@@ -53,7 +53,7 @@ export async function restoreOn(
     !hasEnded(job) ? work() : Promise.reject(new PlumpError('PLUMP_STOPPED', 'the job has ended'));
   try {
     await home.staleCopies.untilCleared(job, member);
-    // Even at home the copy uses NFS, because CRIU must not open the job's files as root.
+    // Even at home the copy uses homefs, because CRIU must not open the job's files as root.
     await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false }));
     const [host, ref, { generation, token }] = [home.host(member), currentRef(home.self, job), job];
     await step(() => host.reserve(ref, reservationFor(home, job, checkpoint)));

@@ -66,6 +66,8 @@ static const char *describe_file(const char *name, char line[LINE], struct chain
 	if (find_program(name, getenv("PATH"), path, sizeof path) != 0 || realpath(path, real) == NULL)
 		return NULL;
 	text_record(request, "file=%s", real);
+	if (access(real, R_OK) < 0 && access(real, X_OK) == 0)
+		text_record(request, "unreadable=%s", real);
 	read_start(real, line);
 	chain->is_i386 = is_i386(line);
 	char *shebang = script_line(line);

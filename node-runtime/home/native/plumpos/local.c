@@ -122,7 +122,7 @@ static int others_hold(const char *file)
 /*
  * Whether other processes may write to the same file. That is so if it is opened for appending, or if a process around
  * us holds it open (a script, `{ … & … & } >log`, make). All writers then share one offset. A job that opened the file
- * by name would get its own offset, and NFS cannot append atomically, so the deputy does the writing. This always
+ * by name would get its own offset, so the deputy does the writing. This always
  * applies under dash, which holds each command's redirection while the command runs.
  */
 int local_is_shared(int fd, const struct stat *state)

@@ -3,6 +3,7 @@
 #include "access.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -32,6 +33,16 @@ static void print_if_denied(size_t number, const char *modes, const char *path)
 		printf("%zu %d\n", number, errno);
 }
 
+/* Entering the directory also makes an automounter mount it. */
+static void print_real_path(size_t number, const char *path)
+{
+	char real[PATH_MAX];
+	if (chdir(path) == 0 && getcwd(real, sizeof real) != NULL && strchr(real, '\n') == NULL)
+		printf("%zu path %s\n", number, real);
+	/* The next directory may hang. */
+	fflush(stdout);
+}
+
 static void check_all(const struct string_list *requests, int sizes)
 {
 	for (size_t i = 0; i < requests->count; i++) {
@@ -40,6 +51,8 @@ static void check_all(const struct string_list *requests, int sizes)
 			continue;
 		if (sizes)
 			print_size(i, colon + 1);
+		else if (*requests->at[i] == 'p')
+			print_real_path(i, colon + 1);
 		else
 			print_if_denied(i, requests->at[i], colon + 1);
 	}

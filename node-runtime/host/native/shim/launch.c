@@ -68,7 +68,6 @@ static int open_netns(const struct spec *spec)
 	return net;
 }
 
-/* Pid 1 keeps the user's file credentials from here on, for the reason in launcher.h. */
 static void open_as_user(const struct spec *spec, struct stdio *stdio)
 {
 	if (files_as_user(spec) < 0)
@@ -182,9 +181,6 @@ int launch(struct spec *spec, char **args)
 	if (spec->cgroup != NULL && cgroup < 0)
 		fail("cgroup");
 	reset_oom_score_adj();
-	/* Home checks access with the user's own permissions, which include the supplementary groups. */
-	if (setgroups(spec->group_count, spec->groups) < 0)
-		fail("groups");
 	int net = open_netns(spec);
 	if (net >= 0 && setns(net, CLONE_NEWNET) < 0)
 		fail("netns");
@@ -198,7 +194,6 @@ int launch(struct spec *spec, char **args)
 	if (first < 0)
 		fail("pid 1");
 	close(ends[1]);
-	files_as_user(spec); /* see launcher.h */
 	while ((n = read_some(ends[0], line + length, sizeof line - length)) > 0)
 		length += (size_t)n;
 	if (length > 0)
@@ -258,7 +253,7 @@ int run_criu(struct spec *spec, char **args)
 		fail("capabilities");
 	if (setgroups(spec->group_count, spec->groups) < 0)
 		fail("groups");
-	/* The library gives a restored job its terminal back, and lets CRIU open FIFOs on home's NFS mounts. */
+	/* The library gives a restored job its terminal back, and skips the archives of empty tmpfs mounts. */
 	if (spec->tty != NULL || spec->mounts.count > 0)
 		preload("restore-tty.so");
 	if (spec->tty != NULL && setenv("PLUMPOS_TERMINAL", spec->tty, 1) < 0)

@@ -3,7 +3,6 @@
  * - launch <SPEC: prints `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`.
  * - criu -- PROGRAM… <SPEC: runs CRIU in the job's cgroup, groups and mounts, with the job's network namespace as
  *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
- * - session <SPEC: holds home's NFS mounts for a user's jobs and launches them. Prints `mounted PID`.
  * - access <SPEC: prints which `arg=` files the job's user could not reopen.
  * - describe <SPEC: prints what the script and the arguments of a command tell about its needs.
  * - identify <SPEC: prints the identity, size and time of each `arg=` file, as the job's user sees it.
@@ -13,7 +12,7 @@
  * - settle JOB DIRECTORY PID…, adopt JOB PID… <LOCKS, own JOB DIRECTORY: see home-files.h.
  * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
  * - continue PID…: continues stopped processes without their noticing.
- * - flush DIRECTORY…: flushes the writes below the directories to home, and prints a line for each failure.
+ * - flush DIRECTORY…: flushes the file systems of the directories, and prints a line for each failure.
  * - wait: does nothing. It is a job's program until a captured process replaces it.
  * - cpuid: prints the results of CPUID and XGETBV.
  */
@@ -33,7 +32,6 @@
 #include "launch.h"
 #include "parent.h"
 #include "serve.h"
-#include "session.h"
 #include "tasks.h"
 #include "with-spec.h"
 
@@ -50,8 +48,6 @@ int main(int argc, char **argv)
 		return with_spec(identify_files, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "launch") == 0)
 		return with_spec(launch, NULL, STDERR_FILENO);
-	if (argc == 2 && strcmp(command, "session") == 0)
-		return with_spec(session_hold, NULL, FD_PAGES);
 	if (argc == 2 && strcmp(command, "access") == 0)
 		return with_spec(access_check, NULL, STDERR_FILENO);
 	if (argc > 3 && strcmp(command, "criu") == 0 && strcmp(argv[2], "--") == 0)
@@ -76,6 +72,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | session | criu -- PROGRAM... | access | describe | identify | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim launch | criu -- PROGRAM... | access | describe | identify | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

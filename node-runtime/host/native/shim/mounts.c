@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
-#include <sched.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +14,6 @@
 #include <unistd.h>
 
 #include "native/records.h"
-#include "session.h"
 
 static int flag_of(const char *name)
 {
@@ -71,28 +69,24 @@ static int tree_with_flags(int top, unsigned long flags)
 	return (int)syscall(SETATTR, top, "", AT_EMPTY_PATH | RECURSIVE, &attributes, sizeof attributes);
 }
 
-static int mount_nfs(const struct spec *spec, const char *source, const char *at, unsigned long flags, const char *data)
+static int cover_with_empty(const char *at, unsigned long flags)
 {
-	int here = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
-	int overlay = spec->overlayns == NULL ? -1 : open(spec->overlayns, O_RDONLY | O_CLOEXEC);
-	int result = here < 0 || overlay < 0 || setns(overlay, CLONE_NEWNET) < 0 ? -1 : 0;
-	if (result == 0) {
-		result = mount(source, at, "nfs4", flags | MS_NOSUID | MS_NODEV, data);
-		int error = errno;
-		if (setns(here, CLONE_NEWNET) < 0)
-			return -1;
-		errno = error;
-	}
-	int error = errno;
-	close(here);
-	close(overlay);
-	errno = error;
-	return result;
+	return mount("tmpfs", at, "tmpfs", flags | MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=4k,mode=555");
 }
 
-static int cover_with_empty(const char *at)
+/* Creates the directories of `points` in a new tmpfs. The paths are relative, and separated by two slashes. */
+static int make_mount_points(int top, char *points)
 {
-	return mount("tmpfs", at, "tmpfs", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=4k,mode=555");
+	int at = dup(top);
+	for (char *next; points != NULL && at >= 0; points = next) {
+		next = cut_at(points, '/');
+		if (*points != 0 && strcmp(points, "..") != 0)
+			mkdirat(at, points, 0555);
+		int below = *points == 0 ? dup(top) : strcmp(points, "..") == 0 ? -1 : openat(at, points, O_PATH | O_CLOEXEC);
+		close(at);
+		at = below;
+	}
+	return close(at);
 }
 
 /* Bind-mounts the open descriptor and closes it. Returns -1 with errno, which is that of the open if `fd` is -1. */
@@ -117,7 +111,7 @@ static int mask(const struct spec *spec, const char *at)
 	if (stat(at, &state) < 0)
 		return errno == ENOENT ? 0 : -1;
 	if (S_ISDIR(state.st_mode))
-		return cover_with_empty(at);
+		return cover_with_empty(at, MS_RDONLY);
 	/* Home may have any symbolic link at this path. */
 	return bind_open(open_target(spec->root, "/dev/null"), at, 0);
 }
@@ -135,7 +129,7 @@ static int bind_exactly(const char *source, const char *at, unsigned long more)
 static int mount_by_kind(const struct spec *spec, const char *kind, const char *source, const char *at, unsigned long flags, const char *data)
 {
 	struct stat state;
-	if (strcmp(kind, "bind") == 0 || strcmp(kind, "homefs") == 0)
+	if (strcmp(kind, "bind") == 0 || strcmp(kind, "homefs") == 0 || strcmp(kind, "text") == 0)
 		return bind_exactly(source, at, 0) < 0 ? -1 : flags == 0 ? 0 : 1;
 	if (strcmp(kind, "tree") == 0)
 		return bind_exactly(source, at, MS_REC) < 0 ? -1 : 1;
@@ -146,11 +140,10 @@ static int mount_by_kind(const struct spec *spec, const char *kind, const char *
 	if (strcmp(kind, "mfs") == 0 && bind_exactly(source, at, 0) == 0)
 		return 0; /* the bind has the flags of /mfs */
 	if (strcmp(kind, "empty") == 0 || strcmp(kind, "mfs") == 0)
-		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0 : cover_with_empty(at);
-	if (strcmp(kind, "clone") == 0)
-		return session_clone(data, source, at);
-	if (strcmp(kind, "nfs4") == 0)
-		return mount_nfs(spec, source, at, flags, data);
+		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0
+		       : *data == 0                                    ? cover_with_empty(at, MS_RDONLY)
+		       : cover_with_empty(at, 0) < 0                   ? -1
+		                                                       : 1;
 	if (strcmp(kind, "proc") == 0 || strcmp(kind, "sysfs") == 0 || strcmp(kind, "devpts") == 0 || strcmp(kind, "tmpfs") == 0)
 		return mount(kind, at, kind, flags, data);
 	errno = EINVAL;
@@ -202,17 +195,20 @@ static int apply_mount(const struct spec *spec, char *line)
 	if (strcmp(fields[0], "detach") == 0)
 		return detach(spec, fields[2]);
 	int target = open_target(spec->root, fields[2]);
-	int is_optional = strcmp(fields[0], "empty") == 0 || strcmp(fields[0], "mfs") == 0;
+	int is_optional = strcmp(fields[0], "empty") == 0 || strcmp(fields[0], "mfs") == 0 || strcmp(fields[0], "text") == 0;
 	if (target < 0)
 		return is_optional || (strcmp(fields[0], "mask") == 0 && errno == ENOENT) ? 0 : -1;
 	snprintf(at, sizeof at, "/proc/self/fd/%d", target);
 	int result = mount_by_kind(spec, fields[0], fields[1], at, (unsigned long)flags, fields[4]);
 	close(target);
-	if (result > 0) { /* reopen the target to reach the new bind mount, and set its flags */
+	if (result > 0) { /* reopen the target to reach the new mount, and set its flags */
 		target = open_target(spec->root, fields[2]);
 		snprintf(at, sizeof at, "/proc/self/fd/%d", target);
 		int tree = strcmp(fields[0], "tree") == 0;
-		result = target < 0 ? -1 : tree ? tree_with_flags(target, (unsigned long)flags) : with_flags(at, (unsigned long)flags);
+		if (strcmp(fields[0], "empty") == 0)
+			result = make_mount_points(target, fields[4]) < 0 ? -1 : mount(NULL, at, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
+		else
+			result = target < 0 ? -1 : tree ? tree_with_flags(target, (unsigned long)flags) : with_flags(at, (unsigned long)flags);
 		close(target);
 	}
 	return result;

@@ -36,13 +36,6 @@ int files_as_user(const struct spec *spec)
 	return setfsuid((uid_t)-1) == (int)spec->uid ? 0 : -1;
 }
 
-int files_as_root(void)
-{
-	setfsuid(0);
-	setfsgid(0);
-	return setfsuid((uid_t)-1) == 0 ? 0 : -1;
-}
-
 /* The numbers of add_key(2) and keyctl(2) in 32-bit programs. */
 enum { ADD_KEY_386 = 286, KEYCTL_386 = 288 };
 /* A kernel with the x32 ABI offers each call a second time, with this bit set in its number. */

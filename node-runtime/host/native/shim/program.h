@@ -43,6 +43,5 @@ int drop_privileges_of_helper(const struct spec *spec);
 
 /* Switch the file system credentials to the job's user, and back to root. */
 int files_as_user(const struct spec *spec);
-int files_as_root(void);
 
 #endif

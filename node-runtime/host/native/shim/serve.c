@@ -15,7 +15,6 @@
 #include "native/io.h"
 #include "channels.h"
 #include "fds.h"
-#include "flush.h"
 #include "home-files.h"
 #include "lifetime.h"
 #include "listeners.h"
@@ -123,12 +122,9 @@ static int send_exit(uint8_t type)
 	static uint8_t flushed_for;
 	unsigned char offsets[8 * (3 + MAX_EXTRAS)];
 	int count = 3 + channel_count - CHANNEL_EXTRA;
-	int error = flushed_for == type ? 0 : flush_files();
 	if (flushed_for != type)
 		flush_homefs();
 	flushed_for = type;
-	if (error != 0)
-		write_error = error;
 	if (has_lost_files || (unsaved.error != 0 && !stream_send(&client, STREAM_UNSAVED, (uint8_t)unsaved.error, 0, unsaved.path, (uint32_t)strlen(unsaved.path))))
 		return 0;
 	for (int i = 0; i < count; i++)

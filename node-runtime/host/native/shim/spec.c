@@ -111,7 +111,7 @@ static int apply_record(struct spec *spec, char *key, char *value)
 	const struct {
 		const char *key;
 		char **to;
-	} texts[] = { { "netns", &spec->netns },   { "overlayns", &spec->overlayns }, { "cgroup", &spec->cgroup }, { "root", &spec->root },
+	} texts[] = { { "netns", &spec->netns }, { "cgroup", &spec->cgroup }, { "root", &spec->root },
 		      { "host", &spec->host },     { "cwd", &spec->cwd },             { "socket", &spec->socket }, { "tty", &spec->tty },
 		      { "runtime", &spec->runtime } };
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)

@@ -28,7 +28,7 @@ struct extra {
 };
 
 struct spec {
-	char *netns, *overlayns, *cgroup, *root, *host, *cwd, *socket, *tty;
+	char *netns, *cgroup, *root, *host, *cwd, *socket, *tty;
 	uid_t uid;
 	gid_t gid, groups[MAX_GROUPS];
 	size_t group_count;

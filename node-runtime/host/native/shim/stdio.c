@@ -41,8 +41,8 @@ int open_expected(char *text, int flags)
 	struct stat state;
 	char *path = *text == '/' ? text : cut_at(text, ':');
 	int fd = open(path == NULL ? text : path, flags);
-	if (fd < 0 || path == text || path == NULL || fstat(fd, &state) < 0 || state.st_ino == strtoull(text, NULL, 10) ||
-	    S_ISCHR(state.st_mode))
+	if (fd < 0 || path == text || path == NULL || fstat(fd, &state) < 0 || S_ISCHR(state.st_mode) ||
+	    (state.st_ino ^ strtoull(text, NULL, 10)) << (64 - INODE_BITS) == 0)
 		return fd;
 	close(fd);
 	errno = ESTALE;

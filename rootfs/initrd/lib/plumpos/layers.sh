@@ -64,45 +64,25 @@ mount_squashfs() {
 	mount -t squashfs -o ro,loop "$1" "/layers/$2"
 }
 
-# Jobs that start here use this root over NFS when they run on other members. NFS can export an overlay only if its
-# lower layers have distinct UUIDs. squashfs has no UUID, so at most one layer may be a squashfs. The modules are
-# therefore a separate mount, and add-ons are copied into RAM. If RAM is short or the add-ons contain modules, all of
-# them become layers, and jobs that start here cannot migrate.
 mount_layers() {
 	mount_squashfs $folder/root.squashfs root || fail 'the root of this image cannot be read' 'Write the medium again.'
 	mount_squashfs $folder/modules-$kernel.squashfs modules ||
 		fail "the modules of kernel '$kernel' cannot be read" 'Write the medium again.'
-	lower=/layers/root
-	served=nfs_export=on,index=on,
-	if [ -e $folder/addons.squashfs ]; then add_addons; fi
+	lower=/layers/modules:/layers/root
+	if [ -e $folder/addons.squashfs ]; then
+		mount_squashfs $folder/addons.squashfs addons || fail 'the add-ons of this image cannot be read' 'Write the medium again.'
+		lower=/layers/addons:$lower
+	fi
 	mkdir -p /layers/rw
 	mount -t tmpfs -o mode=755 tmpfs /layers/rw
 	mkdir /layers/rw/upper /layers/rw/work
-	mount -t overlay -o "${served}lowerdir=$lower,upperdir=/layers/rw/upper,workdir=/layers/rw/work" overlay /newroot ||
+	mount -t overlay -o "lowerdir=$lower,upperdir=/layers/rw/upper,workdir=/layers/rw/work" overlay /newroot ||
 		fail 'the root cannot be put together' 'Does this kernel have overlayfs?'
-	if [ -n "$served" ]; then mount --bind /layers/modules/usr/lib/modules /newroot/usr/lib/modules; fi
 	hand_over_medium
-}
-
-add_addons() {
-	mount_squashfs $folder/addons.squashfs addons || fail 'the add-ons of this image cannot be read' 'Write the medium again.'
-	size=$(du -sk /layers/addons)
-	# In tmpfs, even the smallest file takes a whole page.
-	size=$((${size%%[!0-9]*} + 4 * $(find /layers/addons | wc -l)))
-	if [ -d /layers/addons/usr/lib/modules ] || [ $(($(memory_kb MemAvailable) - size)) -lt $((2 * RESERVE_KB)) ]; then
-		served=
-		lower=/layers/addons:/layers/modules:$lower
-		return
-	fi
-	mkdir -p /layers/copied
-	mount -t tmpfs -o "mode=755,size=$((size * 2 + 1024))k" tmpfs /layers/copied
-	cp -a /layers/addons/. /layers/copied/ || fail 'the add-ons of this image cannot be read to their end' 'Write the medium again.'
-	umount /layers/addons
-	lower=/layers/copied:$lower
 }
 
 # The overlay and the loop devices keep their own references, so only a medium that is still in use stays visible.
 hand_over_medium() {
 	if [ -n "$medium" ]; then mount --move /source /newroot/cdrom; fi
-	for mount in /layers/root /layers/modules /layers/addons /layers/copied /layers/rw /ram; do umount -l $mount 2>/dev/null; done
+	for mount in /layers/root /layers/modules /layers/addons /layers/rw /ram; do umount -l $mount 2>/dev/null; done
 }

@@ -59,8 +59,7 @@ test('rootfs/modules.json names every group of drivers that a node needs', (t) =
   ])
     t.true(all.includes(driver), driver);
   for (const driver of [
-    'nfs.ko',
-    'nfsd',
+    'fuse.ko',
     'wireguard',
     'ip6_tunnel',
     'tun.ko',

@@ -5,22 +5,10 @@ import { findClues } from '#runtime/home/core/clues.ts';
 const cluesOf = (argv: string[], lines: string[] = [], env = ['HOME=/home/alice', 'OUT=/data/out']) =>
   findClues({ cwd: '/work', argv, env, lines });
 
-test('appends are found in shell commands and in calls of open, with exported variables expanded', (t) => {
-  const command = './sim 7 >>results 2>> "$OUT"; date | tee -a ~/log >>/dev/null; echo >>$unknown';
-  t.deepEqual(cluesOf(['sh', '-c', command]).appends, ['/work/results', '/data/out', '/home/alice/log']);
-  t.deepEqual(cluesOf(['python3'], ["with open('a.csv', 'a') as f, open('b.csv', 'w'):"]).appends, ['/work/a.csv']);
-});
-
-test('flock is found as a command or a call, but not as part of a name', (t) => {
-  for (const argv of [
-    ['flock', '9'],
-    ['/usr/bin/flock', 'x'],
-    ['sh', '-c', 'a;flock 9'],
-    ['perl', '-e', 'flock(F, 2)'],
-  ])
-    t.true(cluesOf(argv).callsFlock, argv.join(' '));
-  t.true(cluesOf(['python3'], ['  fcntl.flock(file, fcntl.LOCK_EX)']).callsFlock);
-  t.false(cluesOf(['./flocking', 'flock.csv', '--flock-size=9']).callsFlock);
+test('the paths that flock locks are found behind its options, with exported variables expanded', (t) => {
+  const command = 'flock -w 5 -x . true; /usr/bin/flock --nonblock "$OUT" true; flock ~/lock true; flock $unknown true';
+  t.deepEqual(cluesOf(['sh', '-c', command]).locked, ['/work', '/data/out', '/home/alice/lock']);
+  t.deepEqual(cluesOf(['./flocking', 'flock.csv', '--flock-size=9']).locked, []);
 });
 
 test('databases are found in options and scripts', (t) => {

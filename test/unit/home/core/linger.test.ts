@@ -4,7 +4,7 @@ import type { Job } from '#runtime/job/core/job.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 import { hasEnded } from '#runtime/job/core/job-state.ts';
 
-const accessOf = (room: MoveRoom) => room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`) ?? 'revoked';
+const accessOf = (room: MoveRoom) => room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`) ?? 'fenced';
 
 function newRoom(lingerMs = 30_000): MoveRoom {
   const room = new MoveRoom();
@@ -24,14 +24,14 @@ async function lingering(): Promise<MoveRoom> {
   return room;
 }
 
-test('a host keeps its access for 30 s after the last job, and is then told to unmount', async (t) => {
+test('a host keeps its access for 30 s after the last job', async (t) => {
   const room = await lingering();
   await room.clock.passGently(20_000);
   await exit(room, await room.run('n1', { pid: 2 }));
   await room.clock.passGently(28_000);
-  t.deepEqual([accessOf(room), room.member('n1').host.unmounts, room.journal.size], ['granted', 0, 0]);
+  t.deepEqual([accessOf(room), room.journal.size], ['granted', 0]);
   await room.clock.passGently(2000);
-  t.deepEqual([accessOf(room), room.member('n1').host.unmounts], ['revoked', 1]);
+  t.is(accessOf(room), 'fenced');
 });
 
 test('a job that runs for longer than the linger keeps its access', async (t) => {
@@ -44,7 +44,7 @@ test('a job that runs for longer than the linger keeps its access', async (t) =>
 test('with a linger of 0, access ends with the job', async (t) => {
   const room = newRoom(0);
   await exit(room, await room.run('n1'));
-  t.is(accessOf(room), 'revoked');
+  t.is(accessOf(room), 'fenced');
 });
 
 const ENDINGS: Readonly<Record<string, (room: MoveRoom) => unknown>> = {
@@ -62,7 +62,7 @@ for (const [event, act] of Object.entries(ENDINGS))
     t.is(accessOf(room), 'granted');
     await act(room);
     await room.clock.passGently(2000);
-    t.is(accessOf(room), 'revoked');
+    t.is(accessOf(room), 'fenced');
   });
 
 test('the linger ends when the deputy reports a signal after the host has reported the exit', async (t) => {
@@ -72,7 +72,7 @@ test('the linger ends when the deputy reports a signal after the host has report
   await room.outcome(room.homeFor(room.member('n1').host).exited(ref, {}));
   t.is(accessOf(room), 'granted');
   await exit(room, job, 143);
-  t.is(accessOf(room), 'revoked');
+  t.is(accessOf(room), 'fenced');
 });
 
 test('a lost job is fenced although an earlier job began a linger', async (t) => {

@@ -6,7 +6,6 @@ import {
   type Candidate,
   pinnedReasons,
   staysHome,
-  withGroupsForNfs,
 } from '#runtime/home/core/placement.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 
@@ -52,27 +51,16 @@ test('the reasons that pin a job are determined at its start', (t) => {
   t.deepEqual(pinnedReasons({ ...spec, network: 'host' }, false, []), [
     '--net host: it uses the network of home itself',
   ]);
-  const drive = { path: '/home/alice/drive', reason: 'fuse.sshfs cannot be served by NFS' };
-  t.deepEqual(pinnedReasons(spec, false, [drive]), ['it uses /home/alice/drive: fuse.sshfs cannot be served by NFS']);
+  const drive = { path: '/home/alice/drive', reason: 'it is not listed' };
+  t.deepEqual(pinnedReasons(spec, false, [drive]), ['it uses /home/alice/drive: it is not listed']);
   t.deepEqual(pinnedReasons({ ...spec, user: { uid: 0, gid: 0, groups: [] } }, false, []), [
     "root's programs stay at home",
   ]);
-  const [reason = ''] = pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups } }, false, []);
-  t.is(reason, 'its user is in 17 supplementary groups: NFS carries 16');
-  t.deepEqual(pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups: groups.slice(0, 16) } }, false, []), []);
-});
-
-test('a user with a primary group and 16 others can migrate, and NFS carries every group', (t) => {
-  const others = Array.from({ length: 16 }, (_, index) => 2000 + index);
-  const user = { uid: 1000, gid: 1000, groups: [1000, ...others] };
-  t.deepEqual(pinnedReasons({ ...jobSpec(), user }, false, []), []);
-  t.deepEqual(withGroupsForNfs(user).groups, others);
-  const usual = { ...user, groups: [27, 1000] };
-  t.deepEqual(withGroupsForNfs(usual), usual);
+  t.deepEqual(pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups } }, false, []), []);
 });
 
 test('a job stays at home if it cannot leave or was locked there, but a lock alone does not keep it home', (t) => {
-  const drive = 'it uses /home/alice/drive: fuse.sshfs cannot be served by NFS';
+  const drive = 'it uses /home/alice/drive: it is not listed';
   t.true(staysHome([drive], 'best'));
   t.true(staysHome(['locked (--nomig, plumpos lock)'], 'home'));
   t.false(staysHome(['locked (--nomig, plumpos lock)'], ['fd00::2']));

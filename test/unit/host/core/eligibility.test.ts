@@ -84,11 +84,11 @@ test('a dump is refused in advance if the source lacks memory for the images', (
 });
 
 test("a guest may not use its host's files or network, run as root or use real-time scheduling", (t) => {
-  const nfs = { port: 20_001, root: '/3', identifier: 'secret' };
-  t.true(mayRunAway(jobSpec({ nfs })));
+  const files = { port: 30_000, token: 'secret', volumes: [] };
+  t.true(mayRunAway(jobSpec({ files })));
   t.false(mayRunAway(jobSpec()));
-  t.false(mayRunAway(jobSpec({ nfs, rlimits: [{ resource: 14, soft: '0', hard: '99' }] })));
-  t.false(mayRunAway(jobSpec({ nfs, network: 'host' })));
-  t.false(mayRunAway(jobSpec({ nfs, stays: true })));
-  t.false(mayRunAway(jobSpec({ nfs, user: { uid: 0, gid: 0, groups: [] } })));
+  t.false(mayRunAway(jobSpec({ files, rlimits: [{ resource: 14, soft: '0', hard: '99' }] })));
+  t.false(mayRunAway(jobSpec({ files, network: 'host' })));
+  t.false(mayRunAway(jobSpec({ files, stays: true })));
+  t.false(mayRunAway(jobSpec({ files, user: { uid: 0, gid: 0, groups: [] } })));
 });

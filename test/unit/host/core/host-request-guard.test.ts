@@ -17,11 +17,3 @@ test('delayed requests of an aborted migration are refused and do not disturb th
   await home.resume(ref, 3);
   t.deepEqual(done, ['quiet 2', 'resume 2', 'quiet 3', 'resume 3']);
 });
-
-test("a member cannot have another home's files unmounted", async (t) => {
-  const homes: string[] = [];
-  const ops = { unmount: async (home: string) => void homes.push(home) } as unknown as HostOps;
-  const guard = new HostRequestGuard(ops, () => undefined);
-  await guard.for('fd00::66').unmount(ref.home, { uid: 1000, gid: 1000, groups: [] });
-  t.deepEqual(homes, ['fd00::66']);
-});

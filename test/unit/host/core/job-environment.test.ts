@@ -24,7 +24,7 @@ test('a job that may leave gets a runtime directory of its own, and the rest onl
 });
 
 test("another member's job cannot ask for a descriptor of a process on its host", (t) => {
-  const nfs = { port: 20_000, root: '/1000', identifier: 'secret' };
-  t.true(mayRunAway(jobSpec({ nfs, extras: [{ fd: 3, kind: 'in' }] })));
-  t.false(mayRunAway(jobSpec({ nfs, extras: [{ fd: 3, kind: { real: 4 } }] })));
+  const files = { port: 30_000, token: 'secret', volumes: [] };
+  t.true(mayRunAway(jobSpec({ files, extras: [{ fd: 3, kind: 'in' }] })));
+  t.false(mayRunAway(jobSpec({ files, extras: [{ fd: 3, kind: { real: 4 } }] })));
 });

@@ -9,24 +9,23 @@ import {
 import { guestPaths } from '#runtime/model/guest-paths.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 
-const paths = guestPaths({ id: '0a1b2c3d', generation: 2 });
-const addresses = { home: 'fd00::1', self: 'fd00::2' };
-const nfs = { port: 20_001, root: '/3', identifier: 'secret' };
+const ref = { home: 'fd00::1', id: '0a1b2c3d', generation: 2 };
+const paths = guestPaths(ref);
 const mounts = [
   { path: '/', readOnly: false, noexec: false },
   { path: '/home', readOnly: false, noexec: false },
   { path: '/media/my disk', readOnly: true, noexec: true },
 ];
+const volumes = mounts.map(({ path }, index) => ({ path, number: 2 * index, isFile: false }));
+const files = { port: 30_000, token: 'secret', volumes };
 
-test("home's file systems are NFS mounts on other hosts and binds at home, always nosuid and nodev", (t) => {
-  const away = launchMounts(jobSpec({ mounts, nfs }), paths, addresses);
-  const home = launchMounts(jobSpec({ mounts }), paths, addresses);
+test("home's file systems are volumes of homefs on other hosts and binds at home, always nosuid and nodev", (t) => {
+  const away = launchMounts(jobSpec({ mounts, files }), paths, ref);
+  const home = launchMounts(jobSpec({ mounts }), paths, ref);
   t.deepEqual(
-    away.slice(0, 3).map((mount) => `${mount.kind} ${mount.source.replace(/-[0-9a-f]{32}$/, '-NAME')} ${mount.target}`),
-    ['nfs4 [fd00::1]:/3 /', 'nfs4 [fd00::1]:/3-NAME /home', 'nfs4 [fd00::1]:/3-NAME /media/my disk'],
+    away.slice(0, 3).map((mount) => `${mount.kind} ${mount.source.replace(/.*\/[0-9a-f]{32}/, 'CLIENT')} ${mount.target}`),
+    ['homefs CLIENT/0 /', 'homefs CLIENT/2 /home', 'homefs CLIENT/4 /media/my disk'],
   );
-  t.is(new Set(away.slice(0, 3).map((mount) => mount.source)).size, 3);
-  t.regex(away[0]?.data ?? '', /^port=20001,.*hard.*addr=fd00::1,clientaddr=fd00::2$/);
   t.deepEqual(
     home.slice(0, 3).map((mount) => `${mount.kind} ${mount.source} ${mount.target}`),
     ['bind / /', 'bind /home /home', 'bind /media/my disk /media/my disk'],
@@ -39,7 +38,7 @@ test("home's file systems are NFS mounts on other hosts and binds at home, alway
 });
 
 test("a job that stays at home gets home's whole mount tree", (t) => {
-  const result = launchMounts(jobSpec({ mounts, stays: true }), paths, addresses);
+  const result = launchMounts(jobSpec({ mounts, stays: true }), paths, ref);
   t.deepEqual(result[0], { kind: 'tree', source: '/', target: '/', flags: ['nosuid', 'nodev'] });
   t.deepEqual(
     result.slice(1, 5).map((mount) => `${mount.kind} ${mount.target}`),
@@ -49,31 +48,31 @@ test("a job that stays at home gets home's whole mount tree", (t) => {
 });
 
 test('/proc/cmdline, which holds the join code, and kernel controls are masked or read-only', (t) => {
-  const result = launchMounts(jobSpec({ mounts, nfs }), paths, addresses);
+  const result = launchMounts(jobSpec({ mounts, files }), paths, ref);
   const masked = result.filter((mount) => mount.kind === 'mask').map((mount) => mount.target);
   for (const mount of ['/proc/cmdline', '/proc/kcore', '/proc/sysrq-trigger']) t.true(masked.includes(mount), mount);
   for (const target of ['/sys', '/proc/sys'])
     t.true(result.find((mount) => mount.target === target)?.flags.includes('ro'), target);
 });
 
-test('a mount that cannot be exported is covered by an empty directory on every host, including home', (t) => {
+test('a mount that is not served is covered by an empty directory on every host, including home', (t) => {
   const secret = { path: '/home/alice/secret', readOnly: true, noexec: true, empty: true };
-  const spec = jobSpec({ mounts: [...mounts, secret], nfs });
+  const spec = jobSpec({ mounts: [...mounts, secret], files });
   const home = jobSpec({ mounts: [...mounts, secret] });
-  for (const result of [launchMounts(spec, paths, addresses), launchMounts(home, paths, addresses)])
+  for (const result of [launchMounts(spec, paths, ref), launchMounts(home, paths, ref)])
     t.is(result.find((mount) => mount.target === secret.path)?.kind, 'empty');
-  t.like(restoreMounts(spec, nfs, addresses).at(-1), { kind: 'empty', target: '/m/3' });
+  t.like(restoreMounts(spec, paths, ref).at(-1), { kind: 'empty', target: '/m/3' });
 });
 
 test('a mount is encoded for the shim as one tab-separated record', (t) => {
-  const [root] = launchMounts(jobSpec({ mounts }), paths, addresses);
+  const [root] = launchMounts(jobSpec({ mounts }), paths, ref);
   t.is(root && mountRecord(root), 'bind\t/\t/\tnosuid,nodev\t');
   const odd = { kind: 'bind', source: 'a\tb', target: String.raw`c\t`, flags: ['ro'] } as const;
   t.is(mountRecord(odd), String.raw`bind	a\tb	c\\t	ro	`, 'tabs and backslashes in a name are escaped');
 });
 
 test("the dump and the restore use the same external mount keys, which point to the restore's mounts", (t) => {
-  const spec = jobSpec({ mounts, nfs });
+  const spec = jobSpec({ mounts, files });
   const name = (mount: string) => /^mnt\[(.*)\]:(.*)$/.exec(mount)?.slice(1) ?? [];
   const dumped = dumpExternals(spec).map(name);
   const restored = restoreExternals(spec, paths).map(name);
@@ -85,16 +84,16 @@ test("the dump and the restore use the same external mount keys, which point to 
     dumped.map(([path]) => path),
     ['/dev', '/home', '/media/my disk'],
   );
-  const targets = restoreMounts(spec, nfs, addresses).map((mount) => `${paths.folder}${mount.target}`);
+  const targets = restoreMounts(spec, paths, ref).map((mount) => `${paths.folder}${mount.target}`);
   t.deepEqual(targets, [paths.root, ...restored.slice(1).map(([, at]) => at)]);
 });
 
 test('a mount that home has unmounted is left out, and the other mounts keep their keys', (t) => {
   const [root, home, disk] = mounts;
-  const spec = jobSpec({ mounts: [root!, { ...home!, gone: true }, disk!], nfs });
-  t.false(launchMounts(spec, paths, addresses).some(({ target }) => target === '/home'));
+  const spec = jobSpec({ mounts: [root!, { ...home!, gone: true }, disk!], files });
+  t.false(launchMounts(spec, paths, ref).some(({ target }) => target === '/home'));
   t.deepEqual(
-    restoreMounts(spec, nfs, addresses).map(({ target }) => target),
+    restoreMounts(spec, paths, ref).map(({ target }) => target),
     ['/root', '/m/2'],
   );
   t.deepEqual(dumpExternals(spec).slice(1), ['mnt[/media/my disk]:m2']);

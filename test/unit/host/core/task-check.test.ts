@@ -22,7 +22,7 @@ const expected: Expected = {
   net: 'net:[2]',
   host,
   mounts: [
-    { path: '/', type: 'nfs4' },
+    { path: '/', type: 'fuse.homefs' },
     { path: '/sys', type: 'sysfs' },
     { path: '/proc/kcore', type: 'tmpfs' },
     { path: '/proc/keys', type: 'tmpfs', optional: true },
@@ -45,15 +45,15 @@ const task: RestoredTask = {
   realTime: false,
 };
 const mounts: RestoredMount[] = [
-  { path: '/', type: 'nfs4', options: ['rw', 'nosuid', 'nodev'] },
+  { path: '/', type: 'fuse.homefs', options: ['rw', 'nosuid', 'nodev'] },
   { path: '/sys', type: 'sysfs', options: ['ro', 'nosuid', 'nodev'] },
   { path: '/proc/kcore', type: 'tmpfs', options: ['rw', 'nosuid'] },
 ];
 
 test('an unchanged job passes the check, even if its deleted files have new names', (t) => {
   t.deepEqual(checkRestored([task], mounts, expected), []);
-  const silly = [...files, '/home/alice/.nfs00001', '/tmp/x.cr.1.ghost (deleted)', '/tmp/gone'];
-  t.deepEqual(checkRestored([{ ...task, files: silly }], mounts, expected), []);
+  const renamed = [...files, '/tmp/x.cr.1.ghost (deleted)', '/tmp/gone'];
+  t.deepEqual(checkRestored([{ ...task, files: renamed }], mounts, expected), []);
 });
 
 test('a task may hold a file under the name that another task of the job used', (t) => {

@@ -2,7 +2,6 @@
 import test from 'ava';
 import type { MountFate } from '#runtime/model/guest-ops.ts';
 import {
-  supportsSubtreeCheck,
   chooseMounts,
   emptyMounts,
   mountsNow,
@@ -26,7 +25,7 @@ const MOUNTINFO = String.raw`22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 
 34 22 0:51 / /misc rw - autofs auto rw`;
 
 test('the root, other disks and a tmpfs are followed, with parents first', (t) => {
-  const { followed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
+  const { followed } = chooseMounts(parseMounts(MOUNTINFO));
   t.deepEqual(
     followed.map((mount) => mount.path),
     ['/', '/home', '/media/my disk', '/tmp'],
@@ -34,62 +33,62 @@ test('the root, other disks and a tmpfs are followed, with parents first', (t) =
   t.like(followed[2], { readOnly: true, noexec: true });
 });
 
-test('each unexportable mount and /run has a reason, and /proc, /sys and /dev are ignored', (t) => {
-  const { unfollowed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
-  t.deepEqual(unfollowed, [
-    { path: '/home/alice/secret', reason: 'fuse.encfs cannot be served by NFS' },
-    { path: '/misc', reason: 'autofs cannot be served by NFS' },
-    { path: '/run', reason: 'it is local to this machine' },
-    { path: '/run/user/1000', reason: 'it is local to this machine' },
-    { path: '/srv', reason: 'nfs4 cannot be served by NFS' },
-  ]);
+test('each other mount has a reason, and /proc, /sys and /dev are ignored', (t) => {
+  const { unfollowed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 22 0:60 / /mnt/proc rw - proc proc rw`), ['/mnt/proc']);
+  const notListed = "jobs get this file system only after 'plumpos mounts --add'";
+  t.deepEqual(Object.fromEntries(unfollowed.map(({ path, reason }) => [path, reason])), {
+    '/home/alice/secret': notListed,
+    '/misc': notListed,
+    '/mnt/proc': 'a file system of the type proc cannot be served',
+    '/run': 'it is local to this machine',
+    '/run/user/1000': 'it is local to this machine',
+    '/srv': notListed,
+  });
+});
+
+test('a FUSE or network mount is followed only if it holds a wanted path, and never in /run', (t) => {
+  const table = parseMounts(`${MOUNTINFO}\n40 28 0:60 / /run/user/1000/gvfs rw - fuse.gvfsd-fuse gvfs rw`);
+  const remote = (...wanted: string[]) =>
+    chooseMounts(table, wanted).followed.flatMap((mount) => (mount.remote ? mount.path : []));
+  t.deepEqual(remote('/', '/home/alice', '/srvx', '/run/user/1000/gvfs/x'), []);
+  t.deepEqual(remote('/home/alice/secret', '/srv/data/x'), ['/home/alice/secret', '/srv']);
+});
+
+test("only the wanted mounts in an automounter's directory are followed, also after a migration", (t) => {
+  const table = `${MOUNTINFO}\n40 34 0:60 / /misc/alice rw - nfs4 s:/a rw\n41 34 8:1 /b /misc/bob rw - ext4 /dev/sda1 rw`;
+  const { followed, unfollowed } = chooseMounts(parseMounts(table), ['/misc/alice/work']);
+  const touched = (path: string) => touchedMounts(unfollowed, [path])[0]?.path;
+  t.deepEqual(['/misc/alice/x', '/misc/bob/x', '/misc/carol'].map(touched), [undefined, '/misc/bob', '/misc']);
+  const mounts = [...emptyMounts(unfollowed), ...followed].filter(({ path }) => path.startsWith('/misc'));
+  const now = mountsNow(mounts, (path) => (path === '/misc' ? 'folder' : 'served'));
+  t.deepEqual(now.map(({ path, empty, gone }) => [path, empty, gone]), [['/misc', true, undefined], ['/misc/alice', undefined, undefined]]);
 });
 
 test('a mount that an initramfs made before the root is still visible', (t) => {
   const [root = '', ...rest] = MOUNTINFO.split('\n');
-  const { unfollowed } = chooseMounts(parseMounts([...rest, root].join('\n')), () => true);
+  const { unfollowed } = chooseMounts(parseMounts([...rest, root].join('\n')));
   t.true(unfollowed.some((mount) => mount.path === '/run'));
-});
-
-test('an ID-mapped mount is not exported', (t) => {
-  const mapped = `${MOUNTINFO}\n40 30 0:60 / /home/bob rw,idmapped - ext4 /dev/sdd1 rw`;
-  t.true(chooseMounts(parseMounts(mapped), () => true).unfollowed.some((mount) => mount.path === '/home/bob'));
 });
 
 test('a later mount hides the mounts at and below its path', (t) => {
   const over = `${MOUNTINFO}\n40 22 0:60 / /home rw - tmpfs tmpfs rw`;
-  const { followed, unfollowed } = chooseMounts(parseMounts(over), () => true);
+  const { followed, unfollowed } = chooseMounts(parseMounts(over));
   t.is(followed.filter((mount) => mount.path === '/home').length, 1);
   t.false(unfollowed.some((mount) => mount.path === '/home/alice/secret'));
 });
 
-test('an overlay is exported only with nfs_export=on, and without the parent directory check', (t) => {
-  const root = (options: string) => parseMounts(`1 0 0:2 / / rw - overlay overlay rw,lowerdir=/l${options}`);
-  t.is(chooseMounts(root(',nfs_export=on'), () => true).followed.length, 1);
-  t.regex(chooseMounts(root(''), () => true).unfollowed[0]?.reason ?? '', /nfs_export/);
-  t.false(supportsSubtreeCheck({ type: 'overlay' }));
-  t.true(supportsSubtreeCheck({ type: 'ext4' }));
-});
-
-test('a file system without file handles is not exported, whatever its type', (t) => {
-  const squash = `${MOUNTINFO}\n40 22 0:60 / /opt/app ro - squashfs /dev/loop0 ro`;
-  const { followed, unfollowed } = chooseMounts(parseMounts(squash), (path) => path !== '/opt/app');
-  t.false(followed.some((mount) => mount.path === '/opt/app'));
-  t.regex(unfollowed.find((mount) => mount.path === '/opt/app')?.reason ?? '', /squashfs has no file handles/);
-});
-
 test('a mount below an unfollowed mount is not followed either', (t) => {
   const below = `${MOUNTINFO}\n40 33 8:49 / /srv/disk rw - ext4 /dev/sdd1 rw`;
-  const { followed, unfollowed } = chooseMounts(parseMounts(below), () => true);
+  const { followed, unfollowed } = chooseMounts(parseMounts(below));
   t.false(followed.some((mount) => mount.path === '/srv/disk'));
-  t.deepEqual(unfollowed.at(-1), { path: '/srv/disk', reason: 'nfs4 cannot be served by NFS' });
-  const root = '1 0 0:2 / / rw - overlay overlay rw\n2 1 0:3 / /tmp rw - tmpfs tmpfs rw';
-  t.deepEqual(chooseMounts(parseMounts(root), () => true).followed, [], 'an unfollowed root excludes every mount');
+  t.like(unfollowed.at(-1), { path: '/srv/disk', reason: unfollowed.at(-2)?.reason });
+  const root = '1 0 0:2 / / rw - ramfs ramfs rw\n2 1 0:3 / /tmp rw - tmpfs tmpfs rw';
+  t.deepEqual(chooseMounts(parseMounts(root)).followed, [], 'an unfollowed root excludes every mount');
 });
 
 test('an unfollowed mount is replaced by an empty read-only directory', (t) => {
   const below = `${MOUNTINFO}\n40 33 8:49 / /srv/disk rw - ext4 /dev/sdd1 rw`;
-  const empty = emptyMounts(chooseMounts(parseMounts(below), () => true).unfollowed);
+  const empty = emptyMounts(chooseMounts(parseMounts(below)).unfollowed);
   t.deepEqual(
     empty.map((mount) => mount.path),
     ['/home/alice/secret', '/misc', '/srv'],
@@ -99,7 +98,7 @@ test('an unfollowed mount is replaced by an empty read-only directory', (t) => {
 });
 
 test('a mount that the user cannot reach is left out, with the mounts below it', (t) => {
-  const { followed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 30 0:60 / /home/bob rw - tmpfs t rw`), () => true);
+  const { followed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 30 0:60 / /home/bob rw - tmpfs t rw`));
   const paths = followed.map((mount) => mount.path);
   t.deepEqual(paths, ['/', '/home', '/home/bob', '/media/my disk', '/tmp']);
   const reachable = passableMounts(followed, (index) => index === paths.indexOf('/home'));
@@ -110,7 +109,7 @@ test('a mount that the user cannot reach is left out, with the mounts below it',
 });
 
 test('the innermost unfollowed mount of each path is listed once', (t) => {
-  const { unfollowed } = chooseMounts(parseMounts(MOUNTINFO), () => true);
+  const { unfollowed } = chooseMounts(parseMounts(MOUNTINFO));
   const touched = (...paths: string[]) => touchedMounts(unfollowed, paths).map((mount) => mount.path);
   t.deepEqual(touched('/home/alice', '/srvx', '/usr/bin/awk'), []);
   t.deepEqual(touched('/srv/bin/tool', '/srv'), ['/srv']);

@@ -83,9 +83,6 @@ void read_exactly(int fd, void *bytes, size_t length, const char *what)
 
 static void remove_directories(void)
 {
-	/* NFS keeps a deleted file under another name while it is open. */
-	for (int fd = 3; fd < 64; fd++)
-		close(fd);
 	for (int i = 0; i < directory_count; i++) {
 		DIR *directory = opendir(directories[i]);
 		for (struct dirent *entry; directory != NULL && (entry = readdir(directory)) != NULL;)

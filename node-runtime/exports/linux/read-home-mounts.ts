@@ -1,0 +1,44 @@
+// Reads which of this machine's mounts its jobs get, without accessing one that could hang.
+import { existsSync } from 'node:fs';
+import { textOf } from '../../base/byte-text.ts';
+import { chooseMounts, mountOf, touchedMounts } from '../../job/core/home-mounts.ts';
+import { checkFileAccess, REAL_PATH } from '../../linux/access-check.ts';
+import { readMounts } from '../../linux/mount-table.ts';
+import type { ChosenMounts, MountFate } from '../../model/guest-ops.ts';
+import type { HomeMount, JobUser } from '../../model/job-spec.ts';
+import { PATHS } from '../../model/paths.ts';
+
+/** The mounts below these directories come and go with every job. */
+const JOB_MOUNT_PREFIXES = [`${PATHS.run}/`, '/run/netns/'];
+/** The checkpoints of earlier releases have this directory as a mount, even where home has none there. */
+const FORMER_MOUNT = '/usr';
+
+/** @param wanted paths whose mounts are served even if they are `remote` */
+export function readHomeMounts(wanted: readonly string[] = []): ChosenMounts {
+  const mounts = readMounts().filter(({ path }) => !JOB_MOUNT_PREFIXES.some((prefix) => path.startsWith(prefix)));
+  return chooseMounts(mounts, wanted);
+}
+
+/** The current mounts for a job that has had these. One that an automounter has released is mounted again. */
+export async function readMountsAgain(user: JobUser, earlier: readonly HomeMount[]): Promise<ChosenMounts> {
+  const wanted = earlier.flatMap(({ path, remote, empty }) => (remote && !empty ? path : []));
+  const before = readHomeMounts(wanted);
+  const missing = wanted.filter((path) => mountOf(before.followed, path)?.path !== path);
+  const { followed, unfollowed } = missing.length === 0 ? before : readHomeMounts([...wanted, ...(await enter(user, missing))]);
+  const former = earlier.filter(({ path }) => path === FORMER_MOUNT && mountOf(followed, path)?.path === '/');
+  return { followed: [...followed, ...former], unfollowed };
+}
+
+/** Enters the directories as the user, which makes an automounter mount them. Returns their real paths. */
+export async function enter(user: JobUser, directories: readonly string[]): Promise<string[]> {
+  const wanted = directories.map((path) => ({ path, modes: REAL_PATH }));
+  const { answers } = await checkFileAccess({ user, root: '/' }, wanted);
+  return answers.flatMap(({ realPath }) => realPath ?? []);
+}
+
+/** Tells what has become of a mount that a job had when it started. */
+export function fateOf({ followed, unfollowed }: ChosenMounts, path: string): MountFate {
+  if (followed.some((mount) => mount.path === path)) return 'served';
+  const mayHang = touchedMounts(unfollowed, [path]).length > 0 || mountOf(followed, path)?.remote === true;
+  return mayHang || existsSync(textOf(path)) ? 'folder' : 'nothing';
+}
