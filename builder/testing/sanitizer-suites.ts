@@ -7,7 +7,7 @@ const PROGRAMS = C_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-
 
 /** The gate runs job-rewind, job-services and job-stream with the sanitizers already. */
 const JOB_TESTS = 'job-{descriptors,home-needs,lifetime,stdio,terminal,verbs}';
-const OTHER_TESTS = '{cant-move,freeze,mfs,queue,relay,rsh,run-at-home,speed,stopped-tasks}';
+const OTHER_TESTS = '{cant-move,freeze,homefs,mfs,queue,relay,rsh,run-at-home,speed,stopped-tasks}';
 
 function suite(programs: readonly string[], ...globs: string[]): Suite {
   const files = globs.map((glob) => `test/${glob}.test.ts`);

@@ -14,10 +14,7 @@ const MAX_COMMANDS = 8;
 const TIMEOUT_MS = 5000;
 
 /** Returns the reasons that forbid a capture. */
-export async function readCommandNeeds(
-  tree: ProcessTree,
-  mounts: Mounts,
-): Promise<readonly string[]> {
+export async function readCommandNeeds(tree: ProcessTree, mounts: Mounts): Promise<readonly string[]> {
   const commands = [...new Map(tree.map((process) => [process.argv.join('\0'), process])).values()];
   const found = (await Promise.all(commands.slice(0, MAX_COMMANDS).map((one) => needsOf(one, mounts)))).flat();
   const reasons = found.flatMap((needs) =>

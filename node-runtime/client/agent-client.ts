@@ -82,7 +82,8 @@ export function agentClient(signal?: AbortSignal): AgentClient {
         : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
       return responseList(decodeControlResult, 'results')(results);
     },
-    mounts: async (change) => decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),
+    mounts: async (change) =>
+      decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),
     checkpoints: checkpointsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),

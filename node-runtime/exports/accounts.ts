@@ -20,7 +20,10 @@ const LOOKUP_TIMEOUT_MS = 5000;
 
 export class Accounts {
   readonly #clock: Clock;
-  readonly #lookups = new Map<string, { readonly atMs: number; readonly found: Promise<readonly [Entry[], Entry[]]> }>();
+  readonly #lookups = new Map<
+    string,
+    { readonly atMs: number; readonly found: Promise<readonly [Entry[], Entry[]]> }
+  >();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -44,8 +47,15 @@ export class Accounts {
       const members = new Set(groups.flatMap((entry) => entry[MEMBERS_FIELD]?.split(',').filter(Boolean) ?? []));
       const users = await getent('passwd', [`${user.uid}`, ...[...members].slice(0, MAX_MEMBERS)]);
       const names = new Set(users.map(([name]) => name));
-      const known = (list = '') => list.split(',').filter((name) => names.has(name)).join();
-      return [users, groups.map((entry) => [...entry.slice(0, MEMBERS_FIELD), known(entry[MEMBERS_FIELD])])] as [Entry[], Entry[]];
+      const known = (list = '') =>
+        list
+          .split(',')
+          .filter((name) => names.has(name))
+          .join();
+      return [users, groups.map((entry) => [...entry.slice(0, MEMBERS_FIELD), known(entry[MEMBERS_FIELD])])] as [
+        Entry[],
+        Entry[],
+      ];
     };
     if (!this.#lookups.has(key)) this.#lookups.set(key, { atMs, found: find() });
     return this.#lookups.get(key)?.found ?? find();
@@ -70,7 +80,10 @@ async function getent(database: 'passwd' | 'group', keys: readonly string[]): Pr
 }
 
 function extended(path: string, before: string, found: readonly Entry[]): HomeMount[] {
-  const ids = missing(before, found.map((entry) => entry[ID_FIELD] ?? ''));
+  const ids = missing(
+    before,
+    found.map((entry) => entry[ID_FIELD] ?? ''),
+  );
   const lines = ids.map((id) => found.find((entry) => entry[ID_FIELD] === id)?.join(':'));
   const text = `${before.trimEnd()}\n${lines.join('\n')}\n`;
   return lines.length === 0 || text.length > MAX_TEXT_BYTES ? [] : [{ path, readOnly: true, noexec: true, text }];

@@ -6,7 +6,14 @@ import { boolean, bytes, type Decoded, list, object, text } from '../base/decode
 import { PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
-import { continueHomefs, decodeHomefsProcess, haltHomefs, isRunning, startHomefs } from '../linux/homefs-process.ts';
+import {
+  accountOf,
+  continueHomefs,
+  decodeHomefsProcess,
+  haltHomefs,
+  isRunning,
+  startHomefs,
+} from '../linux/homefs-process.ts';
 import { type MountEntry, readMounts } from '../linux/mount-table.ts';
 import { HOMEFS_PROGRAM } from '../linux/native-program.ts';
 import type { NetworkNamespace } from '../linux/netns.ts';
@@ -125,7 +132,11 @@ export class FileServers implements AsyncDisposable {
       const offers = missing.flatMap(({ path, source }, i) => [server.volumes.length + i, source?.id, textOf(path)]);
       const args = ['offer', server.process.port, accountOf(server.user), ...offers].map(String);
       const types = (await this.#deps.namespace.run(() => runCommand(HOMEFS_PROGRAM, args))).split('\n');
-      const added = missing.map(({ path, source }, i) => ({ path, identity: identityOf(source), isFile: types[i] === 'file' }));
+      const added = missing.map(({ path, source }, i) => ({
+        path,
+        identity: identityOf(source),
+        isFile: types[i] === 'file',
+      }));
       this.#store({ ...server, volumes: [...server.volumes, ...added] });
     }
     const { volumes } = this.#server(key);
@@ -147,10 +158,6 @@ export class FileServers implements AsyncDisposable {
   #save(): void {
     saveState(this.#deps.stateFile, [...this.#servers.values()]);
   }
-}
-
-function accountOf({ uid, gid, groups }: JobUser): string {
-  return [uid, gid, ...groups].join();
 }
 
 /** The topmost mount at the path, or the root for a directory that only a checkpoint has as a mount. */

@@ -53,14 +53,16 @@ function permissionsAbove(mounts: readonly HomeMount[]): string[] {
   for (const mount of mounts)
     for (let at = checkedPath(mount); !directories.has(at); at = path.dirname(at)) directories.add(at);
   const mayHang = (at: string) => mounts.some((mount) => (mount.remote ?? mount.empty) && isWithin(at, mount.path));
-  return [...directories].filter((directory) => !mayHang(directory)).map((directory) => {
-    try {
-      const { mode, uid, gid, ctimeMs } = statSync(Buffer.from(directory, 'latin1'));
-      return `${mode} ${uid} ${gid} ${(mode & STICKY_AND_OPEN) === STICKY_AND_OPEN ? '' : ctimeMs}`;
-    } catch {
-      return '';
-    }
-  });
+  return [...directories]
+    .filter((directory) => !mayHang(directory))
+    .map((directory) => {
+      try {
+        const { mode, uid, gid, ctimeMs } = statSync(Buffer.from(directory, 'latin1'));
+        return `${mode} ${uid} ${gid} ${(mode & STICKY_AND_OPEN) === STICKY_AND_OPEN ? '' : ctimeMs}`;
+      } catch {
+        return '';
+      }
+    });
 }
 
 /**

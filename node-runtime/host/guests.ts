@@ -200,7 +200,7 @@ export class Guests implements HostOps, ImageReceiver {
     return [...this.#guests.values()].map((guest) => {
       const { memoryBytes, cpuMs, waitedMs } = guest.cgroup;
       const pids = guest.cgroup.pids();
-      const { spec, want, } = guest.record;
+      const { spec, want } = guest.record;
       return {
         ref: guest.ref,
         uid: want.uid,

@@ -5,6 +5,7 @@ import { type Decoded, integer, object, text } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import { pollUntil } from '../base/poll-until.ts';
+import type { JobUser } from '../model/job-spec.ts';
 import { HOMEFS_PROGRAM } from './native-program.ts';
 import type { NetworkNamespace } from './netns.ts';
 import { processState, signalProcess } from './process-state.ts';
@@ -44,6 +45,11 @@ export async function startHomefs({ namespace, args, token, log, record }: Homef
     throw error;
   }
   child.wake();
+}
+
+/** A user as an argument of homefs. */
+export function accountOf({ uid, gid, groups }: JobUser): string {
+  return [uid, gid, ...groups].join();
 }
 
 export function isRunning({ pid, start }: HomefsProcess): boolean {

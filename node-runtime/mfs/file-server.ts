@@ -5,6 +5,7 @@ import os from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { type ErrorCode, messageOf, PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
+import { accountOf } from '../linux/homefs-process.ts';
 import type { GuestRef } from '../model/guest.ts';
 import { PORTS } from '../model/ports.ts';
 import { decodeHello, MAX_HELLO_BYTES } from './core/hello.ts';
@@ -12,6 +13,7 @@ import { type Rights, type RightsDeps, rightsOf } from './core/rights.ts';
 import type { Shares } from './shares.ts';
 
 export interface FileServerDeps extends RightsDeps {
+  /** The path of homefs. */
   readonly program: string;
   readonly shares: Pick<Shares, 'served' | 'onChange'>;
   listenTcp(server: Server, port: number): void;
@@ -79,9 +81,9 @@ export class FileServer implements Disposable {
   #start(socket: Socket, { actsAs, shownAs, isLocal }: Rights): ChildProcess {
     const { program, shares, self } = this.#deps;
     if (socket.destroyed) throw new PlumpError('PLUMP_STOPPED', 'the connection was closed');
-    const ids = [actsAs.uid, actsAs.gid, actsAs.groups.join(), shownAs.uid, shownAs.gid].map(String);
+    const ids = [accountOf(actsAs), `${shownAs.uid}`, `${shownAs.gid}`];
     const served = shares.served().flatMap(({ readOnly, path, source }) => [readOnly ? 'ro' : 'rw', path, source]);
-    const args = ['serve', ...ids, isLocal ? 'local' : 'foreign', self, ...served];
+    const args = ['share', ...ids, isLocal ? 'local' : 'foreign', self, ...served];
     const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'ignore', socket], env: {}, cwd: '/' });
     socket.destroy();
     this.#processes.add(child);
@@ -116,11 +118,14 @@ function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof PlumpError && error.code === code;
 }
 
-/** A `struct response` of mfs/native/mfs/protocol.h. */
+/** A reply of homefs with an error and nothing else (exports/native/homefs/protocol.h). */
 function denial(): Buffer {
-  const response = Buffer.alloc(8);
-  response.writeInt32LE(os.constants.errno.EACCES, 4);
-  return response;
+  const [frameBytes, headerBytes, replyType] = [32, 16, 2];
+  const frame = Buffer.alloc(frameBytes + headerBytes);
+  frame.writeUInt32LE(headerBytes, 0);
+  frame.writeUInt8(replyType, 4);
+  frame.writeInt32LE(-os.constants.errno.EACCES, frameBytes + 4);
+  return frame;
 }
 
 /** The client sends nothing more until it has a response, so no request is read by mistake. */

@@ -1,5 +1,6 @@
 // Starts both ends of /mfs on this member: the mount and the file server.
 import { existsSync, mkdirSync } from 'node:fs';
+import path from 'node:path';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { MFS_PROGRAM } from '../linux/native-program.ts';
 import { type Claim, type Confirmation, MFS } from '../model/mfs.ts';
@@ -46,7 +47,7 @@ export async function startMfs(deps: MfsDeps, homes: MfsHomes): Promise<Mfs> {
     const server = new FileServer({
       ...deps,
       self,
-      program,
+      program: path.join(path.dirname(program), 'homefs'),
       listenTcp: (...args) => overlay.listenTcp(...args),
       confirm: async (home, claim) => (home === self ? confirm(self, claim) : await askMember(home, claim)),
       anonymousId: ids && ((homeKey, uid) => ids.of(homeKey, uid)),

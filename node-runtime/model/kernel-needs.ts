@@ -141,7 +141,6 @@ const NEEDS: readonly Need[] = [
       o('IPV6_TUNNEL', 'ip6_tunnel'),
       o('NF_TABLES', 'nf_tables'),
       o('NFT_CT', 'nft_ct'),
-      o('NFT_CONNLIMIT', 'nft_connlimit'),
       o('NFT_NAT', 'nft_nat'),
       o('NFT_MASQ', 'nft_masq'),
     ],

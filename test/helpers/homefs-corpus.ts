@@ -50,6 +50,31 @@ export const SERVER_CORPUS = [
   ],
 ].map((frames) => Buffer.concat(frames));
 
+/** A call of native/share-calls.h. The body consists of u32 values. */
+function shareCall(opcode: number, handle: bigint, body: readonly number[], path = '', data = ''): Buffer {
+  const padded = Array.from({ length: 22 }, (_, index) => body[index] ?? 0);
+  return frame(1, 7n, handle, 0n, opcode, 0, ...padded, path, data);
+}
+
+const [SHARE, FILE] = ['/a/share', '/a/share/f'];
+const created = shareCall(35, 1n, [0o102, 0o644], FILE);
+
+export const SHARE_CORPUS = [
+  [created, shareCall(16, 1n, [0, 0, 0, 0, 3], '', 'abc'), shareCall(15, 1n, [0, 0, 0, 0, 9]), shareCall(18, 1n, [])],
+  [created, shareCall(32, 1n, [0, 0, 1, 0, 0, 0, 9, 0, 1]), shareCall(25, 1n, []), shareCall(4, 1n, [0x39])],
+  [
+    created,
+    shareCall(13, 0n, [], `${SHARE}/g`, FILE),
+    shareCall(12, 0n, [], FILE, `${SHARE}/h`),
+    shareCall(1, 0n, [], FILE),
+  ],
+  [shareCall(9, 0n, [0o755], `${SHARE}/d`), shareCall(6, 0n, [], FILE, '..'), shareCall(5, 0n, [], FILE)],
+  ['/a', SHARE].flatMap((path, i) => [
+    shareCall(27, BigInt(i + 1), [], path),
+    shareCall(28, BigInt(i + 1), [0, 0, 0, 0, 999]),
+  ]),
+].map((frames) => Buffer.concat(frames));
+
 export const CLIENT_CORPUS = [
   Buffer.concat([frame(3, 40, 2, 0n, 65n, 0n, 0n), frame(0x2_0002, 16, 0, 7n)]),
   Buffer.concat([frame(4), frame(0x1_0002)]),

@@ -1,5 +1,5 @@
 // Valid inputs for each fuzz target of test/fixtures/fuzz, and inputs that once crashed one.
-import { CLIENT_CORPUS, SERVER_CORPUS } from './homefs-corpus.ts';
+import { CLIENT_CORPUS, SERVER_CORPUS, SHARE_CORPUS } from './homefs-corpus.ts';
 
 function frame(type: string, channel: number, offset: number, payload = Buffer.alloc(0)): Buffer {
   const head = Buffer.from([type.charCodeAt(0), channel, ...new Uint8Array(14)]);
@@ -44,6 +44,7 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
     ...[1, 2].map((kind) => Buffer.concat([Buffer.from([kind]), frame('P', 0, 0, Buffer.alloc(256)), HELLO, EXITED])),
   ],
   'file-server': SERVER_CORPUS,
+  'share-server': SHARE_CORPUS,
   'file-client': CLIENT_CORPUS,
   answer: ['+\n', '-125 the job is lost\n', '-7\n'],
   config: [

@@ -1,7 +1,7 @@
-// Tests the jobs that need something that only their home has, and the detection of local writers to a shared file.
+// Tests the jobs that need something that only their home has.
 
 import { once } from 'node:events';
-import { appendFileSync, chmodSync, writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import test from 'ava';
@@ -29,11 +29,18 @@ function whyOf(script: string, args = ''): Promise<string> {
 }
 
 test.serial('ps --why names the flock, FIFO or descriptor that keeps a job at home', async (t) => {
-  t.regex(await whyOf('flock guard true'), /it uses flock: /);
+  t.regex(await whyOf('flock . true'), /it uses \S+: a flock on a directory holds only/);
   await rig.sh('mkfifo fifo');
   t.regex(await whyOf('', '--input=fifo'), /it uses \S+\/fifo: a FIFO or socket connects only/);
   t.regex(await whyOf('read x <&5', '5<>fifo'), /it uses descriptor 5: it cannot be forwarded/);
-  t.notRegex(await whyOf('# flock is only mentioned here', '5>>log'), /it uses (flock|descriptor 5)/);
+  t.notRegex(await whyOf('flock job.sh true'), /a flock on/);
+  t.notRegex(await whyOf('# flock is only mentioned here', '5>>log'), /it uses descriptor 5/);
+});
+
+test.serial('a program that its user may only execute stays at home', async (t) => {
+  await rig.sh('install -m 711 /bin/sleep unreadable', { uid: 0 });
+  const why = await output('pid=$(plumpos run --detach ./unreadable 60); plumpos ps --why; plumpos kill $pid');
+  t.regex(why, /it uses \S+\/unreadable: its user may execute it, but not read it/);
 });
 
 test.serial('a SQLite database keeps a job at home only if it is in WAL mode', async (t) => {

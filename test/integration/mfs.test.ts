@@ -62,7 +62,6 @@ flock big true; mkfifo fifo; seq 700 | xargs touch; ls | wc -l; cd ..; rm -r wor
     '755',
     'runs',
     'one',
-    'flock: big: No locks available',
     "mkfifo: cannot create fifo 'fifo': Operation not permitted",
     '704',
     '',
@@ -79,6 +78,33 @@ test.serial('appends from several members all arrive, and an open file shows the
   t.is(await room.sh('head', BOB, 'cd /mfs/n1/scratch/team; uniq -c log; echo last >>log'), '    900 line\n');
   room.signal('n2', 'written');
   t.is(await reader, 'last\n');
+});
+
+test.serial('flock and fcntl locks exclude other members, and a signal ends a wait', async (t) => {
+  const count = 'for i in $(seq 30); do flock count sh -c "n=\\$(cat count); echo \\$((n + 1)) >count"; done';
+  const inTeam = (name: 'head' | 'n1' | 'n2', script: string) =>
+    room.sh(name, ALICE, `cd /mfs/n1/scratch/team; ${script}`);
+  await inTeam('head', 'umask 0; echo 0 >count');
+  await Promise.all((['head', 'n1', 'n2'] as const).map((name) => inTeam(name, count)));
+  t.is(await inTeam('n2', 'cat count'), '90\n');
+  const lockf = (rest: string) =>
+    `python3 -c 'import fcntl, os; file = open("count", "a"); fcntl.lockf(file, 2)${rest}'`;
+  const holder = inTeam('head', lockf(`; os.system("touch held; ${waitFor('waited')}")`));
+  const waiter = `until [ -e held ]; do sleep 0.05; done; timeout 1 ${lockf('')}; echo $?`;
+  t.is(await inTeam('n2', waiter), '124\n');
+  room.signal('head', 'waited');
+  t.deepEqual(await Promise.all([holder, inTeam('n2', lockf('; print("free")'))]), ['', 'free\n']);
+});
+
+test.serial('a file that is being replaced can always be read', async (t) => {
+  const replace =
+    'for (1 .. 1500) { open F, ">new"; print F "whole"; close F; rename "new", "status" } open F, ">last"';
+  const read = 'until (-e "last") { $seen{open(F, "status") ? <F> : $!}++ } print keys %seen';
+  const cd = 'cd /mfs/n2/scratch; mkdir -p replaced; cd replaced';
+  await room.inJob(ALICES_JOB, `${cd}; printf whole >status`);
+  const readers = [1, 2].map(() => room.sh('head', ALICE, `${cd}; perl -e '${read}'`));
+  t.is(await room.inJob(ALICES_JOB, `${cd}; perl -e '${replace}'`), '');
+  t.deepEqual(await Promise.all(readers), ['whole', 'whole']);
 });
 
 test.serial("only alice's shell at home and her jobs have her rights in a head's directory", async (t) => {
@@ -188,6 +214,17 @@ while echo x | cat >&3; do sleep 0.1; done`;
   t.regex(await unshared, /Stale file handle/);
 });
 
+test.serial('once a lock is lost with its server, the open files of its holder stay stale', async (t) => {
+  const script = `cd /mfs/n1/scratch/team; exec 3<count 4>>guarded; flock 3; : >locked; ${waitFor('lost')}; echo x | cat >&4`;
+  const holder = room.sh('head', ALICE, script);
+  await room.sh('n1', ROOT, 'until [ -e /mfs/n1/scratch/team/locked ]; do sleep 0.05; done');
+  await room.share('n1', { add: [{ path: '/data', readOnly: true }] });
+  t.is(await room.sh('n2', BOB, 'flock /mfs/n1/scratch/team/count echo free'), 'free\n');
+  await room.share('n1', { remove: ['/data'] });
+  room.signal('head', 'lost');
+  t.regex(await holder, /Stale file handle/);
+});
+
 test.serial('a dead member gives an error, delays no other, and is not seen by df', async (t) => {
   const script = `exec 3</mfs/n2/scratch/moved; ${waitFor('cut')}; cat <&3; ${waitFor('mended')}
 until head -n 1 <&3 2>/dev/null; do sleep 0.2; done`;
@@ -206,8 +243,8 @@ until head -n 1 <&3 2>/dev/null; do sleep 0.2; done`;
 
 test.serial('a connection that does not follow the protocol is closed, and the server goes on', async (t) => {
   const send = (bytes: string) => `bash --norc -c 'exec 3<>/dev/tcp/fd00::2/7906; ${bytes}; cat <&3 2>&1 | wc -c'`;
-  t.is(await room.sh('n2', ROOT, send('echo user root >&3')), '8\n', 'a refusal');
-  const garbage = 'echo "user 5 5 " >&3; head -c 8 <&3 >/dev/null; printf %040d 0 >&3';
+  t.is(await room.sh('n2', ROOT, send('echo user root >&3')), '48\n', 'a refusal');
+  const garbage = 'echo "user 5 5 " >&3; head -c 48 <&3 >/dev/null; printf %040d 0 >&3';
   t.is(await room.sh('n2', ROOT, send(garbage)), '0\n');
   t.is(await room.sh('n2', BOB, 'ls /mfs/n1'), 'scratch\n');
   t.notRegex(room.log, /"level":"error"/);

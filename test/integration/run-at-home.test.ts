@@ -157,7 +157,9 @@ test.serial('a job whose program, interpreter or argument is on FUSE can use it 
   const all = [...cases, 'PATH=$PWD/drive:$PATH plumpos run ./script', 'plumpos run sh drive/tool'];
   const begun = all.map((command) => `pids="$pids $(${command.replace('run', 'run --detach')} 60)"`).join('; ');
   const [, why] = await run(`${begun}; plumpos ps --why; plumpos kill $pids`);
-  const reasons = why.split('\n').filter((line) => line.includes(`it uses ${directory}: jobs get this file system only`));
+  const reasons = why
+    .split('\n')
+    .filter((line) => line.includes(`it uses ${directory}: jobs get this file system only`));
   t.is(reasons.length, all.length, why);
 });
 

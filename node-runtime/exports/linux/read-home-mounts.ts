@@ -24,7 +24,8 @@ export async function readMountsAgain(user: JobUser, earlier: readonly HomeMount
   const wanted = earlier.flatMap(({ path, remote, empty }) => (remote && !empty ? path : []));
   const before = readHomeMounts(wanted);
   const missing = wanted.filter((path) => mountOf(before.followed, path)?.path !== path);
-  const { followed, unfollowed } = missing.length === 0 ? before : readHomeMounts([...wanted, ...(await enter(user, missing))]);
+  const { followed, unfollowed } =
+    missing.length === 0 ? before : readHomeMounts([...wanted, ...(await enter(user, missing))]);
   const former = earlier.filter(({ path }) => path === FORMER_MOUNT && mountOf(followed, path)?.path === '/');
   return { followed: [...followed, ...former], unfollowed };
 }

@@ -32,7 +32,8 @@ const MAX_CLUE_PATHS = 16;
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
 const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
-const FLOCK = /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
+const FLOCK =
+  /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
 /** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
 const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
 

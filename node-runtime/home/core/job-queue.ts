@@ -106,6 +106,8 @@ export class JobQueue implements JobHook {
     const mounted = new Set(followed.map((mount) => mount.path));
     const isKept = (mount: HomeMount) => mount.remote === true || !isServed(mount) || mounted.has(mount.path);
     // The images of a checkpoint refer to its mounts by their positions.
-    return options.resumes === undefined ? { ...spec, mounts: spec.mounts.filter((mount, at) => at === 0 || isKept(mount)) } : spec;
+    return options.resumes === undefined
+      ? { ...spec, mounts: spec.mounts.filter((mount, at) => at === 0 || isKept(mount)) }
+      : spec;
   }
 }

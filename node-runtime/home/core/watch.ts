@@ -173,6 +173,8 @@ export class HostWatch implements JobHook {
   async #discardStray(member: string, { ref }: GuestView): Promise<void> {
     const { host, event, liveness } = this.#home;
     event('job.stray', `${liveness.name(member)} has a guest that is not in this home's journal`, { ...ref });
-    await host(member).discard(ref).catch(() => {});
+    await host(member)
+      .discard(ref)
+      .catch(() => {});
   }
 }

@@ -104,7 +104,8 @@ function homeMount(spec: JobSpec, index: number, paths: GuestPaths, ref: GuestRe
   const common = { target: mount.path, flags: flagsOf(mount) };
   if (mount.mfs === true) return { ...common, kind: 'mfs', source: jobDirectory(ref, user.uid) };
   if (mount.text !== undefined) return { ...common, kind: 'text', source: `${paths.texts}/${index}` };
-  if (mount.empty === true) return { ...plain('empty', mount.path), data: mountPointsIn(mount, mounts.slice(index + 1)) };
+  if (mount.empty === true)
+    return { ...plain('empty', mount.path), data: mountPointsIn(mount, mounts.slice(index + 1)) };
   if (files === undefined) return bind(mount.path, common.flags);
   const volume = files.volumes.find(({ path }) => path === mount.path);
   return { ...common, kind: 'homefs', source: `${clientDirectory(ref.home, files)}/${volume?.number}` };

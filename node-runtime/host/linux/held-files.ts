@@ -27,7 +27,8 @@ export function readHeldFiles(tasks: readonly Task[], spec: Pick<JobSpec, 'mount
   for (const task of tasks)
     for (const { inode, ...file } of [...mappedFiles(task), ...openFiles(task, isNamed)]) {
       const isCode = file.isCode || files.get(file.path)?.isCode === true;
-      if (isNamed(file.path)) files.set(file.path, { ...file, isCode, ...(spec.files && inode !== undefined && { inode }) });
+      if (isNamed(file.path))
+        files.set(file.path, { ...file, isCode, ...(spec.files && inode !== undefined && { inode }) });
     }
   return [...files.values()];
 }

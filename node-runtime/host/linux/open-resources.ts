@@ -117,10 +117,7 @@ function socketKind(link: string): { protocol?: string } {
   return protocol === '' ? {} : { protocol };
 }
 
-function descriptorInfo(
-  pid: number,
-  fd: number,
-): { flags: number; mount: number | undefined; hasFlock: boolean } {
+function descriptorInfo(pid: number, fd: number): { flags: number; mount: number | undefined; hasFlock: boolean } {
   const text = readText(`/proc/${pid}/fdinfo/${fd}`);
   const mount = /^mnt_id:\s+(\d+)/m.exec(text)?.[1];
   return {

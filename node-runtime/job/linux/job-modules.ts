@@ -3,9 +3,7 @@ import type { RunCommand } from '../../linux/run-command.ts';
 
 /** The modules for files and job networks, and the socket diagnostics without which CRIU cannot dump any socket. */
 const MODULES =
-  'fuse ip6_tunnel veth tun unix_diag inet_diag tcp_diag udp_diag raw_diag netlink_diag af_packet_diag'.split(
-    ' ',
-  );
+  'fuse ip6_tunnel veth tun unix_diag inet_diag tcp_diag udp_diag raw_diag netlink_diag af_packet_diag'.split(' ');
 
 /** Modules that are built in or missing are silently skipped. */
 export async function loadJobModules(run: RunCommand): Promise<void> {

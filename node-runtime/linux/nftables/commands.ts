@@ -30,7 +30,6 @@ export interface NftMessage {
 const HOOKS: Readonly<Record<string, number>> = { prerouting: 0, input: 1, forward: 2, output: 3, postrouting: 4 };
 const PRIORITIES: Readonly<Record<string, number>> = { dstnat: -100, filter: 0, srcnat: 100 };
 const NFT_SET_MAP = 0x8;
-const NFT_SET_EVAL = 0x20;
 /** The user data from which nft learns that a map's values are in the CPU's byte order. Only its listings need it. */
 const HOST_ORDER_VALUES = Buffer.from([1, 4, 1, 0, 0, 0]);
 
@@ -120,10 +119,9 @@ function hookAttributes(line: string): Buffer[] {
 }
 
 function setAttributes(line: string): Buffer[] {
-  const [, name, keyType = '', valueType, dynamic] =
-    /^(?:set|map) (\w+) \{ type ([\w .]+?)(?: : (\w+))?;( flags dynamic;)? \}$/.exec(line) ?? [];
+  const [, name, keyType = '', valueType] = /^(?:set|map) (\w+) \{ type ([\w .]+?)(?: : (\w+))?; \}$/.exec(line) ?? [];
   if (name === undefined) throw unsupported(line);
-  const flags = (valueType === undefined ? 0 : NFT_SET_MAP) | (dynamic === undefined ? 0 : NFT_SET_EVAL);
+  const flags = valueType === undefined ? 0 : NFT_SET_MAP;
   const value = valueType === undefined ? [] : typeAttributes(valueType, 6);
   const order = valueType === 'mark' ? [attribute(13, HOST_ORDER_VALUES)] : [];
   return [attribute(2, name), attribute(3, flags), ...typeAttributes(keyType, 4), ...value, ...order];

@@ -11,8 +11,6 @@ const COMPARE = { equal: 0, different: 1, atMost: 3, atLeast: 5 } as const;
 const NFPROTO_IPV4 = 2;
 const NFPROTO_IPV6 = 10;
 const NFT_NAT_DNAT = 1;
-const NFT_REJECT_TCP_RST = 1;
-const NFT_CONNLIMIT_F_INV = 1;
 const NAMED_NUMBERS: Readonly<Record<string, string>> = { tcp: '6', udp: '17', icmpv6: '58', 'echo-request': '128' };
 const CONNECTION_STATES: Readonly<Record<string, number>> = { invalid: 1, established: 2, related: 4, new: 8 };
 
@@ -47,12 +45,7 @@ const STATEMENTS: readonly (readonly [RegExp, (rule: Rule, ...words: string[]) =
   [new RegExp(`^(${KEY}) @(\\w+)`), (rule, key, set) => rule.lookUp(key, set)],
   [new RegExp(`^(${FIELD}) (\\S+)`), (rule, field, value) => rule.match(field, value)],
   [/^ct state (\S+)/, (rule, states) => rule.matchStates(states)],
-  [
-    new RegExp(`^add @(\\w+) \\{ (${KEY}) ct count over (\\d+) \\}`),
-    (rule, set, key, limit) => rule.count(set, key, limit),
-  ],
   [/^(accept|drop)/, (rule, verdict) => rule.decide(verdict)],
-  [/^reject with tcp reset/, (rule) => rule.reset()],
   [/^masquerade/, (rule) => rule.add('masq')],
   [new RegExp(`^dnat ip to (${KEY}) map @(\\w+)`), (rule, key, map) => rule.redirectByMap(key, map)],
   [/^dnat to ([\d.]+)/, (rule, address) => rule.redirectTo(address)],
@@ -140,24 +133,12 @@ class Rule {
     this.add('lookup', attribute(1, set), attribute(2, FIRST_REGISTER), ...result);
   }
 
-  /** Counts the connection under its key, and matches if the key has more connections than the limit. */
-  count(set: string, key: string, limit: string): void {
-    this.#load(fieldsOf(key));
-    const over = expression(7, 'connlimit', [attribute(1, Number(limit)), attribute(2, NFT_CONNLIMIT_F_INV)]);
-    this.add('dynset', attribute(1, set), attribute(3, 0), attribute(4, FIRST_REGISTER), over);
-  }
-
   decide(verdict: string): void {
     this.add(
       'immediate',
       attribute(1, VERDICT_REGISTER),
       nested(2, nested(2, attribute(1, Number(verdict === 'accept')))),
     );
-  }
-
-  reset(): void {
-    this.#require({ protocol: 'tcp' });
-    this.add('reject', attribute(1, NFT_REJECT_TCP_RST), attribute(2, Buffer.alloc(1)));
   }
 
   markByMap(key: string, map: string): void {

@@ -19,11 +19,7 @@ test.serial('open files of removed directories migrate, and leave no file behind
 );
 
 test.serial('a flock on a file holds after a migration, and one on a directory keeps the job at home', (t) =>
-  expectAsAtHome(t, lab, 'locks', [
-    'held',
-    'its flock on DIRECTORY would not hold on another member',
-    'held',
-  ]),
+  expectAsAtHome(t, lab, 'locks', ['held', 'its flock on DIRECTORY would not hold on another member', 'held']),
 );
 
 test.serial('appends from two members and from home keep every line', (t) =>

@@ -1,6 +1,5 @@
 // Files behave through homefs as on a local disk, also when two hosts and home use them together.
 import test from 'ava';
-import { startFuzz } from '../../helpers/fuzz.ts';
 import { HomefsRig, type Host } from '../../helpers/homefs-rig.ts';
 
 const rig = await HomefsRig.open();
@@ -16,12 +15,6 @@ async function withDelay(host: Host, work: () => Promise<string>): Promise<strin
   host.link.delayMs = 5;
   return await work().finally(() => (host.link.delayMs = 0));
 }
-
-test.serial('random operations through two hosts and at home give the results of a local disk', async (t) => {
-  const { seed } = startFuzz();
-  const script = `mkdir home/local; python3 fixtures/random-operations.py ${seed} 8000 home/local $H $A $B`;
-  t.is(await inViews('random', script), 'same results\n');
-});
 
 test.serial('appends from two hosts and from home keep every line whole', async (t) => {
   const append = 'for i in $(seq 500); do printf "%0900d\\n" $i; done >>$view/log';

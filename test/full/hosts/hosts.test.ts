@@ -59,21 +59,24 @@ async function fullDisk(): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: async () => void (await asAlice('rm disk/full')) };
 }
 
-test.serial("a job whose write failed on home's full disk ends with 1 and does not move, unlike its neighbour", async (t) => {
-  await using _ = await fullDisk();
-  const wait = 'until [ -e ends ]; do sleep 0.5; done';
-  const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; touch wrote; ${wait}'`);
-  await asAlice('until [ -e wrote ]; do sleep 0.2; done');
-  const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
-  const other = await asAlice("plumpos run --on n1 -- sh -c 'echo words >elsewhere'");
-  const move = await migrate(lab, pid, 'n2');
-  await asAlice('touch ends');
-  const { status, stderr } = await job;
-  t.deepEqual([other.status, other.stderr], [0, '']);
-  t.regex(move.stderr, /its home has refused a write/);
-  t.regex(stderr, UNSAVED);
-  t.is(status, 1);
-});
+test.serial(
+  "a job whose write failed on home's full disk ends with 1 and does not move, unlike its neighbour",
+  async (t) => {
+    await using _ = await fullDisk();
+    const wait = 'until [ -e ends ]; do sleep 0.5; done';
+    const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; touch wrote; ${wait}'`);
+    await asAlice('until [ -e wrote ]; do sleep 0.2; done');
+    const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
+    const other = await asAlice("plumpos run --on n1 -- sh -c 'echo words >elsewhere'");
+    const move = await migrate(lab, pid, 'n2');
+    await asAlice('touch ends');
+    const { status, stderr } = await job;
+    t.deepEqual([other.status, other.stderr], [0, '']);
+    t.regex(move.stderr, /its home has refused a write/);
+    t.regex(stderr, UNSAVED);
+    t.is(status, 1);
+  },
+);
 
 test.serial(
   "root on a node has only the job owner's rights at home, and none after home fences the node",

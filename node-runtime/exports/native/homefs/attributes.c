@@ -70,7 +70,7 @@ int attributes_of_volume(struct request *request)
 	struct statfs state;
 	changes_barrier();
 	request->ticket.flags |= FLAG_ORDERED;
-	if (fstatfs(nodes[request->node->volume + 1]->fd, &state) < 0)
+	if (fstatfs(request->fd >= 0 ? request->fd : nodes[request->node->volume + 1]->fd, &state) < 0)
 		return -errno;
 	*(struct fuse_kstatfs *)request->out = (struct fuse_kstatfs){
 		.blocks = state.f_blocks,

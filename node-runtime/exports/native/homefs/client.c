@@ -11,10 +11,11 @@
 #include "forward.h"
 #include "kernel.h"
 #include "native/clock.h"
+#include "native/share-calls.h"
 #include "process.h"
 #include "wire.h"
 
-enum { NOBODY = 65534, RETRY_MS = 200, CONNECT_TIMEOUT_MS = 5000, SET_IO_FLUSHER = 57 };
+enum { RETRY_MS = 200, CONNECT_TIMEOUT_MS = 5000, SET_IO_FLUSHER = 57 };
 enum { POLL_WIRE, POLL_NEWCOMER, POLL_CONTROL, POLL_DEVICES };
 
 static struct newcomer newcomer = { .fd = -1 };

@@ -8,6 +8,7 @@
 #include "client.h"
 #include "process.h"
 #include "server.h"
+#include "share-server.h"
 #include "wire.h"
 
 static struct sockaddr_in6 address_of(const char *text, const char *port)
@@ -32,6 +33,8 @@ int main(int argc, char **argv)
 	const char *command = argc > 1 ? argv[1] : "";
 	if (argc == 6 && strcmp(command, "serve") == 0) {
 		serve(argv + 2);
+	} else if (argc >= 2 + SHARE_SETTINGS && strcmp(command, "share") == 0) {
+		share_server_run(argv + 2);
 	} else if (argc == 6 && strcmp(command, "connect") == 0) {
 		struct sockaddr_in6 address = address_of(argv[2], argv[3]);
 		wire_read_token();
@@ -49,7 +52,8 @@ int main(int argc, char **argv)
 		attach_await_changes(argv[2]);
 	} else {
 		die("usage: serve ADDRESS PORT HOST ACCOUNT | offer PORT ACCOUNT [VOLUME MOUNT_ID PATH]... | "
-		    "connect ADDRESS PORT UID DIRECTORY | mount DIRECTORY [VOLUME file|directory]...");
+		    "connect ADDRESS PORT UID DIRECTORY | mount DIRECTORY [VOLUME file|directory]... | "
+		    "share ACCOUNT UID GID local|foreign MEMBER [ro|rw PATH SOURCE]...");
 	}
 	return 0;
 }

@@ -32,7 +32,7 @@ static uint32_t free_slots[MAX_NODES], free_count, next_slot = MAX_VOLUMES + 1;
 static unsigned watch_count;
 static uint8_t is_watchable[MAX_VOLUMES];
 
-void nodes_start(void)
+void nodes_start(int watches)
 {
 	struct rlimit limit;
 	getrlimit(RLIMIT_NOFILE, &limit);
@@ -40,7 +40,7 @@ void nodes_start(void)
 	closable[0].max = descriptors / 64;
 	closable[1].max = descriptors / 8;
 	/* If the user has no inotify instance left, nothing is watched. */
-	nodes_inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	nodes_inotify = watches ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
 }
 
 struct list *nodes_near_watch(int watch)

@@ -43,7 +43,7 @@ extern int nodes_inotify;
 extern struct node *nodes[MAX_NODES];
 extern unsigned node_count;
 
-void nodes_start(void);
+void nodes_start(int watches);
 void nodes_add_root(unsigned volume, int fd, int reports_changes);
 
 /* Returns NULL for an id that this volume does not have. */

@@ -6,6 +6,7 @@
 #define HOMEFS_PROTOCOL_H
 
 #include <linux/fuse.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum {
@@ -59,6 +60,11 @@ struct frame {
 	/* See node_slot. */
 	uint32_t node, padding;
 };
+
+static inline size_t frame_bytes(size_t payload)
+{
+	return sizeof(struct frame) + (payload + 7) / 8 * 8;
+}
 
 /* Each side sends this first on every connection. A server refuses a client for good with one that is all zeros. */
 struct hello {

@@ -59,7 +59,7 @@ static int obey(const struct control_message *message, int *fd)
 	return (*fd = handover_lend(message->secret)) < 0 ? errno : 0;
 }
 
-static void raise_descriptor_limit(void)
+void server_raise_limit(void)
 {
 	struct rlimit limit = { MAX_DESCRIPTORS, MAX_DESCRIPTORS };
 	if (setrlimit(RLIMIT_NOFILE, &limit) == 0 || getrlimit(RLIMIT_NOFILE, &limit) < 0)
@@ -68,21 +68,21 @@ static void raise_descriptor_limit(void)
 	setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-void server_start(void)
+void server_start(int watches)
 {
 	/* The calls that take no O_PATH descriptor then take its number as a path. See FD_PATH. */
 	if (chdir("/proc/self/fd") < 0)
 		die("cannot enter /proc/self/fd: %s", strerror(errno));
-	nodes_start();
+	nodes_start(watches);
 }
 
 void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host, const struct account *account)
 {
 	struct newcomer newcomer = { .fd = -1 };
 	int listener = listen_from(*address);
-	raise_descriptor_limit();
+	server_raise_limit();
 	become(account, OOM_PROTECTED);
-	server_start();
+	server_start(1);
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },
 		[POLL_CHANGES] = { nodes_inotify, POLLIN, 0 },

@@ -3,6 +3,7 @@
 #include "wire.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -31,18 +32,13 @@ struct message {
 
 static char token[TOKEN_BYTES];
 static uint64_t own_id, peer_id;
-static int connection = -1;
+static int connection = -1, is_used_once;
 /* The frames that the peer has not counted, and the first of them that this connection has not sent whole. */
 static struct message *oldest, *newest, *unsent;
 static size_t unsent_offset, kept_bytes, unacknowledged_bytes;
 static uint64_t acknowledged, queued, received;
 static uint64_t input[(sizeof(struct frame) + MAX_PAYLOAD) / sizeof(uint64_t)];
 static size_t input_length;
-
-static size_t frame_bytes(size_t payload)
-{
-	return sizeof(struct frame) + (payload + 7) / 8 * 8;
-}
 
 void wire_read_token(void)
 {
@@ -111,12 +107,14 @@ static void send_some(void)
 	for (unsent_offset += sent < 0 ? 0 : (size_t)sent; unsent != NULL && unsent_offset >= unsent->length;) {
 		unsent_offset -= unsent->length;
 		unsent = unsent->next;
+		if (is_used_once)
+			acknowledge(acknowledged + 1);
 	}
 }
 
 struct pollfd wire_flush(void)
 {
-	if (unacknowledged_bytes >= ACK_AFTER_BYTES)
+	if (!is_used_once && unacknowledged_bytes >= ACK_AFTER_BYTES)
 		wire_send((struct frame){ .type = FRAME_ACK }, NULL, 0, NULL, 0);
 	if (connection >= 0 && unsent != NULL)
 		send_some();
@@ -181,6 +179,13 @@ static void tune(int fd)
 	};
 	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++)
 		setsockopt(fd, options[i][0], options[i][1], &options[i][2], sizeof(int));
+}
+
+void wire_use_once(int fd)
+{
+	is_used_once = 1;
+	fcntl(fd, F_SETFL, O_NONBLOCK);
+	tune(connection = fd);
 }
 
 static int has_token(const struct hello *hello)

@@ -31,6 +31,9 @@ struct pollfd wire_flush(void);
 
 void wire_receive(frame_handler *handle);
 
+/* Makes this connection the only one, without hellos or acknowledgements. */
+void wire_use_once(int fd);
+
 /* Replaces the newcomer's connection. */
 void newcomer_open(struct newcomer *newcomer, int fd);
 

@@ -3,55 +3,28 @@
 #include "complete.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#include "handles.h"
 
 static const char *last_name(const char *path)
 {
 	return strrchr(path, '/') + 1;
 }
 
-static void close_on_server(struct connection *connection, uint64_t id)
-{
-	struct request request = { .operation = MFS_CLOSE, .handle = id };
-	struct call *call = connection->state == READY ? call_new(request, "", NULL, 0) : NULL;
-	if (call != NULL)
-		connection_send(connection, call);
-}
-
-void handle_close(struct handle *handle)
-{
-	struct handle **link = &handle->node->handles;
-	while (*link != handle)
-		link = &(*link)->next_of_node;
-	*link = handle->next_of_node;
-	for (link = &handle->connection->handles; *link != handle;)
-		link = &(*link)->next_of_connection;
-	*link = handle->next_of_connection;
-	close_on_server(handle->connection, handle->id);
-	node_release(handle->node, 1);
-	free(handle);
-}
-
 static int opened(struct connection *connection, const struct call *call, const struct fuse_attr *attributes)
 {
-	int is_new = call->opcode == FUSE_CREATE;
-	struct handle *handle = malloc(sizeof *handle);
-	struct node *node = call->node;
-	if (handle != NULL && is_new)
-		node = node_enter(call->node, last_name(call->payload), NODE_REMOTE, attributes);
-	if (handle == NULL || node == NULL) {
-		free(handle);
+	int is_new = call->request.opcode == FUSE_CREATE;
+	struct node *node = is_new ? node_enter(call->node, last_name(call->payload), NODE_REMOTE, attributes) : call->node;
+	struct handle *handle = node == NULL ? NULL : handle_add(connection, call, node);
+	if (handle == NULL) {
 		close_on_server(connection, call->request.handle);
 		return ENOMEM;
 	}
-	uint32_t flags = call->request.flags & ~(uint32_t)(O_CREAT | O_EXCL | O_TRUNC);
-	uint64_t id = call->request.handle;
-	*handle = (struct handle){ node->handles, connection->handles, node_hold(node), connection, id, flags };
-	node->handles = connection->handles = handle;
-	struct fuse_open_out out = { .fh = (uintptr_t)handle, .open_flags = flags & O_DIRECTORY ? 0 : FOPEN_DIRECT_IO };
+	struct fuse_open_out out = { .fh = (uintptr_t)handle };
+	out.open_flags = call->request.opcode == FUSE_OPENDIR ? 0 : FOPEN_DIRECT_IO;
 	if ((is_new ? reply_entry(call->unique, node, &out) : reply(call->unique, &out, sizeof out)) < 0)
 		handle_close(handle);
 	return 0;
@@ -82,9 +55,9 @@ static int described(struct connection *connection, const struct call *call, con
 	attributes.flags = 0;
 	if (!S_ISREG(attributes.mode) && !S_ISDIR(attributes.mode) && !S_ISLNK(attributes.mode))
 		return EIO;
-	if (call->request.operation == MFS_OPEN)
+	if (opens_file(call->request.opcode))
 		return opened(connection, call, &attributes);
-	if (call->opcode != FUSE_GETATTR && call->opcode != FUSE_SETATTR)
+	if (call->request.opcode != FUSE_GETATTR && call->request.opcode != FUSE_SETATTR)
 		reply_entry(call->unique, node_enter(call->node, last_name(call->payload), NODE_REMOTE, &attributes), NULL);
 	else if ((attributes.mode ^ call->node->attributes.mode) & S_IFMT)
 		return ESTALE;
@@ -96,19 +69,24 @@ static int described(struct connection *connection, const struct call *call, con
 static int succeeded(struct connection *connection, const struct call *call, const void *data, size_t length)
 {
 	const char *path = call->payload;
-	switch (call->request.operation) {
-	case MFS_STAT:
-	case MFS_SETATTR:
-	case MFS_OPEN:
-	case MFS_MKDIR:
-	case MFS_SYMLINK:
-	case MFS_LINK:
+	switch (call->request.opcode) {
+	case FUSE_LOOKUP:
+	case FUSE_GETATTR:
+	case FUSE_SETATTR:
+	case FUSE_OPEN:
+	case FUSE_OPENDIR:
+	case FUSE_CREATE:
+	case FUSE_MKDIR:
+	case FUSE_SYMLINK:
+	case FUSE_LINK:
 		return described(connection, call, data, length);
-	case MFS_UNLINK:
+	case FUSE_UNLINK:
+	case FUSE_RMDIR:
 		node_detach(node_find(call->node, last_name(path)));
 		length = 0;
 		break;
-	case MFS_RENAME:
+	case FUSE_RENAME:
+	case FUSE_RENAME2:
 		node_move(node_find(call->node, last_name(path)), call->target, last_name(path + strlen(path) + 1));
 		length = 0;
 		break;
@@ -123,10 +101,10 @@ void complete(struct connection *connection, struct call *call, int error, const
 	if (call->unique != 0) {
 		if (error == 0)
 			error = succeeded(connection, call, data, length);
-		else if (call->opcode == FUSE_LOOKUP)
+		else if (call->request.opcode == FUSE_LOOKUP)
 			error = lookup_failed(call, error);
 		/* The file was removed after its lookup. ESTALE makes the kernel look it up again, and create it if need be. */
-		else if (call->opcode == FUSE_OPEN && error == ENOENT)
+		else if (call->request.opcode == FUSE_OPEN && error == ENOENT)
 			error = ESTALE;
 		if (error != 0)
 			reply_error(call->unique, error);

@@ -7,7 +7,9 @@
 /* Answers the kernel and frees the call. `data` is untrusted. */
 void complete(struct connection *connection, struct call *call, int error, const void *data, size_t length);
 
-/* Frees the handle and closes its file on the server. */
-void handle_close(struct handle *handle);
+static inline int opens_file(uint32_t opcode)
+{
+	return opcode == FUSE_OPEN || opcode == FUSE_OPENDIR || opcode == FUSE_CREATE;
+}
 
 #endif

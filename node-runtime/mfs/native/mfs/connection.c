@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 
 #include "native/clock.h"
 #include "complete.h"
+#include "handles.h"
 #include "members.h"
 #include "traffic.h"
 
@@ -65,27 +67,42 @@ struct connection *connection_for(const char *hello, const char *address)
 	return connections[count++] = connection;
 }
 
-struct call *call_new(struct request request, const char *path, const void *data, size_t length)
+struct call *call_new(struct share_call request, const char *path, const void *data, size_t length)
 {
-	size_t path_size = strlen(path) + 1;
-	struct call *call = malloc(sizeof *call + path_size + length);
+	static uint64_t last_unique;
+	size_t path_size = strlen(path) + 1, payload = sizeof request + path_size + length + 1;
+	struct call *call = calloc(1, offsetof(struct call, frame) + frame_bytes(payload));
 	if (call == NULL)
 		return NULL;
-	request.length = (uint32_t)(path_size + length);
-	*call = (struct call){ .request = request };
+	request.unique = ++last_unique;
+	call->frame = (struct frame){ .length = (uint32_t)payload, .type = FRAME_REQUEST };
+	call->request = request;
 	memcpy(call->payload, path, path_size);
 	if (length > 0)
 		memcpy(call->payload + path_size, data, length);
 	return call;
 }
 
-static void finish_first(struct connection *connection, int error, size_t length)
+/* Finishes the call after `previous`, or the first one. */
+static void finish(struct connection *connection, struct call *previous, int error, const void *data, size_t length)
 {
-	struct call *call = connection->first;
-	traffic_count(connection, call->request.length + length);
-	connection->first = call->next;
+	struct call **link = previous == NULL ? &connection->first : &previous->next, *call = *link;
 	connection->progress_ms = monotonic_ms();
-	complete(connection, call, error, connection->data, length);
+	if (call->request.opcode == FUSE_SETLKW)
+		connection->counted_ms = connection->progress_ms;
+	traffic_count(connection, call->frame.length - sizeof call->request + length);
+	if ((*link = call->next) == NULL)
+		connection->last = previous;
+	complete(connection, call, error, data, length);
+}
+
+/* A wait for a lock may take any time. */
+static int expects_response(const struct connection *connection)
+{
+	const struct call *call = connection->first;
+	while (call != NULL && connection->state == READY && call->request.opcode == FUSE_SETLKW)
+		call = call->next;
+	return call != NULL;
 }
 
 /* The waiting calls are sent again on the next connection. */
@@ -93,8 +110,8 @@ static void disconnect(struct connection *connection)
 {
 	if (connection->fd >= 0)
 		close(connection->fd);
-	free(connection->data);
-	connection->data = NULL;
+	free(connection->response);
+	connection->response = NULL;
 	connection->fd = -1;
 	connection->state = DISCONNECTED;
 	connection->unsent = NULL;
@@ -111,7 +128,7 @@ static void fail(struct connection *connection, int error)
 	connection->failure = error;
 	connection->retry_ms = monotonic_ms() + FAILURE_MS;
 	while (connection->first != NULL)
-		finish_first(connection, error, 0);
+		finish(connection, NULL, error, NULL, 0);
 }
 
 /* A call that a lost server may have executed is never repeated. */
@@ -122,6 +139,17 @@ static void lose(struct connection *connection, int error)
 		disconnect(connection);
 	else
 		fail(connection, was_closed ? EIO : EHOSTDOWN);
+}
+
+/* Makes a socket fail when its peer's kernel has been silent for 8 s, which is before the server frees its locks. */
+static void watch_peer(int fd)
+{
+	int on = 1, probe_s = 2, timeout_ms = 8000;
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
 static void begin_connecting(struct connection *connection)
@@ -155,14 +183,8 @@ static void greet(struct connection *connection)
 /* Puts the calls that open the caller's files again before the waiting ones. */
 static void become_ready(struct connection *connection)
 {
-	char path[PATH_MAX];
-	for (struct handle *handle = connection->handles; handle != NULL; handle = handle->next_of_connection) {
-		struct request request = { .operation = MFS_OPEN, .handle = handle->id, .flags = handle->flags };
-		request.offset = handle->node->attributes.ino;
-		request.is_deliberate = 1;
-		struct call *call = node_path(handle->node, NULL, path) == 0 ? call_new(request, path, NULL, 0) : NULL;
-		if (call == NULL)
-			continue;
+	for (struct call *next, *call = handles_reopen(connection); call != NULL; call = next) {
+		next = call->next;
 		if ((call->next = connection->first) == NULL)
 			connection->last = call;
 		connection->first = call;
@@ -176,8 +198,8 @@ static void become_ready(struct connection *connection)
 static void transmit(struct connection *connection)
 {
 	for (struct call *call; (call = connection->unsent) != NULL;) {
-		size_t length = sizeof call->request + call->request.length;
-		const char *bytes = (const char *)call + offsetof(struct call, request);
+		size_t length = frame_bytes(call->frame.length);
+		const char *bytes = (const char *)call + offsetof(struct call, frame);
 		ssize_t n = send(connection->fd, bytes + connection->sent, length - connection->sent, 0);
 		if (n < 0 && errno != EAGAIN)
 			shutdown(connection->fd, SHUT_RD);
@@ -189,32 +211,35 @@ static void transmit(struct connection *connection)
 }
 
 /* The server is untrusted. ENOSYS in particular would make the kernel drop the operation for all members. */
-static void handle_response(struct connection *connection)
+static void handle_reply(struct connection *connection, const struct fuse_out_header *head, size_t length)
 {
-	int error = connection->response.error;
-	if (error == MFS_RECONNECT)
+	int error = head->error > 0 || head->error < -MAX_ERRNO || head->error == -ENOSYS ? EIO : -head->error;
+	if (head->unique == 0 && error == SHARE_RECONNECT)
 		return disconnect(connection);
-	if (error < 0 || error > MAX_ERRNO || error == ENOSYS)
-		error = EIO;
 	if (connection->state == GREETING)
 		return error == 0 ? become_ready(connection) : fail(connection, error);
-	if (connection->first == NULL || connection->first == connection->unsent)
+	struct call *previous = NULL, *call = connection->first;
+	for (; call != connection->unsent && call->request.unique != head->unique; call = call->next)
+		previous = call;
+	if (call == connection->unsent)
 		return fail(connection, EIO);
-	finish_first(connection, error, connection->response.length);
+	finish(connection, previous, error, head + 1, length - sizeof *head);
 }
 
-/* Reads at most one response, so that no member can keep this process to itself. */
+/* Reads at most one frame, so that no member can keep this process to itself. Invalidations do not concern /mfs. */
 static void receive(struct connection *connection)
 {
-	const size_t head = sizeof connection->response;
-	while (connection->received < head || connection->received < head + connection->response.length) {
+	if (connection->response == NULL && (connection->response = malloc(frame_bytes(MAX_PAYLOAD))) == NULL)
+		return fail(connection, ENOMEM);
+	const struct frame *frame = connection->response;
+	for (;;) {
 		size_t at = connection->received;
-		if (at == head && connection->response.length > MAX_DATA)
+		if (at >= sizeof *frame && (frame->length > MAX_PAYLOAD || frame->length < sizeof(struct fuse_out_header)))
 			return fail(connection, EIO);
-		if (at == head && connection->data == NULL && (connection->data = malloc(MAX_DATA)) == NULL)
-			return fail(connection, ENOMEM);
-		char *into = at < head ? (char *)&connection->response + at : connection->data + (at - head);
-		ssize_t n = recv(connection->fd, into, (at < head ? head : head + connection->response.length) - at, 0);
+		size_t wanted = at < sizeof *frame ? sizeof *frame : frame_bytes(frame->length);
+		if (at == wanted)
+			break;
+		ssize_t n = recv(connection->fd, (char *)connection->response + at, wanted - at, 0);
 		if (n < 0 && errno == EAGAIN)
 			return;
 		if (n <= 0)
@@ -222,7 +247,8 @@ static void receive(struct connection *connection)
 		connection->received += (size_t)n;
 	}
 	connection->received = 0;
-	handle_response(connection);
+	if (frame->type == FRAME_REPLY)
+		handle_reply(connection, (const void *)(frame + 1), frame->length);
 }
 
 void connection_send(struct connection *connection, struct call *call)
@@ -230,11 +256,9 @@ void connection_send(struct connection *connection, struct call *call)
 	long long now = monotonic_ms();
 	if (connection->failure != 0 && now < connection->retry_ms)
 		return complete(connection, call, connection->failure, NULL, 0);
-	if (connection->first == NULL) {
-		connection->first = call;
+	if (!expects_response(connection))
 		connection->progress_ms = connection->counted_ms = now;
-	} else
-		connection->last->next = call;
+	*(connection->first == NULL ? &connection->first : &connection->last->next) = call;
 	connection->last = call;
 	if (connection->state == READY && connection->unsent == NULL) {
 		connection->unsent = call;
@@ -242,17 +266,31 @@ void connection_send(struct connection *connection, struct call *call)
 	}
 }
 
+void connections_interrupt(uint64_t unique)
+{
+	for (size_t i = 0; i < count; i++)
+		for (const struct call *call = connections[i]->first; call != NULL; call = call->next) {
+			if (call->unique != unique || call->request.opcode != FUSE_SETLKW)
+				continue;
+			struct share_call request = { .opcode = FUSE_INTERRUPT, .body.interrupt = { call->request.unique } };
+			struct call *interrupt = call_new(request, "", NULL, 0);
+			if (interrupt != NULL)
+				connection_send(connections[i], interrupt);
+			return;
+		}
+}
+
 /* Acts on the connection's timeouts. Returns the time of the next one, or 0 if there is none. */
 static long long check_time(struct connection *connection, long long now)
 {
 	long long limit = connection->state == READY ? RESPONSE_TIMEOUT_MS : RESTART_TIMEOUT_MS;
-	if (connection->first != NULL && now >= connection->progress_ms + limit)
+	if (expects_response(connection) && now >= connection->progress_ms + limit)
 		fail(connection, ETIMEDOUT);
 	if (connection->first != NULL && connection->state == DISCONNECTED && now >= connection->retry_ms)
 		begin_connecting(connection);
-	if (connection->first != NULL)
+	if (expects_response(connection))
 		return connection->state == DISCONNECTED ? connection->retry_ms : connection->progress_ms + limit;
-	return connection->handles != NULL ? 0 : connection->progress_ms + IDLE_MS;
+	return connection->handles != NULL || connection->first != NULL ? 0 : connection->progress_ms + IDLE_MS;
 }
 
 size_t connections_prepare(struct pollfd *fds, int *timeout_ms)

@@ -15,16 +15,17 @@ struct handle {
 	struct connection *connection;
 	uint64_t id;
 	uint32_t flags;
+	int has_locked, is_stale;
 };
 
 /* A request that waits for its response. */
 struct call {
 	struct call *next;
 	uint64_t unique; /* of the kernel's request, or 0 if nobody waits */
-	uint32_t opcode;
 	struct node *node, *target; /* held; `target` is the new directory of a rename */
-	struct request request;
-	char payload[]; /* directly follows `request` */
+	struct frame frame; /* the rest is sent from here on */
+	struct share_call request;
+	char payload[];
 };
 
 enum connection_state { DISCONNECTED, CONNECTING, GREETING, READY };
@@ -37,9 +38,8 @@ struct connection {
 	int fd;
 	struct call *first, *last, *unsent;
 	size_t sent; /* of `unsent` */
-	struct response response;
-	char *data;
-	size_t received; /* of `response` and then of `data` */
+	struct frame *response; /* with space for its payload */
+	size_t received;
 	struct handle *handles;
 	long long progress_ms; /* when a call began to wait, or one was answered */
 	long long retry_ms;    /* no attempt to connect begins earlier */
@@ -55,10 +55,13 @@ struct connection *connection_for(const char *hello, const char *address);
 struct connection *connection_at(size_t index);
 
 /* Returns NULL without memory. */
-struct call *call_new(struct request request, const char *path, const void *data, size_t length);
+struct call *call_new(struct share_call request, const char *path, const void *data, size_t length);
 
 /* Takes over the call. `complete` gets its result, possibly before this returns. */
 void connection_send(struct connection *connection, struct call *call);
+
+/* Ends the wait for a lock that has this id of the kernel, if there is one. */
+void connections_interrupt(uint64_t unique);
 
 /* Fills one pollfd per connection and returns their number. It shortens the timeout, where -1 means none. */
 size_t connections_prepare(struct pollfd *fds, int *timeout_ms);

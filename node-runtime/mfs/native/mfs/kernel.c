@@ -75,7 +75,6 @@ void reply_attributes(uint64_t unique, const struct fuse_attr *attributes)
 	reply(unique, &out, sizeof out);
 }
 
-/* Locks are requested so that they can be refused. The kernel's own would exclude nobody on other members. */
 static void negotiate(uint64_t unique, const struct fuse_init_in *offer)
 {
 	uint32_t wanted = FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS | FUSE_ATOMIC_O_TRUNC | FUSE_BIG_WRITES |
@@ -99,7 +98,7 @@ static void forget_all(const struct fuse_batch_forget_in *batch)
 		node_release(node_at(items[i].nodeid), items[i].nlookup);
 }
 
-/* A call that a signal interrupts is completed, so that a migration never leaves half a write. */
+/* A signal interrupts only a wait for a lock. Any other call is completed, so that a migration never leaves half a write. */
 static void dispatch(const struct fuse_in_header *head)
 {
 	struct kernel_request request = { head, head + 1, node_at(head->nodeid) };
@@ -111,11 +110,8 @@ static void dispatch(const struct fuse_in_header *head)
 		return node_release(request.node, ((const struct fuse_forget_in *)request.body)->nlookup);
 	case FUSE_BATCH_FORGET:
 		return forget_all(request.body);
-	case FUSE_GETLK:
-	case FUSE_SETLK:
-	case FUSE_SETLKW:
-		error = ENOLCK;
-		break;
+	case FUSE_INTERRUPT:
+		return connections_interrupt(((const struct fuse_interrupt_in *)request.body)->unique);
 	case FUSE_MKNOD:
 		error = EPERM;
 		break;

@@ -2,7 +2,10 @@
 #ifndef MFS_NODES_H
 #define MFS_NODES_H
 
-#include "protocol.h"
+#include <limits.h>
+
+#include "exports/native/homefs/protocol.h"
+#include "native/share-calls.h"
 
 /* The kinds from NODE_MEMBER on are forwarded to a member. */
 enum node_kind { NODE_TOP, NODE_LINK, NODE_SELECT, NODE_MEMBER, NODE_REMOTE };
@@ -37,7 +40,7 @@ void node_move(struct node *node, struct node *parent, const char *name);
 /* Returns the nearest node of this kind, beginning with the node itself, or NULL. */
 struct node *node_above(struct node *node, enum node_kind kind);
 
-/* Writes the path of the node, or of `name` in it, on its member. Returns 0 or an errno. */
+/* Writes the path of the node, or of `name` in it, on its member. Returns 0 or an errno, also for a name that is gone. */
 int node_path(const struct node *node, const char *name, char path[PATH_MAX]);
 
 #endif

@@ -11,7 +11,6 @@
 
 #include "caller.h"
 #include "links.h"
-#include "listing.h"
 
 #define SELECT "select"
 
@@ -79,7 +78,8 @@ static int list(const struct kernel_request *request)
 	for (uint64_t at = in->offset; request->head->uid != NOBODY && (name = entry_at(at, &type)) != NULL; at++) {
 		if (*name == 0)
 			continue;
-		size_t size = put_dirent(output + used, capacity - used, name, inode_of(name), at + 1, type);
+		size_t size = put_dirent(output + used, capacity - used, name,
+		                         (struct fuse_dirent){ .ino = inode_of(name), .off = at + 1, .type = type });
 		if (size == 0)
 			break;
 		used += size;
@@ -133,7 +133,8 @@ int top_answer(const struct kernel_request *request)
 	uint32_t opcode = request->head->opcode;
 	const struct fuse_access_in *access = request->body;
 	int is_select = request->node->kind == NODE_SELECT;
-	if (opcode == FUSE_RELEASE || opcode == FUSE_RELEASEDIR || opcode == FUSE_FSYNC || opcode == FUSE_FSYNCDIR)
+	if (opcode == FUSE_RELEASE || opcode == FUSE_RELEASEDIR || opcode == FUSE_FSYNC || opcode == FUSE_FSYNCDIR ||
+	    opcode == FUSE_FLUSH)
 		return send(request, NULL, 0);
 	/* Without blocks, df leaves the file system out. */
 	if (opcode == FUSE_STATFS)
@@ -172,6 +173,10 @@ int top_answer(const struct kernel_request *request)
 	case FUSE_RENAME:
 	case FUSE_RENAME2:
 		return EROFS;
+	case FUSE_GETLK:
+	case FUSE_SETLK:
+	case FUSE_SETLKW:
+		return ENOLCK;
 	default:
 		return ENOSYS;
 	}

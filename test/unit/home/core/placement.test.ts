@@ -1,12 +1,7 @@
 // The reasons why a member cannot take a job, and why a job is pinned to its home.
 import test from 'ava';
 import { criuTrouble } from '#runtime/model/criu-trouble.ts';
-import {
-  placementBlockers,
-  type Candidate,
-  pinnedReasons,
-  staysHome,
-} from '#runtime/home/core/placement.ts';
+import { placementBlockers, type Candidate, pinnedReasons, staysHome } from '#runtime/home/core/placement.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 
 const MB = 2 ** 20;

@@ -23,7 +23,9 @@ test("home's file systems are volumes of homefs on other hosts and binds at home
   const away = launchMounts(jobSpec({ mounts, files }), paths, ref);
   const home = launchMounts(jobSpec({ mounts }), paths, ref);
   t.deepEqual(
-    away.slice(0, 3).map((mount) => `${mount.kind} ${mount.source.replace(/.*\/[0-9a-f]{32}/, 'CLIENT')} ${mount.target}`),
+    away
+      .slice(0, 3)
+      .map((mount) => `${mount.kind} ${mount.source.replace(/.*\/[0-9a-f]{32}/, 'CLIENT')} ${mount.target}`),
     ['homefs CLIENT/0 /', 'homefs CLIENT/2 /home', 'homefs CLIENT/4 /media/my disk'],
   );
   t.deepEqual(

@@ -1,13 +1,7 @@
 // Which of home's mounts a job sees on other members.
 import test from 'ava';
 import type { MountFate } from '#runtime/model/guest-ops.ts';
-import {
-  chooseMounts,
-  emptyMounts,
-  mountsNow,
-  passableMounts,
-  touchedMounts,
-} from '#runtime/job/core/home-mounts.ts';
+import { chooseMounts, emptyMounts, mountsNow, passableMounts, touchedMounts } from '#runtime/job/core/home-mounts.ts';
 import { parseMounts } from '#runtime/linux/mount-table.ts';
 
 const MOUNTINFO = String.raw`22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro
@@ -34,7 +28,9 @@ test('the root, other disks and a tmpfs are followed, with parents first', (t) =
 });
 
 test('each other mount has a reason, and /proc, /sys and /dev are ignored', (t) => {
-  const { unfollowed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 22 0:60 / /mnt/proc rw - proc proc rw`), ['/mnt/proc']);
+  const { unfollowed } = chooseMounts(parseMounts(`${MOUNTINFO}\n40 22 0:60 / /mnt/proc rw - proc proc rw`), [
+    '/mnt/proc',
+  ]);
   const notListed = "jobs get this file system only after 'plumpos mounts --add'";
   t.deepEqual(Object.fromEntries(unfollowed.map(({ path, reason }) => [path, reason])), {
     '/home/alice/secret': notListed,
@@ -61,7 +57,13 @@ test("only the wanted mounts in an automounter's directory are followed, also af
   t.deepEqual(['/misc/alice/x', '/misc/bob/x', '/misc/carol'].map(touched), [undefined, '/misc/bob', '/misc']);
   const mounts = [...emptyMounts(unfollowed), ...followed].filter(({ path }) => path.startsWith('/misc'));
   const now = mountsNow(mounts, (path) => (path === '/misc' ? 'folder' : 'served'));
-  t.deepEqual(now.map(({ path, empty, gone }) => [path, empty, gone]), [['/misc', true, undefined], ['/misc/alice', undefined, undefined]]);
+  t.deepEqual(
+    now.map(({ path, empty, gone }) => [path, empty, gone]),
+    [
+      ['/misc', true, undefined],
+      ['/misc/alice', undefined, undefined],
+    ],
+  );
 });
 
 test('a mount that an initramfs made before the root is still visible', (t) => {

@@ -6,7 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "protocol.h"
+#include "file-state.h"
+#include "native/share-calls.h"
 #include "shares.h"
 
 int is_planted(int fd, const char *path)
@@ -29,10 +30,10 @@ int is_planted(int fd, const char *path)
 	return is_common && (file.st_uid != directory.st_uid || is_anonymous);
 }
 
-int may_link(int directory, const char *name)
+int may_link(int fd)
 {
 	struct stat file;
-	if (fstatat(directory, name, &file, AT_SYMLINK_NOFOLLOW) < 0)
+	if (fstat(fd, &file) < 0)
 		return 0;
-	return file.st_uid == getuid() || (S_ISREG(file.st_mode) && faccessat(directory, name, R_OK | W_OK, 0) == 0);
+	return file.st_uid == getuid() || (S_ISREG(file.st_mode) && access(FD_PATH(fd), R_OK | W_OK) == 0);
 }

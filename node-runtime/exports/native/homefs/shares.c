@@ -50,7 +50,8 @@ const struct share *share_of(const char *path)
 {
 	const struct share *best = NULL;
 	for (size_t i = 0; i < count; i++)
-		if (below(path, shares[i].path) != NULL && (best == NULL || strlen(shares[i].path) > strlen(best->path)))
+		if (below(path, shares[i].path) != NULL &&
+		    (best == NULL || strlen(shares[i].path) > strlen(best->path)))
 			best = &shares[i];
 	return is_normal(path) ? best : NULL;
 }

@@ -9,10 +9,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "attributes.h"
+#include "share-view.h"
 #include "shares.h"
 
 struct entry {
@@ -43,10 +42,9 @@ static int add(struct listing *listing, const char *name, size_t length, uint64_
 	return 0;
 }
 
-static int add_files(struct listing *listing, int fd)
+static int add_files(struct listing *listing, const struct node *node)
 {
-	struct stat state;
-	DIR *directory = fstat(fd, &state) < 0 ? NULL : opendir(path_of_fd(fd));
+	DIR *directory = opendir(FD_PATH(node->fd));
 	if (directory == NULL)
 		return -errno;
 	int result = 0;
@@ -58,7 +56,8 @@ static int add_files(struct listing *listing, int fd)
 		}
 		unsigned type = file->d_type;
 		if (type == DT_REG || type == DT_DIR || type == DT_LNK || type == DT_UNKNOWN)
-			result = add(listing, file->d_name, strlen(file->d_name), shown_inode(state.st_dev, file->d_ino), type);
+			result = add(listing, file->d_name, strlen(file->d_name),
+			             view_inode(node->identity.device, file->d_ino), type);
 	}
 	closedir(directory);
 	return result;
@@ -72,7 +71,8 @@ static int add_shares(struct listing *listing, const char *path)
 		int is_new = rest != NULL;
 		size_t length = is_new ? strcspn(rest, "/") : 0;
 		for (size_t j = 0; is_new && j < listing->count; j++)
-			is_new = strncmp(listing->entries[j]->name, rest, length) != 0 || listing->entries[j]->name[length] != 0;
+			is_new = strncmp(listing->entries[j]->name, rest, length) != 0 ||
+			         listing->entries[j]->name[length] != 0;
 		if (is_new)
 			result = add(listing, rest, length, 2 + i, DT_DIR);
 	}
@@ -85,27 +85,15 @@ static int by_offset(const void *a, const void *b)
 	return (first > second) - (first < second);
 }
 
-int listing_read(struct listing *listing, int fd, const char *path)
+int listing_read(struct listing *listing, const struct node *node, const char *path)
 {
 	listing_clear(listing);
-	int result = fd < 0 ? add_shares(listing, path) : add_files(listing, fd);
+	int result = node == NULL ? add_shares(listing, path) : add_files(listing, node);
 	if (result < 0)
 		listing_clear(listing);
 	else if (listing->count > 0)
 		qsort(listing->entries, listing->count, sizeof *listing->entries, by_offset);
 	return result;
-}
-
-size_t put_dirent(char *output, size_t capacity, const char *name, uint64_t inode, uint64_t offset, unsigned type)
-{
-	struct fuse_dirent head = { .ino = inode, .off = offset, .namelen = (uint32_t)strlen(name), .type = type };
-	size_t size = FUSE_DIRENT_SIZE(&head);
-	if (size > capacity)
-		return 0;
-	memset(output, 0, size);
-	memcpy(output, &head, FUSE_NAME_OFFSET);
-	memcpy(output + FUSE_NAME_OFFSET, name, head.namelen);
-	return size;
 }
 
 int listing_format(const struct listing *listing, uint64_t offset, char *output, size_t capacity)
@@ -120,7 +108,8 @@ int listing_format(const struct listing *listing, uint64_t offset, char *output,
 	}
 	for (size_t size = 1; size > 0 && first < listing->count; used += size) {
 		const struct entry *entry = listing->entries[first++];
-		size = put_dirent(output + used, capacity - used, entry->name, entry->inode, entry->offset, entry->type);
+		struct fuse_dirent head = { .ino = entry->inode, .off = entry->offset, .type = entry->type };
+		size = put_dirent(output + used, capacity - used, entry->name, head);
 	}
 	return (int)used;
 }

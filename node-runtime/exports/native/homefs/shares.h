@@ -1,6 +1,6 @@
 /* Resolves a caller's paths inside the shared directories. Functions return a negative errno when they fail. */
-#ifndef MFS_SHARES_H
-#define MFS_SHARES_H
+#ifndef HOMEFS_SHARES_H
+#define HOMEFS_SHARES_H
 
 #include <stddef.h>
 
