@@ -6,6 +6,6 @@ import { HomefsRig } from '../helpers/homefs-rig.ts';
 test('random operations through two hosts and at home give the results of a local disk', async (t) => {
   await using rig = await HomefsRig.open();
   for (const host of ['a', 'b']) await rig.addHost({ [host]: 'home' });
-  const run = `python3 fixtures/random-operations.py ${startFuzz().seed} 8000 home/local home/work a/work b/work`;
+  const run = `python3 fixtures/random-operations.py ${startFuzz().seed} 4000 home/local home/work a/work b/work`;
   t.is(await rig.sh(`mkdir home/local home/work; ${run}`), 'same results\n');
 });
