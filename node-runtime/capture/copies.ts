@@ -15,6 +15,7 @@ import type { Forwarded } from './core/descriptors.ts';
 import { deputyVariable, isSameForwarding } from './core/job-request.ts';
 import type { ProcessFacts } from './core/process.ts';
 import { type Step, step } from './core/step.ts';
+import { isSameInode } from '../model/job-spec.ts';
 import { type Capturable, inspect } from './inspect.ts';
 import { Copier } from './linux/copier.ts';
 import { readMappings } from './linux/read-process.ts';
@@ -75,7 +76,7 @@ export class Copies implements CaptureOps {
       deputyVariable(job.id, token, parent, plan.forwarded),
     ];
     const prepare = step('preparing the deputy', 'prepare', ...handOver, name, ...shortened(argv));
-    await checkSameFiles(now, await copier.run([...copySteps(tree, plan), prepare]));
+    await checkSameFiles(now, await copier.run([...copySteps(tree, plan), prepare]), job.local);
     return { argv, cwd: tree[0].cwd, ageMs: ageMsOf(job.deputy) };
   }
 
@@ -124,7 +125,10 @@ function shortened(argv: readonly string[]): string[] {
  * The copies have opened their files by name, and a name can lead elsewhere by now or inside the job.
  * @throws PlumpError PLUMP_BUSY if a copy has another file than its original
  */
-async function checkSameFiles({ tree, plan }: Capturable, copies: ReadonlyMap<number, number>): Promise<void> {
+async function checkSameFiles({ tree, plan }: Capturable, copies: ReadonlyMap<number, number>, isLocal: boolean): Promise<void> {
+  // homefs shows its own device, which comes before the inode.
+  const isSame = (a = '', b = '') =>
+    isLocal ? a === b : a !== '' && isSameInode(a.split(' ').at(-1) ?? '', b.split(' ').at(-1) ?? '');
   const isReopened = (descriptor: ProcessFacts['descriptors'][number]) =>
     descriptor.kind !== 'device' &&
     !/^\/(proc|sys)(\/|$)/.test(descriptor.target) &&
@@ -135,8 +139,8 @@ async function checkSameFiles({ tree, plan }: Capturable, copies: ReadonlyMap<nu
     const mapped = new Map((await readMappings(copy, 'maps')).map(({ name, file }) => [name, file]));
     const inodeOf = (fd: number) => fieldOf(readText(`/proc/${copy}/fdinfo/${fd}`), 'ino');
     const other =
-      mappings.find(({ name, file }) => file !== undefined && mapped.get(name) !== file)?.name ??
-      descriptors.find((one) => isReopened(one) && inodeOf(one.fd) !== fieldOf(one.info, 'ino'))?.target;
+      mappings.find(({ name, file }) => file !== undefined && !isSame(mapped.get(name), file))?.name ??
+      descriptors.find((one) => isReopened(one) && !isSame(inodeOf(one.fd), fieldOf(one.info, 'ino')))?.target;
     if (other !== undefined)
       throw new PlumpError('PLUMP_BUSY', `${JSON.stringify(other)} was replaced during the capture`);
   }

@@ -56,7 +56,7 @@ export async function inspect(process: OwnedProcess, options: InspectOptions): P
   if (!CAN_CAPTURE) return { reasons: ['only x86-64 members can capture processes'] };
   const stats = readDescendants(stillThere(process), C_CONSTANTS.MAX_CAPTURED_PROCESSES);
   const confined = treeConfinement(stats, process.uid, options.copier);
-  const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, options);
+  const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, { ...options, unfollowed: options.unfollowed.map(forCapture) });
   // Everything above was read by pid.
   stillThere(process);
   return 'reasons' in result ? { reasons: result.reasons.slice(0, MAX_REASONS).map(displayable) } : result;
@@ -67,6 +67,12 @@ export function stillThere(process: ProcessId): ProcessStat {
   const stat = readAgain(process);
   if (stat === undefined) throw new PlumpError('PLUMP_REFUSED', `process ${process.pid} has exited`);
   return stat;
+}
+
+/** The agent would have to examine the open files, as root and at the risk of hanging. */
+function forCapture(mount: UnfollowedMount): UnfollowedMount {
+  const reason = "only a job that 'plumpos run' has started can migrate with files on FUSE or a network";
+  return mount.isOptional ? { ...mount, reason } : mount;
 }
 
 function displayable(reason: string): string {

@@ -6,9 +6,8 @@ import { checkImages, checkNamespaces } from './core/image-check.ts';
 import { externalMountKeys, type JobMount, launchMounts } from './core/job-mounts.ts';
 import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
-import { C_CONSTANTS } from '../model/c-constants.ts';
 import type { DumpRecord, HeldFile } from '../model/guest.ts';
-import { HOMEFS_TYPE, type JobSpec } from '../model/job-spec.ts';
+import { HOMEFS_TYPE, isSameInode, type JobSpec } from '../model/job-spec.ts';
 import { MFS } from '../model/mfs.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../criu/wire/decoded.ts';
 import { isRealTime, readLimits } from '../job/linux/process-limits.ts';
@@ -67,11 +66,6 @@ function replacedFiles({ files = [] }: DumpRecord, restored: readonly HeldFile[]
   const inodes = new Map(files.map(({ path, inode }) => [path, inode]));
   const isOther = ({ path, inode }: HeldFile) => inode !== undefined && !isSameInode(inodes.get(path) ?? inode, inode);
   return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
-}
-
-/** homefs puts the device into the highest bits, and a reboot changes its number. */
-function isSameInode(a: string, b: string): boolean {
-  return BigInt.asUintN(C_CONSTANTS.INODE_BITS, BigInt(a) ^ BigInt(b)) === 0n;
 }
 
 /** The mounts that a job has on any host. A mask is optional if this machine's /proc lacks the file. */

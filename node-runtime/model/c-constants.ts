@@ -1,5 +1,5 @@
 // The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
-import { HOMEFS_TYPE, MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
+import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
 import { FILE_PORTS, PORTS } from './ports.ts';
@@ -26,8 +26,7 @@ export const C_CONSTANTS = {
   MFS_PORT: PORTS.mfs,
   MFS_TYPE: MFS.type,
   MFS_SOURCE: MFS.source,
-  /** The bits of an inode number that homefs leaves as they are. */
-  INODE_BITS: 48,
+  INODE_BITS,
   /** The users' shares, and the scratch directory. */
   MAX_SERVED_SHARES: MAX_SHARES + 1,
   /** The range of the ids that a node gives to the users of other homes in /mfs. */

@@ -24,6 +24,13 @@ export const tokenText = text({ max: 32, pattern: /^[0-9a-f]{32}$/ });
 /** An inode number, which may need all of 64 bits. */
 export const inodeText = text({ max: 20, pattern: /^\d+$/ });
 
+/** homefs leaves this many bits of an inode number as they are. The others tell the devices of one mount apart. */
+export const INODE_BITS = 48;
+
+export function isSameInode(a: string, b: string): boolean {
+  return BigInt.asUintN(INODE_BITS, BigInt(a) ^ BigInt(b)) === 0n;
+}
+
 /** The owner of a job. A host gets exactly this user's access to home's files. */
 export const decodeJobUser = object({ uid: id32, gid: id32, groups: list(id32, 65_536) });
 export type JobUser = Decoded<typeof decodeJobUser>;

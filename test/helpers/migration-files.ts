@@ -43,14 +43,14 @@ export const FILES: readonly MigrationRow[] = [
     moves: 'no',
     how: '`PATH was deleted or replaced, so no other member can open it`, `an inotify watch in /mfs`',
     openMosix: '',
-    test: 'a deleted or replaced file in /mfs, or a watch there, keeps a job on its host',
+    test: 'a deleted, replaced, locked or watched file in /mfs keeps a job on its host',
   },
   {
     what: 'a file in /mfs that the job has locked, until it closes the file',
     moves: 'no',
     how: '`it has locked a file in /mfs, and still has it open`',
     openMosix: '',
-    test: 'a deleted or replaced file in /mfs, or a watch there, keeps a job on its host',
+    test: 'a deleted, replaced, locked or watched file in /mfs keeps a job on its host',
   },
   {
     what: 'a program with files open on a disk that home has unmounted',

@@ -81,10 +81,11 @@ test.serial('a job migrates with its open files, mappings, directory and selecte
   ]);
 });
 
-test.serial('a deleted or replaced file in /mfs, or a watch there, keeps a job on its host', async (t) => {
+test.serial('a deleted, replaced, locked or watched file in /mfs keeps a job on its host', async (t) => {
   const { stdout, stderr } = await runFixture('refused.sh');
   for (const name of ['deleted', 'replaced'])
     t.regex(stdout, new RegExp(`cantmove: /mfs/n1/scratch/${name} was deleted or replaced`), stderr);
+  t.regex(stdout, /cantmove: it has locked a file in \/mfs/);
   t.regex(stdout, /cantmove: an inotify watch in \/mfs \(perl/);
   t.regex(stdout, /\nhead\n$/, 'the job moves once it has closed them');
 });

@@ -47,11 +47,9 @@ function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[
 
 function violationsOfEndedJob({ room, job, mayEnd, status = 125 }: Expectation): string[] {
   const allowed = mayEnd();
-  // A member that never answers again stays fenced, because it may still have pending writes.
-  const isSilent = (key: string) =>
-    [...room.members.values()].every(({ host, power }) => !power || !key.endsWith(` ${host.overlay}`));
-  const fenced = [...room.kernel.access].filter(([key, state]) => state === 'fenced' && isSilent(key));
-  const access = [...room.kernel.access].filter(([key]) => !fenced.some(([other]) => other === key));
+  // The journal keeps the copy on a member that never answers again.
+  const isSilent = (member: string) => [...room.members.values()].every(({ host, power }) => !power || host.overlay !== member);
+  const isKept = room.home.jobs().some(({ staleCopies }) => staleCopies.some(({ member }) => isSilent(member)));
   const told = room.deputies.told.get(job.id);
   const text = told?.text ?? '';
   return [
@@ -59,10 +57,10 @@ function violationsOfEndedJob({ room, job, mayEnd, status = 125 }: Expectation):
     ...(allowed?.test(text) === false ? [`its deputy was told '${text}'`] : []),
     ...(told === undefined || told.status === status ? [] : [`its deputy was told ${told.status}`]),
     ...mismatch('copies', room.copies(), []),
-    ...mismatch('access', access, []),
+    ...mismatch('access', [...room.kernel.access], []),
     ...mismatch('routes', [...room.kernel.routes], []),
     ...mismatch('ports', [...room.kernel.ports.keys()], []),
-    ...mismatch('journal', [...room.journal.keys()], fenced.length > 0 ? [job.id] : []),
+    ...mismatch('journal', [...room.journal.keys()], isKept ? [job.id] : []),
     ...mismatch('lock', room.files.lockedBy(), []),
     ...mismatch('deputies', [...room.deputies.all.keys()], []),
   ];

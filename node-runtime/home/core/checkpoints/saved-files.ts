@@ -3,6 +3,7 @@ import { textOf } from '../../../base/byte-text.ts';
 import { PlumpError } from '../../../base/errors.ts';
 import { currentDeputy, type Job } from '../../../job/core/job.ts';
 import type { HeldFile } from '../../../model/guest.ts';
+import { isSameInode } from '../../../model/job-spec.ts';
 import { type FileState, isDeleted, type UserFiles } from '../user-files.ts';
 import type { Checkpoint, SavedFile, SavedOutput } from './checkpoint-store.ts';
 
@@ -22,7 +23,7 @@ export async function saveFiles(
   const files = held.flatMap(({ path, inode, isCode }, index): SavedFile[] => {
     const state = states[index] ?? 'missing';
     if (state === 'other') return [];
-    if (state !== 'missing' && (inode ?? state.inode) === state.inode) return [{ path, isCode, ...state }];
+    if (state !== 'missing' && isSameInode(inode ?? state.inode, state.inode)) return [{ path, isCode, ...state }];
     throw new PlumpError('PLUMP_REFUSED', `${textOf(path)} was deleted or replaced while the job had it open`);
   });
   const outputs = forwarded.flatMap((output, index) => {

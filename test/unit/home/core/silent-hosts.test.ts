@@ -11,7 +11,7 @@ test('a job on a silent host is lost and can be forgotten, and its copy is kille
   await room.clock.passGently(15_000);
   t.is(room.home.view(job).state, 'lost');
   await room.outcome(room.home.forget(job));
-  t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'fenced');
+  t.false(room.kernel.access.has(`1000 ${room.member('n1').host.overlay}`));
   room.cut('home', 'n1', false);
   await room.clock.passGently(15_000);
   t.deepEqual(room.copies(), []);
@@ -77,7 +77,7 @@ test('a host that returns after its job was lost has its copy removed', async (t
   member.agent = false;
   await room.clock.passGently(17 * 60_000);
   t.true(room.home.jobs().every(hasEnded));
-  t.deepEqual([...room.kernel.access.values()], ['fenced'], 'the host may still have pending writes');
+  t.deepEqual([...room.kernel.access.values()], []);
   member.agent = true;
   await room.clock.passGently(60_000);
   t.deepEqual(room.copies(), []);

@@ -16,7 +16,7 @@ test("an unremovable stale copy is reported once, and its user's starts on that 
   const begun = room.clock.now();
   await t.throwsAsync(room.run('n1', { pid: 1002 }), { message: /must first remove a stale copy of this user's job/ });
   t.true(room.clock.now() - begun < 5000);
-  t.is(room.kernel.access.get(`1000 ${host.overlay}`), 'fenced');
+  t.false(room.kernel.access.has(`1000 ${host.overlay}`));
   host.faults.length = 0;
   await room.clock.passGently(600_000);
   t.deepEqual([room.copies(), [...room.kernel.access], [...room.journal]], [[], [], []]);
