@@ -50,6 +50,8 @@ async function pack(
     '-quiet',
     '-no-progress',
     '-no-xattrs',
+    // Allow file handles, which are off by default for tar input. The lab's head needs them (lab/head/guest/init).
+    '-exports',
     '-root-mode',
     '755',
     ...SQUASHFS_ARGS[options.compress],
