@@ -125,7 +125,11 @@ function shortened(argv: readonly string[]): string[] {
  * The copies have opened their files by name, and a name can lead elsewhere by now or inside the job.
  * @throws PlumpError PLUMP_BUSY if a copy has another file than its original
  */
-async function checkSameFiles({ tree, plan }: Capturable, copies: ReadonlyMap<number, number>, isLocal: boolean): Promise<void> {
+async function checkSameFiles(
+  { tree, plan }: Capturable,
+  copies: ReadonlyMap<number, number>,
+  isLocal: boolean,
+): Promise<void> {
   // homefs shows its own device, which comes before the inode.
   const isSame = (a = '', b = '') =>
     isLocal ? a === b : a !== '' && isSameInode(a.split(' ').at(-1) ?? '', b.split(' ').at(-1) ?? '');

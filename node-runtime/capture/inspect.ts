@@ -56,7 +56,10 @@ export async function inspect(process: OwnedProcess, options: InspectOptions): P
   if (!CAN_CAPTURE) return { reasons: ['only x86-64 members can capture processes'] };
   const stats = readDescendants(stillThere(process), C_CONSTANTS.MAX_CAPTURED_PROCESSES);
   const confined = treeConfinement(stats, process.uid, options.copier);
-  const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, { ...options, unfollowed: options.unfollowed.map(forCapture) });
+  const result =
+    confined.length > 0
+      ? { reasons: confined }
+      : await inspectState(stats, { ...options, unfollowed: options.unfollowed.map(forCapture) });
   // Everything above was read by pid.
   stillThere(process);
   return 'reasons' in result ? { reasons: result.reasons.slice(0, MAX_REASONS).map(displayable) } : result;

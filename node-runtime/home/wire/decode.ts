@@ -112,9 +112,7 @@ function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl checkpoint retries
   hostname cwdinode umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database
-  unreadable`.split(
-    /\s+/,
-  ),
+  unreadable`.split(/\s+/),
 );
 
 function runOf(records: Records): RunRequest {

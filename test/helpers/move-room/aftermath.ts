@@ -1,6 +1,7 @@
 // Checks the invariants that must hold for a job in a MoveRoom after a fault has played out.
 import type { Job } from '#runtime/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
+import { jobsIn } from './start-request.ts';
 import { hasEnded, isInTransit } from '#runtime/job/core/job-state.ts';
 
 export interface Expectation {
@@ -48,8 +49,9 @@ function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[
 function violationsOfEndedJob({ room, job, mayEnd, status = 125 }: Expectation): string[] {
   const allowed = mayEnd();
   // The journal keeps the copy on a member that never answers again.
-  const isSilent = (member: string) => [...room.members.values()].every(({ host, power }) => !power || host.overlay !== member);
-  const isKept = room.home.jobs().some(({ staleCopies }) => staleCopies.some(({ member }) => isSilent(member)));
+  const isSilent = (member: string) =>
+    [...room.members.values()].every(({ host, power }) => !power || host.overlay !== member);
+  const isKept = jobsIn(room.journal).some(({ staleCopies }) => staleCopies.some(({ member }) => isSilent(member)));
   const told = room.deputies.told.get(job.id);
   const text = told?.text ?? '';
   return [

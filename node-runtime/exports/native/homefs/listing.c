@@ -24,7 +24,7 @@ static int add(struct listing *listing, const char *name, size_t length, uint64_
 {
 	if (listing->count == listing->capacity) {
 		size_t capacity = 2 * listing->capacity + 64;
-		struct entry **larger = realloc(listing->entries, capacity * sizeof *larger);
+		struct entry **larger = realloc(listing->entries, capacity * sizeof(void *));
 		if (larger == NULL)
 			return -ENOMEM;
 		listing->entries = larger;
@@ -92,7 +92,7 @@ int listing_read(struct listing *listing, const struct node *node, const char *p
 	if (result < 0)
 		listing_clear(listing);
 	else if (listing->count > 0)
-		qsort(listing->entries, listing->count, sizeof *listing->entries, by_offset);
+		qsort(listing->entries, listing->count, sizeof(void *), by_offset);
 	return result;
 }
 
