@@ -1,5 +1,5 @@
 // Writes the files that a job has in place of home's.
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { GuestPaths } from '../../model/guest-paths.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 
@@ -7,6 +7,7 @@ export function writeTexts({ texts }: GuestPaths, { mounts }: JobSpec): void {
   for (const [index, { text }] of mounts.entries()) {
     if (text === undefined || existsSync(`${texts}/${index}`)) continue;
     mkdirSync(texts, { recursive: true });
-    writeFileSync(`${texts}/${index}`, text, { encoding: 'latin1', mode: 0o644 });
+    writeFileSync(`${texts}/${index}`, text, 'latin1');
+    chmodSync(`${texts}/${index}`, 0o644);
   }
 }
