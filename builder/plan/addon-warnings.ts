@@ -25,11 +25,11 @@ const MAX_LINK_DEPTH = 40;
 /** The libraries in an image that is built with `--suite bookworm`. Sonames do not change within a Debian release. */
 const BOOKWORM_LIBRARIES = new Set(
   `ld-linux-x86-64.so.2 libacl.so.1 libatomic.so.1 libbpf.so.1 libbsd.so.0 libc.so.6 libcap.so.2 libcom_err.so.2
-  libdl.so.2 libedit.so.2 libelf.so.1 libffi.so.8 libgcc_s.so.1 libglib-2.0.so.0
+  libdl.so.2 libedit.so.2 libelf.so.1 libevent_core-2.1.so.7 libffi.so.8 libgcc_s.so.1 libglib-2.0.so.0
   libgmp.so.10 libgnutls.so.30 libgssapi_krb5.so.2 libhogweed.so.6 libidn2.so.0 libjansson.so.4 libk5crypto.so.3
   libkeyutils.so.1 libkrb5.so.3 libkrb5support.so.0 libm.so.6 libmd.so.0 libmnl.so.0 libnet.so.1 libnettle.so.8
   libnftables.so.1 libnftnl.so.11 libnl-3.so.200 libp11-kit.so.0 libpcre2-8.so.0 libprotobuf-c.so.1
-  libpthread.so.0 libresolv.so.2 libseccomp.so.2 libselinux.so.1 libslirp.so.0 libstdc++.so.6
+  libpthread.so.0 libresolv.so.2 libseccomp.so.2 libselinux.so.1 libslirp.so.0 libsqlite3.so.0 libstdc++.so.6
   libtasn1.so.6 libtinfo.so.6 libtirpc.so.3 libunistring.so.2 libxtables.so.12 libz.so.1`.split(/\s+/),
 );
 

@@ -28,6 +28,8 @@ export interface RootParts {
 }
 
 const LIBRARY_DIRECTORY = 'usr/lib/x86_64-linux-gnu';
+/** An add-on leaves out what the base system had when it was made, so a library must never leave the image. */
+const FOR_ADDONS = ['libevent_core-2.1.so.7', 'libsqlite3.so.0'];
 const EMPTY_DIRECTORIES = 'cdrom dev proc sys run root mnt home usr/lib/modules var/empty var/lib var/log'.split(' ');
 const LINKS = {
   bin: 'usr/bin',
@@ -49,7 +51,7 @@ export async function assembleRoot(parts: RootParts): Promise<RootTree> {
   const programs = addPrograms(tree, parts);
   addRuntime(tree, parts);
   programs.push(path.join(parts.node, 'node'));
-  for (const { soname, file, owner } of await selectLibraries(programs, parts.packages))
+  for (const { soname, file, owner } of await selectLibraries(programs, parts.packages, FOR_ADDONS))
     tree.add(`${LIBRARY_DIRECTORY}/${soname}`, { kind: 'file', mode: 0o755, source: file, owner });
   addOwnFiles(tree, parts.files);
   await addApplets(tree, findBusybox(parts.packages));

@@ -18,15 +18,17 @@ const LIBRARY_GLOB = '{lib,usr/lib}/x86_64-linux-gnu/*.so*';
 
 /**
  * Finds the direct and indirect dependencies of `programs` in the given packages.
+ * @param extra sonames to include although no program needs them, if a package has them
  * @throws PlumpError PLUMP_PACKAGE naming the program and the library, if no package has it.
  */
 export async function selectLibraries(
   programs: readonly string[],
   packages: readonly UnpackedPackage[],
+  extra: readonly string[] = [],
 ): Promise<SelectedLibrary[]> {
   const offered = offeredBy(packages);
-  const selected = new Map<string, SelectedLibrary>();
-  const queue = [...programs];
+  const selected = new Map([...offered].filter(([soname]) => extra.includes(soname)));
+  const queue = [...programs, ...[...selected.values()].map(({ file }) => file)];
   for (let file = queue.pop(); file !== undefined; file = queue.pop()) {
     const needs = readElfNeeds(await readFile(file));
     for (const soname of needs?.needed ?? []) {
