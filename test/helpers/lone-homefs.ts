@@ -24,7 +24,7 @@ export async function loneHomefs({ namespace, self }: JobNetwork, clock: Clock, 
     ...host,
     start: async (ref, spec, token) => {
       const { fateOf: _, isCurrent: __, ...files } = await servers.grant(self, spec.user);
-      return host.start(ref, { ...spec, files }, token);
+      return host.start(ref, { ...spec, files, stays: false }, token);
     },
   });
   return { through, [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose]() };
