@@ -51,10 +51,10 @@ export const WORST = {
     moments: [at('n1', 'host.precopy'), at('n2', 'host.receiveRound'), at('head', 'home.precopy.done')],
   },
   sourceIsolated: {
-    title: 'the source is cut off before the dump or before it releases its locks',
+    title: 'the source is cut off before the dump or while both copies share its locks',
     blow: { kind: 'cut', of: ['n1'], seconds: 20 },
     options: PATIENT,
     locks: true,
-    moments: [at('n1', 'host.dump'), at('head', 'home.unlock')],
+    moments: [at('n1', 'host.dump'), at('head', 'home.restore.done')],
   },
 } satisfies Record<string, WorstCase>;

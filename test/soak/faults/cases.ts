@@ -14,7 +14,7 @@ export interface Case extends Trial {
   readonly name: string;
 }
 
-/** The requests of a migration from n1 to n2, in order, with their receivers. The commit point follows `prepared`. */
+/** The requests of a migration from n1 to n2, in order, with their receivers. The commit point follows `restore`. */
 const STEPS: readonly (readonly [string, Machine])[] = [
   ['reserve', 'n2'],
   ['prepare', 'n2'],
@@ -28,8 +28,6 @@ const STEPS: readonly (readonly [string, Machine])[] = [
   ['send', 'n1'],
   ['receive', 'n2'],
   ['restore', 'n2'],
-  ['unlock', 'n1'],
-  ['prepared', 'n2'],
   ['go', 'n2'],
   ['discard', 'n1'],
 ];
@@ -39,9 +37,9 @@ const ABORT: readonly (readonly [string, Machine])[] = [
   ['discard', 'n2'],
   ['resume', 'n1'],
 ];
-const ABORT_POINT: Place = { machine: 'n2', operation: 'host.prepared' };
+const ABORT_POINT: Place = { machine: 'n2', operation: 'host.restore.done' };
 /** Fault points in home's agent on either side of its journal writes. */
-const AT_HOME = ['home.reserve', 'home.prepared.done', 'home.discard', 'home.go', 'home.go.done'];
+const AT_HOME = ['home.reserve', 'home.restore.done', 'home.discard', 'home.go', 'home.go.done'];
 const PAIRS = [
   ['n1', 'n2'],
   ['head', 'n1'],
@@ -61,9 +59,7 @@ export function allCases(): readonly Case[] {
     ...ABORT.flatMap(([step, machine]) => atStep(step, machine, ABORT_POINT)),
     ...PAIRS.map((pair) => makeCase({ machine: 'n1', operation: 'host.cantmove' }, cut(pair))),
     // The source is cut off while both copies share the lock.
-    makeCase({ machine: 'head', operation: 'home.unlock' }, cut(['n1'])),
-    // The source is cut off while it releases the lock, for longer than the request's timeout.
-    makeCase({ machine: 'n1', operation: 'host.unlock' }, cut(['head', 'n1'], 60)),
+    makeCase({ machine: 'head', operation: 'home.restore.done' }, cut(['n1'])),
     ...AT_HOME.flatMap((operation) => {
       const when: Place = { machine: 'head', operation };
       return [makeCase(when, agent('head')), makeCase(when, power('head'))];
@@ -112,7 +108,6 @@ function full(): Case[] {
     at('host.receive', 'run'),
     at('host.restore', 'run'),
     at('host.restore', 'images'),
-    at('host.prepared', 'run'),
     at('host.go', 'run'),
   ];
 }

@@ -19,13 +19,9 @@ export function groupIntoRounds(cases: readonly Case[]): readonly Round[] {
   return [...groups.values()].flatMap((group) => spread(group, Math.ceil(group.length / MAX_HELD)));
 }
 
-/** Whether the case's migration can pause beside others. `home.unlock` cannot: its fault expires all their locks. */
+/** Whether the case's migration can pause beside others. */
 export function mayHold(faultCase: Case): faultCase is Case & HeldTrial {
-  return (
-    typeof faultCase.when === 'object' &&
-    faultCase.when.operation !== 'home.unlock' &&
-    SHARED_FAULTS.includes(faultCase.blow.kind)
-  );
+  return typeof faultCase.when === 'object' && SHARED_FAULTS.includes(faultCase.blow.kind);
 }
 
 /** Returns `host`, `home` or `abort`. Each has its own sequence of fault points, so they do not share rounds. */

@@ -29,8 +29,6 @@ test('the table has agent kills, power cuts and link cuts before and after every
     'send',
     'receive',
     'restore',
-    'unlock',
-    'prepared',
     'discard',
     'go',
   ];
@@ -46,8 +44,8 @@ test('the table has agent kills, power cuts and link cuts before and after every
 
 test('a case allows a lost job only if its owner or its home fails', (t) => {
   const fate = (name: string) => named(name).fate;
-  t.deepEqual(fate('host.prepared.done: power n1'), { mayBeLost: 'n1' });
-  t.is(fate('host.prepared.done: power n2'), 'whole');
+  t.deepEqual(fate('host.restore.done: power n1'), { mayBeLost: 'n1' });
+  t.is(fate('host.restore.done: power n2'), 'whole');
   t.is(fate('host.discard: power n1'), 'whole');
   t.deepEqual(fate('host.discard: power n2'), { mayBeLost: 'n2' });
   t.deepEqual(fate('host.go.done: power n2'), { mayBeLost: 'n2' });
@@ -98,11 +96,6 @@ test('rounds cover every case, with up to three cases of one fault in table orde
 test('a case whose migration cannot pause beside others runs alone', (t) => {
   const alone = groupIntoRounds(cases).filter(({ length }) => length === 1);
   const names = new Set(alone.flat().map(({ name }) => name));
-  for (const name of [
-    'home.unlock: cut n1 20 s',
-    'host.restore: criu n2 0.5 s',
-    'away: agent n1',
-    'before: full run n2',
-  ])
+  for (const name of ['host.restore: criu n2 0.5 s', 'away: agent n1', 'before: full run n2'])
     t.true(names.has(name), name);
 });
