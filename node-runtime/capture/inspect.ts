@@ -72,7 +72,7 @@ export function stillThere(process: ProcessId): ProcessStat {
   return stat;
 }
 
-/** The agent would have to examine the open files, as root and at the risk of hanging. */
+/** A capture examines open files as root, which a FUSE or network mount may deny or block forever. */
 function forCapture(mount: UnfollowedMount): UnfollowedMount {
   const reason = "only a job that 'plumpos run' has started can migrate with files on FUSE or a network";
   return mount.isOptional ? { ...mount, reason } : mount;

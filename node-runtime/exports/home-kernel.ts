@@ -1,4 +1,4 @@
-// Wires up what a home's jobs use of it: its file servers, and the NAT for their network.
+// Starts the services that a home provides to its jobs: the file servers, and the NAT for their network.
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';

@@ -66,8 +66,8 @@ function permissionsAbove(mounts: readonly HomeMount[]): string[] {
 }
 
 /**
- * A file system that is not served may hang, so only its parent directory is checked. For the others the mount point itself is
- * checked, because on most PCs the EFI partition is closed to users.
+ * A file system that is not served may hang, so only its parent directory is checked. For the others the mount
+ * point itself is checked, because on most PCs the EFI partition is closed to users.
  */
 function checkedPath(mount: HomeMount): string {
   return mount.empty ? path.dirname(mount.path) : mount.path;

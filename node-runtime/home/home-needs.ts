@@ -30,6 +30,7 @@ export interface NeedsContext {
 }
 
 export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
+const DIRECTORY_LOCK_REASON = 'it may lock a directory, and such a lock holds only on one member';
 const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this machine';
 /** See "The Database Header" in SQLite's file format: the write version at this offset is 2 for WAL. */
 const WRITE_VERSION_OFFSET = 18;
@@ -59,7 +60,8 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     ...clues.locked
       .filter((file) => inspect(file, context, (opened) => statSync(opened).isDirectory()) === true)
       .map((directory) => ({ path: directory, reason: 'a flock on a directory holds only on one member' })),
-    // With --home the job may migrate, and so has objects of its own.
+    // With --home the user lets the job migrate, and it has System V objects of its own.
+    ...(clues.callsFlock && request.where !== 'home' ? [{ path: 'flock', reason: DIRECTORY_LOCK_REASON }] : []),
     ...(clues.usesSystemV && request.where !== 'home' ? [{ path: 'System V IPC', reason: SYSTEM_V_REASON }] : []),
     ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
   ];
@@ -106,7 +108,7 @@ function isInWalMode(file: string, uid: number): boolean {
     fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     readSync(fd, header);
   } catch {
-    // Assume the worse case.
+    // A file that cannot be read is treated as a database in WAL mode.
     return true;
   } finally {
     if (fd !== undefined) closeSync(fd);

@@ -81,7 +81,8 @@ function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
   const mounts = launchMounts(spec, guest.paths, guest.ref).map(({ kind, target }) => ({
     path: target,
     type: target === '/dev' ? 'tmpfs' : (types[kind] ?? kind),
-    // The empty directory is absent if the directory that it would cover is gone. A text goes when home replaces its file.
+    // The empty directory is absent if the directory that it would cover is gone.
+    // The kernel unmounts a `text` mount when home replaces the file below it.
     optional: ['empty', 'mfs', 'text'].includes(kind) || (kind === 'mask' && !existsSync(target)),
   }));
   // The list has /mfs as an empty directory, which it is on a member that lacks it.

@@ -52,7 +52,7 @@ export interface GuestMove {
   readonly to: string;
 }
 
-/** How long killed tasks get to exit. A task that waits for home's files exits only when home answers or has fenced it. */
+/** The timeout for killed tasks. A task that waits for home's files exits only after home answers or fences it. */
 const KILL_TIMEOUT_MS = 10_000;
 /** The states in which the guest has not run on this host yet. */
 export const ARRIVING_STATES: readonly string[] = ['reserved', 'receiving', 'starting', 'restoring', 'prepared'];

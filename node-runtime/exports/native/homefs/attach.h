@@ -4,8 +4,7 @@
 
 #include "process.h"
 
-/* Opens the mount at the path as the user, because FUSE and NFS may lock root out. It must have this id in mountinfo.
- */
+/* Opens the mount at `path` as the user, because FUSE and NFS may deny root. Its mountinfo ID must be `mount_id`. */
 int attach_open(const char *path, unsigned mount_id, const struct account *account);
 
 /* Gives the server that mount without the mounts below it, and prints `file` or `directory`. It closes `top`. */

@@ -113,7 +113,7 @@ static int open_existing(struct task *task, struct file *file)
 	return result;
 }
 
-/* A file that exists already may have been planted, so it takes the other way. */
+/* Another user may have planted an existing file, so open_existing checks that file before it is opened. */
 static int create(struct task *task, struct file *file)
 {
 	struct fuse_create_in *in = &task->call.body.create;

@@ -56,7 +56,7 @@ void share_server_run(char **args)
 		int lock_ms = locks_retry(), release_ms = share_nodes_release();
 		if ((fds[POLL_WIRE] = wire_flush()).fd < 0)
 			return;
-		/* A peer that takes no replies is not heard. */
+		/* The server reads no further requests until the peer has received the queued replies. */
 		fds[POLL_WIRE].events = fds[POLL_WIRE].events & POLLOUT ? POLLOUT : POLLIN;
 		fds[POLL_GRANT] = (struct pollfd){ is_revoked ? -1 : FD_GRANT, POLLIN, 0 };
 		if (poll(fds, POLL_COUNT, lock_ms < 0 ? release_ms : lock_ms) < 0)

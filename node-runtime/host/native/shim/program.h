@@ -41,7 +41,7 @@ int drop_privileges(const struct spec *spec);
 /* Does the same for our own processes in the job, which have the agent's limits. */
 int drop_privileges_of_helper(const struct spec *spec);
 
-/* Switch the file system credentials to the job's user, and back to root. */
+/* Switches the file system credentials to the job's user. */
 int files_as_user(const struct spec *spec);
 
 #endif

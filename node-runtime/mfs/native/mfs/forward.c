@@ -13,7 +13,7 @@
 
 enum { NO_REPLACE = 1 }; /* RENAME_NOREPLACE */
 
-/* A planned call. Its path is that of `name` in the request's node, or of the node itself. */
+/* A call to send to the server. Its path is that of `name` in the request's node, or of the node itself. */
 struct plan {
 	struct share_call request;
 	struct handle *handle;

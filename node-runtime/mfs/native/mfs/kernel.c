@@ -98,7 +98,7 @@ static void forget_all(const struct fuse_batch_forget_in *batch)
 		node_release(node_at(items[i].nodeid), items[i].nlookup);
 }
 
-/* A signal interrupts only a wait for a lock. Any other call is completed, so that a migration never leaves half a write. */
+/* A signal interrupts only a wait for a lock. Other calls complete, so a migration never leaves half a write. */
 static void dispatch(const struct fuse_in_header *head)
 {
 	struct kernel_request request = { head, head + 1, node_at(head->nodeid) };
