@@ -70,7 +70,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const deps = { ...given, unfit: host.unfit };
   const { balance, unfit, loadAt, loads } = startBalancer(services, deps, { ...peers, guests, client });
   lateBalance.set(balance);
-  const { home, processes } = startHome(services, deps, {
+  const { home, processes, files } = startHome(services, deps, {
     client,
     guard,
     guests,
@@ -90,7 +90,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
   const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
   services.use(serveMembers(deps, home, guard, { guests: receiver, control, load: () => loadAt(self), keep, confirm }));
-  await serveDeputies(services, deps, home, kernel);
+  await serveDeputies(services, deps, home, kernel, files);
   const owned = services.move();
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
   return {

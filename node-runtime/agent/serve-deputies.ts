@@ -2,7 +2,7 @@
 import os from 'node:os';
 import path from 'node:path';
 import { resumeProgram } from '../checkpoint/resume-program.ts';
-import { JobMounts } from '../exports/job-mounts.ts';
+import type { JobMounts } from '../exports/job-mounts.ts';
 import type { Home } from '../home/core/home.ts';
 import { runProgram } from '../home/run-program.ts';
 import { startRunServer } from '../home/run-server.ts';
@@ -11,8 +11,13 @@ import type { HomeKernel } from '../model/guest-ops.ts';
 import { PATHS } from '../model/paths.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 
-export async function serveDeputies(services: AsyncDisposableStack, deps: JobsDeps, home: Home, kernel: HomeKernel) {
-  const files = new JobMounts(kernel, deps.listedMounts, deps.clock);
+export async function serveDeputies(
+  services: AsyncDisposableStack,
+  deps: JobsDeps,
+  home: Home,
+  kernel: HomeKernel,
+  files: JobMounts,
+) {
   const parts = { home, kernel, files, databases: new DatabaseUsers(() => home.jobs()) };
   const server = await startRunServer({
     socketPath: path.join(PATHS.run, 'run.sock'),

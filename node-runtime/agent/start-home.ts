@@ -77,12 +77,13 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
     },
     recovered,
   );
-  const fixed = { home, kernel, files: new JobMounts(kernel, deps.listedMounts, clock) };
+  const files = new JobMounts(kernel, deps.listedMounts, clock);
+  const fixed = { home, kernel, files };
   const run = () => ({ ...fixed, settings: settings.forHome(), members: members(), hostName: os.hostname() });
   services.use(home);
   const processes = services.use(new Processes({ ...deps, balance, copies, run, places: () => places.get() }));
   services.use(new Deputies(clock, home, (error) => deps.log.error('cannot end a job', { error: messageOf(error) })));
-  return { home, processes };
+  return { home, processes, files };
 }
 
 /** Names the jobs that were running at the last shutdown. Their deputies are gone and cannot report them. */

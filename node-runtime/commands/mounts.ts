@@ -5,6 +5,7 @@ import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import type { MountsChange } from '../model/listed-mounts.ts';
+import { SYSTEM_DIRECTORIES } from '../model/mfs.ts';
 import { tableText } from '../terminal/table.ts';
 
 export const mountsVerb = defineVerb({
@@ -44,9 +45,10 @@ function resolved(name: string): string {
 
 function servable(name: string): string {
   if (!existsSync(name) || !statSync(name).isDirectory()) throw refuse(`${name} is not a directory`);
-  const top = /^\/(?:run|dev|proc|sys|mfs)(?=\/|$)/.exec(resolved(name))?.[0];
+  const directory = realpathSync(name);
+  const top = SYSTEM_DIRECTORIES.find((system) => `${directory}/`.startsWith(`${system}/`));
   if (top !== undefined) throw refuse(`${name} is in ${top}, which no job gets from its home`);
-  return resolved(name);
+  return directory;
 }
 
 function refuse(reason: string): PlumpError {

@@ -1,4 +1,5 @@
 // Looks up a user's account. A job cannot reach a directory service, such as LDAP or sssd, so it gets the answers.
+import { bytesOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';
 import { readBytes } from '../linux/read-text.ts';
 import { runCommand } from '../linux/run-command.ts';
@@ -13,6 +14,11 @@ export interface Account {
 /** The fields of a line in /etc/passwd or /etc/group. */
 type Entry = readonly string[];
 
+interface Entries {
+  readonly users: readonly Entry[];
+  readonly groups: readonly Entry[];
+}
+
 const [ID_FIELD, MEMBERS_FIELD, HOME_FIELD] = [2, 3, 5];
 const MAX_MEMBERS = 256;
 const CACHE_TTL_MS = 60_000;
@@ -20,10 +26,7 @@ const LOOKUP_TIMEOUT_MS = 5000;
 
 export class Accounts {
   readonly #clock: Clock;
-  readonly #lookups = new Map<
-    string,
-    { readonly atMs: number; readonly found: Promise<readonly [Entry[], Entry[]]> }
-  >();
+  readonly #lookups = new Map<string, { readonly atMs: number; readonly found: Promise<Entries> }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,35 +34,39 @@ export class Accounts {
 
   async of(user: JobUser): Promise<Account> {
     const [passwd, group] = [readBytes('/etc/passwd'), readBytes('/etc/group')];
-    const [uids, gids] = [missing(passwd, [user.uid]), missing(group, [user.gid, ...user.groups])];
-    const [users, groups] = uids.length + gids.length === 0 ? [[], []] : await this.#lookUp(user, gids);
-    const own = [...entriesOf(passwd), ...users].find((entry) => entry[ID_FIELD] === `${user.uid}`);
+    const gids = missing(group, [user.gid, ...user.groups]);
+    const local = entriesOf(passwd).find((entry) => entry[ID_FIELD] === `${user.uid}`);
+    if (local !== undefined && gids.length === 0) return { home: local[HOME_FIELD], texts: [] };
+    const { users, groups } = await this.#cachedLookUp(user, gids);
+    const own = local ?? users.find((entry) => entry[ID_FIELD] === `${user.uid}`);
     const texts = [...extended('/etc/passwd', passwd, users), ...extended('/etc/group', group, groups)];
     return { home: own?.[HOME_FIELD], texts };
   }
 
-  /** Also finds the members of the user's groups, who own most of the other files that she sees. */
-  #lookUp(user: JobUser, gids: readonly string[]): Promise<readonly [Entry[], Entry[]]> {
+  #cachedLookUp(user: JobUser, gids: readonly string[]): Promise<Entries> {
     const [key, atMs] = [userKey('', user), this.#clock.now()];
     for (const [other, lookup] of this.#lookups) if (atMs - lookup.atMs >= CACHE_TTL_MS) this.#lookups.delete(other);
-    const find = async () => {
-      const groups = await getent('group', gids);
-      const members = new Set(groups.flatMap((entry) => entry[MEMBERS_FIELD]?.split(',').filter(Boolean) ?? []));
-      const users = await getent('passwd', [`${user.uid}`, ...[...members].slice(0, MAX_MEMBERS)]);
-      const names = new Set(users.map(([name]) => name));
-      const known = (list = '') =>
-        list
-          .split(',')
-          .filter((name) => names.has(name))
-          .join();
-      return [users, groups.map((entry) => [...entry.slice(0, MEMBERS_FIELD), known(entry[MEMBERS_FIELD])])] as [
-        Entry[],
-        Entry[],
-      ];
-    };
-    if (!this.#lookups.has(key)) this.#lookups.set(key, { atMs, found: find() });
-    return this.#lookups.get(key)?.found ?? find();
+    const lookup = this.#lookups.get(key) ?? { atMs, found: lookUp(user.uid, gids) };
+    this.#lookups.set(key, lookup);
+    return lookup.found;
   }
+}
+
+/** Also finds the members of the user's groups, who own most of the other files that she sees. */
+async function lookUp(uid: number, gids: readonly string[]): Promise<Entries> {
+  const groups = await getent('group', gids);
+  const members = new Set(groups.flatMap(membersOf));
+  const users = await getent('passwd', [`${uid}`, ...[...members].slice(0, MAX_MEMBERS)]);
+  const names = new Set(users.map(([name]) => name));
+  const withKnownMembers = (group: Entry): Entry => {
+    const known = membersOf(group).filter((name) => names.has(name));
+    return [...group.slice(0, MEMBERS_FIELD), known.join()];
+  };
+  return { users, groups: groups.map(withKnownMembers) };
+}
+
+function membersOf(group: Entry): string[] {
+  return group[MEMBERS_FIELD]?.split(',').filter(Boolean) ?? [];
 }
 
 function entriesOf(text: string): Entry[] {
@@ -76,7 +83,7 @@ async function getent(database: 'passwd' | 'group', keys: readonly string[]): Pr
   if (keys.length === 0) return [];
   const args = ['-c', 'getent -- "$@"; true', 'sh', database, ...keys];
   const text = await runCommand('sh', args, { timeoutMs: LOOKUP_TIMEOUT_MS }).catch(() => '');
-  return entriesOf(Buffer.from(text).toString('latin1')).map(([name = '', , ...rest]) => [name, 'x', ...rest]);
+  return entriesOf(bytesOf(text)).map(([name = '', , ...rest]) => [name, 'x', ...rest]);
 }
 
 function extended(path: string, before: string, found: readonly Entry[]): HomeMount[] {

@@ -1,5 +1,6 @@
 // Stores the directories whose FUSE or network mounts each user's jobs get (`plumpos mounts`).
 import path from 'node:path';
+import { bytesOf } from '../base/byte-text.ts';
 import { integer, list, object } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
@@ -32,7 +33,7 @@ export class ListedMounts {
 
   /** The same paths with one character per byte, as a job's specification has them. */
   of(uid: number): string[] {
-    return this.list(uid).map((directory) => Buffer.from(directory).toString('latin1'));
+    return this.list(uid).map(bytesOf);
   }
 
   /** Applies all of the change or nothing. @throws PlumpError PLUMP_USAGE, PLUMP_DISK */

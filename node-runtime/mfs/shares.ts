@@ -11,14 +11,12 @@ import { writeDurably } from '../head/durable.ts';
 import { isWithin } from '../job/core/home-mounts.ts';
 import { loadState } from '../linux/state-file.ts';
 import { tokenText } from '../model/job-spec.ts';
-import { decodeShares, MAX_SHARES, MFS, type Share, type ShareChange } from '../model/mfs.ts';
+import { decodeShares, MAX_SHARES, type Share, type ShareChange, SYSTEM_DIRECTORIES } from '../model/mfs.ts';
 import { PATHS } from '../model/paths.ts';
 
 const VERSION = 1;
 /** The format of mfs.json. */
 const decodeMfsFile = object({ version: integer(VERSION, VERSION), secret: tokenText, shares: decodeShares });
-/** These hold the state of this machine instead of files. */
-const SYSTEM_DIRECTORIES = ['/proc', '/sys', '/dev', '/run', MFS.directory];
 const IS_32_BIT = process.arch === 'ia32';
 
 /** A node's scratch directory is mounted below /run, so that it is no part of the files of the node's own jobs. */

@@ -14,6 +14,9 @@ export const MFS = {
   run: `${PATHS.run}/mfs`,
 } as const;
 
+/** These hold the state of this machine instead of files. */
+export const SYSTEM_DIRECTORIES = ['/proc', '/sys', '/dev', '/run', MFS.directory];
+
 export const MAX_SHARES = 64;
 
 /** Whether the path is /mfs or lies below it. */

@@ -2,7 +2,7 @@
 // See "Fencing" in docs/migration-protocol.md.
 import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
-import type { HomeMount, JobSpec, JobUser } from '../../model/job-spec.ts';
+import { type HomeMount, type JobSpec, type JobUser, userKey } from '../../model/job-spec.ts';
 import { clearingOn, type Job, moveOf } from '../../job/core/job.ts';
 import { type Lease, Linger, type LingerDeps } from './linger.ts';
 import { hasEnded } from '../../job/core/job-state.ts';
@@ -22,11 +22,6 @@ export interface AccessDeps extends LingerDeps {
 
 const RETRY_DELAY_MS = 5000;
 
-/** A server has one set of credentials, so the same uid with other groups counts as another user. */
-function identityOf({ uid, gid, groups }: JobUser): string {
-  return [uid, gid, ...groups.toSorted((a, b) => a - b)].join(' ');
-}
-
 /**
  * Access is `granted` where a job of the user is or is about to be, and `fenced` elsewhere. If a silent member
  * also has a stale copy that may be running, access is `held`: all writes block, but the live job loses
@@ -38,8 +33,8 @@ function requiredAccess(
   member: string,
   user: JobUser,
 ): { readonly state: AccessState; readonly isIdle: boolean } {
-  const identity = identityOf(user);
-  const userJobs = jobs().filter((job) => identityOf(job.spec.user) === identity);
+  const key = userKey(member, user);
+  const userJobs = jobs().filter((job) => userKey(member, job.spec.user) === key);
   const hasLiveJob = userJobs.some(
     (job) => !hasEnded(job) && clearingOn(job) !== member && usesServer(self, job, member),
   );
@@ -79,7 +74,7 @@ export class Access implements JobHook {
   settle(member: string, user: JobUser): Promise<void> {
     return this.#serialised(member, user, async () => {
       const wanted = this.#wanted(member, user);
-      const key = keyOf(member, user);
+      const key = userKey(member, user);
       if (this.#applied.get(key) === wanted) return;
       this.#applied.delete(key);
       if (wanted === 'granted') await this.#grant(member, user);
@@ -91,15 +86,15 @@ export class Access implements JobHook {
 
   /** Whether the kernel now refuses all writes that the member makes as this user. */
   isFenced(member: string, user: JobUser): boolean {
-    return this.#applied.get(keyOf(member, user)) === 'fenced';
+    return this.#applied.get(userKey(member, user)) === 'fenced';
   }
 
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
   open(member: string, { user, mounts }: Pick<JobSpec, 'user' | 'mounts'>): Promise<Omit<GrantedAccess, 'isCurrent'>> {
     return this.#serialised(member, user, async () => {
-      this.#applied.delete(keyOf(member, user));
+      this.#applied.delete(userKey(member, user));
       const { isCurrent: _, ...access } = await this.#grant(member, user, mounts);
-      this.#applied.set(keyOf(member, user), 'granted');
+      this.#applied.set(userKey(member, user), 'granted');
       return access;
     });
   }
@@ -107,7 +102,7 @@ export class Access implements JobHook {
   /** Records how a job has ended. Its host keeps the user's access only after a clean end. Call `settle` next. */
   ended(job: Job, { isClean, target }: Ended): void {
     for (const member of [job.host, ...(target === undefined ? [] : [target])]) {
-      const lease = this.#leases.get(keyOf(member, job.spec.user));
+      const lease = this.#leases.get(userKey(member, job.spec.user));
       if (lease === undefined || (member !== target && !usesServer(this.#deps.self, job, member))) continue;
       lease.mayLinger = isClean;
       lease.idleSince = undefined;
@@ -143,7 +138,7 @@ export class Access implements JobHook {
   /** A linger only keeps access that is granted. It never reopens any. */
   #wanted(member: string, user: JobUser): AccessState {
     const { state, isIdle } = requiredAccess(this.#deps, member, user);
-    const key = keyOf(member, user);
+    const key = userKey(member, user);
     const lease = this.#leases.get(key);
     if (lease === undefined) return state;
     if (!isIdle) lease.idleSince = undefined;
@@ -157,21 +152,17 @@ export class Access implements JobHook {
 
   async #fence(member: string, user: JobUser): Promise<void> {
     await this.#deps.kernel.fence(member, user);
-    this.#leases.delete(keyOf(member, user));
+    this.#leases.delete(userKey(member, user));
   }
 
   #leaseOf(member: string, user: JobUser): Lease {
-    const key = keyOf(member, user);
+    const key = userKey(member, user);
     const lease = this.#leases.get(key) ?? { member, user, mayLinger: false, idleSince: undefined };
     this.#leases.set(key, lease);
     return lease;
   }
 
   #serialised<T>(member: string, user: JobUser, action: () => Promise<T>): Promise<T> {
-    return this.#queues.run(keyOf(member, user), action);
+    return this.#queues.run(userKey(member, user), action);
   }
-}
-
-function keyOf(member: string, user: JobUser): string {
-  return `${identityOf(user)} ${member}`;
 }
