@@ -33,6 +33,7 @@ test.serial('ps --why names the flock, FIFO or descriptor that keeps a job at ho
   await rig.sh('mkfifo fifo');
   t.regex(await whyOf('', '--input=fifo'), /it uses \S+\/fifo: a FIFO or socket connects only/);
   t.regex(await whyOf('read x <&5', '5<>fifo'), /it uses descriptor 5: it cannot be forwarded/);
+  t.regex(await whyOf('fd = os.open(".", 0)\nfcntl.flock(fd, 2)'), /it uses flock: it may lock a directory/);
   t.notRegex(await whyOf('flock job.sh true'), /a flock on/);
   t.notRegex(await whyOf('# flock is only mentioned here', '5>>log'), /it uses descriptor 5/);
 });

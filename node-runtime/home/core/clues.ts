@@ -13,6 +13,8 @@ export interface CommandText {
 export interface Clues {
   /** The paths that it locks with flock(1). */
   readonly locked: readonly string[];
+  /** Its script calls the function `flock`, whose argument may be a file or a directory. */
+  readonly callsFlock: boolean;
   /** It looks up System V semaphores, message queues or shared memory. */
   readonly usesSystemV: boolean;
   /** The files whose names are those of SQLite databases. */
@@ -49,6 +51,7 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const variables = env.slice(0, MAX_ARGS).map((entry) => entry.slice(entry.indexOf('=') + 1));
   return {
     locked: files([...text.matchAll(FLOCK)].map(([, name = '']) => name)),
+    callsFlock: /\bflock ?\(/.test(text),
     usesSystemV: SYSTEM_V.test(text),
     databases: files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word))),
     asksForWal: /journal_mode\W{1,4}wal/i.test(text),
