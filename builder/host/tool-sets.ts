@@ -53,6 +53,8 @@ export const TOOL_SETS = {
     'util-linux',
     'mtools',
   ],
+  /** WireGuard in user space, for the native lab. It needs only the glibc of the lab's machines. */
+  wireguard: { exact: ['wireguard-go'] },
   /** The linter for shell scripts. */
   lint: ['shellcheck'],
   /** The formatter and the linter for C. Their dependencies include the headers of glibc. */

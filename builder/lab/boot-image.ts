@@ -38,7 +38,7 @@ export async function bootImage(
   const line = `${name} ${request.append}`.trim();
   const typed = !fromNetwork && line !== image.kernels[0] ? typeAtMenu(vm, watch, line) : Promise.resolve();
   // Reading the screen pauses the VM and would lose keys, so it starts after the typing. It stops with the VM.
-  typed.then(() => (request.firmware === 'bios' ? watch.watchScreen() : undefined)).catch(() => {});
+  typed.then(() => (request.firmware === 'bios' ? watch.watchScreen(vm.qmp) : undefined)).catch(() => {});
   const owned = stack.move();
   return { vm, watch, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }

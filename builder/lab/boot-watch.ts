@@ -4,8 +4,9 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { Status } from '#runtime/model/status.ts';
 import { PATHS } from '#runtime/model/paths.ts';
+import type { Qmp } from './qmp.ts';
 import { readTextScreen } from './text-screen.ts';
-import type { Vm } from './types.ts';
+import type { Pc } from './types.ts';
 
 /** The phases in order. The node announces `initrd` to `agent` with lines on the console. */
 const BOOT_PHASES = ['firmware', 'kernel', 'initrd', 'medium', 'root', 'init', 'agent', 'ready', 'joined'] as const;
@@ -23,14 +24,14 @@ const POLL_MS = 250;
 const SCREEN_MS = 5000;
 
 export class BootWatch implements Disposable {
-  readonly vm: Vm;
+  readonly vm: Pc;
   readonly reached: ReachedPhase[] = [];
   readonly #onPhase: (reached: ReachedPhase) => void;
   readonly #failure = Promise.withResolvers<never>();
   readonly #lines: Disposable;
   readonly #ended = new AbortController();
 
-  constructor(vm: Vm, onPhase: (reached: ReachedPhase) => void) {
+  constructor(vm: Pc, onPhase: (reached: ReachedPhase) => void) {
     this.vm = vm;
     this.#onPhase = onPhase;
     this.#failure.promise.catch(() => {});
@@ -67,11 +68,11 @@ export class BootWatch implements Disposable {
   }
 
   /** Polls the BIOS text screen, the only place where a kernel reports that it cannot run on this CPU. */
-  async watchScreen(): Promise<void> {
+  async watchScreen(qmp: Qmp): Promise<void> {
     const signal = this.#ended.signal;
     while (this.phase === 'firmware') {
       await wait(SCREEN_MS, undefined, { signal });
-      const rows = await readTextScreen(this.vm.qmp);
+      const rows = await readTextScreen(qmp);
       const complaint = rows.find((row) => row.includes('kernel requires'));
       if (complaint !== undefined) return this.fail(complaint);
     }

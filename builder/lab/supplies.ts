@@ -11,7 +11,7 @@ import type { Tools } from '../host/tool-tree.ts';
 import type { VmTools } from './types.ts';
 import { vmToolsOf } from './vm-tools.ts';
 
-export interface LabSupplies {
+export interface LabSupplies extends OpenToolsOptions {
   readonly cacheFolder: string;
   readonly cache: StepCache;
   /** Provides the packages and the kernel of the head and of the DHCP server. */
@@ -23,7 +23,6 @@ export interface LabSupplies {
   readonly qemu: VmTools;
   readonly accel: 'tcg' | 'kvm';
   readonly signal: AbortSignal;
-  notice(text: string): void;
 }
 
 /**
@@ -43,7 +42,7 @@ export async function openSupplies(
   const qemu = vmToolsOf(vm);
   // A lab starts unattended, so it defaults to the accelerator that works everywhere.
   const accel = env['PLUMPOS_ACCEL'] === 'kvm' ? 'kvm' : 'tcg';
-  return { cacheFolder: directory, cache: new StepCache(directory), apt, image, vm, qemu, accel, signal, notice };
+  return { cacheFolder: directory, cache: new StepCache(directory), apt, image, vm, qemu, accel, env, signal, notice };
 }
 
 /** Resolves packages and their dependencies. The result is cached until apt's package lists change. */

@@ -106,24 +106,29 @@ export interface VmExit {
   readonly stderr: string;
 }
 
-/** A running virtual PC. Disposing it kills QEMU immediately. */
-export interface Vm extends AsyncDisposable {
-  readonly spec: VmSpec;
-  /** The PID of QEMU itself, so that SIGSTOP and SIGCONT can be sent to it. */
+/** A running machine: a virtual PC or a container. Disposing it kills it immediately. */
+export interface Pc extends AsyncDisposable {
+  readonly spec: { readonly name: string };
+  /** The PID of QEMU itself or of the container's init, so that signals can be sent to it. */
   readonly pid: number;
-  readonly qmp: Qmp;
-  /** The serial port. */
+  /** The serial port, or the output of the container's init. */
   readonly console: ConsoleTail;
-  /** The command channel to lab-agent in the VM. */
+  /** The command channel to lab-agent in the machine. */
   readonly channel: Channel;
-  /** Resolves when the VM ended, for whatever reason. */
+  /** Resolves when the machine ended, for whatever reason. */
   readonly exited: Promise<VmExit>;
-  /** Undefined while the VM runs. */
-  readonly ended: VmExit | undefined;
   /** performance.now() at power-on. */
   readonly poweredOn: number;
-  /** Command line of QEMU, for replay by hand. */
+  /** Its command line, for replay by hand. */
   readonly command: readonly string[];
+}
+
+/** A running virtual PC. */
+export interface Vm extends Pc {
+  readonly spec: VmSpec;
+  readonly qmp: Qmp;
+  /** Undefined while the VM runs. */
+  readonly ended: VmExit | undefined;
 }
 
 /** Where QEMU and its firmware files are. */

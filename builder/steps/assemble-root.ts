@@ -5,7 +5,7 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { run } from '../host/exec.ts';
 import type { ImagePackages } from '../plan/image-packages.ts';
 import { RootTree } from '../plan/root-tree.ts';
-import { C_PROGRAMS } from './c-programs.ts';
+import { IMAGE_PROGRAMS } from './c-programs.ts';
 import { findBusybox } from './find-busybox.ts';
 import { addLicences, type Licensed } from './licences.ts';
 import { selectLibraries } from './select-libraries.ts';
@@ -97,7 +97,7 @@ function addRuntime(tree: RootTree, parts: RootParts): void {
       source: path.join(parts.bundle, name),
       owner: 'plumpos',
     });
-  addNativePrograms(tree, parts.native, C_PROGRAMS, parts.oldNames);
+  addNativePrograms(tree, parts.native, IMAGE_PROGRAMS, parts.oldNames);
 }
 
 /** Adds PlumpOS's C programs from a directory, and the openMosix command names as links to `plumpos`. */

@@ -12,6 +12,7 @@ const FEATURE_OF = {
   freeze: 'node-runtime/host',
   homefs: 'node-runtime/exports',
   'lab-agent': 'builder/lab',
+  'lab-tunnel': 'builder/lab',
   mfs: 'node-runtime/mfs',
   plumpos: 'node-runtime/home',
   relay: 'node-runtime/job',
@@ -22,6 +23,8 @@ const FEATURE_OF = {
 
 export type CProgram = keyof typeof FEATURE_OF;
 export const C_PROGRAMS = Object.keys(FEATURE_OF) as readonly CProgram[];
+/** The programs of a node. Only the native lab uses lab-tunnel, and brings it along. */
+export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => name !== 'lab-tunnel');
 
 /** The code that all programs share. Its directory `tracing` is only for the TRACERS and the shared libraries. */
 const SHARED = 'node-runtime/native';

@@ -6,7 +6,16 @@ import type { StepCache, StepResult } from '../cache/step-cache.ts';
 import type { CrossTools } from '../host/cross-tools.ts';
 import { findGcc } from '../host/gcc.ts';
 import type { Tools } from '../host/tool-tree.ts';
-import { C_PROGRAMS, cInputs, type CProgram, isLibrary, PREPROCESSOR_FLAGS, sourcesOf, TRACERS } from './c-programs.ts';
+import {
+  C_PROGRAMS,
+  cInputs,
+  type CProgram,
+  IMAGE_PROGRAMS,
+  isLibrary,
+  PREPROCESSOR_FLAGS,
+  sourcesOf,
+  TRACERS,
+} from './c-programs.ts';
 
 const MUSL_LIB = 'usr/lib/x86_64-linux-musl';
 
@@ -58,7 +67,7 @@ export async function compileNative(cache: StepCache, tools: Tools, root: string
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, root: string): Promise<StepResult> {
   const inputs = { sources: await cInputs(root), compiler: cross.versions, flags: [I586_COMPILER, ...I586_FLAGS] };
-  const names = C_PROGRAMS.filter(
+  const names = IMAGE_PROGRAMS.filter(
     (name) => !['criu-probe', ...TRACERS, 'mfs', 'stress-load'].includes(name) && !isLibrary(name),
   );
   return cache.result('native-i586', inputs, async (directory) => {

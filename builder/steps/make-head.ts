@@ -12,7 +12,7 @@ import type { Tools } from '../host/tool-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { WEB_BUNDLE } from './bundle-web.ts';
-import { C_PROGRAMS } from './c-programs.ts';
+import { IMAGE_PROGRAMS } from './c-programs.ts';
 import { selectLibraries } from './select-libraries.ts';
 
 /** Where `plumpos join` installs the tree. The programs refer to their loader and libraries by this absolute path. */
@@ -131,7 +131,7 @@ function addRuntime(tree: RootTree, context: BuildContext): void {
       source: path.join(made(context, 'bundle'), name),
       owner: 'plumpos',
     });
-  for (const name of C_PROGRAMS.filter((program) => program !== 'lab-agent'))
+  for (const name of IMAGE_PROGRAMS.filter((program) => program !== 'lab-agent'))
     tree.add(`plumpos/bin/${name}`, {
       kind: 'file',
       mode: 0o755,

@@ -1,9 +1,9 @@
 // The suites of the part `sanitizers`, which repeats the gate's tests of C programs with ASan and UBSan.
-import { C_PROGRAMS, isLibrary } from '../steps/c-programs.ts';
+import { IMAGE_PROGRAMS, isLibrary } from '../steps/c-programs.ts';
 import type { Suite } from './kinds.ts';
 
 /** The libraries and the probe work only inside or under CRIU, and the lab's agent is always sanitized in its test. */
-const PROGRAMS = C_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-probe' && name !== 'lab-agent');
+const PROGRAMS = IMAGE_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-probe' && name !== 'lab-agent');
 
 /** The gate runs job-rewind, job-services and job-stream with the sanitizers already. */
 const JOB_TESTS = 'job-{descriptors,home-needs,lifetime,stdio,terminal,verbs}';

@@ -25,6 +25,8 @@ const LIMIT_SECONDS = 14_400;
 const POLL_INTERVAL_MS = 1000;
 const WAIT_SECONDS = 180;
 
+export const CAN_RUN_NATIVE = process.getuid?.() === 0;
+
 /** The `plumpos lab` commands that only send a request to the lab process. */
 const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'speed', 'kill', 'off', 'start']);
 
@@ -110,6 +112,11 @@ export class LabUnderTest implements AsyncDisposable {
   async up(...args: string[]): Promise<readonly MachineView[]> {
     const iso = path.join(finalFolder, 'plumpos.iso');
     return JSON.parse(await this.ok('up', ...args, '--iso', iso, '--json')) as MachineView[];
+  }
+
+  /** Like {@link up}, for a test that needs no boot and no migration. Without root it gets virtual PCs all the same. */
+  upNative(...args: string[]): Promise<readonly MachineView[]> {
+    return this.up(...args, ...(CAN_RUN_NATIVE ? ['--native'] : []));
   }
 
   /** Runs a command on a machine and returns its trimmed stdout. @throws if it fails */

@@ -14,8 +14,13 @@ export const cutVerb = defineVerb({
   words: 'NAME [NAME2]',
   maxWords: 2,
   details:
-    'The switch drops all frames and the link stays up. With --carrier the link goes down, which the NICs detect.',
-  examples: ['plumpos lab cut n3', 'plumpos lab cut n1 n2', 'plumpos lab cut n3 --carrier'],
+    'The switch drops all frames and the link stays up. With --carrier the link goes down, which the NICs detect.\nEach NAME can be a group of machines, separated by commas.',
+  examples: [
+    'plumpos lab cut n3',
+    'plumpos lab cut n1 n2',
+    'plumpos lab cut head,n1 n2,n3',
+    'plumpos lab cut n3 --carrier',
+  ],
   options: {
     carrier: { type: 'flag', help: 'take the link down, like unplugging the cables' },
     json: MACHINES_AS_JSON,
@@ -24,7 +29,8 @@ export const cutVerb = defineVerb({
     const [name = '', other = ''] = requireNames(positionals, 'cut');
     if (carrier && other !== '')
       throw new PlumpError('PLUMP_USAGE', 'there is no cable between two machines: --carrier takes one name');
-    if (name === other) throw new PlumpError('PLUMP_USAGE', `${name} cannot be cut off from itself`);
+    const both = name.split(',').find((one) => other.split(',').includes(one));
+    if (both) throw new PlumpError('PLUMP_USAGE', `${both} cannot be cut off from itself`);
     const cut = await askLab(labDirectory(io.env), { verb: 'cut', name, other, carrier }, io.signal);
     if (json) io.out(`${JSON.stringify(cut)}\n`);
     return EXIT.done;

@@ -20,6 +20,7 @@ import { parseCount } from './words.ts';
 
 const OPTIONS = {
   iso: { type: 'string', value: 'FILE', help: 'the image (default: final/plumpos.iso, built if it is missing)' },
+  native: { type: 'flag', help: 'run the machines as containers on this kernel, at native speed (needs root)' },
   head: { type: 'integer', value: 'M', implied: '1', default: 0, min: 0, help: 'number of heads (Debian PCs)' },
   'head-suite': {
     type: 'choice',
@@ -52,6 +53,20 @@ const OPTIONS = {
   json: { type: 'flag', help: 'print the machines as a JSON array' },
 } as const;
 
+const VIRTUAL_OPTIONS = [
+  'arch',
+  'memory',
+  'nic-model',
+  'loss',
+  'delay',
+  'kernel',
+  'cpu',
+  'disk',
+  'firmware',
+  'medium',
+  'capture',
+] as const;
+
 const root = path.resolve(import.meta.dirname, '../../..');
 
 export const upVerb = defineVerb({
@@ -66,6 +81,7 @@ export const upVerb = defineVerb({
   ].join('\n'),
   examples: [
     'plumpos lab up 3 --head',
+    'sudo plumpos lab up 50 --head --native',
     'plumpos lab up 2 --nics 3 --memory n2=384',
     'plumpos lab up 1 --medium pxe',
     'plumpos lab up 2 --head --arch n2=i586 --memory n2=64',
@@ -75,6 +91,7 @@ export const upVerb = defineVerb({
     const { values, io } = input;
     const settings = settingsOf(input);
     checkSettings(settings, io);
+    if (settings.native) checkNative(values);
     if (await isLabRunning(settings.folder)) throw alreadyRunningError();
     if (values.iso === undefined) await buildMissingImages(settings, io);
     const machines = await startLabProcess(settings, io.env, io.signal, (text) => io.err(text));
@@ -128,6 +145,17 @@ function checkSettings(settings: LabSettings, io: Io): void {
     if (isInUse(seat)) memoryOf(seat, machines.memory(seat.name), choicesOf(seat.name));
 }
 
+/** @throws PlumpError PLUMP_USAGE for an option that needs a virtual PC, PLUMP_DENIED without root. */
+function checkNative(values: VerbInput<typeof OPTIONS>['values']): void {
+  const isGiven = (name: (typeof VIRTUAL_OPTIONS)[number]) =>
+    name === 'firmware' ? values.firmware !== 'bios' : (values[name]?.length ?? 0) > 0;
+  const given = VIRTUAL_OPTIONS.find(isGiven);
+  if (given !== undefined)
+    throw new PlumpError('PLUMP_USAGE', `--${given} needs virtual PCs`, { hint: `leave out --native or --${given}` });
+  if (process.getuid?.() !== 0)
+    throw new PlumpError('PLUMP_DENIED', 'a native lab needs root', { hint: 'use sudo, or leave out --native' });
+}
+
 function checkDisk(arg: string): void {
   const [, file] = /^n\d+=(.+)$/.exec(arg) ?? [];
   if (file === undefined)
@@ -147,6 +175,7 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     folder: labDirectory(io.env),
     iso: absolute(values.iso ?? 'final/plumpos.iso'),
     keyFile: absolute('cluster.key'),
+    native: values.native,
     nodes: parseCount(nodes, 'N'),
     heads: head,
     headSuite: values['head-suite'],

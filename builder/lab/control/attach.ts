@@ -5,7 +5,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { FRAME } from '../frames.ts';
 import type { Session } from '../session.ts';
-import type { Vm } from '../types.ts';
+import type { Pc } from '../types.ts';
 import type { Wire } from './wire.ts';
 
 const SIGHUP = 1;
@@ -46,7 +46,7 @@ export async function attachProgram(session: Session, wire: Wire, seconds: numbe
 }
 
 /** Forwards the serial console, starting with its last lines, until the client disconnects or the VM exits. */
-export async function attachConsole(vm: Vm, wire: Wire): Promise<void> {
+export async function attachConsole(vm: Pc, wire: Wire): Promise<void> {
   for (const line of vm.console.lines) wire.send(FRAME.stdout, Buffer.from(`${line}\r\n`));
   using _ = vm.console.onBytes((chunk) => void wire.send(FRAME.stdout, chunk));
   const finished = Promise.withResolvers<void>();

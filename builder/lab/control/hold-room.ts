@@ -5,11 +5,13 @@ import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
+import { NativePlatform } from '../containers/native-platform.ts';
 import { privateDirectory } from '../room/private-folder.ts';
 import { Lab } from '../room/room.ts';
 import { read32BitImage, readLabImage } from '../room/room-image.ts';
 import { nodeNames } from '../room/seats.ts';
 import { waitForConvergence } from '../room/settled.ts';
+import { VirtualPlatform } from '../room/virtual-platform.ts';
 import { openSupplies } from '../supplies.ts';
 import { isLabRunning } from './control-client.ts';
 import { type RequestHandler, serveControl } from './control-server.ts';
@@ -42,8 +44,7 @@ export async function runLab(
   owned.use(await claimDirectory(settings.folder, env, listener, (request, wire) => dispatcher.answer(request, wire)));
   owned.defer(() => dispatcher.close());
   try {
-    const lab = owned.use(await openLab(settings, env, dispatcher));
-    if (settings.capture !== undefined) owned.use(await lab.network.capture(settings.capture));
+    const lab = await openLab(owned, settings, env, dispatcher);
     dispatcher.open(lab);
     await lab.add(settings);
     await waitForConvergence(lab, CONVERGE_TIMEOUT_MS, dispatcher.stop);
@@ -122,7 +123,12 @@ async function claimDirectory(
   return stack.move();
 }
 
-async function openLab(settings: LabSettings, env: NodeJS.ProcessEnv, dispatcher: Dispatcher): Promise<Lab> {
+async function openLab(
+  owned: AsyncDisposableStack,
+  settings: LabSettings,
+  env: NodeJS.ProcessEnv,
+  dispatcher: Dispatcher,
+): Promise<Lab> {
   const image = await readLabImage(settings.iso, settings.keyFile);
   const machines = perMachine(settings);
   const needs32Bit = nodeNames(settings.wiring).some((name) => machines.arch(name) === 'i586');
@@ -131,5 +137,10 @@ async function openLab(settings: LabSettings, env: NodeJS.ProcessEnv, dispatcher
     { env, signal: dispatcher.stop, notice: (text) => dispatcher.notice(text) },
     settings.headSuite,
   );
-  return await Lab.open({ ...settings, ...machines, image, image32, supplies });
+  const options = { ...settings, ...machines, image, image32, supplies };
+  if (settings.native) return owned.use(new Lab(options, await NativePlatform.open(options)));
+  const platform = await VirtualPlatform.open(options);
+  const lab = owned.use(new Lab(options, platform));
+  if (settings.capture !== undefined) owned.use(await platform.network.capture(settings.capture));
+  return lab;
 }

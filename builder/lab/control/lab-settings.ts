@@ -13,6 +13,8 @@ export interface LabSettings {
   readonly iso: string;
   /** Holds the join code for an image that has none. */
   readonly keyFile: string;
+  /** Run the machines as containers on this kernel instead of as virtual PCs. */
+  readonly native: boolean;
   readonly nodes: number;
   readonly heads: number;
   /** The Debian suite of the heads, if it is not the default one. */

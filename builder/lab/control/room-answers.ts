@@ -2,11 +2,10 @@
 
 import { PlumpError } from '#runtime/base/errors.ts';
 import { FRAME } from '../frames.ts';
-import { cutOff, clearFaults } from '../room/faults.ts';
 import type { Machine, MachineState } from '../room/machine.ts';
 import type { Lab } from '../room/room.ts';
 import { waitForConvergence } from '../room/settled.ts';
-import type { Vm } from '../types.ts';
+import type { Pc } from '../types.ts';
 import { attachConsole, attachProgram } from './attach.ts';
 import type { LabRequest, RequestOf, RequestVerb } from './requests.ts';
 import type { Wire } from './wire.ts';
@@ -24,7 +23,7 @@ export interface MachineView {
   readonly fault?: Machine['fault'];
   /** Seconds from the last power-on until the machine was up and had joined. */
   readonly upAfter?: number;
-  /** The PID of its QEMU process. */
+  /** The PID of its QEMU process or, in a native lab, of its init. */
   readonly pid?: number;
 }
 
@@ -55,13 +54,13 @@ export function labRequestHandler(
     },
     console: async ({ name }, wire) => attachConsole(await vmOf(lab, name), wire),
     cut: async ({ name, other, carrier }) => {
-      const cut = machines(other === '' ? [name] : [name, other]);
-      if (other === '') await Promise.all(cut.map((machine) => cutOff(machine, carrier)));
-      else lab.network.cutBetween(name, other);
-      return views(cut);
+      const [first, second] = [machines(name.split(',')), machines(other === '' ? [] : other.split(','))];
+      if (other === '') await Promise.all(first.map((machine) => lab.cut(machine, carrier)));
+      else await lab.cutBetween(first, second);
+      return views([...first, ...second]);
     },
     mend: async () => {
-      await clearFaults(lab);
+      await lab.mend();
       return views(lab.machines);
     },
     speed: async ({ names, fraction }) => {
@@ -93,8 +92,8 @@ export function labRequestHandler(
 }
 
 /** The name `room` selects the lab's DHCP server, so that it can be inspected like any machine. */
-async function vmOf(lab: Lab, name: string): Promise<Vm> {
-  return name === 'room' ? await lab.infra : lab.machine(name).vm;
+async function vmOf(lab: Lab, name: string): Promise<Pc> {
+  return name === 'room' ? await lab.infra : lab.machine(name).requirePower();
 }
 
 export function viewOf(machine: Machine): MachineView {

@@ -1,11 +1,11 @@
 // Explains why a virtual PC ended although nobody switched it off.
-import type { Vm } from '../types.ts';
+import type { Pc } from '../types.ts';
 
 const FIRST_LINE_OF_CRASH = /Oops:|BUG:|general protection fault|Kernel panic/;
 const MAX_LINES = 60;
 
 /** Waits until the VM ends. Returns the cause of a crash, or undefined after an orderly shutdown. */
-export async function crashReport(vm: Pick<Vm, 'console' | 'exited'>): Promise<string | undefined> {
+export async function crashReport(vm: Pick<Pc, 'console' | 'exited'>): Promise<string | undefined> {
   const lines: string[] = [];
   using _listener = vm.console.onLine((line, isWhole) => {
     if (isWhole && lines.length < MAX_LINES && (lines.length > 0 || FIRST_LINE_OF_CRASH.test(line))) lines.push(line);

@@ -8,7 +8,7 @@ import { createZstdDecompress } from 'node:zlib';
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { makeSound } from '../../host/sound-squashfs.ts';
 import type { LabSupplies } from '../supplies.ts';
-import type { Vm } from '../types.ts';
+import type { Pc } from '../types.ts';
 import type { LabImage } from './room-image.ts';
 
 const LIMIT_MS = 600_000;
@@ -49,7 +49,7 @@ export async function headPrograms(supplies: LabSupplies, { head }: LabImage, di
 }
 
 /** Joins a head with `plumpos join`, as its owner would. @throws PlumpError PLUMP_LAB with the command's output. */
-export async function joinHead(vm: Vm, image: LabImage, signal: AbortSignal): Promise<void> {
+export async function joinHead(vm: Pc, image: LabImage, signal: AbortSignal): Promise<void> {
   await vm.channel.ready(signal);
   const argv = ['sh', '-c', SCRIPT, 'sh', image.join];
   const joined = await vm.channel.exec(argv, { timeoutMs: LIMIT_MS, signal });
@@ -59,7 +59,7 @@ export async function joinHead(vm: Vm, image: LabImage, signal: AbortSignal): Pr
 }
 
 /** Waits until systemd on a head has finished starting. */
-export async function waitForHead(vm: Vm, signal: AbortSignal): Promise<void> {
+export async function waitForHead(vm: Pc, signal: AbortSignal): Promise<void> {
   await vm.channel.ready(signal);
   // The exit status is ignored, because a degraded system is good enough for the lab.
   await vm.channel.exec(['systemctl', 'is-system-running', '--wait'], { timeoutMs: LIMIT_MS, signal });

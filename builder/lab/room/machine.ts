@@ -1,49 +1,44 @@
-// One virtual PC of the lab: powers it on, waits until it is up and powers it off.
+// One machine of the lab: powers it on, waits until it is up and powers it off.
 
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
 import { BootWatch } from '../boot-watch.ts';
 import { shownCommand } from '../command-line.ts';
-import { startVm } from '../qemu.ts';
-import type { PortSocket } from '../switch/switch-socket.ts';
-import type { Vm, VmSpec, VmTools } from '../types.ts';
+import type { Pc } from '../types.ts';
 import { crashReport } from './crash-report.ts';
+import type { LabPc } from './platform.ts';
 import type { Seat } from './seats.ts';
-import { slowDown } from './slow-down.ts';
 
 export type MachineState = 'off' | 'starting' | 'running';
 
 /** The dependencies of a {@link Machine}. */
 export interface MachineParts {
   readonly seat: Seat;
-  /** Its switch ports, one per NIC. */
-  readonly ports: readonly PortSocket[];
-  readonly tools: VmTools;
   /** The fraction of the time that it runs; 1 is full speed. */
   readonly speed: number;
   /** True if it starts with a different join code or with none, so that the lab does not wait for it to join. */
   readonly stranger: boolean;
-  /** Called on every start. */
-  spec(): Promise<VmSpec>;
+  powerOn(): Promise<LabPc>;
   /** Resolves when the machine has joined or, for a head that should not join, has booted. */
-  arrive(vm: Vm, watch: BootWatch, signal: AbortSignal): Promise<void>;
+  arrive(pc: Pc, watch: BootWatch, signal: AbortSignal): Promise<void>;
 }
 
 const START_LIMIT_MS = 600_000;
 const OFF_LIMIT_MS = 90_000;
 const LINES_SHOWN = 40;
 
-export class Machine implements AsyncDisposable {
+export class Machine {
   readonly seat: Seat;
   readonly #parts: MachineParts;
   #speed: number;
   #state: MachineState = 'off';
-  #vm: Vm | undefined;
-  #slow: Disposable | undefined;
+  #vm: LabPc | undefined;
+  /** Resolves when the previous VM is gone. */
+  #released = Promise.resolve();
   /** Says why the last VM ended, if it crashed. */
   #crash: string | undefined;
   /** Seconds from the last power-on until the machine was up. */
   upAfter: number | undefined;
-  /** Set by faults.ts: the switch drops its frames (`cut`), or its links are down (`unplugged`). */
+  /** The switch drops its frames (`cut`), or its links are down (`unplugged`). */
   fault: 'cut' | 'unplugged' | undefined;
 
   constructor(parts: MachineParts) {
@@ -58,8 +53,8 @@ export class Machine implements AsyncDisposable {
   }
 
   set speed(fraction: number) {
+    this.#vm?.throttle(fraction);
     this.#speed = fraction;
-    this.#throttle();
   }
 
   get name(): string {
@@ -74,17 +69,13 @@ export class Machine implements AsyncDisposable {
     return this.#parts.stranger;
   }
 
-  get ports(): readonly PortSocket[] {
-    return this.#parts.ports;
-  }
-
-  /** The PID of its QEMU process, while that runs. */
+  /** The PID of its QEMU process or of its init, while that runs. */
   get pid(): number | undefined {
     return this.#vm?.pid;
   }
 
-  /** @throws PlumpError PLUMP_LAB when it is switched off. */
-  get vm(): Vm {
+  /** Returns the running machine. @throws PlumpError PLUMP_LAB when it is switched off. */
+  requirePower(): LabPc {
     if (this.#vm) return this.#vm;
     const cause = this.#crash === undefined ? '' : `, because ${this.#crash}`;
     throw new PlumpError('PLUMP_LAB', `${this.name} is switched off${cause}`, {
@@ -94,7 +85,7 @@ export class Machine implements AsyncDisposable {
 
   /**
    * Powers the machine on and waits until it is up.
-   * @throws PlumpError PLUMP_LAB with the boot phase, the last console lines and the QEMU command line.
+   * @throws PlumpError PLUMP_LAB with the boot phase, the last console lines and the command line.
    */
   async start(signal: AbortSignal): Promise<void> {
     if (this.#state !== 'off') throw new PlumpError('PLUMP_LAB', `${this.name} is already running`);
@@ -105,6 +96,7 @@ export class Machine implements AsyncDisposable {
     const vm = await this.#powerOn();
     using watch = new BootWatch(vm, () => {});
     try {
+      vm.throttle(this.speed);
       const limit = AbortSignal.any([signal, this.#timeout(START_LIMIT_MS)]);
       await this.#parts.arrive(vm, watch, limit);
       this.#state = 'running';
@@ -116,15 +108,15 @@ export class Machine implements AsyncDisposable {
     }
   }
 
-  /** Kills QEMU, which is like cutting the power. */
+  /** Cuts the power. */
   async kill(): Promise<void> {
-    if (this.#vm) await this.#release(this.#vm);
+    await (this.#vm ? this.#release(this.#vm) : this.#released);
   }
 
   /** Presses the power button and waits until the machine is off. @throws PlumpError PLUMP_LAB on timeout. */
   async off(): Promise<void> {
-    const vm = this.vm;
-    await vm.qmp.execute('system_powerdown');
+    const vm = this.requirePower();
+    await vm.pressPowerButton();
     const timedOut = Symbol('late');
     const timer = this.#timeout(OFF_LIMIT_MS);
     const end = await Promise.race([
@@ -135,50 +127,40 @@ export class Machine implements AsyncDisposable {
     if (end === timedOut) throw new PlumpError('PLUMP_LAB', `${this.name} did not power off in time and was killed`);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.kill();
-    for (const port of this.ports) await port[Symbol.asyncDispose]();
-  }
-
   /** Returns a timeout signal, extended in proportion if the machine is slowed down. */
   #timeout(ms: number): AbortSignal {
     return AbortSignal.timeout(Math.ceil(ms / this.speed));
   }
 
-  async #powerOn(): Promise<Vm> {
+  async #powerOn(): Promise<LabPc> {
     this.#state = 'starting';
     try {
-      const vm = await startVm(await this.#parts.spec(), this.#parts.tools);
+      await this.#released;
+      const vm = await this.#parts.powerOn();
       this.#vm = vm;
       this.#crash = undefined;
       void crashReport(vm).then((crash) => {
         if (this.#vm === vm) this.#crash = crash;
-        return this.#release(vm);
+        return this.#release(vm).catch(() => {});
       });
-      this.#throttle();
       return vm;
     } finally {
       if (this.#vm === undefined) this.#state = 'off';
     }
   }
 
-  #throttle(): void {
-    this.#slow?.[Symbol.dispose]();
-    this.#slow = this.#vm !== undefined && this.speed < 1 ? slowDown(this.#vm.pid, this.speed) : undefined;
-  }
-
   /** Releases a VM. This is also needed after it powered itself off, or its timers would keep the process alive. */
-  async #release(vm: Vm): Promise<void> {
-    if (this.#vm !== vm) return;
-    this.#slow?.[Symbol.dispose]();
-    this.#slow = undefined;
-    this.#vm = undefined;
-    this.#state = 'off';
-    await vm[Symbol.asyncDispose]();
+  async #release(vm: LabPc): Promise<void> {
+    if (this.#vm === vm) {
+      this.#vm = undefined;
+      this.#state = 'off';
+      this.#released = Promise.resolve(vm[Symbol.asyncDispose]());
+    }
+    await this.#released;
   }
 }
 
-function explain(name: string, vm: Vm, watch: BootWatch, cause: unknown): PlumpError {
+function explain(name: string, vm: Pc, watch: BootWatch, cause: unknown): PlumpError {
   const timedOut = cause instanceof Error && cause.name === 'TimeoutError';
   const reason = timedOut ? 'timed out' : messageOf(cause);
   const lines = vm.console.lines.slice(-LINES_SHOWN).map((line) => `  ${line}`);

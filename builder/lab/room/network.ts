@@ -40,10 +40,6 @@ export class LabNetwork {
     for (const ethernet of this.switches) ethernet.cutBetween(first, second);
   }
 
-  get hasCutPairs(): boolean {
-    return this.switches.some((ethernet) => ethernet.hasCutPairs);
-  }
-
   restorePairs(): void {
     for (const ethernet of this.switches) ethernet.restorePairs();
   }

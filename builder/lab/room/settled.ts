@@ -15,7 +15,7 @@ const MAX_POLL_INTERVAL_MS = 5000;
  * @throws PlumpError PLUMP_LAB on timeout, naming a member and the peers that it does not see.
  */
 export async function waitForConvergence(lab: Lab, timeoutMs: number, signal: AbortSignal): Promise<void> {
-  if (lab.network.hasCutPairs) return;
+  if (lab.hasCutPairs) return;
   const end = performance.now() + timeoutMs;
   for (;;) {
     const start = performance.now();
@@ -40,8 +40,9 @@ async function viewsOf(machines: readonly Machine[]): Promise<ReadonlyMap<string
 }
 
 async function seenBy(machine: Machine): Promise<ReadonlySet<string>> {
-  const answer = await machine.vm.channel
-    .request(PATHS.agentSocket, '/v1/nodes', { timeoutMs: 20_000 })
+  const answer = await machine
+    .requirePower()
+    .channel.request(PATHS.agentSocket, '/v1/nodes', { timeoutMs: 20_000 })
     .catch(() => undefined);
   if (answer?.status !== 200) return new Set();
   const nodes = JSON.parse(answer.body) as readonly NodeView[];

@@ -70,10 +70,6 @@ export class Switch {
     this.#cutPairs.clear();
   }
 
-  get hasCutPairs(): boolean {
-    return this.#cutPairs.size > 0;
-  }
-
   /** Calls `watcher` for every frame that enters the switch, until the result is disposed. */
   watch(watcher: (frame: Buffer, wall: number) => void): Disposable {
     this.#watchers.add(watcher);

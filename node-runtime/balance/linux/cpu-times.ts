@@ -1,4 +1,4 @@
-// Reads from /proc how long the machine's tasks ran and waited for a CPU.
+// Reads how long the machine's tasks ran and waited for a CPU.
 import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 
@@ -19,23 +19,28 @@ interface CpuTimes {
 
 /** Returns the total run time of all tasks, plus their wait time if the kernel has /proc/schedstat. */
 export function cpuTimes(): CpuTimes {
-  return parseCpuTimes(readText('/proc/schedstat'), readText('/proc/stat'));
+  return parseCpuTimes(readText('/proc/schedstat'), readText('/sys/fs/cgroup/cpu.stat') || readText('/proc/stat'));
 }
 
 /**
- * The run time comes from /proc/stat. Schedstat counts it only when a task gives up its CPU, which may take seconds.
+ * The run time comes from `stat`. Schedstat counts it only when a task gives up its CPU, which may take seconds.
  * @param schedstat the text of /proc/schedstat (versions 15 to 17), or an empty string
- * @param stat the text of /proc/stat
+ * @param stat the text of /proc/stat, or of the root cgroup's cpu.stat, which is also right inside a container
  */
 export function parseCpuTimes(schedstat: string, stat: string): CpuTimes {
-  const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0] =
-    /^cpu +(.*)$/m.exec(stat)?.[1]?.split(' ').map(Number) ?? [];
-  const ran = ((user + nice + system + irq + softirq) * 1000) / TICKS_PER_SECOND;
   const cpus = schedstat.split('\n').filter((line) => /^cpu\d/.test(line));
   const waited = cpus.reduce((sum, line) => sum + Number(line.split(' ')[1 + WAITED]), 0);
   const waits = cpus.length > 0 && Number.isFinite(waited);
   const waitedMs = waits ? waited / NS_PER_MS : 0;
-  return { ms: ran + waitedMs, waits, waitedMs };
+  return { ms: runTimeMs(stat) + waitedMs, waits, waitedMs };
+}
+
+function runTimeMs(stat: string): number {
+  const [, userUs, systemUs] = /^user_usec (\d+)\nsystem_usec (\d+)$/m.exec(stat) ?? [];
+  if (userUs !== undefined) return (Number(userUs) + Number(systemUs)) / 1000;
+  const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0] =
+    /^cpu +(.*)$/m.exec(stat)?.[1]?.split(' ').map(Number) ?? [];
+  return ((user + nice + system + irq + softirq) * 1000) / TICKS_PER_SECOND;
 }
 
 /** How long a task has run and waited for a CPU so far. */

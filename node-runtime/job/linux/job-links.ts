@@ -2,7 +2,9 @@
 import { dlopen } from 'node:ffi';
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { PlumpError } from '../../base/errors.ts';
+import { labLinkProgram } from '../../linux/lab-links.ts';
 import { nameNamespace, type NetworkNamespace, openNamespace, removeNamespace } from '../../linux/netns.ts';
+import { runCommand } from '../../linux/run-command.ts';
 import {
   addAddress,
   addRule,
@@ -169,7 +171,9 @@ export class JobLinks implements Disposable {
     const name = tunnelName(member);
     if (this.#tunnels.has(name)) return name;
     // Create it in the overlay's namespace. A tunnel that is moved there still looks for its peer in the original one.
-    this.#socket.send(addTunnel(name, this.#self, member), 'EEXIST');
+    const standIn = labLinkProgram('ip6tnl');
+    if (standIn !== undefined) await this.#overlay.run(() => runCommand(standIn, [name, this.#self, member]));
+    else this.#socket.send(addTunnel(name, this.#self, member), 'EEXIST');
     const device = indexOf(this.#overlay, name);
     this.#socket.send(setLink(name, 'up', MTU));
     this.#socket.send(setRoute('default', { device }, TO_PEER + device));

@@ -1,6 +1,7 @@
 // Creates and configures the WireGuard interface with `ip` and `wg`.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { isWireGuardKey } from '../../model/overlay-address.ts';
+import { labLinkProgram } from '../../linux/lab-links.ts';
 import type { NetworkNamespace } from '../../linux/netns.ts';
 import type { RunCommand } from '../../linux/run-command.ts';
 import type { WireGuardKeys } from './wireguard-keys.ts';
@@ -91,7 +92,9 @@ export class WireGuard {
    */
   async create(spec: DeviceSpec): Promise<number> {
     await this.remove();
-    await this.#run('ip', ['link', 'add', OVERLAY_DEVICE, 'type', 'wireguard']).catch(explain);
+    const standIn = labLinkProgram('wireguard');
+    if (standIn !== undefined) await this.#run(standIn, [OVERLAY_DEVICE]);
+    else await this.#run('ip', ['link', 'add', OVERLAY_DEVICE, 'type', 'wireguard']).catch(explain);
     await this.#run('wg', ['set', OVERLAY_DEVICE, 'private-key', STANDARD_INPUT], {
       input: `${spec.keys.privateKey}\n`,
     });

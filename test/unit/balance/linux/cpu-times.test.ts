@@ -34,3 +34,8 @@ test('the memory state comes from MemAvailable and the pressure stall informatio
   t.deepEqual(parseMemoryState(meminfo, pressure), { somePercent: 12.34, freeMB: 128, totalMB: 512 });
   t.is(parseMemoryState(meminfo, '').somePercent, 0);
 });
+
+test("a container's run time comes from its cgroup, without the time that a hypervisor took", (t) => {
+  const cpuStat = 'usage_usec 9000000\nuser_usec 1000000\nsystem_usec 600000\nnice_usec 200000\n';
+  t.deepEqual(parseCpuTimes('', cpuStat), { ms: 1600, waits: false, waitedMs: 0 });
+});

@@ -1,0 +1,144 @@
+// Runs the machines of a lab as containers on this kernel, at native speed.
+
+import { readFileSync } from 'node:fs';
+import { PlumpError } from '#runtime/base/errors.ts';
+import { headImage } from '../head/head-image.ts';
+import { MASKED_UNITS } from '../head/packages.ts';
+import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';
+import { labKernel } from '../lab-kernel.ts';
+import { headPrograms } from '../room/head-join.ts';
+import type { Machine } from '../room/machine.ts';
+import type { Addition, LabOptions, LabPc, LabPlatform } from '../room/platform.ts';
+import { allSeats, type Seat, segmentsOf } from '../room/seats.ts';
+import type { Pc } from '../types.ts';
+import { Bridges } from './bridges.ts';
+import { startContainer } from './container.ts';
+import { LabCgroup } from './lab-cgroups.ts';
+import { type NativeFiles, writeNativeFiles } from './native-files.ts';
+
+const ETHERNET_MTU = 1500;
+/** These would give a head control over parts of the kernel that all machines share. */
+const SHARED_MOUNTS = `sys-fs-fuse-connections.mount sys-kernel-config.mount sys-kernel-debug.mount
+  sys-kernel-tracing.mount dev-hugepages.mount proc-sys-fs-binfmt_misc.automount`.split(/\s+/);
+const MASKS = [...MASKED_UNITS, ...SHARED_MOUNTS].map((unit) => `systemd.mask=${unit}`);
+const HEAD_ARGUMENTS = ['systemd.ssh_auto=no', ...MASKS].join(' ');
+/** The signals that make init shut down: BusyBox's SIGUSR2, and systemd's SIGRTMIN+4. */
+const POWER_OFF_SIGNAL = { node: 12, head: 38 } as const;
+
+interface Parts {
+  readonly files: NativeFiles;
+  readonly cgroups: Pick<LabCgroup, 'child'>;
+  readonly room: Pc;
+  readonly bridges: Bridges;
+  readonly owned: AsyncDisposableStack;
+}
+
+export class NativePlatform implements LabPlatform {
+  readonly maxConcurrentStarts = Number.POSITIVE_INFINITY;
+  readonly server: Promise<Pc>;
+  readonly #options: LabOptions;
+  readonly #parts: Parts;
+  readonly #cpus = allowedCpus();
+  #nextCpu = 0;
+  #headLayers: Promise<readonly string[]> | undefined;
+
+  private constructor(options: LabOptions, parts: Parts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.server = Promise.resolve(parts.room);
+  }
+
+  /** Starts the switch and the DHCP server. */
+  static async open(options: LabOptions): Promise<NativePlatform> {
+    const { supplies, image, folder, wiring } = options;
+    await using stack = new AsyncDisposableStack();
+    const files = await writeNativeFiles(supplies, image, folder);
+    const cgroups = stack.use(LabCgroup.open());
+    const layers = files.nodeLayers.slice(0, 1);
+    const spec = { kind: 'room', name: 'room', files: files.shared, layers, append: '', nics: [] } as const;
+    const room = stack.use(
+      await startContainer({ ...spec, cpus: allowedCpus(), cgroup: cgroups.child('room') }, supplies.signal),
+    );
+    const segments = segmentsOf(wiring);
+    const { file, args } = supplies.vm.command('dnsmasq');
+    const config = dnsmasqConfig({ segments, seats: allSeats(wiring) });
+    const bridges = await Bridges.open(room, segments, { command: [file, ...args], config });
+    return new NativePlatform(options, { files, cgroups, room, bridges, owned: stack.move() });
+  }
+
+  check(_seats: readonly Seat[], { netboot }: Addition): void {
+    if (netboot) throw new PlumpError('PLUMP_USAGE', 'the nodes of a native lab have no firmware for --netboot');
+  }
+
+  /** The machines get this machine's CPUs in turn. */
+  async install(seat: Seat, { append = '' }: Addition): Promise<() => Promise<LabPc>> {
+    const { files, cgroups } = this.#parts;
+    const { kind, name } = seat;
+    const count = Math.min(this.#options.cpus(name) ?? 1, this.#cpus.length);
+    const spec = {
+      kind,
+      name,
+      files: files.shared,
+      layers: kind === 'head' ? await (this.#headLayers ??= this.#prepareHeads()) : files.nodeLayers,
+      append: kind === 'head' ? HEAD_ARGUMENTS : `plumpos.hostname=${name} ${append}`,
+      nics: seat.cards.map(({ mac }) => ({ mac, mtu: this.#options.mtu(name) ?? ETHERNET_MTU })),
+      switchPid: this.#parts.room.pid,
+      cpus: Array.from({ length: count }, () => this.#cpus[this.#nextCpu++ % this.#cpus.length] ?? 0),
+    };
+    return async () => {
+      const cgroup = cgroups.child(name);
+      const pc = await startContainer({ ...spec, cgroup }, this.#options.supplies.signal);
+      return await this.#connect(seat, pc, (fraction) => cgroup.limit(fraction < 1 ? fraction * count : undefined));
+    };
+  }
+
+  async cut({ seat, state }: Machine, carrier: boolean): Promise<void> {
+    if (state !== 'off') await this.#parts.bridges.cut(seat, carrier);
+  }
+
+  cutBetween(first: readonly Seat[], second: readonly Seat[]): Promise<void> {
+    return this.#parts.bridges.cutBetween(first, second);
+  }
+
+  async mend(machines: readonly Machine[]): Promise<void> {
+    const { bridges } = this.#parts;
+    await bridges.restorePairs();
+    for (const { seat, state, fault } of machines) if (state !== 'off' && fault !== undefined) await bridges.plug(seat);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#parts.owned.disposeAsync();
+  }
+
+  async #connect(seat: Seat, pc: Pc, throttle: LabPc['throttle']): Promise<LabPc> {
+    const { bridges } = this.#parts;
+    await using stack = new AsyncDisposableStack();
+    stack.use(pc);
+    // The cables go first. Dying processes close their connections, which a PC without power does not.
+    stack.defer(() => bridges.remove(seat));
+    await bridges.plug(seat);
+    const owned = stack.move();
+    return {
+      ...pc,
+      throttle,
+      pressPowerButton: async () => void process.kill(pc.pid, POWER_OFF_SIGNAL[seat.kind]),
+      [Symbol.asyncDispose]: () => owned.disposeAsync(),
+    };
+  }
+
+  async #prepareHeads(): Promise<readonly string[]> {
+    const { supplies, image, folder } = this.#options;
+    const [base, configuration] = (await headImage(supplies, await labKernel(supplies))).layers;
+    await headPrograms(supplies, image, folder);
+    return [base, configuration];
+  }
+}
+
+/** Returns the numbers of the CPUs that this process may run on. */
+function allowedCpus(): number[] {
+  const [, list = '0'] = /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'latin1')) ?? [];
+  return list.split(',').flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+  });
+}

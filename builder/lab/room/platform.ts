@@ -1,0 +1,74 @@
+// What a lab needs from the technique that runs its machines: QEMU, or containers on this kernel.
+
+import type { Arch } from '../../plan/arch.ts';
+import type { Medium } from '../boot-request.ts';
+import type { LabSupplies } from '../supplies.ts';
+import type { Firmware, Pc } from '../types.ts';
+import type { Machine } from './machine.ts';
+import type { PerName } from './per-name.ts';
+import type { LabImage } from './room-image.ts';
+import type { Seat, Wiring } from './seats.ts';
+
+export interface LabOptions {
+  readonly supplies: LabSupplies;
+  readonly image: LabImage;
+  /** The 32-bit image, if `arch` gives it to any node. */
+  readonly image32?: LabImage | undefined;
+  readonly wiring: Wiring;
+  /** A private directory for the lab's sockets. */
+  readonly folder: string;
+  readonly firmware: Firmware;
+  readonly arch: (name: string) => Arch;
+  readonly medium: (name: string) => Medium;
+  readonly nicModel: PerName<string>;
+  readonly kernel?: string | undefined;
+  readonly memory: PerName<number>;
+  readonly cpu: PerName<string>;
+  readonly cpus: PerName<number>;
+  readonly speed: PerName<number>;
+  readonly mtu: PerName<number>;
+  /** The percentage of the frames to a machine that are dropped. */
+  readonly loss: PerName<number>;
+  /** The delay of each frame to a machine, in milliseconds. */
+  readonly delay: PerName<number>;
+  /** A writable disk image for a node. */
+  readonly disk: PerName<string>;
+  /** Every VM is killed after this time. */
+  readonly lifeSeconds: number;
+}
+
+/** Machines to add. */
+export interface Addition {
+  readonly nodes: number;
+  readonly heads: number;
+  /** Boot the heads without joining them. */
+  readonly noJoin?: boolean;
+  /** Additional kernel arguments for the nodes. A plumpos.join= here overrides the lab's join code. */
+  readonly append?: string;
+  /** A firmware with which the nodes boot from a server that the lab does not run. They then wait for a key. */
+  readonly netboot?: string;
+}
+
+/** A machine of a lab that has power. Disposing it cuts the power. */
+export interface LabPc extends Pc {
+  pressPowerButton(): Promise<void>;
+  /** Lets the machine run for only this fraction of the time; 1 is full speed. */
+  throttle(fraction: number): void;
+}
+
+/** The caller disposes the machines before their platform. */
+export interface LabPlatform extends AsyncDisposable {
+  readonly maxConcurrentStarts: number;
+  /** The machine of the DHCP server. Resolves once the server listens. */
+  readonly server: Promise<Pc>;
+  /** @throws PlumpError PLUMP_USAGE if these machines cannot be added in this way. */
+  check(seats: readonly Seat[], addition: Addition): void;
+  /** Prepares a new machine, and returns the function that powers it on. */
+  install(seat: Seat, addition: Addition): Promise<() => Promise<LabPc>>;
+  /** Disconnects a machine. With `carrier` its NICs lose their link; otherwise the switch silently drops its frames. */
+  cut(machine: Machine, carrier: boolean): Promise<void>;
+  /** Drops all frames between the two groups. */
+  cutBetween(first: readonly Seat[], second: readonly Seat[]): Promise<void>;
+  /** Undoes every cut. The loss and the delay that the lab was started with remain. */
+  mend(machines: readonly Machine[]): Promise<void>;
+}
