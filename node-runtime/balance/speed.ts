@@ -75,10 +75,11 @@ export class Speed implements Disposable {
     };
   }
 
-  /** Measures the speed unless that was done since boot, then schedules the repeated measurements. Never throws. */
+  /** Measures the speed unless it is set or was measured since boot, and schedules the repetitions. Never throws. */
   async begin(): Promise<void> {
     try {
-      if (this.#stored?.boot !== this.#deps.boot) this.#adopt(await this.#measure());
+      const isKnown = this.#stored?.boot === this.#deps.boot || this.#deps.settings.get().speed !== undefined;
+      if (!isKnown) this.#adopt(await this.#measure());
     } catch (error) {
       this.#deps.publish('speed.unknown', `the speed of this machine is taken as ${this.speed()}: ${messageOf(error)}`);
     }

@@ -87,11 +87,11 @@ function commandOf({ kind, name, files, layers, append, nics, cpus, cgroup }: Co
   ];
   const cables = nics.map(({ mac, mtu }) => `${mac},${mtu}`).join(' ');
   return [
-    ...['unshare', ...namespaces, '--fork', '--kill-child'],
-    ...['sh', '-c', JOIN_CGROUPS, 'sh', ...cgroup.directories, '--'],
-    ...['unshare', '--cgroup'],
-    ...['taskset', '--cpu-list', cpus.join()],
-    ...['setpriv', `--bounding-set=${DROPPED_CAPABILITIES.map((capability) => `-${capability}`).join()}`],
-    ...['sh', path.join(import.meta.dirname, 'guest/start'), kind, name, files, append, cables, ...layers],
-  ];
+    ['unshare', ...namespaces, '--fork', '--kill-child'],
+    ['sh', '-c', JOIN_CGROUPS, 'sh', ...cgroup.directories, '--'],
+    ['unshare', '--cgroup'],
+    ['taskset', '--cpu-list', cpus.join()],
+    ['setpriv', `--bounding-set=${DROPPED_CAPABILITIES.map((capability) => `-${capability}`).join()}`],
+    ['sh', path.join(import.meta.dirname, 'guest/start'), kind, name, files, append, cables, ...layers],
+  ].flat();
 }

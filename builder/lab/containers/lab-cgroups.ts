@@ -74,6 +74,17 @@ export class LabCgroup implements AsyncDisposable {
       throw new PlumpError('PLUMP_LAB', "cannot slow a machine down: this machine's cgroups have no CPU controller");
   }
 
+  /** Gives the processes this many times the usual share of the CPUs while they are busy. */
+  weigh(factor: number): void {
+    for (const [name, usual] of [
+      ['cpu.weight', 100],
+      ['cpu.shares', 1024],
+    ] as const) {
+      const file = `${this.directories.at(-1)}/${name}`;
+      if (existsSync(file)) writeFileSync(file, `${factor * usual}`);
+    }
+  }
+
   /** Kills all processes, and returns when they and the cgroup are gone. */
   [Symbol.asyncDispose](): Promise<void> {
     return startCleaner(this.directories)();

@@ -2,21 +2,25 @@
 
 import { readFileSync } from 'node:fs';
 import { PlumpError } from '#runtime/base/errors.ts';
+import { PATHS } from '#runtime/model/paths.ts';
+import { STANDARD_SPEED } from '#runtime/model/speed.ts';
 import { headImage } from '../head/head-image.ts';
 import { MASKED_UNITS } from '../head/packages.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';
 import { labKernel } from '../lab-kernel.ts';
 import { headPrograms } from '../room/head-join.ts';
-import type { Machine } from '../room/machine.ts';
-import type { Addition, LabOptions, LabPc, LabPlatform } from '../room/platform.ts';
+import type { LabPc, Machine, PowerOn } from '../room/machine.ts';
+import type { Addition, LabOptions, LabPlatform } from '../room/platform.ts';
 import { allSeats, type Seat, segmentsOf } from '../room/seats.ts';
 import type { Pc } from '../types.ts';
 import { Bridges } from './bridges.ts';
-import { startContainer } from './container.ts';
+import { type ContainerSpec, startContainer } from './container.ts';
 import { LabCgroup } from './lab-cgroups.ts';
 import { type NativeFiles, writeNativeFiles } from './native-files.ts';
 
 const ETHERNET_MTU = 1500;
+/** A head works for all nodes, so dozens of them on its CPU must not leave it the share of one. */
+const HEAD_WEIGHT = 20;
 /** These would give a head control over parts of the kernel that all machines share. */
 const SHARED_MOUNTS = `sys-fs-fuse-connections.mount sys-kernel-config.mount sys-kernel-debug.mount
   sys-kernel-tracing.mount dev-hugepages.mount proc-sys-fs-binfmt_misc.automount`.split(/\s+/);
@@ -71,8 +75,8 @@ export class NativePlatform implements LabPlatform {
   }
 
   /** The machines get this machine's CPUs in turn. */
-  async install(seat: Seat, { append = '' }: Addition): Promise<() => Promise<LabPc>> {
-    const { files, cgroups } = this.#parts;
+  async install(seat: Seat, { append = '' }: Addition): Promise<PowerOn> {
+    const { files } = this.#parts;
     const { kind, name } = seat;
     const count = Math.min(this.#options.cpus(name) ?? 1, this.#cpus.length);
     const spec = {
@@ -85,11 +89,7 @@ export class NativePlatform implements LabPlatform {
       switchPid: this.#parts.room.pid,
       cpus: Array.from({ length: count }, () => this.#cpus[this.#nextCpu++ % this.#cpus.length] ?? 0),
     };
-    return async () => {
-      const cgroup = cgroups.child(name);
-      const pc = await startContainer({ ...spec, cgroup }, this.#options.supplies.signal);
-      return await this.#connect(seat, pc, (fraction) => cgroup.limit(fraction < 1 ? fraction * count : undefined));
-    };
+    return (speed) => this.#powerOn(seat, spec, speed);
   }
 
   async cut({ seat, state }: Machine, carrier: boolean): Promise<void> {
@@ -110,17 +110,30 @@ export class NativePlatform implements LabPlatform {
     return this.#parts.owned.disposeAsync();
   }
 
-  async #connect(seat: Seat, pc: Pc, throttle: LabPc['throttle']): Promise<LabPc> {
-    const { bridges } = this.#parts;
+  /** An agent measures its speed in CPU time, which a cgroup's limit does not change. So the lab sets the speed. */
+  async #powerOn(seat: Seat, spec: Omit<ContainerSpec, 'cgroup'>, speed: number): Promise<LabPc> {
+    const { bridges, cgroups } = this.#parts;
+    const settingsAt = (fraction: number) => ({ speed: Math.ceil(fraction * STANDARD_SPEED) });
+    const append = `${spec.append} plumpos-lab.speed=${settingsAt(speed).speed}`;
+    const cgroup = cgroups.child(seat.name);
+    const limit = (fraction: number) => cgroup.limit(fraction < 1 ? fraction * spec.cpus.length : undefined);
     await using stack = new AsyncDisposableStack();
-    stack.use(pc);
+    const pc = stack.use(await startContainer({ ...spec, append, cgroup }, this.#options.supplies.signal));
+    limit(speed);
+    if (seat.kind === 'head') cgroup.weigh(HEAD_WEIGHT);
     // The cables go first. Dying processes close their connections, which a PC without power does not.
     stack.defer(() => bridges.remove(seat));
     await bridges.plug(seat);
     const owned = stack.move();
     return {
       ...pc,
-      throttle,
+      async throttle(fraction) {
+        limit(fraction);
+        // A head that has not joined has no agent.
+        await pc.channel
+          .request(PATHS.agentSocket, '/v1/ctl', { method: 'POST', body: settingsAt(fraction) })
+          .catch(() => {});
+      },
       pressPowerButton: async () => void process.kill(pc.pid, POWER_OFF_SIGNAL[seat.kind]),
       [Symbol.asyncDispose]: () => owned.disposeAsync(),
     };

@@ -65,7 +65,7 @@ export function labRequestHandler(
     },
     speed: async ({ names, fraction }) => {
       const selected = machines(names);
-      for (const machine of selected) machine.speed = fraction;
+      for (const machine of selected) await machine.setSpeed(fraction);
       return views(selected);
     },
     kill: async ({ names }) => {

@@ -5,8 +5,17 @@ import { BootWatch } from '../boot-watch.ts';
 import { shownCommand } from '../command-line.ts';
 import type { Pc } from '../types.ts';
 import { crashReport } from './crash-report.ts';
-import type { LabPc } from './platform.ts';
 import type { Seat } from './seats.ts';
+
+/** A machine of a lab that has power. Disposing it cuts the power. */
+export interface LabPc extends Pc {
+  pressPowerButton(): Promise<void>;
+  /** Lets the machine run for only this fraction of the time; 1 is full speed. */
+  throttle(fraction: number): Promise<void>;
+}
+
+/** Starts a machine that runs for this fraction of the time. */
+export type PowerOn = (speed: number) => Promise<LabPc>;
 
 export type MachineState = 'off' | 'starting' | 'running';
 
@@ -17,7 +26,7 @@ export interface MachineParts {
   readonly speed: number;
   /** True if it starts with a different join code or with none, so that the lab does not wait for it to join. */
   readonly stranger: boolean;
-  powerOn(): Promise<LabPc>;
+  readonly powerOn: PowerOn;
   /** Resolves when the machine has joined or, for a head that should not join, has booted. */
   arrive(pc: Pc, watch: BootWatch, signal: AbortSignal): Promise<void>;
 }
@@ -47,13 +56,13 @@ export class Machine {
     this.#speed = parts.speed;
   }
 
-  /** The fraction of the time that it runs. A change takes effect at once. */
+  /** The fraction of the time that it runs. */
   get speed(): number {
     return this.#speed;
   }
 
-  set speed(fraction: number) {
-    this.#vm?.throttle(fraction);
+  async setSpeed(fraction: number): Promise<void> {
+    await this.#vm?.throttle(fraction);
     this.#speed = fraction;
   }
 
@@ -96,7 +105,6 @@ export class Machine {
     const vm = await this.#powerOn();
     using watch = new BootWatch(vm, () => {});
     try {
-      vm.throttle(this.speed);
       const limit = AbortSignal.any([signal, this.#timeout(START_LIMIT_MS)]);
       await this.#parts.arrive(vm, watch, limit);
       this.#state = 'running';
@@ -136,7 +144,7 @@ export class Machine {
     this.#state = 'starting';
     try {
       await this.#released;
-      const vm = await this.#parts.powerOn();
+      const vm = await this.#parts.powerOn(this.speed);
       this.#vm = vm;
       this.#crash = undefined;
       void crashReport(vm).then((crash) => {

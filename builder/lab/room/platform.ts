@@ -4,7 +4,7 @@ import type { Arch } from '../../plan/arch.ts';
 import type { Medium } from '../boot-request.ts';
 import type { LabSupplies } from '../supplies.ts';
 import type { Firmware, Pc } from '../types.ts';
-import type { Machine } from './machine.ts';
+import type { Machine, PowerOn } from './machine.ts';
 import type { PerName } from './per-name.ts';
 import type { LabImage } from './room-image.ts';
 import type { Seat, Wiring } from './seats.ts';
@@ -49,13 +49,6 @@ export interface Addition {
   readonly netboot?: string;
 }
 
-/** A machine of a lab that has power. Disposing it cuts the power. */
-export interface LabPc extends Pc {
-  pressPowerButton(): Promise<void>;
-  /** Lets the machine run for only this fraction of the time; 1 is full speed. */
-  throttle(fraction: number): void;
-}
-
 /** The caller disposes the machines before their platform. */
 export interface LabPlatform extends AsyncDisposable {
   readonly maxConcurrentStarts: number;
@@ -64,7 +57,7 @@ export interface LabPlatform extends AsyncDisposable {
   /** @throws PlumpError PLUMP_USAGE if these machines cannot be added in this way. */
   check(seats: readonly Seat[], addition: Addition): void;
   /** Prepares a new machine, and returns the function that powers it on. */
-  install(seat: Seat, addition: Addition): Promise<() => Promise<LabPc>>;
+  install(seat: Seat, addition: Addition): Promise<PowerOn>;
   /** Disconnects a machine. With `carrier` its NICs lose their link; otherwise the switch silently drops its frames. */
   cut(machine: Machine, carrier: boolean): Promise<void>;
   /** Drops all frames between the two groups. */

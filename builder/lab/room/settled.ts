@@ -17,26 +17,38 @@ const MAX_POLL_INTERVAL_MS = 5000;
 export async function waitForConvergence(lab: Lab, timeoutMs: number, signal: AbortSignal): Promise<void> {
   if (lab.hasCutPairs) return;
   const end = performance.now() + timeoutMs;
-  for (;;) {
-    const start = performance.now();
-    const problem = findMissingPeers(await viewsOf(lab.machines.filter(isReachable)));
-    if (problem === undefined) return;
+  let problem = await findProblem(lab);
+  while (problem !== undefined) {
+    const { machine, missing } = problem;
     if (performance.now() > end)
-      throw new PlumpError('PLUMP_LAB', `the lab's machines did not form one cluster: ${problem}`);
+      throw new PlumpError(
+        'PLUMP_LAB',
+        `the lab's machines did not form one cluster: ${machine.name} does not see ${missing.join(', ')}`,
+      );
+    // Asking all machines would slow a large room down, so only the one that lags is asked until it has caught up.
+    const start = performance.now();
+    const seen = isReachable(machine) ? await seenBy(machine) : new Set<string>();
     // A slow machine needs a second for one answer. It would miss its probes if it were asked without a pause.
     const pauseMs = Math.min(MAX_POLL_INTERVAL_MS, Math.max(POLL_INTERVAL_MS, 3 * (performance.now() - start)));
     await wait(pauseMs, undefined, { signal });
+    const isLagging = seen.size > 0 && missing.some((name) => isReachable(lab.machine(name)) && !seen.has(name));
+    if (!isLagging) problem = await findProblem(lab);
   }
+}
+
+/** Returns the member that sees the fewest, unless all see all. Machines that are not members are left out. */
+async function findProblem(lab: Lab): Promise<{ machine: Machine; missing: string[] } | undefined> {
+  const views = lab.machines.filter(isReachable).map(async (machine) => ({ machine, seen: await seenBy(machine) }));
+  const members = (await Promise.all(views)).filter(({ machine, seen }) => seen.has(machine.name));
+  const names = members.map(({ machine }) => machine.name);
+  return members
+    .map(({ machine, seen }) => ({ machine, missing: names.filter((name) => !seen.has(name)) }))
+    .filter(({ missing }) => missing.length > 0)
+    .toSorted((a, b) => b.missing.length - a.missing.length)[0];
 }
 
 function isReachable({ state, fault, stranger }: Machine): boolean {
   return state === 'running' && fault === undefined && !stranger;
-}
-
-/** Maps each machine to the members that it sees as alive. Machines that are not members are left out. */
-async function viewsOf(machines: readonly Machine[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-  const views = machines.map(async (machine) => [machine.name, await seenBy(machine)] as const);
-  return new Map((await Promise.all(views)).filter(([name, seen]) => seen.has(name)));
 }
 
 async function seenBy(machine: Machine): Promise<ReadonlySet<string>> {
@@ -47,12 +59,4 @@ async function seenBy(machine: Machine): Promise<ReadonlySet<string>> {
   if (answer?.status !== 200) return new Set();
   const nodes = JSON.parse(answer.body) as readonly NodeView[];
   return new Set(nodes.filter(({ state }) => state === 'alive').map(({ name }) => name));
-}
-
-function findMissingPeers(views: ReadonlyMap<string, ReadonlySet<string>>): string | undefined {
-  for (const [name, seen] of views) {
-    const missing = [...views.keys()].filter((other) => !seen.has(other));
-    if (missing.length > 0) return `${name} does not see ${missing.join(', ')}`;
-  }
-  return undefined;
 }

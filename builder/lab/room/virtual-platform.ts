@@ -14,7 +14,7 @@ import { startVm } from '../qemu.ts';
 import type { PortSocket } from '../switch/switch-socket.ts';
 import type { Vm } from '../types.ts';
 import { headPrograms } from './head-join.ts';
-import type { Machine } from './machine.ts';
+import type { LabPc, Machine, PowerOn } from './machine.ts';
 import {
   checkChoices,
   checkJoins,
@@ -25,7 +25,7 @@ import {
   nodeSpec,
 } from './machine-spec.ts';
 import { LabNetwork } from './network.ts';
-import type { Addition, LabOptions, LabPc, LabPlatform } from './platform.ts';
+import type { Addition, LabOptions, LabPlatform } from './platform.ts';
 import { allSeats, nodeNames, type Seat, segmentsOf } from './seats.ts';
 import { slowDown } from './slow-down.ts';
 import { packTftpRoot } from './tftp-files.ts';
@@ -72,7 +72,7 @@ export class VirtualPlatform implements LabPlatform {
     }
   }
 
-  async install(slot: Seat, { append = '', netboot }: Addition): Promise<() => Promise<LabPc>> {
+  async install(slot: Seat, { append = '', netboot }: Addition): Promise<PowerOn> {
     const { mtu, loss, delay, nicModel, supplies } = this.#options;
     const { kind, name } = slot;
     const { ports, nics: cables } = await this.network.cables(slot, mtu(name));
@@ -82,11 +82,11 @@ export class VirtualPlatform implements LabPlatform {
     const nics = model === undefined ? cables : cables.map((nic) => ({ ...nic, model }));
     const choices = this.#choices(slot, append, kind === 'node' ? netboot : undefined);
     const debian = kind === 'head' ? (this.#debian ??= this.#headDisks()) : undefined;
-    return async () => {
+    return async (speed) => {
       const spec = debian ? headSpec(slot, nics, await debian, choices) : nodeSpec(slot, nics, choices);
       const vm = await startVm(spec, supplies.qemu);
       this.#vms.set(name, vm);
-      return asLabPc(vm);
+      return asLabPc(vm, speed);
     };
   }
 
@@ -157,15 +157,16 @@ export class VirtualPlatform implements LabPlatform {
   }
 }
 
-function asLabPc(vm: Vm): LabPc {
+function asLabPc(vm: Vm, speed: number): LabPc {
   let slow: Disposable | undefined;
   const throttle = (fraction: number) => {
     slow?.[Symbol.dispose]();
     slow = fraction < 1 ? slowDown(vm.pid, fraction) : undefined;
   };
+  throttle(speed);
   return {
     ...vm,
-    throttle,
+    throttle: async (fraction) => throttle(fraction),
     pressPowerButton: async () => void (await vm.qmp.execute('system_powerdown')),
     async [Symbol.asyncDispose]() {
       throttle(1);

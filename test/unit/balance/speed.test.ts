@@ -91,8 +91,8 @@ test('a speed set by the user overrides the measurement until tune', async (t) =
   machine.settings.set({ speed: 1234 });
   const speed = await machine.startedAgent();
   await machine.clock.passGently(DAY_MS);
-  t.like(speed.view(), { speed: 1234, set: 1234, measured: measured(7000) });
-  t.is(machine.measurements.length, 1, 'no CPU time is spent on a result that would not be used');
+  t.like(speed.view(), { speed: 1234, set: 1234 });
+  t.is(machine.measurements.length, 0, 'no CPU time is spent on a result that would not be used');
   t.deepEqual(await speed.tune(), { speed: 7000, measured: measured(7000) });
   t.is(machine.agent().speed(), 7000);
 });
