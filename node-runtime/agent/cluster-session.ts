@@ -114,7 +114,7 @@ export class ClusterSession implements AsyncDisposable {
     return this.#overlay;
   }
 
-  views(): NodeView[] {
+  views(): readonly NodeView[] {
     return this.#membership?.core.views() ?? [];
   }
 
@@ -201,8 +201,7 @@ export class ClusterSession implements AsyncDisposable {
 
   #onAnnouncement(peer: SeenPeer): void {
     const [from] = peer.endpoints;
-    this.#peers.seen(peer);
-    this.#setPeersSoon();
+    if (this.#peers.seen(peer)) this.#setPeersSoon();
     if (from !== undefined) this.#overlay.peerHeard(peer.id, from);
     const core = this.#membership?.core;
     const meet = () => core?.meet({ id: peer.id, overlay: peer.overlay });

@@ -64,7 +64,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Returns all members, this one first. */
-  views(): NodeView[] {
+  views(): readonly NodeView[] {
     const views = this.#session?.views() ?? [];
     return views.length > 0 ? views : [this.#ownView()];
   }

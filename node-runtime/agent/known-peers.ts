@@ -19,12 +19,14 @@ export class KnownPeers {
     this.#clock = clock;
   }
 
-  /** Records an announcement. */
-  seen(peer: SeenPeer): void {
+  /** Records an announcement. Returns whether it has changed the peer's endpoints. */
+  seen(peer: SeenPeer): boolean {
+    const before = this.#hints.get(peer.id)?.seen.endpoints;
     this.#hints.delete(peer.id);
     this.#hints.set(peer.id, { seen: peer, at: this.#clock.now() });
     const oldest = this.#hints.keys().next().value;
     if (this.#hints.size > MAX_HINTS && oldest !== undefined) this.#hints.delete(oldest);
+    return JSON.stringify(before) !== JSON.stringify(peer.endpoints);
   }
 
   /** Records an SSDP byebye. */

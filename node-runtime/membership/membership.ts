@@ -83,7 +83,11 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
   socket.on('message', (bytes, from) => {
     counts.received++;
     try {
-      const decoded = decodeDatagram(bytes, (id) => deps.overlayOf(id));
+      const decoded = decodeDatagram(
+        bytes,
+        (id) => deps.overlayOf(id),
+        (id) => core.entryOf(id),
+      );
       if (decoded.kind === 'foreign') core.foreign(from.address, decoded.protocol, decoded.image);
       else core.receive(from.address, decoded.message, decoded.updates);
     } catch (error) {

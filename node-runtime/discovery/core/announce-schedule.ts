@@ -6,7 +6,7 @@ export const FIRST_ANNOUNCEMENTS_MS: readonly number[] = [0, 300, 1000, 3000];
 const MIN_INTERVAL_MS = 10_000;
 const MAX_INTERVAL_MS = 600_000;
 /** The target rate of announcements per second on a segment, for all members together. */
-const SEGMENT_RATE = 20;
+const SEGMENT_RATE = 1;
 /** About this many members answer a search, or all in a smaller cluster. Gossip supplies the rest. */
 const TARGET_RESPONDERS = 16;
 /** Answers are spread over this time per answering member. It is short, so that a second member is found at once. */

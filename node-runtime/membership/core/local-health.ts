@@ -1,4 +1,5 @@
 // Lifeguard's local health multiplier (§IV.A).
+import { Pace } from './pace.ts';
 
 /**
  * Scores how well this member itself keeps up; 0 is healthy. Signs of a local fault raise the score: a probe with
@@ -6,6 +7,7 @@
  * (score + 1), so a starved member suspects others less often.
  */
 export class LocalHealth {
+  readonly pace = new Pace();
   #score = 0;
   readonly #max: number;
 
@@ -21,8 +23,8 @@ export class LocalHealth {
     this.#score = Math.max(0, Math.min(this.#max, this.#score + by));
   }
 
-  /** Multiplies a duration by (score + 1). */
+  /** Multiplies a duration by (score + 1), or by the factor of the cluster's pace if that is larger. */
   scale(ms: number): number {
-    return ms * (this.#score + 1);
+    return ms * Math.max(this.#score + 1, this.pace.factor);
   }
 }

@@ -1,12 +1,14 @@
 // The membership protocol: SWIM with Lifeguard's extensions, push-pull sync, and recontact of dead members.
 import { UNKNOWN_CPU } from '../../model/cpu-compatibility.ts';
 import type { Clock } from '../../base/clock.ts';
+import { pollAfter } from '../../base/paced-polls.ts';
 import type { Message, Update } from '../../model/gossip-message.ts';
 import type { MemberEntry, NodeView } from '../../model/member.ts';
 import { GossipQueue, retransmitLimit } from './queue.ts';
 import { overrides } from './update.ts';
 import { PeerSync, type Hint } from './peer-sync.ts';
 import { LocalHealth } from './local-health.ts';
+import { MemberViews } from './member-views.ts';
 import type { MembershipEvent } from './membership-event.ts';
 import { numberFor } from './numbers.ts';
 import { OwnEntry, type SelfPatch } from './own-entry.ts';
@@ -43,6 +45,7 @@ export class Membership implements Disposable {
   readonly #health: LocalHealth;
   readonly #roster: Roster;
   readonly #sync: PeerSync;
+  readonly #views: MemberViews;
   #prober: Prober | undefined;
   #tick: Disposable | undefined;
   #gossip: Disposable | undefined;
@@ -53,6 +56,7 @@ export class Membership implements Disposable {
     this.#deps = deps;
     this.#own = new OwnEntry(deps.self);
     this.#table = new PeerTable(random);
+    this.#views = new MemberViews(clock);
     this.#health = new LocalHealth(settings.healthMax);
     const common = { clock, settings, table: this.#table };
     this.#roster = new Roster({
@@ -150,18 +154,13 @@ export class Membership implements Disposable {
     if (this.#running() && known !== undefined) this.#roster.incompatible({ ...known, protocol, image });
   }
 
-  /** Lists all members for `plumpos nodes`, this one first. */
-  views(): NodeView[] {
-    const now = this.#deps.clock.now();
-    const view = (entry: MemberEntry, state: NodeView['state'], self: boolean, silentMs: number): NodeView => ({
-      ...entry,
-      state,
-      self,
-      silentMs: Math.round(silentMs),
-      addresses: entry.endpoints.map((endpoint) => endpoint.address),
-    });
-    const others = [...this.#table.all()].map((peer) => view(peer.entry, peer.state, false, now - peer.heard));
-    return [view(this.#own.entry, this.#own.left ? 'left' : 'alive', true, 0), ...others];
+  entryOf(id: string): MemberEntry | undefined {
+    return this.#table.get(id)?.entry;
+  }
+
+  /** Lists all members for `plumpos nodes`, this one first. It returns the same array until a member changes. */
+  views(): readonly NodeView[] {
+    return this.#views.of(this.#own, this.#table);
   }
 
   /** Stops all timers. */
@@ -192,7 +191,7 @@ export class Membership implements Disposable {
 
   #period(): void {
     const { clock, settings } = this.#deps;
-    this.#tick = clock.after(settings.periodMs, () => this.#period());
+    this.#tick = pollAfter(clock, settings.periodMs * this.#health.pace.factor, () => this.#period());
     this.#sync.tick(this.#roster.takeMet());
     if (this.#ticks++ % 60 === 0) this.#roster.reap();
     const before = this.#own.entry.number;
@@ -282,7 +281,7 @@ export class Membership implements Disposable {
   #armGossip(): void {
     const { clock, settings } = this.#deps;
     if (this.#gossip !== undefined || !this.#running()) return;
-    this.#gossip = clock.after(settings.gossipMs, () => {
+    this.#gossip = clock.after(settings.gossipMs * this.#health.pace.factor, () => {
       this.#gossip = undefined;
       if (this.#queue.size === 0) return;
       const partners = this.#table.sample(settings.gossipFanout, isLiving);

@@ -41,6 +41,7 @@ export class PeerSync {
   readonly #hints = new Map<string, Hint>();
   readonly #tried = new Map<string, number>();
   #nextSync = 0;
+  #hasSyncedWithNew = false;
 
   constructor(deps: PeerSyncDeps) {
     this.#deps = deps;
@@ -77,6 +78,7 @@ export class PeerSync {
   tick(met: number): void {
     const { clock, random, settings, table } = this.#deps;
     const now = clock.now();
+    this.#hasSyncedWithNew = false;
     this.#recontact(now);
     if (met > 0) this.#nextSync = Math.min(this.#nextSync, now + settings.periodMs * (1 + random()));
     if (now < this.#nextSync) return;
@@ -134,7 +136,15 @@ export class PeerSync {
     // Send a dead member the report of its death, so that it refutes. Its answer in turn lets us refute what it
     // believes about us.
     if (ourView !== undefined) send(hint.overlay, { kind: 'ping', seq: 0 }, [own.update(), ourView]);
-    else this.#syncWith(hint.overlay);
+    else this.#introduce(hint);
+  }
+
+  /** When a room is switched on, every member is new. A sync with each of them would send all entries many times. */
+  #introduce({ id, overlay }: Hint): void {
+    const { own, send } = this.#deps;
+    if (this.#hasSyncedWithNew) send(overlay, { kind: 'want', ids: [id] }, [own.update()]);
+    else this.#syncWith(overlay);
+    this.#hasSyncedWithNew = true;
   }
 
   #syncWith(to: string): void {

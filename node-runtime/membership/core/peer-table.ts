@@ -34,6 +34,8 @@ export class PeerTable {
   #order: string[] = [];
   #next = 0;
   #living = 0;
+  /** Grows whenever a member is added, replaced or removed. */
+  changes = 0;
 
   constructor(random: Random) {
     this.#random = random;
@@ -68,6 +70,7 @@ export class PeerTable {
     if (known === undefined) this.#order.splice(Math.floor(this.#random() * (this.#order.length + 1)), 0, id);
     else this.#unindex(known.entry);
     this.#peers.set(id, peer);
+    this.changes++;
     this.#byOverlay.set(peer.entry.overlay, id);
     for (const trait of traits(peer.entry)) {
       const ids = this.#byTrait.get(trait) ?? new Set();
@@ -81,6 +84,7 @@ export class PeerTable {
     if (isLiving(known)) this.#living--;
     this.#unindex(known.entry);
     this.#peers.delete(id);
+    this.changes++;
   }
 
   /** Returns the other members that claim a MAC or LAN address of `entry`. */

@@ -73,8 +73,9 @@ export class Prober implements Disposable {
   /** Handles an `ack` or `nack`. */
   answered(kind: 'ack' | 'nack', seq: number, from: string): void {
     const probe = this.#probes.get(seq);
-    if (kind === 'ack') probe?.answered(from);
-    else probe?.nack();
+    if (kind === 'nack') return probe?.nack();
+    this.#health.pace.answered(seq, this.#clock.now());
+    probe?.answered(from);
   }
 
   /** Probes `target` on behalf of `asker`, and sends a nack if it does not answer in time (Lifeguard §IV.A). */
@@ -149,7 +150,7 @@ export class Prober implements Disposable {
     this.#probes.set(seq, { answered: (from) => end(true, from), nack: () => void nacks++ });
     // This timeout is not scaled by local health, which says nothing about a cable. The overlay must find another
     // endpoint before the target is declared dead.
-    const directTimeout = this.#repeatedly(patience * probeTimeoutMs, () => {
+    const directTimeout = this.#repeatedly(Math.max(patience, this.#health.pace.factor) * probeTimeoutMs, () => {
       this.#host.reached(peer, false);
       this.probeSoon(peer);
       // Ping again: one lost datagram is no reason for suspicion (memberlist falls back to TCP here), and the overlay
@@ -163,6 +164,7 @@ export class Prober implements Disposable {
         this.#host.send(helper.entry.overlay, { kind: 'ping-req', seq, target: peer.entry.id });
     });
     const deadline = this.#afterUnlessLate(scaled(periodMs), () => end(false));
+    this.#health.pace.sent(seq, this.#clock.now());
     this.#host.send(to, { kind: 'ping', seq });
   }
 

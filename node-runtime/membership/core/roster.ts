@@ -185,7 +185,8 @@ export class Roster implements Disposable {
   }
 
   #startSuspicion(peer: Peer): void {
-    const { clock, settings, table } = this.#deps;
+    const { clock, table, health } = this.#deps;
+    const settings = { ...this.#deps.settings, periodMs: this.#deps.settings.periodMs * health.pace.factor };
     const { id } = peer.entry;
     const doubted = this.#duplicates.has(id);
     const effective = doubted

@@ -6,8 +6,8 @@ import {
   type Message,
   type Update,
 } from '../../model/gossip-message.ts';
-import { PROTOCOL } from '../../model/member.ts';
-import { readEntry, readId, writeEntry, writeId } from './entry.ts';
+import { type MemberEntry, PROTOCOL } from '../../model/member.ts';
+import { entryBytes, ID_BYTES, readEntry, readId, writeId } from './entry.ts';
 import { Reader, invalidField } from './reader.ts';
 import { Writer } from './writer.ts';
 
@@ -44,10 +44,16 @@ export function encodeDatagram(message: Message, image: string, offered: readonl
   const count = out.length;
   out.u8(0);
   let sent = 0;
-  while (sent < Math.min(offered.length, MAX_UPDATES) && fits(out, offered[sent] as Update)) sent++;
+  for (const update of offered) {
+    if (sent === MAX_UPDATES || out.length + sizeOf(update) > DATAGRAM_BYTES) break;
+    writeUpdate(out, update);
+    sent++;
+  }
   out.setU8(count, sent);
   return { bytes: out.done(), sent };
 }
+
+type KnownEntry = (id: string) => MemberEntry | undefined;
 
 /** A decoded datagram. It is `foreign` if its sender uses another protocol version. */
 export type Decoded =
@@ -57,16 +63,23 @@ export type Decoded =
 /**
  * Decodes a datagram strictly: every field must be within its bounds, and no bytes may remain.
  * @param overlayOf derives the overlay address from a key, so that an entry cannot claim another address
+ * @param knownEntry returns the entry that we have of a member. Most updates repeat it, and are then not decoded.
  * @throws PlumpError PLUMP_PROTOCOL that names the invalid field
  */
-export function decodeDatagram(bytes: Buffer, overlayOf: (id: string) => string): Decoded {
+export function decodeDatagram(
+  bytes: Buffer,
+  overlayOf: (id: string) => string,
+  knownEntry: KnownEntry = () => undefined,
+): Decoded {
   const from = new Reader(bytes);
   if (bytes.length > DATAGRAM_BYTES || from.u8('magic') !== MAGIC) throw invalidField('size or magic byte');
   const protocol = from.u8('protocol');
   const image = from.text(32, 'image', /^[\w.-]*$/);
   if (protocol !== PROTOCOL) return { kind: 'foreign', protocol, image };
   const message = readMessage(from);
-  const updates = Array.from({ length: from.u8('updates', MAX_UPDATES) }, () => readUpdate(from, overlayOf));
+  const updates = Array.from({ length: from.u8('updates', MAX_UPDATES) }, () =>
+    readUpdate(from, overlayOf, knownEntry),
+  );
   from.end();
   return { kind: 'ours', message, updates };
 }
@@ -116,16 +129,8 @@ function readDigest(from: Reader): Digest {
   };
 }
 
-function fits(out: Writer, update: Update): boolean {
-  const before = out.length;
-  try {
-    writeUpdate(out, update);
-    return true;
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    out.rewind(before);
-    return false;
-  }
+function sizeOf({ state, entry }: Update): number {
+  return 1 + ID_BYTES + 4 + (isAccusation(state) ? ID_BYTES : 0) + (entry === undefined ? 0 : entryBytes(entry).length);
 }
 
 function writeUpdate(out: Writer, update: Update): void {
@@ -133,10 +138,10 @@ function writeUpdate(out: Writer, update: Update): void {
   writeId(out, update.id);
   out.u32(update.incarnation);
   if (isAccusation(update.state)) writeId(out, update.by);
-  if (update.entry !== undefined) writeEntry(out, update.entry);
+  if (update.entry !== undefined) out.raw(entryBytes(update.entry));
 }
 
-function readUpdate(from: Reader, overlayOf: (id: string) => string): Update {
+function readUpdate(from: Reader, overlayOf: (id: string) => string, knownEntry: KnownEntry): Update {
   const flags = from.u8('state', WITH_ENTRY + STATES.length - 1);
   const state = STATES[flags & ~WITH_ENTRY];
   if (state === undefined) throw invalidField('state');
@@ -146,7 +151,9 @@ function readUpdate(from: Reader, overlayOf: (id: string) => string): Update {
     if (state === 'alive') throw invalidField('update (state alive without an entry)');
     return update;
   }
-  return { ...update, entry: readEntry(from, id, overlayOf(id)) };
+  const known = knownEntry(id);
+  const isRepeated = known !== undefined && from.skip(entryBytes(known));
+  return { ...update, entry: isRepeated ? known : readEntry(from, id, overlayOf(id)) };
 }
 
 function isAccusation(state: GossipState): boolean {

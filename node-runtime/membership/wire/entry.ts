@@ -4,11 +4,11 @@ import { CPU_FLAGS } from '../../model/cpu-flags.ts';
 import { ENTRY_LIMITS as LIMIT } from '../../model/gossip-message.ts';
 import type { Endpoint, MemberEntry } from '../../model/member.ts';
 import { type Reader, invalidField } from './reader.ts';
-import type { Writer } from './writer.ts';
+import { Writer } from './writer.ts';
 
 const KINDS = ['node', 'head'] as const;
 const FLAG_BYTES = Math.ceil(CPU_FLAGS.length / 8);
-const ID_BYTES = 32;
+export const ID_BYTES = 32;
 const TEXTS = ['role', 'name', 'image', 'kernel', 'criu'] as const;
 /**
  * The characters that each text field may not contain. The writer replaces them, because a host name can contain
@@ -22,8 +22,23 @@ const FORBIDDEN = {
   criu: /[^\x21-\x7e]/g,
 } as const;
 
-/** Writes an entry without its id and overlay address, which follow from the enclosing update. */
-export function writeEntry(out: Writer, entry: MemberEntry): void {
+/** No entry is larger than a datagram. */
+const MAX_ENTRY_BYTES = 1200;
+/** Gossip sends each entry a dozen times, and entries are immutable. */
+const encoded = new WeakMap<MemberEntry, Uint8Array>();
+
+/** Returns an entry's bytes, without its id and overlay address, which follow from the enclosing update. */
+export function entryBytes(entry: MemberEntry): Uint8Array {
+  const known = encoded.get(entry);
+  if (known !== undefined) return known;
+  const out = new Writer(MAX_ENTRY_BYTES);
+  writeEntry(out, entry);
+  const bytes = Uint8Array.from(out.done());
+  encoded.set(entry, bytes);
+  return bytes;
+}
+
+function writeEntry(out: Writer, entry: MemberEntry): void {
   out.u32(entry.incarnation);
   out.u32(entry.version);
   out.u8(entry.protocol);
@@ -45,7 +60,7 @@ export function writeEntry(out: Writer, entry: MemberEntry): void {
   for (const mac of macs) out.raw(Buffer.from(mac.replaceAll(':', ''), 'hex'));
 }
 
-/** Reads what {@link writeEntry} wrote. */
+/** Reads what {@link entryBytes} returned. */
 export function readEntry(from: Reader, id: string, overlay: string): MemberEntry {
   return {
     id,

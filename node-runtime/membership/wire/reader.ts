@@ -11,21 +11,27 @@ export class Reader {
   }
 
   u8(what: string, max = 0xff): number {
-    return this.#number(this.raw(1, what).readUInt8(0), max, what);
+    return this.#number(this.#bytes[this.#take(1, what)] as number, max, what);
   }
 
   u16(what: string): number {
-    return this.raw(2, what).readUInt16BE(0);
+    return this.#bytes.readUInt16BE(this.#take(2, what));
   }
 
   u32(what: string): number {
-    return this.raw(4, what).readUInt32BE(0);
+    return this.#bytes.readUInt32BE(this.#take(4, what));
   }
 
   raw(length: number, what: string): Buffer {
-    if (this.#at + length > this.#bytes.length) throw invalidField(what);
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    return this.#bytes.subarray(this.#take(length, what), this.#at);
+  }
+
+  /** Skips these bytes if they come next, and returns whether they did. */
+  skip(expected: Uint8Array): boolean {
+    const end = Math.min(this.#bytes.length, this.#at + expected.length);
+    const isNext = this.#bytes.compare(expected, 0, expected.length, this.#at, end) === 0;
+    if (isNext) this.#at = end;
+    return isNext;
   }
 
   text(max: number, what: string, pattern: RegExp): string {
@@ -37,6 +43,13 @@ export class Reader {
   /** Throws if any bytes remain. */
   end(): void {
     if (this.#at !== this.#bytes.length) throw invalidField(`length (${this.#bytes.length - this.#at} trailing bytes)`);
+  }
+
+  /** Returns the position of the next `length` bytes, and moves past them. */
+  #take(length: number, what: string): number {
+    if (this.#at + length > this.#bytes.length) throw invalidField(what);
+    this.#at += length;
+    return this.#at - length;
   }
 
   #number(value: number, max: number, what: string): number {

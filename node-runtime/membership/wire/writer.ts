@@ -9,13 +9,9 @@ export class Writer {
     this.#bytes = Buffer.allocUnsafe(capacity);
   }
 
-  /** The number of bytes written. {@link rewind} can return to this position. */
+  /** The number of bytes written. */
   get length(): number {
     return this.#at;
-  }
-
-  rewind(to: number): void {
-    this.#at = to;
   }
 
   u8(value: number): void {

@@ -3,10 +3,10 @@ import test from 'ava';
 import { announceIntervalMs, answerDelayMs, needsBroadcast } from '#runtime/discovery/core/announce-schedule.ts';
 import { seededRandom } from '#runtime/base/seeded-random.ts';
 
-test('the announcement interval grows with the cluster, so that the total stays near 20 per second', (t) => {
+test('the announcement interval grows with the cluster, so that the total stays near one per second', (t) => {
   t.is(announceIntervalMs(1, 0.5), 10_000);
-  t.is(announceIntervalMs(200, 0.5), 10_000);
-  t.is(announceIntervalMs(1000, 0.5), 50_000);
+  t.is(announceIntervalMs(10, 0.5), 10_000);
+  t.is(announceIntervalMs(50, 0.5), 50_000);
   t.is(announceIntervalMs(1_000_000, 0.5), 600_000);
   t.true(announceIntervalMs(5, 0) < announceIntervalMs(5, 0.99), 'the interval has jitter');
 });

@@ -41,3 +41,21 @@ test('the death of such a member is still detected', (t) => {
   slow.on = false;
   t.true(room.until(() => room.allSee('dead', room.running(), [slow]), 60) <= 20);
 });
+
+test('a cluster in which every member is overloaded sends fewer datagrams than an idle one, and loses nobody', (t) => {
+  const room = new MemberRoom(3);
+  room.fill(20);
+  room.until(() => room.allSee('alive'), 60);
+  const datagramsInAMinute = () => {
+    room.clock.pass(60_000);
+    const before = room.datagrams;
+    room.clock.pass(60_000);
+    return room.datagrams - before;
+  };
+  const idle = datagramsInAMinute();
+  // These delays are too short for a timer to count as late, so only the round trips show the overload.
+  for (const member of room.members) member.stall = () => 150 + 90 * room.random();
+  const overloaded = datagramsInAMinute();
+  t.true(overloaded < idle / 2, `${overloaded} against ${idle}`);
+  t.deepEqual(room.wronglyDead(), []);
+});
