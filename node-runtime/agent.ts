@@ -73,7 +73,9 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const testMigration = testMigrationOnJoin(migration, { phase: () => api.phase(), cluster, events });
   const onPoll = () => (screen?.refresh(), testMigration());
   phaseWatch = services.use(new PhaseWatch(clock, events, () => api.phase(), onPoll));
-  services.use(startHpc({ ...api, running: () => cluster.session?.jobs, settings, clock }));
+  services.use(
+    startHpc({ ...api, members: () => cluster.views(), running: () => cluster.session?.jobs, settings, clock }),
+  );
   nics.onChange(onChange);
 
   await aborted(stop);

@@ -3,7 +3,9 @@ import type { FileUse } from './core/file-use.ts';
 import type { JobReading } from './core/job-meters.ts';
 import type { GuestRef } from '../model/guest.ts';
 import type { JobTraits } from '../model/job-spec.ts';
-import { isTaskActive, taskTimes } from './linux/cpu-times.ts';
+import { UsageCache } from '../host/usage-cache.ts';
+import { isTaskActive } from '../linux/process-state.ts';
+import { taskTimes } from './linux/cpu-times.ts';
 import { terminalReadAt } from './linux/terminal-use.ts';
 import type { Clock } from '../base/clock.ts';
 import { ARRIVING_STATES, type Guest } from '../host/guest.ts';
@@ -42,6 +44,9 @@ const MAX_STATES = 32;
 const NEW_TERMINAL_MS = 10_000;
 const GOING: readonly string[] = ['quiet', 'dumping', 'dumped'];
 
+type Usage = Pick<JobReading, 'usedMs' | 'waitedMs' | 'ranMs' | 'isActive'> & { readonly memoryBytes: number };
+const usages = new UsageCache<Usage>();
+
 /**
  * Reads all guests, including the jobs of this home that run here.
  * @param waits whether the kernel reports wait time per task; otherwise the cgroup's CPU pressure is used
@@ -62,6 +67,12 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
   const coming = ARRIVING_STATES.includes(state);
   const traits = spec?.traits ?? { hints: [], locked: spec?.stays === true, ageMs: 0 };
   const ttyMs = runs && spec?.terminal !== undefined ? terminalUsed(cgroup.pids(), since, clock) : undefined;
+  const { memoryBytes, ...usage } = usages.of(cgroup, clock.now(), (cpuMs, isAsleep) => ({
+    usedMs: cpuMs,
+    ...(waits ? timesOf(cgroup.threads()) : { waitedMs: new Map([[0, cgroup.waitedMs]]) }),
+    isActive: () => !isAsleep && cgroup.threads().slice(-MAX_STATES).some(isTaskActive),
+    memoryBytes: cgroup.memoryBytes,
+  }));
   return {
     key: guestKey(ref),
     ref,
@@ -71,11 +82,9 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     coming,
     inTransit: coming || GOING.includes(state),
     hints: traits.hints,
-    usedMs: cgroup.cpuMs,
-    ...(waits ? timesOf(cgroup.threads()) : { waitedMs: new Map([[0, cgroup.waitedMs]]) }),
-    isActive: () => cgroup.threads().slice(-MAX_STATES).some(isTaskActive),
+    ...usage,
     maxCpu: spec?.limits.cpuPercent,
-    memoryMB: runs ? cgroup.memoryBytes / MB : 0,
+    memoryMB: runs ? memoryBytes / MB : 0,
     maxMB: (spec?.limits.memoryBytes ?? 0) / MB,
     promisedMB: (coming ? want.memoryBytes + want.imageBytes : guest.promisedBytes) / MB,
     cpuFlags: want.cpuFlags,

@@ -40,6 +40,8 @@ export interface KnownLoad {
 const ROUND_MS = 500;
 /** A reservation must last while the home checks the job and the target. */
 const RESERVE_MS = 10_000;
+/** A resting member must still hear of the others within {@link BalanceSettings.maxAgeMs}. */
+const REST_PERIODS = 6;
 /** A job that was placed at home shows up in the readings within this time. */
 const PLACED_MS = 10_000;
 /** After `expel` the member takes no guests for this long, so that they do not return at once. */
@@ -359,6 +361,7 @@ function settingsOf({ moves }: MemberBalanceDeps): BalanceSettings {
     ...BALANCE,
     roundMs: ROUND_MS,
     reserveMs: RESERVE_MS,
+    restPeriods: REST_PERIODS,
     outgoingShare: 0,
     get outgoing() {
       return moves();

@@ -22,6 +22,7 @@ export class MemberBook implements HandleBook {
   readonly #byHandle = new Map<Handle, Known>();
   readonly #byBits = new Map<bigint, Known>();
   #others: readonly Known[] = [];
+  #views: readonly NodeView[] | undefined;
   #next = 0;
   readonly self: Handle;
   /** The 32-bit members, which may include this one. */
@@ -34,6 +35,8 @@ export class MemberBook implements HandleBook {
 
   /** Applies the current member list, and returns the members that have died or left since the last one. */
   update(views: readonly NodeView[]): readonly Handle[] {
+    if (views === this.#views) return [];
+    this.#views = views;
     const living = views.filter(isLiving);
     const byOverlay = new Map(living.map((view) => [view.overlay, view]));
     const gone = [...this.#byHandle.values()].filter(

@@ -9,7 +9,7 @@ const MAX_SLOWDOWN = 3;
 /** The polls' share of the time is measured over this long. */
 const WINDOW_MS = 5000;
 /** The time between two shared wake-ups. Each wake-up interrupts a job and finds the CPU's caches cold. */
-const TICK_MS = 500;
+const TICK_MS = 1000;
 
 interface Poll {
   ticksLeft: number;
@@ -17,7 +17,7 @@ interface Poll {
 }
 
 /**
- * Like `clock.after`, for periodic work. It may run up to half a second early, together with other polls, and up to
+ * Like `clock.after`, for periodic work. It may run up to a second early, together with other polls, and up to
  * three times later on a slow PC.
  */
 export function pollAfter(clock: Clock, ms: number, action: () => void): Disposable {

@@ -196,8 +196,11 @@ export class Processes implements Disposable {
   #loads(): ReturnType<AutoCaptureDeps['loads']> {
     const { balance, run } = this.#deps;
     if (this.#users.isEmpty || this.#isHeldHere()) return undefined;
+    // An idle member has nothing to send away, which spares it the loads of the others.
+    const { members } = run();
+    if (members.some(({ self, overlay }) => self && balance.loadOf(overlay)?.figures.work === 0)) return undefined;
     const ownRole = this.#deps.settings.get().role;
-    const known = run().members.flatMap(({ overlay, self, state, abi, role }) => {
+    const known = members.flatMap(({ overlay, self, state, abi, role }) => {
       const isAllowed = self || homeRoleBlocker(ownRole, role) === undefined;
       const figures =
         isAllowed && state === 'alive' && !is32Bit({ abi }) ? balance.loadOf(overlay)?.figures : undefined;

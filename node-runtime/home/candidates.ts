@@ -43,9 +43,8 @@ export class Candidates {
     const answers = await Promise.all(members.filter((member) => member.state === 'alive' && among(member)).map(ask));
     const places = answers.filter((candidate) => candidate !== undefined);
     // The cached loads do not include jobs that are still starting on a member or migrating to it.
-    const targets = this.#deps
-      .jobs()
-      .map((job) => (isStarting(job) && job.state.name !== 'unplaced' ? job.host : moveOf(job)?.to));
+    const targetOf = (job: Job) => (isStarting(job) && job.state.name !== 'unplaced' ? job.host : moveOf(job)?.to);
+    const targets = this.#deps.jobs().flatMap((job) => targetOf(job) ?? []);
     return places.map((candidate) => {
       const arriving = targets.filter((target) => target === candidate.overlay).length;
       return arriving === 0 ? candidate : { ...candidate, runnable: candidate.runnable + arriving };

@@ -8,6 +8,9 @@ import { processState } from '../linux/process-state.ts';
 import { isUnderWay } from '../job/core/job-state.ts';
 
 const POLL_INTERVAL_MS = 500;
+const IDLE_INTERVAL_MS = 1000;
+/** The deputies of more running jobs take turns, so that the cost of a poll does not grow with them. */
+const MAX_PER_POLL = 100;
 
 const { SIGSTOP, SIGCONT } = os.constants.signals;
 
@@ -21,6 +24,7 @@ export class Deputies implements Disposable {
   readonly #onError: (error: unknown) => void;
   readonly #gone = new Set<string>();
   readonly #stopped = new Set<string>();
+  #nextIndex = 0;
   #timer: Disposable;
 
   constructor(clock: Clock, home: Home, onError: (error: unknown) => void) {
@@ -35,8 +39,10 @@ export class Deputies implements Disposable {
   }
 
   #poll(): void {
-    const all = [...this.#home.jobs(), ...this.#home.endedJobs()];
-    for (const job of all) {
+    const [jobs, ended] = [this.#home.jobs(), this.#home.endedJobs()];
+    const first = this.#nextIndex < jobs.length ? this.#nextIndex : 0;
+    this.#nextIndex = first + MAX_PER_POLL;
+    for (const job of [...jobs.slice(first, this.#nextIndex), ...ended]) {
       if (this.#gone.has(job.id)) continue;
       const state = deputyState(job);
       if (state === undefined) {
@@ -45,8 +51,9 @@ export class Deputies implements Disposable {
       } else if (!state.stopped) this.#stopped.delete(job.id);
       else if (!this.#stopped.has(job.id) && isUnderWay(job)) void this.#stop(job);
     }
-    if (this.#gone.size + this.#stopped.size > all.length) this.#forget(new Set(all.map(({ id }) => id)));
-    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => this.#poll());
+    if (this.#gone.size + this.#stopped.size > jobs.length + ended.length)
+      this.#forget(new Set([...jobs, ...ended].map(({ id }) => id)));
+    this.#timer = pollAfter(this.#clock, jobs.length > 0 ? POLL_INTERVAL_MS : IDLE_INTERVAL_MS, () => this.#poll());
   }
 
   #forget(known: ReadonlySet<string>): void {

@@ -41,10 +41,10 @@ export interface RunServerDeps {
 export type Say = (kind: 'queued' | 'note' | 'waiting' | 'resumed' | 'output' | 'option', text: string) => void;
 
 const MAX_REQUEST_BYTES = 8 * 2 ** 20;
-/** Must exceed the length of the job queue, because each waiting deputy keeps a connection open. */
-const MAX_CONNECTIONS = 8192;
+/** Must exceed the limits `jobs` and `queue` together, because each waiting deputy keeps a connection open. */
+const MAX_CONNECTIONS = 16_384;
 /** The limits that keep one user from exhausting this member's memory or locking others out. */
-const MAX_PER_USER = { connections: 4500, bytes: 128 * 2 ** 20 } as const;
+const MAX_PER_USER = { connections: 8500, bytes: 128 * 2 ** 20 } as const;
 /** Extra connections for short requests, so that a user at the limit can still report that a job has ended. */
 const SHORT_REQUEST = { connections: 500, bytes: 1024 } as const;
 /** The timeout for receiving a request. A deputy sends it immediately. */

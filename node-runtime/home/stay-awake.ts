@@ -1,6 +1,7 @@
 // Prevents this machine from suspending while other members depend on it.
 import { spawn } from 'node:child_process';
 import type { Clock } from '../base/clock.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 
 export interface StayAwakeDeps {
   /** Whether this home has jobs on other members, or this member has guests. */
@@ -23,7 +24,7 @@ export class StayAwake implements Disposable {
 
   constructor(deps: StayAwakeDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(deps.clock, POLL_INTERVAL_MS, () => this.#poll());
   }
 
   [Symbol.dispose](): void {
@@ -33,7 +34,7 @@ export class StayAwake implements Disposable {
 
   #poll(): void {
     const { clock, busy, hold } = this.#deps;
-    this.#timer = clock.after(POLL_INTERVAL_MS, () => this.#poll());
+    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
     if (!busy()) {
       this.#held?.abort();
       this.#held = undefined;

@@ -5,7 +5,7 @@ import { PlumpError } from '../base/errors.ts';
 import { sharesAddress } from '../job/core/addresses.ts';
 import type { HostOps, ImageReceiver, SendImages } from '../model/guest-ops.ts';
 import type { GuestExit, GuestRef, GuestView, Reservation } from '../model/guest.ts';
-import type { JobTraits } from '../model/job-spec.ts';
+import { type JobTraits, MAX_JOBS_PER_HOME } from '../model/job-spec.ts';
 import { GUESTS_FOLDER } from '../model/guest-paths.ts';
 import { imageBytes } from './linux/image-bytes.ts';
 import { readState } from '../linux/state-file.ts';
@@ -24,6 +24,7 @@ import { activateGuest, freeImagesSoon, preparedGuest, restoreGuest } from './re
 import { resumeGuest } from './resume-guest.ts';
 import { signalGuest } from './signal-guest.ts';
 import { startGuest } from './start-guest.ts';
+import { UsageCache } from './usage-cache.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules {
@@ -33,8 +34,6 @@ export interface HostRules {
   imageMemoryShortage(sharedBytes: number, promised: number): string | undefined;
 }
 
-const MAX_GUESTS_PER_HOME = 500;
-
 /** Holds all guests of this member. The constructor recovers them from the records of the previous agent. */
 export class Guests implements HostOps, ImageReceiver {
   readonly #context: HostContext;
@@ -43,6 +42,7 @@ export class Guests implements HostOps, ImageReceiver {
   readonly #guests = new Map<string, Guest>();
   /** The guests whose programs were still running when they were discarded. */
   readonly #killed = new WeakSet<Guest>();
+  readonly #usage = new UsageCache<ReturnType<typeof usageOf>>();
   /** Called when a guest is added. */
   onAdded: (() => void) | undefined;
 
@@ -86,9 +86,9 @@ export class Guests implements HostOps, ImageReceiver {
     const others = this.all();
     if (others.some(({ ref }) => ref.id === id && ref.home !== home))
       return `a job of another home has the id ${id} here`;
-    return others.filter(({ ref }) => ref.home === home).length < MAX_GUESTS_PER_HOME
+    return others.filter(({ ref }) => ref.home === home).length < MAX_JOBS_PER_HOME
       ? undefined
-      : `this home has reached the maximum of ${MAX_GUESTS_PER_HOME} guests here`;
+      : `this home has reached the maximum of ${MAX_JOBS_PER_HOME} guests here`;
   }
 
   readonly #widen = (guest: Guest, imageBytes: number): void => {
@@ -197,20 +197,15 @@ export class Guests implements HostOps, ImageReceiver {
   }
 
   async list(): Promise<readonly GuestView[]> {
+    const now = this.#context.clock.now();
     return [...this.#guests.values()].map((guest) => {
-      const { memoryBytes, cpuMs, waitedMs } = guest.cgroup;
-      const pids = guest.cgroup.pids();
       const { spec, want } = guest.record;
       return {
         ref: guest.ref,
         uid: want.uid,
         state: guest.record.state,
         command: spec?.argv.join(' ').slice(0, 4096) ?? '',
-        tasks: pids.length,
-        memoryBytes,
-        imageBytes: imageBytes(pids),
-        cpuMs,
-        waitedMs: Math.round(waitedMs),
+        ...this.#usage.of(guest.cgroup, now, (cpuMs) => usageOf(guest, cpuMs)),
         ...(guest.restraint.cpuPercent && { cpuShare: guest.restraint.cpuPercent }),
         ...(usesMfs(guest) && { usesMfs: true }),
         ...(guest.departure && { transfer: guest.departure.transfer }),
@@ -257,6 +252,12 @@ export class Guests implements HostOps, ImageReceiver {
       throw new PlumpError('PLUMP_REFUSED', `job ${ref.id} generation ${ref.generation} is not on this host`);
     return guest;
   }
+}
+
+function usageOf({ cgroup }: Guest, cpuMs: number) {
+  const pids = cgroup.pids();
+  const { memoryBytes, waitedMs } = cgroup;
+  return { tasks: pids.length, memoryBytes, imageBytes: imageBytes(pids), cpuMs, waitedMs: Math.round(waitedMs) };
 }
 
 function checkSender(guest: Guest, sender: string, token: string): Guest {

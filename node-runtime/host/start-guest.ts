@@ -1,6 +1,7 @@
 // Launches a new job on this host through the shim.
 import { mkdirSync } from 'node:fs';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import { settleBoth } from '../base/settle-both.ts';
 import { mayRunAway } from './core/host-rules.ts';
 import { descriptorText, environmentRecords, expectedFile } from './core/job-environment.ts';
 import { isHomeFile } from '../job/core/home-mounts.ts';
@@ -25,11 +26,8 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   const launchedPid = guest.record.state === 'starting' ? await findLaunchedInit(guest) : undefined;
   if (launchedPid !== undefined) return markRunning(guest, launchedPid);
   guest.update({ spec, state: 'starting' });
-  await prepareEnvironment(guest);
-  // Connect first, so that a failure to connect means that the program never ran.
-  await guest.connect();
-  guest.openRelay();
-  await guest.context.clients.open(guest.ref.home, spec);
+  // The file client waits for home, and the rest is prepared meanwhile.
+  await settleBoth(guest.context.clients.open(guest.ref.home, spec), prepareEnvironment(guest));
   const { out, err } = await runShim({ args: ['launch'], records: records(guest, spec), timeoutMs: LAUNCH_TIMEOUT_MS });
   const started = parseAnswer(out || err);
   if (started.pid === undefined) {
@@ -60,6 +58,9 @@ async function prepareEnvironment(guest: Guest): Promise<void> {
   writeTexts(guest.paths, guest.spec);
   guest.cgroup.make(guest.limits);
   await guest.makeOrReuseNetwork();
+  // Connect before the launch, so that a failure to connect means that the program never ran.
+  await guest.connect();
+  guest.openRelay();
 }
 
 /** Parses the shim's answer: `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`. */

@@ -8,6 +8,7 @@ import { type Job, moveOf } from '../job/core/job.ts';
 import { LOCKED } from '../home/core/placement.ts';
 import { NO_MASK } from '../model/job-mask.ts';
 import type { Guest } from '../host/guest.ts';
+import { UsageCache } from '../host/usage-cache.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import type { Jobs } from '../agent/jobs.ts';
 import type { NodeView } from '../model/member.ts';
@@ -15,6 +16,9 @@ import { hasEnded, isSettled } from '../job/core/job-state.ts';
 
 export interface FactsDeps {
   jobs(): Jobs | undefined;
+  /** The members. It returns the same array while none of them changes. */
+  members(): readonly NodeView[];
+  /** The members with their loads. */
   nodes(): readonly NodeView[];
   readonly settings: SettingsFile;
   speed(): number;
@@ -24,8 +28,10 @@ export interface FactsDeps {
 /** A cantmove check inspects all of a job's resources, so one runs every 5 s at most, and once a minute per job. */
 const CHECK_INTERVAL_MS = 5000;
 const JOB_CHECK_INTERVAL_MS = 60_000;
-/** The interval at which guests are measured. */
+/** The interval at which guests are measured and the loads of the members are read. */
 const MEASURE_MS = 5000;
+/** Only the oldest jobs and guests are shown, because each file takes a page of memory. */
+const MAX_JOBS_SHOWN = 256;
 
 /** Caches the facts that are expensive to collect. */
 export class HpcFactsSource {
@@ -34,6 +40,8 @@ export class HpcFactsSource {
   readonly #reasons = new Map<Job, { readonly of: string; readonly at: number; readonly found: readonly string[] }>();
   #checkedMs = Number.NEGATIVE_INFINITY;
   #guests: readonly HpcGuest[] = [];
+  readonly #usage = new UsageCache<HpcGuest[]>();
+  #nodes: { readonly atMs: number; readonly listed: unknown; readonly loaded: readonly NodeView[] } | undefined;
   #measuredMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: FactsDeps) {
@@ -42,22 +50,32 @@ export class HpcFactsSource {
 
   /** Returns the current facts, or undefined while this member is not in a cluster. */
   now(): HpcFacts | undefined {
-    const { nodes, settings, speed } = this.#deps;
+    const { settings, speed } = this.#deps;
     const jobs = this.#deps.jobs();
     if (jobs === undefined) return undefined;
-    const all = nodes();
-    const numbers = new Map(all.map(({ overlay, number, self }) => [overlay, self ? 0 : number]));
     const living = jobs.home.jobs().filter((job) => !hasEnded(job));
-    this.#checkNextJob(jobs, living);
+    const all = this.#currentNodes();
+    const numbers = new Map(all.map(({ overlay, number, self }) => [overlay, self ? 0 : number]));
+    const shown = living.slice(0, MAX_JOBS_SHOWN);
+    const deputies = new Set(living.map(({ deputy }) => deputy.pid));
+    this.#checkNextJob(jobs, shown);
     return {
       settings: settings.get(),
       speed: speed(),
       version: VERSION,
       nodes: all,
-      jobs: living.map((job) => this.#job(job, numbers)),
-      processes: jobs.processes.listed().filter(({ pid }) => !living.some(({ deputy }) => deputy.pid === pid)),
+      jobs: shown.map((job) => this.#job(job, numbers)),
+      processes: jobs.processes.listed().filter(({ pid }) => !deputies.has(pid)),
       guests: this.#guestsOf(jobs, all),
     };
+  }
+
+  #currentNodes(): readonly NodeView[] {
+    const { clock, nodes, members } = this.#deps;
+    const [atMs, listed] = [clock.now(), members()];
+    if (this.#nodes?.listed !== listed || atMs - this.#nodes.atMs >= MEASURE_MS)
+      this.#nodes = { atMs, listed, loaded: nodes() };
+    return this.#nodes.loaded;
   }
 
   #job(job: Job, numbers: ReadonlyMap<string, number>): HpcJob {
@@ -98,7 +116,10 @@ export class HpcFactsSource {
     if (now - this.#measuredMs < MEASURE_MS) return this.#guests;
     this.#measuredMs = now;
     const homes = new Map(all.filter(({ self }) => !self).map((node) => [node.overlay, node]));
-    this.#guests = guests.all().flatMap((guest) => guestFacts(guest, homes.get(guest.ref.home)));
+    this.#guests = guests
+      .all()
+      .slice(0, MAX_JOBS_SHOWN)
+      .flatMap((guest) => this.#usage.of(guest.cgroup, now, () => guestFacts(guest, homes.get(guest.ref.home))));
     return this.#guests;
   }
 }

@@ -38,6 +38,7 @@ export class Hpc implements Disposable {
   readonly #deps: HpcDeps;
   readonly #lastRefusalMs = new Map<string, number>();
   #shown: HpcDirectory | undefined;
+  #shownFacts: HpcFacts | undefined;
   #timer: Disposable;
   /** The last refresh failed, and that has been published. */
   #failed = false;
@@ -53,15 +54,18 @@ export class Hpc implements Disposable {
   }
 
   #tick(): void {
-    this.#refresh();
+    this.#refresh(this.#shownFacts);
     this.#timer = pollAfter(this.#deps.clock, REFRESH_INTERVAL_MS, () => this.#tick());
   }
 
-  #refresh(): void {
+  /** @param before the files are left alone if the facts are the same as these */
+  #refresh(before?: HpcFacts): void {
+    this.#shownFacts = undefined;
     try {
       const facts = this.#deps.facts();
       if (facts === undefined) return this.#hide();
-      this.#open().show(hpcFiles(facts));
+      if (before === undefined || !areSame(before, facts)) this.#open().show(hpcFiles(facts));
+      this.#shownFacts = facts;
       this.#failed = false;
     } catch (error) {
       if (!this.#failed) this.#deps.publish('hpc.none', `${this.#deps.directory} is not current: ${messageOf(error)}`);
@@ -127,6 +131,12 @@ export class Hpc implements Disposable {
       word: sanitize(value, 100),
     });
   }
+}
+
+/** The members and the settings are replaced when they change. The rest is short on an idle member. */
+function areSame(first: HpcFacts, second: HpcFacts): boolean {
+  const rest = (facts: HpcFacts) => JSON.stringify([facts.speed, facts.jobs, facts.processes, facts.guests]);
+  return first.nodes === second.nodes && first.settings === second.settings && rest(first) === rest(second);
 }
 
 /** Removes control characters and truncates, because text written by one user appears on the terminals of others. */

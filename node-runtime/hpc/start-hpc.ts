@@ -11,6 +11,7 @@ import type { NodeView } from '../model/member.ts';
 
 export interface StartHpcDeps {
   running(): Jobs | undefined;
+  members(): readonly NodeView[];
   nodes(): readonly NodeView[];
   readonly jobs: HpcActions;
   readonly speed: { view(): { readonly speed: number } };
@@ -21,8 +22,8 @@ export interface StartHpcDeps {
 
 /** Provides the openMosix files for scripts that use them. */
 export function startHpc(deps: StartHpcDeps): Hpc {
-  const { running, nodes, jobs, speed, settings, events, clock } = deps;
-  const facts = new HpcFactsSource({ jobs: running, nodes, settings, speed: () => speed.view().speed, clock });
+  const { running, members, nodes, jobs, speed, settings, events, clock } = deps;
+  const facts = new HpcFactsSource({ jobs: running, members, nodes, settings, speed: () => speed.view().speed, clock });
   return new Hpc({
     directory: PATHS.hpc,
     open: () => openHpcMount(PATHS.hpc),

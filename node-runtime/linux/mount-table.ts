@@ -26,16 +26,19 @@ const { functions: libc } = dlopen(null, { poll: { arguments: ['pointer', 'u32',
 
 /** Caches the parsed lines of our own table, which is read several times per job and rarely changes. */
 let ownLines = new Map<string, MountEntry | undefined>();
+let own: { readonly text: string; readonly mounts: readonly MountEntry[] } = { text: '', mounts: [] };
 
 /** The descriptor on which the kernel reports changes, and the table after the last one. */
 let watched: { readonly fd: number; mounts: readonly MountEntry[] } | undefined;
 
-/** Returns the mounts of a process, oldest first. */
-export function readMounts(pid: number | 'self' = 'self'): MountEntry[] {
+/** Returns the mounts of a process, oldest first. Our own table is the same array for as long as it is unchanged. */
+export function readMounts(pid: number | 'self' = 'self'): readonly MountEntry[] {
   const text = readBytes(`/proc/${pid}/mountinfo`);
   if (pid !== 'self') return parseMounts(text);
+  if (text === own.text) return own.mounts;
   ownLines = new Map(text.split('\n').map((line) => [line, ownLines.get(line) ?? parseLine(line)]));
-  return [...ownLines.values()].filter((entry) => entry !== undefined);
+  own = { text, mounts: [...ownLines.values()].filter((entry) => entry !== undefined) };
+  return own.mounts;
 }
 
 /**

@@ -35,3 +35,8 @@ export function signalProcess(pid: number, start: string, signal: number): void 
     // The process exited after the check.
   }
 }
+
+/** Returns whether the thread is runnable or waits for I/O, the two states that count towards the load average. */
+export function isTaskActive(tid: number): boolean {
+  return ['R', 'D'].includes(readStat(tid)?.state ?? '');
+}

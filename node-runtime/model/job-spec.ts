@@ -88,6 +88,8 @@ const terminal = object({
 export const MAX_TASKS = 4096;
 /** Maximum number of home's file systems that a job can mount. */
 export const MAX_MOUNTS = 256;
+/** The most jobs that one home can run at a time. A home has 4094 addresses, and ended jobs hold theirs for a moment. */
+export const MAX_JOBS_PER_HOME = 4000;
 export const MAX_TEXT_BYTES = 128 * 1024;
 
 /** A mount of home. Every host mounts them in order, parents first. */

@@ -1,9 +1,11 @@
 // The settings that `plumpos ctl` changes, and the file that stores them. See docs/settings.md.
+import os from 'node:os';
 import { readFileSync } from 'node:fs';
 import { boolean, choice, type Decoded, integer, object, optional } from '../base/decoder.ts';
 import type { HomeSettings } from '../home/core/home-deps.ts';
 import { PlumpError } from '../base/errors.ts';
 import { Listeners } from '../base/listeners.ts';
+import { MAX_JOBS_PER_HOME } from '../model/job-spec.ts';
 import { DECAY, type Decay, MAX_INTERVAL_S } from '../model/decay.ts';
 import { POOL_DEFAULTS, POOL_FIELDS, type Role, ROLES } from '../model/roles.ts';
 import { MIN_SPEED, MAX_SPEED, STANDARD_SPEED } from '../model/speed.ts';
@@ -27,7 +29,7 @@ const decodeJobSettings = object({
   orphanTtlSeconds: optional(integer(1, 2 ** 31)),
   /** How long a host keeps a user's access to this home's files after that user's last job there. */
   lingerSeconds: optional(integer(0, 3600)),
-  jobs: optional(integer(1, 250)),
+  jobs: optional(integer(1, MAX_JOBS_PER_HOME)),
   queue: optional(integer(0, 1_000_000)),
   moves: optional(integer(1, 64)),
   /** The disk space for one user's checkpoints. */
@@ -46,11 +48,16 @@ const decodeJobSettings = object({
 });
 export type JobSettings = Decoded<typeof decodeJobSettings>;
 
+/** A job that runs at home costs about 1 MB beside its program. With 2400 jobs, one user can have 2100. */
+function defaultJobs(memoryBytes: number): number {
+  return Math.min(2400, Math.max(200, Math.floor(memoryBytes / 2 ** 20 / 3)));
+}
+
 const DEFAULTS = {
   lostTtlSeconds: 120,
   orphanTtlSeconds: 900,
   lingerSeconds: 30,
-  jobs: 200,
+  jobs: defaultJobs(os.totalmem()),
   queue: 4000,
   moves: 2,
   checkpointsMB: 20_480,

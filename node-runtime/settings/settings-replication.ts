@@ -43,6 +43,8 @@ export class SettingsReplication implements Disposable {
   /** By member: the state that it last received from this one. */
   readonly #sent = new Map<string, string>();
   readonly #sending = new Set<string>();
+  /** The holders of this member's replica, and the member list that they were chosen from. */
+  #chosen: { readonly members: readonly NodeView[]; readonly holders: readonly NodeView[] } | undefined;
   #timer: Disposable | undefined;
 
   constructor(deps: SettingsReplicationDeps) {
@@ -76,16 +78,21 @@ export class SettingsReplication implements Disposable {
     const self = all.find((view) => view.self);
     const mac = self?.macs[0];
     if (self?.kind !== 'node' || mac === undefined) return;
-    const holders = replicaHolders(mac, all);
-    for (const address of this.#sent.keys())
-      if (!all.some(({ overlay }) => overlay === address)) this.#sent.delete(address);
-    for (const { overlay } of holders)
+    for (const { overlay } of this.#holdersAmong(all, mac))
       if (
         this.#sent.get(overlay) !== this.#stateKey() &&
         !this.#sending.has(overlay) &&
         this.#sending.size < MAX_EXCHANGES
       )
         void this.#sendTo(overlay, mac);
+  }
+
+  #holdersAmong(members: readonly NodeView[], mac: string): readonly NodeView[] {
+    if (this.#chosen?.members === members) return this.#chosen.holders;
+    for (const address of this.#sent.keys())
+      if (!members.some(({ overlay }) => overlay === address)) this.#sent.delete(address);
+    this.#chosen = { members, holders: replicaHolders(mac, members) };
+    return this.#chosen.holders;
   }
 
   async #sendTo(member: string, mac: string): Promise<void> {

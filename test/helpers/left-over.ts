@@ -13,7 +13,7 @@ const CHECKS = [
   'grep -o "/run/plumpos/guests[^ ]*" /proc/mounts | sed "s/^/mount /"',
   'pidof criu | sed "s/^/criu /"',
   '/usr/bin/ip -n plumpos -o link | grep -o " v[0-9a-f]*-[0-9]*" | sed "s/^/cable/"',
-  '/usr/bin/ip -n plumpos -4 route show table all | grep -o "198[.]18[.][0-9.]*" | sed "s/^/route to /"',
+  '/usr/bin/ip -n plumpos -4 route show table all | grep -oE "\\b24[0-9]([.][0-9]+){3}" | sed "s/^/route to /"',
   'ls /run/plumpos/relay 2>/dev/null | sed -n -e "s/^in-/entry of the relay &/p" -e "s/^out-/entry of the relay &/p"',
   'ls /run/plumpos/jobs /var/lib/plumpos/jobs 2>/dev/null | sed -n "s/[.]json.*/ in the journal/p"',
   'pidof homefs | sed "s/^/homefs /"',

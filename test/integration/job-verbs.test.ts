@@ -215,9 +215,9 @@ test.serial('anyone can read the limits, and only root can set them, within thei
     1,
     'plumpos: only root may change this member (PLUMP_DENIED)\n  use sudo\n',
   ]);
-  t.deepEqual(await run('plumpos ctl set jobs 999', 0), [
+  t.deepEqual(await run('plumpos ctl set jobs 9999', 0), [
     2,
-    'plumpos: set.jobs must be a whole number from 1 to 250, not 999 (PLUMP_USAGE)\n  plumpos ctl --help\n',
+    'plumpos: set.jobs must be a whole number from 1 to 4000, not 9999 (PLUMP_USAGE)\n  plumpos ctl --help\n',
   ]);
 });
 

@@ -1,5 +1,5 @@
 // The entry point of the balancing algorithm: dispatches ticks, datagrams and job events to its parts.
-import { type Handle, isSlot, type LoadMessage, OFFER } from '../../model/load-message.ts';
+import { FIELD, type Handle, isSlot, type LoadMessage, OFFER } from '../../model/load-message.ts';
 import { LoadProber } from './load-prober.ts';
 import { BalanceContext, type BalancerDeps, demandIn, takesOnlyOwn } from './balance-context.ts';
 import type { JobFacts } from './job-choice.ts';
@@ -25,9 +25,14 @@ export class Balancer implements Disposable {
   readonly #slots: Slots;
   readonly #queue: SlotQueue;
   #hasNotified = false;
+  #periodsRested = 0;
+  /** This member's flags in its last entry, and when it last had work or other flags. */
+  #flags = 0;
+  #activeMs: number;
 
   constructor(deps: BalancerDeps) {
     this.#context = new BalanceContext(deps);
+    this.#activeMs = deps.clock.now();
     this.#prober = new LoadProber(this.#context);
     this.#offloader = new Offloader(this.#context, this.#prober);
     this.#slots = new Slots(this.#context);
@@ -43,6 +48,7 @@ export class Balancer implements Disposable {
     this.#context.nextVersion();
     meter.update(host.work());
     this.#admission.expire();
+    if (this.#rests()) return;
     this.#gossip();
     this.#fillSlots();
     this.#offloader.consider();
@@ -183,6 +189,19 @@ export class Balancer implements Disposable {
     this.#prober[Symbol.dispose]();
     this.#offloader[Symbol.dispose]();
     this.#queue[Symbol.dispose]();
+  }
+
+  /** Returns whether to skip this period. While no member has had work for a while, nobody needs fresh loads. */
+  #rests(): boolean {
+    const { host, view, clock, settings, reservations } = this.#context;
+    if (settings.restPeriods === 1) return false;
+    const entry = this.#context.entry();
+    const hasJobs = host.jobCount() > 0 || reservations.jobs > 0 || !this.#queue.isEmpty || this.#slots.wanted;
+    if (hasJobs || entry[FIELD.work] !== 0 || entry[FIELD.flags] !== this.#flags) this.#activeMs = clock.now();
+    this.#flags = entry[FIELD.flags] as number;
+    const isIdle = clock.now() - Math.max(this.#activeMs, view.newsMs) > settings.maxAgeMs;
+    this.#periodsRested = isIdle ? (this.#periodsRested + 1) % settings.restPeriods : 0;
+    return this.#periodsRested > 0;
   }
 
   /** This home's own jobs get its free slots before those of other homes do. */

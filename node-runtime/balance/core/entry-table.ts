@@ -15,6 +15,8 @@ export interface TableShape {
   readonly keeps: EvictionPolicy;
   /** Differs between members, so that each keeps a different sample. */
   readonly salt: number;
+  /** The entry of a member without work is valid this many times as long. */
+  readonly idleFactor?: number;
 }
 
 /**
@@ -51,8 +53,9 @@ export class EntryTable {
    * Stores the entry at index `at` of a flat list, unless a newer one is known.
    * @param first the entry comes directly from its owner. It then also replaces an entry of the same version, because
    * the load can change without a new version.
+   * @returns whether the entry is news: its member has work, is new, or has other flags than before
    */
-  merge(list: Int32Array, at: number, now: number, first: boolean): void {
+  merge(list: Int32Array, at: number, now: number, first: boolean): boolean {
     const member = list[at + FIELD.member] as number;
     const slot = this.#find(member);
     const measuredMs = now - (list[at + FIELD.ageMs] as number);
@@ -61,19 +64,22 @@ export class EntryTable {
     if (occupant === member) {
       const older = this.#fields[slot * ENTRY_FIELDS + FIELD.version] as number;
       const version = list[at + FIELD.version] as number;
-      if (first ? version < older : version <= older) return;
-    } else if (occupant !== EMPTY && !this.#canEvict(slot, measuredMs, slow)) return;
+      if (first ? version < older : version <= older) return false;
+    } else if (occupant !== EMPTY && !this.#canEvict(slot, measuredMs, slow)) return false;
+    const hasOtherFlags = occupant === member && this.get(slot, FIELD.flags) !== list[at + FIELD.flags];
     if (occupant === EMPTY) this.#usedSlots = [...this.#usedSlots, slot].toSorted((a, b) => a - b);
     for (let field = 0; field < ENTRY_FIELDS; field++)
       this.#fields[slot * ENTRY_FIELDS + field] = list[at + field] as number;
     this.#measuredMs[slot] = measuredMs;
     this.#slow[slot] = slow;
+    return occupant === EMPTY || hasOtherFlags || list[at + FIELD.work] !== 0;
   }
 
   /** Returns the member in a slot, or undefined if the slot is empty or older than `maxAgeMs`. */
   memberAt(slot: number, now: number, maxAgeMs: number): Handle | undefined {
     const member = this.#fields[slot * ENTRY_FIELDS] as number;
-    return member === EMPTY || now - (this.#measuredMs[slot] as number) > maxAgeMs ? undefined : member;
+    const factor = this.#fields[slot * ENTRY_FIELDS + FIELD.work] === 0 ? (this.#shape.idleFactor ?? 1) : 1;
+    return member === EMPTY || now - (this.#measuredMs[slot] as number) > factor * maxAgeMs ? undefined : member;
   }
 
   get(slot: number, field: number): number {

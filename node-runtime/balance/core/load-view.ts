@@ -10,7 +10,8 @@ const WAYS = 4;
 const CROWDED = 4;
 const FRESH_MS = 3000;
 
-type ViewSettings = Pick<BalanceSettings, 'maxAgeMs' | 'entriesPerMessage'>;
+type ViewSettings = Pick<BalanceSettings, 'maxAgeMs' | 'entriesPerMessage'> &
+  Partial<Pick<BalanceSettings, 'restPeriods'>>;
 
 /** The load entries received by gossip. */
 export class LoadView {
@@ -18,13 +19,17 @@ export class LoadView {
   readonly sample: EntryTable;
   /** The most crowded members known. */
   readonly crowded: EntryTable;
+  /** When the last entry arrived that shows work or a change. */
+  newsMs = Number.NEGATIVE_INFINITY;
+  readonly #idleFactor: number;
   readonly #self: Handle;
   readonly #settings: ViewSettings;
   readonly #random: () => number;
 
   constructor(self: Handle, settings: ViewSettings, random: () => number) {
+    this.#idleFactor = settings.restPeriods ?? 1;
     const salt = Math.floor(random() * 2 ** 31);
-    this.sample = new EntryTable({ sets: SETS, ways: WAYS, keeps: 'newest', salt });
+    this.sample = new EntryTable({ sets: SETS, ways: WAYS, keeps: 'newest', salt, idleFactor: this.#idleFactor });
     this.crowded = new EntryTable({ sets: 1, ways: CROWDED, keeps: 'slowest', salt });
     this.#self = self;
     this.#settings = settings;
@@ -35,9 +40,10 @@ export class LoadView {
   merge(entries: Int32Array, now: number, known: (member: Handle) => boolean): void {
     for (let at = 0; at < entries.length; at += ENTRY_FIELDS) {
       const member = entries[at + FIELD.member] as number;
-      if (member === this.#self || (entries[at + FIELD.ageMs] as number) > this.#settings.maxAgeMs) continue;
+      const maxAgeMs = this.#settings.maxAgeMs * (entries[at + FIELD.work] === 0 ? this.#idleFactor : 1);
+      if (member === this.#self || (entries[at + FIELD.ageMs] as number) > maxAgeMs) continue;
       if (!known(member)) continue;
-      this.sample.merge(entries, at, now, at === 0);
+      if (this.sample.merge(entries, at, now, at === 0)) this.newsMs = now;
       this.crowded.merge(entries, at, now, at === 0);
     }
   }
@@ -63,7 +69,7 @@ export class LoadView {
     // Fresh entries go first, so that they reach many members before they expire.
     for (const [minAgeMs, maxAgeMs] of [
       [0, FRESH_MS],
-      [FRESH_MS, this.#settings.maxAgeMs],
+      [FRESH_MS, this.#settings.maxAgeMs * this.#idleFactor],
     ] as const)
       for (let step = 0; step < usedSlots.length && count < maxEntries; step++) {
         const slot = usedSlots[(first + step) % usedSlots.length] as number;

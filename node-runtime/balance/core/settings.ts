@@ -9,6 +9,8 @@ export interface BalanceSettings {
   readonly entriesPerMessage: number;
   /** Older entries are neither used nor forwarded. */
   readonly maxAgeMs: number;
+  /** In an idle cluster, a member gossips once in this many periods, and an idle member's entry lasts as much longer. */
+  readonly restPeriods: number;
   /** The rate and burst limits for all load messages that a member sends, including headers. */
   readonly bytesPerSecond: number;
   readonly burstBytes: number;
@@ -70,6 +72,7 @@ export const BALANCE: BalanceSettings = {
   senderMs: 250,
   entriesPerMessage: 32,
   maxAgeMs: 10_000,
+  restPeriods: 1,
   bytesPerSecond: 4400,
   burstBytes: 4400,
   gossipReserve: 1900,

@@ -21,8 +21,11 @@ interface Request {
   expected: number | undefined;
 }
 
-/** The maximum number of jobs in one request. */
-const MAX_JOBS = 1024;
+/** Returns the first `count` waiting jobs that a member could take. */
+type Fitting = (count: number) => readonly WaitingJob[];
+
+/** A request is for this many jobs beyond the member's free slots. A new one follows when all were granted. */
+const MAX_STANDING_JOBS = 32;
 /** A request is repeated this many times within its lifetime at the member, in case a datagram is lost. */
 const RENEWALS = 3;
 /** The memory that a job has freed shows within this time. During a hold, its user's next job must not take it first. */
@@ -41,6 +44,8 @@ export class SlotQueue implements Disposable {
   readonly #new = new Set<WaitingJob>();
   #hold: MemoryHold | undefined;
   #heldAtMs = Number.NEGATIVE_INFINITY;
+  /** When the whole queue was last searched in vain for a job that needs a hold. */
+  #searchedAtMs = Number.NEGATIVE_INFINITY;
   #replyTimer: Disposable | undefined;
 
   constructor(context: BalanceContext, slots: Slots) {
@@ -75,14 +80,15 @@ export class SlotQueue implements Disposable {
       if (request.jobs <= 0) this.#requests.delete(from);
     }
     const limit = backoff.allows(from, clock.now()) ? Math.min(jobs, entries[FIELD.cpus] as number) : 0;
-    const takers = this.#waiting
-      .inOrder()
-      .filter((job) => seqOf(job) <= seq && job.mayBeOn(from) && this.#mayUse(job, from));
-    const bound = takers.slice(0, limit);
+    const bound = this.#waiting.first(
+      limit,
+      (job) => seqOf(job) <= seq && job.mayBeOn(from) && this.#mayUse(job, from),
+    );
     for (const job of bound) this.#start(job, { member: from, seq });
     this.#context.view.addWork(from, 100 * bound.length);
     if (bound.length < jobs) this.release({ member: from, seq }, jobs - bound.length);
-    this.dispatch();
+    const [next] = this.#waiting.first(1, () => true);
+    this.dispatch(next && seqOf(next));
   }
 
   /** Returns slots that will not be used. At another member this also ends the standing request. */
@@ -97,27 +103,36 @@ export class SlotQueue implements Disposable {
     this.#requests.delete(member);
   }
 
-  /** Binds jobs to home's free slots and requests those of other members, from the fastest member to the slowest. */
-  dispatch(): void {
-    if (this.#waiting.isEmpty) return this.#updateHold([], []);
+  /**
+   * Binds jobs to home's free slots and requests those of other members, from the fastest member to the slowest.
+   * @param keptSeq answered requests with this number are left as they are, so that a grant is cheap in a large room
+   */
+  dispatch(keptSeq?: number): void {
+    if (this.#waiting.isEmpty) return this.#updateHold([]);
     const { clock, settings, self } = this.#context;
     const now = clock.now();
     for (const [member, request] of this.#requests)
       if (now - request.sentMs >= settings.standingMs / RENEWALS) this.#requests.delete(member);
       else if (now - request.sentMs >= settings.roundMs) request.expected = undefined;
     const targets = this.#targets();
+    const isKept = (request: Request | undefined) =>
+      request !== undefined && request.seq === keptSeq && request.expected === undefined;
     // Members that seem busy are asked only for the jobs that the others cannot take.
     const seemsFree = ({ member, freeSlots }: Target) =>
       member === self || freeSlots > 0 || (this.#requests.get(member)?.expected ?? 0) > 0;
-    let jobs = this.#waiting.inOrder();
-    this.#updateHold(jobs, targets);
+    this.#updateHold(targets);
+    /** The jobs that the expected replies should start. */
+    const served = new Set<WaitingJob>();
     for (const target of [...targets.filter(seemsFree), ...targets.filter((other) => !seemsFree(other))]) {
-      if (jobs.length === 0) break;
+      if (served.size >= this.#waiting.size) break;
+      if (isKept(this.#requests.get(target.member))) continue;
       // Another member is asked even if it lacks the memory, so that it holds its slots against the other homes.
       const isHeld = target.member === this.#hold?.member && target.member !== self;
-      const fitting = jobs.filter((job) => this.#mayUse(job, target.member) && (isHeld || fits(job, target)));
-      const served = new Set(target.member === self ? this.#bindHere(fitting) : this.#request(target, fitting));
-      if (served.size > 0) jobs = jobs.filter((job) => !served.has(job));
+      const isFitting = (job: WaitingJob) =>
+        !served.has(job) && this.#mayUse(job, target.member) && (isHeld || fits(job, target));
+      const fitting: Fitting = (count) => this.#waiting.first(count, isFitting);
+      if (target.member === self) this.#bindHere(fitting);
+      else for (const job of this.#request(target, fitting)) served.add(job);
     }
     this.#afterReplies(targets);
   }
@@ -127,13 +142,15 @@ export class SlotQueue implements Disposable {
   }
 
   /** Holds a member for the first job that has long waited for memory. Between two holds, all jobs get their turn. */
-  #updateHold(jobs: readonly WaitingJob[], targets: readonly Target[]): void {
+  #updateHold(targets: readonly Target[]): void {
     const { clock, settings, self } = this.#context;
     const now = clock.now();
     const starves = (job: WaitingJob) =>
-      this.#waiting.waitedMs(job, now) >= settings.stallMs && !this.#fitsSomewhere(job, targets);
-    if (this.#hold?.member === undefined || !jobs.includes(this.#hold.job)) {
-      const job = now - this.#heldAtMs >= settings.stallMs ? jobs.find(starves) : undefined;
+      !this.#fitsSomewhere(job, targets) && this.#waiting.waitedMs(job, now) >= settings.stallMs;
+    if (this.#hold?.member === undefined || !this.#waiting.has(this.#hold.job)) {
+      const mayHold = now - this.#heldAtMs >= settings.stallMs && now - this.#searchedAtMs >= settings.periodMs / 2;
+      const [job] = mayHold ? this.#waiting.first(1, starves) : [];
+      if (mayHold && job === undefined) this.#searchedAtMs = now;
       this.#hold = job && new MemoryHold(job, settings.standingMs);
     }
     this.#hold?.update(targets, now);
@@ -173,26 +190,26 @@ export class SlotQueue implements Disposable {
     return targets.toSorted((a, b) => b.speed - a.speed);
   }
 
-  /** Starts the leading jobs on home's free slots, and returns them. */
-  #bindHere(jobs: readonly WaitingJob[]): readonly WaitingJob[] {
+  /** Starts the leading jobs on home's free slots. */
+  #bindHere(fitting: Fitting): void {
     const { self } = this.#context;
-    for (const [index, job] of jobs.entries()) {
+    for (let [job] = fitting(1); job !== undefined; [job] = fitting(1)) {
       const seq = seqOf(job);
-      if (this.#slots.reserve(self, seq, 1) === 0) return jobs.slice(0, index);
+      if (this.#slots.reserve(self, seq, 1) === 0) return;
       this.#start(job, { member: self, seq });
     }
-    return jobs;
   }
 
   /** Keeps a request for these jobs standing at the member, and returns those that its reply should start. */
-  #request({ member, freeSlots }: Target, jobs: readonly WaitingJob[]): readonly WaitingJob[] {
+  #request({ member, freeSlots }: Target, fitting: Fitting): readonly WaitingJob[] {
     const { host, clock } = this.#context;
-    const [first] = jobs;
+    const [first] = fitting(1);
     if (first === undefined) return [];
     const seq = seqOf(first);
     const standing = this.#requests.get(member);
-    if (standing?.seq === seq || standing?.expected !== undefined) return jobs.slice(0, standing.expected ?? 0);
-    const count = Math.min(MAX_JOBS, jobs.length);
+    if (standing?.seq === seq || standing?.expected !== undefined) return fitting(standing.expected ?? 0);
+    const jobs = fitting(freeSlots + MAX_STANDING_JOBS);
+    const count = jobs.length;
     const question = { reason: 'slot', seq, jobs: count, weight: 100, memoryMB: seq - SLOT, mean: 0 } as const;
     const message = { kind: 'ask', ...question, entries: this.#context.entry() } as const;
     // A request that should start a job costs far less than that start, so the byte budget limits only the others.

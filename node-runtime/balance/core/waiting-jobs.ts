@@ -41,6 +41,10 @@ export class WaitingJobs {
     return this.#users.size === 0;
   }
 
+  get size(): number {
+    return [...this.#users.values()].reduce((sum, { jobs }) => sum + jobs.size, 0);
+  }
+
   add(job: WaitingJob, now: number): void {
     const queue = this.#users.get(job.user) ?? { jobs: new Map(), sinceMs: now, overdue: 0, busyAtMs: -Infinity };
     queue.jobs.set(job, this.#arrivals++);
@@ -67,15 +71,24 @@ export class WaitingJobs {
     job.start(slot);
   }
 
-  /** Returns all jobs in the order in which they get slots. */
-  inOrder(): WaitingJob[] {
-    return [...this.#users.values()]
-      .flatMap((queue) => {
-        const running = runningOf(queue);
-        return [...queue.jobs].map(([job, arrival], index) => ({ job, arrival, turn: running + index }));
-      })
-      .toSorted((a, b) => a.turn - b.turn || a.arrival - b.arrival)
-      .map(({ job }) => job);
+  has(job: WaitingJob): boolean {
+    return this.#users.get(job.user)?.jobs.has(job) === true;
+  }
+
+  /** Returns up to `count` jobs that are `wanted`, in the order in which they get slots. It looks no further. */
+  first(count: number, wanted: (job: WaitingJob) => boolean): WaitingJob[] {
+    const found: { job: WaitingJob; arrival: number; turn: number }[] = [];
+    for (const queue of this.#users.values()) {
+      const end = found.length + count;
+      let turn = runningOf(queue);
+      for (const [job, arrival] of queue.jobs) {
+        if (found.length >= end) break;
+        if (wanted(job)) found.push({ job, arrival, turn });
+        turn++;
+      }
+    }
+    if (this.#users.size > 1) found.sort((a, b) => a.turn - b.turn || a.arrival - b.arrival);
+    return found.slice(0, count).map(({ job }) => job);
   }
 
   /**

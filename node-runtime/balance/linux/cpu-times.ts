@@ -1,5 +1,4 @@
 // Reads how long the machine's tasks ran and waited for a CPU.
-import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 
 /** USER_HZ, the unit of /proc/stat. */
@@ -52,11 +51,6 @@ export interface TaskTimes {
 /** Returns zeros if the thread has ended or the kernel has no schedstat. @param tid the thread ID on the host */
 export function taskTimes(tid: number): TaskTimes {
   return parseTaskTimes(readText(`/proc/${tid}/schedstat`));
-}
-
-/** Returns whether the thread is runnable or waits for I/O, the two states that count towards the load average. */
-export function isTaskActive(tid: number): boolean {
-  return ['R', 'D'].includes(readStat(tid)?.state ?? '');
 }
 
 /** @param text the text of /proc/TID/schedstat: run time (ns), wait time (ns) and number of time slices */

@@ -1,5 +1,6 @@
 // Reads the values of a batch's options, and rejects once what would otherwise make every single job fail.
 import { PlumpError } from '../../base/errors.ts';
+import { MAX_JOBS_PER_HOME } from '../../model/job-spec.ts';
 import type { BatchOptions } from './batch-options.ts';
 import { type HaltRule, parseHalt } from './halt.ts';
 
@@ -16,8 +17,8 @@ export interface OptionValues {
   readonly runOptions: readonly string[];
 }
 
-/** A home runs at most 250 jobs, so more deputies would only wait. */
-export const MAX_JOBS = 256;
+/** A home runs no more jobs, so more deputies would only wait. */
+export const MAX_JOBS = MAX_JOBS_PER_HOME;
 /** Timers hold 32 bits of milliseconds. */
 const MAX_TIME_MS = 24 * 86_400_000;
 const UNIT_MS: Readonly<Record<string, number>> = { '': 1000, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -24,7 +24,10 @@ export interface BatchParts {
   readonly delayMs: number | undefined;
 }
 
-/** Each job whose output waits to be printed holds two descriptors, so no job starts while this many do. */
+/**
+ * Each job whose output waits to be printed holds two descriptors, so no job starts while this many do.
+ * A large -j raises the number to one and a half times its own.
+ */
 const MAX_UNPRINTED = 400;
 /** How often the output of running jobs is printed with --line-buffer and -u. */
 const FOLLOW_MS = 100;
@@ -89,12 +92,16 @@ export class Batch {
     for await (const job of pendingJobs(plan, skip)) {
       if (delayMs !== undefined)
         await sleep(Math.max(0, (await runner.lastStart()) + delayMs - Date.now()), undefined, { signal });
-      await this.#until(() => this.#slots.size < window() && this.#unprinted.size < MAX_UNPRINTED);
+      await this.#until(() => this.#hasRoom(window()));
       // Jobs that end at once would keep the event loop in its poll phase, where it frees no handle and runs no timer.
       await new Promise((resolve) => setImmediate(resolve));
       if (signal.aborted) return;
       this.#submit(job);
     }
+  }
+
+  #hasRoom(window: number): boolean {
+    return this.#slots.size < window && this.#unprinted.size < Math.max(MAX_UNPRINTED, 1.5 * window);
   }
 
   #submit(job: Job): void {

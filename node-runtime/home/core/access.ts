@@ -34,7 +34,8 @@ function requiredAccess(
   user: JobUser,
 ): { readonly state: AccessState; readonly isIdle: boolean } {
   const key = userKey(member, user);
-  const userJobs = jobs().filter((job) => userKey(member, job.spec.user) === key);
+  const isThere = (job: Job) => usesServer(self, job, member) || job.staleCopies.length > 0;
+  const userJobs = jobs().filter((job) => isThere(job) && userKey(member, job.spec.user) === key);
   const hasLiveJob = userJobs.some(
     (job) => !hasEnded(job) && clearingOn(job) !== member && usesServer(self, job, member),
   );

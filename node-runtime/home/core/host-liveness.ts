@@ -30,11 +30,14 @@ export class HostLiveness {
   readonly #memory: MemberMemory;
   readonly #seen: Map<string, SeenMember>;
   #members: readonly NodeView[] = [];
+  /** Whether another agent has run on this member since it booted. */
+  readonly hasEarlierAgent: boolean;
 
   constructor(clock: Clock, memory: MemberMemory) {
     this.#clock = clock;
     this.#memory = memory;
     this.#seen = new Map(memory.load());
+    this.hasEarlierAgent = this.#seen.size > 0;
   }
 
   heard(member: string): void {
@@ -67,6 +70,7 @@ export class HostLiveness {
 
   /** Takes the current member list, and saves any changes. */
   see(members: readonly NodeView[]): void {
+    if (members === this.#members) return;
     this.#members = members;
     const changed = members.filter(
       (member) => (member.state === 'alive' || member.state === 'left') && this.#isNew(member),

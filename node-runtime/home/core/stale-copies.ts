@@ -48,7 +48,8 @@ export class StaleCopies {
    */
   async untilCleared(job: Job, member: string): Promise<void> {
     const { table, clock, stop, life } = this.#home;
-    const userJobs = table.all().filter((other) => other.spec.user.uid === job.spec.user.uid);
+    const { uid } = job.spec.user;
+    const userJobs = table.all().filter((other) => other.staleCopies.length > 0 && other.spec.user.uid === uid);
     const running = () => userJobs.flatMap((other) => other.staleCopies.filter((c) => c.member === member && c.runs));
     // Ignore jobs that end from now on. With many short jobs there would always be another one.
     const copies = new Set(running());

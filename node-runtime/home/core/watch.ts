@@ -38,9 +38,12 @@ export class HostWatch implements JobHook {
   readonly #reaping = new Set<string>();
   /** Members that were polled since they became alive. The first poll finds guests that an earlier agent left there. */
   readonly #polled = new Set<string>();
+  /** A home that has had no job since it booted has no guests anywhere, and polls nobody. */
+  #mayHaveGuests: boolean;
 
   constructor(home: Deps) {
     this.#home = home;
+    this.#mayHaveGuests = home.liveness.hasEarlierAgent;
   }
 
   /** Marks the job as running on its current host, and drops the report of its previous host. */
@@ -50,6 +53,7 @@ export class HostWatch implements JobHook {
   }
 
   ended(job: Job): void {
+    this.#mayHaveGuests = true;
     this.#settledAt.delete(job.id);
     this.#home.reports.delete(job.id);
   }
@@ -58,6 +62,8 @@ export class HostWatch implements JobHook {
   round(): void {
     const { liveness, table } = this.#home;
     liveness.see(this.#home.members());
+    this.#mayHaveGuests ||= table.all().length > 0;
+    if (!this.#mayHaveGuests) return;
     for (const member of this.#membersToPoll()) void this.#poll(member);
     for (const job of table.live()) if (isOwnedByHost(job)) this.#checkHost(job);
     // A migration removes its own stale copies. The source's is marked before the commit, which may yet fail.
@@ -119,9 +125,10 @@ export class HostWatch implements JobHook {
 
   #compare(member: string, views: readonly GuestView[], polledAt: number): void {
     const { table, self } = this.#home;
-    for (const job of table.live()) {
+    const byId = Map.groupBy(views, ({ ref }) => ref.id);
+    for (const job of table.all()) {
       if (job.host !== member || !this.#isSettled(job, polledAt)) continue;
-      const view = currentCopyIn(views, job);
+      const view = currentCopyIn(byId.get(job.id) ?? [], job);
       const before = this.#home.reports.get(job.id);
       if (view !== undefined) this.#home.reports.set(job.id, reportAt(this.#home.clock.now(), view, before));
       this.#checkGuest(job, view, before);

@@ -126,8 +126,12 @@ export class GuestCgroup {
     return this.#number('memory.stat', 'shmem');
   }
 
+  get usedUs(): number {
+    return this.#number('cpu.stat', 'usage_usec');
+  }
+
   get cpuMs(): number {
-    return Math.round(this.#number('cpu.stat', 'usage_usec') / 1000);
+    return Math.round(this.usedUs / 1000);
   }
 
   /** The time during which at least one task waited for a CPU, or 0 if the kernel has no pressure information. */

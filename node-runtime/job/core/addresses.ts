@@ -2,41 +2,50 @@
 import { PlumpError } from '../../base/errors.ts';
 import { addressOf, type Job } from './job.ts';
 
-/** The number of host addresses in a /24 network. */
-const MAX_ADDRESSES = 254;
-
-/** The number of /24 networks in 198.18.0.0/15, which RFC 2544 reserves for benchmarks and so no LAN uses. */
-const NETWORKS = 512;
-
 /**
- * Each home allocates from the /24 network that its node number selects. Allocation is round-robin, so that an address
- * that was just released is reused last.
+ * An address is 240.0.0.0/4, which no LAN uses (RFC 1112 §4), followed by the 16 bits of the home's node number and
+ * 12 bits for the job. Node numbers are unique in a cluster, and so are the addresses.
  */
+const FIRST_ADDRESS = 0xf000_0000;
+const ADDRESSES_PER_HOME = 4096;
+/** The first and the last address of a home are left out. The very last one is the broadcast address. */
+const MAX_ADDRESSES = ADDRESSES_PER_HOME - 2;
+
+/** Allocation is round-robin, so that an address that was just released is reused last. */
 export class Addresses {
   #last = 0;
 
   /**
    * @param jobs the jobs that hold addresses, including ended jobs that may still have a copy somewhere
    * @param home the home's node number
-   * @param preferred is returned if it is free and in the home's network
+   * @param preferred is returned if it is free and one of this home's
    */
   next(jobs: readonly Job[], home: number, preferred?: string): string {
-    const network = home % NETWORKS;
     const taken = new Set(jobs.map(addressOf));
-    const prefix = `198.${18 + (network >> 8)}.${network & 255}.`;
-    if (preferred?.startsWith(prefix) === true && !taken.has(preferred)) return preferred;
+    if (preferred !== undefined && belongsTo(home, preferred) && !taken.has(preferred)) return preferred;
     for (let step = 1; step <= MAX_ADDRESSES; step++) {
-      const host = ((this.#last + step - 1) % MAX_ADDRESSES) + 1;
-      const address = `${prefix}${host}`;
+      const job = ((this.#last + step - 1) % MAX_ADDRESSES) + 1;
+      const address = textOf(FIRST_ADDRESS + home * ADDRESSES_PER_HOME + job);
       if (taken.has(address)) continue;
-      this.#last = host;
+      this.#last = job;
       return address;
     }
     throw new PlumpError('PLUMP_BUSY', `all ${MAX_ADDRESSES} job addresses of this home are in use`);
   }
 }
 
-/** Whether a guest of another home has the same address. Homes whose node numbers differ by 512 share a network. */
+/** The checkpoints of earlier releases have an address in 198.18.0.0/15, where 9 bits of the number chose a /24. */
+function belongsTo(home: number, address: string): boolean {
+  const value = address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
+  const formerPrefix = `198.${18 + ((home >> 8) & 1)}.${home & 255}.`;
+  return Math.floor((value - FIRST_ADDRESS) / ADDRESSES_PER_HOME) === home || address.startsWith(formerPrefix);
+}
+
+function textOf(address: number): string {
+  return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
+}
+
+/** Whether a guest of another home has the same address. Two homes can briefly have one number. */
 export function sharesAddress(claim: Claim, others: Iterable<Claim>): boolean {
   if (claim.address === undefined) return false;
   for (const other of others) if (other.home !== claim.home && other.address === claim.address) return true;

@@ -15,7 +15,6 @@ export function replicaHolders<T extends Member>(mac: string, members: readonly 
   const others = members.filter(({ state, self }) => state === 'alive' && !self);
   const some = (kind: T['kind']) => {
     const all = others.filter((member) => member.kind === kind);
-    // This runs every two seconds, so skip the hashing when all members qualify.
     return all.length <= MAX_HOLDERS_PER_KIND ? all : firstRanked(mac, all);
   };
   return [...some('head'), ...some('node')];

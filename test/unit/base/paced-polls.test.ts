@@ -81,15 +81,15 @@ test('timeouts are not lengthened', (t) => {
   t.is(Number([...timers][0]?.atMs) - clock.now(), 1000);
 });
 
-test('polls that began at different times share two wake-ups a second', (t) => {
+test('polls that began at different times share one wake-up a second', (t) => {
   const { pass, every, wakeUps } = pacedClock();
-  const polls = [500, 1000, 1000, 2000].map((ms) => (pass(70), every(ms)));
+  const polls = [1000, 1000, 2000, 5000].map((ms) => (pass(70), every(ms)));
   pass(10_000);
   t.deepEqual(
     polls.map(({ length }) => length),
-    [20, 10, 10, 5],
+    [10, 10, 5, 2],
   );
-  t.is(wakeUps(), 20);
+  t.is(wakeUps(), 10);
 });
 
 test('a poll with a short interval does not wait for a shared wake-up', (t) => {

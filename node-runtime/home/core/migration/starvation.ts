@@ -30,6 +30,7 @@ export class Starvation implements JobHook {
   readonly #takenBackAtMs = new Map<string, number>();
   /** The sources and targets of this home's current migrations. */
   #moving: ReadonlySet<string | undefined> = new Set();
+  #lastShare: { readonly member: string; readonly atMs: number; readonly share: number | undefined } | undefined;
   #movingAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(home: Deps, mover: Mover) {
@@ -41,7 +42,7 @@ export class Starvation implements JobHook {
     const { balance, clock, self } = this.#home;
     // A job with a positive nice value is expected to wait.
     if (balance === undefined || job.host === self || job.spec.nice > 0) return;
-    const promised = this.#isMoving(job.host) ? undefined : balance.shareAt(job.host);
+    const promised = this.#isMoving(job.host) ? undefined : this.#shareAt(job.host);
     const cpuLimit = Math.min(job.spec.limits.cpuPercent ?? 100, view.cpuShare ?? 100);
     const share = promised === undefined ? undefined : Math.min(promised, cpuLimit / 100);
     const copy = `${job.host} ${job.generation}`;
@@ -51,6 +52,15 @@ export class Starvation implements JobHook {
 
   ended(job: Job): void {
     this.#shares.forget(job.id);
+  }
+
+  /** A host reports all of its jobs at once, and one answer serves them all. */
+  #shareAt(member: string): number | undefined {
+    const { balance, clock } = this.#home;
+    const atMs = clock.now();
+    if (this.#lastShare?.member !== member || atMs - this.#lastShare.atMs > MOVING_CACHE_MS)
+      this.#lastShare = { member, atMs, share: balance?.shareAt(member) };
+    return this.#lastShare.share;
   }
 
   /** Whether the member takes part in one of this home's migrations, which also uses its CPU. */

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -19,7 +20,7 @@
 #include "native/tunnel.h"
 #include "native/unix.h"
 
-enum { REFRESH_MS = 1000, STATE_LISTEN = 10 };
+enum { REFRESH_MS = 1000, TASKS_PER_REFRESH = 2000, STATE_LISTEN = 10 };
 
 struct ports {
 	unsigned at[MAX_FORWARDED_PORTS];
@@ -152,6 +153,13 @@ void services_announce_again(void)
 	announced.count = SIZE_MAX;
 }
 
+/* Each deputy lists the ports for itself. Where thousands of them run, they take longer pauses to bound their total cost. */
+static long refresh_interval(void)
+{
+	struct sysinfo machine;
+	return sysinfo(&machine) < 0 ? REFRESH_MS : REFRESH_MS * (1L + machine.procs / TASKS_PER_REFRESH);
+}
+
 long services_refresh(void)
 {
 	long long now = monotonic_ms();
@@ -163,6 +171,6 @@ long services_refresh(void)
 	int has_changed = current.count != announced.count || memcmp(current.at, announced.at, current.count * sizeof *current.at) != 0;
 	if (has_changed && tunnel_send_ports(current.at, current.count))
 		announced = current;
-	refresh_at = now + REFRESH_MS;
-	return REFRESH_MS;
+	refresh_at = now + refresh_interval();
+	return refresh_at - now;
 }

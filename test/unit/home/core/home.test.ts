@@ -75,16 +75,12 @@ test("one user's 200 jobs all run through 50 slots, of which six stay free for o
   t.deepEqual(room.copies(), []);
 });
 
-test('jobs wait for others to end when all addresses of their home are in use', async (t) => {
+test('the jobs of a home with more than 254 of them start at once, each with its own address', async (t) => {
   const room = new MoveRoom();
   room.settings = { ...room.settings, jobs: 400 };
   const started = Array.from({ length: 260 }, (_, index) => room.run('home', { pid: 2000 + index }));
   await room.clock.passGently(5000);
-  t.is(new Set(room.home.jobs().map(({ spec }) => JSON.stringify(spec.network))).size, 254);
-  for (let turn = 0; turn < 40 && room.home.jobs().length > 0; turn++) {
-    for (const job of room.home.jobs()) room.deputies.kill(job);
-    await room.clock.passGently(2000);
-  }
+  t.is(new Set(room.home.jobs().map(({ spec }) => JSON.stringify(spec.network))).size, 260);
   t.is((await Promise.all(started)).length, 260);
 });
 

@@ -7,22 +7,31 @@ const withAddress = (address: string) => ({ spec: { network: { address } } }) as
 
 test("jobs get the free addresses of their home's network in turn", (t) => {
   const addresses = new Addresses();
-  t.is(addresses.next([], 3), '198.18.3.1');
-  t.is(addresses.next([], 3), '198.18.3.2');
-  t.is(addresses.next([withAddress('198.18.3.3')], 3), '198.18.3.4');
+  t.is(addresses.next([], 3), '240.0.48.1');
+  t.is(addresses.next([], 3), '240.0.48.2');
+  t.is(addresses.next([withAddress('240.0.48.3')], 3), '240.0.48.4');
 });
 
-test('511 homes get distinct networks within 198.18.0.0/15', (t) => {
-  const firsts = Array.from({ length: 511 }, (_, number) => new Addresses().next([], number + 1));
-  t.is(new Set(firsts).size, 511);
-  t.true(firsts.every((address) => /^198\.1[89]\.\d{1,3}\.1$/.test(address)));
-  t.is(firsts[510] ?? '', '198.19.255.1');
-  t.is(new Addresses().next([], 513), '198.18.1.1');
+test('no two homes have an address in common, and none has the broadcast address', (t) => {
+  const all = [1, 2, 513, 0xffff].flatMap((home) => {
+    const addresses = new Addresses();
+    return Array.from({ length: 4094 }, () => addresses.next([], home));
+  });
+  t.is(new Set(all).size, 4 * 4094);
+  t.is(all.at(-1), '255.255.255.254');
 });
 
 test('allocation fails when all addresses are in use', (t) => {
-  const all = Array.from({ length: 254 }, (_, i) => withAddress(`198.18.1.${i + 1}`));
-  t.throws(() => new Addresses().next(all, 1), { code: 'PLUMP_BUSY' });
+  const addresses = new Addresses();
+  const all = Array.from({ length: 4094 }, () => withAddress(addresses.next([], 1)));
+  t.throws(() => addresses.next(all, 1), { code: 'PLUMP_BUSY' });
+});
+
+test("a resumed job keeps its address if that is its home's, also one from an earlier release", (t) => {
+  t.is(new Addresses().next([], 3, '240.0.63.9'), '240.0.63.9');
+  t.is(new Addresses().next([], 259, '198.19.3.9'), '198.19.3.9');
+  t.is(new Addresses().next([], 3, '240.0.64.9'), '240.0.48.1');
+  t.is(new Addresses().next([withAddress('198.18.3.9')], 3, '198.18.3.9'), '240.0.48.1');
 });
 
 test('equal addresses collide only between guests of different homes', (t) => {
