@@ -1,14 +1,16 @@
 // A lab of Debian heads for benchmarks. Unlike nodes, heads can also run ssh, podman and other reference tools.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { LabUnderTest } from '../helpers/lab.ts';
+import { CAN_RUN_NATIVE, LabUnderTest } from '../helpers/lab.ts';
 
 const fixtures = path.resolve(import.meta.dirname, '../fixtures/bench');
 /** Default RAM of a host, which must hold a guest and its images. */
 const HOST_MB = 2048;
 
 export interface HeadsOptions {
-  /** RAM of each host. */
+  /** Use the native lab, unless this user is not root. */
+  readonly native?: boolean;
+  /** RAM of each host in virtual PCs. */
   readonly hostMB?: number;
   /** Whether the balancer may move jobs. By default they move only on request. */
   readonly balanced?: boolean;
@@ -43,7 +45,8 @@ export class HeadsLab implements AsyncDisposable {
     const headsLab = new HeadsLab(lab, heads);
     try {
       const memory = headsLab.hosts.flatMap(({ name }) => ['--memory', `${name}=${hostMB}`]);
-      if (!lab.kept) await lab.up('0', `--head=${heads}`, '--life', '1440', ...memory, ...up);
+      const machines = options.native === true && CAN_RUN_NATIVE ? ['--native'] : memory;
+      if (!lab.kept) await lab.up('0', `--head=${heads}`, '--life', '1440', ...machines, ...up);
       await lab.ok('exec', headsLab.home.name, '--', 'plumpos', 'ctl', balanced ? 'nostay' : 'stay');
       for (const { name } of headsLab.hosts) await lab.ok('exec', name, '--', 'plumpos', 'ctl', 'noblock');
       return headsLab;
@@ -81,6 +84,18 @@ export class HeadsLab implements AsyncDisposable {
     // OpenSSH 10 writes each server's banner into the file as a comment.
     const known = lines.filter((line) => /^[^#]/.test(line)).length;
     if (known !== this.hosts.length) throw new Error(`ssh-keyscan found ${known} of ${this.hosts.length} host keys`);
+  }
+
+  /** Waits until no host has home's files mounted, so that the next job on each starts cold. */
+  async coolDown(): Promise<void> {
+    const { lab, home, hosts } = this;
+    await lab.answer(home.name, '/v1/ctl', { body: { lingerSeconds: 0 } });
+    for (const { name } of hosts)
+      await lab.until(
+        () => lab.on(name, 'ls', '/run/plumpos/files'),
+        (clients) => clients === '',
+      );
+    await lab.answer(home.name, '/v1/ctl', { body: { lingerSeconds: 30 } });
   }
 
   /** Runs a script as alice. */

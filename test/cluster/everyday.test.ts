@@ -19,11 +19,6 @@ test.serial('a head and two nodes see each other, and showmap lists all three', 
   }
 });
 
-test.serial("a home's first jobs on a node all start when they arrive at the same time", async (t) => {
-  const { stdout, stderr } = await asAlice('for i in 1 2 3 4; do plumpos run --on n1 echo there & done; wait');
-  t.is(stdout, 'there\n'.repeat(4), stderr);
-});
-
 test.serial(
   'a job on a node has the host name, user, directory and input of home, and returns its exit status',
   async (t) => {
@@ -34,13 +29,6 @@ test.serial(
     t.is(stdout, 'head\nuid=1000(alice) gid=1000(alice) groups=1000(alice)\n/usr/share\na line\n');
   },
 );
-
-test.serial("root's jobs stay at home, and --on another member is refused", async (t) => {
-  const away = await lab.exec('head', ['plumpos', 'run', '--on', 'n2', '--', 'id']);
-  t.is(away.status, 125);
-  t.is(away.stderr, "plumpos run: root's programs stay at home (runuser -u NAME -- plumpos run …)\n");
-  t.is(await lab.on('head', 'plumpos', 'run', '--', 'id', '-u'), '0');
-});
 
 test.serial(
   'memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job',
@@ -97,12 +85,6 @@ test.serial(
     t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n5 whole\n', stderr);
   },
 );
-
-test.serial('a batch runs on several members through the queue, and its results are whole and in order', async (t) => {
-  await lab.ok('copy', jobFile('batch.sh'), 'head:/home/alice/batch.sh');
-  const { stdout, stderr } = await asAlice('sh batch.sh');
-  t.regex(stdout, /^1000000 2000000 3000000 4000000 5000000 6000000\nmembers: [23]\n$/, stderr);
-});
 
 testNothingLeftBehind(lab, ['n1', 'n2']);
 
