@@ -5,7 +5,7 @@ import { pollAfter } from '../base/paced-polls.ts';
 import type { Home } from './core/home.ts';
 import { currentDeputy, type Job } from '../job/core/job.ts';
 import { processState } from '../linux/process-state.ts';
-import { isUnderWay } from '../job/core/job-state.ts';
+import { hasEnded, isUnderWay } from '../job/core/job-state.ts';
 
 const POLL_INTERVAL_MS = 500;
 const IDLE_INTERVAL_MS = 1000;
@@ -22,7 +22,9 @@ export class Deputies implements Disposable {
   readonly #clock: Clock;
   readonly #home: Home;
   readonly #onError: (error: unknown) => void;
-  readonly #gone = new Set<string>();
+  /** The jobs whose deputy was not yet seen gone. Home forgets ended jobs early if very many end together. */
+  readonly #watched = new Map<string, Job>();
+  readonly #gone = new WeakSet<Job>();
   readonly #stopped = new Set<string>();
   #nextIndex = 0;
   #timer: Disposable;
@@ -39,25 +41,24 @@ export class Deputies implements Disposable {
   }
 
   #poll(): void {
-    const [jobs, ended] = [this.#home.jobs(), this.#home.endedJobs()];
-    const first = this.#nextIndex < jobs.length ? this.#nextIndex : 0;
+    const jobs = this.#home.jobs();
+    for (const job of [...jobs, ...this.#home.endedJobs()]) if (!this.#gone.has(job)) this.#watched.set(job.id, job);
+    const all = [...this.#watched.values()];
+    const running = all.filter((job) => !hasEnded(job));
+    const first = this.#nextIndex < running.length ? this.#nextIndex : 0;
     this.#nextIndex = first + MAX_PER_POLL;
-    for (const job of [...jobs.slice(first, this.#nextIndex), ...ended]) {
-      if (this.#gone.has(job.id)) continue;
-      const state = deputyState(job);
-      if (state === undefined) {
-        this.#gone.add(job.id);
-        this.#home.deputyGone(job).catch(this.#onError);
-      } else if (!state.stopped) this.#stopped.delete(job.id);
-      else if (!this.#stopped.has(job.id) && isUnderWay(job)) void this.#stop(job);
-    }
-    if (this.#gone.size + this.#stopped.size > jobs.length + ended.length)
-      this.#forget(new Set([...jobs, ...ended].map(({ id }) => id)));
+    for (const job of [...running.slice(first, this.#nextIndex), ...all.filter(hasEnded)]) this.#check(job);
     this.#timer = pollAfter(this.#clock, jobs.length > 0 ? POLL_INTERVAL_MS : IDLE_INTERVAL_MS, () => this.#poll());
   }
 
-  #forget(known: ReadonlySet<string>): void {
-    for (const set of [this.#gone, this.#stopped]) for (const id of set) if (!known.has(id)) set.delete(id);
+  #check(job: Job): void {
+    const state = deputyState(job);
+    if (state?.stopped !== true) this.#stopped.delete(job.id);
+    else if (!this.#stopped.has(job.id) && isUnderWay(job)) void this.#stop(job);
+    if (state !== undefined) return;
+    this.#gone.add(job);
+    this.#watched.delete(job.id);
+    this.#home.deputyGone(job).catch(this.#onError);
   }
 
   /** If the deputy is continued meanwhile, its SIGCONT may overtake this SIGSTOP, so SIGCONT is sent again. */
