@@ -61,7 +61,10 @@ test.serial("root in a machine lacks the means to change this machine's clock, m
         /Read-only|denied|nonexistent/,
         `${name} ${file}`,
       );
-    t.is(await lab.on(name, 'sh', '-c', 'find /dev -type b ! -name vdd -o -name mem -o -name kmsg'), '');
+    t.is(
+      await lab.on(name, 'sh', '-c', 'find /dev -type b ! -name vdd -o -type c -name "*mem" -o -type c -name kmsg'),
+      '',
+    );
   }
 });
 
