@@ -28,7 +28,7 @@ export interface FactsDeps {
 /** A cantmove check inspects all of a job's resources, so one runs every 5 s at most, and once a minute per job. */
 const CHECK_INTERVAL_MS = 5000;
 const JOB_CHECK_INTERVAL_MS = 60_000;
-/** The interval at which guests are measured and the loads of the members are read. */
+/** The interval at which guests are measured, and at which a home without jobs reads the loads of the members. */
 const MEASURE_MS = 5000;
 /** Only the oldest jobs and guests are shown, because each file takes a page of memory. */
 const MAX_JOBS_SHOWN = 256;
@@ -54,7 +54,7 @@ export class HpcFactsSource {
     const jobs = this.#deps.jobs();
     if (jobs === undefined) return undefined;
     const living = jobs.home.jobs().filter((job) => !hasEnded(job));
-    const all = this.#currentNodes();
+    const all = this.#currentNodes(living.length > 0 ? 0 : MEASURE_MS);
     const numbers = new Map(all.map(({ overlay, number, self }) => [overlay, self ? 0 : number]));
     const shown = living.slice(0, MAX_JOBS_SHOWN);
     const deputies = new Set(living.map(({ deputy }) => deputy.pid));
@@ -70,10 +70,10 @@ export class HpcFactsSource {
     };
   }
 
-  #currentNodes(): readonly NodeView[] {
+  #currentNodes(maxAgeMs: number): readonly NodeView[] {
     const { clock, nodes, members } = this.#deps;
     const [atMs, listed] = [clock.now(), members()];
-    if (this.#nodes?.listed !== listed || atMs - this.#nodes.atMs >= MEASURE_MS)
+    if (this.#nodes?.listed !== listed || atMs - this.#nodes.atMs >= maxAgeMs)
       this.#nodes = { atMs, listed, loaded: nodes() };
     return this.#nodes.loaded;
   }

@@ -73,7 +73,8 @@ test.serial('the /run/hpc files block, stay, bring, goto and lock do what the co
   const guest = /^home=head .*awk -f loop\.awk$/m;
   const guests = async () => (await shell('n2', 'cat /run/hpc/remote/*/identity')).stdout;
   t.regex(await lab.until(guests, (text) => guest.test(text)), guest);
-  t.true(Number(await textOf('head', `nodes/${n2}/load`)) > 0);
+  const load = async () => Number(await textOf('head', `nodes/${n2}/load`));
+  t.true((await lab.poll(load, (value) => value > 0)) > 0);
   await endLoops(lab);
   t.is(await done, 'whole\n'.repeat(4));
   await lab.until(
