@@ -1,8 +1,8 @@
 // The settings of a lab, and the parsing of those that can differ per machine.
 
-import { type Arch, ARCHES } from '../../plan/arch.ts';
-import type { Medium } from '../boot-request.ts';
-import { type PerName, perName, fraction, percentage, wholeNumber } from '../room/per-name.ts';
+import { ARCHES } from '../../plan/arch.ts';
+import { perName, fraction, percentage, wholeNumber } from '../room/per-name.ts';
+import type { PerMachine } from '../room/platform.ts';
 import type { Wiring } from '../room/seats.ts';
 import type { Firmware } from '../types.ts';
 
@@ -42,21 +42,6 @@ export interface LabSettings {
   /** A pcap file that receives every frame on the lab's network. */
   readonly capture?: string | undefined;
   readonly lifeSeconds: number;
-}
-
-/** The settings that can differ per machine. */
-export interface PerMachine {
-  readonly memory: PerName<number>;
-  readonly arch: (name: string) => Arch;
-  readonly medium: (name: string) => Medium;
-  readonly nicModel: PerName<string>;
-  readonly cpu: PerName<string>;
-  readonly cpus: PerName<number>;
-  readonly speed: PerName<number>;
-  readonly mtu: PerName<number>;
-  readonly loss: PerName<number>;
-  readonly delay: PerName<number>;
-  readonly disk: PerName<string>;
 }
 
 const MEDIA = ['kernel', 'cd', 'usb', 'pxe'] as const;

@@ -9,19 +9,11 @@ import type { PerName } from './per-name.ts';
 import type { LabImage } from './room-image.ts';
 import type { Seat, Wiring } from './seats.ts';
 
-export interface LabOptions {
-  readonly supplies: LabSupplies;
-  readonly image: LabImage;
-  /** The 32-bit image, if `arch` gives it to any node. */
-  readonly image32?: LabImage | undefined;
-  readonly wiring: Wiring;
-  /** A private directory for the lab's sockets. */
-  readonly folder: string;
-  readonly firmware: Firmware;
+/** The settings that can differ per machine. */
+export interface PerMachine {
   readonly arch: (name: string) => Arch;
   readonly medium: (name: string) => Medium;
   readonly nicModel: PerName<string>;
-  readonly kernel?: string | undefined;
   readonly memory: PerName<number>;
   readonly cpu: PerName<string>;
   readonly cpus: PerName<number>;
@@ -33,6 +25,18 @@ export interface LabOptions {
   readonly delay: PerName<number>;
   /** A writable disk image for a node. */
   readonly disk: PerName<string>;
+}
+
+export interface LabOptions extends PerMachine {
+  readonly supplies: LabSupplies;
+  readonly image: LabImage;
+  /** The 32-bit image, if `arch` gives it to any node. */
+  readonly image32?: LabImage | undefined;
+  readonly wiring: Wiring;
+  /** A private directory for the lab's sockets. */
+  readonly folder: string;
+  readonly firmware: Firmware;
+  readonly kernel?: string | undefined;
   /** Every VM is killed after this time. */
   readonly lifeSeconds: number;
 }
