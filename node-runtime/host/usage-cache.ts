@@ -1,4 +1,4 @@
-// Spares a host the measuring of guests that sleep. There can be thousands, and each measurement reads several files.
+// Caches the resource usage of sleeping guests. A host can have thousands, and each measurement reads several files.
 import { isTaskActive } from '../linux/process-state.ts';
 import type { GuestCgroup } from './linux/guest-cgroup.ts';
 

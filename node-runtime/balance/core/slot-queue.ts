@@ -44,7 +44,7 @@ export class SlotQueue implements Disposable {
   readonly #new = new Set<WaitingJob>();
   #hold: MemoryHold | undefined;
   #heldAtMs = Number.NEGATIVE_INFINITY;
-  /** When the whole queue was last searched in vain for a job that needs a hold. */
+  /** The time of the last search that found no job that needs a hold. */
   #searchedAtMs = Number.NEGATIVE_INFINITY;
   #replyTimer: Disposable | undefined;
 

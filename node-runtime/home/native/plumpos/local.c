@@ -159,7 +159,7 @@ static enum kind classify(int fd, int tty)
 		return KIND_TTY;
 	if (fd > 0 && same_as(fd, &state) >= 0)
 		return KIND_SAME;
-	/* A deleted file has no name to open. Checking that first spares a look at the thousands of files of a batch. */
+	/* A deleted file has no name to open. This check comes first, because the other one reads all open files of a batch. */
 	if ((S_ISREG(state.st_mode) && state.st_nlink == 0) || local_is_shared(fd, &state))
 		return KIND_PIPE;
 	return local_find_path(fd, &state, path, sizeof path) ? KIND_FILE : KIND_PIPE;
