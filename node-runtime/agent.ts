@@ -51,13 +51,16 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   // The cluster: overlay, membership, discovery and jobs. It calls back into two services that start after it.
   let phaseWatch: PhaseWatch | undefined;
   let nodeClock: NodeClock | undefined;
-  const onChange = () => (files.memberChanges.notify(), phaseWatch?.check());
+  const onChange = () => (clock.wake(), files.memberChanges.notify(), phaseWatch?.check());
   const unfit = () => nodeClock?.unfit;
   const startJobs = jobStarter({ settings, stateDirectory, clock, log, events, speed, unfit, migration, ...files });
   const cluster = services.use(
     await Cluster.start({ identity, nics, clock, log, events, onChange, stateDirectory, startJobs }, stop),
   );
-  services.use(settings.onChange(() => cluster.session?.factsChanged()));
+  services.use(settings.onChange(() => (clock.wake(), cluster.session?.factsChanged())));
+  // A head never rests, because no event tells it that its users have started a program.
+  if (!isHead) clock.restWhile(() => cluster.session?.jobs?.isIdle() === true);
+  events.observe(() => clock.wake());
   const firewall = new OwnFirewall(clock, () => lanPorts(cluster.session?.overlay.self.port));
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));
   const history = isHead ? services.use(startHistory(stateDirectory, cluster, events, clock)) : undefined;

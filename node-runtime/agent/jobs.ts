@@ -36,6 +36,8 @@ export interface Jobs extends AsyncDisposable {
   readonly processes: Processes;
   /** The known loads of the members. */
   readonly loads: MemberLoads;
+  /** Whether this member has no jobs and no guests, and no member has had work for a while. */
+  isIdle(): boolean;
   /** Reads the wall clock of the member with this overlay address, in milliseconds since 1970. */
   timeAt(member: string): Promise<number>;
   /** Asks the homes of other members' guests to move them away. */
@@ -98,6 +100,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
     guests,
     processes,
     loads,
+    isIdle: () => balance.isIdle && guests.all().length + home.jobs().length + home.endedJobs().length === 0,
     timeAt: (member) => client.time(member),
     expel,
     unfit,

@@ -1,5 +1,6 @@
 // Polls the agent's phase and publishes its changes as events.
 import type { Clock } from '../base/clock.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import type { Phase } from '../model/status.ts';
 import type { EventRing } from '../events/events.ts';
 
@@ -31,9 +32,11 @@ export class PhaseWatch implements Disposable {
     if (phase !== this.#last) this.#events.publish(`agent.${phase}`, `the agent is ${phase}`, { before: this.#last });
     this.#last = phase;
     this.#onPoll();
-    this.#timer = this.#clock.after(phase === 'joined' ? JOINED_POLL_INTERVAL_MS : POLL_INTERVAL_MS, () =>
-      this.check(),
-    );
+    const check = () => this.check();
+    this.#timer =
+      phase === 'joined'
+        ? pollAfter(this.#clock, JOINED_POLL_INTERVAL_MS, check)
+        : this.#clock.after(POLL_INTERVAL_MS, check);
   }
 
   [Symbol.dispose](): void {

@@ -1,5 +1,6 @@
 // Renders the status screen that a node shows on tty1, and keeps its file up to date.
 import type { Clock } from '../base/clock.ts';
+import { pollAfter } from '../base/paced-polls.ts';
 import { loadBars } from '../display/load-bars.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
 import { nicStateText } from '../display/nic-text.ts';
@@ -120,7 +121,7 @@ export class Screen implements Disposable {
       this.#timer = undefined;
       this.#write();
       this.#pollTimer?.[Symbol.dispose]();
-      this.#pollTimer = this.#clock.after(POLL_INTERVAL_MS, () => this.refresh());
+      this.#pollTimer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => this.refresh());
     });
   }
 

@@ -116,6 +116,11 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     this.#balancer.receive(sender, message);
   }
 
+  /** Whether no member has had work for a while. */
+  get isIdle(): boolean {
+    return this.#balancer.isIdle;
+  }
+
   /** Claims the capacity that this balancer granted for a guest, if any, and then calls the host's `reserve`. */
   reserve(ref: GuestRef, want: Reservation, reserve: () => Promise<void>): Promise<void> {
     const from = this.#book.at(want.source ?? ref.home);
@@ -310,9 +315,10 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   }
 
   #tick(): void {
-    this.#timer = pollAfter(this.#deps.clock, BALANCE.periodMs, () => this.#tick());
+    const { clock } = this.#deps;
+    this.#timer = pollAfter(clock, BALANCE.periodMs, () => this.#tick(), { evenAtRest: true });
     try {
-      this.#readMachine();
+      if (clock.isResting?.() !== true || this.#balancer.gossipsNext) this.#readMachine();
       if (!this.#closed) this.#balancer.setKnobs(this.#knobs());
       if (!this.#closed && this.#meters.all().some(({ files }) => files?.length)) this.#followFiles();
       this.#balancer.tick();

@@ -9,7 +9,9 @@ export interface Clock {
   /** Runs `action` once after `ms` milliseconds; disposing the result cancels it. */
   after(ms: number, action: () => void): Disposable;
   /** Only the agent's clock has this variant of `after`. Call it through `pollAfter` in paced-polls.ts. */
-  poll?(ms: number, action: () => void): Disposable;
+  poll?(ms: number, action: () => void, evenAtRest: boolean): Disposable;
+  /** Whether the agent has suspended its polls, because it has nothing to do. */
+  isResting?(): boolean;
 }
 
 const MAX_TIMER_MS = 2 ** 31 - 1;

@@ -122,11 +122,12 @@ export class FileClients implements AsyncDisposable {
       !isRunning(client.process) ||
       (!hasGuestsOf(client.home) && silentMs(client.home) > IDLE_SILENCE_MS);
     if (this.#clients.size === 0) return;
-    this.#timer ??= pollAfter(clock, SWEEP_INTERVAL_MS, () => {
+    const sweep = () => {
       this.#timer = undefined;
       this.#sweepLater();
       void this.#remove(isUseless);
-    });
+    };
+    this.#timer ??= pollAfter(clock, SWEEP_INTERVAL_MS, sweep, { evenAtRest: true });
   }
 
   async #remove(isChosen: (client: Client | undefined) => boolean): Promise<void> {

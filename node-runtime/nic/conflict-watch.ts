@@ -50,10 +50,11 @@ export class ConflictWatch implements Disposable {
   }
 
   #schedulePoll(): Disposable {
-    return pollAfter(this.#clock, POLL_INTERVAL_MS, () => {
+    const poll = () => {
       this.#timer = this.#schedulePoll();
       if (this.#isClaimed()) this.#onClaim();
-    });
+    };
+    return pollAfter(this.#clock, POLL_INTERVAL_MS, poll, { evenAtRest: true });
   }
 
   #isClaimed(): boolean {

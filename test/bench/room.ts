@@ -4,8 +4,8 @@ import { parseBenchOptions } from './bench-options.ts';
 import { printHeader, printPairs, RUNS_OPTION, withRange } from './comparison.ts';
 
 const SMALL = 5;
-/** The agents have measured their speed and finished their first gossip after this time. */
-const SETTLE_MS = 15_000;
+/** The agents have measured their speed and begun to rest after this time. */
+const SETTLE_MS = 25_000;
 const WATCH_MS = 20_000;
 
 const values = await parseBenchOptions({

@@ -55,6 +55,17 @@ export class Balancer implements Disposable {
     this.#admission.offer();
   }
 
+  /** Whether no member has had work for a while. */
+  get isIdle(): boolean {
+    const { clock, view, settings } = this.#context;
+    return clock.now() - Math.max(this.#activeMs, view.newsMs) > settings.maxAgeMs;
+  }
+
+  /** Whether the next tick gossips even if the cluster is idle. */
+  get gossipsNext(): boolean {
+    return this.#periodsRested === this.#context.settings.restPeriods - 1;
+  }
+
   /** Handles a datagram from another member. */
   receive(from: Handle, message: LoadMessage): void {
     const { host, view, clock, reservations, knobs } = this.#context;
@@ -193,14 +204,13 @@ export class Balancer implements Disposable {
 
   /** Returns whether to skip this period. While no member has had work for a while, nobody needs fresh loads. */
   #rests(): boolean {
-    const { host, view, clock, settings, reservations } = this.#context;
+    const { host, clock, settings, reservations } = this.#context;
     if (settings.restPeriods === 1) return false;
     const entry = this.#context.entry();
     const hasJobs = host.jobCount() > 0 || reservations.jobs > 0 || !this.#queue.isEmpty || this.#slots.wanted;
     if (hasJobs || entry[FIELD.work] !== 0 || entry[FIELD.flags] !== this.#flags) this.#activeMs = clock.now();
     this.#flags = entry[FIELD.flags] as number;
-    const isIdle = clock.now() - Math.max(this.#activeMs, view.newsMs) > settings.maxAgeMs;
-    this.#periodsRested = isIdle ? (this.#periodsRested + 1) % settings.restPeriods : 0;
+    this.#periodsRested = this.isIdle ? (this.#periodsRested + 1) % settings.restPeriods : 0;
     return this.#periodsRested > 0;
   }
 

@@ -85,13 +85,14 @@ export class SupervisedProcess implements AsyncDisposable {
   #watch(): void {
     if (this.#isChild || this.#closed) return;
     this.#timer?.[Symbol.dispose]();
-    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, () => {
+    const check = () => {
       if (runningPid(this.#spec.pidFile) === undefined) {
         this.#log.warn(`${this.#spec.file} exited; restarting it`, { said: logTail(this.#spec.pidFile) });
         this.#restart();
       }
       this.#watch();
-    });
+    };
+    this.#timer = pollAfter(this.#clock, POLL_INTERVAL_MS, check, { evenAtRest: true });
   }
 }
 

@@ -191,7 +191,9 @@ export class Membership implements Disposable {
 
   #period(): void {
     const { clock, settings } = this.#deps;
-    this.#tick = pollAfter(clock, settings.periodMs * this.#health.pace.factor, () => this.#period());
+    this.#tick = pollAfter(clock, settings.periodMs * this.#health.pace.factor, () => this.#period(), {
+      evenAtRest: true,
+    });
     this.#sync.tick(this.#roster.takeMet());
     if (this.#ticks++ % 60 === 0) this.#roster.reap();
     const before = this.#own.entry.number;

@@ -113,3 +113,21 @@ test('no timer keeps the agent alive after the last poll is cancelled', (t) => {
   pollAfter(clock, 1000, () => {})[Symbol.dispose]();
   t.is(timers.size, 0);
 });
+
+test('an idle agent suspends its polls until an event or new work, except those that must go on', (t) => {
+  const { clock, pass, every } = pacedClock();
+  let isIdle = true;
+  let probes = 0;
+  const probe = () => void (probes++, pollAfter(clock, 1000, probe, { evenAtRest: true }));
+  const times = every(1000);
+  const countIn = (ms: number) => ((times.length = 0), pass(ms), times.length);
+  probe();
+  clock.restWhile(() => isIdle);
+  t.is(countIn(10_000), 9);
+  t.is(countIn(60_000), 0);
+  t.is(probes, 71);
+  clock.wake();
+  t.is(countIn(60_000), 9);
+  isIdle = false;
+  t.is(countIn(60_000), 60);
+});
