@@ -10,6 +10,7 @@ const FEATURE_OF = {
   'criu-probe': 'node-runtime/criu',
   'dump-pipes.so': 'node-runtime/criu',
   freeze: 'node-runtime/host',
+  guard: 'node-runtime/host',
   homefs: 'node-runtime/exports',
   'lab-agent': 'builder/lab',
   'lab-tunnel': 'builder/lab',
@@ -28,7 +29,7 @@ export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => name !== 'lab-tunnel')
 
 /** The code that all programs share. Its directory `tracing` is only for the TRACERS and the shared libraries. */
 const SHARED = 'node-runtime/native';
-export const TRACERS: readonly CProgram[] = ['capture', 'freeze'];
+export const TRACERS: readonly CProgram[] = ['capture', 'freeze', 'guard'];
 
 /** The include path and the shared constants, for a compiler that runs in the checkout's root. */
 export const PREPROCESSOR_FLAGS: readonly string[] = [

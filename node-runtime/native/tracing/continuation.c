@@ -7,9 +7,6 @@
 
 enum { RED_ZONE = 128, STUB_BYTES = 96 };
 
-/* Programs do not use this address by themselves, so a later freeze finds the stub's page again. */
-static const uint64_t STUB_ADDRESS = 0x3f0000000000;
-
 /* The stub returns with a jump through %rcx, which every system call overwrites with the return address. */
 __asm__(".pushsection .rodata\n"
         "continuation_stub:\n"

@@ -10,6 +10,9 @@
 
 #pragma GCC visibility push(hidden)
 
+/* Programs do not use this address by themselves, so a later freeze finds the stub's page again. */
+#define STUB_ADDRESS 0x3f0000000000ULL
+
 /* The stub in continuation.c depends on this layout. */
 struct frame {
 	uint64_t done; /* the bytes that were transferred so far, which the stub adds to the result */

@@ -39,10 +39,16 @@ static int run_to_syscall_stop(pid_t tid)
 	return -1;
 }
 
+struct injection {
+	struct stopped_thread thread;
+	long options;
+};
+
 /* Uses the syscall instruction of the interrupted call, and returns the thread to an interrupt stop. */
 static long map_in_thread(void *context, const uint64_t arguments[6])
 {
-	struct stopped_thread *thread = context;
+	struct stopped_thread *thread = &((struct injection *)context)->thread;
+	long options = ((struct injection *)context)->options | PTRACE_O_TRACESYSGOOD;
 	struct user_regs_struct regs = thread->regs;
 	uint64_t blocked, all = ~0ULL;
 	pid_t tid = thread->tid;
@@ -51,8 +57,8 @@ static long map_in_thread(void *context, const uint64_t arguments[6])
 	regs.orig_rax = ~0ULL;
 	for (int i = 0; i < 6; i++)
 		*argument_of(&regs, i) = arguments[i];
-	if (trace(PTRACE_SETOPTIONS, tid, 0, (void *)(PTRACE_O_TRACESYSGOOD | PTRACE_O_SUSPEND_SECCOMP)) < 0)
-		trace(PTRACE_SETOPTIONS, tid, 0, (void *)PTRACE_O_TRACESYSGOOD);
+	if (trace(PTRACE_SETOPTIONS, tid, 0, (void *)(options | PTRACE_O_SUSPEND_SECCOMP)) < 0)
+		trace(PTRACE_SETOPTIONS, tid, 0, (void *)options);
 	if (trace(PTRACE_GETSIGMASK, tid, sizeof blocked, &blocked) < 0)
 		return -1;
 	int has_run = trace(PTRACE_SETSIGMASK, tid, sizeof all, &all) == 0 && trace(PTRACE_SETREGS, tid, 0, &regs) == 0 &&
@@ -63,15 +69,20 @@ static long map_in_thread(void *context, const uint64_t arguments[6])
 	return has_run ? (long)regs.rax : -1;
 }
 
+int continue_call(pid_t tid, const struct sleep *before, long options, struct user_regs_struct *regs)
+{
+	struct injection injection = { { .tid = tid, .map = map_in_thread, .context = &injection }, options };
+	struct stopped_thread *thread = &injection.thread;
+	if (trace(PTRACE_GETREGS, tid, 0, &thread->regs) < 0 || thread->regs.cs != CODE_SEGMENT_64)
+		return -1;
+	continue_wait(thread, before);
+	continue_transfer(thread);
+	*regs = thread->regs;
+	return trace(PTRACE_SETREGS, tid, 0, regs) < 0 ? -1 : 0;
+}
+
 int interrupt_thread(pid_t tid, struct user_regs_struct *regs)
 {
-	struct stopped_thread thread = { .tid = tid, .map = map_in_thread, .context = &thread };
 	struct sleep before = sleep_observe(tid);
-	if (trace(PTRACE_INTERRUPT, tid, 0, NULL) < 0 || await_interrupt(tid) < 0 ||
-	    trace(PTRACE_GETREGS, tid, 0, &thread.regs) < 0 || thread.regs.cs != CODE_SEGMENT_64)
-		return -1;
-	continue_wait(&thread, &before);
-	continue_transfer(&thread);
-	*regs = thread.regs;
-	return trace(PTRACE_SETREGS, tid, 0, regs) < 0 ? -1 : 0;
+	return trace(PTRACE_INTERRUPT, tid, 0, NULL) < 0 || await_interrupt(tid) < 0 ? -1 : continue_call(tid, &before, 0, regs);
 }

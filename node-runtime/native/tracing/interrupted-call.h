@@ -21,6 +21,9 @@ void continue_transfer(struct stopped_thread *thread);
 /* interrupt.c: interrupts a seized thread, applies both and stores `regs`. Returns -1 if it has exited or is 32-bit. */
 int interrupt_thread(pid_t tid, struct user_regs_struct *regs);
 
+/* interrupt.c: the same for a thread that is in its interrupt stop already, and that has these ptrace options. */
+int continue_call(pid_t tid, const struct sleep *before, long options, struct user_regs_struct *regs);
+
 /*
  * reentry.c: CRIU moves a thread from its interrupted call back to the syscall instruction. A signal handler would then
  * run before the call instead of ending it, and `pause` would never return. The first function marks such a thread before

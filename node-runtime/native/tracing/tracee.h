@@ -1,6 +1,6 @@
 /*
  * Access to a thread that the caller holds in a ptrace stop. The files of this directory are for x86-64 only. They are
- * linked into `capture`, `freeze` and the libraries that are preloaded into CRIU, which must not export them.
+ * linked into `capture`, `freeze`, `guard` and the libraries that are preloaded into CRIU, which must not export them.
  */
 #ifndef TRACING_TRACEE_H
 #define TRACING_TRACEE_H

@@ -4,17 +4,37 @@
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <unistd.h>
 
+#include "native/clock.h"
 #include "native/tracing/interrupted-call.h"
 
 /* Such a thread may wait for a file server for long, and a freeze does not interrupt it. */
 static int is_uninterruptible(pid_t tid)
 {
 	return strstr(tracee_file(tid, "status"), "\nState:\tD") != NULL;
+}
+
+/* Returns the pid of the guard that traces the thread, or 0. */
+static pid_t guard_of(pid_t tid)
+{
+	static const char field[] = "\nTracerPid:";
+	const char *line = strstr(tracee_file(tid, "status"), field);
+	pid_t tracer = line == NULL ? 0 : atoi(line + strlen(field));
+	return tracer > 0 && strcmp(tracee_file(tracer, "comm"), "guard\n") == 0 ? tracer : 0;
+}
+
+/* The guard holds its threads until this process exits (guard/watch.h). */
+static void hold_guarded(pid_t tid)
+{
+	for (pid_t guard; (guard = guard_of(tid)) != 0 && kill(guard, SIGURG) == 0; pause_ms(1))
+		if (is_uninterruptible(tid) || strstr(tracee_file(tid, "status"), "\nState:\tt") != NULL || strstr(tracee_file(tid, "status"), "\nState:\tZ") != NULL)
+			return;
 }
 
 /* The exit releases the threads, which then meet the freezer before they run. */
@@ -29,5 +49,7 @@ int main(int argc, char **argv)
 	for (int tid; fscanf(threads, "%d", &tid) == 1;)
 		if (!is_uninterruptible(tid) && trace(PTRACE_SEIZE, tid, 0, NULL) == 0)
 			interrupt_thread(tid, &regs);
+		else
+			hold_guarded(tid);
 	return write(open("cgroup.freeze", O_WRONLY | O_CLOEXEC), "1", 1) != 1;
 }

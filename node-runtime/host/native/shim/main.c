@@ -22,8 +22,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "native/continue.h"
 #include "access.h"
-#include "continue.h"
 #include "cpu.h"
 #include "describe.h"
 #include "flush.h"

@@ -22,6 +22,7 @@
 
 #include "native/exec.h"
 #include "native/io.h"
+#include "native/unix.h"
 #include "extras.h"
 #include "fds.h"
 #include "launch.h"
@@ -124,12 +125,23 @@ static int set_limits(const struct spec *spec)
 	return setpriority(PRIO_PROCESS, 0, spec->nice);
 }
 
+/* The guard answers once it traces this process. */
+static int await_guard(const struct spec *spec)
+{
+	char byte;
+	int guard = unix_connect(spec->guard, 0);
+	errno = guard < 0 ? errno : ECONNRESET;
+	return guard >= 0 && read_some(guard, &byte, 1) == 1 ? close(guard) : -1;
+}
+
 /*
  * Runs in the child. It gets its own process group in pid 1's session: in a new session the group would be orphaned,
  * and ^Z would not stop it. The working directory is entered as the user, because FUSE admits only its owner.
  */
 static enum start_stage prepare(const struct spec *spec, const struct stdio *stdio, int *report)
 {
+	if (spec->guard != NULL && await_guard(spec) < 0)
+		return START_RIGHTS;
 	setpgid(0, 0);
 	if (stdio->slave >= 0) {
 		signal(SIGTTOU, SIG_IGN);

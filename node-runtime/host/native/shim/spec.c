@@ -113,7 +113,7 @@ static int apply_record(struct spec *spec, char *key, char *value)
 		char **to;
 	} texts[] = { { "netns", &spec->netns }, { "cgroup", &spec->cgroup }, { "root", &spec->root },
 		      { "host", &spec->host },     { "cwd", &spec->cwd },             { "socket", &spec->socket }, { "tty", &spec->tty },
-		      { "runtime", &spec->runtime } };
+		      { "runtime", &spec->runtime }, { "guard", &spec->guard } };
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
 		if (strcmp(key, texts[i].key) == 0) {
 			*texts[i].to = value;

@@ -29,6 +29,7 @@ struct extra {
 
 struct spec {
 	char *netns, *cgroup, *root, *host, *cwd, *socket, *tty;
+	char *guard; /* the socket at which a guard waits for the program */
 	uid_t uid;
 	gid_t gid, groups[MAX_GROUPS];
 	size_t group_count;

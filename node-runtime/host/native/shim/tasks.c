@@ -84,20 +84,6 @@ int lock_print(int inside, const struct lock *lock, long result)
 	return result != 0;
 }
 
-int pid_inside(const char *pid)
-{
-	char path[64], line[256];
-	int inside = -1;
-	snprintf(path, sizeof path, "/proc/%.20s/status", pid);
-	FILE *status = fopen(path, "re");
-	while (status != NULL && fgets(line, sizeof line, status) != NULL)
-		if (strncmp(line, "NSpid:", 6) == 0)
-			inside = atoi(strrchr(line, '\t') + 1);
-	if (status != NULL)
-		fclose(status);
-	return inside;
-}
-
 /* Prints, and optionally releases, each lock of one descriptor. */
 static int at_descriptor(const char *pid, const char *fd, int inside, int unlock)
 {

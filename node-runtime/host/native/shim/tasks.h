@@ -4,6 +4,8 @@
 
 #include <sys/types.h>
 
+#include "native/pid-inside.h"
+
 /* One lock, as fdinfo shows it. */
 struct lock {
 	int fd;
@@ -36,9 +38,6 @@ int each_descriptor(const char *pid, int (*visit)(const char *pid, const char *f
 
 /* Ends the repair mode of every TCP socket. */
 int sockets_unrepair(char **pids);
-
-/* Returns a task's pid in its innermost namespace, or -1 if it is gone. */
-int pid_inside(const char *pid);
 
 /* Duplicates a descriptor of another task. Returns -1 with errno. */
 int dup_task_fd(pid_t pid, int fd);

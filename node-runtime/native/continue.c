@@ -1,6 +1,6 @@
 /*
- * A stop and its SIGCONT would run handlers of the process and of its parent, and so end their sleeps early. A tracer can
- * discard both signals before any thread runs.
+ * A stop and its SIGCONT would run handlers of the process and of its parent, and so end their sleeps early. A tracer
+ * can discard both signals before any thread runs.
  */
 #define _GNU_SOURCE
 #include "continue.h"
@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tasks.h"
+#include "pid-inside.h"
 
 enum { PEEK_SHARED = 1 };
 
@@ -53,10 +53,12 @@ static void discard(pid_t pid, int number)
 	uint64_t blocked, others = ~(1ULL << (number - 1));
 	siginfo_t info;
 	int status = 0;
-	if (ptrace(PTRACE_GETSIGMASK, pid, sizeof blocked, &blocked) < 0 || ptrace(PTRACE_SETSIGMASK, pid, sizeof others, &others) < 0)
+	if (ptrace(PTRACE_GETSIGMASK, pid, sizeof blocked, &blocked) < 0 ||
+	    ptrace(PTRACE_SETSIGMASK, pid, sizeof others, &others) < 0)
 		return;
 	/* A new SIGSTOP removes a pending SIGCONT, and is then delivered in its place. */
-	while (find_pending(pid, number, &info) && ptrace(PTRACE_CONT, pid, 0, 0) == 0 && waitpid(pid, &status, __WALL) == pid)
+	while (find_pending(pid, number, &info) && ptrace(PTRACE_CONT, pid, 0, 0) == 0 &&
+	       waitpid(pid, &status, __WALL) == pid)
 		if (status >> 8 == SIGSTOP && kill(pid, SIGSTOP) == 0)
 			break;
 	ptrace(PTRACE_SETSIGMASK, pid, sizeof blocked, &blocked);

@@ -1,0 +1,155 @@
+/* Everything is read through /proc/PID/mem, so a false offset in a file can only make a read fail. */
+#define _GNU_SOURCE
+#include "process.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "native/io.h"
+#include "native/records.h"
+
+enum { MAX_COPY = 64 << 20, MAX_DYNAMIC_ENTRIES = 1024, MAX_VDSO_BYTES = 4 * 4096 };
+
+static int open_file(pid_t pid, const char *name, int flags)
+{
+	char path[64];
+	snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
+	return open(path, flags | O_CLOEXEC);
+}
+
+int process_memory(pid_t pid)
+{
+	return open_file(pid, "mem", O_RDWR);
+}
+
+int process_open(struct process *process, pid_t pid, int memory)
+{
+	size_t length = 0, lines = 0;
+	int maps = open_file(pid, "maps", O_RDONLY);
+	*process = (struct process){ .pid = pid,
+		                     .memory = memory,
+		                     .text = maps < 0 ? NULL : read_whole(maps, MAX_COPY, &length) };
+	close(maps);
+	for (size_t i = 0; i < length; i++)
+		lines += process->text[i] == '\n';
+	if (memory < 0 || process->text == NULL ||
+	    (process->mappings = calloc(lines + 1, sizeof(struct mapping))) == NULL)
+		return -1;
+	for (char *line = process->text, *next; (next = cut_at(line, '\n')) != NULL; line = next) {
+		struct mapping *mapping = &process->mappings[process->count++];
+		char rights[5];
+		int used = 0;
+		if (sscanf(line, "%lx-%lx %4c %lx %*s %lu %n", &mapping->start, &mapping->end, rights, &mapping->offset,
+		           &mapping->inode, &used) != 5)
+			return -1;
+		mapping->is_executable = rights[2] == 'x';
+		mapping->path = line + used;
+	}
+	return 0;
+}
+
+void process_close(struct process *process)
+{
+	close(process->memory);
+	free(process->mappings);
+	free(process->text);
+}
+
+int process_read(const struct process *process, uint64_t at, void *bytes, size_t length)
+{
+	return pread(process->memory, bytes, length, (off_t)at) == (ssize_t)length ? 0 : -1;
+}
+
+int process_write(const struct process *process, uint64_t at, const void *bytes, size_t length)
+{
+	return pwrite(process->memory, bytes, length, (off_t)at) == (ssize_t)length ? 0 : -1;
+}
+
+int process_write_jump(const struct process *process, uint64_t from, uint64_t to)
+{
+	unsigned char code[JUMP_BYTES] = { JUMP_OPCODE };
+	int64_t distance = (int64_t)(to - from - JUMP_BYTES);
+	put_u32le(code + 1, (uint32_t)distance);
+	return distance == (int32_t)distance ? process_write(process, from, code, sizeof code) : -1;
+}
+
+void *process_copy(const struct process *process, uint64_t at, uint64_t length)
+{
+	char *copy = length > MAX_COPY ? NULL : calloc(1, length + 1);
+	if (copy == NULL || process_read(process, at, copy, length) == 0)
+		return copy;
+	free(copy);
+	return NULL;
+}
+
+const struct mapping *process_mapping_at(const struct process *process, uint64_t at)
+{
+	for (size_t i = 0; i < process->count; i++)
+		if (at >= process->mappings[i].start && at < process->mappings[i].end)
+			return &process->mappings[i];
+	return NULL;
+}
+
+int is_named(const struct mapping *mapping, const char *name)
+{
+	const char *slash = strrchr(mapping->path, '/');
+	size_t length = strlen(name);
+	return slash != NULL && strncmp(slash + 1, name, length) == 0 &&
+	       (slash[length + 1] == 0 || strcmp(slash + length + 1, " (deleted)") == 0);
+}
+
+int is_glibc(const struct mapping *mapping)
+{
+	return is_named(mapping, LOADER_NAME) || is_named(mapping, LIBC_NAME) || is_named(mapping, "libm.so.6") ||
+	       is_named(mapping, "libmvec.so.1");
+}
+
+int is_vdso(const struct process *process, const struct mapping *mapping)
+{
+	char magic[SELFMAG];
+	return mapping->inode == 0 && mapping->end - mapping->start <= MAX_VDSO_BYTES &&
+	       process_read(process, mapping->start, magic, sizeof magic) == 0 && memcmp(magic, ELFMAG, SELFMAG) == 0;
+}
+
+static void read_dynamic(const struct process *process, uint64_t at, struct object *object)
+{
+	Elf64_Dyn entry;
+	for (size_t i = 0;
+	     i < MAX_DYNAMIC_ENTRIES && process_read(process, at + i * sizeof entry, &entry, sizeof entry) == 0 &&
+	     entry.d_tag != DT_NULL;
+	     i++)
+		if (entry.d_tag > 0 && entry.d_tag < DT_NUM)
+			object->dynamic[entry.d_tag] = entry.d_un.d_val;
+}
+
+int object_open(const struct process *process, const struct mapping *mapping, struct object *object)
+{
+	Elf64_Ehdr header;
+	*object = (struct object){ 0 };
+	if (mapping->offset != 0 || process_read(process, mapping->start, &header, sizeof header) < 0 ||
+	    memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_ident[EI_CLASS] != ELFCLASS64)
+		return -1;
+	Elf64_Phdr *segments =
+		process_copy(process, mapping->start + header.e_phoff, header.e_phnum * sizeof *segments);
+	if (segments == NULL)
+		return -1;
+	object->bias = header.e_type == ET_DYN ? mapping->start : 0;
+	for (int i = 0; i < header.e_phnum; i++) {
+		if (segments[i].p_type == PT_GNU_EH_FRAME)
+			object->unwind_table = object->bias + segments[i].p_vaddr;
+		if (segments[i].p_type == PT_DYNAMIC)
+			read_dynamic(process, object->bias + segments[i].p_vaddr, object);
+	}
+	free(segments);
+	return 0;
+}
+
+/* ld.so adds the bias in place when it loads the file. */
+uint64_t object_table(const struct object *object, int tag)
+{
+	uint64_t value = object->dynamic[tag];
+	return value < object->bias ? value + object->bias : value;
+}

@@ -1,0 +1,67 @@
+/* Reads the mappings and the loaded ELF files of a process, and writes its memory. All of its bytes are untrusted. */
+#ifndef GUARD_PROCESS_H
+#define GUARD_PROCESS_H
+
+#include <elf.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+enum { JUMP_BYTES = 5, JUMP_OPCODE = 0xe9 };
+
+#define LOADER_NAME "ld-linux-x86-64.so.2"
+#define LIBC_NAME "libc.so.6"
+
+struct mapping {
+	uint64_t start, end, offset, inode;
+	int is_executable;
+	const char *path;
+};
+
+struct process {
+	pid_t pid;
+	int memory; /* /proc/PID/mem */
+	struct mapping *mappings;
+	size_t count;
+	char *text;
+};
+
+/* A loaded ELF file. */
+struct object {
+	uint64_t bias, unwind_table;
+	uint64_t dynamic[DT_NUM]; /* the values of the dynamic section by tag */
+};
+
+/* Opens /proc/PID/mem for writing. */
+int process_memory(pid_t pid);
+
+/* Takes over the descriptor `memory`. Returns -1 if the process cannot be read. Call `process_close` in either case. */
+int process_open(struct process *process, pid_t pid, int memory);
+void process_close(struct process *process);
+
+/* These return 0 or -1. A write also succeeds in read-only memory. */
+int process_read(const struct process *process, uint64_t at, void *bytes, size_t length);
+int process_write(const struct process *process, uint64_t at, const void *bytes, size_t length);
+int process_write_jump(const struct process *process, uint64_t from, uint64_t to);
+
+/* Returns an allocated copy with an extra NUL at its end, or NULL. */
+void *process_copy(const struct process *process, uint64_t at, uint64_t length);
+
+/* Returns NULL if nothing is mapped there. */
+const struct mapping *process_mapping_at(const struct process *process, uint64_t at);
+
+/* Compares the file's name, without its directory and whether or not it was deleted. */
+int is_named(const struct mapping *mapping, const char *name);
+
+/* Whether it belongs to ld.so, libc, libm or libmvec. */
+int is_glibc(const struct mapping *mapping);
+
+/* Whether it is the kernel's vDSO, or the earlier one that CRIU keeps after a restore on another kernel. */
+int is_vdso(const struct process *process, const struct mapping *mapping);
+
+/* Reads the 64-bit ELF file whose header is at the start of the mapping. Returns 0 or -1. */
+int object_open(const struct process *process, const struct mapping *mapping, struct object *object);
+
+/* Returns the address of the table that a dynamic tag points to. */
+uint64_t object_table(const struct object *object, int tag);
+
+#endif
