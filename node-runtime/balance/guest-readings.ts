@@ -21,10 +21,6 @@ export interface GuestReading extends JobReading {
   readonly maxMB: number;
   /** Memory that is reserved for the guest but not in use yet. */
   readonly promisedMB: number;
-  /** The CPU features that it may have detected on earlier hosts. */
-  readonly cpuFlags: readonly string[];
-  /** The job uses only `cpuFlags`, whatever else this member has. */
-  readonly cpuBaseline: boolean;
   /** When it began to run here. */
   readonly sinceMs: number;
   /** It arrived by migration. */
@@ -87,8 +83,6 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     memoryMB: runs ? memoryBytes / MB : 0,
     maxMB: (spec?.limits.memoryBytes ?? 0) / MB,
     promisedMB: (coming ? want.memoryBytes + want.imageBytes : guest.promisedBytes) / MB,
-    cpuFlags: want.cpuFlags,
-    cpuBaseline: want.cpuBaseline === true,
     sinceMs: since,
     moved: want.source !== undefined,
     ttyMs: ttyMs ?? Number.NEGATIVE_INFINITY,

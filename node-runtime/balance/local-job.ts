@@ -19,13 +19,13 @@ const UNKNOWN_HOME: Handle = -1;
 /** @param cooldown the restrictions that result from the job's earlier migration attempts */
 export function localJob(reading: GuestReading, weight: number, cooldown: Cooldown, book: MemberBook): LocalJob {
   const { ref, traits, memoryMB, maxMB, sinceMs, moved } = reading;
-  const hostFlags = reading.cpuBaseline ? [] : (book.viewOf(book.self)?.cpuFlags ?? []);
-  const flags = [...hostFlags, ...reading.cpuFlags];
   const home = book.at(ref.home) ?? UNKNOWN_HOME;
   const mayBeOn = (member: Handle) => {
     const view = book.viewOf(member);
     const named = traits.only === undefined || (view !== undefined && traits.only.includes(view.overlay));
-    return named && maskAllows(traits.mask, view?.number) && book.serves(member, home) && book.takes(member, flags);
+    return (
+      named && maskAllows(traits.mask, view?.number) && book.serves(member, home) && book.takes(member, traits.avoids)
+    );
   };
   return {
     reading,
@@ -39,7 +39,7 @@ export function localJob(reading: GuestReading, weight: number, cooldown: Cooldo
     movedMs: moved ? sinceMs : Number.NEGATIVE_INFINITY,
     movedBeforeMs: moved && traits.movedMs !== undefined ? sinceMs - traits.movedMs : Number.NEGATIVE_INFINITY,
     hints: traits.hints,
-    pinned: cooldown.always || traits.locked || !book.takes(book.self, []) || !book.anyOther(mayBeOn),
+    pinned: cooldown.always || traits.locked || !book.takes(book.self) || !book.anyOther(mayBeOn),
     resting: cooldown.load,
     ttyMs: reading.ttyMs,
     mayBeOn: (member) => member !== cooldown.not && mayBeOn(member),

@@ -1,7 +1,8 @@
 // Assigns each member the small integer handle by which the balancer refers to it.
 import { architectureBlocker, is32Bit, type ProgramNeeds } from '../model/architecture.ts';
 import { criuTrouble } from '../model/criu-trouble.ts';
-import { isSameLayout, missingFeatures, registerTrouble, UNKNOWN_LAYOUT } from '../model/cpu-compatibility.ts';
+import { registerTrouble } from '../model/cpu-compatibility.ts';
+import { cpuKind } from '../model/cpu-rules.ts';
 import type { Handle } from '../model/load-message.ts';
 import { type NodeView, isLiving } from '../model/member.ts';
 import { homeRoleBlocker } from '../model/roles.ts';
@@ -99,13 +100,12 @@ export class MemberBook implements HandleBook {
     return member === home || homeRoleBlocker(this.viewOf(home)?.role, this.viewOf(member)?.role) === undefined;
   }
 
-  /** Whether a job that runs here, and may be using these CPU features, can migrate to the member. */
-  takes(member: Handle, cpuFlags: readonly string[]): boolean {
+  /** Whether a job can migrate to the member. Its home applies the CPU rules, and then names the kinds to avoid. */
+  takes(member: Handle, avoids: readonly string[] = []): boolean {
     const view = this.viewOf(member);
-    if (view === undefined || criuTrouble(view) !== undefined) return false;
-    const layout = this.viewOf(this.self)?.xsave ?? UNKNOWN_LAYOUT;
-    if (!isSameLayout(layout, view.xsave) || registerTrouble(view) !== undefined) return false;
-    return missingFeatures(cpuFlags, view.cpuFlags).length === 0;
+    if (view === undefined || view.xsave.bytes === 0 || (criuTrouble(view) ?? registerTrouble(view)) !== undefined)
+      return false;
+    return avoids.length === 0 || !avoids.includes(cpuKind(view));
   }
 
   #register(overlay: string): Known {

@@ -187,7 +187,13 @@ function needOf(found: Inspection, places: readonly Candidate[]): Need {
   const here = places.find(({ self }) => self);
   if (here === undefined) throw new PlumpError('PLUMP_BUSY', 'this member does not know its own state yet');
   const memoryBytes = 'tree' in found ? 2 * privateBytesOf(found.tree) : 0;
-  return { memoryBytes, cpuFlags: here.cpuFlags, xsave: here.xsave, moves: true };
+  return {
+    memoryBytes,
+    cpuFlags: here.cpuFlags,
+    xsave: here.xsave,
+    adapts: { home: here, code: [], barred: [] },
+    moves: true,
+  };
 }
 
 function blockersFor(found: Inspection, places: readonly Candidate[]): (place: Candidate) => string[] {

@@ -16,8 +16,9 @@ export const nodesVerb = defineVerb({
   words: '[NODE…]',
   details: `NODE is a name, a number as showmap prints it, or an address. This member is marked with *.
 LOAD: 100 is one CPU-bound process per CPU of standard speed. SPEED: of one CPU, 10000 is the reference.
-CPU: members of one type can exchange running jobs. MOVES-TO: the types to which a job that started there can move.
-A job that was started with --cpu-baseline can move between all types with the same letter (the same XSAVE layout).
+CPU: members of one type can exchange all running jobs. MOVES-TO: the types to which a job that started there can move.
+A type in parentheses takes most programs. PlumpOS adapts them, and brings one home if it needs what that CPU lacks.
+'plumpos ps --why' says why a job cannot go there.
 For a 32-bit member, CPU is the newest level of 'plumpos run --needs' that it has. Its jobs do not migrate.
 ROLE: whether the member takes guests, and where its own jobs may run (plumpos ctl role).`,
   examples: ['plumpos nodes', 'plumpos nodes --json'],
@@ -46,7 +47,7 @@ function nodesText(nodes: readonly TypedNode[]): string {
       node.kernel || '-',
       node.criu === '' ? '-' : node.criu,
       is32Bit(node) ? cpuLevelOf(node) : node.cpuType || '-',
-      node.migratesTo.join(',') || '-',
+      `${node.migratesTo.join(',') || '-'}${node.adaptsTo.length > 0 ? `(${node.adaptsTo.join(',')})` : ''}`,
       node.role || '-',
     ]);
   return tableText([

@@ -24,11 +24,8 @@ export interface RestoreRequest {
 const NET = 'jobnet';
 /** CRIU copies deleted open files ("ghost files") into the image, each up to this size. */
 export const GHOST_LIMIT_MB = 128;
-/**
- * The dump records the CPU in cpuinfo.img, and the restore refuses another XSAVE size. `none` comes first because the
- * default would add CRIU's comparison of all instruction sets, which knows neither hints nor `--cpu-baseline`.
- */
-const CPU_CHECK = '--cpu-cap=none,fpu';
+/** CRIU's own comparison of CPUs knows neither hints nor adapted jobs. Home applies the rules of docs/cpus.md. */
+const CPU_CHECK = '--cpu-cap=none';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 
 /** The descriptor on which the shim passes the page server's socket to a dump. */

@@ -1,6 +1,4 @@
 // Inspects the running tasks of a guest for resources that CRIU cannot dump or restore (`plumpos cantmove`).
-import { textOf } from '../base/byte-text.ts';
-import { withoutControls } from '../base/controls.ts';
 import { type ResourceTraits, reasonsToStay, type TaskTraits } from './core/eligibility.ts';
 import type { JobUser } from '../model/job-spec.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
@@ -11,6 +9,8 @@ import { findBatchCalls, findWalks } from './linux/unfinished-work.ts';
 import type { Guest } from './guest.ts';
 import { mfsBlockers, mfsLockBlockers } from './mfs-blockers.ts';
 import { type Holder, refusals } from './refused-files.ts';
+import { displayable } from './displayable.ts';
+import { guardOf } from './guard.ts';
 
 /** The tasks of a job and the environment in which they run. */
 export interface JobTasks {
@@ -21,10 +21,11 @@ export interface JobTasks {
   readonly namespaceFile?: string;
   /** The shim executable to use instead of the installed one. */
   readonly shim?: string;
+  /** The PID of the job's guard, which steps aside for CRIU. */
+  readonly guard?: number | undefined;
 }
 
 const MAX_REASONS = 256;
-const MAX_LENGTH = 500;
 
 /** Returns the reasons why this guest cannot migrate now, or an empty list if it can. */
 export async function cantMove(guest: Guest): Promise<string[]> {
@@ -32,19 +33,17 @@ export async function cantMove(guest: Guest): Promise<string[]> {
   const reasons = await findMigrationBlockers({
     pids: guest.cgroup.pids(),
     user: spec.user,
+    guard: guardOf(guest)?.pid,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
   return [...mfsLockBlockers(guest), ...reasons].slice(0, MAX_REASONS).map(displayable);
 }
 
-/** Makes a reason safe to display. It may contain file names, which are arbitrary bytes of arbitrary length. */
-export function displayable(reason: string): string {
-  return withoutControls(textOf(reason), '?').slice(0, MAX_LENGTH);
-}
-
 /** Lists what CRIU could not dump or restore. The tasks keep running while they are inspected. */
 export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> {
-  const liveTasks = tasks.pids.flatMap((pid) => readTask(pid) ?? []);
+  const liveTasks = tasks.pids
+    .flatMap((pid) => readTask(pid) ?? [])
+    .map((task) => (task.tracer === tasks.guard ? { ...task, tracer: 0 } : task));
   const holders = await Promise.all(
     liveTasks.map(async (task) => ({ task, pid: task.hostPid, resources: await readOpenResources(task.hostPid) })),
   );

@@ -5,6 +5,7 @@ import { runShim } from '../linux/shim.ts';
 import type { TaskStatus } from '../model/task.ts';
 import type { Guest } from './guest.ts';
 import { isStopped, tasksOf } from './quiesce-guest.ts';
+import { guardOf, runGuard } from './guard.ts';
 
 const TIMEOUT_MS = 20_000;
 const STOP_SIGNALS = (1n << BigInt(constants.signals.SIGCHLD - 1)) | (1n << BigInt(constants.signals.SIGCONT - 1));
@@ -13,11 +14,19 @@ const STOP_SIGNALS = (1n << BigInt(constants.signals.SIGCHLD - 1)) | (1n << BigI
 export async function continueTasks(guest: Guest): Promise<void> {
   const waiting = () => tasksOf(guest).filter((one) => isStopped(one) && !guest.record.stopped.includes(one.hostPid));
   const programs = waiting().filter(({ pid }) => pid !== 1);
+  if (guest.spec.guard !== undefined) return await continueGuarded(guest, programs);
   // Starting the shim lengthens the pause, and most programs ignore both signals.
   if (programs.some(noticesStops))
     await runShim({ args: ['continue', ...programs.map(({ hostPid }) => String(hostPid))], timeoutMs: TIMEOUT_MS });
   // A parent that runs before its child could report the child's stop.
   for (const { hostPid } of waiting().toSorted((a, b) => b.pid - a.pid)) process.kill(hostPid, 'SIGCONT');
+}
+
+/** The previous agent may have started the guard already. */
+async function continueGuarded(guest: Guest, programs: readonly TaskStatus[]): Promise<void> {
+  const pids = programs.map(({ hostPid }) => String(hostPid));
+  if (guardOf(guest) === undefined) await runGuard(guest, ['continue', ...pids], []);
+  for (const { pid, hostPid } of tasksOf(guest)) if (pid === 1) process.kill(hostPid, 'SIGCONT');
 }
 
 /** Whether the task has a handler for SIGCHLD or SIGCONT, or blocks one to read it later. */

@@ -17,7 +17,9 @@ import { hugeZeroPages } from './linux/page-flags.ts';
 import { nameSharedFiles } from './linux/shared-files.ts';
 import { findWalks } from './linux/unfinished-work.ts';
 import { readHeldPaths } from '../linux/task-facts.ts';
-import { displayable } from './cant-move.ts';
+import { adaptGuest, smallSignalStack } from './adapt-guest.ts';
+import { displayable } from './displayable.ts';
+import { guardOf, releaseGuard } from './guard.ts';
 import { baseAfterDump } from './checkpoint-base.ts';
 import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from './flush-guest.ts';
@@ -30,6 +32,7 @@ import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from './quiesce-guest.ts';
 import { pollUntil } from '../base/poll-until.ts';
+import type { TaskStatus } from '../model/task.ts';
 
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
 const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;
@@ -53,19 +56,40 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   guest.update({ state: 'dumping', images: false });
   removeMounts([paths.images]);
   mountImageTmpfs(paths.images, guest.cgroup.memoryBytes + EXTRA_IMAGE_BYTES);
-  await restopWithSigstop(guest);
+  const refusal = await stopAndAdapt(guest, options.to);
   await nameSharedFiles(guest.cgroup.pids());
   const memoryBytes = await dumpMemory(guest, options);
   const isCheckpoint = options.to.checkpoint !== undefined;
   // The flush mostly waits for home.
   const [locks, images] = await settleBoth(flushGuest(guest, guest.cgroup.pids()), completeImages(guest, memoryBytes));
-  const dump = { ...images, ...locks };
+  const { adapt } = options.to;
+  const isAdapted = adapt !== undefined && checkAdapted(options.to, refusal ?? smallSignalStack(guest, adapt));
+  const dump = { ...images, ...locks, ...(isAdapted && { isAdapted }) };
   // A task that is frozen first would not take its pending SIGSTOP.
   await untilStopped(guest);
   // The new copy starts before this one is killed, so a stray SIGCONT must not be able to continue this one.
   guest.cgroup.freeze();
   guest.update({ state: 'dumped', images: true, dump, ...(!isCheckpoint && { target: options.to.overlay }) });
   return dump;
+}
+
+/** Takes the job from its guard, and adapts it if the target asks. Returns the reason if a checkpoint goes on without. */
+async function stopAndAdapt(guest: Guest, to: ImageTarget): Promise<string | undefined> {
+  const hold = guardOf(guest)?.hold;
+  const wasGuarded = await releaseGuard(guest);
+  if (wasGuarded) await untilStopped(guest);
+  await restopWithSigstop(guest, ({ hostPid }) => !wasGuarded || guest.record.stopped.includes(hostPid));
+  if (to.adapt === undefined) return undefined;
+  const refusal = await adaptGuest(guest, to.adapt, hold === undefined || hold.reason === 'instruction');
+  await untilStopped(guest);
+  checkAdapted(to, refusal);
+  return refusal;
+}
+
+/** Returns whether there is no refusal. @throws PlumpError PLUMP_REFUSED if a migration has one */
+function checkAdapted(to: ImageTarget, refusal: string | undefined): boolean {
+  if (refusal === undefined || to.checkpoint !== undefined) return refusal === undefined;
+  throw new PlumpError('PLUMP_REFUSED', `cantmove: it cannot be adapted to the target's CPU: ${refusal}`);
 }
 
 async function completeImages(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
@@ -131,9 +155,9 @@ async function* afterReset(images: AsyncIterable<StreamedFile>): AsyncGenerator<
  * CRIU supports only tasks that were stopped by SIGSTOP. Tasks that were stopped by ^Z are therefore continued and
  * stopped again, while the cgroup is frozen so that the job does not notice.
  */
-async function restopWithSigstop(guest: Guest): Promise<void> {
+async function restopWithSigstop(guest: Guest, isChosen: (task: TaskStatus) => boolean): Promise<void> {
   const { cgroup, context } = guest;
-  const stopped = tasksOf(guest).filter(isStopped);
+  const stopped = tasksOf(guest).filter(isStopped).filter(isChosen);
   if (stopped.length === 0) return;
   cgroup.freeze();
   try {

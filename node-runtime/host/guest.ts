@@ -24,6 +24,7 @@ import { Departure } from './departure.ts';
 import type { FileClients } from './file-clients.ts';
 import type { GuestRecord } from './guest-record.ts';
 import { Restraint } from './restraint.ts';
+import { killGuard } from './guard.ts';
 
 /** What all guests of a host share. */
 export interface HostContext {
@@ -279,6 +280,7 @@ export class Guest {
   async clear(): Promise<void> {
     this.closeRelay();
     void this.criu.cancel();
+    killGuard(this);
     const failure = await this.cgroup.kill(this.context.clock, KILL_TIMEOUT_MS).then(
       () => undefined,
       (error: unknown) => ({ error }),

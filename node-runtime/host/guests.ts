@@ -25,6 +25,8 @@ import { resumeGuest } from './resume-guest.ts';
 import { signalGuest } from './signal-guest.ts';
 import { startGuest } from './start-guest.ts';
 import { UsageCache } from './usage-cache.ts';
+import { scanGuest } from './adapt-guest.ts';
+import { dropHold, guardOf } from './guard.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules {
@@ -108,6 +110,11 @@ export class Guests implements HostOps, ImageReceiver {
       const shortage = this.#imageMemoryShortage(guest);
       return [...(shortage === undefined ? [] : [shortage]), ...(await cantMove(guest))];
     });
+
+  /** A scan changes nothing and can take long, so it does not hold up the guest's other operations. */
+  scan: HostOps['scan'] = async (ref) => await scanGuest(this.#guest(ref));
+
+  dropHold: HostOps['dropHold'] = (ref) => this.#enqueueIfRunning(ref, dropHold);
 
   prepare: HostOps['prepare'] = (ref, spec) => this.#enqueue(ref, (guest) => prepareGuest(guest, spec));
 
@@ -200,6 +207,7 @@ export class Guests implements HostOps, ImageReceiver {
     const now = this.#context.clock.now();
     return [...this.#guests.values()].map((guest) => {
       const { spec, want } = guest.record;
+      const hold = spec?.guard && guardOf(guest)?.hold;
       return {
         ref: guest.ref,
         uid: want.uid,
@@ -209,6 +217,7 @@ export class Guests implements HostOps, ImageReceiver {
         ...(guest.restraint.cpuPercent && { cpuShare: guest.restraint.cpuPercent }),
         ...(usesMfs(guest) && { usesMfs: true }),
         ...(guest.departure && { transfer: guest.departure.transfer }),
+        ...(hold && { hold }),
       };
     });
   }

@@ -121,13 +121,13 @@ function sampleTasks(tasks: readonly TaskStatus[], chain: PrecopyChain | undefin
 }
 
 /**
- * CRIU's pre-dump skips stopped tasks, and fails on an inotify watch outside a few system directories. The kernel does
- * not track writes to hugetlbfs pages.
+ * CRIU's pre-dump skips stopped tasks, and fails on guarded ones and on an inotify watch outside a few system
+ * directories. The kernel does not track writes to hugetlbfs pages.
  */
 function canPreDump(task: TaskStatus): boolean {
   const watches = readDescriptors(task.hostPid).some(({ target }) => target === 'anon_inode:inotify');
   const hasHugetlb = /^HugetlbPages:\s+[1-9]/m.test(readText(`/proc/${task.hostPid}/status`));
-  return !isStopped(task) && !watches && !hasHugetlb;
+  return !isStopped(task) && task.tracer === 0 && !watches && !hasHugetlb;
 }
 
 /** Removes the source's files of all rounds. A pre-dump may still run if the previous agent was killed. */

@@ -8,6 +8,7 @@ import type { TaskStatus } from '../model/task.ts';
 import { readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
 import { pollUntil } from '../base/poll-until.ts';
+import { guardOf } from './guard.ts';
 
 /** A shim that is traced or out of memory never answers, and waiting for it would also block the abort. */
 const CLOSE_TIMEOUT_MS = 10_000;
@@ -19,7 +20,8 @@ export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
   if (guest.record.state !== 'running') return { stopped: insideStopped(guest), locks: [] };
   // A frozen shim would not answer, and CRIU cannot dump a frozen cgroup.
   guest.restraint.thaw();
-  guest.update({ state: 'quiet', stopped: tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : [])) });
+  const stopped = tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : []));
+  guest.update({ state: 'quiet', stopped: [...stopped, ...(guardOf(guest)?.stopped ?? [])] });
   guest.closeRelay();
   await relayClose(guest.ref.id);
   await closeStream(guest.paths.socket, guest.stop.signal);

@@ -6,7 +6,6 @@ import { mayRunAway } from './core/host-rules.ts';
 import { mountRecord, restoreExternals, restoreMounts } from './core/job-mounts.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
-import { keepVisibleCpuState } from '../criu/wire/cpu-info.ts';
 import { forgetSizes } from '../criu/wire/file-sizes.ts';
 import { rearmTimers } from '../criu/wire/timer-descriptors.ts';
 import { restoreArgs } from '../criu/criu-args.ts';
@@ -23,6 +22,7 @@ import { waitsForLock } from './guest-locks.ts';
 import { adoptHomeLocks, ownHomeLocks } from './home-locks.ts';
 import { writeLastExecs } from './last-execs.ts';
 import { tasksOf, untilStopped } from './quiesce-guest.ts';
+import { writeVectorRegisters } from './adapt-guest.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
@@ -83,13 +83,13 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   dropUnmounted(paths.images, spec);
   checkGuestImages(guest, spec);
   repairFiles(`${paths.images}/files.img`);
-  narrowCpuCheck(`${paths.images}/cpuinfo.img`);
   cgroup.make(guest.limits);
   await cgroup.boosted(guest.limits, () => runCriu(guest, spec));
   // CRIU would report the PID as seen in its own PID namespace, so find PID 1 through the cgroup.
   const init = tasksOf(guest).find(({ pid }) => pid === 1);
   guest.update({ ...(init ? { pid: init.hostPid } : {}), stopped: stoppedBefore(guest, dump) });
   await checkGuest(guest, spec, dump);
+  await writeVectorRegisters(guest);
   await adoptHomeLocks(guest, dump);
   guest.update({ state: 'prepared' });
 }
@@ -141,12 +141,6 @@ function dropUnmounted(images: string, { mounts }: JobSpec): void {
   if (gone.size === 0) return;
   for (const name of readdirSync(images).filter((file) => /^mountpoints-\d+\.img$/.test(file)))
     writeFileSync(`${images}/${name}`, withoutMounts(readFileSync(`${images}/${name}`), gone));
-}
-
-function narrowCpuCheck(file: string): void {
-  const image = readFileSync(file);
-  keepVisibleCpuState(image);
-  writeFileSync(file, image);
 }
 
 function repairFiles(file: string): void {

@@ -11,6 +11,8 @@ import type { Guest } from './guest.ts';
 import { relockGuest } from './guest-locks.ts';
 import { ownHomeLocks } from './home-locks.ts';
 import { removeRounds } from './precopy-guest.ts';
+import { releaseGuard } from './guard.ts';
+import { untilStopped } from './quiesce-guest.ts';
 
 const REPAIR_TIMEOUT_MS = 20_000;
 
@@ -23,6 +25,8 @@ export async function resumeGuest(guest: Guest): Promise<void> {
   // CRIU may still be running if the previous agent was killed during the dump.
   await killStrayCriu(guest.paths.images, guest.context.clock);
   guest.cgroup.thaw();
+  // A guard may be on its way out, so it is always replaced.
+  if (await releaseGuard(guest)) await untilStopped(guest);
   // That agent may also have left the cgroup boosted.
   guest.cgroup.make(guest.limits);
   await relockGuest(guest);

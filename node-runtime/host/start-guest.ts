@@ -13,6 +13,7 @@ import { writeTexts } from './linux/guest-texts.ts';
 import { runShim, type ShimRecord, userRecords } from '../linux/shim.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from './guest.ts';
+import { startGuardForLaunch } from './guard.ts';
 
 const LAUNCH_TIMEOUT_MS = 60_000;
 
@@ -28,7 +29,8 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   guest.update({ spec, state: 'starting' });
   // The file client waits for home, and the rest is prepared meanwhile.
   await settleBoth(guest.context.clients.open(guest.ref.home, spec), prepareEnvironment(guest));
-  const { out, err } = await runShim({ args: ['launch'], records: records(guest, spec), timeoutMs: LAUNCH_TIMEOUT_MS });
+  const all = [...records(guest, spec), ...(await startGuardForLaunch(guest))];
+  const { out, err } = await runShim({ args: ['launch'], records: all, timeoutMs: LAUNCH_TIMEOUT_MS });
   const started = parseAnswer(out || err);
   if (started.pid === undefined) {
     await guest.clear();

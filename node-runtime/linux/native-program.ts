@@ -12,6 +12,7 @@ export const SHIM = nativeProgram('shim');
 export const PLUMPOS = [nativeProgram('plumpos')].find((file) => existsSync(file)) ?? '/usr/bin/plumpos';
 export const CAPTURE = nativeProgram('capture');
 export const FREEZE = nativeProgram('freeze');
+export const GUARD = nativeProgram('guard');
 export const HOMEFS_PROGRAM = nativeProgram('homefs');
 export const MFS_PROGRAM = nativeProgram('mfs');
 export const CRIU_PROBE = nativeProgram('criu-probe');

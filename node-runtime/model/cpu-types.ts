@@ -6,8 +6,10 @@ import { isLiving, type NodeView } from './member.ts';
 export interface TypedNode extends NodeView {
   /** A letter for the XSAVE layout and a number for the feature set, such as `A1`. Empty if there is no migration. */
   readonly cpuType: string;
-  /** The CPU types to which a job that started on this member can migrate. */
+  /** The CPU types to which every job that started on this member can migrate. */
   readonly migratesTo: readonly string[];
+  /** The other types. A job goes there if its code allows it, and comes home if it needs what they lack. */
+  readonly adaptsTo: readonly string[];
 }
 
 /** Adds the CPU types. Members are labelled in the order of their numbers, so every member prints the same labels. */
@@ -21,7 +23,9 @@ export function withCpuTypes(nodes: readonly NodeView[]): TypedNode[] {
   return nodes.map((node) => {
     const targets = canMigrate(node) ? types.filter(({ example }) => accepts(example, node)) : [];
     const cpuType = targets.find(({ example }) => accepts(node, example))?.label ?? '';
-    return { ...node, cpuType, migratesTo: targets.map(({ label }) => label) };
+    const others = canMigrate(node) ? types.filter((type) => !targets.includes(type)) : [];
+    const labels = (chosen: typeof types) => chosen.map(({ label }) => label);
+    return { ...node, cpuType, migratesTo: labels(targets), adaptsTo: labels(others) };
   });
 }
 

@@ -13,6 +13,7 @@ import type {
   Started,
 } from './guest.ts';
 import type { HomeMount, JobSpec, JobTraits, JobUser, FileAccess } from './job-spec.ts';
+import type { Finding } from './cpu-rules.ts';
 
 /**
  * The operations that a home requests from a host. host/guests.ts implements them locally, and the RPC client
@@ -28,6 +29,10 @@ export interface HostOps {
   start(ref: GuestRef, spec: JobSpec, token: string): Promise<Started>;
   /** Inspects the guest now and returns the reasons why it cannot migrate; empty if it can. */
   cantmove(ref: GuestRef): Promise<readonly string[]>;
+  /** Returns the traits of the guest's code, which decide the unlike CPUs to which it can move. */
+  scan(ref: GuestRef): Promise<readonly Finding[]>;
+  /** Tells the guest's guard that the job cannot come home. A held thread then gets its illegal instruction. */
+  dropHold(ref: GuestRef): Promise<void>;
   /** Sets up what a migrating job needs on the target, apart from its images. */
   prepare(ref: GuestRef, spec: JobSpec): Promise<void>;
   /** Connects the source to the target and sends the shim's executable. */

@@ -22,6 +22,8 @@ export interface GuestPaths {
   /** Directory of CRIU's small files from each round of a pre-copy. */
   readonly rounds: string;
   readonly record: string;
+  /** The file in which the guest's guard reports, if it has one. */
+  readonly guardState: string;
   /** The file that admits the connection from home's relay. */
   readonly relay: string;
 }
@@ -39,6 +41,7 @@ export function guestPaths({ id, generation }: Pick<GuestRef, 'id' | 'generation
     images: `${folder}/img`,
     rounds: `${folder}/rounds`,
     record: `${folder}/record.json`,
+    guardState: `${folder}/guard`,
     relay: `${PATHS.run}/relay/in-${id}`,
   };
 }
@@ -46,3 +49,5 @@ export function guestPaths({ id, generation }: Pick<GuestRef, 'id' | 'generation
 export const GUESTS_FOLDER = `${PATHS.run}/guests`;
 /** Each homefs client has a directory here, in which its volumes are mounted by number. */
 export const CLIENTS_FOLDER = `${PATHS.run}/files`;
+/** Each user of each home has a file here, in which guards keep what they have found in that user's programs. */
+export const SCANS_FOLDER = `${PATHS.run}/scans`;

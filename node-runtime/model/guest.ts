@@ -13,6 +13,7 @@ import {
 } from '../base/decoder.ts';
 import { inodeText, overlayAddressText, tokenText } from './job-spec.ts';
 import { decodeLoadFigures } from './load-figures.ts';
+import { CODE_TRAITS } from './cpu-rules.ts';
 
 /** Text that is shown to users must not contain terminal control characters. */
 const NO_CONTROLS = /^\P{Cc}*$/u;
@@ -32,9 +33,9 @@ export const decodeReservation = object({
   memoryBytes: integer(),
   /** Size of the images that will arrive; 0 for a start. */
   imageBytes: integer(),
-  /** CPU features the program may be using. */
+  /** CPU features that the host must have. */
   cpuFlags: list(text({ max: 32 }), 256),
-  /** `run --cpu-baseline`: the program uses only `cpuFlags`, whatever else its host has. */
+  /** Only the records of earlier versions have this field. */
   cpuBaseline: optional(boolean),
   /** Overlay address of the member that will send the images; missing for a start. */
   source: optional(overlayAddressText),
@@ -102,6 +103,8 @@ export const decodeDumpRecord = object({
   homeLocks: optional(list(lock)),
   /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */
   execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
+  /** The job was adapted as the dump's request asked. */
+  isAdapted: optional(boolean),
 });
 export type DumpRecord = Decoded<typeof decodeDumpRecord>;
 
@@ -115,6 +118,25 @@ export type Started = Decoded<typeof decodeStarted>;
 
 /** Reasons why a guest cannot move. */
 export const decodeReasons = list(text({ max: 512, pattern: NO_CONTROLS }), 256);
+
+const fileText = text({ max: 512, pattern: NO_CONTROLS });
+
+/** What a scan has found in a guest's code. */
+export const decodeFindings = list(object({ trait: choice(...CODE_TRAITS), file: fileText }), 32);
+
+/** Why a guard keeps a thread from running: it has met an illegal instruction, or new code has this trait. */
+const decodeHold = object({ reason: choice('instruction', ...CODE_TRAITS), file: fileText });
+export type Hold = Decoded<typeof decodeHold>;
+
+/** The CPU to which a guest is adapted before its dump. */
+const decodeAdaptation = object({
+  xsave: object({ mask: integer(0, 2 ** 32 - 2), bytes: integer(1, 2 ** 20) }),
+  hasXsavec: boolean,
+  /** The features that the job has seen and that CPU lacks. */
+  missing: list(text({ max: 32 }), 256),
+  forbidden: list(choice(...CODE_TRAITS), 32),
+});
+export type Adaptation = Decoded<typeof decodeAdaptation>;
 
 /** The states of a guest on its host. `over` means that its PID 1 has exited. */
 const GUEST_STATES = [
@@ -151,6 +173,7 @@ export const decodeGuestView = object({
   usesMfs: optional(boolean),
   /** While it migrates away: the memory that was sent, and an estimate of that figure at the end of this round. */
   transfer: optional(object({ sentBytes: integer(), dueBytes: integer() })),
+  hold: optional(decodeHold),
 });
 export type GuestView = Decoded<typeof decodeGuestView>;
 
@@ -216,6 +239,8 @@ export const decodeImageTarget = object({
   rounds: optional(integer(0, MAX_ROUNDS)),
   /** The images become a checkpoint at home. `base` is the token of the stored one, if they may build on it. */
   checkpoint: optional(object({ base: optional(tokenText) })),
+  /** For `dump`, if the target's CPU is unlike. A checkpoint is taken even if the job cannot be adapted. */
+  adapt: optional(decodeAdaptation),
 });
 export type ImageTarget = Decoded<typeof decodeImageTarget>;
 

@@ -13,6 +13,7 @@ import {
 } from '../base/decoder.ts';
 import { JOB_HINTS } from './job.ts';
 import { decodeJobMask } from './job-mask.ts';
+import { CODE_TRAITS } from './cpu-rules.ts';
 
 const id32 = integer(0, 2 ** 32 - 2);
 
@@ -139,6 +140,8 @@ export const decodeJobTraits = object({
   /** Overlay addresses of the members on which it may run. If it is missing, all are allowed. */
   only: optional(list(overlayAddressText, 4096)),
   mask: optional(decodeJobMask),
+  /** The kinds of CPU (`cpuKind`) to which home would refuse to move it. */
+  avoids: optional(list(text({ max: 32 }), 4096)),
   /** Time since the job started. */
   ageMs: integer(),
   /** Time since its previous migration. Missing if it has not migrated before. */
@@ -148,7 +151,7 @@ export type JobTraits = Decoded<typeof decodeJobTraits>;
 
 /**
  * Everything that a member needs to start or restore a job. Home builds it from the caller's state, and takes the user
- * from the kernel. The user's strings are bytes, stored as latin1. `files` and `traits` differ between generations.
+ * from the kernel. The user's strings are bytes, stored as latin1. `files`, `traits` and `guard` are per host.
  */
 export const decodeJobSpec = object({
   user: decodeJobUser,
@@ -185,6 +188,8 @@ export const decodeJobSpec = object({
   ownResolver: optional(boolean),
   limits,
   traits: optional(decodeJobTraits),
+  /** Set if the host lacks CPU features of home. */
+  guard: optional(object({ isStrict: boolean, watched: list(choice(...CODE_TRAITS), 32) })),
   /** A host kills the guest after it has heard nothing from home for this long. */
   orphanMs: integer(1000),
 });

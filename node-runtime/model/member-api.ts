@@ -2,6 +2,7 @@
 import { choice, type Decoder, integer, list, nothing, tuple } from '../base/decoder.ts';
 import {
   decodeDumpRecord,
+  decodeFindings,
   decodeOffloadRequest,
   decodeOffloadResult,
   decodeGuestExit,
@@ -35,6 +36,8 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   reserve: { args: tuple(ref, decodeReservation), ...done, ms: 5000 },
   start: { args: tuple(ref, decodeJobSpec, tokenText), value: decodeStarted, ms: 30_000 },
   cantmove: { args: tuple(ref), value: decodeReasons, ms: 30_000 },
+  scan: { args: tuple(ref), value: decodeFindings, ms: 600_000 },
+  dropHold: { args: tuple(ref), ...done, ms: 5000 },
   prepare: { args: tuple(ref, decodeJobSpec), ...done, ms: 90_000 },
   quiet: { args: tuple(ref, move), value: decodeQuiesceRecord, ms: 20_000 },
   // These may run as long as the images make progress: a large job takes a long time on a slow network.

@@ -38,6 +38,7 @@ export function memberRow(
     crowded: demandOf(node) >= CROWDED_PERCENT,
     cpuType: node.cpuType,
     migratesTo: node.migratesTo,
+    adaptsTo: node.adaptsTo,
     closed: closedReason(node, settings) ?? (self ? undefined : homeRoleBlocker(homeRole, node.role)),
     immobile: settings?.immobile,
   };

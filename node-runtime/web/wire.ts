@@ -33,6 +33,7 @@ export interface MemberRow extends MapMember {
   readonly speed: number | undefined;
   readonly cpuType: string;
   readonly migratesTo: readonly string[];
+  readonly adaptsTo: readonly string[];
   /** Why no job can migrate to or from it. */
   readonly immobile: string | undefined;
   readonly settings: MemberSettings | undefined;

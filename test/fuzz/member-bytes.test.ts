@@ -5,7 +5,7 @@ import test from 'ava';
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from '#runtime/admit/messages.ts';
 import { seal, unseal } from '#runtime/admit/sealed-secret.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { keepVisibleCpuState } from '#runtime/criu/wire/cpu-info.ts';
+import { threadStateIn } from '#runtime/criu/wire/thread-state.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '#runtime/criu/wire/decoded.ts';
 import { bytesField, imageOf, varintField } from '#runtime/criu/wire/encode.ts';
 import { forgetSizes } from '#runtime/criu/wire/file-sizes.ts';
@@ -63,9 +63,9 @@ const DECODERS: Record<string, readonly [Buffer, (bytes: Buffer) => unknown]> = 
   mounts: [MOUNTS, (bytes) => [mountsIn(bytes), withoutMounts(bytes, new Set(['/mnt']))]],
   namespaces: [image(NAMESPACES), namespacesIn],
   inventory: [image({ 3: message(NAMESPACES) }).subarray(4), rootNamespacesIn],
-  'CPU state': [
-    image({ 1: Buffer.concat([...Array.from({ length: 11 }, () => message({ 6: 9 })), message({ 8: 7, 9: 832 })]) }),
-    (bytes) => [keepVisibleCpuState(bytes)],
+  'thread state': [
+    image({ 2: message({ 3: message({ 13: message({ 2: 7, 5: 9 }) }) }), 5: message({ 7: message({ 2: 8192 }) }) }),
+    (bytes) => [threadStateIn(bytes)],
   ],
   files: [FILES, (bytes) => [withNames(bytes, ghostNames(REMAPS, bytes)), forgetSizes(bytes), rearmTimers(bytes)]],
   remaps: [REMAPS, (bytes) => [ghostNames(bytes, FILES)]],

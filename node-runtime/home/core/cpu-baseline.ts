@@ -2,17 +2,14 @@
 import { is32Bit } from '../../model/architecture.ts';
 import { type CpuFacts, isSameLayout } from '../../model/cpu-compatibility.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
-
-/** The features that glibc.cpu.hwcaps can disable (glibc's sysdeps/x86/cpu-tunables.c), as it spells them. */
-const GLIBC_FEATURES = `SSSE3 SSE4_1 SSE4_2 POPCNT XSAVEC AVX AVX2 FMA FMA4 BMI1 BMI2 LZCNT MOVBE RTM
-  AVX512F AVX512CD AVX512BW AVX512DQ AVX512VL AVX512ER AVX512PF`.split(/\s+/);
+import { flagOfGlibcFeature, GLIBC_FEATURES } from '../../model/cpu-rules.ts';
 
 const VARIABLE = 'GLIBC_TUNABLES=';
 const HWCAPS = 'glibc.cpu.hwcaps=';
 
 /**
  * The features that the first host shares with every living member of the same XSAVE layout. Other members do not
- * count: the job can never migrate to them, so they would only slow it down.
+ * count: the job must be adapted to reach them anyway, so they would only slow it down.
  */
 export function baselineFeatures(host: Pick<CpuFacts, 'cpuFlags' | 'xsave'>, members: readonly NodeView[]): string[] {
   const peers = members.filter(
@@ -26,7 +23,9 @@ export function baselineFeatures(host: Pick<CpuFacts, 'cpuFlags' | 'xsave'>, mem
  * first host lacks, because the job may start further programs on a later host. The user's own tunables are kept.
  */
 export function withBaselineTunables(env: readonly string[], baseline: readonly string[]): string[] {
-  const disabled = GLIBC_FEATURES.filter((name) => !baseline.includes(name === 'LZCNT' ? 'abm' : name.toLowerCase()));
+  const disabled = GLIBC_FEATURES.filter((name) => !baseline.includes(flagOfGlibcFeature(name)));
+  // This preference alone selects the AVX memcpy.
+  if (disabled.includes('AVX2')) disabled.push('AVX_Fast_Unaligned_Load');
   const tunables = valuesOf(env, VARIABLE).flatMap((value) => value.split(':'));
   // glibc reads only the last hwcaps setting, so the user's list and ours must become one.
   const own = valuesOf(tunables, HWCAPS).at(-1)?.split(',') ?? [];

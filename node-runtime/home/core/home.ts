@@ -18,6 +18,7 @@ import { JobQueue, type Queued } from './job-queue.ts';
 import { Launcher } from './launch.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { offload } from './migration/offload.ts';
+import { Rescue } from './migration/rescue.ts';
 import { Starvation } from './migration/starvation.ts';
 import type { StartRequest } from './new-job.ts';
 import { NewJobs } from './new-jobs.ts';
@@ -62,6 +63,7 @@ export class Home implements Disposable {
       this.#signals,
       this.#queue,
       new Starvation(parts, this.#mover),
+      new Rescue(parts, this.#mover),
       captureHook(parts),
       this.checkpoints,
       { ended: (_job, { next }) => next && this.#launchInBackground(next) },

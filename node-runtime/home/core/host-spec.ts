@@ -5,13 +5,19 @@ import type { JobSpec } from '../../model/job-spec.ts';
 import { withBaselineTunables } from './cpu-baseline.ts';
 import type { Uses } from './home-parts.ts';
 import { traitsOf } from './job-traits.ts';
+import { guardFor } from './job-cpu.ts';
 
-export type SpecDeps = Uses<'self' | 'clock' | 'access'>;
+export type SpecDeps = Uses<'self' | 'clock' | 'access' | 'members'>;
 
-/** Also grants the member access to home's files, unless the job uses them directly. */
-export async function specFor({ self, clock, access }: SpecDeps, job: Job, member: string): Promise<JobSpec> {
+/**
+ * Also grants the member access to home's files, unless the job uses them directly.
+ * @param seen the CPU features that the job may be using
+ */
+export async function specFor(home: SpecDeps, job: Job, member: string, seen = job.cpuFlags): Promise<JobSpec> {
+  const { self, clock, access } = home;
+  const guard = guardFor(member, seen, home.members());
   const env = job.options.cpuBaseline === true ? withBaselineTunables(job.spec.env, job.cpuFlags) : job.spec.env;
-  const spec = { ...job.spec, env, traits: traitsOf(clock, job) };
+  const spec = { ...job.spec, env, traits: traitsOf(clock, job), ...(guard && { guard }) };
   if (member === self && job.local && moveOf(job) === undefined) return spec;
   const { fateOf, ...files } = await access.open(member, job.spec);
   return { ...spec, mounts: mountsNow(spec.mounts, fateOf), files };

@@ -1,8 +1,11 @@
 // What a job needs of a CPU, given the hosts that it has run on, and the advice when it dies of SIGILL.
 import { cpuLevelOf, is32Bit } from '../../model/architecture.ts';
 import type { Job } from '../../job/core/job.ts';
-import { type CpuFacts, missingFeatures, UNKNOWN_LAYOUT } from '../../model/cpu-compatibility.ts';
+import { missingFeatures, UNKNOWN_LAYOUT } from '../../model/cpu-compatibility.ts';
 import type { NodeView } from '../../model/member.ts';
+import { canAdapt, type Cpu, fitsUnchanged, forbiddenCode, type Guarding, guardingOn } from '../../model/cpu-rules.ts';
+import { criuTrouble } from '../../model/criu-trouble.ts';
+import type { Adaptation } from '../../model/guest.ts';
 
 /** The status that a shell reports for a program that SIGILL ended. */
 const SIGILL_STATUS = 128 + 4;
@@ -10,11 +13,11 @@ const SIGILL_STATUS = 128 + 4;
 const MAX_FEATURES_SHOWN = 40;
 
 /**
- * The features and the XSAVE layout that the target of a migration must have. A job from the journal of an earlier
+ * The features and the XSAVE layout that a CPU must have to take the job as it is. A job from the journal of an earlier
  * version has no recorded layout. If it has never migrated, the layout is that of its host. Otherwise the layout with
  * which it started is unknown, and it stays where it is.
  */
-export function cpuNeedOf(job: Job, members: readonly NodeView[]): Pick<CpuFacts, 'cpuFlags' | 'xsave'> {
+export function cpuNeedOf(job: Job, members: readonly NodeView[]): Cpu {
   if (job.xsave !== undefined) return { cpuFlags: job.cpuFlags, xsave: job.xsave };
   const host = members.find(({ overlay }) => overlay === job.host);
   if (host === undefined || job.moves > 0) return { cpuFlags: job.cpuFlags, xsave: UNKNOWN_LAYOUT };
@@ -25,15 +28,36 @@ export function cpuNeedOf(job: Job, members: readonly NodeView[]): Pick<CpuFacts
  * The job's need after a migration to `target`. The job may query CPUID there at any time, so it needs the target's
  * features from then on, unless the user has promised that it keeps to its baseline.
  */
-export function cpuNeedAfterMove(
-  job: Job,
-  target: string,
-  members: readonly NodeView[],
-): Pick<CpuFacts, 'cpuFlags' | 'xsave'> {
+export function cpuNeedAfterMove(job: Job, target: string, members: readonly NodeView[]): Cpu {
   const need = cpuNeedOf(job, members);
-  if (job.options.cpuBaseline === true) return need;
-  const added = members.find(({ overlay }) => overlay === target)?.cpuFlags ?? [];
-  return { ...need, cpuFlags: [...new Set([...need.cpuFlags, ...added])] };
+  const [there, home] = [members.find(({ overlay }) => overlay === target), members.find(({ self }) => self)];
+  if (there === undefined) return need;
+  // The scan has shown that the job does not use a feature that both lack.
+  const kept = need.cpuFlags.filter((flag) => there.cpuFlags.includes(flag) || home?.cpuFlags.includes(flag) !== false);
+  const added = job.options.cpuBaseline === true ? [] : there.cpuFlags;
+  return { cpuFlags: [...new Set([...kept, ...added])], xsave: there.xsave };
+}
+
+/** What the job's host must do before the job can run on `target`. It is undefined if nothing is needed, or possible. */
+export function adaptationFor(job: Job, target: string, members: readonly NodeView[]): Adaptation | undefined {
+  const need = cpuNeedOf(job, members);
+  const [there, home] = [members.find(({ overlay }) => overlay === target), members.find(({ self }) => self)];
+  if (there === undefined || home === undefined || fitsUnchanged(need, there) || !canAdapt(need, there))
+    return undefined;
+  return {
+    xsave: there.xsave,
+    hasXsavec: there.cpuFlags.includes('xsavec'),
+    missing: missingFeatures(need.cpuFlags, there.cpuFlags),
+    forbidden: [...forbiddenCode(need, there, home).keys()],
+  };
+}
+
+/** How the member must guard a job that has seen these features. A job that could never come home needs no guard. */
+export function guardFor(member: string, seen: readonly string[], members: readonly NodeView[]): Guarding | undefined {
+  const [there, home] = [members.find(({ overlay }) => overlay === member), members.find(({ self }) => self)];
+  const guarding = there && home && guardingOn(there, seen, home);
+  const isMobile = (view: NodeView | undefined) => view !== undefined && criuTrouble(view) === undefined;
+  return guarding?.isStrict === true || (isMobile(there) && isMobile(home)) ? guarding : undefined;
 }
 
 /** The message for a job that SIGILL ended on a member that lacks features of its home; otherwise undefined. */

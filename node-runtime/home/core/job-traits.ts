@@ -5,11 +5,13 @@ import type { Job } from '../../job/core/job.ts';
 
 export function traitsOf(clock: Clock, job: Job): JobTraits {
   const { options, pinned, startedAt, movedAtMs: moved } = job;
+  const avoids = [...(job.barredCpus ?? []).map(({ kind }) => kind), ...(job.unsuitedCpus?.kinds ?? [])];
   return {
     hints: options.hints ?? [],
     locked: pinned.length > 0,
     ...(typeof options.where === 'object' ? { only: options.where } : {}),
     ...(options.mask?.filter === true ? { mask: options.mask } : {}),
+    ...(avoids.length > 0 && { avoids }),
     ageMs: Math.max(0, Math.round(clock.wall() - startedAt)),
     ...(moved === undefined ? {} : { movedMs: Math.max(0, Math.round(clock.now() - moved)) }),
   };

@@ -3,7 +3,8 @@ import { type Abi, architectureBlocker, type ProgramNeeds } from '../../model/ar
 import { isSameLayout, layoutText, missingFeatures, type XsaveLayout } from '../../model/cpu-compatibility.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
-import type { JobOptions } from '../../job/core/job.ts';
+import type { CpuBar, JobOptions } from '../../job/core/job.ts';
+import { canAdapt, type Cpu, cpuKind, type Finding, findingText, forbiddenCode } from '../../model/cpu-rules.ts';
 
 /** A member that might host a job. */
 export interface Candidate {
@@ -30,8 +31,12 @@ export interface Need {
   readonly memoryBytes: number;
   /** The CPU features that the program may be using. Empty for a new job. */
   readonly cpuFlags: readonly string[];
-  /** The XSAVE layout with which the program started. It matters only if the job `moves`. */
+  /** The XSAVE layout that the program is adapted to. It matters only if the job `moves`. */
   readonly xsave: XsaveLayout;
+  /** Set if the job can be adapted to an unlike CPU. `code` is empty until it has been scanned. */
+  readonly adapts?: { readonly home: Cpu; readonly code: readonly Finding[]; readonly barred: readonly CpuBar[] };
+  /** The kinds of CPU to which a checkpoint was adapted. */
+  readonly fitsCpus?: readonly string[];
   /** True for a migration, false for a start. */
   readonly moves: boolean;
   /** The program of a job that is about to start. */
@@ -44,17 +49,34 @@ export function placementBlockers(candidate: Candidate, need: Need): string[] {
   const wrongKind = need.program && architectureBlocker(need.program, candidate);
   if (wrongKind !== undefined) return [wrongKind];
   if (need.moves && candidate.abi === 'i386') return [`${candidate.name} ${candidate.immobile}`];
-  const missing = missingFeatures(need.cpuFlags, candidate.cpuFlags);
   return [
     ...(candidate.closed !== undefined && !candidate.self ? [`${candidate.name} ${candidate.closed}`] : []),
-    ...(missing.length > 0 ? [`the CPU of ${candidate.name} lacks ${missing.slice(0, 4).join(' ')}`] : []),
-    ...(need.moves && !isSameLayout(need.xsave, candidate.xsave) ? [differentLayout(candidate, need)] : []),
+    ...cpuBlockers(candidate, need),
     ...(candidate.freeBytes < need.memoryBytes ? [lacksMemory(candidate, need)] : []),
     ...(need.moves && candidate.immobile !== undefined ? [`${candidate.name} ${candidate.immobile}`] : []),
   ];
 }
 
-function differentLayout({ name, xsave }: Candidate, need: Need): string {
+/** The reasons that concern the member's CPU. */
+export function cpuBlockers(candidate: Pick<Candidate, 'name' | 'self' | 'cpuFlags' | 'xsave'>, need: Need): string[] {
+  const { name } = candidate;
+  const { adapts, fitsCpus } = need;
+  if (adapts !== undefined && canAdapt(need, candidate)) {
+    const bar = candidate.self ? undefined : adapts.barred.find(({ kind }) => kind === cpuKind(candidate));
+    if (bar !== undefined) return [`on a CPU like that of ${name}, ${bar.cause}`];
+    const forbidden = adapts.code.length === 0 ? undefined : forbiddenCode(need, candidate, adapts.home);
+    const found = adapts.code.find(({ trait }) => forbidden?.has(trait));
+    return found === undefined ? [] : [`${findingText(found)}, and the CPU of ${name} ${forbidden?.get(found.trait)}`];
+  }
+  if (fitsCpus?.includes(cpuKind(candidate)) === true) return [];
+  const missing = missingFeatures(need.cpuFlags, candidate.cpuFlags);
+  return [
+    ...(missing.length > 0 ? [`the CPU of ${name} lacks ${missing.slice(0, 4).join(' ')}`] : []),
+    ...(need.moves && !isSameLayout(need.xsave, candidate.xsave) ? [differentLayout(candidate, need)] : []),
+  ];
+}
+
+function differentLayout({ name, xsave }: Pick<Candidate, 'name' | 'xsave'>, need: Need): string {
   return `the XSAVE layout of ${name} (${layoutText(xsave)}) differs from the job's (${layoutText(need.xsave)})`;
 }
 

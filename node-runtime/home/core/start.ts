@@ -111,7 +111,7 @@ class Start {
         // At home a job starts like any local program, however little memory is free, unless it asked for `--mem`.
         memoryBytes: job.host === self ? options.memoryBytes : bytesOf(job),
         imageBytes: 0,
-        ...(options.cpuBaseline === true ? { cpuFlags: job.cpuFlags, cpuBaseline: true } : { cpuFlags: [] }),
+        cpuFlags: [],
         ...(address && { address }),
         ...(reservationId !== undefined && { reservationId }),
       };

@@ -55,6 +55,8 @@ export class HostRequestGuard {
       reserve: (ref, reservation) => ifAccepting(ref, () => ops.reserve(ref, reservation)),
       start: (ref, ...rest) => ifNotDiscarded(ref, () => ops.start(ref, ...rest)),
       cantmove: (ref) => ifNotDiscarded(ref, () => ops.cantmove(ref)),
+      scan: (ref) => ifNotDiscarded(ref, () => ops.scan(ref)),
+      dropHold: (ref) => ifNotDiscarded(ref, () => ops.dropHold(ref)),
       prepare: (ref, spec) => ifAccepting(ref, () => ops.prepare(ref, spec)),
       link: (ref, to) => ifNotAborted(ref, to.generation, () => ops.link(ref, to)),
       precopy: (ref, to) => ifNotAborted(ref, to.generation, () => ops.precopy(ref, to)),

@@ -87,7 +87,7 @@ export interface JobProgress {
   readonly local: boolean;
   /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
   readonly cpuFlags: readonly string[];
-  /** The XSAVE layout of its first host. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
+  /** The XSAVE layout that it is adapted to. Journals of earlier versions lack it, so read it through `cpuNeedOf`. */
   readonly xsave?: XsaveLayout;
   /** The start time on the wall clock. */
   readonly startedAt: number;
@@ -102,6 +102,12 @@ export interface JobProgress {
   readonly losses?: Losses;
 }
 
+export interface CpuBar {
+  readonly kind: string;
+  /** What happened there. It names the file. */
+  readonly cause: string;
+}
+
 export interface Job extends JobProgress {
   readonly id: string;
   readonly deputy: Deputy;
@@ -114,6 +120,10 @@ export interface Job extends JobProgress {
   options: JobOptions;
   /** The reasons why the job cannot migrate, such as a lock or `--net host`. Empty if it can. */
   pinned: readonly string[];
+  /** The kinds of CPU (`cpuKind`) on which its guard has held it. It does not go to them again. */
+  barredCpus?: readonly CpuBar[];
+  /** The kinds of CPU that its code ruled out at the last scan. The balancer avoids them until this wall-clock time. */
+  unsuitedCpus?: { readonly kinds: readonly string[]; readonly until: number };
   staleCopies: readonly StaleCopy[];
   /** The undelivered signals in order of arrival. */
   signals: readonly HeldSignal[];

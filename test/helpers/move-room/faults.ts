@@ -9,6 +9,8 @@ export interface MigrationCase {
   readonly from: string;
   readonly to: string;
   readonly locks: boolean;
+  /** The target has an older CPU, which adds the `scan` step and a guard. */
+  readonly isUnlike?: boolean;
 }
 
 /** A running job that is about to migrate. */
@@ -23,11 +25,13 @@ export const MIGRATION_CASES: readonly MigrationCase[] = [
   { from: 'n1', to: 'n2', locks: false },
   { from: 'n1', to: 'n2', locks: true },
   { from: 'n1', to: 'home', locks: true },
+  { from: 'home', to: 'n2', locks: false, isUnlike: true },
 ];
 
 /** Starts a job on the source and lets it run for 3 s. */
 export async function sceneOf(migration: MigrationCase): Promise<Scene> {
   const room = new MoveRoom(migration);
+  if (migration.isUnlike) Object.assign(room.member(migration.to), { cpuFlags: [], xsave: { mask: 0, bytes: 512 } });
   const job = await room.run(migration.from);
   await room.clock.passGently(3000);
   return { ...migration, room, job };

@@ -1,5 +1,5 @@
 // The state of a guest on an in-memory host.
-import type { GuestRef, GuestView } from '#runtime/model/guest.ts';
+import type { GuestRef, GuestView, Hold } from '#runtime/model/guest.ts';
 import type { JobSpec } from '#runtime/model/job-spec.ts';
 
 /** A copy of a job. `memory` is the program's counter, which must survive a migration. */
@@ -27,6 +27,8 @@ export interface MemoryGuest {
   rounds?: number;
   /** Its image comes from a stored checkpoint. */
   isRewound?: boolean;
+  /** Its guard holds it. */
+  hold?: Hold;
 }
 
 /** The state that a checkpoint contains. */

@@ -13,6 +13,7 @@ import type {
   Reservation,
 } from '#runtime/model/guest.ts';
 import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
+import type { Finding } from '#runtime/model/cpu-rules.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
 import { type HostWorld, key, refused } from './host-world.ts';
 import type { MemoryGuest, MemoryImage } from './memory-guest.ts';
@@ -38,6 +39,8 @@ const WATCHDOG_MS = 60_000;
 const SLOW_MS = 200_000;
 
 export class MemoryHost implements HostOps {
+  /** What a scan finds in every guest. */
+  code: readonly Finding[] = [];
   readonly name: string;
   readonly overlay: string;
   readonly guests = new Map<string, MemoryGuest>();
@@ -113,6 +116,17 @@ export class MemoryHost implements HostOps {
     return spec?.argv[0] === 'io_uring' ? ['io_uring'] : [];
   }
 
+  async scan(ref: GuestRef): Promise<readonly Finding[]> {
+    this.#guest(ref);
+    await this.#work('scan');
+    return this.code;
+  }
+
+  async dropHold(ref: GuestRef): Promise<void> {
+    delete this.#guest(ref).hold;
+    await this.#work('dropHold');
+  }
+
   async prepare(ref: GuestRef): Promise<void> {
     this.#guest(ref);
     await this.#work('prepare');
@@ -160,6 +174,7 @@ export class MemoryHost implements HostOps {
       quiet: { stopped: [], locks: [] },
       bytes: IMAGE_BYTES,
       frozenMs: 5,
+      ...(to.adapt && { isAdapted: true }),
       tasks: [{ pid: 1, name: 'awk', stopped: false, files: this.held }],
     };
   }
@@ -296,7 +311,8 @@ export class MemoryHost implements HostOps {
     // Each guest gets half a CPU, or nothing on a starving host.
     const cpu = (since: number) =>
       this.starves ? { cpuMs: 10, waitedMs: now } : { cpuMs: (now - since) / 2, waitedMs: 0 };
-    return [...this.guests.values()].map(({ ref, uid, state, since }) => ({
+    return [...this.guests.values()].map(({ ref, uid, state, since, hold }) => ({
+      ...(hold && { hold }),
       ref,
       uid,
       state,

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { cpuKind } from '#runtime/model/cpu-rules.ts';
 import { overlayAddress, overlayBits } from '#runtime/model/overlay-address.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { MemberBook } from '#runtime/balance/member-book.ts';
@@ -37,26 +38,16 @@ test('live members have handles, and a member that is gone is reported once', (t
   );
 });
 
-test('a job migrates only to members that have its CPU features and a working CRIU', (t) => {
-  const book = new MemberBook('fd00::1');
-  book.update([view(0), view(1, { cpuFlags: ['avx2', 'sse2'] }), view(2, { criu: '' })]);
-  const [plain, fast, none] = ['fd00::1', 'fd00::2', 'fd00::3'].map((overlay) => book.at(overlay) as number);
-  t.deepEqual(
-    [plain, fast, none].map((member) => book.takes(member as number, ['sse2', 'avx2'])),
-    [false, true, false],
-  );
-  t.true(book.takes(plain as number, ['sse2']));
-});
-
-test('the balancer chooses only members with its own XSAVE layout and a CRIU that restores it', (t) => {
+test('the balancer chooses members with a CRIU that works there, apart from the kinds of CPU that home rules out', (t) => {
   const avx = { xsave: { mask: 0x7, bytes: 832 }, criu: '4.1.1' };
   const levelled = { ...avx, xsaveDisabled: 0x218 };
-  const cpus = [avx, { xsave: { mask: 0x21f, bytes: 2696 } }, levelled, { ...levelled, criu: '3.17.1' }];
-  const views = cpus.map((cpu, index) => view(index, cpu));
+  const larger = { xsave: { mask: 0x21f, bytes: 2696 } };
+  const views = [avx, larger, levelled, { ...levelled, criu: '3.17.1' }, { criu: '' }].map((cpu, index) =>
+    view(index, cpu),
+  );
   const book = new MemberBook('fd00::1');
   book.update(views);
-  t.deepEqual(
-    views.map(({ overlay }) => book.takes(book.at(overlay) as number, ['sse2', 'erms'])),
-    [true, false, true, false],
-  );
+  const takers = (avoids?: string[]) => views.map(({ overlay }) => book.takes(book.at(overlay) as number, avoids));
+  t.deepEqual(takers(), [true, true, true, false, false]);
+  t.deepEqual(takers([cpuKind(view(1, larger))]), [true, false, true, false, false]);
 });

@@ -28,6 +28,8 @@ export interface Checkpoint extends Pick<Job, 'spec' | 'options' | 'cpuFlags' | 
   readonly takenAt: number;
   readonly memoryBytes: number;
   readonly dump: DumpRecord;
+  /** The kinds of CPU (`cpuKind`) on which it can resume although they are unlike `cpuFlags` and `xsave`. */
+  readonly fitsCpus?: readonly string[];
   /** Both are missing in the checkpoints of earlier releases. */
   readonly files?: readonly SavedFile[];
   readonly outputs?: readonly SavedOutput[];

@@ -28,8 +28,8 @@ export interface RestoreFailure {
  * for a job whose host shuts down.
  */
 export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkpoint) {
-  const { cpuFlags, xsave = UNKNOWN_LAYOUT, dump } = checkpoint;
-  const need = { memoryBytes: memoryOf(job, checkpoint) + dump.bytes, cpuFlags, xsave, moves: true };
+  const { cpuFlags, xsave = UNKNOWN_LAYOUT, fitsCpus = [], dump } = checkpoint;
+  const need = { memoryBytes: memoryOf(job, checkpoint) + dump.bytes, cpuFlags, xsave, fitsCpus, moves: true };
   const places = await home.places();
   const isKept = home.settings().stayHome && typeof job.options.where !== 'object';
   const isAllowed = ({ overlay, self }: Candidate) => (isKept ? self : mayBeOn(home, job, overlay));
@@ -57,7 +57,7 @@ export async function restoreOn(
     await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false }));
     const [host, ref, { generation, token }] = [home.host(member), currentRef(home.self, job), job];
     await step(() => host.reserve(ref, reservationFor(home, job, checkpoint)));
-    const spec = await step(() => specFor(home, job, member));
+    const spec = await step(() => specFor(home, job, member, checkpoint.cpuFlags));
     await step(() => host.prepare(ref, spec));
     reached = 'images';
     await step(async () => home.checkpoints?.send(checkpoint.id, ref, { overlay: member, generation, token }));
@@ -90,15 +90,14 @@ function memoryOf({ options }: Job, { memoryBytes }: Checkpoint): number {
 }
 
 function reservationFor({ self }: RestoreDeps, job: Job, checkpoint: Checkpoint): Reservation {
-  const { spec, options, token } = job;
+  const { spec, token } = job;
   const address = addressOf(job);
   return {
     token,
     uid: spec.user.uid,
     memoryBytes: memoryOf(job, checkpoint),
     imageBytes: imageCapacity(checkpoint.dump.bytes),
-    cpuFlags: checkpoint.cpuFlags,
-    ...(options.cpuBaseline && { cpuBaseline: true }),
+    cpuFlags: checkpoint.fitsCpus === undefined ? checkpoint.cpuFlags : [],
     source: self,
     ...(address !== undefined && { address, ...(spec.ownResolver === true && { ownResolver: true }) }),
   };

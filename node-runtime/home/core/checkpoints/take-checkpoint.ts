@@ -7,13 +7,14 @@ import type { CheckpointReport } from '../../../model/checkpoint.ts';
 import type { ImageTarget } from '../../../model/guest.ts';
 import type { Uses } from '../home-parts.ts';
 import { cpuMsOf, currentCopyIn } from '../host-reports.ts';
-import { cpuNeedOf } from '../job-cpu.ts';
+import { adaptationFor, cpuNeedOf } from '../job-cpu.ts';
 import { type ResumeDeps, resumeOnHost } from '../transfer/resume-on-host.ts';
 import { precopy } from '../transfer/precopy.ts';
 import { Steps } from '../transfer/steps.ts';
 import { type Checkpoint, checkpointIdOf, type CheckpointStore, type Intake } from './checkpoint-store.ts';
 import { saveFiles } from './saved-files.ts';
 import { endOf } from '../../../job/core/job-state.ts';
+import { cpuKind } from '../../../model/cpu-rules.ts';
 
 /** Each incremental checkpoint adds files. Above these limits the next one sends all memory, and replaces them. */
 const MAX_FILES = 256;
@@ -107,14 +108,31 @@ async function transfer(
   if (isUrgent()) throw new PlumpError('PLUMP_BUSY', 'the job must leave its host first');
   await runStep('hold', () => home.relay.wait(job));
   await runStep('quiet', () => host.quiet(ref, to.generation));
-  const { files = [], ...dump } = await runStep('dump', () => host.dump(ref, images));
+  // Home may be the only member that is left when the checkpoint is needed.
+  const adapt = adaptationFor(job, home.self, home.members());
+  const {
+    files = [],
+    isAdapted,
+    ...dump
+  } = await runStep('dump', () => host.dump(ref, { ...images, ...(adapt && { adapt }) }));
+  const fitting = home.members().filter(({ overlay, self }) => overlay === job.host || (self && isAdapted === true));
   const takenAt = home.clock.wall();
   const sent = runStep('send', () => host.send(ref, images));
   const [, saved] = await settleBoth(sent, home.files ? saveFiles(home.files, job, files) : Promise.resolve({}));
   const usedMs = cpuMsOf(job, home.reports);
   const { id, spec, options } = job;
   const attempt = { job: id, generation: to.generation, token: to.token };
-  return { ...attempt, takenAt, spec, options, ...cpuNeedOf(job, home.members()), usedMs, dump, ...saved };
+  return {
+    ...attempt,
+    takenAt,
+    spec,
+    options,
+    ...cpuNeedOf(job, home.members()),
+    fitsCpus: fitting.map(cpuKind),
+    usedMs,
+    dump,
+    ...saved,
+  };
 }
 
 /** A job that has ended may be resumed from the stored checkpoint already, so that one must stay. */

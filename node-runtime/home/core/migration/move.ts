@@ -9,7 +9,7 @@ import { cpuMsOf, currentCopyIn } from '../host-reports.ts';
 import { isServed } from '../../../job/core/home-mounts.ts';
 import { addressOf, currentRef, type Job, refOf } from '../../../job/core/job.ts';
 import { endOf, type Move } from '../../../job/core/job-state.ts';
-import { cpuNeedAfterMove, cpuNeedOf } from '../job-cpu.ts';
+import { adaptationFor, cpuNeedAfterMove, cpuNeedOf } from '../job-cpu.ts';
 import { type SpecDeps, specFor } from '../host-spec.ts';
 import { abortMove } from './abort.ts';
 import { type FinishDeps, finishMove } from './finish.ts';
@@ -101,9 +101,12 @@ async function prepare(home: MoveDeps, job: Job, move: Move, options: MoveOption
   const runStep = stepRunner(job, steps);
 
   await runStep('clear', home.staleCopies.untilCleared(job, to));
+  if (!home.members().some(({ overlay }) => overlay === to))
+    throw new PlumpError('PLUMP_REFUSED', 'the target is no member any more');
+  const adapt = adaptationFor(job, to, home.members());
   const spec = await runStep('grant', specFor(home, job, to));
   let want = {
-    ...(await runStep('look', reservationFor(home, job, move))),
+    ...(await runStep('look', reservationFor(home, job, move, adapt?.missing ?? []))),
     ...(reservationId === undefined ? {} : { reservationId }),
   };
   const widen = async (imageBytes: number, capacity: number) => {
@@ -119,7 +122,8 @@ async function prepare(home: MoveDeps, job: Job, move: Move, options: MoveOption
   const round = (rounds: number) => runStep('precopy', source.precopy(sourceRef, { ...images, rounds }));
   // The reservation is widened when the job has used half of its allowance for growth.
   const fit = (bytes: number) => widen((bytes + imageCapacity(bytes)) / 2, imageCapacity(bytes));
-  return { spec, widen, images: { ...images, rounds: await precopy(linked, { round, fit, isUrgent }) } };
+  const rounds = await precopy(linked, { round, fit, isUrgent });
+  return { spec, widen, images: { ...images, rounds, ...(adapt && { adapt }) } };
 }
 
 /** The steps from `hold` to `lock`. Afterwards the source and the target each have a complete, stopped copy. */
@@ -168,16 +172,21 @@ function lostMounts({ spec }: Job, mounts: readonly HomeMount[]): readonly HomeM
 }
 
 /** The `look` step. It asks the source, because a new job has no cached report and the target refuses excess images. */
-async function reservationFor(home: MoveDeps, job: Job, { token }: Move): Promise<Reservation> {
+async function reservationFor(
+  home: MoveDeps,
+  job: Job,
+  { token }: Move,
+  waived: readonly string[],
+): Promise<Reservation> {
   const { spec, host, options } = job;
   const seen = currentCopyIn(await home.host(host).list(), job);
   const memoryBytes = Math.max(seen?.memoryBytes ?? 0, options.memoryBytes);
   const imageBytes = imageCapacity(seen?.imageBytes ?? 0);
   const address = addressOf(job);
   const own = address === undefined ? {} : { address, ...(spec.ownResolver === true && { ownResolver: true }) };
-  const cpu = { cpuFlags: cpuNeedOf(job, home.members()).cpuFlags, ...(options.cpuBaseline && { cpuBaseline: true }) };
+  const cpuFlags = cpuNeedOf(job, home.members()).cpuFlags.filter((flag) => !waived.includes(flag));
   const mfs = seen?.usesMfs === true && { usesMfs: true };
-  return { token, uid: spec.user.uid, memoryBytes, imageBytes, ...cpu, source: host, ...own, ...mfs };
+  return { token, uid: spec.user.uid, memoryBytes, imageBytes, cpuFlags, source: host, ...own, ...mfs };
 }
 
 /** Throws if the job has ended during the migration, for example because its deputy was killed or its host was lost. */

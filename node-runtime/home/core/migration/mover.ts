@@ -5,10 +5,10 @@ import { isUrgentReason, type OffloadRequest } from '../../../model/guest.ts';
 import type { MoveProgress, MoveReport, WhyView } from '../../../model/job.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job, moveOf } from '../../../job/core/job.ts';
-import { bestCandidates, placementBlockers, type Need, type Candidate } from '../placement.ts';
+import { bestCandidates, cpuBlockers, placementBlockers, type Need, type Candidate } from '../placement.ts';
 import { FairSemaphore } from '../fair-semaphore.ts';
 import { maskBlocker, mayBeOn } from '../constraints.ts';
-import { cpuNeedOf } from '../job-cpu.ts';
+import { CpuError, needOfMove } from './move-need.ts';
 import { currentCopyIn } from '../host-reports.ts';
 import { type MoveDeps, moveJob, UnmovableError } from './move.ts';
 import { Steps } from '../transfer/steps.ts';
@@ -179,10 +179,10 @@ export class Mover {
 
   /** The reasons why the job cannot migrate at all, and why it cannot migrate to each other member. */
   async why(job: Job): Promise<WhyView> {
-    const need = this.#needOf(job);
     const all = await this.#home.places();
     const reasons = await this.#cantmove(job, all);
     const others = all.filter(({ overlay }) => overlay !== job.host);
+    const need = await needOfMove(this.#home, job, reasons.length > 0 ? [] : others);
     const members = others.map((candidate) => ({
       name: candidate.name,
       reasons: this.#blockers(job, candidate, need).map(asCantmove),
@@ -196,21 +196,14 @@ export class Mover {
     return [...(masked === undefined ? [] : [masked]), ...placementBlockers(candidate, need)];
   }
 
-  /** The target needs memory for the job and, during the restore, for its images too. */
-  #needOf(job: Job): Need {
-    const used = this.#home.reports.get(job.id)?.memoryBytes ?? 0;
-    const cpu = cpuNeedOf(job, this.#home.members());
-    return { memoryBytes: Math.max(used, job.options.memoryBytes) + used, ...cpu, moves: true };
-  }
-
   async #targets(job: Job, to: Destination): Promise<Candidate[]> {
     const { places, random, liveness } = this.#home;
     const all = await places();
     const reasons = await this.#cantmove(job, all);
     if (reasons.length > 0) throw new PlumpError('PLUMP_REFUSED', reasons.join('; '));
-    const need = this.#needOf(job);
     if (to === 'best') {
       const others = all.filter(({ overlay }) => overlay !== job.host && mayBeOn(this.#home, job, overlay));
+      const need = await needOfMove(this.#home, job, others);
       const best = bestCandidates(others, need, random).slice(0, MAX_TRIES);
       if (best.length > 0) return best;
       const why = others.flatMap((candidate) => placementBlockers(candidate, need)).join('; ');
@@ -220,9 +213,13 @@ export class Mover {
     if (to.member === job.host) throw new PlumpError('PLUMP_REFUSED', `it is on ${name} already`);
     const candidate = all.find(({ overlay }) => overlay === to.member);
     if (candidate === undefined) throw new PlumpError('PLUMP_REFUSED', `${name} does not answer`);
+    const need = await needOfMove(this.#home, job, [candidate]);
     const [blocker] = this.#blockers(job, candidate, need);
-    if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', asCantmove(blocker));
-    return [candidate];
+    if (blocker === undefined) return [candidate];
+    throw new (cpuBlockers(candidate, need).includes(blocker) ? CpuError : PlumpError)(
+      'PLUMP_REFUSED',
+      asCantmove(blocker),
+    );
   }
 
   async #tryTargets(job: Job, targets: readonly Candidate[], given?: Automatic): Promise<MoveReport> {

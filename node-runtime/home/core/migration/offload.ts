@@ -3,13 +3,15 @@ import { withoutControls } from '../../../base/controls.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { OffloadRequest, OffloadResult } from '../../../model/guest.ts';
 import type { Uses } from '../home-parts.ts';
-import type { Job } from '../../../job/core/job.ts';
+import { currentRef, type Job } from '../../../job/core/job.ts';
 import { LOCKED } from '../placement.ts';
 import { maskBlocker } from '../constraints.ts';
 import { TargetError } from './move.ts';
 import type { Mover } from './mover.ts';
+import { CpuError } from './move-need.ts';
+import { traitsOf } from '../job-traits.ts';
 
-type Deps = Uses<'self' | 'stop' | 'event' | 'members' | 'settings' | 'balance' | 'liveness'>;
+type Deps = Uses<'self' | 'clock' | 'host' | 'stop' | 'event' | 'members' | 'settings' | 'balance' | 'liveness'>;
 
 /** The reason why home forbids this automatic migration, or undefined if it allows it. */
 function objection(home: Deps, job: Job, { to, why }: OffloadRequest): string | undefined {
@@ -40,6 +42,17 @@ export async function offload(home: Deps, mover: Mover, job: Job, request: Offlo
   } catch (error) {
     home.stop.throwIfAborted();
     const text = sanitise(messageOf(error));
+    if (error instanceof CpuError) {
+      // The job needs no cooldown once its host knows which CPUs to avoid.
+      const told = home.host(job.host).steer(currentRef(home.self, job), traitsOf(home.clock, job));
+      return {
+        outcome: await told.then(
+          () => 'busy' as const,
+          () => 'stays' as const,
+        ),
+        text,
+      };
+    }
     const begun = job.lastGeneration > before;
     const outcome = mover.temporaryPin(job) !== undefined ? 'stays' : outcomeOf(error, begun);
     // A migration that began has already produced its own event.

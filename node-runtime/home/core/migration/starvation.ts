@@ -41,7 +41,7 @@ export class Starvation implements JobHook {
   reported(job: Job, view: GuestView): void {
     const { balance, clock, self } = this.#home;
     // A job with a positive nice value is expected to wait.
-    if (balance === undefined || job.host === self || job.spec.nice > 0) return;
+    if (balance === undefined || job.host === self || job.spec.nice > 0 || view.hold !== undefined) return;
     const promised = this.#isMoving(job.host) ? undefined : this.#shareAt(job.host);
     const cpuLimit = Math.min(job.spec.limits.cpuPercent ?? 100, view.cpuShare ?? 100);
     const share = promised === undefined ? undefined : Math.min(promised, cpuLimit / 100);

@@ -40,7 +40,7 @@ export const MemberCard = memo(({ member, jobs, scale }: CardProps) => {
 }, haveSameJson);
 
 function Figures({ member, scale }: Omit<CardProps, 'jobs'>) {
-  const { load, demand, usedMB, memoryMB, cpus, speed, cpuType, migratesTo, trend } = member;
+  const { load, demand, usedMB, memoryMB, cpus, speed, cpuType, migratesTo, adaptsTo, trend } = member;
   return (
     <>
       <div class="load">
@@ -61,11 +61,16 @@ function Figures({ member, scale }: Omit<CardProps, 'jobs'>) {
       <p
         class="facts"
         title={
-          cpuType && `A job that starts on a CPU of type ${cpuType} can move to the types ${migratesTo.join(', ')}`
+          cpuType &&
+          `A job that starts on a CPU of type ${cpuType} can move to the types ${migratesTo.join(', ')}${adaptsTo.length > 0 ? `, and to ${adaptsTo.join(', ')} if its code allows it` : ''}`
         }
       >
         <span>{`speed ${speed ?? '–'}`}</span>
-        <span class="cut">{cpuType === '' ? 'no migration' : `CPU ${cpuType}, moves to ${migratesTo.join(' ')}`}</span>
+        <span class="cut">
+          {cpuType === ''
+            ? 'no migration'
+            : `CPU ${cpuType}, moves to ${migratesTo.join(' ')}${adaptsTo.length > 0 ? ` (${adaptsTo.join(' ')})` : ''}`}
+        </span>
       </p>
     </>
   );

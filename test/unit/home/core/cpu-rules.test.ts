@@ -3,9 +3,10 @@ import test from 'ava';
 import type { CpuLevel } from '#builder/plan/cpu-level.ts';
 import { withCpuTypes } from '#runtime/model/cpu-types.ts';
 import { baselineFeatures, withBaselineTunables } from '#runtime/home/core/cpu-baseline.ts';
-import { placementBlockers } from '#runtime/home/core/placement.ts';
+import { cpuBlockers, placementBlockers } from '#runtime/home/core/placement.ts';
 import { decodeCpuid } from '#runtime/linux/cpuid.ts';
 import { registerTrouble } from '#runtime/model/cpu-compatibility.ts';
+import type { CodeTrait } from '#runtime/model/cpu-rules.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 import { memberEntry } from '../../../helpers/member-room.ts';
 import { CPU_NAMES, type CpuName, realCpu } from '../../../helpers/real-cpus.ts';
@@ -28,7 +29,32 @@ function allowedDirections(level: CpuLevel | undefined, hasBaseline: boolean): n
   }).length;
 }
 
-test('each option allows more of the 110 directions between eleven real CPUs', (t) => {
+/** The traits that scans found in Debian 13's programs. */
+const PROGRAMS = {
+  awk: [],
+  gcc: ['cpuid', 'lzcnt', 'tzcnt', 'vex', 'adx'],
+  jvm: ['generated', 'cpuid'],
+} as const;
+
+function adaptedDirections(traits: readonly CodeTrait[]): number {
+  const nodes = CPU_NAMES.map((name) => node(name));
+  const code = traits.map((trait) => ({ trait, file: '' }));
+  return nodes.flatMap((home) => {
+    const need = { ...home, memoryBytes: 0, moves: true, adapts: { home, code, barred: [] } };
+    return nodes.filter((to) => to !== home && cpuBlockers(to, need).length === 0);
+  }).length;
+}
+
+test('the allowed directions of 110 between eleven real CPUs depend on the code of the program', (t) => {
+  const counts = Object.entries(PROGRAMS).map(([name, traits]) => [name, adaptedDirections(traits)]);
+  t.deepEqual(Object.fromEntries(counts), {});
+});
+
+test("the baseline for a CPU without AVX2 also turns off glibc's preference for the AVX memcpy", (t) => {
+  t.regex(withBaselineTunables([], realCpu('k10').cpuFlags).join(), /,-AVX_Fast_Unaligned_Load$/);
+});
+
+test('without adapting, as for a checkpoint, each option allows more of the 110 directions between eleven real CPUs', (t) => {
   const levels = [undefined, 'v3', 'v2'] as const;
   t.deepEqual(
     levels.map((level) => [allowedDirections(level, false), allowedDirections(level, true)]),

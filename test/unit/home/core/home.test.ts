@@ -112,7 +112,7 @@ test('migration to an unsuitable member fails with the reason and does not distu
   const cases: [object, RegExp][] = [
     [{ closed: 'takes no guests' }, /^cantmove: n1 takes no guests$/],
     [{ freeBytes: 10 }, /^cantmove: not enough memory on n1: /],
-    [{ cpuFlags: [] }, /^cantmove: the CPU of n1 lacks sse2$/],
+    [{ xsave: { mask: 0, bytes: 0 } }, /^cantmove: the XSAVE layout of n1 \(unknown\) differs/],
     [{ immobile: 'has no CRIU' }, /^cantmove: n1 has no CRIU$/],
   ];
   for (const [change, message] of cases) {

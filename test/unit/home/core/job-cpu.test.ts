@@ -14,11 +14,13 @@ function move(room: MoveRoom, job: Job, to: string) {
   return room.outcome(room.home.move(job, { member: room.member(to).host.overlay }));
 }
 
-const OTHER_LAYOUT = /the XSAVE layout of n2 \(2688 bytes, XCR0 0xff\) differs from the job's \(832 bytes, XCR0 0x7\)/;
+const OTHER_LAYOUT = /\/bin\/static contains XSAVE, and the CPU of n2 has another XSAVE layout/;
+const XSAVE_CODE = [{ trait: 'xsave', file: '/bin/static' }] as const;
 
 for (const cpuBaseline of [false, true])
-  test(`another XSAVE layout is refused ${cpuBaseline ? 'even with' : 'without'} a baseline`, async (t) => {
+  test(`code with XSAVE is kept from another layout ${cpuBaseline ? 'even with' : 'without'} a baseline`, async (t) => {
     const room = roomOf({ home: 'haswell', n1: 'zen4', n2: 'skylakeSp' });
+    room.member('home').host.code = XSAVE_CODE;
     const job = await room.run('home', { cpuBaseline });
     await t.throwsAsync(move(room, job, 'n2'), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
     await t.throwsAsync(room.outcome(room.home.move(job, 'best')), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
@@ -27,8 +29,21 @@ for (const cpuBaseline of [false, true])
     t.like(job, { state: { name: 'running' }, moves: 0 });
   });
 
+test('a job is guarded strictly where it has lost features, and not at home', async (t) => {
+  const room = roomOf({ home: 'haswell', n1: 'k10', n2: 'ivyBridge' });
+  const job = await room.run('home');
+  const guardOn = async (name: string) => {
+    await move(room, job, name);
+    return [...room.member(name).host.guests.values()].at(-1)?.spec?.guard;
+  };
+  t.deepEqual(await guardOn('n1'), { isStrict: true, watched: ['tzcnt', 'cpuid', 'generated', 'unknown'] });
+  t.is(await guardOn('home'), undefined);
+  t.deepEqual([job.cpuFlags.toSorted(), job.xsave], [realCpu('haswell').cpuFlags, realCpu('haswell').xsave]);
+});
+
 test('a job with a baseline migrates between Intel and AMD in both directions', async (t) => {
   const room = roomOf({ home: 'zen1', n1: 'ivyBridge', n2: 'haswell' });
+  for (const name of ['home', 'n1', 'n2']) room.member(name).host.code = [{ trait: 'cpuid', file: '/bin/sim' }];
   const plain = await room.run('home', { pid: 4710 });
   await t.throwsAsync(move(room, plain, 'n1'), { message: /the CPU of n1 lacks / });
   const job = await room.run('home', { cpuBaseline: true });
@@ -39,6 +54,7 @@ test('a job from an earlier journal takes the layout of its host if it has never
   const room = roomOf({ home: 'haswell', n1: 'broadwell', n2: 'skylakeSp' });
   const job = await room.run('home');
   Object.assign(job, { xsave: undefined });
+  room.member('home').host.code = XSAVE_CODE;
   await t.throwsAsync(move(room, job, 'n2'), { message: OTHER_LAYOUT });
   await move(room, job, 'n1');
   t.like(job, { xsave: { mask: 0x7, bytes: 832 } });

@@ -43,13 +43,17 @@ test('the target keeps its reservation during a dump that takes minutes', async 
   t.deepEqual(room.files.violations, []);
 });
 
-test('migration refuses a target that lacks a CPU feature of an earlier host', async (t) => {
+test('code that may use a feature of an earlier host stays off CPUs that lack it, if home does too', async (t) => {
   const room = new MoveRoom();
   const job = await room.run('n1');
   Object.assign(room.member('n2'), { cpuFlags: ['sse2', 'avx2'] });
   await room.outcome(room.home.move(job, { member: room.member('n2').host.overlay }));
+  room.member('n2').host.code = [{ trait: 'cpuid', file: '/bin/sim' }];
   const back = room.outcome(room.home.move(job, { member: room.member('n1').host.overlay }));
-  await t.throwsAsync(back, { code: 'PLUMP_REFUSED', message: 'cantmove: the CPU of n1 lacks avx2' });
+  await t.throwsAsync(back, {
+    code: 'PLUMP_REFUSED',
+    message: 'cantmove: /bin/sim contains CPUID, and the CPU of n1 lacks avx2, as that of its home does',
+  });
 });
 
 test('a disk that home has unmounted pins a job that uses it, and is dropped from a job that does not', async (t) => {

@@ -1,0 +1,34 @@
+// Finds out what a running job requires of the target of a migration.
+import { PlumpError } from '../../../base/errors.ts';
+import { currentRef, type Job } from '../../../job/core/job.ts';
+import { cpuKind, fitsUnchanged } from '../../../model/cpu-rules.ts';
+import type { Uses } from '../home-parts.ts';
+import { cpuNeedOf } from '../job-cpu.ts';
+import { type Candidate, cpuBlockers, type Need } from '../placement.ts';
+
+export type NeedDeps = Uses<'self' | 'clock' | 'host' | 'members' | 'reports'>;
+
+/** A script's next program may suit other CPUs, so the balancer asks again after this time. */
+const UNSUITED_MS = 300_000;
+
+/** A refusal that concerns only some kinds of CPU. */
+export class CpuError extends PlumpError {}
+
+/**
+ * The target needs memory for the job and, during the restore, for its images too. The job's code is scanned if one of
+ * the candidates has an unlike CPU.
+ */
+export async function needOfMove(home: NeedDeps, job: Job, candidates: readonly Candidate[]): Promise<Need> {
+  const members = home.members();
+  const used = home.reports.get(job.id)?.memoryBytes ?? 0;
+  const cpu = cpuNeedOf(job, members);
+  const need = { memoryBytes: Math.max(used, job.options.memoryBytes) + used, ...cpu, moves: true };
+  const self = members.find((member) => member.self);
+  if (self === undefined) return need;
+  const isAlike = candidates.every((other) => other.immobile !== undefined || fitsUnchanged(cpu, other));
+  const code = isAlike ? [] : await home.host(job.host).scan(currentRef(home.self, job));
+  const result = { ...need, adapts: { home: self, code, barred: job.barredCpus ?? [] } };
+  const kinds = new Set(members.filter((member) => cpuBlockers(member, result).length > 0).map(cpuKind));
+  if (!isAlike) job.unsuitedCpus = { kinds: [...kinds], until: home.clock.wall() + UNSUITED_MS };
+  return result;
+}
