@@ -226,7 +226,7 @@ export class Processes implements Disposable {
       // The reasons name the user's files, and everybody can read the events. A migration reports its own failure.
       const isRefusal = error instanceof PlumpError && error.code === 'PLUMP_REFUSED';
       if (outcome === 'stays' && !isRefusal) {
-        this.#deps.log.warn(messageOf(error));
+        this.#deps.log.warn('cannot capture a process', { pid, error: messageOf(error) });
         events.publish('job.stays', `process ${pid} could not be captured, and runs on as before`, { pid });
       }
       return outcome === 'failed' && readAgain(process) === undefined ? 'stays' : outcome;

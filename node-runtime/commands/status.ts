@@ -1,4 +1,5 @@
 // `plumpos status` shows this member's state and the checks that explain why it is alone.
+import path from 'node:path';
 import { EXIT } from '../base/errors.ts';
 import { defineVerb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
@@ -13,10 +14,21 @@ export const statusVerb = defineVerb({
   name: 'status',
   group: 'Cluster',
   summary: "show this member's state, and why it is alone if it is",
-  details: 'The exit status is 3 if a check fails. docs/alone.md explains what to do about each check.',
-  examples: ['plumpos status', 'plumpos status --json'],
-  options: { json: { type: 'flag', help: 'print the status as one JSON object' } },
-  run: async ({ values, io }) => {
+  details: `The exit status is 3 if a check fails. docs/alone.md explains what to do about each check. A report has the
+versions, checks, settings, members, events and, for root, the agent's log. It works while the agent is down, too.`,
+  examples: ['plumpos status', 'plumpos status --json', 'sudo plumpos status --report report.json'],
+  options: {
+    json: { type: 'flag', help: 'print the status as one JSON object' },
+    report: { type: 'string', value: 'FILE', noEnvironment: true, help: 'write a bug report to this file instead' },
+  },
+  run: async ({ values, io, program }) => {
+    if (values.report !== undefined) {
+      const { readAgentLog, writeReport } = await import('./report/write-report.ts');
+      const file = path.resolve(io.cwd, values.report);
+      await writeReport(file, { agent: agentClient(io.signal), version: program.version, readLog: readAgentLog }, io);
+      if (values.json) io.out(`${JSON.stringify({ file })}\n`);
+      return EXIT.done;
+    }
     const status = await agentClient().status();
     io.out(values.json ? `${JSON.stringify(status)}\n` : statusText(status));
     return status.checks.every(({ ok }) => ok) ? EXIT.done : EXIT.partly;

@@ -3,7 +3,7 @@ import type { RunAs } from '../who-runs.ts';
 import type { StressMember } from './plan.ts';
 
 /** Tokens, WireGuard keys and join codes. No message is meant to contain one, so this is only a second guard. */
-const SECRET = /[\da-f]{32,}|[\w+/]{43}=|(?:[\dA-Z]{4}-){4,}[\dA-Z-]*/g;
+export const SECRET = /[\da-f]{32,}|[\w+/]{43}=|(?:[\dA-Z]{4}-){4,}[\dA-Z-]*/g;
 const ADDRESS = /\b(?:\d{1,3}\.){3}\d{1,3}\b|\b[\da-f]{1,4}(?::[\da-f]{0,4}){3,7}\b/gi;
 
 /** A member's overlay address becomes its name. */
