@@ -28,6 +28,7 @@ const FEATURES = [
   'checkpoint',
   'history',
   'admit',
+  'power',
   'agent',
   'hpc',
 ];
@@ -170,7 +171,7 @@ export default defineConfig({
     restrict('node-runtime/web/*.ts', only('web', [...SHARED, 'client'])),
     restrict(
       'node-runtime/web/demo/*.ts',
-      only('web', [...SHARED, 'balance', 'history', 'home', 'events', 'settings', 'pools']),
+      only('web', [...SHARED, 'balance', 'history', 'home', 'events', 'settings', 'pools', 'power']),
     ),
     restrict('node-runtime/web/page/**', only('web', SHARED)),
     restrict('node-runtime/base/free-now.ts', only('base', [])),

@@ -16,6 +16,7 @@ import { aborted, runDaemon } from './agent/run-daemon.ts';
 import { Screen, screenText } from './agent/screen.ts';
 import { startHistory } from './agent/start-history.ts';
 import { startNics } from './agent/start-nics.ts';
+import { startPower } from './agent/start-power.ts';
 import { machineSpeed } from './balance/speed.ts';
 import { Listeners } from './base/listeners.ts';
 import { startHpc } from './hpc/start-hpc.ts';
@@ -65,10 +66,11 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));
   const history = isHead ? services.use(startHistory(stateDirectory, cluster, events, clock)) : undefined;
   const admission = services.use(await awaitAdmission({ identity, cluster, nics, clock, log }));
+  const power = services.use(startPower({ isHead, stateDirectory, cluster, nics, clock, log }));
 
   // The local interfaces: log files, a node's screen, the HTTP API, phase events and /run/hpc.
   const parts = { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock, history, ...files };
-  const api = createAgentApi(parts, stop);
+  const api = createAgentApi({ ...parts, power }, stop);
   services.use(new LogCut([`${PATHS.run}/agent.log`, `${PATHS.run}/relay.log`], clock));
   const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()), admission?.code);
   const screen = isHead ? undefined : services.use(new Screen(PATHS.screen, clock, renderScreen));

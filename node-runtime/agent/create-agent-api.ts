@@ -33,6 +33,7 @@ export interface AgentServices {
   readonly speed: Speed;
   readonly shares: AgentApi['shares'];
   readonly listedMounts: AgentApi['listedMounts'];
+  readonly power: AgentApi['power'];
   readonly settings: SettingsFile;
   readonly events: EventRing;
   readonly clock: Clock;
@@ -63,6 +64,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     counters: () => serviceCounters(cluster, events),
     jobMetrics: () => jobMetrics.lines(jobCounts(cluster)),
     history: services.history,
+    power: services.power,
     shares: services.shares,
     listedMounts: services.listedMounts,
   };

@@ -14,7 +14,9 @@ import type { SweepReport } from '../model/job.ts';
 import { LEAVE_TIMES } from '../model/leave-times.ts';
 import type { ControlOps } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
+import type { PowerOps } from '../model/power.ts';
 import type { Overlay } from '../overlay/overlay.ts';
+import type { NodePower } from '../power/core/node-power.ts';
 import { controlFor } from '../settings/member-control.ts';
 import { SettingsReplication } from '../settings/settings-replication.ts';
 import type { JobsDeps } from './jobs-deps.ts';
@@ -24,6 +26,7 @@ import { serveMembers } from './serve-members.ts';
 import { startBalancer } from './start-balancer.ts';
 import { startHome } from './start-home.ts';
 import { startHost } from './start-host.ts';
+import { nodePower } from './start-node-power.ts';
 import { startUpkeep } from './start-upkeep.ts';
 import { bringHome, expelGuests } from './sweep.ts';
 
@@ -46,6 +49,8 @@ export interface Jobs extends AsyncDisposable {
   unfit(): string | undefined;
   /** Returns the operations on the settings of the member with this overlay address. */
   readonly controlAt: (member: string) => ControlOps;
+  /** The same for its power. */
+  readonly powerAt: (member: string) => PowerOps;
 }
 
 const HOME_LEFT = 'its home left the cluster';
@@ -68,19 +73,14 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const homeOf = (member: string) => (member === self ? lateHome.get().opsFor(self) : client.home(member));
   const peers = { balance: lateBalance.get, home: lateHome.get, homeOf, isLeaving: () => leaving };
 
-  const { guests, guard, receiver, checkpoints, ...host } = startHost(services, given, connections, peers);
+  const ownPower: NodePower = nodePower(given, () => ({ home, guests, expel }));
+  const hostDeps = { ...given, unfit: () => ownPower.unfit ?? given.unfit() };
+  const { guests, guard, receiver, checkpoints, ...host } = startHost(services, hostDeps, connections, peers);
   const deps = { ...given, unfit: host.unfit };
   const { balance, unfit, loadAt, loads } = startBalancer(services, deps, { ...peers, guests, client });
   lateBalance.set(balance);
-  const { home, processes, files } = startHome(services, deps, {
-    client,
-    guard,
-    guests,
-    kernel,
-    balance,
-    loadAt,
-    checkpoints,
-  });
+  const homeParts = { client, guard, guests, kernel, balance, loadAt, checkpoints };
+  const { home, processes, files } = startHome(services, deps, homeParts);
   lateHome.set(home).begin();
   startUpkeep(services, deps, { home, guests, links: network.links });
 
@@ -91,7 +91,9 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const expel = () => balance.keepClear(() => expelGuests(self, guests, client));
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
   const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
-  services.use(serveMembers(deps, home, guard, { guests: receiver, control, load: () => loadAt(self), keep, confirm }));
+  const power = (sender: string) => ownPower.opsFor(sender);
+  const operations = { control, power, load: () => loadAt(self), keep, confirm };
+  services.use(serveMembers(deps, home, guard, { guests: receiver, ...operations }));
   await serveDeputies(services, deps, home, kernel, files);
   const owned = services.move();
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
@@ -105,6 +107,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
     expel,
     unfit,
     controlAt: (member) => (member === self ? control(self) : client.control(member)),
+    powerAt: (member) => (member === self ? power(self) : client.power(member)),
     async [Symbol.asyncDispose]() {
       leaving = true;
       balance.close();

@@ -8,7 +8,7 @@ import { type MemberServerDeps, startMemberServer } from '../rpc/member-server.t
 import type { JobsDeps } from './jobs-deps.ts';
 import { lanPaths } from './lan-paths.ts';
 
-type MemberOperations = Pick<MemberServerDeps, 'load' | 'keep' | 'control' | 'confirm'>;
+type MemberOperations = Pick<MemberServerDeps, 'load' | 'keep' | 'control' | 'power' | 'confirm'>;
 
 export function serveMembers(
   deps: JobsDeps,

@@ -19,6 +19,6 @@ export const WORKSTATION_VERBS = [
 
 /** The commands of the program that runs on members. */
 export const MEMBER_VERBS =
-  'run sh rsh all batch ps auto history mark web top migrate checkpoint resume kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map share mounts status events join leave key serve admit console prove stress sim completion man'.split(
+  'run sh rsh all batch ps auto history mark web top migrate checkpoint resume kill stop cont renice wait forget lock unlock mask ctl tune nodes mon showmap map share mounts status events join leave key serve admit off reboot wake console prove stress sim completion man'.split(
     ' ',
   );

@@ -15,6 +15,7 @@ import { LEAVE_TIMES } from '../model/leave-times.ts';
 import { decodeDirectories, type MountsChange } from '../model/listed-mounts.ts';
 import { decodeShares, type Share, type ShareChange } from '../model/mfs.ts';
 import { PATHS } from '../model/paths.ts';
+import { decodePowerResult, decodeWakeTarget, type PowerApi } from '../model/power.ts';
 import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
 import type { Status } from '../model/status.ts';
 import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.ts';
@@ -51,6 +52,7 @@ export interface AgentClient {
   mounts(change?: MountsChange): Promise<readonly string[]>;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
+  readonly power: PowerApi;
   readonly jobs: JobsClient;
   readonly history: HistoryView;
   readonly checkpoints: CheckpointsClient;
@@ -63,6 +65,7 @@ export interface AgentClient {
 export function agentClient(signal?: AbortSignal): AgentClient {
   const get = (path: string) => call('GET', path, { signal });
   const post = (path: string, body: unknown, ms?: number) => call('POST', path, { body, ms, signal });
+  const wakeTargets = responseList(decodeWakeTarget, 'nodes');
   return {
     status: async () => decodeStatus(await get('/v1/status')),
     nodes: async (ask) => decodeNodes(await get(ask === undefined ? '/v1/nodes' : `/v1/nodes?ask=${ask}`)),
@@ -81,6 +84,12 @@ export function agentClient(signal?: AbortSignal): AgentClient {
         ? get(`/v1/members/ctl${query}`)
         : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
       return responseList(decodeControlResult, 'results')(results);
+    },
+    power: {
+      switch: async (asked) =>
+        responseList(decodePowerResult, 'results')(await post('/v1/members/power', asked, 2 * SWEEP_TIMEOUT_MS)),
+      known: async () => wakeTargets(await get('/v1/members/wake')),
+      wake: async (asked) => wakeTargets(await post('/v1/members/wake', asked)),
     },
     mounts: async (change) =>
       decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),

@@ -20,6 +20,7 @@ import { migrateVerb } from './migrate.ts';
 import { monVerb } from './mon.ts';
 import { nodesVerb } from './nodes.ts';
 import { forgetVerb, reniceVerb, waitVerb } from './one-job.ts';
+import { offVerb, rebootVerb, wakeVerb } from './power.ts';
 import { proveVerb } from './prove.ts';
 import { psVerb } from './ps.ts';
 import { rshVerb } from './rsh.ts';
@@ -82,6 +83,9 @@ export const toolVerbs: readonly Verb[] = [
   keyVerb,
   serveVerb,
   admitVerb,
+  offVerb,
+  rebootVerb,
+  wakeVerb,
   consoleVerb,
   completionVerb,
   manVerb,

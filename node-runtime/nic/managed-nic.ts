@@ -4,6 +4,7 @@ import type { LeaseTerms } from '../model/dhcp.ts';
 import type { StaticAddress } from '../model/static-address.ts';
 import type { NicStatus } from '../model/status.ts';
 import { linkUp, applySysctls } from './linux/addresses.ts';
+import { armWakeOnLan } from './linux/wake-on-lan.ts';
 import type { Link } from '../linux/links.ts';
 import { FixedAddress } from './fixed-address.ts';
 import { LeasedAddress } from './leased-address.ts';
@@ -114,6 +115,7 @@ export class ManagedNic implements AsyncDisposable {
       this.#failed = true;
       this.#deps.publish('nic.failed', `${name}: ${messageOf(error)}`, { nic: name });
     }
+    if (armWakeOnLan(name)) this.#deps.publish('nic.wake', `${name}: Wake-on-LAN is on`, { nic: name });
     this.#prepared = true;
     this.linkChanged(this.#latestLink);
   }

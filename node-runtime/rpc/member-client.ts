@@ -8,6 +8,7 @@ import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '.
 import { CONTROL_CALLS, type ControlOps } from '../model/member-control.ts';
 import { type Claim, CONFIRM_CALL, type Confirmation } from '../model/mfs.ts';
 import { PORTS } from '../model/ports.ts';
+import { POWER_CALLS, type PowerOps } from '../model/power.ts';
 import { MemberConnection, type SentCall } from './member-connection.ts';
 
 export interface MemberClientDeps {
@@ -46,6 +47,10 @@ export class MemberClient implements Disposable {
 
   control(member: string): ControlOps {
     return this.#stub<ControlOps>(member, CONTROL_CALLS);
+  }
+
+  power(member: string): PowerOps {
+    return this.#stub<PowerOps>(member, POWER_CALLS);
   }
 
   async load(member: string): Promise<MemberLoad> {

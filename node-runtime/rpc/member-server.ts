@@ -8,6 +8,7 @@ import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '.
 import { CONTROL_CALLS, type ControlOps } from '../model/member-control.ts';
 import { type Claim, CONFIRM_CALL, type Confirmation } from '../model/mfs.ts';
 import { PORTS } from '../model/ports.ts';
+import { POWER_CALLS, type PowerOps } from '../model/power.ts';
 import { createImageServer, type ImageServerDeps } from './image-server.ts';
 import { LineReader } from './line-reader.ts';
 import { encodeRefusal, formatLine, MAX_LINE_BYTES, parseLine, type RpcLine, valueOf } from './rpc-line.ts';
@@ -20,6 +21,8 @@ export interface MemberServerDeps extends ImageServerDeps {
   home(sender: string): HomeOps;
   /** Without it, the member refuses the calls of `plumpos ctl --on`. */
   readonly control?: (sender: string) => ControlOps;
+  /** Without it, the member refuses the calls of `plumpos off` and `plumpos reboot`. */
+  readonly power?: (sender: string) => PowerOps;
   /** Without it, this home's users get no rights in the /mfs of other members. */
   readonly confirm?: (sender: string, claim: Claim) => Confirmation;
   load(): Promise<MemberLoad>;
@@ -107,8 +110,9 @@ type Operation = (...args: readonly unknown[]) => Promise<unknown>;
 function callOf(deps: MemberServerDeps, sender: string, name: string): readonly [MemberCall, () => object] {
   if (Object.hasOwn(HOST_CALLS, name)) return [HOST_CALLS[name as keyof HostOps], () => deps.host(sender)];
   if (Object.hasOwn(HOME_CALLS, name)) return [HOME_CALLS[name as keyof HomeOps], () => deps.home(sender)];
-  const { control } = deps;
+  const { control, power } = deps;
   if (control && Object.hasOwn(CONTROL_CALLS, name))
     return [CONTROL_CALLS[name as keyof ControlOps], () => control(sender)];
+  if (power && Object.hasOwn(POWER_CALLS, name)) return [POWER_CALLS[name as keyof PowerOps], () => power(sender)];
   throw new PlumpError('PLUMP_PROTOCOL', `unknown RPC operation '${name}'`);
 }

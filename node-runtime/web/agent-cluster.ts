@@ -25,7 +25,7 @@ export function agentCluster(io: Pick<Io, 'env' | 'cwd' | 'signal'>, uid: number
 function refusalsFor(uid: number): Refusals {
   return uid === 0
     ? { start: 'plumpos web starts no jobs as root: run it as an ordinary user' }
-    : { settings: "only root may change settings: run 'sudo plumpos web'" };
+    : { settings: "only root may change settings or switch nodes off: run 'sudo plumpos web'" };
 }
 
 /** A deputy has the nice value of its job. */

@@ -7,6 +7,7 @@ import { csvText, EXPORT_TABLES, exportRows, jsonText } from '../display/history
 import type { Period } from '../model/history.ts';
 import type { WhyView } from '../model/job.ts';
 import { decodeControlRequest } from '../model/member-control.ts';
+import { decodePowerRequest, decodeWakeRequest } from '../model/power.ts';
 import { historySummary, momentAt } from './history-summary.ts';
 import type { Snapshots } from './snapshots.ts';
 import { startRequestOf } from './start-request.ts';
@@ -59,6 +60,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
         options: runOptions,
       }),
     },
+    'GET /api/members/wake': { run: ({ cluster }) => cluster.power.known() },
     'GET /api/history': {
       run: ({ cluster, query }) => historySummary(cluster.history, periodIn(query, cluster), query.get('member') ?? ''),
     },
@@ -101,6 +103,14 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
         snapshots.noteChange(results);
         return results;
       },
+    },
+    'POST /api/members/power': {
+      needs: 'settings',
+      run: ({ cluster, body }) => cluster.power.switch(decodePowerRequest(body, REQUEST)),
+    },
+    'POST /api/members/wake': {
+      needs: 'settings',
+      run: ({ cluster, body }) => cluster.power.wake(decodeWakeRequest(body, REQUEST)),
     },
     'POST /api/history/marks': { run: ({ cluster, body }) => cluster.history.mark(decodeMark(body, REQUEST).text) },
   } satisfies Record<string, Route>),

@@ -4,6 +4,7 @@ import type { HistoryView } from '../model/history.ts';
 import type { JobPolicyRequest, JobView, MoveReport, QueueView, WhyView } from '../model/job.ts';
 import type { ControlRequest, ControlResult } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
+import type { PowerApi } from '../model/power.ts';
 import type { Status } from '../model/status.ts';
 import type { Output, Refusals, RunRow } from './wire.ts';
 
@@ -50,6 +51,7 @@ export interface WebCluster {
     nice(pid: number, nice: number): Promise<void>;
     steer(pid: number, change: JobPolicyRequest): Promise<void>;
   };
+  readonly power: PowerApi;
   readonly history: HistoryView;
   readonly runs: Runs;
 }

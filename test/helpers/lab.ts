@@ -63,7 +63,10 @@ export class LabUnderTest implements AsyncDisposable {
   }
 
   /** Starts `plumpos lab` with these arguments, for this lab. */
-  start(args: readonly string[], options: { input?: string | Uint8Array; cancelSignal?: AbortSignal } = {}) {
+  start(
+    args: readonly string[],
+    options: { input?: string | Uint8Array; stdin?: 'pipe'; cancelSignal?: AbortSignal } = {},
+  ) {
     return execa(path.join(root, 'plumpos'), ['lab', ...args], {
       cwd: root,
       env: { PLUMPOS_LAB: this.folder },

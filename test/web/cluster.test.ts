@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import type { Page } from 'playwright-core';
-import { addJob, centreOf, memberOf, notice, pageOpener, quietCluster } from '../helpers/web-page.ts';
+import { addJob, axeViolations, centreOf, memberOf, notice, pageOpener, quietCluster } from '../helpers/web-page.ts';
 
 const open = pageOpener();
 const MINUTE = 60_000;
@@ -92,6 +92,38 @@ test.serial('the settings change one member or all, and expel and bring move job
   await apply('head', 'Bring', 'Applied bring on head: 1 job moved');
   t.is(job.host, 0);
   await row('head').getByRole('button', { name: 'lstay', pressed: true }).waitFor();
+});
+
+test.serial('nodes are switched off, woken and rebooted, and a job is lost only with consent', async (t) => {
+  const cluster = quietCluster(3);
+  const [free, locked] = [addJob(cluster, 1, './free'), addJob(cluster, 2, './locked')];
+  locked.locked = true;
+  const { page } = await open(t, cluster, { view: 'settings' });
+  const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const node = (state: string, name: string) =>
+    page.getByRole('group', { name: `Nodes that are ${state}` }).getByLabel(name);
+  await click('Switch off, reboot or wake…');
+  await click('Select all');
+  t.deepEqual(await axeViolations(page), []);
+  await click('Switch off…');
+  await page.getByRole('heading', { name: 'Switch off 2 nodes?' }).waitFor();
+  t.deepEqual(await axeViolations(page), []);
+  await click('Switch off');
+  await notice(page, "Switching off 1 node. lab-02 stays on: it would lose the job './locked' of head");
+  t.deepEqual([free.host, free.state, locked.state], [0, 'running', 'running']);
+
+  await node('off', 'lab-01').check();
+  await click('Wake');
+  await node('up', 'lab-01').waitFor();
+
+  await node('up', 'lab-02').check();
+  await click('Reboot…');
+  await page.getByLabel('Even if jobs').check();
+  await click('Reboot');
+  await notice(page, 'Rebooting 1 node.');
+  await node('up', 'lab-02').waitFor({ state: 'detached' });
+  await node('up', 'lab-02').waitFor();
+  t.is(locked.state, 'ended');
 });
 
 test.serial('the settings change roles and limits, and the overview gives the role as a reason', async (t) => {

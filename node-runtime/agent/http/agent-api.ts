@@ -1,6 +1,7 @@
 // The interface between the agent's services and its local HTTP API (docs/api.md).
 import type { ControlRequest, ControlResult } from '../../model/member-control.ts';
 import type { NodeView } from '../../model/member.ts';
+import type { PowerApi } from '../../model/power.ts';
 import type { Phase, Status } from '../../model/status.ts';
 import type { EventRing } from '../../events/events.ts';
 import type { History } from '../../history/history.ts';
@@ -28,6 +29,7 @@ export interface AgentApi {
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
   /** Reads or changes the settings of members, this one included. */
   control(request: ControlRequest): Promise<ControlResult[]>;
+  readonly power: PowerApi;
   readonly jobs: JobsApi;
   readonly speed: Pick<Speed, 'view' | 'tune'>;
   /** The directories that this member shares through /mfs. */

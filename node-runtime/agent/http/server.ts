@@ -12,6 +12,7 @@ import { JOB_ROUTES } from './job-routes.ts';
 import { MEMBER_ROUTES } from './member-routes.ts';
 import { type Answer, ROUTES, type Route } from './routes.ts';
 import { MOUNT_ROUTES } from './mount-routes.ts';
+import { POWER_ROUTES } from './power-routes.ts';
 import { SHARE_ROUTES } from './share-routes.ts';
 
 /** What the server needs. */
@@ -28,6 +29,7 @@ export const ALL_ROUTES: readonly Route[] = [
   ...JOB_ROUTES,
   ...CHECKPOINT_ROUTES,
   ...MEMBER_ROUTES,
+  ...POWER_ROUTES,
   ...HISTORY_ROUTES,
   ...SHARE_ROUTES,
   ...MOUNT_ROUTES,

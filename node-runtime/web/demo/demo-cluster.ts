@@ -10,12 +10,14 @@ import { JobMetrics } from '../../model/job-metrics.ts';
 import type { JobView, MoveReport } from '../../model/job.ts';
 import type { ControlOps, ControlRequest, ControlResult } from '../../model/member-control.ts';
 import type { NodeView } from '../../model/member.ts';
+import type { PowerApi } from '../../model/power.ts';
 import type { Check } from '../../model/status.ts';
 import type { JobSettings } from '../../settings/job-settings.ts';
 import { controlFor, controlMembers } from '../../settings/member-control.ts';
 import type { WebCluster } from '../web-cluster.ts';
 import type { Refusals } from '../wire.ts';
 import { DEMO_UID, DemoJobs } from './demo-jobs.ts';
+import { demoPower } from './demo-power.ts';
 import { DemoRuns } from './demo-runs.ts';
 import { DemoWorld } from './demo-world.ts';
 
@@ -29,6 +31,7 @@ export class DemoCluster implements WebCluster, Disposable {
   readonly world: DemoWorld;
   readonly jobs: DemoJobs;
   readonly runs: DemoRuns;
+  readonly power: PowerApi;
   readonly history: HistoryView;
   refusals: Refusals = {};
   checks: readonly Check[] = [];
@@ -51,6 +54,7 @@ export class DemoCluster implements WebCluster, Disposable {
       wall: () => this.now(),
       after: (ms, action) => simulated.after(ms, action),
     };
+    this.power = demoPower(this.world, this.jobs, clock, () => this.#views());
     this.#events = new EventRing(clock, makeLog({ write: () => {}, wall: clock.wall, level: 'error' }));
     this.#recorder = new History({
       file: IN_MEMORY,

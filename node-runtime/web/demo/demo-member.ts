@@ -9,6 +9,7 @@ import type { Handle } from '../../model/load-message.ts';
 import { type NodeView, PROTOCOL } from '../../model/member.ts';
 import { POOL_DEFAULTS } from '../../model/roles.ts';
 import { roleRefusal } from '../../pools/core/role-refusal.ts';
+import type { NodePower } from '../../power/core/node-power.ts';
 import type { JobSettings } from '../../settings/job-settings.ts';
 
 const OLD_CPU = ['avx', 'sse4_2'];
@@ -31,6 +32,8 @@ export class DemoMember extends SimMember {
   readonly overlay: string;
   readonly cpuFlags: readonly string[];
   settings: JobSettings = {};
+  /** Set by the first request to shut down since its boot. */
+  power: NodePower | undefined;
   /** When the member lost power, on the simulator's clock. */
   offSinceMs = 0;
 
@@ -44,6 +47,7 @@ export class DemoMember extends SimMember {
 
   override boot(): void {
     super.boot();
+    this.power = undefined;
     this.configure({});
   }
 
@@ -68,7 +72,7 @@ export class DemoMember extends SimMember {
   }
 
   #closed(): string | undefined {
-    return this.settings.block === true ? 'takes no guests' : this.refusal();
+    return this.settings.block === true ? 'takes no guests' : (this.power?.unfit ?? this.refusal());
   }
 
   /** Returns why the member cannot take a job, by the rules of a real home. */
@@ -90,7 +94,7 @@ export class DemoMember extends SimMember {
       mapped: false,
       endpoints: [],
       addresses: [],
-      macs: [],
+      macs: [`02:00:00:00:${handle.toString(16).padStart(4, '0').replace(/^../, '$&:')}`],
       incarnation: 1,
       version: 1,
       protocol: PROTOCOL,

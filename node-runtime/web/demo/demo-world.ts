@@ -136,6 +136,7 @@ export class DemoWorld implements SimWorld {
 
   /** Switches a node on, or cuts its power. */
   setPower(member: DemoMember, isOn: boolean): void {
+    if (member.on === isOn) return;
     if (isOn) member.boot();
     else member.powerOff();
     this.#alive = this.all.filter(({ on }) => on);

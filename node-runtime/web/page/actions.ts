@@ -2,6 +2,7 @@
 import { messageOf } from '../../base/errors.ts';
 import type { MoveReport } from '../../model/job.ts';
 import type { ControlRequest, ControlResult } from '../../model/member-control.ts';
+import type { PowerRequest, PowerResult, WakeRequest, WakeTarget } from '../../model/power.ts';
 import type { RunRow, Snapshot } from '../wire.ts';
 import { download, post } from './api.ts';
 import { countText, millisecondsText } from './format.ts';
@@ -12,8 +13,8 @@ export interface Notice {
   readonly text: string;
 }
 
-/** The open dialog: the details of the job with this PID, or the form that starts a job. */
-export type DialogName = number | 'start' | undefined;
+/** The open dialog: the details of the job with this PID, the form that starts a job, or the power switches. */
+export type DialogName = number | 'start' | 'power' | undefined;
 
 /** The properties of every view. */
 export interface ViewProps {
@@ -28,6 +29,11 @@ const SIGNAL_TEXTS = {
   SIGKILL: ['kill', 'was killed'],
 } as const;
 const MAX_FAILURES_SHOWN = 3;
+
+export const POWER_WORDS = {
+  off: { button: 'Switch off', doing: 'Switching off', risk: 'will need its power button' },
+  reboot: { button: 'Reboot', doing: 'Rebooting', risk: 'may not come back' },
+} as const;
 
 /** No action rejects: each reports its outcome as a notice. */
 export class Actions {
@@ -89,9 +95,42 @@ export class Actions {
       const moved = results.reduce((sum, { report }) => sum + (report?.moved ?? 0), 0);
       const done = `Applied ${what} on ${where}${request.sweep ? `: ${countText(moved, 'job')} moved` : ''}.`;
       if (failures.length === 0) return done;
-      const more = failures.length > MAX_FAILURES_SHOWN ? `; and ${failures.length - MAX_FAILURES_SHOWN} more` : '';
       const text = `${applied.length > 0 ? `${done} Failed` : `Cannot apply ${what}`}: `;
-      return { kind: 'failed', text: `${text}${failures.slice(0, MAX_FAILURES_SHOWN).join('; ')}${more}` };
+      return { kind: 'failed', text: `${text}${failuresText(failures)}` };
+    });
+  }
+
+  /** Returns the results of a dry run, or undefined if it failed. */
+  async previewPower(request: PowerRequest): Promise<readonly PowerResult[] | undefined> {
+    this.notify({ kind: 'busy', text: 'Asking the nodes…' });
+    try {
+      const results = await post<PowerResult[]>('members/power', { ...request, dryRun: true });
+      this.notify(undefined);
+      return results;
+    } catch (error) {
+      this.notify({ kind: 'failed', text: `Cannot ask the nodes: ${messageOf(error)}` });
+      return undefined;
+    }
+  }
+
+  power(request: PowerRequest): void {
+    const { button, doing } = POWER_WORDS[request.action];
+    this.notify({ kind: 'busy', text: 'Sending the guests away…' });
+    void this.#run(button.toLowerCase(), async () => {
+      const results = await post<PowerResult[]>('members/power', request);
+      const failures = results.flatMap(({ name, error }) =>
+        error === undefined ? [] : [`${name} stays on: ${error}`],
+      );
+      const accepted = results.length - failures.length;
+      const done = accepted === 0 ? '' : `${doing} ${countText(accepted, 'node')}.`;
+      return failures.length === 0 ? done : { kind: 'failed', text: `${done} ${failuresText(failures)}`.trim() };
+    });
+  }
+
+  wake(request: WakeRequest): void {
+    void this.#run('wake the nodes', async () => {
+      const nodes = await post<WakeTarget[]>('members/wake', request);
+      return `Sent Wake-on-LAN packets to ${countText(nodes.length, 'node')}.`;
     });
   }
 
@@ -113,4 +152,9 @@ export class Actions {
       return false;
     }
   }
+}
+
+function failuresText(failures: readonly string[]): string {
+  const more = failures.length > MAX_FAILURES_SHOWN ? `; and ${failures.length - MAX_FAILURES_SHOWN} more` : '';
+  return `${failures.slice(0, MAX_FAILURES_SHOWN).join('; ')}${more}`;
 }

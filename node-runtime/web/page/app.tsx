@@ -11,6 +11,7 @@ import { JobsView } from './jobs/jobs-view.tsx';
 import { StartDialog } from './jobs/start-dialog.tsx';
 import { MapView } from './map/map-view.tsx';
 import { Overview } from './overview/overview.tsx';
+import { PowerDialog } from './settings/power-dialog.tsx';
 import { SettingsView } from './settings/settings-view.tsx';
 import { type FeedState, useFeed } from './use-feed.ts';
 
@@ -48,6 +49,8 @@ export function App() {
           <Dialog onClose={() => setDialog(undefined)}>
             {dialog === 'start' ? (
               <StartDialog snapshot={snapshot} actions={actions} />
+            ) : dialog === 'power' ? (
+              <PowerDialog snapshot={snapshot} actions={actions} />
             ) : (
               <JobDialog key={dialog} pid={dialog} snapshot={snapshot} actions={actions} />
             )}

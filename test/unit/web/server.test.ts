@@ -85,7 +85,7 @@ test('the server is read-only on any address but loopback, unless it has a certi
   t.false(isReadOnly('0.0.0.0', { cert: '', key: '' }));
 });
 
-test('root cannot start a job, and a user cannot change settings', async (t) => {
+test('root cannot start a job, and a user cannot change settings or switch nodes off', async (t) => {
   const refusalsOf = (uid: number) => agentCluster({ env: {}, cwd: '/', signal: AbortSignal.abort() }, uid).refusals;
   const root = await serve(t, {}, refusalsOf(0));
   const start = JSON.stringify({ command: 'id', directory: '/', options: [] });
@@ -96,6 +96,8 @@ test('root cannot start a job, and a user cannot change settings', async (t) => 
   const user = await serve(t, {}, refusalsOf(1000));
   t.is((await user.ask('POST /api/jobs/start', BEARER, start)).status, 200);
   t.is((await user.ask('POST /api/members/ctl', BEARER, block)).status, 403);
+  t.is((await user.ask('POST /api/members/power', BEARER, '{"action":"off","on":"all"}')).status, 403);
+  t.is((await user.ask('POST /api/members/wake', BEARER, '{"on":"all"}')).status, 403);
 });
 
 test('a bad request gets an error that names the cause', async (t) => {

@@ -44,6 +44,11 @@ export function SettingsView({ snapshot: { members, refusals }, actions }: ViewP
   return (
     <>
       {refusals.settings !== undefined && <p class="warning">{sentence(refusals.settings)}</p>}
+      <div class="toolbar">
+        <button type="button" class="end" disabled={common.isDisabled} onClick={() => actions.open('power')}>
+          Switch off, reboot or wake…
+        </button>
+      </div>
       <div class="settings">
         <div class="panel">
           <Row {...common} name="All members" on="all" settings={open} placeholder="speed" note={undefined} />

@@ -1,0 +1,134 @@
+// Decides whether this member switches itself off or reboots when another member asks for it.
+import { textOf } from '../../base/byte-text.ts';
+import type { Clock } from '../../base/clock.ts';
+import { messageOf, PlumpError } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll-until.ts';
+import type { GuestView } from '../../model/guest.ts';
+import type { SweepReport } from '../../model/job.ts';
+import type { NodeView } from '../../model/member.ts';
+import type { PowerAction, PowerOps, Risk, SwitchReport } from '../../model/power.ts';
+
+/** What would be gone with this node's RAM, apart from its guests. */
+export interface Belongings {
+  readonly jobs: number;
+  readonly checkpoints: number;
+  readonly hasScratchFiles: boolean;
+}
+
+export interface NodePowerDeps {
+  readonly clock: Clock;
+  members(): readonly NodeView[];
+  belongings(): Belongings;
+  /** Lists the jobs of other homes that are on this node. */
+  guests(): Promise<readonly Pick<GuestView, 'ref' | 'state' | 'command'>[]>;
+  expel(): Promise<SweepReport>;
+  risks(): Promise<readonly Risk[]>;
+  /** Asks init to shut down. */
+  shutDown(action: PowerAction): Promise<unknown>;
+  publish(type: string, text: string, fields?: Readonly<Record<string, unknown>>): void;
+}
+
+/** The hold ends by itself, because the member that asked for it may fail before its next call. */
+const HOLD_MS = 60_000;
+/** A guest that has migrated or ended stays until its home has discarded it. */
+const DISCARD_WAIT = { intervalMs: 200, timeoutMs: 10_000 } as const;
+/** Lets the response leave before the shutdown closes the connections. */
+const SHUTDOWN_DELAY_MS = 1000;
+const MAX_GUESTS_LISTED = 10;
+
+export class NodePower {
+  readonly #deps: NodePowerDeps;
+  #heldUntil = Number.NEGATIVE_INFINITY;
+  /** The switch that is under way or accepted. A repeated call gets the same answer. */
+  #switch: { readonly action: PowerAction; readonly report: Promise<SwitchReport> } | undefined;
+
+  constructor(deps: NodePowerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Why this node takes no guests now. */
+  get unfit(): string | undefined {
+    return this.#switch !== undefined || this.#deps.clock.now() < this.#heldUntil ? 'is about to shut down' : undefined;
+  }
+
+  /** Returns the operations for the member with this overlay address. */
+  opsFor(sender: string): PowerOps {
+    return {
+      powerShow: async () => {
+        this.#refuseOnHead();
+        return { losses: lossesOf(this.#deps.belongings()), risks: await this.#deps.risks() };
+      },
+      powerHold: async () => {
+        this.#refuseOnHead();
+        this.#heldUntil = this.#deps.clock.now() + HOLD_MS;
+      },
+      powerSwitch: async (action, force) => {
+        this.#refuseOnHead();
+        this.#switch ??= { action, report: this.#attempt(action, force, sender) };
+        if (this.#switch.action === action) return await this.#switch.report;
+        throw new PlumpError('PLUMP_BUSY', `'plumpos ${this.#switch.action}' is under way there`);
+      },
+    };
+  }
+
+  #refuseOnHead(): void {
+    if (this.#deps.members().find(({ self }) => self)?.kind !== 'node')
+      throw new PlumpError('PLUMP_DENIED', 'it is a head, and only its owner can shut it down');
+  }
+
+  async #attempt(action: PowerAction, force: boolean, sender: string): Promise<SwitchReport> {
+    const { clock, belongings, guests, expel } = this.#deps;
+    let isAccepted = false;
+    try {
+      const { moved, stayed } = await expel();
+      const hasStayed = (id: string) => stayed.some((job) => job.id === id);
+      await pollUntil(async () => (await guests()).every(({ ref }) => hasStayed(ref.id)), { clock, ...DISCARD_WAIT });
+      const losses = [...this.#guestLosses(await guests(), stayed), ...lossesOf(belongings())];
+      isAccepted = force || losses.length === 0;
+      if (isAccepted) this.#shutDown(action, this.#nameOf(sender));
+      return { isAccepted, moved, losses };
+    } finally {
+      if (!isAccepted) this.#release();
+    }
+  }
+
+  #shutDown(action: PowerAction, by: string): void {
+    const { clock, publish, shutDown } = this.#deps;
+    publish(`power.${action}`, `${by} requested ${action}`, { by });
+    const onFailure = (error: unknown) => {
+      publish('power.failed', `cannot shut down: ${messageOf(error)}`);
+      this.#release();
+    };
+    clock.after(SHUTDOWN_DELAY_MS, () => void shutDown(action).catch(onFailure));
+  }
+
+  #release(): void {
+    this.#switch = undefined;
+    this.#heldUntil = Number.NEGATIVE_INFINITY;
+  }
+
+  #guestLosses(guests: Awaited<ReturnType<NodePowerDeps['guests']>>, stayed: SweepReport['stayed']): string[] {
+    const listed = guests.slice(0, MAX_GUESTS_LISTED).map(({ ref, state, command }) => {
+      const otherwise = state === 'over' ? 'its home has not collected its result' : 'it has not left';
+      const reason = stayed.find(({ id }) => id === ref.id)?.reason.replace(/^cantmove: /, '') ?? otherwise;
+      return `the job '${textOf(command).slice(0, 60)}' of ${this.#nameOf(ref.home)} (${reason.slice(0, 500)})`;
+    });
+    return [...listed, ...counted(guests.length - listed.length, 'more guest')];
+  }
+
+  #nameOf(member: string): string {
+    return this.#deps.members().find(({ overlay }) => overlay === member)?.name ?? member;
+  }
+}
+
+function lossesOf({ jobs, checkpoints, hasScratchFiles }: Belongings): string[] {
+  return [
+    ...counted(jobs, 'job').map((text) => `${text} of its own`),
+    ...counted(checkpoints, 'checkpoint'),
+    ...(hasScratchFiles ? ['the files in its scratch directory'] : []),
+  ];
+}
+
+function counted(count: number, noun: string): string[] {
+  return count === 0 ? [] : [`${count} ${noun}${count === 1 ? '' : 's'}`];
+}
