@@ -2,7 +2,7 @@
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { type Arch, OUTPUTS, type OutputNames } from '../plan/arch.ts';
+import { type Arch, HEAD_OUTPUTS, OUTPUTS, type OutputNames } from '../plan/arch.ts';
 
 /** The prefix of staging directories. One that a killed build left behind still contains the new checksum file. */
 export const STAGING_PREFIX = '.new-';
@@ -21,7 +21,7 @@ export function checkOutputDirectory(out: string, sources: boolean, arch: Arch =
   const known = ownNames(out, names);
   const files = [
     names.iso,
-    ...(arch === 'amd64' ? ['head.tar.zst'] : []),
+    ...(arch === 'amd64' ? HEAD_OUTPUTS : []),
     names.manifest,
     names.sbom,
     names.checksums,

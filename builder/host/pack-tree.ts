@@ -1,7 +1,9 @@
 // Writes a root tree to a tar stream.
-import { createReadStream } from 'node:fs';
+import { createReadStream, createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import type { TarWriter } from '../formats/tar-writer.ts';
+import type { Transform } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { TarWriter } from '../formats/tar-writer.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 
 /** The entries are sorted, owned by root and have the same time, so the same tree always gives the same bytes. */
@@ -17,4 +19,15 @@ export async function packTree(tar: TarWriter, tree: RootTree, mtime: number): P
         createReadStream(entry.source),
       );
   }
+}
+
+/** Writes the tree to a compressed tar file. */
+export async function writeTarball(tree: RootTree, mtime: number, compressor: Transform, file: string): Promise<void> {
+  const tar = new TarWriter();
+  const packing = packTree(tar, tree, mtime).then(
+    () => tar.end(),
+    (error: Error) => tar.fail(error),
+  );
+  await pipeline(tar.stream, compressor, createWriteStream(file));
+  await packing;
 }

@@ -59,6 +59,9 @@ export const TOOL_SETS = {
   lint: ['shellcheck'],
   /** The formatter and the linter for C. Their dependencies include the headers of glibc. */
   clang: ['clang-format-14', 'clang-tidy-14'],
+  /** lintian, and the shells that plumpos.deb has completions for. Tests use this tree as their root file system. */
+  packaging:
+    'lintian zsh fish base-files bash coreutils dash dpkg findutils grep gzip libc-bin ncurses-base sed tar'.split(' '),
   /** The browser for the tests of the web page, and fonts for it. */
   browser: ['chromium-headless-shell', 'fonts-inter', 'fonts-dejavu-core'],
   /** Prometheus, for its `promtool`, which checks the metrics. It needs only the host's glibc. */

@@ -20,6 +20,9 @@ export interface OutputNames {
 /** Both images share one output directory, so no name occurs twice. */
 export const OUTPUTS = { amd64: outputNames(''), i586: outputNames('-i586') } as const;
 
+/** The programs of a head, which only the 64-bit build writes. */
+export const HEAD_OUTPUTS = ['head.tar.zst', 'plumpos.deb'] as const;
+
 function outputNames(suffix: string): OutputNames {
   return {
     iso: `plumpos${suffix}.iso`,

@@ -60,7 +60,7 @@ export interface BuildContext {
   newerCriu?: HeadProgram | undefined;
   /** The dnsmasq in head.tar.zst, for `plumpos serve`. */
   dnsmasq?: HeadProgram;
-  /** head.tar.zst */
+  /** The directory with head.tar.zst and plumpos.deb. */
   head?: string;
   /** The hash of all inputs of the image. Its first 16 hexadecimal digits are the image id. */
   identity?: string;

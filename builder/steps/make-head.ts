@@ -1,18 +1,19 @@
-// Builds head.tar.zst, a self-contained /usr/lib/plumpos for an ordinary Debian machine. It has its own loader and
-// libraries, so it works with any Debian release.
-import { createWriteStream } from 'node:fs';
+// Builds head.tar.zst and plumpos.deb, which both hold a self-contained /usr/lib/plumpos for an ordinary Debian machine.
+// It has its own loader and libraries, so it works with any Debian release.
+import { hash } from 'node:crypto';
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { constants, createZstdCompress } from 'node:zlib';
+import { settleBoth } from '#runtime/base/settle-both.ts';
 import { NEWER_CRIU_DIRECTORY } from '#runtime/model/criu-versions.ts';
-import { TarWriter } from '../formats/tar-writer.ts';
-import { packTree } from '../host/pack-tree.ts';
+import { hashFolder } from '../cache/hash-files.ts';
+import { writeTarball } from '../host/pack-tree.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { WEB_BUNDLE } from './bundle-web.ts';
 import { IMAGE_PROGRAMS } from './c-programs.ts';
+import { DEBIAN_FILES, makeDeb } from './make-deb.ts';
 import { selectLibraries } from './select-libraries.ts';
 
 /** Where `plumpos join` installs the tree. The programs refer to their loader and libraries by this absolute path. */
@@ -42,23 +43,22 @@ export async function makeHead(context: BuildContext): Promise<string | undefine
     list: JSON.stringify(plan.list.programs),
     epoch: plan.list.epoch,
     launcher: LAUNCHER,
-    recipe: 2,
+    debian: await hashFolder(path.join(plan.root, DEBIAN_FILES)),
+    recipe: 3,
   };
   const result = await cache.result('head', inputs, async (directory) => {
     const work = path.join(context.work, 'head');
     const tree = await headTree(context, work);
-    const tar = new TarWriter();
-    const packing = packTree(tar, tree, plan.list.epoch).then(
-      () => tar.end(),
-      (error: Error) => tar.fail(error),
-    );
     const zstd = createZstdCompress({
       params: { [constants.ZSTD_c_compressionLevel]: 12, [constants.ZSTD_c_checksumFlag]: 1 },
     });
-    await pipeline(tar.stream, zstd, createWriteStream(path.join(directory, 'head.tar.zst')));
-    await packing;
+    const buildId = hash('sha256', JSON.stringify(inputs)).slice(0, 8);
+    await settleBoth(
+      writeTarball(tree, plan.list.epoch, zstd, path.join(directory, 'head.tar.zst')),
+      makeDeb(context, tree, buildId, path.join(directory, 'plumpos.deb')),
+    );
   });
-  context.head = path.join(result.folder, 'head.tar.zst');
+  context.head = result.folder;
   return result.why;
 }
 

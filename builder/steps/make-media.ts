@@ -8,7 +8,7 @@ import { hashFolder } from '../cache/hash-files.ts';
 import { readOrCreateKey } from '../host/cluster-key.ts';
 import { run } from '../host/exec.ts';
 import { passwordHash } from '../host/password-hash.ts';
-import { OUTPUTS } from '../plan/arch.ts';
+import { HEAD_OUTPUTS, OUTPUTS } from '../plan/arch.ts';
 import { makeBootMenu } from '../plan/boot-menu.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made, stepName } from './build-context.ts';
@@ -44,7 +44,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
-  const head = path.basename(path.dirname(context.head ?? ''));
+  const head = path.basename(context.head ?? '');
   const result = await cache.result(stepName(context, 'media'), { ...inputs, head }, (directory) =>
     writeMedia(context, key?.code, directory),
   );
@@ -79,7 +79,8 @@ async function writeMedia(context: BuildContext, code: string | undefined, direc
   await mkdir(media.folder, { recursive: true });
   await makeIso(media, parts, await describeContents(context, parts), path.join(directory, names.iso));
   await makePxe(media, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(directory, names.pxe));
-  if (context.head !== undefined) await copyFile(context.head, path.join(directory, 'head.tar.zst'));
+  if (context.head !== undefined)
+    for (const name of HEAD_OUTPUTS) await copyFile(path.join(context.head, name), path.join(directory, name));
   // A TFTP server reads as an unprivileged user. An ISO that contains the cluster secret must stay private.
   await run('chmod', ['-R', 'u=rwX,go=rX', path.join(directory, 'pxe')]);
   await chmod(path.join(directory, names.iso), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);

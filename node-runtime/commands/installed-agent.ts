@@ -1,4 +1,4 @@
-// Asks a head's installed agent, which may be of another release, whether an upgrade would end any job.
+// Asks a head's installed agent, which may be of another release, whether stopping it would end any job.
 import { globSync, readFileSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import { withoutControls } from '../base/controls.ts';
@@ -20,32 +20,36 @@ interface JournalEntry {
   };
 }
 
-export const installedAgent: InstalledAgent = {
-  async checkIdle() {
-    const active = await listFromAgent().catch((error: unknown) => {
-      // PLUMP_REFUSED: the agent is in no cluster, so it does not manage jobs.
-      if (hasCode(error, 'PLUMP_NO_AGENT') || hasCode(error, 'PLUMP_REFUSED')) return listFromJournal();
-      throw error;
-    });
-    if (active.length === 0) return;
-    const more = active.length > MAX_LISTED ? [`and ${active.length - MAX_LISTED} more`] : [];
-    throw new PlumpError('PLUMP_BUSY', 'cannot upgrade this head while jobs run; nothing was changed', {
-      hint: [
-        ...active.slice(0, MAX_LISTED),
-        ...more,
-        "wait for the jobs or end them, send guests away with 'sudo plumpos ctl expel', then join again",
-      ].join('\n  '),
-    });
-  },
-  async address() {
-    try {
-      return (await agentClient().status()).overlay;
-    } catch (error) {
-      if (hasCode(error, 'PLUMP_NO_AGENT')) return undefined;
-      throw error;
-    }
-  },
-};
+/** @param retry the end of the hint, which says what to do once the jobs are gone */
+export function installedAgent(action: 'upgrade' | 'remove', retry: string): InstalledAgent {
+  return { checkIdle: () => checkIdle(action, retry), address };
+}
+
+async function checkIdle(action: string, retry: string): Promise<void> {
+  const active = await listFromAgent().catch((error: unknown) => {
+    // PLUMP_REFUSED: the agent is in no cluster, so it does not manage jobs.
+    if (hasCode(error, 'PLUMP_NO_AGENT') || hasCode(error, 'PLUMP_REFUSED')) return listFromJournal();
+    throw error;
+  });
+  if (active.length === 0) return;
+  const more = active.length > MAX_LISTED ? [`and ${active.length - MAX_LISTED} more`] : [];
+  throw new PlumpError('PLUMP_BUSY', `cannot ${action} this head while jobs run; nothing was changed`, {
+    hint: [
+      ...active.slice(0, MAX_LISTED),
+      ...more,
+      `wait for the jobs or end them, send guests away with 'sudo plumpos ctl expel', ${retry}`,
+    ].join('\n  '),
+  });
+}
+
+async function address(): Promise<string | undefined> {
+  try {
+    return (await agentClient().status()).overlay;
+  } catch (error) {
+    if (hasCode(error, 'PLUMP_NO_AGENT')) return undefined;
+    throw error;
+  }
+}
 
 async function listFromAgent(): Promise<string[]> {
   const { jobs } = agentClient();

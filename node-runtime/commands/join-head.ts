@@ -6,7 +6,7 @@ import { manPage } from '../cli/man-page.ts';
 import type { Io, Program } from '../cli/verb.ts';
 import { agentAnswers, agentClient } from '../client/agent-client.ts';
 import { type HeadPlan, headSecret, installHead, isHead, wakeHead } from '../head/head-install.ts';
-import { findHeadTree, type HeadTreeSource, noHeadTree } from '../head/head-tree.ts';
+import { findHeadTree, HEAD_TREE, type HeadTreeSource, isPackaged, noHeadTree } from '../head/head-tree.ts';
 import { upgradeHead } from '../head/head-upgrade.ts';
 import { PATHS } from '../model/paths.ts';
 import { installedAgent } from './installed-agent.ts';
@@ -24,11 +24,13 @@ export async function joinAsHead(request: JoinRequest): Promise<void> {
   const file = process.argv[1] ?? '';
   const checkout = path.dirname(path.dirname(file));
   const directories = [...new Set([request.io.cwd, checkout])];
+  const findSource = () => findHeadTree(file, directories) ?? (isPackaged() ? { directory: HEAD_TREE } : undefined);
   const { secret, io } = request;
   if (isHead()) {
     checkSameCluster(secret);
-    const source = findHeadTree(file, directories);
-    if (source !== undefined && (await upgradeHead(planFor(source, request), installedAgent, io.err))) return;
+    const source = findSource();
+    const agent = installedAgent('upgrade', 'then join again');
+    if (source !== undefined && (await upgradeHead(planFor(source, request), agent, io.err))) return;
     return await restartAgent(io);
   }
   await refuseIfAgentAnswers();
@@ -36,7 +38,7 @@ export async function joinAsHead(request: JoinRequest): Promise<void> {
     throw new PlumpError('PLUMP_KEY', `there is no key: no ${path.join(io.cwd, 'cluster.key')}`, {
       hint: "give --key FILE or --code - ('plumpos key show' prints it where the image was built)",
     });
-  const source = findHeadTree(file, directories);
+  const source = findSource();
   if (source === undefined) throw noHeadTree(directories);
   await installHead(planFor(source, request), secret, io.err);
 }

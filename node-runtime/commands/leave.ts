@@ -11,7 +11,7 @@ export const leaveVerb = defineVerb({
   summary: 'leave the cluster; on a head, undo the join without a trace',
   details: `\
 Guests get 30 s to migrate elsewhere, and the member's own jobs end. A node keeps running outside the cluster
-until 'plumpos join' or a reboot.`,
+until 'plumpos join' or a reboot. A head loses its key, history and checkpoints, and keeps the package plumpos.`,
   examples: ['sudo plumpos leave'],
   options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
   run: async ({ values, io }) => {

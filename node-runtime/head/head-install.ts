@@ -10,10 +10,25 @@ import { closeHpcMount } from '../linux/hpc-mount.ts';
 import { closeMfsMount } from '../linux/mfs-mount.ts';
 import { removeNamespace } from '../linux/netns.ts';
 import { writeDurably } from './durable.ts';
-import { headLinks, makeLinks, missingDirectories, removeEmptyDirectories, removeLinks } from './head-links.ts';
+import {
+  type HeadLink,
+  headLinks,
+  makeLinks,
+  missingDirectories,
+  removeEmptyDirectories,
+  removeLinks,
+} from './head-links.ts';
 import { headService } from './head-service.ts';
-import { HEAD_TREE, type HeadTreeSource, removeStagedTrees, stageHeadTree } from './head-tree.ts';
+import {
+  checkSameAsPackage,
+  HEAD_TREE,
+  type HeadTreeSource,
+  isPackaged,
+  removeStagedTrees,
+  stageHeadTree,
+} from './head-tree.ts';
 import { removeDirectory } from './remove-directory.ts';
+import { restoreLabels } from './selinux.ts';
 
 const COMPLETION = 'share/completion.bash';
 const MAN_PAGE = 'share/plumpos.1';
@@ -29,14 +44,18 @@ const RETRY_HINT = "fix the cause, then run 'sudo plumpos leave' again";
 
 export const HEAD_CONFIG = path.join(PATHS.headState, 'config.json');
 
-/** What a join installs. */
-export interface HeadPlan {
-  readonly source: HeadTreeSource;
+/** What a head needs besides its programs and its key. */
+export interface HeadSetup {
   readonly version: string;
   /** The name in the cluster. The default is the host name. */
   readonly name: string | undefined;
   /** The commands to link: `plumpos` and the openMosix names. */
   readonly names: readonly string[];
+}
+
+/** What a join installs. */
+export interface HeadPlan extends HeadSetup {
+  readonly source: HeadTreeSource;
   /** The texts of the bash completion script and of plumpos(1). */
   readonly completion: string;
   readonly manPage: string;
@@ -83,13 +102,11 @@ export async function withDefaultUmask<T>(action: () => Promise<T>): Promise<T> 
 }
 
 async function install(plan: HeadPlan, secret: Uint8Array, say: (line: string) => void): Promise<void> {
+  if (isPackaged()) await checkSameAsPackage(plan.source);
   mkdirSync(PATHS.headState, { recursive: true, mode: 0o700 });
   addToRecord({ links: [], folders: [] });
   try {
-    say(`putting the programs into ${HEAD_TREE}`);
-    using staged = await stageHeadTree(plan.source);
-    writeHelpFiles(staged.path, plan);
-    staged.install();
+    if (!isPackaged()) await installTree(plan, say);
     writeKeyFile(SECRET, secret);
     writeHeadConfig(initialConfig(plan));
     await activateHead(plan, say);
@@ -104,6 +121,13 @@ async function install(plan: HeadPlan, secret: Uint8Array, say: (line: string) =
   }
 }
 
+async function installTree(plan: HeadPlan, say: (line: string) => void): Promise<void> {
+  say(`putting the programs into ${HEAD_TREE}`);
+  using staged = await stageHeadTree(plan.source);
+  writeHelpFiles(staged.path, plan);
+  staged.install();
+}
+
 /** Adds the completion script and the manual page to a staged tree. */
 export function writeHelpFiles(tree: string, { completion, manPage }: HeadPlan): void {
   mkdirSync(path.join(tree, 'share'), { recursive: true });
@@ -116,17 +140,30 @@ export function writeHeadConfig(config: NodeConfig): void {
 }
 
 /** Creates the links that are missing, installs the services and starts them. */
-export async function activateHead({ names }: HeadPlan, say: (line: string) => void): Promise<void> {
-  const links = headLinks(names, LINK_TARGETS);
+export async function activateHead({ names }: HeadSetup, say: (line: string) => void): Promise<void> {
+  const links = isPackaged() ? linksBesidePackage(names) : headLinks(names, LINK_TARGETS);
   const files = links.map(({ at }) => at);
   // The record comes first, so that an interruption leaves no link that `leave` does not know.
   addToRecord({ links: files, folders: missingDirectories(files) });
   makeLinks(links);
   makeMfsDirectory();
   mkdirSync(PATHS.run, { recursive: true, mode: 0o755 });
+  // dpkg labels the files that it installs.
+  await restoreLabels([...(isPackaged() ? [] : [HEAD_TREE]), PATHS.headState, PATHS.run], say);
   const service = headService();
   say(service.kind === 'systemd' ? 'starting plumpos.service' : 'starting the agent');
   addToRecord({ links: [], folders: await service.start() });
+}
+
+/**
+ * The package has `plumpos`, its completion and its manual page, so an earlier join's links for them are removed. The
+ * openMosix names stay out of the package, because other packages have programs such as `migrate`.
+ */
+function linksBesidePackage(names: readonly string[]): HeadLink[] {
+  const superseded = readRecord().links.filter((link) => path.parse(link).name === 'plumpos');
+  removeLinks(superseded, HEAD_TREE);
+  const oldNames = names.filter((name) => name !== 'plumpos');
+  return headLinks(oldNames, { ...LINK_TARGETS, manPage: undefined });
 }
 
 /** A head whose root directory is read-only works without /mfs. */
@@ -145,6 +182,16 @@ function makeMfsDirectory(): void {
  * @throws PlumpError PLUMP_SYSTEM if something remains; the call can be repeated
  */
 export async function removeHead(): Promise<void> {
+  await uninstall({ programs: isPackaged() ? [] : [HEAD_TREE], state: [PATHS.headState] });
+}
+
+/** Like {@link removeHead}, but keeps the programs and the state, from which {@link activateHead} restores the head. */
+export async function deactivateHead(): Promise<void> {
+  await uninstall({ programs: [], state: [] });
+  writeRecord({ links: [], folders: [] });
+}
+
+async function uninstall({ programs, state }: Record<'programs' | 'state', readonly string[]>): Promise<void> {
   const { links, folders } = readRecord();
   const problems: string[] = [];
   const step = async (action: () => Promise<void> | void) => {
@@ -165,8 +212,8 @@ export async function removeHead(): Promise<void> {
   await step(() => closeHpcMount(PATHS.hpc));
   await step(removeStagedTrees);
   await step(() => rmSync(PATHS.criuCache, { force: true }));
-  for (const directory of [HEAD_TREE, PATHS.run]) await step(() => removeDirectory(directory));
-  if (problems.length === 0) await step(() => removeDirectory(PATHS.headState));
+  for (const directory of [...programs, PATHS.run]) await step(() => removeDirectory(directory));
+  if (problems.length === 0) for (const directory of state) await step(() => removeDirectory(directory));
   if (problems.length > 0) throw removalError(`not everything could be undone: ${problems.join('; ')}`);
 }
 
@@ -181,10 +228,13 @@ function initialConfig({ version, name }: HeadPlan): NodeConfig {
 
 function addToRecord(added: InstallRecord): void {
   const { links, folders } = readRecord();
-  const record: InstallRecord = {
+  writeRecord({
     links: [...new Set([...links, ...added.links])],
     folders: [...new Set([...folders, ...added.folders])],
-  };
+  });
+}
+
+function writeRecord(record: InstallRecord): void {
   writeDurably(RECORD, `${JSON.stringify(record)}\n`, 0o600);
 }
 

@@ -17,7 +17,8 @@ const MAN_PAGE = 'share/man/man1/plumpos.1';
 export interface LinkTargets {
   readonly program: string;
   readonly completion: string;
-  readonly manPage: string;
+  /** Undefined if the manual page is installed elsewhere. */
+  readonly manPage: string | undefined;
 }
 
 /**
@@ -37,7 +38,7 @@ export function headLinks(
   );
   const help = [
     ...available.map((name) => ({ at: path.join(local, COMPLETIONS, name), to: completion })),
-    { at: path.join(local, MAN_PAGE), to: manPage },
+    ...(manPage === undefined ? [] : [{ at: path.join(local, MAN_PAGE), to: manPage }]),
   ];
   return [
     ...available.map((name) => ({ at: path.join(local, 'bin', name), to: program })),

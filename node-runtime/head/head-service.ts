@@ -143,21 +143,12 @@ function daemon(): HeadService {
     await agent.stop();
     await relay.stop();
   };
-  return {
-    kind: 'daemon',
-    start: async () => {
-      relay.start();
-      agent.start();
-      return [];
-    },
-    wake: async () => {
-      const stopped = [relay, agent].filter((program) => !program.isActive());
-      for (const program of stopped) program.start();
-      return stopped.length > 0;
-    },
-    stop,
-    remove: stop,
+  const wake = async () => {
+    const stopped = [relay, agent].filter((program) => !program.isActive());
+    for (const program of stopped) program.start();
+    return stopped.length > 0;
   };
+  return { kind: 'daemon', start: () => wake().then(() => []), wake, stop, remove: stop };
 }
 
 /** A shell loop, in its own session, that restarts a program whenever it exits. */

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { PlumpError } from '../base/errors.ts';
 import { pathsFrom, findUntrustedPath } from '../base/trusted-path.ts';
+import { PATHS } from '../model/paths.ts';
 import { flush, swapIn } from './durable.ts';
 
 /** The tree's programs find their loader and libraries below this directory by absolute path. */
@@ -91,8 +92,32 @@ export function removeStagedTrees(): void {
   for (const staging of globSync(`${HEAD_TREE}.new-*`)) rmSync(staging, { recursive: true, force: true });
 }
 
+/** Whether dpkg owns the installed tree. `join` and `leave` then change nothing in it. */
+export function isPackaged(): boolean {
+  return existsSync(PATHS.packageHook);
+}
+
+export function isInstalledTree(source: HeadTreeSource): boolean {
+  return 'directory' in source && source.directory === HEAD_TREE;
+}
+
+export async function isInstalledBuild(staged: StagedTree): Promise<boolean> {
+  return (await hashTree(staged.path)) === (await hashTree(HEAD_TREE));
+}
+
+/** @throws PlumpError PLUMP_REFUSED if the source is another build than the package */
+export async function checkSameAsPackage(source: HeadTreeSource): Promise<void> {
+  if (isInstalledTree(source)) return;
+  using staged = await stageHeadTree(source);
+  if (await isInstalledBuild(staged)) return;
+  const deb = 'archive' in source ? path.join(path.dirname(source.archive), 'plumpos.deb') : './plumpos.deb';
+  throw new PlumpError('PLUMP_REFUSED', 'the package plumpos is installed, and it is of another build', {
+    hint: `install the package of this build instead: sudo apt install '${deb.replaceAll("'", "'\\''")}'`,
+  });
+}
+
 /** Identifies a build by the names and contents of its files. `share` is skipped, because `join` writes it. */
-export async function hashTree(tree: string): Promise<string> {
+async function hashTree(tree: string): Promise<string> {
   const sum = createHash('sha256');
   for (const name of globSync('**/*', { cwd: tree }).toSorted()) {
     const stats = lstatSync(path.join(tree, name));

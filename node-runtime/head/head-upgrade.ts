@@ -13,12 +13,21 @@ import {
   activateHead,
   HEAD_CONFIG,
   type HeadPlan,
+  type HeadSetup,
   withDefaultUmask,
   writeHeadConfig,
   writeHelpFiles,
 } from './head-install.ts';
 import { headService } from './head-service.ts';
-import { hashTree, HEAD_TREE, removeStagedTrees, stageHeadTree, type StagedTree } from './head-tree.ts';
+import {
+  checkSameAsPackage,
+  HEAD_TREE,
+  isInstalledBuild,
+  isInstalledTree,
+  isPackaged,
+  removeStagedTrees,
+  stageHeadTree,
+} from './head-tree.ts';
 
 const MARKER = path.join(PATHS.headState, 'upgrading');
 const RUN_SOCKET = path.join(PATHS.run, 'run.sock');
@@ -33,7 +42,7 @@ export interface InstalledAgent {
 }
 
 /**
- * Upgrades this head and starts the new agent.
+ * Upgrades this head and starts the new agent. Of a head that has the package, it only finishes an interrupted upgrade.
  * @returns false if the head has this build already, in which case nothing has changed
  */
 export async function upgradeHead(plan: HeadPlan, agent: InstalledAgent, say: (line: string) => void) {
@@ -41,43 +50,63 @@ export async function upgradeHead(plan: HeadPlan, agent: InstalledAgent, say: (l
   const interrupted = existsSync(MARKER);
   revealRunSocket();
   removeStagedTrees();
-  if (!interrupted && 'directory' in plan.source && plan.source.directory === HEAD_TREE) return false;
   return await withDefaultUmask(async () => {
+    if (isPackaged()) {
+      await checkSameAsPackage(plan.source);
+      if (interrupted) await startUpgraded(plan, say);
+      return interrupted;
+    }
+    if (!interrupted && isInstalledTree(plan.source)) return false;
     using staged = await stageHeadTree(plan.source);
-    if (!interrupted && (await hashTree(staged.path)) === (await hashTree(HEAD_TREE))) return false;
+    if (!interrupted && (await isInstalledBuild(staged))) return false;
     await agent.checkIdle();
     writeHelpFiles(staged.path, plan);
     staged.flush();
-    try {
-      // A job that started from here on would end with the old agent. Without the socket, `plumpos run` waits.
-      if (existsSync(RUN_SOCKET)) renameSync(RUN_SOCKET, HIDDEN_RUN_SOCKET);
-      await agent.checkIdle();
-      await switchTo(staged, plan, await agent.address(), say);
-    } finally {
-      revealRunSocket();
-    }
+    say(`upgrading the programs in ${HEAD_TREE}`);
+    await stopIfIdle(agent);
+    await asUpgradeStep(async () => staged.install());
+    await startUpgraded(plan, say);
     return true;
   });
 }
 
-async function switchTo(staged: StagedTree, plan: HeadPlan, address: string | undefined, say: (line: string) => void) {
-  const config = readNodeConfig(HEAD_CONFIG);
-  writeDurably(MARKER, '', 0o600);
+/** Stops the agent and the relay, and marks the upgrade as begun. @throws PlumpError PLUMP_BUSY while jobs run */
+export async function stopIfIdle(agent: InstalledAgent): Promise<void> {
   try {
-    if (address !== undefined) appendFileSync(PATHS.formerAddresses, `${address}\n`, { mode: 0o600 });
-    say(`upgrading the programs in ${HEAD_TREE}`);
-    await headService().stop();
-    rmSync(HIDDEN_RUN_SOCKET, { force: true });
-    staged.install();
-    writeHeadConfig({ ...config, version: plan.version, ...(plan.name === undefined ? {} : { hostname: plan.name }) });
-    await activateHead(plan, say);
+    // A job that started from here on would end with the old agent. Without the socket, `plumpos run` waits.
+    if (existsSync(RUN_SOCKET)) renameSync(RUN_SOCKET, HIDDEN_RUN_SOCKET);
+    await agent.checkIdle();
+    const address = await agent.address();
+    writeDurably(MARKER, '', 0o600);
+    await asUpgradeStep(async () => {
+      if (address !== undefined) appendFileSync(PATHS.formerAddresses, `${address}\n`, { mode: 0o600 });
+      await headService().stop();
+      rmSync(HIDDEN_RUN_SOCKET, { force: true });
+    });
+  } finally {
+    revealRunSocket();
+  }
+}
+
+/** Starts the programs that are installed now, which completes the upgrade. */
+export async function startUpgraded(setup: HeadSetup, say: (line: string) => void): Promise<void> {
+  const { version, name } = setup;
+  await asUpgradeStep(async () => {
+    writeHeadConfig({ ...readNodeConfig(HEAD_CONFIG), version, ...(name === undefined ? {} : { hostname: name }) });
+    await activateHead(setup, say);
+  });
+  rmSync(MARKER, { force: true });
+}
+
+async function asUpgradeStep(step: () => Promise<void>): Promise<void> {
+  try {
+    await step();
   } catch (cause) {
     throw new PlumpError('PLUMP_SYSTEM', `the upgrade is not complete: ${messageOf(cause)}`, {
       cause,
       hint: 'fix the cause, then repeat this command; key, settings and journal are kept',
     });
   }
-  rmSync(MARKER);
 }
 
 function revealRunSocket(): void {
@@ -88,7 +117,7 @@ function revealRunSocket(): void {
 }
 
 /** flock(1) locks the open file that it inherits, so the lock lasts until this process closes it or dies. */
-function lockState(): Disposable {
+export function lockState(): Disposable {
   const fd = openSync(PATHS.headState, 'r');
   const { status, error } = spawnSync('flock', ['--nonblock', '3'], { stdio: ['ignore', 'ignore', 'ignore', fd] });
   if (status === 0) return { [Symbol.dispose]: () => closeSync(fd) };

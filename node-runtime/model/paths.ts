@@ -16,6 +16,8 @@ export const PATHS = {
   /** The parent of the cgroups of all jobs that run on this member. */
   jobCgroups: '/sys/fs/cgroup/plumpos-jobs',
   headState: '/var/lib/plumpos',
+  /** Only the Debian package installs this file, which its maintainer scripts run. */
+  packageHook: '/usr/share/plumpos/package-hook.cjs',
   /** CRIU caches the kernel's features here. */
   criuCache: '/run/criu.kdat',
 } as const;

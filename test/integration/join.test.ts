@@ -118,3 +118,24 @@ pc | diff /tmp/before - && echo 'left nothing'`);
   t.regex(out, /^left: everything the join put on this machine is gone$/m);
   t.regex(out, /^left nothing$/m);
 });
+
+test('under SELinux, a join and an upgrade restore the labels before the agent starts', async (t) => {
+  const { code, out, err } = await inOwnRoot(`${BUILT}
+cat >/usr/local/bin/restorecon <<'END'
+#!/bin/sh
+if grep -qs plumpos "/proc/$(cat /run/plumpos/agent.pid)/cmdline"; then agent=runs; else agent=waits; fi
+echo "labelled $(cat /usr/lib/plumpos/tools.cjs) $agent $*" >>/tmp/labelled
+END
+chmod 755 /usr/local/bin/restorecon
+"$checkout/plumpos" join --key other.key && "$checkout/plumpos" leave
+mkdir -p /sys/fs/selinux && touch /sys/fs/selinux/enforce
+"$checkout/plumpos" join --key other.key
+build /tmp/newer && cd /tmp/newer && "$checkout/plumpos" join
+cat /tmp/labelled`);
+  t.is(code, 0, err);
+  t.deepEqual(
+    labelled(out, 'labelled'),
+    ['/tmp/built', '/tmp/newer'].map((tree) => `${tree} waits -R /usr/lib/plumpos /var/lib/plumpos /run/plumpos`),
+  );
+  t.regex(err, /not tested with SELinux/);
+});

@@ -124,6 +124,7 @@ test.serial("SHA256SUMS covers every output, and the user's files in final/ are 
     'manifest.json',
     'sbom.spdx.json',
     'head.tar.zst',
+    'plumpos.deb',
     'pxe/root.cpio',
     'pxe/mykernel/vmlinuz',
   ])
