@@ -7,6 +7,8 @@ export interface AptSource {
   readonly components: readonly string[];
   /** The remaining fields (Signed-By, Trusted and others), by their deb822 names. */
   readonly fields: Readonly<Record<string, string>>;
+  /** Whether the archive may lack these suites. */
+  readonly optional?: boolean;
 }
 
 /** Parses the one-line format. Everything except `deb` lines is skipped. */

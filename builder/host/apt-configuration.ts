@@ -16,6 +16,7 @@ export async function writeAptConfiguration(
   await writeFile(path.join(directory, 'etc/plumpos.sources'), stanzas.join('\n'));
   // Disable the host's hooks, which would act on the host. Its other settings (proxies, certificates) are inherited.
   const lines = [
+    '#clear APT::Update::Pre-Invoke;',
     '#clear APT::Update::Post-Invoke;',
     '#clear APT::Update::Post-Invoke-Success;',
     '#clear DPkg::Post-Invoke;',

@@ -1,5 +1,4 @@
 // Resolves and downloads Debian packages with a private apt configuration in the cache.
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { hash } from 'node:crypto';
@@ -15,6 +14,7 @@ import {
   type SourceFile,
 } from '../formats/print-uris.ts';
 import { writeAptConfiguration } from './apt-configuration.ts';
+import { aptError, aptErrorLines, missingPackageError, onlyOptionalFailed } from './apt-errors.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { verifyDeb } from './verify-deb.ts';
 
@@ -35,31 +35,10 @@ export interface AptRootOptions {
 
 const MAX_LIST_AGE_MS = 24 * 3600 * 1000;
 
-function missingPackageError(name: string): PlumpError {
-  return new PlumpError('PLUMP_FETCH', `the Debian archive has no package '${name}'`, {
-    hint: "package names can differ between suites; the image's packages are listed in rootfs/packages.json",
-  });
-}
-
 /** The proxy variables that the user's own apt-get would use. */
 function proxies(): Record<string, string> {
   const named = Object.entries(process.env).filter(([name]) => /^(https?|ftp|no)_proxy$/i.test(name));
   return Object.fromEntries(named.map(([name, value]) => [name, value ?? '']));
-}
-
-/** Returns apt's error lines, without the details that follow them (such as the hashes of a mismatch). */
-function aptErrorLines(error: unknown): string[] {
-  const { stderr, cause } = error as { stderr?: unknown; cause?: unknown };
-  if (typeof stderr === 'string') return stderr.split('\n').filter((line) => line.startsWith('E: '));
-  return cause === undefined ? [] : aptErrorLines(cause);
-}
-
-const MAX_ERROR_LINES = 3;
-
-function summarizeErrors(lines: readonly string[], fallback: string): string {
-  if (lines.length === 0) return fallback;
-  const more = lines.length > MAX_ERROR_LINES ? [`… and ${lines.length - MAX_ERROR_LINES} more errors`] : [];
-  return [...lines.slice(0, MAX_ERROR_LINES).map((line) => line.slice('E: '.length)), ...more].join('\n');
 }
 
 /**
@@ -79,12 +58,8 @@ export class AptRoot {
     this.#debs = path.join(options.cache, 'debs');
   }
 
-  /** @throws PlumpError PLUMP_CONFIG if apt is missing, PLUMP_FETCH if no package lists are cached or reachable. */
+  /** @throws PlumpError PLUMP_FETCH if no package lists are cached or reachable. */
   static async open(options: AptRootOptions): Promise<AptRoot> {
-    if (!existsSync('/usr/bin/apt-get') || !existsSync('/usr/bin/dpkg-deb'))
-      throw new PlumpError('PLUMP_CONFIG', 'this machine has no apt-get and dpkg-deb', {
-        hint: 'build on Debian 12 or 13 (or a chroot or container of it)',
-      });
     const root = new AptRoot(options);
     for (const part of ['lists/partial', 'archives/partial', 'etc'])
       await mkdir(path.join(root.#directory, part), { recursive: true });
@@ -112,6 +87,11 @@ export class AptRoot {
   /** When the package lists were fetched, in milliseconds since 1970. */
   get fetchedAtMs(): Promise<number> {
     return stat(path.join(this.#directory, 'stamp')).then(({ mtimeMs }) => Math.floor(mtimeMs));
+  }
+
+  /** Whether the package lists include those of a security archive. */
+  async hasSecurityUpdates(): Promise<boolean> {
+    return (await readdir(path.join(this.#directory, 'lists'))).some((name) => /-security_(In)?Release$/.test(name));
   }
 
   /** Resolves the packages and all their dependencies, as apt would on an empty machine. */
@@ -231,18 +211,7 @@ export class AptRoot {
       return (await run('apt-get', ['-c', path.join(this.#directory, 'etc/apt.conf'), ...args], options)).stdout;
     } catch (cause) {
       if (cause instanceof PlumpError && cause.code !== 'PLUMP_TOOL') throw cause;
-      const unknownPackage = /Unable to locate package (\S+)|Package '(\S+)' has no installation candidate/.exec(
-        messageOf(cause),
-      );
-      if (unknownPackage) throw missingPackageError(unknownPackage[1] ?? unknownPackage[2] ?? '');
-      throw new PlumpError(
-        'PLUMP_FETCH',
-        `apt-get ${args[0]} failed: ${summarizeErrors(aptErrorLines(cause), messageOf(cause))}`,
-        {
-          hint: "check the network connection, and that 'apt-get update' can reach its archive",
-          cause,
-        },
-      );
+      throw aptError(args[0] ?? '', cause);
     }
   }
 
@@ -253,7 +222,9 @@ export class AptRoot {
     if (stampStats && !this.#options.fresh && Date.now() - stampStats.mtimeMs < MAX_LIST_AGE_MS) return;
     this.#options.notice('fetching the Debian package lists');
     try {
-      await this.#apt(['update', '-qq', '--error-on=any']);
+      await this.#apt(['update', '-qq', '--error-on=any']).catch((error: unknown) => {
+        if (!onlyOptionalFailed(error, this.#options.sources)) throw error;
+      });
     } catch (error) {
       if (!stampStats) throw error;
       this.#options.notice('the package lists could not be refreshed; using the cached lists');

@@ -7,13 +7,28 @@ import { folderWith } from '../../../helpers/folder-with.ts';
 
 test('the suite, mirror and keyring are taken from the environment', (t) => {
   const env = { PLUMPOS_SUITE: 'trixie', PLUMPOS_MIRROR: 'http://mirror.lan/debian', PLUMPOS_KEYRING: '/srv/our.gpg' };
-  const [source, ...more] = environmentSources(env, 'bookworm');
+  const [source] = environmentSources(env, 'bookworm');
   t.deepEqual(
-    [source?.uri, source?.suites, source?.fields['Signed-By'], more],
-    [env.PLUMPOS_MIRROR, ['trixie'], '/srv/our.gpg', []],
+    [source?.uri, source?.suites, source?.fields['Signed-By']],
+    [env.PLUMPOS_MIRROR, ['trixie'], '/srv/our.gpg'],
   );
   const [own] = environmentSources({ ...env, PLUMPOS_SUITE: '' }, 'bookworm');
   t.deepEqual(own?.suites, ['bookworm']);
+});
+
+test('a mirror is also asked for updates, and the security archive is beside it unless it is given', (t) => {
+  const companions = (mirror: string) =>
+    debianSources({ suite: 'trixie', mirror })
+      .slice(1)
+      .map(({ uri, suites, optional }) => `${uri} ${suites.join(' ')}${optional ? '?' : ''}`);
+  t.deepEqual(companions('http://a.lan/debian/'), [
+    'http://a.lan/debian/ trixie-updates?',
+    'http://a.lan/debian-security trixie-security?',
+  ]);
+  t.deepEqual(companions('http://a.lan'), ['http://a.lan trixie-updates?']);
+  t.is(companions('http://a.lan,http://b.lan/fixes')[1], 'http://b.lan/fixes trixie-security');
+  for (const mirror of ['MIRROR,SECURITY', 'a.lan/debian', 'http://a.lan,', 'http://a,http://b,http://c'])
+    t.throws(() => companions(mirror), { code: 'PLUMP_CONFIG', message: /is not one URL/ }, mirror);
 });
 
 test("a vendor's archive with a Debian suite name is not mistaken for Debian", (t) => {
@@ -50,10 +65,14 @@ test("a vendor's archive that ends in /debian is recognised by its key or by its
   t.is(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: DEBIAN, ...release }), 'http://mirror.lan/debian');
 });
 
-test('a machine that has only vendor archives gets the error that names --mirror', (t) => {
+test('a machine that has only vendor archives gets one error with the steps that remain', (t) => {
   const ubuntu = 'deb http://mirror.lan/ubuntu noble main\ndeb https://code.example/code stable main\n';
-  const error = t.throws<PlumpError>(() => chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu }));
-  t.regex(error.hint ?? '', /--mirror URL/);
+  const hint = (files: Readonly<Record<string, string>>) =>
+    t.throws<PlumpError>(() => chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu, ...files })).hint ?? '';
+  const keyring = 'usr/share/keyrings/debian-archive-keyring.gpg';
+  t.regex(hint({}), /sudo apt install debian-archive-keyring\n[^]*export PLUMPOS_MIRROR=/);
+  t.regex(hint({ [keyring]: 'Signing Key (11/bullseye)' }), /too old[^]*export PLUMPOS_MIRROR=/);
+  t.notRegex(hint({ [keyring]: 'Signing Key (12/bookworm)' }), /keyring/);
 });
 
 test('a private copy of Debian with its own key is recognised by its Release file or its updates suite', (t) => {
