@@ -41,7 +41,7 @@ export const BUILD_OPTIONS = {
     choices: CPU_LEVELS,
     help: 'let jobs move between unlike CPUs: nodes disable the registers beyond SSE (v2) or beyond AVX2 (v3)',
   },
-  firmware: { type: 'flag', help: 'add the non-free firmware that the network drivers name' },
+  firmware: { type: 'flag', help: 'add CPU microcode and the non-free firmware that the network drivers name' },
   'all-modules': { type: 'flag', help: 'include every module of the kernel' },
   'no-icu-trim': { type: 'flag', help: 'keep the language data and the TypeScript compiler of Node.js (10 MB)' },
   'console-password': {
@@ -55,7 +55,11 @@ export const BUILD_OPTIONS = {
   'dry-run': { type: 'flag', help: 'print the plan and stop' },
   json: { type: 'flag', help: 'print one JSON object per line instead of text' },
   suite: { type: 'string', value: 'NAME', help: 'Debian suite (default: the one in rootfs/packages.json)' },
-  mirror: { type: 'string', value: 'URL', help: 'Debian archive to use instead of this machine’s' },
+  mirror: {
+    type: 'string',
+    value: 'URL[,URL]',
+    help: 'Debian archive to use instead of this machine’s, and its security archive',
+  },
   keyring: { type: 'string', value: 'FILE', help: 'keyring that verifies the archive' },
 } as const satisfies OptionTable;
 

@@ -54,6 +54,8 @@ export interface BuildContext {
   root?: string;
   /** The add-on that `--firmware` makes. */
   firmware?: AddonSource;
+  /** The archive of CPU microcode that `--firmware` puts at the start of each initrd. */
+  microcode?: string | undefined;
   /** addons.squashfs, if there are add-ons or an overlay. */
   addons?: string | undefined;
   /** The second CRIU in head.tar.zst, if it has one. */

@@ -1,4 +1,5 @@
-// Implements `build --firmware`: packs the firmware that the image's network drivers name as an add-on.
+// Implements `build --firmware`: packs the firmware that the image's network drivers name as an add-on, and the CPU
+// microcode for the initrd.
 import { globSync, readFileSync, realpathSync, statSync, createReadStream, existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,35 +7,50 @@ import { writeTarball } from '../addons/write-tarball.ts';
 import { elfSection } from '../formats/elf-section.ts';
 import { AptRoot } from '../host/apt-root.ts';
 import { debianSources } from '../host/debian-sources.ts';
-import type { AddonSource } from '../plan/addon-sources.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
+import { earlyMicrocode } from './early-microcode.ts';
 import { type UnpackedPackage, unpackPackages } from './unpack-packages.ts';
 
 /** Debian's packages with firmware for wired NICs, in both Debian 12 and 13. */
 const PACKAGES = ['realtek', 'misc-nonfree', 'linux-free', 'bnx2', 'bnx2x', 'qlogic', 'myricom', 'netxen'].map(
   (vendor) => `firmware-${vendor}`,
 );
+const MICROCODE_PACKAGES = ['amd64-microcode', 'intel-microcode'];
+const MICROCODE = 'microcode.cpio';
 const TARBALL = 'firmware.tar.zst';
 const SUMMARY = 'summary.txt';
 
-/** Returns the tarball, to be installed before the user's add-ons. */
-export async function collectFirmware(context: BuildContext, report: StepReport): Promise<AddonSource> {
+/** Sets `firmware` and `microcode` in the context. The 32-bit kernel has no microcode loader. */
+export async function collectFirmware(context: BuildContext, report: StepReport): Promise<void> {
   const { plan, cache, cacheFolder, signal } = context;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const components = ['main', 'non-free-firmware'];
   const sources = debianSources({ suite: plan.suite, mirror, keyring }).map((source) => ({ ...source, components }));
   const apt = await AptRoot.open({ cache: cacheFolder, sources, signal, fresh, notice: (text) => report.notice(text) });
-  const debs = await apt.exact(PACKAGES);
+  const hasMicrocode = plan.options.arch === 'amd64';
+  const debs = await apt.exact([...PACKAGES, ...(hasMicrocode ? MICROCODE_PACKAGES : [])]);
   const kernels = made(context, 'kernels').map(({ identity }) => identity);
-  const inputs = { kernels, packages: debs.map(({ hash }) => hash), epoch: plan.list.epoch, recipe: 1 };
+  const inputs = { kernels, packages: debs.map(({ hash }) => hash), epoch: plan.list.epoch, recipe: 3 };
   const { folder } = await cache.result('firmware', inputs, async (directory) => {
     const wanted = await namedFirmware(context, path.join(directory, 'modules'));
-    const summary = await pack(wanted, await unpackPackages(cacheFolder, apt, debs), directory, plan.list.epoch);
-    await writeFile(path.join(directory, SUMMARY), summary);
+    const packages = await unpackPackages(cacheFolder, apt, debs);
+    await writeFile(path.join(directory, SUMMARY), await pack(wanted, packages, directory, plan.list.epoch));
+    if (hasMicrocode)
+      await writeFile(
+        path.join(directory, MICROCODE),
+        earlyMicrocode(packages.map(firmwareDirectory), plan.list.epoch),
+      );
   });
   report.notice(await readFile(path.join(folder, SUMMARY), 'utf8'));
-  return { file: TARBALL, path: path.join(folder, TARBALL), where: '--firmware', line: 0, replace: false };
+  for (const { name, version } of debs)
+    if (MICROCODE_PACKAGES.includes(name)) report.notice(`added ${name} ${version}`);
+  context.firmware = { file: TARBALL, path: path.join(folder, TARBALL), where: '--firmware', line: 0, replace: false };
+  context.microcode = hasMicrocode ? path.join(folder, MICROCODE) : undefined;
+}
+
+function firmwareDirectory({ folder }: UnpackedPackage): string {
+  return ['usr/lib/firmware', 'lib/firmware'].map((part) => path.join(folder, part)).find(existsSync) ?? folder;
 }
 
 /** Returns the `firmware=` entries of the network drivers among the image's modules. They may contain wildcards. */
@@ -62,13 +78,17 @@ async function pack(
 ): Promise<string> {
   const files = new Map<string, string>();
   const found = new Set<string>();
-  for (const { name, folder } of packages) {
-    const cwd = ['usr/lib/firmware', 'lib/firmware'].map((part) => path.join(folder, part)).find(existsSync) ?? folder;
+  for (const pkg of packages) {
+    const { name, folder } = pkg;
+    const cwd = firmwareDirectory(pkg);
+    const addLicence = () =>
+      files.set(`usr/share/licenses/${name}/copyright`, path.join(folder, 'usr/share/doc', name, 'copyright'));
+    if (MICROCODE_PACKAGES.includes(name)) addLicence();
     for (const pattern of wanted)
       for (const file of globSync(pattern, { cwd }).filter((match) => existsSync(path.join(cwd, match)))) {
         found.add(pattern);
         files.set(`usr/lib/firmware/${file}`, realpathSync(path.join(cwd, file)));
-        files.set(`usr/share/licenses/${name}/copyright`, path.join(folder, 'usr/share/doc', name, 'copyright'));
+        addLicence();
       }
   }
   await writeTarball(path.join(directory, TARBALL), async (tar) => {

@@ -19,7 +19,7 @@ const WARNINGS_FILE = 'warnings.json';
 /** Merges the add-on tarballs and the overlay into addons.squashfs, if there are any. */
 export async function makeAddons(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cache } = context;
-  if (plan.options.firmware) context.firmware = await collectFirmware(context, report);
+  if (plan.options.firmware) await collectFirmware(context, report);
   const addons = { ...plan.addons, tarballs: allTarballs(context) };
   const { tarballs, overlay } = addons;
   await warnOfOtherSystems(context, report);
@@ -36,7 +36,7 @@ export async function makeAddons(context: BuildContext, report: StepReport): Pro
     compress: plan.options.compress,
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
     suite: plan.suite,
-    recipe: 5,
+    recipe: 6,
   };
   const result = await cache.result(stepName(context, 'addons'), inputs, async (directory) => {
     const out = path.join(directory, 'addons.squashfs');

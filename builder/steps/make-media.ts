@@ -1,11 +1,12 @@
 // The build step that produces the ISO, the network boot files and the manifest from the finished parts.
 import { hash } from 'node:crypto';
-import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { VERSION } from '#runtime/base/version.ts';
 import type { ImageConfig } from '#runtime/model/node-config.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 import { readOrCreateKey } from '../host/cluster-key.ts';
+import { noSecurityWarning } from '../host/debian-sources.ts';
 import { run } from '../host/exec.ts';
 import { passwordHash } from '../host/password-hash.ts';
 import { HEAD_OUTPUTS, OUTPUTS } from '../plan/arch.ts';
@@ -25,10 +26,13 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
   const { plan, cache } = context;
   const key = plan.options['no-key'] && !plan.options['pxe-key'] ? undefined : await readOrCreateKey(plan.keyFile);
   if (key?.isNew) report.notice(`created the cluster secret: ${plan.keyFile}`);
+  if (!(await made(context, 'apt').hasSecurityUpdates()))
+    report.warn(noSecurityWarning(plan.suite, plan.options.mirror));
   const inputs = {
     kernels: made(context, 'kernels').map((kernel) => `${kernel.name} ${kernel.identity}`),
     root: path.basename(path.dirname(made(context, 'root'))),
     addons: context.addons === undefined ? '' : path.basename(path.dirname(context.addons)),
+    microcode: context.microcode === undefined ? '' : path.basename(path.dirname(context.microcode)),
     initrd: await hashFolder(path.join(plan.root, 'rootfs/initrd')),
     menus: await hashFolder(path.join(plan.root, 'rootfs/boot')),
     tools: [made(context, 'tools').root.slice(-16), context.signed?.root.slice(-16) ?? ''],
@@ -127,6 +131,6 @@ async function mediumKernel(
     config: kernel.config,
     epoch: plan.list.epoch,
   });
-  await writeFile(initrd, bytes);
+  await writeFile(initrd, context.microcode === undefined ? bytes : [await readFile(context.microcode), bytes]);
   return { name: kernel.name, release: kernel.release, image: kernel.image, initrd, modules: kernel.modules };
 }

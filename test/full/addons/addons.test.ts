@@ -1,7 +1,20 @@
 // Tests `plumpos package` and `build --firmware` against the real Debian archive.
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
 import { Workplace } from '../../helpers/workplace.ts';
+
+/** Finds a file as the kernel's microcode loader does, in the uncompressed archive at the start of the initrd. */
+function earlyFile(initrd: Buffer, name: string): Buffer {
+  const aligned = (offset: number) => Math.ceil(offset / 4) * 4;
+  for (let at = 0; initrd.toString('latin1', at, at + 6) === '070701'; ) {
+    const field = (offset: number) => Number.parseInt(initrd.toString('latin1', at + offset, at + offset + 8), 16);
+    const [size, nameEnd] = [field(54), at + 110 + field(94)];
+    const start = aligned(nameEnd);
+    if (initrd.toString('latin1', at + 110, nameEnd - 1) === name) return initrd.subarray(start, start + size);
+    at = aligned(start + size);
+  }
+  throw new Error(`the initrd does not start with an archive that has ${name}`);
+}
 
 test.serial('an unknown or malformed package gets one error and changes nothing', async (t) => {
   t.timeout(600_000);
@@ -37,8 +50,13 @@ test.serial('add-ons that share libraries and the firmware build without a warni
     '/usr/local/bin/less',
     '/usr/lib/firmware/rtl_nic/rtl8168h-2.fw',
     '/usr/lib/firmware/tigon/tg3.bin',
+    '/usr/share/licenses/intel-microcode/copyright',
   ])
     t.true(files.has(file), file);
+  const initrd = readFileSync(globSync(place.path('image/pxe/*/initrd.img'))[0] ?? '');
+  t.is(earlyFile(initrd, 'kernel/x86/microcode/AuthenticAMD.bin').toString('latin1', 0, 3), 'DMA');
+  const intel = earlyFile(initrd, 'kernel/x86/microcode/GenuineIntel.bin');
+  t.deepEqual([intel.readUInt32LE(0), intel.length > 1e6, (intel.byteOffset - initrd.byteOffset) % 16], [1, true, 0]);
   t.regex(
     (await place.run('inspect', 'image/plumpos.iso')).stdout,
     /add-ons +firmware.tar.zst\n +htop-\w+.tar.zst: htop \d/,
