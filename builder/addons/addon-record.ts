@@ -24,6 +24,10 @@ export function recordPath(name: string): string {
   return `${RECORD_DIRECTORY}/${name}.json`;
 }
 
+export function isRecordPath(file: string): boolean {
+  return file.startsWith(`${RECORD_DIRECTORY}/`);
+}
+
 /** Returns undefined for a tarball that was made in another way, and for one that is missing or unreadable. */
 export async function readAddonRecord(tarball: string): Promise<AddonRecord | undefined> {
   if (!tarball.endsWith('.tar.zst')) return undefined;
@@ -31,7 +35,7 @@ export async function readAddonRecord(tarball: string): Promise<AddonRecord | un
     const stream = pipeline(createReadStream(tarball), createZstdDecompress(), () => {});
     for await (const item of readTar(stream, tarball)) {
       const { path, size } = item.entry;
-      if (!path.startsWith(`${RECORD_DIRECTORY}/`) || size > MAX_RECORD_BYTES) return undefined;
+      if (!isRecordPath(path) || size > MAX_RECORD_BYTES) return undefined;
       return decodeRecord(JSON.parse(await readText(item.content())), path);
     }
   } catch {

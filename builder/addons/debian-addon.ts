@@ -1,4 +1,5 @@
 // Makes an add-on tarball from Debian packages and the dependencies that the image lacks.
+import { text as readText } from 'node:stream/consumers';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import type { TarWriter } from '../formats/tar-writer.ts';
@@ -10,7 +11,8 @@ import { AddonBudget } from '../plan/addon-limits.ts';
 import type { BaseKind } from '../plan/addon-owners.ts';
 import { UsrMerger } from '../plan/merged-usr.ts';
 import { type AddonRecord, recordPath } from './addon-record.ts';
-import { alternativeLinks } from './alternatives.ts';
+import { alternativeLinks, javaLinks } from './alternatives.ts';
+import { CERTIFICATE_FILE, trustStores } from './certificates.ts';
 import { IMPLIED, type Relations, runtimeDependencies } from './dependency-walk.ts';
 import { type PackageRole, placeOf } from './file-choice.ts';
 import { addText, writeTarball } from './write-tarball.ts';
@@ -67,6 +69,11 @@ export async function makeDebianAddon(request: AddonRequest, target: AddonTarget
     for (const [file, mode, content] of ownFiles(request, record))
       await addText(tar, file, { mode, mtime: target.epoch }, content);
     for (const deb of debs) await copier.copy(tar, deb, roleOf(deb));
+    for (const [file, content] of trustStores(
+      copier.certificates,
+      debs.map(({ name }) => name),
+    ))
+      await addText(tar, file, { mode: 0o644, mtime: target.epoch }, content);
   });
   const withScripts = debs.filter((deb) => roleOf(deb) !== 'image' && deb.script !== '').map(({ name }) => name);
   return { record, withScripts, moved: copier.moved };
@@ -115,6 +122,8 @@ async function installScripts(deb: string): Promise<string> {
 /** Copies the chosen files of packages into one archive. The first package that has a path keeps it. */
 class PackageCopier {
   readonly moved: string[] = [];
+  /** The PEM text of each certificate authority that it has copied. */
+  readonly certificates: string[] = [];
   readonly #target: AddonTarget;
   readonly #budget = new AddonBudget();
   readonly #written = new Set<string>();
@@ -139,10 +148,14 @@ class PackageCopier {
       const attributes = { ...entry, mtime: this.#target.epoch };
       const target = entry.kind === 'hardlink' ? places.get(entry.target ?? '') : entry.target;
       if (entry.kind === 'folder') tar.folder(place, attributes);
-      else if (entry.kind === 'file') await tar.file(place, attributes, entry.size, item.content());
+      else if (entry.kind === 'file' && CERTIFICATE_FILE.test(place)) {
+        const pem = await readText(item.content());
+        this.certificates.push(pem);
+        await addText(tar, place, attributes, pem);
+      } else if (entry.kind === 'file') await tar.file(place, attributes, entry.size, item.content());
       else if (target !== undefined) tar.link(place, entry.kind, target, attributes);
     }
-    for (const [link, target] of alternativeLinks(deb.script)) {
+    for (const [link, target] of [...alternativeLinks(deb.script), ...javaLinks(places.keys())]) {
       const entry = {
         path: link,
         kind: 'link',

@@ -18,6 +18,11 @@ export async function writeTarball(out: string, fill: (tar: TarWriter) => Promis
 }
 
 /** Adds a file whose content is in memory. */
-export function addText(tar: TarWriter, file: string, attributes: TarAttributes, content: string): Promise<void> {
+export function addText(
+  tar: TarWriter,
+  file: string,
+  attributes: TarAttributes,
+  content: string | Buffer,
+): Promise<void> {
   return tar.file(file, attributes, Buffer.byteLength(content), Readable.from([Buffer.from(content)]));
 }

@@ -7,8 +7,13 @@ import type { BaseKind, Layer, Owners } from './addon-owners.ts';
 import type { Arch } from './arch.ts';
 import { linkDestination, mergedPath } from './merged-usr.ts';
 
-/** What a binary needs from the loader, or `foreign` if it was built for another CPU or operating system. */
-export type Binary = ElfNeeds | 'foreign';
+/** What a program needs in order to start, or `foreign` if it was built for another CPU or operating system. */
+export type Binary = ElfNeeds | Script | 'foreign';
+
+/** The interpreter is a path, or a name that env(1) looks up. */
+interface Script {
+  readonly runsWith: string;
+}
 
 /** A layer together with what was learned from the content of its files. */
 export interface InspectedLayer extends Layer {
@@ -17,6 +22,9 @@ export interface InspectedLayer extends Layer {
 
 /** The loader's built-in search path. A node has no ld.so.cache, so /usr/local/lib is not searched. */
 const LIBRARY_DIRECTORIES = ['/usr/lib/x86_64-linux-gnu', '/usr/lib'];
+const PROGRAM_DIRECTORIES = ['/usr/local/bin', '/usr/sbin', '/usr/bin'];
+/** Interpreters that Debian has in a package of the same name. */
+const PACKAGED_INTERPRETER = /^(bash|dash|zsh|tcsh|gawk|perl|python3|ruby)$/;
 /** A node mounts other file systems over these directories. */
 const MOUNT_POINTS = /^(dev|proc|run|sys)\//;
 const MAX_WARNINGS_PER_LAYER = 10;
@@ -55,6 +63,33 @@ export function addonWarnings(
   });
 }
 
+/** Returns a warning for each interpreter that scripts of the `checked` layers name and that the image lacks. */
+export function interpreterWarnings(
+  base: ReadonlyMap<string, BaseKind>,
+  layers: readonly InspectedLayer[],
+  checked: readonly InspectedLayer[],
+): string[] {
+  const owners: Owners = new Map(
+    layers.flatMap(({ entries }, layer) => entries.map((entry, i) => [entry.path, [layer, i] as const] as const)),
+  );
+  const image = new ImageFiles(base, layers, owners);
+  const scripts = checked.flatMap(({ binaries }) =>
+    [...binaries].flatMap(([entry, binary]) => {
+      if (binary === 'foreign' || !('runsWith' in binary) || image.entry(entry.path) !== entry) return [];
+      const candidates = PROGRAM_DIRECTORIES.map((directory) => path.posix.resolve(directory, binary.runsWith));
+      if (candidates.some((file) => image.exists(file))) return [];
+      return [{ file: printable(`/${entry.path}`), interpreter: printable(binary.runsWith) }];
+    }),
+  );
+  const groups = [...Map.groupBy(scripts, ({ interpreter }) => interpreter)].slice(0, MAX_WARNINGS_PER_LAYER);
+  return groups.map(([interpreter, [first, ...more]]) => {
+    const name = path.posix.basename(interpreter);
+    const fix = PACKAGED_INTERPRETER.test(name) ? `; 'plumpos package add ${name}' adds it` : '';
+    const files = `${first?.file}${more.length === 0 ? '' : ` and ${more.length} more`}`;
+    return `${files} cannot run: the interpreter ${interpreter} is not in the image${fix}`;
+  });
+}
+
 function findProblems(
   entry: TarEntry,
   binary: Binary | undefined,
@@ -66,6 +101,7 @@ function findProblems(
   if (mountPoint !== undefined) return [`will be hidden: a node mounts another file system on /${mountPoint}`];
   if (binary === undefined) return [];
   if (binary === 'foreign') return [`is not a program for ${arch === 'amd64' ? 'x86-64' : '32-bit x86'} Linux`];
+  if ('runsWith' in binary) return [];
   if (binary.interpreter !== undefined && !image.exists(binary.interpreter))
     return [`needs the loader ${printable(binary.interpreter)}, which is not in the image; link it statically`];
   const origin = path.posix.dirname(`/${entry.path}`);

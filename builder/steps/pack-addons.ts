@@ -1,12 +1,13 @@
 // Merges the add-on tarballs and the overlay into the squashfs that a node mounts above its root file system.
 import { createHash } from 'node:crypto';
 import type { ManifestFile } from '#runtime/model/manifest.ts';
+import { isRecordPath } from '../addons/addon-record.ts';
 import type { TarAttributes, TarWriter } from '../formats/tar-writer.ts';
 import { squashTar } from '../host/squashfs.ts';
 import { AddonBudget } from '../plan/addon-limits.ts';
 import { type BaseKind, resolveOwners } from '../plan/addon-owners.ts';
 import type { Addons } from '../plan/addon-sources.ts';
-import { addonWarnings } from '../plan/addon-warnings.ts';
+import { addonWarnings, interpreterWarnings } from '../plan/addon-warnings.ts';
 import type { MediaContext } from './media-context.ts';
 import { type AddonLayer, readAddon, readOverlay } from './read-addons.ts';
 
@@ -72,7 +73,13 @@ export async function packAddons(
     }
   };
   if (owners.size > 0) await squashTar(media.tools, write, out, media);
-  return { files, warnings: addonWarnings(base.paths, layers, owners, base.suite, media.arch) };
+  // `package add` has warned about its own tarballs, whose dependencies often have scripts that nobody runs.
+  const handMade = layers.filter(({ entries }) => !isRecordPath(entries[0]?.path ?? ''));
+  const warnings = [
+    ...addonWarnings(base.paths, layers, owners, base.suite, media.arch),
+    ...interpreterWarnings(base.paths, layers, handMade),
+  ];
+  return { files, warnings };
 }
 
 /** Only two directories of the base system have a mode other than 0755. */

@@ -9,9 +9,11 @@ import { defineVerb, type Io } from '#runtime/cli/verb.ts';
 import { type AddonRequest, type AddonTarget, type MadeAddon, makeDebianAddon } from '../../addons/debian-addon.ts';
 import { installAddon } from '../../addons/install-addon.ts';
 import { readListedAddons } from '../../addons/list-file.ts';
+import { missingInterpreters } from '../../addons/missing-interpreters.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { StepCache } from '../../cache/step-cache.ts';
 import { printable } from '../../formats/printable.ts';
+import type { Tools } from '../../host/tool-tree.ts';
 import { BUILD_OPTIONS, type BuildOptions } from '../../plan/build-options.ts';
 import { makeBasePlan } from '../../plan/build-plan.ts';
 import { shownPath } from '../../render/shown-path.ts';
@@ -59,10 +61,14 @@ replaces it with the current versions. It is for the 64-bit image only.`,
     await using work = await mkdtempDisposable(path.join(cacheFolder(io.env), '.build-package-'));
     const { suite, mirror, keyring } = values;
     const tarball = path.join(work.path, 'addon.tar.zst');
-    const addon = await makeDebianAddon(request, await openTarget({ suite, mirror, keyring }, work.path, io), tarball);
+    const target = await openTarget({ suite, mirror, keyring }, work.path, io);
+    const addon = await makeDebianAddon(request, target, tarball);
     io.signal.throwIfAborted();
     await using _lock = await lockList(directory, io);
-    report(addon, await installAddon(directory, tarball, addon.record), values.json, io);
+    const file = await installAddon(directory, tarball, addon.record);
+    for (const warning of await missingInterpreters(target.tools, target.base, directory, file))
+      io.err(pasteable(`warning: ${warning}`, io.env));
+    report(addon, file, values.json, io);
     return EXIT.done;
   },
 });
@@ -95,7 +101,7 @@ async function openTarget(
   given: Pick<BuildOptions, 'suite' | 'mirror' | 'keyring'>,
   work: string,
   io: Io,
-): Promise<AddonTarget> {
+): Promise<AddonTarget & { readonly tools: Tools }> {
   const defaults = parseOptions(BUILD_OPTIONS, [], { env: {}, config: {} }).values;
   const plan = makeBasePlan({ ...defaults, ...given }, root, io.cwd);
   const cache = cacheFolder(io.env);
@@ -104,6 +110,7 @@ async function openTarget(
   const imagePackages = made(context, 'packages').map(({ name }) => name);
   return {
     apt: made(context, 'apt'),
+    tools: made(context, 'tools'),
     suite: plan.suite,
     epoch: plan.list.epoch,
     base: made(context, 'tree').kinds(),

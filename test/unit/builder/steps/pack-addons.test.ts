@@ -175,6 +175,19 @@ test.serial('a program gets a warning only for the libraries that the loader wil
   t.notRegex((await pack(cwd, ['a'], 'bookworm')).warnings.join('\n'), /--suite/);
 });
 
+test.serial('a script gets a warning only if no add-on has its interpreter', async (t) => {
+  const script = `cd t; mkdir -p opt usr/local/bin; cp /bin/true usr/local/bin/lua
+    script() { printf "#!$2\\\\n" >opt/$1; chmod +x opt/$1; }
+    script a /bin/bash; script b ' /bin/bash -e'; script c '/usr/bin/env -S A=1 tclsh -x'; script d '/usr/bin/env lua'
+    script e /usr/local/bin/lua; script f '/usr/local/bin/lua\\r'; script g /bin/zsh; chmod -x opt/g
+    tar --sort=name -cf ../packages/a opt usr`;
+  t.deepEqual((await pack(prepare(t, script))).warnings, [
+    "/opt/a and 1 more cannot run: the interpreter /bin/bash is not in the image; 'plumpos package add bash' adds it",
+    '/opt/c cannot run: the interpreter tclsh is not in the image',
+    '/opt/f cannot run: the interpreter /usr/local/bin/lua? is not in the image',
+  ]);
+});
+
 test.serial('an oversized add-on is rejected from its header or its file size, without being read', async (t) => {
   await rejects(t, 'truncate -s 5G t/opt/f; tar -C t -c opt/f | head -c 4096 >packages/a', /opt\/f, .* limit of 4 GB/);
   await rejects(t, 'truncate -s 5G packages/a', /list:1: a is larger than the limit of 4 GB/);
