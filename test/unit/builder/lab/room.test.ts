@@ -36,12 +36,15 @@ test('a lab boots from the network with the lines that users copy from dnsmasq.c
   const config = dnsmasqConfig({ segments: 1, seats: [], example }).split('\n');
   const taken = config.filter((line) => /^(enable-tftp|tftp-root|dhcp-match|dhcp-boot)/.test(line));
   t.deepEqual(taken.toSorted(), [
-    'dhcp-boot=tag:!ipxe,tag:!efi,undionly.kpxe',
-    'dhcp-boot=tag:!ipxe,tag:efi,shimx64.efi',
-    'dhcp-boot=tag:ipxe,plumpos.ipxe',
+    'dhcp-boot=tag:!efi,undionly.kpxe',
+    'dhcp-boot=tag:efi,shimx64.efi',
+    'dhcp-boot=tag:ipxe-http,tag:ipxe-bzimage,plumpos.ipxe',
+    'dhcp-boot=tag:ipxe-http,tag:ipxe-efi,plumpos.ipxe',
     'dhcp-match=set:efi,option:client-arch,7',
     'dhcp-match=set:efi,option:client-arch,9',
-    'dhcp-match=set:ipxe,175',
+    'dhcp-match=set:ipxe-bzimage,175,24',
+    'dhcp-match=set:ipxe-efi,175,36',
+    'dhcp-match=set:ipxe-http,175,19',
     'enable-tftp',
     'tftp-root=/srv',
   ]);
