@@ -11,6 +11,7 @@ import { isLabRunning } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { type LabSettings, perMachine } from '../../lab/control/lab-settings.ts';
 import { startLabProcess } from '../../lab/control/start-room.ts';
+import { HEAD_KINDS } from '../../lab/head/packages.ts';
 import { checkChoices, memoryOf } from '../../lab/room/machine-spec.ts';
 import { namesIn } from '../../lab/room/per-name.ts';
 import { allSeats, checkNumber, nodeNames, type Seat } from '../../lab/room/seats.ts';
@@ -26,6 +27,11 @@ const OPTIONS = {
     type: 'choice',
     choices: ['trixie', 'bookworm'],
     help: 'the Debian suite of the heads (default: trixie)',
+  },
+  'head-kind': {
+    type: 'choice',
+    choices: HEAD_KINDS,
+    help: 'a desktop has NetworkManager, ufw, AppArmor and Yama (default: server)',
   },
   'no-join': { type: 'flag', help: 'do not join the heads; run sudo plumpos join on them yourself' },
   arch: { type: 'list', value: '[NAME=]ARCH', help: 'amd64 (default) or i586: a 32-bit node, from plumpos-i586.iso' },
@@ -54,6 +60,7 @@ const OPTIONS = {
 } as const;
 
 const VIRTUAL_OPTIONS = [
+  'head-kind',
   'arch',
   'memory',
   'nic-model',
@@ -179,6 +186,7 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     nodes: parseCount(nodes, 'N'),
     heads: head,
     headSuite: values['head-suite'],
+    headKind: values['head-kind'],
     noJoin: values['no-join'],
     wiring: { nics: values.nics, oneSegment: values['one-segment'] },
     arch: values.arch,

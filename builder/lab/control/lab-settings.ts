@@ -1,6 +1,7 @@
 // The settings of a lab, and the parsing of those that can differ per machine.
 
 import { ARCHES } from '../../plan/arch.ts';
+import type { HeadKind } from '../head/packages.ts';
 import { perName, fraction, percentage, wholeNumber } from '../room/per-name.ts';
 import type { PerMachine } from '../room/platform.ts';
 import type { Wiring } from '../room/seats.ts';
@@ -19,6 +20,7 @@ export interface LabSettings {
   readonly heads: number;
   /** The Debian suite of the heads, if it is not the default one. */
   readonly headSuite?: string | undefined;
+  readonly headKind?: HeadKind | undefined;
   /** Do not join the heads to the cluster. */
   readonly noJoin: boolean;
   /** Additional kernel arguments for the nodes. */

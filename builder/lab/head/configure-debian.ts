@@ -19,12 +19,14 @@ const guest = (name: string) => path.join(import.meta.dirname, 'guest', name);
 
 /**
  * @param base a squashfs of the unpacked packages.
+ * @param script the text of the shell script that configures them.
  * @param out the squashfs to create, with everything that the configuration added or changed.
  */
 export async function configureDebian(
   supplies: LabSupplies,
   kernel: LabKernel,
   base: string,
+  script: string,
   out: string,
 ): Promise<void> {
   const directory = path.dirname(out);
@@ -32,7 +34,9 @@ export async function configureDebian(
   await writeFile(archive, '');
   await truncate(archive, ARCHIVE_BYTES);
   const initrd = path.join(directory, '.configure-initrd');
-  const programs = { init: guest('configure-init'), configure: guest('configure'), setup: guest('setup') };
+  const setup = path.join(directory, '.setup');
+  await writeFile(setup, script);
+  const programs = { init: guest('configure-init'), configure: guest('configure'), setup };
   await writeFile(initrd, await labInitrd(supplies, { kernel, modules: MODULES, programs }));
   await runScripts(supplies, kernel, initrd, [disk(base, true), disk(archive, false)]);
   const { image, signal } = supplies;

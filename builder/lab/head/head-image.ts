@@ -9,7 +9,7 @@ import { labInitrd } from '../lab-initrd.ts';
 import { allModules, type LabKernel } from '../lab-kernel.ts';
 import { type LabSupplies, resolveOnce } from '../supplies.ts';
 import { configureDebian } from './configure-debian.ts';
-import { HEAD_PACKAGES } from './packages.ts';
+import { DESKTOP_PACKAGES, HEAD_PACKAGES, type HeadKind } from './packages.ts';
 import { writeDebian } from './write-debian.ts';
 
 /** The files that a head boots from. They are in the cache and read-only. */
@@ -21,14 +21,22 @@ export interface HeadImage {
 }
 
 const MODULES = ['virtio_pci', 'virtio_console', 'virtio_blk', 'virtio_net', 'squashfs', 'overlay'];
+const KINDS = {
+  server: { packages: HEAD_PACKAGES, setup: ['guest/setup'] },
+  desktop: { packages: DESKTOP_PACKAGES, setup: ['guest/setup', 'guest/setup-desktop'] },
+} as const;
 const recipe = (name: string) => path.join(import.meta.dirname, name);
 
 /**
  * Builds a standard Debian without privileges: apt resolves the packages, one tar stream of them becomes a squashfs,
  * and a VM configures them. The first call takes minutes; later calls use the cache.
  */
-export async function headImage(supplies: LabSupplies, kernel: LabKernel): Promise<HeadImage> {
-  const packages = await resolveOnce(supplies, HEAD_PACKAGES);
+export async function headImage(
+  supplies: LabSupplies,
+  kernel: LabKernel,
+  kind: HeadKind = 'server',
+): Promise<HeadImage> {
+  const packages = await resolveOnce(supplies, KINDS[kind].packages);
   const inputs = {
     packages: packages.map((deb) => deb.hash),
     writer: await readFile(recipe('write-debian.ts'), 'utf8'),
@@ -41,17 +49,18 @@ export async function headImage(supplies: LabSupplies, kernel: LabKernel): Promi
     await squashTar(supplies.image, (tar) => writeDebian(tar, debs), path.join(out, 'root.squashfs'), options);
   });
   const root = path.join(base.folder, 'root.squashfs');
-  const config = await configured(supplies, kernel, root, path.basename(base.folder));
+  const scripts = await Promise.all(KINDS[kind].setup.map((name) => readFile(recipe(name), 'utf8')));
+  const config = await configured(supplies, kernel, root, scripts.join(''));
   return { ...(await starter(supplies, kernel)), layers: [root, config, await modules(supplies, kernel)] };
 }
 
-async function configured(supplies: LabSupplies, kernel: LabKernel, base: string, identity: string): Promise<string> {
-  const setup = await readFile(recipe('guest/setup'), 'utf8');
+async function configured(supplies: LabSupplies, kernel: LabKernel, base: string, setup: string): Promise<string> {
+  const identity = path.basename(path.dirname(base));
   const inputs = { base: identity, setup, configure: await readFile(recipe('guest/configure'), 'utf8') };
   const { folder: directory } = await supplies.cache.result('head-config', inputs, async (out) => {
     supplies.notice('configuring it in a virtual PC (takes a few minutes; the result is cached)');
-    await configureDebian(supplies, kernel, base, path.join(out, 'config.squashfs'));
-    for (const name of ['.changes.tar', '.configure-initrd']) await rm(path.join(out, name), { force: true });
+    await configureDebian(supplies, kernel, base, setup, path.join(out, 'config.squashfs'));
+    for (const name of ['.changes.tar', '.configure-initrd', '.setup']) await rm(path.join(out, name), { force: true });
   });
   return path.join(directory, 'config.squashfs');
 }

@@ -12,6 +12,12 @@ export const HEAD_PACKAGES: readonly string[] = words(`
   perl nodejs tmux vim-tiny criu zstd e2fsprogs btrfs-progs nfs-kernel-server autofs bindfs libnss-systemd
 `);
 
+/** A desktop has NetworkManager instead of systemd-networkd, a firewall and security modules, but no display. */
+export const HEAD_KINDS = ['server', 'desktop'] as const;
+export type HeadKind = (typeof HEAD_KINDS)[number];
+
+export const DESKTOP_PACKAGES: readonly string[] = [...HEAD_PACKAGES, 'network-manager', 'ufw', 'apparmor'];
+
 /** Returns whether a file is left out of the root. This saves 60 MB of documentation and translations. */
 export function leftOut(path: string): boolean {
   return /^usr\/share\/(doc|man|locale|info|lintian|doc-base|bug)\/./.test(path);

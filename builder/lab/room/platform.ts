@@ -2,6 +2,7 @@
 
 import type { Arch } from '../../plan/arch.ts';
 import type { Medium } from '../boot-request.ts';
+import type { HeadKind } from '../head/packages.ts';
 import type { LabSupplies } from '../supplies.ts';
 import type { Firmware, Pc } from '../types.ts';
 import type { Machine, PowerOn } from './machine.ts';
@@ -32,6 +33,7 @@ export interface LabOptions extends PerMachine {
   readonly image: LabImage;
   /** The 32-bit image, if `arch` gives it to any node. */
   readonly image32?: LabImage | undefined;
+  readonly headKind?: HeadKind | undefined;
   readonly wiring: Wiring;
   /** A private directory for the lab's sockets. */
   readonly folder: string;

@@ -120,8 +120,8 @@ export class VirtualPlatform implements LabPlatform {
   }
 
   async #headDisks(): Promise<HeadDisks> {
-    const { supplies, image, folder } = this.#options;
-    const debian = await headImage(supplies, this.#kernel);
+    const { supplies, image, folder, headKind } = this.#options;
+    const debian = await headImage(supplies, this.#kernel, headKind);
     return { ...debian, programs: await headPrograms(supplies, image, folder) };
   }
 
