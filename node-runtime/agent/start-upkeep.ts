@@ -3,12 +3,13 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Home } from '../home/core/home.ts';
 import { DiskWatch } from '../home/disk-watch.ts';
-import { inhibitSleep, StayAwake } from '../home/stay-awake.ts';
 import { sweepTunnels } from '../home/sweep-tunnels.ts';
 import type { Guests } from '../host/guests.ts';
 import { moveOf } from '../job/core/job.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 import { mountsAtLastChange } from '../linux/mount-table.ts';
 import { runCommand } from '../linux/run-command.ts';
+import { isOnBattery, openInhibitor, StayAwake } from '../linux/stay-awake.ts';
 import { PATHS } from '../model/paths.ts';
 import { PORTS } from '../model/ports.ts';
 import type { JobsDeps } from './jobs-deps.ts';
@@ -34,7 +35,8 @@ export function startUpkeep(
   services.use(watchDisks(deps, home));
   services.use(recallOnRoleChange(deps, home));
   services.use(sweepTunnels(deps, links, () => [...deps.members().map((view) => view.overlay), ...others()]));
-  services.use(new StayAwake({ busy: () => others().length > 0, hold: inhibitSleep, clock: deps.clock }));
+  const busy = () => guests.all().length > 0 || home.jobs().some((job) => !hasEnded(job));
+  services.use(new StayAwake({ busy, isOnBattery, openInhibitor: () => openInhibitor('jobs run'), clock: deps.clock }));
 }
 
 /** Returns the members that host a job of this home, and the homes of the guests here. */
