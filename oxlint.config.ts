@@ -160,7 +160,7 @@ export default defineConfig({
     restrict('node-runtime/commands/**/*.ts', only('commands', [...SHARED, 'linux', 'head', 'client', 'terminal'])),
     restrict('node-runtime/commands/join.ts', only('commands', [...SHARED, 'linux', 'head', 'client', 'overlay'])),
     restrict('node-runtime/commands/admit.ts', only('commands', [...SHARED, 'linux', 'admit'])),
-    restrict('node-runtime/admit/run-admit.ts', only('admit', [...SHARED, 'linux', 'terminal'])),
+    restrict('node-runtime/admit/run-admit.ts', only('admit', [...SHARED, 'linux', 'overlay', 'terminal'])),
     restrict('node-runtime/commands/serve.ts', only('commands', [...SHARED, 'serve'])),
     restrict(
       'node-runtime/serve/*.ts',

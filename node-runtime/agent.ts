@@ -25,8 +25,6 @@ import { ListedMounts } from './exports/listed-mounts.ts';
 import { Shares } from './mfs/shares.ts';
 import { moveLines } from './display/moves.ts';
 import { PATHS } from './model/paths.ts';
-import { lanPorts } from './model/ports.ts';
-import { OwnFirewall } from './overlay/own-firewall.ts';
 import { SettingsFile } from './settings/job-settings.ts';
 
 /** Runs until `stop` aborts. The services are then disposed in reverse order, which leaves the cluster cleanly. */
@@ -62,14 +60,13 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   // A head never rests, because no event tells it that its users have started a program.
   if (!isHead) clock.restWhile(() => cluster.session?.jobs?.isIdle() === true);
   events.observe(() => clock.wake());
-  const firewall = new OwnFirewall(clock, () => lanPorts(cluster.session?.overlay.self.port));
   nodeClock = isHead ? undefined : services.use(followHeads({ cluster, clock, log, publish }));
   const history = isHead ? services.use(startHistory(stateDirectory, cluster, events, clock)) : undefined;
   const admission = services.use(await awaitAdmission({ identity, cluster, nics, clock, log }));
   const power = services.use(startPower({ isHead, stateDirectory, cluster, nics, clock, log }));
 
   // The local interfaces: log files, a node's screen, the HTTP API, phase events and /run/hpc.
-  const parts = { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock, history, ...files };
+  const parts = { identity, nics, cluster, nodeClock, speed, settings, events, clock, history, ...files };
   const api = createAgentApi({ ...parts, power }, stop);
   services.use(new LogCut([`${PATHS.run}/agent.log`, `${PATHS.run}/relay.log`], clock));
   const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()), admission?.code);

@@ -1,8 +1,8 @@
-// The local socket through which `plumpos serve` tells `plumpos admit` which PCs it has booted.
+// The local socket through which `plumpos serve` tells `plumpos admit` which PCs it has booted, and the agent its ports.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { json } from 'node:stream/consumers';
-import { list, object, text } from '../base/decoder.ts';
+import { integer, list, object, text } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
 import { peerUid } from '../linux/peer-credentials.ts';
 import type { BootRecord } from './hand-over.ts';
@@ -10,7 +10,11 @@ import type { BootRecord } from './hand-over.ts';
 /** An abstract name leaves no file behind. It has no permissions either, so each side checks that the other is root. */
 const ADDRESS = '\0plumpos-serve';
 
-const decodeRecord = object({ keys: object({ secret: text(), public: text() }), macs: list(text(), 65_536) });
+const decodeRecord = object({
+  keys: object({ secret: text(), public: text() }),
+  macs: list(text(), 65_536),
+  serving: object({ nic: text(), port: integer() }),
+});
 
 /** The caller must still be root. @throws PlumpError PLUMP_BUSY if another server runs */
 export async function offerBootRecord(record: () => BootRecord): Promise<Disposable> {

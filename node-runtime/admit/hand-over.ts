@@ -15,6 +15,8 @@ export interface BootRecord {
   readonly keys: KeyPair;
   /** The MAC addresses of the PCs that have downloaded the whole system from it. */
   readonly macs: readonly string[];
+  /** The interface and the TCP port that it uses. */
+  readonly serving: { readonly nic: string; readonly port: number };
 }
 
 /**
@@ -61,7 +63,7 @@ export async function admitByCode(
  */
 export function invitedNodes(
   nodes: readonly FoundNode[],
-  { keys, macs }: BootRecord,
+  { keys, macs }: Pick<BootRecord, 'keys' | 'macs'>,
 ): { readonly invited: FoundNode[]; readonly disputed: string[] } {
   const claims = macs.map((mac) => ({ mac, claimants: nodes.filter((node) => node.macs.includes(mac)) }));
   const disputed = claims.filter(({ claimants }) => claimants.length > 1).map(({ mac }) => mac);

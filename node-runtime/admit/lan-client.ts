@@ -33,8 +33,7 @@ export class LanClient implements Disposable {
   }
 
   static async open(signal: AbortSignal): Promise<LanClient> {
-    const socket = createSocket('udp4').bind(0);
-    await once(socket, 'listening');
+    const socket = await bindFirstFree(BOOT_PORTS.answers);
     socket.setBroadcast(true);
     return new LanClient(socket, signal);
   }
@@ -84,5 +83,18 @@ export class LanClient implements Disposable {
   /** A failure to send, on an interface that has just gone down for example, counts as a lost datagram. */
   #send(request: Request, address: string): void {
     this.#socket.send(encodeRequest(request), BOOT_PORTS.admit, address, () => {});
+  }
+}
+
+/** If all the ports are in use, any other serves as well on a machine without a firewall. */
+async function bindFirstFree([port = 0, ...others]: readonly number[]): Promise<Socket> {
+  const socket = createSocket('udp4');
+  try {
+    await once(socket.bind(port), 'listening');
+    return socket;
+  } catch (error) {
+    socket.close();
+    if (port === 0) throw error;
+    return await bindFirstFree(others);
   }
 }

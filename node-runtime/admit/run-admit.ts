@@ -3,7 +3,8 @@ import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { readLine } from '../base/read-line.ts';
 import type { Io } from '../cli/verb.ts';
 import { lanInterfaces } from '../linux/lan-interfaces.ts';
-import { BOOT_PORTS } from '../model/boot-ports.ts';
+import { admitPorts } from '../model/boot-ports.ts';
+import { blockingFirewall } from '../overlay/linux/firewall.ts';
 import { tableText } from '../terminal/table.ts';
 import { readBootRecord } from './boot-record-socket.ts';
 import { admitBooted, admitByCode, invitedNodes } from './hand-over.ts';
@@ -28,6 +29,8 @@ export async function runAdmit(request: AdmitRequest): Promise<number> {
   const secret = all || codes.length > 0 ? request.secret() : undefined;
   using lan = await LanClient.open(io.signal);
   const nodes = await lan.search([...new Set(lanInterfaces().map(({ broadcast }) => broadcast))]);
+  const blocking = nodes.length > 0 ? undefined : await blockingFirewall(admitPorts(), record && [record.serving.nic]);
+  if (blocking !== undefined) io.err(`warning: ${blocking.text}. To open them:\n  ${blocking.command}`);
   if (secret === undefined) return list(nodes, json, io);
   if (record === undefined)
     return await report(
@@ -57,7 +60,7 @@ function list(nodes: readonly FoundNode[], json: boolean, io: Io): number {
   else if (nodes.length > 0) {
     io.out(nodeTable(nodes));
     io.err("to admit one, type the code from its screen: 'sudo plumpos admit CODE'");
-  } else io.err(`no node is waiting; a firewall here must let in UDP from the nodes' port ${BOOT_PORTS.admit}`);
+  } else io.err('no node is waiting');
   return EXIT.done;
 }
 

@@ -9,11 +9,12 @@ import type { ControlOps } from '../model/member-control.ts';
 import { type NodeView, withoutPredecessors } from '../model/member.ts';
 import type { Nics } from '../nic/nics.ts';
 import type { ObservedNics } from '../nic/observed-nics.ts';
-import type { OwnFirewall } from '../overlay/own-firewall.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import { controlMembers } from '../settings/member-control.ts';
+import { CachedChecks } from './cached-checks.ts';
 import type { Cluster } from './cluster.ts';
 import { serviceCounters } from './counters.ts';
+import { headChecks } from './head-checks.ts';
 import type { AgentApi } from './http/agent-api.ts';
 import { JobsApi } from './jobs-api.ts';
 import { phaseOf, type StatusDeps, statusOf } from './member-status.ts';
@@ -25,7 +26,6 @@ export interface AgentServices {
   readonly identity: StatusDeps['identity'];
   readonly nics: Nics | ObservedNics;
   readonly cluster: Cluster;
-  readonly firewall: OwnFirewall;
   /** A head has none, because its own system sets its clock. */
   readonly nodeClock: NodeClock | undefined;
   /** Only a head has one. */
@@ -41,16 +41,18 @@ export interface AgentServices {
 
 /** @param stop is aborted when the agent shuts down, which puts it in the phase `leaving` */
 export function createAgentApi(services: AgentServices, stop: AbortSignal): AgentApi {
-  const { identity, nics, cluster, firewall, nodeClock, speed, settings, events, clock } = services;
+  const { identity, nics, cluster, nodeClock, speed, settings, events, clock } = services;
   const stopping = () => stop.aborted;
-  const moreChecks = () => [...nics.checks(), ...firewall.checks(), ...(nodeClock?.checks() ?? [])];
+  const unaddressed = () => ('unaddressed' in nics ? nics.unaddressed() : []);
+  const ofHead = new CachedChecks(clock, () => headChecks(cluster.session, unaddressed()));
+  const moreChecks = () => [...nics.checks(), ...ofHead.checks(), ...(nodeClock?.checks() ?? [])];
   const statusDeps = { identity, nics, cluster, clock, stopping, moreChecks, speed: () => speed.speed() };
   const jobMetrics = new JobMetrics();
   events.observe((event) => jobMetrics.observe(event));
   return {
     phase: () => phaseOf(statusDeps),
     status: () => statusOf(statusDeps),
-    refreshChecks: async () => (identity.kind === 'head' ? firewall.look() : undefined),
+    refreshChecks: async () => (identity.kind === 'head' ? ofHead.look() : undefined),
     nodes: () => viewsWithLoad(cluster, speed.speed()),
     askLoads: async (member) => cluster.session?.jobs?.loads.ask(cluster.views(), member),
     events,

@@ -1,6 +1,6 @@
 // Computes the agent's phase and the report of `plumpos status`, including the clock, network and config checks.
 import os from 'node:os';
-import { isLiving } from '../model/member.ts';
+import { isLiving, type NodeView } from '../model/member.ts';
 import type { Clock } from '../base/clock.ts';
 import type { NodeConfig } from '../model/node-config.ts';
 import { ROLES } from '../model/roles.ts';
@@ -12,8 +12,6 @@ import type { NicSource } from './cluster-session.ts';
 
 /** NICs that are present but cannot be used. */
 interface UnusableNics {
-  /** On a head: the wired NICs that have a cable but no IPv4 address. */
-  unaddressed?(): readonly string[];
   /** On a node: the PCI IDs of the NICs that have no driver. */
   driverless?(): readonly string[];
 }
@@ -34,7 +32,18 @@ export interface StatusDeps {
 
 /** An earlier time is certainly wrong, because it predates PlumpOS 7. */
 export const MIN_SANE_CLOCK = Date.UTC(2026, 0, 1);
-const CHECK_ORDER = ['key', 'members', 'wireguard', 'clock', 'firewall', 'multicast', 'network', 'config'] as const;
+const CHECK_ORDER = [
+  'key',
+  'members',
+  'wireguard',
+  'clock',
+  'firewall',
+  'multicast',
+  'network',
+  'config',
+  'power',
+  'cpus',
+] as const;
 
 /**
  * Returns the agent's phase. A member is `joined` once it has an address, has sent an announcement, and runs the
@@ -82,8 +91,10 @@ export function statusOf(deps: StatusDeps): Status {
       clockCheck(clock),
       ...configChecks(config),
       ...networkChecks(kind, nics.list(), driverless),
+      ...cluster.checks(),
+      ...microcodeChecks(views),
+      // These come last, because their texts end with a command to paste.
       ...deps.moreChecks(),
-      ...withUnaddressedNics(cluster.checks(), nics.unaddressed?.() ?? []),
     ]),
     members: views.filter(isLiving).length,
   };
@@ -97,16 +108,20 @@ export function configChecks({ unknownRole }: Pick<NodeConfig, 'unknownRole'>): 
 }
 
 /**
- * Names a head's unaddressed NICs when discovery hears no member. The typical case is a laptop on Wi-Fi whose cable
- * leads to a switch without a DHCP server: the nodes take link-local addresses, and the laptop's port gets none.
+ * The check `cpus`: names the nodes that differ from another member only in having TSX, which Intel's later microcode
+ * disables. It passes, because the cluster works.
  */
-export function withUnaddressedNics(checks: readonly Check[], unaddressed: readonly string[]): readonly Check[] {
-  if (unaddressed.length === 0) return checks;
-  const cause = `${unaddressed.join(', ')} ${unaddressed.length === 1 ? 'has' : 'have'} a cable but no IPv4 address`;
-  const advice = "if no DHCP server is there, choose 'link-local' (169.254.0.0/16) in this PC's network settings";
-  return checks.map((check) =>
-    check.name === 'multicast' && !check.ok ? { ...check, text: `${cause}: ${advice}; ${check.text}` } : check,
-  );
+export function microcodeChecks(members: readonly Pick<NodeView, 'name' | 'kind' | 'state' | 'cpuFlags'>[]): Check[] {
+  const living = members.filter(isLiving);
+  const withTsx = living.filter(({ kind, cpuFlags }) => kind === 'node' && cpuFlags.includes('rtm'));
+  if (withTsx.length === 0) return [];
+  const others = (flags: readonly string[]) => flags.filter((flag) => flag !== 'rtm' && flag !== 'hle').join();
+  const updated = new Set(living.flatMap(({ cpuFlags }) => (cpuFlags.includes('rtm') ? [] : [others(cpuFlags)])));
+  const [first, ...more] = withTsx.filter(({ cpuFlags }) => updated.has(others(cpuFlags)));
+  if (first === undefined) return [];
+  const names = more.length === 0 ? first.name : `${first.name} and ${more.length} more`;
+  const text = `the microcode of ${names} seems old: otherwise equal CPUs lack its TSX. To update it: ./plumpos build --firmware`;
+  return [{ name: 'cpus', ok: true, text }];
 }
 
 function clockCheck(clock: Clock): Check {

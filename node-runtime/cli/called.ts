@@ -1,5 +1,6 @@
 // Adapts the command lines in messages to the way the user invoked plumpos, so that they can be pasted.
 import path from 'node:path';
+import { shellWord } from '../base/shell-word.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -7,7 +8,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 function calledAs(env: Environment): string {
   const called = env['PLUMPOS_CALLED'];
   if (!called || (env['PATH'] ?? '').split(':').includes(path.dirname(called))) return 'plumpos';
-  return /^[\w./+-]+$/.test(called) ? called : `'${called.replaceAll("'", String.raw`'\''`)}'`;
+  return shellWord(called);
 }
 
 /** Rewrites each `plumpos …` in a message to that name, except after `-- `, where it runs on another machine. */

@@ -41,9 +41,13 @@ export async function waitJoined(seconds: number, signal: AbortSignal): Promise<
   const why = last?.checks.filter(({ ok }) => !ok).map(({ text }) => text) ?? ['the agent does not answer'];
   throw new PlumpError(
     'PLUMP_TIMEOUT',
-    `not in the cluster after ${seconds} s: ${why.join('; ') || 'no reason is known'}`,
+    // Each reason has its own line, because it may end with a command to paste.
+    `not in the cluster after ${seconds} s`,
     {
-      hint: "the agent keeps trying; 'plumpos status' shows its state, and docs/alone.md explains what to do",
+      hint: [
+        ...why,
+        "the agent keeps trying; 'plumpos status' shows its state, and docs/alone.md explains what to do",
+      ].join('\n  '),
     },
   );
 }

@@ -23,9 +23,15 @@ export const PORTS = {
   relay: 51822,
 } as const;
 
-/** The UDP ports that must be reachable on the LAN. `wireguard` is the bound port, or 0 or undefined before binding. */
-export function lanPorts(wireguard: number | undefined): readonly number[] {
-  return [PORTS.ssdp, wireguard || PORTS.wireguard];
+/** Local ports that a head's firewall must let other PCs reach. */
+export interface LanPorts {
+  readonly udp: readonly number[];
+  readonly tcp: readonly number[];
+}
+
+/** The ports that must be reachable on the LAN. `wireguard` is the bound port, or 0 or undefined before binding. */
+export function lanPorts(wireguard: number | undefined): LanPorts {
+  return { udp: [PORTS.ssdp, wireguard || PORTS.wireguard], tcp: [] };
 }
 
 /** TCP, overlay only: the servers of homefs. The range ends below the ephemeral ports. */

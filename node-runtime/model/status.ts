@@ -25,9 +25,19 @@ export interface NicStatus {
   readonly leftSeconds?: number;
 }
 
-/** A check for one reason why a member may see no others. `plumpos status` prints a line for each. */
+/** A check for one reason why a member may see no others or fail its jobs. `plumpos status` prints a line for each. */
 export interface Check {
-  readonly name: 'key' | 'members' | 'wireguard' | 'clock' | 'firewall' | 'multicast' | 'network' | 'config';
+  readonly name:
+    | 'key'
+    | 'members'
+    | 'wireguard'
+    | 'clock'
+    | 'firewall'
+    | 'multicast'
+    | 'network'
+    | 'config'
+    | 'power'
+    | 'cpus';
   readonly ok: boolean;
   readonly text: string;
 }

@@ -39,7 +39,9 @@ export class BootTree implements Disposable {
     const files = entries.filter((entry) => entry.isFile()).map((entry) => path.join(entry.parentPath, entry.name));
     const untrusted = findUntrustedPath([...new Set(files.flatMap((file) => pathsFrom(out, file)))]);
     if (untrusted !== undefined)
-      throw new PlumpError('PLUMP_INPUT', `another user can change ${untrusted}, which every PC would boot`);
+      throw new PlumpError('PLUMP_INPUT', `another user can change ${untrusted}, which every PC would boot`, {
+        hint: "if the files are yours and only you can write to them, use sudo instead of su, or run './plumpos serve' in your clone",
+      });
     for (const file of files) {
       const fd = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW);
       this.files.set(path.relative(directory, file), { fd, size: fstatSync(fd).size });

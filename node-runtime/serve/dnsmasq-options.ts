@@ -1,9 +1,26 @@
 // The command line with which dnsmasq boots PCs, and the meaning of its log.
 import type { LanInterface } from '../linux/lan-interfaces.ts';
+import { encodeRequest } from '../nic/wire/codec.ts';
+import { OPTION, readOptions } from '../nic/wire/options.ts';
 import type { AddressRange } from './network-choice.ts';
 
 /** The iPXE script in the TFTP root, which only continues by HTTP. */
 export const CHAIN_SCRIPT = 'chain.ipxe';
+
+/** The lease of every client that is not a node. It is long enough for a PC's firmware to load the system. */
+const SHORT_LEASE = '5m';
+
+/**
+ * The tag `ipxe` marks an iPXE that can fetch a kernel by HTTP and start it. Others, such as VirtualBox's, get our own
+ * iPXE like any firmware. iPXE lists its features in option 175 (https://ipxe.org/howto/dhcpd).
+ */
+const IPXE_TAG = [
+  'dhcp-match=set:has-http,175,19',
+  'dhcp-match=set:has-bzimage,175,24',
+  'dhcp-match=set:has-efi,175,36',
+  'tag-if=set:ipxe,tag:has-http,tag:has-bzimage',
+  'tag-if=set:ipxe,tag:has-http,tag:has-efi',
+];
 
 export interface DnsmasqPlan {
   readonly lan: LanInterface;
@@ -32,7 +49,7 @@ export function dnsmasqOptions({ lan, range, only, tftpRoot, leaseFile, user }: 
     'enable-tftp',
     `tftp-root=${tftpRoot}`,
     'tftp-max=400',
-    'dhcp-match=set:ipxe,175',
+    ...IPXE_TAG,
     ...only.map((mac) => `dhcp-mac=set:invited,${mac}`),
     ...(only.length > 0 ? ['dhcp-ignore=tag:!invited'] : []),
     ...(range === undefined ? proxyOptions(lan) : serverOptions(lan, range)),
@@ -52,9 +69,11 @@ function proxyOptions({ address, netmask }: LanInterface): string[] {
 }
 
 /** UEFI gets the signed shim and GRUB, so that Secure Boot can stay on. This machine is no router and no DNS server. */
-function serverOptions({ netmask }: LanInterface, { first, last }: AddressRange): string[] {
+function serverOptions({ netmask, mac }: LanInterface, { first, last }: AddressRange): string[] {
   return [
-    `dhcp-range=${first},${last},${netmask},infinite`,
+    `dhcp-match=set:node,${OPTION.wanted},${nodeFingerprint(mac)}`,
+    `dhcp-range=tag:node,${first},${last},${netmask},infinite`,
+    `dhcp-range=tag:!node,${first},${last},${netmask},${SHORT_LEASE}`,
     'dhcp-authoritative',
     'dhcp-option=3',
     'dhcp-option=6',
@@ -64,6 +83,12 @@ function serverOptions({ netmask }: LanInterface, { first, last }: AddressRange)
     'dhcp-boot=tag:!ipxe,tag:efi,shimx64.efi',
     `dhcp-boot=tag:ipxe,${CHAIN_SCRIPT}`,
   ];
+}
+
+/** Returns the list of options that a node's DHCP client asks for, which tells it from other clients. */
+function nodeFingerprint(mac: string): string {
+  const wanted = readOptions(encodeRequest({ kind: 'discover', xid: 0, secs: 0, mac })).get(OPTION.wanted);
+  return (wanted?.toString('hex') ?? '').replace(/(..)(?!$)/g, '$1:');
 }
 
 /** A PC's firmware has asked for a system. */

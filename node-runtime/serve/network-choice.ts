@@ -1,7 +1,11 @@
 // Checks the options of `plumpos serve` that describe the network: the interface, the address range and the PCs.
 import { PlumpError } from '../base/errors.ts';
+import { shellWord } from '../base/shell-word.ts';
 import type { LanInterface } from '../linux/lan-interfaces.ts';
+import { runCommand } from '../linux/run-command.ts';
 import { isDotted } from '../model/ipv4.ts';
+import { addressCommand } from '../nic/linux/address-advice.ts';
+import { readAddresses } from '../nic/linux/addresses.ts';
 
 /** The addresses that the server hands out, including both ends. */
 export interface AddressRange {
@@ -14,9 +18,14 @@ export interface Interfaces {
   readonly addressed: readonly LanInterface[];
   /** The names of all interfaces, with or without an address. */
   readonly names: readonly string[];
-  /** Whether PCs are likely to be plugged into it, which excludes Wi-Fi and the bridges of containers. */
+  /** The interfaces that the PCs may be on, with or without an address. */
+  readonly likely: readonly string[];
   isWired(name: string): boolean;
+  /** See {@link addressHint}. */
+  addressHint(name: string, cidr: string): Promise<string>;
 }
+
+const EXAMPLE_RANGE = '192.168.77.50-192.168.77.250';
 
 const numberOf = (address: string) => address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
 
@@ -26,7 +35,7 @@ export function parseRange(text: string): AddressRange {
   if (isDotted(first) && isDotted(last) && rest.length === 0 && numberOf(first) <= numberOf(last))
     return { first, last };
   throw new PlumpError('PLUMP_USAGE', `--dhcp ${text}: a range is its first and its last address`, {
-    hint: 'for example, --dhcp 192.168.77.50-192.168.77.250',
+    hint: `for example, --dhcp ${EXAMPLE_RANGE}`,
   });
 }
 
@@ -46,13 +55,17 @@ export function parseMacs(lists: readonly string[]): string[] {
  * Returns the address to serve on. Without a name, it takes the interface of the range or else the only wired one.
  * @throws PlumpError PLUMP_INPUT if there is none, or more than one
  */
-export function chooseInterface(all: Interfaces, name: string | undefined, range?: AddressRange): LanInterface {
+export async function chooseInterface(
+  all: Interfaces,
+  name: string | undefined,
+  range?: AddressRange,
+): Promise<LanInterface> {
   if (name !== undefined && !all.names.includes(name))
     throw new PlumpError('PLUMP_INPUT', `there is no interface '${name}'`, {
       hint: `this machine has ${all.names.filter((other) => other !== 'lo').join(', ') || 'none'}`,
     });
   const named = all.addressed.filter((lan) => name === undefined || lan.name === name);
-  if (range !== undefined) return interfaceOfRange(named, name, range);
+  if (range !== undefined) return named.find((lan) => contains(lan, range)) ?? (await refuseRange(all, name, range));
   const candidates = name === undefined ? named.filter((lan) => all.isWired(lan.name)) : named;
   const names = [...new Set(candidates.map((lan) => lan.name))];
   if (candidates[0] !== undefined && names.length === 1) return candidates[0];
@@ -62,19 +75,36 @@ export function chooseInterface(all: Interfaces, name: string | undefined, range
     });
   const problem = name === undefined ? 'no wired interface has a cable and' : `${name} lacks a cable or`;
   throw new PlumpError('PLUMP_INPUT', `${problem} an IPv4 address`, {
-    hint: 'on a switch without a DHCP server, use --dhcp RANGE; --interface also selects Wi-Fi or a bridge',
+    hint: `--interface also selects Wi-Fi or a bridge. On a switch without a DHCP server: sudo plumpos serve${name === undefined ? '' : ` --interface ${shellWord(name)}`} --dhcp ${EXAMPLE_RANGE}`,
   });
 }
 
-function interfaceOfRange(all: readonly LanInterface[], name: string | undefined, range: AddressRange): LanInterface {
-  const [first, last] = [numberOf(range.first), numberOf(range.last)];
-  const found = all.find(({ address, netmask, broadcast }) => {
-    const network = (numberOf(address) & numberOf(netmask)) >>> 0;
-    return network < first && last < numberOf(broadcast);
-  });
-  if (found !== undefined) return found;
+function contains({ address, netmask, broadcast }: LanInterface, { first, last }: AddressRange): boolean {
+  const network = (numberOf(address) & numberOf(netmask)) >>> 0;
+  return network < numberOf(first) && numberOf(last) < numberOf(broadcast);
+}
+
+async function refuseRange(all: Interfaces, name: string | undefined, range: AddressRange): Promise<never> {
   const subject = name === undefined ? 'no interface has a cable and an' : `${name} has no cable or no`;
+  const wired = all.likely.filter((other) => all.isWired(other));
+  const unaddressed = wired.filter((other) => !all.addressed.some((lan) => lan.name === other));
+  const [nic, ...more] = name === undefined ? (unaddressed.length > 0 ? unaddressed : wired) : [name];
+  const choose = nic === undefined ? 'plug in the cable' : `choose ${[nic, ...more].join(' or ')} with --interface`;
   throw new PlumpError('PLUMP_INPUT', `${subject} address whose network contains ${range.first}-${range.last}`, {
-    hint: `for example: sudo ip address add ${range.first.replace(/\d+$/, '1')}/24 dev ${name ?? 'INTERFACE'}`,
+    hint: nic === undefined || more.length > 0 ? choose : await all.addressHint(nic, serverAddress(range)),
   });
+}
+
+/** Returns the first address of the smallest network around the range that is at least a /24. */
+function serverAddress({ first, last }: AddressRange): string {
+  const prefix = Math.min(24, Math.clz32((numberOf(first) - 1) ^ (numberOf(last) + 1)));
+  const address = numberOf(first) - (numberOf(first) % 2 ** (32 - prefix)) + 1;
+  return `${[24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.')}/${prefix}`;
+}
+
+/** Says how the interface gets this address, unless it has a lease and so must not get a second DHCP server. */
+export async function addressHint(name: string, cidr: string): Promise<string> {
+  const addresses = await readAddresses(runCommand, name).catch(() => []);
+  if (addresses.some(({ leased }) => leased)) return `${name} has an address from a DHCP server, so leave --dhcp out`;
+  return `to give it one: ${await addressCommand(name, cidr)}`;
 }

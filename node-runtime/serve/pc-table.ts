@@ -30,6 +30,8 @@ export interface RunningNode {
 export class PcTable {
   readonly #pcs = new Map<string, Pc>();
   readonly #served = new Set<string>();
+  /** The MAC addresses of the nodes that waited for the key in the last search. */
+  #keyless = new Set<string>();
   readonly #only: readonly string[];
   readonly #onChange: (pc: Pc, before: Pc | undefined) => void;
 
@@ -46,6 +48,12 @@ export class PcTable {
   /** The PCs whose firmware asked this server and that then downloaded the whole system. */
   get served(): string[] {
     return [...this.#served];
+  }
+
+  /** The number of PCs that have the system but no key. Without an agent here, an admitted PC stays `booted`. */
+  get waiting(): number {
+    return this.pcs.filter(({ mac, state }) => state === 'booting' || (state === 'booted' && this.#keyless.has(mac)))
+      .length;
   }
 
   asked({ mac, firmware }: BootRequest): void {
@@ -74,6 +82,7 @@ export class PcTable {
 
   /** A PC that is rebooting is still a member for a while, so only one that has loaded the system can advance. */
   running(nodes: readonly RunningNode[], state: 'booted' | 'joined'): void {
+    if (state === 'booted') this.#keyless = new Set(nodes.flatMap(({ macs }) => macs));
     for (const { name, macs, address } of nodes)
       for (const pc of macs.flatMap((mac) => this.#pcs.get(mac) ?? []))
         if (pc.state === 'booting' || pc.state === 'booted')

@@ -1,26 +1,36 @@
 // Carries out `plumpos serve`: checks everything, opens the ports, drops root and follows the PCs until it is stopped.
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { offerBootRecord } from '../admit/boot-record-socket.ts';
 import { newKeyPair } from '../admit/key-exchange.ts';
 import { LanClient } from '../admit/lan-client.ts';
-import { EXIT, PlumpError } from '../base/errors.ts';
+import { systemClock } from '../base/clock.ts';
+import { EXIT } from '../base/errors.ts';
 import type { Io } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
-import { isEthernetLike } from '../linux/ethernet-like.ts';
 import { type LanInterface, lanInterfaces } from '../linux/lan-interfaces.ts';
+import { isOnBattery, openInhibitor, StayAwake } from '../linux/stay-awake.ts';
 import { isLiving } from '../model/member.ts';
-import { BOOT_PORTS } from '../model/boot-ports.ts';
+import { servePorts } from '../model/boot-ports.ts';
+import { isWired, likelyNics } from '../nic/linux/likely-nics.ts';
 import { blockingFirewall } from '../overlay/linux/firewall.ts';
 import { BootTree, GRUB_SCRIPT, grubScript, IPXE_SCRIPT, ipxeScript, type TreeFile, tftpFiles } from './boot-tree.ts';
 import { NOBODY, startDnsmasq } from './dnsmasq.ts';
 import { CHAIN_SCRIPT, DnsmasqLog, dnsmasqOptions } from './dnsmasq-options.ts';
 import { startFileServer } from './file-server.ts';
-import { type AddressRange, chooseInterface, parseMacs, parseRange } from './network-choice.ts';
-import { otherDhcpServer } from './other-dhcp-server.ts';
+import {
+  type AddressRange,
+  addressHint,
+  chooseInterface,
+  type Interfaces,
+  parseMacs,
+  parseRange,
+} from './network-choice.ts';
+import { DhcpProbe } from './other-dhcp-server.ts';
 import { PcTable } from './pc-table.ts';
 import { dnsmasqCommand, mountPrivateDirectory, PRIVATE_DIRECTORY, writeTftpRoot } from './private-files.ts';
 import { serveDisplay } from './serve-display.ts';
+import { watchAddress } from './watch-address.ts';
 
 /** The options of the command. */
 export interface ServeOptions {
@@ -32,34 +42,31 @@ export interface ServeOptions {
   readonly json: boolean;
 }
 
-/** DHCP, TFTP and PXE's second DHCP port. */
-const UDP_PORTS = [67, 69, 4011];
-
 /** Returns the exit status when `io.signal` aborts. */
 export async function runServe(options: ServeOptions, io: Io): Promise<number> {
   const range = options.dhcp === undefined ? undefined : parseRange(options.dhcp);
   const only = parseMacs(options.only);
   const out = path.resolve(io.cwd, options.from);
   using tree = new BootTree(out);
-  const lan = chooseInterface(
-    { addressed: lanInterfaces(), names: interfaceNames(), isWired },
-    options.interface,
-    range,
-  );
+  const lan = await chooseInterface(interfaces(), options.interface, range);
   const keys = newKeyPair();
   const table: PcTable = new PcTable(
     only,
     serveDisplay(io, options.json, () => table.pcs),
   );
-  using _record = await offerBootRecord(() => ({ keys, macs: table.served }));
+  const serving = { nic: lan.name, port: options.port };
+  using _record = await offerBootRecord(() => ({ keys, macs: table.served, serving }));
   const args = `plumpos.admit=${keys.public}`;
   const script = Buffer.from(ipxeScript(tree.read(IPXE_SCRIPT).toString(), args));
-  if (range !== undefined) await refuseBesideOtherServer(lan, io);
+  using probe = range && new DhcpProbe(lan);
+  if (probe !== undefined) io.err(`checking that ${lan.name} has no other DHCP server`);
+  await probe?.check(io.signal);
+  using _awake = stayAwake();
   mountPrivateDirectory();
   const tftpRoot = writeTftpRoot(tftpContent(tree, range !== undefined, args, `http://${lan.address}:${options.port}`));
   const plan = { lan, range, only, tftpRoot, leaseFile: `${PRIVATE_DIRECTORY}/leases`, user: NOBODY.name };
   const command = [...(await dnsmasqCommand(out)), ...dnsmasqOptions(plan)];
-  await warn(tree, options.port, io);
+  await warn(tree, lan, options.port, io);
   using _http = await startFileServer({
     address: lan.address,
     port: options.port,
@@ -74,19 +81,37 @@ export async function runServe(options: ServeOptions, io: Io): Promise<number> {
   dropRoot();
   io.err(startText(out, lan, range));
   const stop = new AbortController();
-  void dnsmasq.failure.then((error) => stop.abort(error));
-  await followNodes(table, lan, AbortSignal.any([io.signal, stop.signal])).catch((error: unknown) => {
-    if (!io.signal.aborted) throw stop.signal.reason ?? error;
-  });
+  const signal = AbortSignal.any([io.signal, stop.signal]);
+  try {
+    await Promise.race([
+      dnsmasq.failure.then((error) => Promise.reject(error)),
+      followNodes(table, lan, signal),
+      watchAddress(lan, range !== undefined, signal),
+      ...(probe === undefined ? [] : [probe.watch(signal)]),
+    ]);
+  } catch (error) {
+    if (!io.signal.aborted) throw error;
+  } finally {
+    stop.abort();
+    if (table.waiting > 0 && !tree.containsKey) io.err(strandedText(table.waiting));
+  }
   return EXIT.done;
 }
 
-function isWired(name: string): boolean {
-  return isEthernetLike(name) && !existsSync(`/sys/class/net/${name}/wireless`);
+function stayAwake(): Disposable {
+  const open = () => openInhibitor('other PCs boot from this one');
+  return new StayAwake({ busy: () => true, isOnBattery, openInhibitor: open, clock: systemClock() });
 }
 
-function interfaceNames(): string[] {
-  return readFileSync('/proc/net/dev', 'latin1').match(/(?<=^ *)[^\s:|]+(?=:)/gm) ?? [];
+/** The key pair with which they can be admitted together ends with this process. */
+function strandedText(count: number): string {
+  return `warning: ${count === 1 ? '1 PC has' : `${count} PCs have`} not been admitted, and 'admit --all' accepts only the PCs of a running server.
+  Admit each with the code on its screen ('sudo plumpos admit CODE'), or serve again and reboot it.`;
+}
+
+function interfaces(): Interfaces {
+  const names = readFileSync('/proc/net/dev', 'latin1').match(/(?<=^ *)[^\s:|]+(?=:)/gm) ?? [];
+  return { addressed: lanInterfaces(), names, likely: likelyNics(), isWired, addressHint };
 }
 
 /** A client on this LAN has just sent packets, so the ARP table has it. */
@@ -95,28 +120,17 @@ function macOf(address: string): string | undefined {
   return rows.map((row) => row.split(/\s+/)).find(([known]) => known === address)?.[3];
 }
 
-async function refuseBesideOtherServer(lan: LanInterface, io: Io): Promise<void> {
-  io.err(`checking that ${lan.name} has no other DHCP server`);
-  const other = await otherDhcpServer(lan, io.signal);
-  if (other !== undefined)
-    throw new PlumpError('PLUMP_BUSY', `${other} already hands out addresses on ${lan.name}`, {
-      hint: 'leave --dhcp out: the PCs then get their addresses from that server and their system from this one',
-    });
-}
-
 function tftpContent(tree: BootTree, withGrub: boolean, args: string, url: string): Map<string, Uint8Array | string> {
   const files = new Map<string, Uint8Array | string>(tftpFiles(tree, withGrub).map((name) => [name, tree.read(name)]));
   if (withGrub) files.set(GRUB_SCRIPT, grubScript(tree.read(GRUB_SCRIPT).toString(), args, url));
   return files.set(CHAIN_SCRIPT, `#!ipxe\nchain ${url}/${IPXE_SCRIPT}\n`);
 }
 
-async function warn(tree: BootTree, port: number, io: Io): Promise<void> {
+async function warn(tree: BootTree, lan: LanInterface, port: number, io: Io): Promise<void> {
   if (tree.containsKey)
     io.err('warning: these files contain the cluster key (--pxe-key), so anyone on this network can read it and join');
-  const blocking = await blockingFirewall(UDP_PORTS);
-  if (blocking === undefined) return;
-  io.err(`warning: ${blocking.text}. To open them: ${blocking.command}`);
-  io.err(`  Also let in TCP port ${port}, and UDP from the nodes' port ${BOOT_PORTS.admit}.`);
+  const blocking = await blockingFirewall(servePorts(port), [lan.name]);
+  if (blocking !== undefined) io.err(`warning: ${blocking.text}. To open them:\n  ${blocking.command}`);
 }
 
 function dropRoot(): void {

@@ -24,6 +24,7 @@ export async function bootRoom(t: ExecutionContext) {
     rmSync(directory, { recursive: true });
   });
   await writeFinal(path.join(directory, 'final'));
+  const env = await withNft(directory);
   const secret = randomBytes(32);
   writeKeyFile(path.join(directory, 'cluster.key'), secret);
 
@@ -35,8 +36,11 @@ export async function bootRoom(t: ExecutionContext) {
   };
   const start = (on: LanHost, script: string, args: readonly string[], input = '') => {
     const all = ['--disable-warning=ExperimentalWarning', path.join(root, script), ...args];
-    const [program, ...rest] = endsWithUs([process.execPath, ...all], 'KILL');
-    const child = on.namespace.run(() => spawn(program, rest, { cwd: directory }));
+    // /sys shows the NICs of the namespace that mounted it. An empty /run hides this machine's logind and NetworkManager.
+    const mounts = 'mount -t sysfs sysfs /sys && mount -t tmpfs tmpfs /run';
+    const isolated = ['unshare', '-m', 'sh', '-c', `${mounts} && exec "$@"`, 'sh'];
+    const [program, ...rest] = endsWithUs([...isolated, process.execPath, ...all], 'KILL');
+    const child = on.namespace.run(() => spawn(program, rest, { cwd: directory, env }));
     child.stdin.on('error', () => {}).end(input);
     const output = { text: '' };
     for (const stream of [child.stdout, child.stderr])
@@ -57,6 +61,7 @@ export async function bootRoom(t: ExecutionContext) {
     secret: secret.toString('hex'),
     server,
     host,
+    shell: (script: string) => server.run('env', [`PATH=${env['PATH']}`, 'sh', '-ec', script]),
     plumpos: (args: readonly string[], input?: string) => start(server, 'node-runtime/tools.ts', args, input),
     pc: async (number: number, medium: 'pxe' | 'cd') =>
       start(await host(number), 'test/fixtures/pxe-pc.ts', [macOf(number), medium]),
@@ -65,6 +70,13 @@ export async function bootRoom(t: ExecutionContext) {
 
 export function macOf(number: number): string {
   return `52:54:00:09:00:${String(number).padStart(2, '0')}`;
+}
+
+/** Returns an environment whose PATH has the nft of the tool tree. */
+async function withNft(directory: string): Promise<NodeJS.ProcessEnv> {
+  const { file, args } = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
+  writeFileSync(path.join(directory, 'nft'), `#!/bin/sh\nexec ${[file, ...args].join(' ')} "$@"\n`, { mode: 0o755 });
+  return { ...process.env, PATH: `${directory}:${process.env['PATH']}` };
 }
 
 /** The head's programs are links to the real dnsmasq of the tool tree and its libraries. */

@@ -1,4 +1,4 @@
-// Evaluates an nftables ruleset to find out whether it blocks a UDP port for other members.
+// Evaluates an nftables ruleset to find out whether it blocks a port for other PCs.
 
 /** A chain of `nft -j list ruleset`. */
 export interface Chain {
@@ -15,19 +15,24 @@ export interface Rule {
   readonly table: string;
   readonly chain: string;
   readonly expr?: readonly unknown[];
+  /** Its line of `iptables-save`, if that could be read. */
+  readonly saved?: string | undefined;
 }
 
 /** The parts of a packet filter that can be read. */
 export interface Ruleset {
   readonly chains: readonly Chain[];
   readonly rules: readonly Rule[];
-  /** The UDP port ranges that iptables `multiport` rules accept. Undefined if they could not be read. */
-  readonly multiport: readonly (readonly [first: number, last: number])[] | undefined;
-  /** Interfaces through which no other member connects: the loopback, tunnels and container bridges. */
-  readonly elsewhere: readonly string[];
 }
 
-/** Whether a rule matches another member's first packet to the port. `perhaps` means that it cannot be determined. */
+/** The first packet from another PC to a local port. */
+export interface Packet {
+  readonly nic: string;
+  readonly protocol: 'udp' | 'tcp';
+  readonly port: number;
+}
+
+/** Whether a rule matches the packet. `perhaps` means that it cannot be determined. */
 type Match = 'yes' | 'no' | 'perhaps';
 type Verdict = 'open' | 'closed' | undefined;
 type Json = Readonly<Record<string, unknown>>;
@@ -36,17 +41,17 @@ type Json = Readonly<Record<string, unknown>>;
 const MAX_DEPTH = 16;
 
 /**
- * Returns true only if this chain certainly blocks the UDP port. A rule that may accept the port, from some address or
- * through some interface, counts as opening it.
+ * Returns true only if this chain certainly blocks the packet. A rule that may accept it, from some address for
+ * example, counts as opening the port.
  */
-export function closes(chain: Chain, port: number, ruleset: Ruleset): boolean {
-  const verdict = walk(chain.name, { chain, port, ruleset, depth: 0 });
+export function closes(chain: Chain, packet: Packet, ruleset: Ruleset): boolean {
+  const verdict = walk(chain.name, { chain, packet, ruleset, depth: 0 });
   return (verdict ?? (chain.policy === 'drop' ? 'closed' : 'open')) === 'closed';
 }
 
 interface Walk {
   readonly chain: Chain;
-  readonly port: number;
+  readonly packet: Packet;
   readonly ruleset: Ruleset;
   readonly depth: number;
 }
@@ -59,8 +64,9 @@ function walk(name: string, at: Walk): Verdict {
     (rule) => rule.family === family && rule.table === table && rule.chain === name,
   );
   let certain = true;
-  for (const step of rules.flatMap(({ expr = [] }) => steps(expr as readonly Json[]))) {
-    const match = matches(step.conditions, at);
+  const all = rules.flatMap(({ expr = [], saved }) => steps(expr as readonly Json[]).map((step) => ({ step, saved })));
+  for (const { step, saved } of all) {
+    const match = matches(step.conditions, at.packet, saved);
     if (match === 'no') continue;
     const { kind, target } = step;
     if (kind === 'accept') return 'open';
@@ -104,46 +110,51 @@ function actionOf(last: Json): Omit<Step, 'conditions'> | undefined {
   return 'return' in last ? { kind: 'return' } : undefined;
 }
 
-function matches(conditions: readonly Json[], at: Walk): Match {
-  const all = conditions.map((item) => matchOf(item, at));
+function matches(conditions: readonly Json[], packet: Packet, saved: string | undefined): Match {
+  const all = conditions.map((item) => matchOf(item, packet, saved));
   if (all.includes('no')) return 'no';
   return all.includes('perhaps') ? 'perhaps' : 'yes';
 }
 
-function matchOf(condition: Json, { port, ruleset }: Walk): Match {
+function matchOf(condition: Json, packet: Packet, saved: string | undefined): Match {
   if ('counter' in condition || 'log' in condition) return 'yes';
-  if ('xt' in condition) return xtMatch(condition['xt'] as { name?: unknown }, port, ruleset);
+  if ('xt' in condition) return xtMatch(condition['xt'] as { name?: unknown }, packet, saved);
   const { op, left, right } = (condition['match'] ?? {}) as { op?: unknown; left?: Json; right?: unknown };
   if (left === undefined) return 'perhaps';
-  const match = interfaceMatch(left, right, ruleset) ?? leftMatch(left, right, port);
+  const match = interfaceMatch(left, right, packet) ?? leftMatch(left, right, packet);
   if (op !== '!=' || match === 'perhaps') return match;
   return match === 'yes' ? 'no' : 'yes';
 }
 
 /** nft prints the iptables matches that it cannot translate without their values. */
-function xtMatch({ name }: { name?: unknown }, port: number, { multiport }: Ruleset): Match {
-  if (name === 'multiport') return multiport === undefined ? 'perhaps' : isIn(multiport, port) ? 'yes' : 'no';
+function xtMatch({ name }: { name?: unknown }, { protocol, port }: Packet, saved = ''): Match {
   // Nearly all conntrack rules accept established packets or drop invalid ones, so they do not match a first packet.
-  return name === 'conntrack' || name === 'state' || name === 'tcp' || name === 'icmp' ? 'no' : 'perhaps';
+  if (name === 'conntrack' || name === 'state') return /(?<!!) --(ct)?state \S*NEW/.test(saved) ? 'yes' : 'no';
+  if (name === 'icmp' || name === (protocol === 'udp' ? 'tcp' : 'udp')) return 'no';
+  const ports = name === 'multiport' || name === protocol ? /(?<!!) --dports? (\S+)/.exec(saved)?.[1] : undefined;
+  if (ports === undefined) return 'perhaps';
+  const ranges = ports.split(',').map((range) => range.split(':').map(Number));
+  return ranges.some(([first = 0, last = first]) => first <= port && port <= last) ? 'yes' : 'no';
 }
 
 /** Returns undefined if the condition is not about the input interface. */
-function interfaceMatch(left: Json, right: unknown, { elsewhere }: Ruleset): Match | undefined {
+function interfaceMatch(left: Json, right: unknown, { nic }: Packet): Match | undefined {
   const key = (left['meta'] as Json | undefined)?.['key'];
   if (key !== 'iif' && key !== 'iifname') return undefined;
-  const names = (right as { set?: unknown } | null)?.set ?? [right];
-  return Array.isArray(names) && names.every((name) => elsewhere.includes(name as string)) ? 'no' : 'perhaps';
+  const names = ((right as { set?: unknown[] } | null)?.set ?? [right]).map(String);
+  return names.some((name) => name.endsWith('*') && nic.startsWith(name.slice(0, -1))) ? 'yes' : contains(right, nic);
 }
 
-function leftMatch(left: Json, right: unknown, port: number): Match {
+function leftMatch(left: Json, right: unknown, packet: Packet): Match {
   const { protocol, field } = (left['payload'] ?? {}) as { protocol?: unknown; field?: unknown };
-  if (protocol === 'udp' || protocol === 'th') return field === 'dport' ? contains(right, port) : 'perhaps';
-  if (protocol === 'ip' && field === 'protocol') return contains(right, 'udp');
+  if (protocol === packet.protocol || protocol === 'th')
+    return field === 'dport' ? contains(right, packet.port) : 'perhaps';
+  if (protocol === 'ip' && field === 'protocol') return contains(right, packet.protocol);
   if (protocol === 'ip') return 'perhaps';
   if (protocol !== undefined) return 'no';
   if ('ct' in left) return (left['ct'] as Json)['key'] === 'state' ? contains(right, 'new') : 'no';
   const key = (left['meta'] as Json | undefined)?.['key'];
-  if (key === 'l4proto') return contains(right, 'udp');
+  if (key === 'l4proto') return contains(right, packet.protocol);
   if (key === 'nfproto' || key === 'protocol') return contains(right, 'ipv4') === 'yes' ? 'yes' : contains(right, 'ip');
   return 'perhaps';
 }
@@ -158,9 +169,6 @@ function contains(right: unknown, value: number | string): Match {
   if (typeof right !== 'object' || right === null) return right === value ? 'yes' : 'no';
   const { set, range } = right as { set?: unknown; range?: readonly [number, number] };
   if (set !== undefined) return contains(set, value);
-  return range === undefined ? 'perhaps' : typeof value === 'number' && isIn([range], value) ? 'yes' : 'no';
-}
-
-function isIn(ranges: readonly (readonly [number, number])[], port: number): boolean {
-  return ranges.some(([first, last]) => first <= port && port <= last);
+  if (range === undefined) return 'perhaps';
+  return typeof value === 'number' && range[0] <= value && value <= range[1] ? 'yes' : 'no';
 }

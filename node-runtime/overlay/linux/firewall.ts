@@ -1,83 +1,101 @@
 // Reads this machine's firewall rules, and suggests the command that opens the cluster's ports.
-import { existsSync, readdirSync } from 'node:fs';
-import { isEthernetLike } from '../../linux/ethernet-like.ts';
-import { type Chain, closes, type Rule, type Ruleset } from './firewall-rules.ts';
+import { existsSync } from 'node:fs';
+import { shellWord } from '../../base/shell-word.ts';
 import { runCommand, type RunCommand } from '../../linux/run-command.ts';
+import type { LanPorts } from '../../model/ports.ts';
+import { likelyNics } from '../../nic/linux/likely-nics.ts';
+import { type Chain, closes, type Rule, type Ruleset } from './firewall-rules.ts';
 
 /** Describes a firewall that blocks other members. */
 export interface Blocking {
   /** The problem, in one sentence. */
   readonly text: string;
-  /** A shell command that opens the ports and can be pasted as it is. */
+  /** One shell command that opens all the ports on one interface, and can be pasted as it is. */
   readonly command: string;
 }
 
 /** The nft that a head's installation includes. The machine itself may have none. */
 const OWN_NFT = '/usr/lib/plumpos/bin/nft';
 const RUN_OPTIONS = { timeoutMs: 5000 };
-const NICS = '/sys/class/net';
+const PROTOCOLS = ['udp', 'tcp'] as const;
 
 /**
- * Checks whether an input chain drops packets from other members to these UDP ports. It recognises ufw and firewalld,
- * whose rules must be changed with their own commands. Returns undefined if nothing blocks the ports, and also if the
- * rules cannot be read.
+ * Checks whether an input chain drops packets from other PCs to these ports. It recognises ufw and firewalld, whose
+ * rules must be changed with their own commands. Returns undefined if all the ports are open on one of the interfaces,
+ * and also if the rules cannot be read.
+ * @param nics the interfaces that may lead to the PCs, the likeliest first. An empty list has them guessed.
  */
 export async function blockingFirewall(
-  ports: readonly number[],
+  ports: LanPorts,
+  nics: readonly string[] = [],
   run: RunCommand = runCommand,
-  interfaces: readonly string[] = existsSync(NICS) ? readdirSync(NICS) : ['lo'],
 ): Promise<Blocking | undefined> {
   try {
-    const elsewhere = interfaces.filter((name) => !isEthernetLike(name));
-    return findBlocking({ ...(await readRuleset(run)), elsewhere }, ports);
+    const ruleset = await readRuleset(run);
+    const blocked = (nics.length > 0 ? nics : likelyNics()).map((nic) => findBlocking(ruleset, ports, nic));
+    return blocked.includes(undefined) ? undefined : blocked[0];
   } catch {
     return undefined;
   }
 }
 
-function findBlocking(ruleset: Ruleset, ports: readonly number[]): Blocking | undefined {
+/** A packet must pass every input chain, so the command changes each one that drops any. */
+function findBlocking(ruleset: Ruleset, ports: LanPorts, nic: string): Blocking | undefined {
   const inputs = ruleset.chains.filter((chain) => chain.hook === 'input' && chain.family !== 'ip6');
-  for (const chain of inputs) {
-    const closed = ports.filter((port) => closes(chain, port, ruleset));
-    if (closed.length === 0) continue;
-    const what = closed.length > 1 ? `UDP ports ${closed.join(' and ')}` : `UDP port ${closed[0]}`;
-    return {
-      text: `the packet filter of this machine (${chain.table} ${chain.name}) drops ${what}`,
-      command: commandFor(chain, closed, ruleset.chains),
-    };
-  }
-  return undefined;
+  const closed = (chains: readonly Chain[], protocol: keyof LanPorts) =>
+    ports[protocol].filter((port) => chains.some((chain) => closes(chain, { nic, protocol, port }, ruleset)));
+  const blocking = inputs.filter((chain) => PROTOCOLS.some((protocol) => closed([chain], protocol).length > 0));
+  if (blocking.length === 0) return undefined;
+  const where = blocking.map(({ table, name }) => `${table} ${name}`).join(', ');
+  const what = byProtocol({ udp: closed(blocking, 'udp'), tcp: closed(blocking, 'tcp') }).map(
+    ([protocol, list]) => `${protocol.toUpperCase()} port${list.length > 1 ? 's' : ''} ${list.join(', ')}`,
+  );
+  return {
+    text: `the packet filter of this machine (${where}) drops ${what.join(' and ')} on ${nic}`,
+    command: blocking.flatMap((chain) => commandsFor(chain, ports, nic, ruleset)).join(' && '),
+  };
 }
 
-async function readRuleset(run: RunCommand): Promise<Omit<Ruleset, 'elsewhere'>> {
+function byProtocol(ports: LanPorts): (readonly [keyof LanPorts, readonly number[]])[] {
+  return PROTOCOLS.flatMap((protocol) => (ports[protocol].length > 0 ? [[protocol, ports[protocol]] as const] : []));
+}
+
+async function readRuleset(run: RunCommand): Promise<Ruleset> {
   const nft = existsSync(OWN_NFT) ? OWN_NFT : 'nft';
   const all: unknown = JSON.parse(await run(nft, ['-j', 'list', 'ruleset'], RUN_OPTIONS));
   const items = (all as { nftables?: Record<string, unknown>[] }).nftables ?? [];
   const rules = items.flatMap((item) => (item['rule'] === undefined ? [] : [item['rule'] as Rule]));
   const chains = items.flatMap((item) => (item['chain'] === undefined ? [] : [item['chain'] as Chain]));
-  const hasMultiport = rules.some(({ expr }) => JSON.stringify(expr ?? []).includes('"multiport"'));
-  return { rules, chains, multiport: hasMultiport ? await multiports(run) : [] };
+  const hidesValues = JSON.stringify(rules).includes('"xt":');
+  const saved = hidesValues ? await run('iptables-save', ['-t', 'filter'], RUN_OPTIONS).catch(() => '') : '';
+  return { chains, rules: withSavedLines(rules, saved.split('\n')) };
 }
 
-/** Reads the ports of `multiport` rules from iptables, because nft prints the match without them. */
-async function multiports(run: RunCommand): Promise<Ruleset['multiport']> {
-  const text = await run('iptables-save', ['-t', 'filter'], RUN_OPTIONS).catch(() => undefined);
-  return text
-    ?.split('\n')
-    .filter((line) => /-p udp .*-m multiport --dports \S+ .*-j ACCEPT/.test(line))
-    .flatMap((line) => (/--dports (\S+)/.exec(line)?.[1] ?? '').split(','))
-    .map((ports) => {
-      const [first = 0, last = first] = ports.split(':').map(Number);
-      return [first, last] as const;
-    });
+/** iptables-save lists the rules of a chain in the same order as nft. */
+function withSavedLines(rules: readonly Rule[], lines: readonly string[]): Rule[] {
+  const byChain = Map.groupBy(lines, (line) => /^-A (\S+)/.exec(line)?.[1]);
+  return rules.map((rule) =>
+    rule.family === 'ip' && rule.table === 'filter' ? { ...rule, saved: byChain.get(rule.chain)?.shift() } : rule,
+  );
 }
 
-function commandFor(chain: Chain, ports: readonly number[], chains: readonly Chain[]): string {
-  if (chains.some(({ name }) => name.startsWith('ufw-')))
-    return `sudo ufw allow proto udp to any port ${ports.join(',')}`;
-  if (chains.some(({ table }) => table === 'firewalld'))
-    return `sudo firewall-cmd ${ports.map((port) => `--add-port=${port}/udp`).join(' ')} && sudo firewall-cmd --runtime-to-permanent`;
-  if (chain.name === 'INPUT' && chain.table === 'filter')
-    return `sudo iptables -I INPUT -p udp -m multiport --dports ${ports.join(',')} -j ACCEPT`;
-  return `sudo nft insert rule ${chain.family} ${chain.table} ${chain.name} udp dport '{ ${ports.join(', ')} }' accept`;
+function commandsFor(chain: Chain, ports: LanPorts, nic: string, { chains }: Ruleset): string[] {
+  const { family, table, name } = chain;
+  const lists = byProtocol(ports);
+  const device = shellWord(nic);
+  if (table === 'firewalld') {
+    // An interface without a zone gives an empty name, which selects the default zone.
+    const zone = `--zone="$(sudo firewall-cmd --get-zone-of-interface=${device})"`;
+    const added = lists.flatMap(([protocol, list]) => list.map((port) => `--add-port=${port}/${protocol}`));
+    return [`sudo firewall-cmd ${zone} ${added.join(' ')}`, 'sudo firewall-cmd --runtime-to-permanent'];
+  }
+  const isIptables = family === 'ip' && table === 'filter' && name === 'INPUT';
+  const isUfw = isIptables && chains.some((other) => other.name.startsWith('ufw-'));
+  return lists.map(([protocol, list]) => {
+    if (isUfw) return `sudo ufw allow in on ${device} proto ${protocol} to any port ${list.join(',')}`;
+    if (isIptables)
+      return `sudo iptables -I INPUT -i ${device} -p ${protocol} -m multiport --dports ${list.join(',')} -j ACCEPT`;
+    const rule = `iifname "${nic}" ${protocol} dport { ${list.join(', ')} } accept`;
+    return `sudo nft insert rule ${family} ${table} ${name} ${shellWord(rule)}`;
+  });
 }

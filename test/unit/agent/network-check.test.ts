@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { NicStatus } from '#runtime/model/status.ts';
-import { networkCheck, withUnaddressedNics } from '#runtime/agent/member-status.ts';
+import { microcodeChecks, networkCheck } from '#runtime/agent/member-status.ts';
 
 function nic(name: string, state: string, address?: string): NicStatus {
   const base = { name, mac: '02:00:00:00:00:01', driver: 'e1000', carrier: state !== 'no-link', state };
@@ -34,18 +34,12 @@ for (const [what, nics, ok, text] of [
     t.deepEqual(networkCheck(nics), { name: 'network', ok, text });
   });
 
-test('a head that hears no member names its NIC that has a cable but no address', (t) => {
-  const silent = { name: 'multicast', ok: false, text: 'nobody is heard on wlan0' } as const;
-  t.regex(
-    withUnaddressedNics([silent], ['eth0'])[0]?.text ?? '',
-    /^eth0 has a cable but no IPv4 address: .*link-local.*; nobody is heard on wlan0$/,
-  );
-  t.deepEqual(withUnaddressedNics([silent], []), [silent]);
-  const unrelated = [
-    { ...silent, ok: true },
-    { ...silent, name: 'key' },
-  ] as const;
-  t.deepEqual(withUnaddressedNics(unrelated, ['eth0']), unrelated);
+test('a node that has TSX and otherwise equals another member is said to have old microcode', (t) => {
+  const member = (name: string, ...cpuFlags: string[]) => ({ name, kind: 'node', state: 'alive', cpuFlags }) as const;
+  const old = member('n1', 'avx2', 'hle', 'rtm');
+  t.regex(microcodeChecks([old, member('n2', 'avx2')])[0]?.text ?? '', /^the microcode of n1 .*build --firmware$/);
+  t.deepEqual(microcodeChecks([old, member('n2', 'avx')]), []);
+  t.deepEqual(microcodeChecks([old, { ...old, name: 'n2' }]), []);
 });
 
 test('a NIC without a driver is named by its PCI ID, and fails the check only if no other NIC works', (t) => {

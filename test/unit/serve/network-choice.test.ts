@@ -1,5 +1,6 @@
 // Tests the network options of `plumpos serve`.
 import test from 'ava';
+import type { PlumpError } from '#runtime/base/errors.ts';
 import { chooseInterface, parseMacs, parseRange } from '#runtime/serve/network-choice.ts';
 
 const lan = (name: string, network: string) => ({
@@ -12,21 +13,34 @@ const lan = (name: string, network: string) => ({
 const laptop = {
   addressed: [lan('wlan0', '192.168.1'), lan('eth0', '192.168.77')],
   names: ['lo', 'wlan0', 'eth0', 'eth1'],
+  likely: ['eth0'],
+  addressHint: async (name: string, cidr: string) => `add ${cidr} to ${name}`,
   isWired: (name: string) => name.startsWith('eth'),
 };
 
-test('the default is the only wired interface, or the interface of the range', (t) => {
-  t.is(chooseInterface(laptop, undefined).name, 'eth0');
-  t.is(chooseInterface(laptop, 'wlan0').name, 'wlan0');
-  t.is(chooseInterface(laptop, undefined, parseRange('192.168.1.50-192.168.1.60')).name, 'wlan0');
+test('the default is the only wired interface, or the interface of the range', async (t) => {
+  t.is((await chooseInterface(laptop, undefined)).name, 'eth0');
+  t.is((await chooseInterface(laptop, 'wlan0')).name, 'wlan0');
+  t.is((await chooseInterface(laptop, undefined, parseRange('192.168.1.50-192.168.1.60'))).name, 'wlan0');
 });
 
-test('an unusable or ambiguous interface is named in the error', (t) => {
-  t.throws(() => chooseInterface(laptop, 'eth9'), { message: "there is no interface 'eth9'" });
-  t.throws(() => chooseInterface(laptop, 'eth1'), { message: 'eth1 lacks a cable or an IPv4 address' });
-  t.throws(() => chooseInterface({ ...laptop, isWired: () => true }, undefined), { message: /wlan0 or eth0/ });
+test('an unusable or ambiguous interface is named in the error', async (t) => {
+  await t.throwsAsync(chooseInterface(laptop, 'eth9'), { message: "there is no interface 'eth9'" });
+  await t.throwsAsync(chooseInterface(laptop, 'eth1'), { message: 'eth1 lacks a cable or an IPv4 address' });
+  await t.throwsAsync(chooseInterface({ ...laptop, isWired: () => true }, undefined), { message: /wlan0 or eth0/ });
   for (const range of ['10.0.0.5-10.0.0.9', '192.168.77.50-192.168.78.9', '192.168.77.50-192.168.77.255'])
-    t.throws(() => chooseInterface(laptop, 'eth0', parseRange(range)), { message: /^eth0 has no cable or no address/ });
+    await t.throwsAsync(chooseInterface(laptop, 'eth0', parseRange(range)), {
+      message: /^eth0 has no cable or no address/,
+    });
+});
+
+test('the advised address fits the range, and goes to the wired interface that has none', async (t) => {
+  const hint = async (likely: string[], range: string) =>
+    (await t.throwsAsync<PlumpError>(chooseInterface({ ...laptop, likely }, undefined, parseRange(range)))).hint;
+  t.is(await hint(['eth0', 'eth1'], '10.0.0.50-10.0.0.99'), 'add 10.0.0.1/24 to eth1');
+  t.is(await hint(['eth0'], '172.16.5.10-172.16.6.200'), 'add 172.16.4.1/22 to eth0');
+  t.is(await hint(['eth1', 'eth2'], '10.0.0.50-10.0.0.99'), 'choose eth1 or eth2 with --interface');
+  t.is(await hint(['wlan0'], '10.0.0.50-10.0.0.99'), 'plug in the cable');
 });
 
 test('ranges and MAC addresses are read as people write them', (t) => {

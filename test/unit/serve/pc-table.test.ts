@@ -18,6 +18,9 @@ test('a PC goes from its first request to joined, and starts over when it reboot
   t.deepEqual(table.served, [MAC]);
   table.running([node], 'booted');
   t.deepEqual(row(), [MAC, 'UEFI', '10.0.0.8', 'n1', 'booted, waits for the key']);
+  t.is(table.waiting, 1);
+  table.running([], 'booted');
+  t.is(table.waiting, 0, 'it no longer asks for the key');
   table.running([node], 'joined');
   t.is(row()?.at(-1), 'joined');
   table.asked({ mac: MAC, firmware: 'UEFI' });
