@@ -8,7 +8,8 @@ import { labLikeARoom, testNothingLeftBehind } from '../helpers/lab-fixtures.ts'
 import { endLoops, startLoops } from '../helpers/loops.ts';
 import { expectRightAfterResume, expectWholeAfterPrecopy } from '../helpers/migration-checks.ts';
 
-const { lab, disks } = labLikeARoom('ext4');
+// The head and n1 are alike. n2 keeps the lab's plain CPU, without XSAVE and SSE4, so jobs are adapted and guarded there.
+const { lab, disks } = labLikeARoom('ext4', '--cpu', 'head=SandyBridge', '--cpu', 'n1=SandyBridge');
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 test.serial('a head and two nodes see each other, and showmap lists all three', async (t) => {

@@ -18,11 +18,13 @@ export interface CompileOptions {
   readonly unchecked?: readonly string[];
   /** Link with libFuzzer. The sources define its entry point and the coverage function. */
   readonly fuzz?: boolean;
+  /** Make a shared library that needs no other. */
+  readonly isLibrary?: boolean;
 }
 
 /** The program runs with the C library of Debian 12 or later. The sanitizers are linked statically. */
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
-  const { cwd, flags = [], unchecked = [], sanitize = false, fuzz = false } = options;
+  const { cwd, flags = [], unchecked = [], sanitize = false, fuzz = false, isLibrary = false } = options;
   const open = (set: ToolSet) => openTools(set, { env: process.env, notice: () => {} });
   const trees = { tools: await open('image'), libc: await open('libc') };
   const { tools } = trees;
@@ -34,7 +36,7 @@ export async function compileC(out: string, sources: readonly string[], options:
       '-g',
       '-O1',
       '-std=gnu11',
-      '-fPIE',
+      isLibrary ? '-fPIC' : '-fPIE',
       '-fno-omit-frame-pointer',
       ...includes(trees),
       ...(fuzz ? ['-fsanitize-coverage=trace-pc,trace-cmp'] : []),
@@ -51,6 +53,7 @@ export async function compileC(out: string, sources: readonly string[], options:
       return `${stem}.o`;
     });
     mkdirSync(path.dirname(out), { recursive: true });
+    if (isLibrary) return void (await tools.run('ld', ['-shared', '-o', out, ...(await Promise.all(objects))]));
     await link(
       trees,
       [...(await Promise.all(objects)), ...(fuzz ? libFuzzer(await open('fuzzer')) : [])],

@@ -1,91 +1,148 @@
-// Migration between unlike CPUs, on virtual PCs. n1 has an XSAVE area of 832 bytes and n2 a larger one. n3 has the CPU
-// of n2, levelled to v3. n4 has that CPU levelled to v2, and n5 has no XSAVE at all.
-import { writeFileSync } from 'node:fs';
+// Jobs move from a head with every CPU feature to three older CPUs. QEMU faults on missing instructions, and executes
+// LZCNT as BSR where the model lacks it.
 import test from 'ava';
-import { cpuLevelArgument } from '#builder/plan/cpu-level.ts';
 import type { TypedNode } from '#runtime/model/cpu-types.ts';
+import { installCpuCases, runCases } from '../../helpers/cpu-cases.ts';
+import { jobFile } from '../../helpers/job-scripts.ts';
+import { upForJobs } from '../../helpers/jobs-room.ts';
+import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
-import { HEALTHY, HOLDS_REGISTER, USES_AVX2 } from './programs.ts';
+import { countsOf, endLoops, jobsOf } from '../../helpers/loops.ts';
 
-const CPUS = ['head=Haswell', 'n1=SandyBridge', 'n2=max', 'n3=max', 'n4=max', 'n5=Nehalem'];
-let lab: LabUnderTest;
+const NODES = ['n1', 'n2', 'n3'];
+const CPUS = ['head=max', 'n1=Haswell-noTSX', 'n2=IvyBridge', 'n3=phenom'];
+const lab = new LabUnderTest();
+const run = (script: string) => runCases(lab, script);
 
 test.before(async () => {
-  lab = new LabUnderTest();
-  await lab.up('2', '--head', '--memory', '768', ...CPUS.flatMap((cpu) => ['--cpu', cpu]));
-  for (const [name, text] of Object.entries({ 'hold.py': HOLDS_REGISTER, 'avx2.py': USES_AVX2 })) {
-    writeFileSync(lab.file(name), text, { mode: 0o644 });
-    await lab.ok('copy', lab.file(name), `head:/home/alice/${name}`);
-  }
-  await untilAlive('n1', 'n2');
+  await upForJobs(lab, NODES, ...CPUS.flatMap((cpu) => ['--cpu', cpu]));
+  await installCpuCases(lab);
+  await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
 });
 test.after.always(() => lab[Symbol.asyncDispose]());
 
-async function untilAlive(...names: string[]): Promise<void> {
-  await lab.until(
-    () => lab.states('head'),
-    (states) => names.every((name) => states.includes(`${name} alive`)),
-  );
-}
+test.serial('nodes shows to which CPUs every job moves, and to which jobs are adapted', async (t) => {
+  const nodes = JSON.parse(await lab.on('head', 'plumpos', 'nodes', '--json', 'head', ...NODES)) as TypedNode[];
+  const [head, ...others] = nodes.map(({ cpuType }) => cpuType);
+  t.deepEqual([nodes[0]?.migratesTo, nodes[0]?.adaptsTo.toSorted()], [[head], others.toSorted()]);
+  t.regex(await lab.on('head', 'plumpos', 'nodes'), new RegExp(` head .* ${head} +${head}\\((\\w+,){2}\\w+\\) `));
+});
 
-/**
- * Starts hold.py with these options, runs the commands while it holds its register, and returns all output lines.
- * `--iojob` keeps the balancer from moving the job.
- */
-async function whileHolding(options: string, register: 'avx' | 'sse', commands: string): Promise<string[]> {
-  const { stdout, stderr } = await lab.as(
-    'head',
-    'alice',
-    `cd "$(mktemp -d -p .)"
-    plumpos run --iojob ${options} -- python3 ../hold.py ${register} </dev/null >out 2>&1 & job=$!
-    while [ ! -e ready ] && kill -0 $job; do sleep 0.5; done
-    move() { plumpos migrate $job $1 >said 2>&1 && echo "moved to $1" || head -n 1 said; }
-    ${commands}
-    touch go; wait $job; echo "status $?: $(cat out)"`,
-  );
-  return `${stderr}${stdout}`.trim().split('\n');
-}
+test.serial('Python moves to the oldest CPU, imports modules there, and prints what it prints at home', async (t) => {
+  const program = `import os, sys, time
+open('python.ready', 'w').close()
+while not os.path.exists('go'): time.sleep(0.2)
+import decimal, json, math, zlib
+text = json.dumps([str(decimal.Decimal(n).sqrt()) + f'{math.sin(n):.9f}' for n in range(300)]).encode()
+print(zlib.crc32(zlib.decompress(zlib.compress(text))), flush=True)
+while os.path.exists('wait'): time.sleep(0.2)`;
+  const lines = await run(`cat >modules.py <<'END'\n${program}\nEND
+    rm -f go python.ready; touch wait
+    plumpos run --iojob --home python3 modules.py >python.out & jobs[python]=$!
+    until [ -e python.ready ]; do sleep 0.3; done
+    move python n3; touch go
+    until [ -s python.out ] || ! kill -0 $!; do sleep 0.3; done
+    host python; rm wait; wait $!; python3 modules.py | cmp - python.out && echo same; rm go`);
+  t.deepEqual(lines, ['python moved to n3', 'python is on n3', 'same']);
+});
 
-test.serial('nodes shows which members can exchange jobs', async (t) => {
-  const nodes = JSON.parse(await lab.on('head', 'plumpos', 'nodes', '--json', 'head', 'n1', 'n2')) as TypedNode[];
-  const [head, n1, n2] = nodes as [TypedNode, TypedNode, TypedNode];
-  t.deepEqual(n1.xsave, { mask: 0x7, bytes: 832 });
-  t.true(n2.xsave.bytes > 832);
+test.serial('a live AVX register follows to a smaller layout, and keeps a job from a CPU without AVX', async (t) => {
+  const lines = await run('start register --home; move register n2; move register n3; finish register');
+  t.deepEqual([lines[0], lines[2]], ['register moved to n2', 'register 0: fine']);
+  t.regex(lines[1] ?? '', /cantmove: .*a thread uses registers that the target lacks/);
+});
+
+test.serial('a first lazy call and a first TLS access leave the stack intact on a larger layout', async (t) => {
+  const lines = await run('for mode in lazy tls; do start $mode --on n2; move $mode head; finish $mode; done');
+  t.deepEqual(lines, ['lazy moved to head', 'lazy 0: fine', 'tls moved to head', 'tls 0: fine']);
+});
+
+test.serial('a job that waits in a signal handler is not moved to another layout', async (t) => {
+  const [refusal = '', end] = await run('start handler --home; move handler n1; finish handler');
+  t.regex(refusal, /cantmove: .*a thread is in a signal handler/);
+  t.is(end, 'handler 0: fine');
+});
+
+test.serial('a job comes home from an instruction that its host lacks, and does not go there again', async (t) => {
+  const lines = await run(`start avx2 --on n2; host avx2; move avx2 n2; plumpos ps --why | grep -c 'n2, .*/cpu-case'
+    finish avx2; start blocked --on n3; host blocked; finish blocked`);
+  t.regex(lines[1] ?? '', /on a CPU like that of n2, \/home\/alice\/cpu-case has met an illegal instruction/);
+  t.deepEqual(lines.toSpliced(1, 1), ['avx2 is on head', '1', 'avx2 0: fine', 'blocked is on head', 'blocked 0: fine']);
+});
+
+test.serial('a locked job and a deliberate trap still end with 132', async (t) => {
+  const lines = await run(
+    'exec 2>/dev/null; start avx2 --nomig --on n2; finish avx2; cat avx2.err; start ud2 --on n2; finish ud2',
+  );
+  t.regex(lines[1] ?? '', /illegal instruction \(SIGILL\) on n2, whose CPU lacks these features of head: .* --not n2$/);
+  t.deepEqual(lines.toSpliced(1, 1), ['avx2 132: ', 'ud2 132:']);
+});
+
+test.serial('LZCNT keeps a job from a CPU without it, and brings it home if it is loaded there', async (t) => {
+  const [refusal = '', ...lines] = await run(`start lzcnt --home; move lzcnt n2; finish lzcnt
+    start later-lzcnt --home; move later-lzcnt n2; finish later-lzcnt; start lzcnt --on n2; host lzcnt; finish lzcnt`);
+  t.regex(refusal, /cantmove: \/home\/alice\/lzcnt\.so contains LZCNT, and the CPU of n2 lacks abm/);
+  t.deepEqual(lines, [
+    'lzcnt 0: fine',
+    'later-lzcnt moved to n2',
+    'later-lzcnt 0: fine',
+    'lzcnt is on head',
+    'lzcnt 0: fine',
+  ]);
+});
+
+test.serial('a debugger works in a job that starts on an old CPU, and in one that has moved there', async (t) => {
+  const lines = await run(`plumpos run --on n1 ./traces
+    plumpos run --iojob --home sh -c 'touch sh.ready; until [ -e go ]; do sleep 1; done; ./traces' & jobs[sh]=$!
+    until [ -e sh.ready ]; do sleep 0.3; done; move sh n1; touch go; wait $!; rm go`);
+  t.deepEqual(lines, ['fine', 'sh moved to n1', 'fine']);
+});
+
+test.serial('a stopped job stays stopped when it leaves its guard, and a checkpoint resumes at home', async (t) => {
+  const lines = await run(`start steps --home; move steps n3; job=\${jobs[steps]}
+    plumpos stop $job >/dev/null; move steps n2; plumpos ps --json | grep -o '"stopped"' | head -n 1
+    plumpos cont $job >/dev/null
+    id=$(plumpos checkpoint --stop --json $job | grep -o '"id":"[0-9a-f]*' | cut -d '"' -f 4); wait $job
+    plumpos resume --on head $id >steps.out & jobs[steps]=$!
+    await_host steps head; finish steps`);
+  t.deepEqual(lines, ['steps moved to n3', 'steps moved to n2', '"stopped"', 'steps 0: fine']);
+});
+
+test.serial("a job stays guarded when its host's agent dies, and ends with 125 when its guard dies", async (t) => {
+  const wait = 'touch up; until [ -e down ]; do sleep 0.5; done; rm up down';
+  const ended = run(`start later-lzcnt --home; move later-lzcnt n2; ${wait}; finish later-lzcnt
+    start lazy --on n2; ${wait}; finish lazy`);
+  for (const victim of ['cat /run/plumpos/agent.pid', 'pidof guard']) {
+    await lab.on('head', 'sh', '-c', 'until [ -e /home/alice/up -a ! -e /home/alice/down ]; do sleep 0.5; done');
+    await lab.on('n2', 'sh', '-c', `kill -9 $(${victim})`);
+    await lab.on('head', 'touch', '/home/alice/down');
+  }
+  t.deepEqual(await ended, ['later-lzcnt moved to n2', 'later-lzcnt 0: fine', 'lazy 125:']);
+});
+
+test.serial('with auto on, plain awk loops reach all three nodes, stay there and give their results', async (t) => {
+  await lab.on('head', 'plumpos', 'ctl', 'nostay');
+  const seq = (await lab.events('head')).at(-1)?.seq;
+  const loops = 'for i in 1 2 3 4 5; do awk -f loop.awk >out.$i & done; wait; cat out.*';
+  const ended = lab.as('head', 'alice', `rm -f go; plumpos auto on >/dev/null; ${loops}`);
+  const counts = await lab.poll(
+    () => countsOf(lab),
+    (on) => NODES.every((name) => on(name) > 0),
+  );
+  await endLoops(lab);
   t.deepEqual(
-    [head, n1, n2].map(({ migratesTo }) => migratesTo.toSorted()),
-    [[head.cpuType], [head.cpuType, n1.cpuType].toSorted(), [n2.cpuType]],
+    NODES.filter((name) => counts(name) === 0),
+    [],
   );
-  const table = await lab.on('head', 'plumpos', 'nodes');
-  t.regex(table, / CPU +MOVES-TO +ROLE\n/);
-  t.regex(table, new RegExp(` n2 .* ${n2.cpuType} +${n2.cpuType} +single$`, 'm'));
+  t.is((await ended).stdout, 'whole\n'.repeat(5));
+  t.deepEqual(
+    (await lab.events('head', seq)).filter(({ type }) => type === 'job.held'),
+    [],
+  );
+  await lab.until(
+    () => jobsOf(lab),
+    (jobs) => jobs.length === 0,
+  );
 });
 
-test.serial('a migration to a larger XSAVE area is refused, and the job stays healthy', async (t) => {
-  const lines = await whileHolding('--on n1', 'avx', 'plumpos ps --why; move n2');
-  const reason = /the XSAVE layout of n2 \(\d+ bytes, XCR0 0x\w+\) differs from the job's \(832 bytes, XCR0 0x7\)/;
-  t.regex(lines.slice(0, -2).join('\n'), reason);
-  t.regex(lines.at(-2) ?? '', reason);
-  t.is(lines.at(-1), `status 0: ${HEALTHY}`);
-});
-
-test.serial('a job that dies of SIGILL on an older CPU is told the missing features and --not', async (t) => {
-  const { status, stderr } = await lab.as('head', 'alice', 'plumpos run --on n1 python3 avx2.py');
-  t.is(status, 132);
-  t.regex(stderr, /illegal instruction \(SIGILL\) on n1, whose CPU lacks these features of head: .*avx2.* --not n1\n/);
-});
-
-test.serial('after levelling to v3, a job with --cpu-baseline migrates to an older CPU and back', async (t) => {
-  await lab.ok('kill', 'n2');
-  await lab.ok('add', '1', '--append', cpuLevelArgument('v3'));
-  await untilAlive('n3');
-  const lines = await whileHolding('--cpu-baseline --on n3', 'avx', 'move n1; move n3');
-  t.deepEqual(lines, ['moved to n1', 'moved to n3', `status 0: ${HEALTHY}`]);
-});
-
-test.serial('after levelling to v2, a job with --cpu-baseline migrates to a CPU without XSAVE and back', async (t) => {
-  for (const name of ['n1', 'n3']) await lab.ok('kill', name);
-  await lab.ok('add', '2', '--append', cpuLevelArgument('v2'));
-  await untilAlive('n4', 'n5');
-  const lines = await whileHolding('--cpu-baseline --on n4', 'sse', 'move n5; move n4');
-  t.deepEqual(lines, ['moved to n5', 'moved to n4', `status 0: ${HEALTHY}`]);
-});
+testNothingLeftBehind(lab, NODES);

@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { examplePrograms } from '../../helpers/example-programs.ts';
+import { examplePrograms, installPrograms } from '../../helpers/example-programs.ts';
 import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
 import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
@@ -20,9 +20,8 @@ test.before(async (t) => {
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   await equallyFast(lab, ['head', 'n1', 'n2']);
-  await lab.ok('copy', programs, 'head:/root/programs.tar.zst');
-  const unpack = 'tar -x --keep-directory-symlink --skip-old-files -C / -f /root/programs.tar.zst; rm /root/*.zst';
-  await lab.on('head', 'sh', '-ec', `${unpack}; ldconfig; install -d -o alice ${DIRECTORY}`);
+  await installPrograms(lab, programs);
+  await lab.on('head', 'install', '-d', '-o', 'alice', DIRECTORY);
   for (const file of globSync(['docs/examples/*', 'test/fixtures/examples/*'], { cwd: root }))
     await lab.ok('copy', path.join(root, file), `head:${DIRECTORY}`);
 });

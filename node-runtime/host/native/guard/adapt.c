@@ -69,7 +69,7 @@ static int adapt_process(const struct process *process, pid_t id)
 {
 	struct loader loader;
 	const char *reason = NULL;
-	uint32_t traits = process_traits(process, check_trait);
+	process_traits(process, check_trait);
 	if (is_final)
 		return -1;
 	is_final = loader_find(process, &loader) < 0;
@@ -78,7 +78,7 @@ static int adapt_process(const struct process *process, pid_t id)
 	/* The table changes only together with a failure. */
 	for (int i = 0; reason == NULL && i < thread_count; i++)
 		if (threads[i].process == id)
-			reason = reach_safe_point(process, &loader, traits, threads[i].tid);
+			reason = reach_safe_point(process, &loader, threads[i].tid);
 	if (reason == NULL && request.lowers)
 		reason = lower_glibc(process);
 	if (reason != NULL)

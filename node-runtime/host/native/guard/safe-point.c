@@ -88,9 +88,17 @@ static const char *step_out(const struct process *process, const struct loader *
 	return is_safe ? NULL : "a thread does not leave glibc";
 }
 
-/* glibc's string functions leave dead values in the registers of AVX-512. Only other code can have live ones there. */
-static uint32_t live_sets(uint32_t traits)
+/*
+ * glibc's string functions leave dead values in the registers of AVX-512. No call preserves those, so they can be live
+ * only in a file that uses them itself.
+ */
+static uint32_t live_sets(const struct process *process, uint64_t at)
 {
+	const struct mapping *mapping = process_mapping_at(process, at);
+	uint32_t traits = mapping == NULL || (is_glibc(mapping) && !is_syscall(process, at) &&
+	                                      !is_syscall(process, at - SYSCALL_BYTES))
+	                          ? BIT(TRAIT_UNKNOWN)
+	                          : mapping_traits(process, mapping);
 	int has_avx512_code = (traits & (BIT(TRAIT_AVX512) | BIT(TRAIT_GENERATED) | BIT(TRAIT_UNKNOWN))) != 0;
 	return own_xsave_mask() & ~(uint32_t)(SETS_LEGACY | SETS_MPX | SET_PKRU | (has_avx512_code ? 0 : SETS_AVX512));
 }
@@ -112,7 +120,7 @@ static size_t frame_area(const struct process *process, const uint8_t *frame, si
 
 /* Another layout loses the upper halves of a frame's registers without an error. Go leaves stale frames on unused
  * stacks. */
-static int has_unsafe_frame(const struct process *process, const struct loader *loader, uint32_t traits, uint64_t top)
+static int has_unsafe_frame(const struct process *process, const struct loader *loader, uint64_t top)
 {
 	const struct mapping *mapping = process_mapping_at(process, top);
 	size_t length = mapping == NULL                        ? 0
@@ -128,15 +136,15 @@ static int has_unsafe_frame(const struct process *process, const struct loader *
 		if (area == 0 || (top + i - other_stack < other_size && top - other_stack >= other_size))
 			continue;
 		size_t size = get_u32le(frame + area + AREA_SIZE), available = length - i - area;
-		is_unsafe = (!is_same_layout() &&
-		             sets_in_use(frame + area, size < available ? size : available, live_sets(traits)) != 0) ||
+		is_unsafe = (!is_same_layout() && sets_in_use(frame + area, size < available ? size : available,
+		                                              live_sets(process, get_u64le(frame + SAVED_RIP))) != 0) ||
 		            (request.lowers && !is_safe_place(process, loader, get_u64le(frame + SAVED_RIP)));
 	}
 	free(stack);
 	return is_unsafe;
 }
 
-const char *reach_safe_point(const struct process *process, const struct loader *loader, uint32_t traits, pid_t tid)
+const char *reach_safe_point(const struct process *process, const struct loader *loader, pid_t tid)
 {
 	struct user_regs_struct regs;
 	if (trace(PTRACE_GETREGS, tid, 0, &regs) < 0)
@@ -144,9 +152,9 @@ const char *reach_safe_point(const struct process *process, const struct loader 
 	const char *reason = step_out(process, loader, tid, &regs);
 	if (reason != NULL)
 		return reason;
-	if (thread_sets_in_use(tid, live_sets(traits) & ~request.xsave_mask) != 0)
+	if (thread_sets_in_use(tid, live_sets(process, regs.rip) & ~request.xsave_mask) != 0)
 		return "a thread uses registers that the target lacks";
-	return has_unsafe_frame(process, loader, traits, (regs.rsp - sizeof(uint64_t)) & ~7ULL)
+	return has_unsafe_frame(process, loader, (regs.rsp - sizeof(uint64_t)) & ~7ULL)
 	               ? "a thread is in a signal handler"
 	               : NULL;
 }

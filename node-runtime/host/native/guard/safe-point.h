@@ -9,8 +9,7 @@
 /*
  * Steps the parked thread out of glibc if needed. Returns NULL, or why the place is not safe. It can handle a stop of
  * the thread, and so move entries of the table.
- * @param traits those of the process
  */
-const char *reach_safe_point(const struct process *process, const struct loader *loader, uint32_t traits, pid_t tid);
+const char *reach_safe_point(const struct process *process, const struct loader *loader, pid_t tid);
 
 #endif

@@ -31,10 +31,14 @@ function allowedDirections(level: CpuLevel | undefined, hasBaseline: boolean): n
 
 /** The traits that scans found in Debian 13's programs. */
 const PROGRAMS = {
-  awk: [],
-  gcc: ['cpuid', 'lzcnt', 'tzcnt', 'vex', 'adx'],
-  jvm: ['generated', 'cpuid'],
-} as const;
+  awk: '',
+  gcc: 'cpuid lzcnt rdseed tzcnt vex',
+  povray: 'avx512 cpuid lzcnt rdseed tzcnt vaes vex',
+  numpy: '3dnow avx512 cpuid fma4 rdseed vex',
+  ffmpeg: '3dnow adx avx512 cpuid fma4 lzcnt rdseed sha tzcnt vaes vex xop',
+  go: 'adx cpuid vex',
+  jvm: 'avx512 cpuid generated rdseed vex',
+};
 
 function adaptedDirections(traits: readonly CodeTrait[]): number {
   const nodes = CPU_NAMES.map((name) => node(name));
@@ -46,8 +50,11 @@ function adaptedDirections(traits: readonly CodeTrait[]): number {
 }
 
 test('the allowed directions of 110 between eleven real CPUs depend on the code of the program', (t) => {
-  const counts = Object.entries(PROGRAMS).map(([name, traits]) => [name, adaptedDirections(traits)]);
-  t.deepEqual(Object.fromEntries(counts), {});
+  const counts = Object.entries(PROGRAMS).map(([name, traits]) => [
+    name,
+    adaptedDirections((traits.match(/\S+/g) ?? []) as CodeTrait[]),
+  ]);
+  t.deepEqual(Object.fromEntries(counts), { awk: 110, gcc: 66, povray: 59, numpy: 52, ffmpeg: 50, go: 66, jvm: 46 });
 });
 
 test("the baseline for a CPU without AVX2 also turns off glibc's preference for the AVX memcpy", (t) => {
