@@ -154,7 +154,8 @@ int guard_launch(void)
 int guard_continue(char **pids)
 {
 	int parent = go_to_background();
-	if (threads_seize_all() < 0)
+	/* Only a job that has seen no newer CPU can have a debugger here. */
+	if (threads_seize_all() < 0 && request.is_strict)
 		fail("ptrace");
 	become_user();
 	EACH_THREAD(thread)
