@@ -49,7 +49,7 @@ interface Restriction {
   readonly message: string;
 }
 
-const ENGINE_MESSAGE = 'the engine of 32-bit nodes lacks this: see docs/engine.md';
+const ENGINE_MESSAGE = 'the engine of 32-bit nodes lacks this: see docs/internals/engine.md';
 const ENGINE_IMPORTS = Object.entries(engine.ENGINE_MODULES).map(([name, names]) => ({
   name,
   allowImportNames: [...names],

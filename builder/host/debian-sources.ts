@@ -28,7 +28,7 @@ const SECURITY_PAGE = 'https://www.debian.org/security/';
 export function debianSources({ suite, mirror, keyring }: SourceOptions, root = '/'): readonly AptSource[] {
   if (!existsSync('/usr/bin/apt-get') || !existsSync('/usr/bin/dpkg-deb'))
     throw new PlumpError('PLUMP_CONFIG', 'this machine has no apt-get and dpkg-deb', {
-      hint: "run the command in a Debian container; docs/build.md has the recipe under 'Other distributions'",
+      hint: "run the command in a Debian container; docs/image.md has the recipe under 'Other distributions'",
     });
   const hostKeyring = debianKeyring(root);
   const source = (uri: string, suites: readonly string[], fields: AptSource['fields'] = {}): AptSource => ({

@@ -40,7 +40,7 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
     ...shellLines(plan.options),
     '',
     `Try it in a VM:  ${launcher} boot ${shown}`,
-    `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (see the README for sdX)`,
+    `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (sdX: docs/getting-started.md)`,
     arch === 'amd64'
       ? `Network boot:    ${pxe} is a TFTP root; see its dnsmasq.conf.example for a server`
       : `Network boot:    ${pxe}, which '${launcher} build' completes, gives each PC the image for its CPU`,

@@ -1,4 +1,4 @@
-// Builds the engine, which runs the agent and the tools on PCs that Node.js does not support (docs/engine.md).
+// Builds the engine, which runs the agent and the tools on PCs that Node.js does not support (docs/internals/engine.md).
 import { globSync } from 'node:fs';
 import { copyFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';

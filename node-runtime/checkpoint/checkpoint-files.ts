@@ -1,4 +1,4 @@
-// Stores a home's checkpoints in one directory. See "Stored format" in docs/checkpoints.md.
+// Stores a home's checkpoints in one directory. See "Checkpoints" in docs/internals/formats.md.
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
 import { writeError } from '../base/write-error.ts';

@@ -1,4 +1,4 @@
-// The file that makes a checkpoint exist. See "Stored format" in docs/checkpoints.md.
+// The file that makes a checkpoint exist. See "Checkpoints" in docs/internals/formats.md.
 import { crc32 } from 'node:zlib';
 import { PlumpError } from '../base/errors.ts';
 import type { Checkpoint } from '../home/core/checkpoints/checkpoint-store.ts';

@@ -21,7 +21,7 @@ export const checkpointVerb = defineVerb({
   details: `A job has one checkpoint, which each newer one replaces. 'plumpos resume ID' continues from it, also after a
 reboot of this PC. The checkpoint is removed when its program exits with status 0, and is kept in every other case.
 With --stop the job ends at the checkpoint, and its 'plumpos run' exits with status 75. Files are not part of a
-checkpoint (docs/checkpoints.md).`,
+checkpoint (docs/limits.md).`,
   examples: ['plumpos checkpoint 4711 --stop', 'plumpos checkpoint --list', 'plumpos checkpoint --remove 5f3a09c2'],
   options: {
     stop: { type: 'flag', noEnvironment: true, help: 'end the job at the checkpoint' },

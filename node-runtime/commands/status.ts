@@ -14,7 +14,7 @@ export const statusVerb = defineVerb({
   name: 'status',
   group: 'Cluster',
   summary: "show this member's state, and why it is alone if it is",
-  details: `The exit status is 3 if a check fails. docs/alone.md explains what to do about each check. A report has the
+  details: `The exit status is 3 if a check fails. docs/troubleshooting.md explains each check. A report has the
 versions, checks, settings, members, events and, for root, the agent's log. It works while the agent is down, too.`,
   examples: ['plumpos status', 'plumpos status --json', 'sudo plumpos status --report report.json'],
   options: {

@@ -11,7 +11,7 @@ export const tuneVerb = defineVerb({
   details: `\
 The agent measures the speed at each boot, and raises it if a later measurement on the idle member is higher.
 This command measures at once, which takes two seconds, and uses the result even if it is lower.
-It also clears a speed set with 'plumpos ctl setspeed'. 10000 is the reference CPU of docs/balance.md.`,
+It also clears a speed set with 'plumpos ctl setspeed'. 10000 is the reference CPU of docs/internals/balancer.md.`,
   examples: ['sudo plumpos tune'],
   options: { json: { type: 'flag', help: 'print the result as one JSON object' } },
   run: async ({ values, io }) => {

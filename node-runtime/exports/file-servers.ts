@@ -1,4 +1,4 @@
-// Runs one homefs server for each member and user that has access to the home's files. See docs/homefs.md.
+// Runs one homefs server for each member and user that has access to the home's files. See docs/internals/files.md.
 import { randomBytes } from 'node:crypto';
 import { textOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';

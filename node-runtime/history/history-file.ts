@@ -1,4 +1,4 @@
-// Opens the history's SQLite file, checks its version, and replaces it if it is damaged. See docs/history.md.
+// Opens the history's SQLite file, checks its version, and replaces it if it is damaged (docs/internals/formats.md).
 import { closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { DatabaseSync, StatementSync } from 'node:sqlite';

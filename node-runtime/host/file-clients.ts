@@ -1,4 +1,4 @@
-// Runs one homefs client for each server of a home that has jobs here. See docs/homefs.md.
+// Runs one homefs client for each server of a home that has jobs here. See docs/internals/files.md.
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import { object } from '../base/decoder.ts';

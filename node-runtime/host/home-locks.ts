@@ -1,4 +1,5 @@
-// Carries the locks that a guest holds at home through homefs, which CRIU cannot see. See "Jobs" in docs/homefs.md.
+// Carries the locks that a guest holds at home through homefs, which CRIU cannot see. See "Jobs" in
+// docs/internals/files.md.
 import { PlumpError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll-until.ts';
 import { runShim } from '../linux/shim.ts';

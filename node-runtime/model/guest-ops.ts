@@ -1,4 +1,4 @@
-// The operations that a job's home and its hosts perform for each other. docs/migration-protocol.md gives their order.
+// The operations that a job's home and its hosts perform for each other. docs/internals/migration.md gives their order.
 import type {
   DumpRecord,
   OffloadRequest,

@@ -52,7 +52,7 @@ export interface Manifest {
 }
 
 /**
- * RAM in MB with which a node reaches `joined`, as measured (docs/benchmarks.md) and 16 MB more. With UEFI the firmware and GRUB want
- * more than the node.
+ * RAM in MB with which a node reaches `joined`, as measured (`plumpos bench image`) and 16 MB more. With UEFI the
+ * firmware and GRUB want more than the node.
  */
 export const MIN_RAM_MB = { cd: 144, pxe: 240, uefi: 400 } as const;

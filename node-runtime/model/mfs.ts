@@ -1,4 +1,5 @@
-// The names, shared directories and calls of /mfs, the file system that shows other members' files (docs/mfs.md).
+// The names, shared directories and calls of /mfs, the file system that shows other members' files
+// (docs/internals/files.md).
 import { boolean, type Decoded, list, object, optional, text, tuple } from '../base/decoder.ts';
 import { decodeGuestRef, type GuestRef } from './guest.ts';
 import { decodeJobUser, overlayAddressText } from './job-spec.ts';

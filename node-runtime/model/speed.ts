@@ -33,7 +33,7 @@ export interface CoreRates {
 
 const speedValue = integer(MIN_SPEED, MAX_SPEED);
 
-/** The measured speed of a machine, where 10 000 is the reference CPU of docs/balance.md. */
+/** The measured speed of a machine, where 10 000 is the reference CPU of docs/internals/balancer.md. */
 const decodeMeasuredSpeed = object({
   /** Mean speed of one CPU while all are busy. The machine's capacity is this times its number of CPUs. */
   speed: speedValue,

@@ -1,4 +1,4 @@
-/* The ioctls with which the shim reaches the server of a job's files. See "Jobs" in docs/homefs.md. */
+/* The ioctls with which the shim reaches the server of a job's files. See "Jobs" in docs/internals/files.md. */
 #ifndef PLUMPOS_HOMEFS_CALLS_H
 #define PLUMPOS_HOMEFS_CALLS_H
 

@@ -1,4 +1,4 @@
-// Applies this member's role and its CPU limit to the guests that it hosts. See docs/roles.md.
+// Applies this member's role and its CPU limit to the guests that it hosts. See docs/operating.md.
 import { messageOf } from '../base/errors.ts';
 import { type Hours, isWithinHours, parseHours } from '../model/hours.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';

@@ -1,5 +1,5 @@
 // The messages of an image connection, and the negotiation that moves it from the overlay to a direct TLS connection.
-// See "Image connection" in docs/migration-protocol.md.
+// See "Image connection" in docs/internals/migration.md.
 import { boolean, choice, integer, object, optional, text } from '../base/decoder.ts';
 import { decodeGuestRef } from '../model/guest.ts';
 import { tokenText } from '../model/job-spec.ts';

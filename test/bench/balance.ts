@@ -1,4 +1,4 @@
-// `plumpos bench balance`: prints the balancing tables of docs/benchmarks.md.
+// `plumpos bench balance`: prints the balancing tables of docs/performance.md.
 import { cpus, loadavg } from 'node:os';
 import { messageOf } from '#runtime/base/errors.ts';
 import { playMosix, playPlumpos } from '#runtime/balance/simulator/play.ts';

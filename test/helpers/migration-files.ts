@@ -1,4 +1,4 @@
-// The row type of docs/migration.md, its rows about files, and test titles that several rows share.
+// The row type of docs/limits.md, its rows about files, and test titles that several rows share.
 
 /** A kind of program or resource, and whether it can migrate. */
 export interface MigrationRow {
@@ -20,19 +20,19 @@ export const FILES: readonly MigrationRow[] = [
   {
     what: 'files that are read, written, appended to, mapped or renamed',
     moves: 'yes',
-    how: "every host uses home's files; see the [caveats](run.md#files-on-other-members)",
+    how: "every host uses home's files; see the [caveats](#files)",
     openMosix: 'yes: through home, or oMFS with DFSA',
     test: KINDS,
   },
   {
     what: 'a directory that is being read',
     moves: 'no',
-    how: '`it is in the middle of reading the directory PATH`: see [Limits](#limits)',
+    how: '`it is in the middle of reading the directory PATH`: see [Files](#files)',
     openMosix: '',
     test: 'a job does not migrate in the middle of a directory walk, and does afterwards',
   },
   {
-    what: 'files, mappings and the working directory in [/mfs](mfs.md)',
+    what: 'files, mappings and the working directory in [/mfs](jobs.md#other-members-files-mfs)',
     moves: 'yes',
     how: 'each host opens them on the member that has them',
     openMosix: 'yes: oMFS',
@@ -117,7 +117,7 @@ export const FILES: readonly MigrationRow[] = [
     test: `${REASON_TEST} files that its user could not reopen`,
   },
   {
-    what: 'a program that [depends on](run.md#which-files-it-has) /run, or a FUSE or network mount that is not listed',
+    what: 'a program that [depends on](jobs.md#files) /run, or a FUSE or network mount that is not listed',
     moves: 'no',
     how: '`it uses PATH: …`',
     openMosix: '',

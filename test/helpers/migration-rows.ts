@@ -1,4 +1,4 @@
-// The rows of docs/migration.md: what can migrate, what cannot, and the test that proves each claim.
+// The rows of the tables in docs/limits.md: what can migrate, what cannot, and the test that proves each claim.
 import { FILES, KINDS, type MigrationRow, PINNED, REASON_TEST } from './migration-files.ts';
 
 /** One section of the page. */
@@ -187,7 +187,7 @@ const OTHERS: readonly MigrationRow[] = [
   {
     what: 'a thread that sleeps, waits or is blocked in a large write',
     moves: 'yes',
-    how: 'the [call continues](migration-protocol.md#interrupted-system-calls), except for `sendmmsg` and `recvmmsg`, during which the job stays',
+    how: 'the [call continues](internals/migration.md#interrupted-system-calls), except for `sendmmsg` and `recvmmsg`, during which the job stays',
     openMosix: '',
     test: 'sleeps, waits and large writes continue through a capture, migrations and a checkpoint',
   },
@@ -240,7 +240,7 @@ const MEMBERS: readonly MigrationRow[] = [
   {
     what: 'to or from a member whose CRIU is missing or does not work on its kernel',
     moves: 'no',
-    how: '`n2 has CRIU 4.1.1, which does not work there: …`; each member [tests its CRIU](kernels.md#criu-and-the-kernel)',
+    how: '`n2 has CRIU 4.1.1, which does not work there: …`; each member [tests its CRIU](image.md#criu-and-the-kernel)',
     openMosix: 'the same kernel version on every machine',
     test: 'a failure is reported once with its cause, is not stored, and ends when a later test passes',
   },

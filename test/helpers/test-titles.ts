@@ -1,4 +1,4 @@
-// Finds a test by its title, so that the docs can link to the test that proves a claim.
+// Finds a test by its title, so that each claim of the docs can name the test that proves it.
 
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';

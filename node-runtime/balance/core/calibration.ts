@@ -10,8 +10,8 @@ import {
 import { STANDARD_SPEED } from '../../model/speed.ts';
 
 /**
- * The rates of the reference CPU ({@link STANDARD_SPEED}) in rounds per millisecond; see docs/balance.md. They must
- * never change, because members with different versions compare their speeds.
+ * The rates of the reference CPU ({@link STANDARD_SPEED}) in rounds per millisecond; see docs/internals/balancer.md.
+ * They must never change, because members with different versions compare their speeds.
  */
 export const REFERENCE: Rates = { integer: 223_000, float: 475_000 };
 

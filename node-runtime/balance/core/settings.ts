@@ -1,4 +1,4 @@
-// The tuning constants of the balancer. docs/balance.md lists their sources.
+// The tuning constants of the balancer. docs/internals/balancer.md lists their sources.
 
 export interface BalanceSettings {
   /** The interval at which a member measures its load and gossips to one random member. */

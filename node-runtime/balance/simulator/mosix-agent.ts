@@ -23,10 +23,10 @@ const SETTINGS: BalanceSettings = {
 };
 
 /**
- * The MOSIX rule as published in Kerrighed and gossimon (see docs/simulator.md). A member sends one message a second
- * to a random member and migrates without asking. On each load update it picks its second-heaviest job (or its only
- * one) and the member whose load plus 1.3 times the job's is lowest, and migrates if that is below its own load. It
- * runs one migration at a time, notes it only in its own table, and ignores a job's earlier migrations.
+ * The MOSIX rule as published in Kerrighed and gossimon (docs/internals/balancer.md). A member sends one message a
+ * second to a random member and migrates without asking. On each load update it picks its second-heaviest job (or its
+ * only one) and the member whose load plus 1.3 times the job's is lowest, and migrates if that is below its own load.
+ * It runs one migration at a time, notes it only in its own table, and ignores a job's earlier migrations.
  */
 export class MosixAgent implements MemberAgent {
   readonly #deps: AgentDeps;

@@ -1,4 +1,4 @@
-// The built-in scenarios of `plumpos sim`. docs/simulator.md describes each of them.
+// The built-in scenarios of `plumpos sim`. docs/performance.md describes each of them.
 import type { JobGroup, MemberEvent, MemberGroup, Scenario } from './scenario.ts';
 
 const PC: MemberGroup = { count: 1, cpus: 1, speed: 10_000, memoryMB: 4096 };

@@ -1,5 +1,5 @@
 // Derives each member's access to home's files from the job table, and applies it to the kernel.
-// See "Fencing" in docs/migration-protocol.md.
+// See "Fencing" in docs/internals/migration.md.
 import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
 import { type HomeMount, type JobSpec, type JobUser, userKey } from '../../model/job-spec.ts';

@@ -1,4 +1,4 @@
-// Continues a job from the journal after an agent restart. See "Recovery" in docs/migration-protocol.md.
+// Continues a job from the journal after an agent restart. See "Recovery" in docs/internals/migration.md.
 import { type Job, moveOf } from '../../job/core/job.ts';
 import { hasEnded, isSettled } from '../../job/core/job-state.ts';
 import type { Uses } from './home-parts.ts';

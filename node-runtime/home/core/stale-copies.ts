@@ -1,4 +1,4 @@
-// Removes copies of a job that may still exist but must not run. See "Stale copies" in docs/migration-protocol.md.
+// Removes copies of a job that may still exist but must not run. See "Stale copies" in docs/internals/migration.md.
 import { nextBackoffMs } from '../../base/backoff.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll-until.ts';

@@ -1,4 +1,4 @@
-// Polls the hosts of this home's jobs. See "Lost members" in docs/migration-protocol.md.
+// Polls the hosts of this home's jobs. See "Lost members" in docs/internals/migration.md.
 import type { GuestView } from '../../model/guest.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { JobHook } from './hooks.ts';

@@ -1,4 +1,4 @@
-// Decides with whose rights a file server acts for a caller. See "Rights" in docs/mfs.md.
+// Decides with whose rights a file server acts for a caller. See "/mfs" in docs/security.md.
 import { PlumpError } from '../../base/errors.ts';
 import { type Job, moveOf } from '../../job/core/job.ts';
 import type { JobUser } from '../../model/job-spec.ts';

@@ -1,4 +1,4 @@
-/* Continues the system call that a freeze has interrupted (docs/migration-protocol.md, "Interrupted system calls"). */
+/* Continues the system call that a freeze has interrupted (docs/internals/migration.md, "Interrupted system calls"). */
 #ifndef TRACING_INTERRUPTED_CALL_H
 #define TRACING_INTERRUPTED_CALL_H
 

@@ -1,10 +1,10 @@
-// Checks the relative links and anchors in the Markdown pages.
+// Checks the relative links and anchors in the Markdown pages, and the pages that the code names.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const pages = globSync(['*.md', 'docs/*.md', '{kernels,packages,final,rootfs}/README.md'], { cwd: root }).toSorted();
+const pages = globSync(['*.md', 'docs/**/*.md', '{kernels,packages,final,rootfs}/README.md'], { cwd: root }).toSorted();
 
 /** Returns the targets of the links and images outside code, except external URLs. */
 function linksOf(text: string): string[] {
@@ -37,3 +37,13 @@ for (const page of pages) {
     t.pass();
   });
 }
+
+test('every page that a message, a help text or a comment names exists', (t) => {
+  const sources = globSync(['*.{ts,md}', '{builder,node-runtime,test}/**/*.{ts,tsx,c,h,sh}'], { cwd: root });
+  const missing = sources.flatMap((source) =>
+    [...readFileSync(path.join(root, source), 'utf8').matchAll(/\bdocs\/[\w/-]+\.md\b/g)]
+      .filter(([page]) => !existsSync(path.join(root, page)))
+      .map(([page]) => `${source}: ${page}`),
+  );
+  t.deepEqual(missing, []);
+});

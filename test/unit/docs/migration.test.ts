@@ -1,21 +1,29 @@
-// Checks, and on request regenerates, docs/migration.md.
+// Checks, and on request regenerates, the tables of what can migrate.
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { migrationPage } from '../../helpers/migration-page.ts';
 import { MIGRATION } from '../../helpers/migration-rows.ts';
+import { limitsTables, openMosixTable } from '../../helpers/migration-tables.ts';
 import { testFinder } from '../../helpers/test-titles.ts';
 
-const file = new URL('../../../docs/migration.md', import.meta.url);
-const fileOf = testFinder();
+const GENERATED = /(?<=<!-- generated from test\/helpers\/migration-rows\.ts -->\n)[^]*?(?=<!-- end -->)/;
+const TABLES = { 'docs/limits.md': limitsTables, 'docs/openmosix.md': openMosixTable };
 
-test('docs/migration.md matches the rows it is generated from', (t) => {
-  const page = migrationPage(MIGRATION, fileOf);
-  if (process.env['PLUMPOS_WRITE_DOCS'] === '1') writeFileSync(file, page);
-  const same = readFileSync(file, 'utf8') === page;
-  t.true(same, "regenerate it: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/migration.md'");
-});
+for (const [page, render] of Object.entries(TABLES)) {
+  test(`${page} matches the rows that its tables are generated from`, (t) => {
+    const file = new URL(`../../../${page}`, import.meta.url);
+    const tables = `\n${render(MIGRATION)}\n\n`;
+    const read = () => readFileSync(file, 'utf8');
+    if (process.env['PLUMPOS_WRITE_DOCS'] === '1') {
+      const text = read().replace(GENERATED, () => tables);
+      writeFileSync(file, text);
+    }
+    const same = GENERATED.exec(read())?.[0] === tables;
+    t.true(same, `regenerate it: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match '${page}'`);
+  });
+}
 
-test('every claim in docs/migration.md names an existing test', (t) => {
+test('every claim about what can migrate names an existing test', (t) => {
+  const fileOf = testFinder();
   for (const row of MIGRATION.flatMap(({ rows }) => rows)) {
     if (row.test !== undefined) t.not(fileOf(row.test), undefined, `there is no test '${row.test}'`);
     if (row.moves === 'no') t.not(row.test, undefined, `no test shows that this cannot migrate: ${row.what}`);

@@ -1,4 +1,4 @@
-/* Keeps the host's caches right. See "Caching" in docs/homefs.md. */
+/* Keeps the host's caches right. See "Caching" in docs/internals/files.md. */
 #define _GNU_SOURCE
 #include "changes.h"
 

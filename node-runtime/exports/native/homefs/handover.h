@@ -1,4 +1,7 @@
-/* Passes a migrating job's locks to the target's server, so that they are never free. See "Jobs" in docs/homefs.md. */
+/*
+ * Passes a migrating job's locks to the target's server, so that they are never free. See "Jobs" in
+ * docs/internals/files.md.
+ */
 #ifndef HOMEFS_HANDOVER_H
 #define HOMEFS_HANDOVER_H
 

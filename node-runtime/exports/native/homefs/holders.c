@@ -1,5 +1,5 @@
 /*
- * The host's locks, as real locks at home. See "Locks" in docs/homefs.md.
+ * The host's locks, as real locks at home. See "Locks" in docs/internals/files.md.
  *
  * Every connection to a SQLite database in WAL mode maps the file NAME-shm, and holds a shared lock on its byte 128.
  * Mappings are not coherent between machines, so the server takes that byte exclusively for the whole host, and keeps

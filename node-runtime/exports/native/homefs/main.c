@@ -1,4 +1,7 @@
-/* Home's files on a host: a server with only the user's rights, and its FUSE client. docs/homefs.md has the design. */
+/*
+ * Home's files on a host: a server with only the user's rights, and its FUSE client. docs/internals/files.md has the
+ * design.
+ */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <limits.h>

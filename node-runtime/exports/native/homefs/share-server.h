@@ -1,4 +1,4 @@
-/* The server for one caller of this member's shared directories (docs/mfs.md). */
+/* The server for one caller of this member's shared directories (docs/internals/files.md). */
 #ifndef HOMEFS_SHARE_SERVER_H
 #define HOMEFS_SHARE_SERVER_H
 

@@ -1,4 +1,4 @@
-/* Translates ids and inode numbers between this machine and a caller of /mfs. See "Rights" in docs/mfs.md. */
+/* Translates ids and inode numbers between this machine and a caller of /mfs. See "/mfs" in docs/security.md. */
 #include "share-view.h"
 
 #include <errno.h>

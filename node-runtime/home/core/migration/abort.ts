@@ -1,4 +1,4 @@
-// Aborts a migration before its commit point. See "Abort" in docs/migration-protocol.md.
+// Aborts a migration before its commit point. See "Abort" in docs/internals/migration.md.
 import type { Job } from '../../../job/core/job.ts';
 import { type ResumeDeps, resumeOnHost } from '../transfer/resume-on-host.ts';
 

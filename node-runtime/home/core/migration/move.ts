@@ -1,4 +1,4 @@
-// Coordinates one migration up to its commit point. See "Steps" in docs/migration-protocol.md.
+// Coordinates one migration up to its commit point. See "Steps" in docs/internals/migration.md.
 import { textOf } from '../../../base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import type { DumpRecord, ImageTarget, Reservation } from '../../../model/guest.ts';

@@ -1,4 +1,4 @@
-// Drives the rounds in which the source copies a running job's memory. See "Pre-copy" in docs/migration-protocol.md.
+// Drives the rounds in which the source copies a running job's memory. See "Pre-copy" in docs/internals/migration.md.
 import { PlumpError } from '../../../base/errors.ts';
 import { MAX_ROUNDS, type PrecopyRecord } from '../../../model/guest.ts';
 

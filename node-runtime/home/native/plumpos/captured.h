@@ -1,4 +1,4 @@
-/* Sets up a deputy that a captured process has become by an injected exec (docs/capture.md). */
+/* Sets up a deputy that a captured process has become by an injected exec (docs/internals/migration.md). */
 #ifndef PLUMPOS_CAPTURED_H
 #define PLUMPOS_CAPTURED_H
 

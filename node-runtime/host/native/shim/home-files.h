@@ -1,4 +1,4 @@
-/* A job's calls to the server of its home's files. See "Jobs" in docs/homefs.md. */
+/* A job's calls to the server of its home's files. See "Jobs" in docs/internals/files.md. */
 #ifndef SHIM_HOME_FILES_H
 #define SHIM_HOME_FILES_H
 

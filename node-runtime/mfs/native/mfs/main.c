@@ -1,4 +1,7 @@
-/* mfs mount DIRECTORY: mounts /mfs (docs/mfs.md) and serves it until it is unmounted. Only the agent calls it. */
+/*
+ * mfs mount DIRECTORY: mounts /mfs (docs/internals/files.md) and serves it until it is unmounted. Only the agent calls
+ * it.
+ */
 #define _GNU_SOURCE
 #include <signal.h>
 #include <stdio.h>

@@ -50,7 +50,7 @@ test('the fuzz part gets a fresh seed unless the environment has one', (t) => {
 
 test('--changed chooses the parts that cover the files, none for docs and all for shared code', (t) => {
   t.deepEqual(partNames('node-runtime/hpc/hpc.ts', 'test/full/boot/matrix.test.ts'), ['boot', 'hpc']);
-  t.deepEqual(partNames('docs/run.md', 'test/unit/cli/cli.test.ts'), []);
+  t.deepEqual(partNames('docs/jobs.md', 'test/unit/cli/cli.test.ts'), []);
   t.is(partNames('node-runtime/base/errors.ts').length, FULL_PARTS.length);
 });
 
