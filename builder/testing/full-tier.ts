@@ -132,6 +132,14 @@ export const FULL_PARTS: readonly Part[] = [
     'a head of the last release is upgraded',
     ...runtime('head/', 'checkpoint/', 'history/', 'model/'),
   ),
+  part(
+    'package',
+    'cluster',
+    'plumpos.deb: lintian, completion, and apt on a head with jobs (needs root)',
+    ...runtime('head/', 'package-hook', 'commands/installed-agent', 'commands/join', 'cli/'),
+    ...builder('debian/', 'formats/ar', 'render/debian-package', 'steps/make-deb', 'steps/make-head'),
+  ),
+  part('power', 'cluster', 'off, reboot, wake and a bug report', ...JOBS, 'rootfs/', ...runtime('power/', 'nic/')),
   part('capture', 'cluster', 'ordinary processes migrate on request', ...JOBS, ...runtime('capture/')),
   part('plain', 'cluster', 'prove --plain on a node', ...BALANCE, ...runtime('capture/')),
   part(
