@@ -1,4 +1,5 @@
 // What `plumpos join` does on an ordinary PC: the first installation, an upgrade, or a restart of the agent.
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { completionScript } from '../cli/completion.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -31,6 +32,8 @@ export async function joinAsHead(request: JoinRequest): Promise<void> {
     const source = findSource();
     const agent = installedAgent('upgrade', 'then join again');
     if (source !== undefined && (await upgradeHead(planFor(source, request), agent, io.err))) return;
+    // `apt remove` leaves a head without programs.
+    if (!existsSync(HEAD_TREE)) throw noHeadTree(directories);
     return await restartAgent(io);
   }
   await refuseIfAgentAnswers();
@@ -58,8 +61,9 @@ function checkSameCluster(secret: Uint8Array | undefined): void {
 async function refuseIfAgentAnswers(): Promise<void> {
   if (!(await agentAnswers())) return;
   const { name, phase } = await agentClient().status();
+  const upgrade = isPackaged() ? 'install the newer plumpos.deb' : "run the newer build's own program with 'join'";
   throw new PlumpError('PLUMP_BUSY', `this machine is a member already, as ${name} (${phase})`, {
-    hint: "to upgrade, run the newer build's own program with 'join'; to join another cluster, 'sudo plumpos leave' first",
+    hint: `to upgrade, ${upgrade}; to join another cluster, 'sudo plumpos leave' first`,
   });
 }
 

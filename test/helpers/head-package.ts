@@ -15,7 +15,7 @@ export function apt(lab: LabUnderTest, ...args: string[]): Promise<Ended> {
 /** Returns the package's state and version, followed by what dpkg finds wrong with its database and its files. */
 export function packageState(lab: LabUnderTest): Promise<string> {
   const query = "dpkg-query -W -f '${db:Status-Status} ${Version}\\n' plumpos";
-  return lab.on('head', 'sh', '-c', `${query}; dpkg --audit; dpkg --verify plumpos 2>/dev/null; true`);
+  return lab.on('head', 'sh', '-c', `${query}; dpkg --audit plumpos; dpkg --verify plumpos 2>/dev/null; true`);
 }
 
 /** Waits until the head's agent has joined and can run jobs. */
