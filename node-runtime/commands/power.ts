@@ -101,7 +101,7 @@ function warningLines(results: readonly PowerResult[], action: PowerAction): str
     error === undefined ? warnings.map((warning) => ({ name, warning })) : [],
   );
   return [...Map.groupBy(pairs, ({ warning }) => warning)].map(([warning, nodes]) =>
-    withoutControls(`warning: ${nodes.map(({ name }) => name).join(', ')} ${WORDS[action].risk}: ${warning}`),
+    withoutControls(`warning: ${nodes.map(({ name }) => name).join(', ')}: it ${WORDS[action].risk}: ${warning}`),
   );
 }
 

@@ -22,14 +22,14 @@ const lastWords = async (name: string) => (await lab.start(['console', name], { 
 const onOwnNode = (script: string) => lab.on('n1', 'sh', '-c', script);
 
 test.before(async () => {
-  // QEMU's e1000 has a driver that supports Wake-on-LAN, and virtio has none.
+  // Of QEMU's NICs, the RTL8139 has the registers for Wake-on-LAN.
   await lab.up(
     '2',
     '--head',
     '--cpus',
     'head=2',
     '--nic-model',
-    'n2=e1000',
+    'n2=rtl8139',
     '--medium',
     'n2=usb',
     '--capture',
@@ -95,7 +95,7 @@ test.serial('reboot warns only about a node that may not come back, and --force 
   t.like(await plumpos('reboot', '--force', 'n2'), {
     status: 0,
     stdout: 'n2: reboots; it loses the files in its scratch directory\n',
-    stderr: 'warning: n2 may not come back: the CD or USB stick that it booted from has been removed\n',
+    stderr: 'warning: n2: it may not come back: the CD or USB stick that it booted from has been removed\n',
   });
   // A virtual PC of the lab stops when it reboots.
   t.regex(await screen, /reboot: Restarting system/);
@@ -105,6 +105,14 @@ test.serial('reboot warns only about a node that may not come back, and --force 
     () => node('n2'),
     (now) => now?.state === 'alive' && now.id !== before?.id,
   );
+});
+
+test.serial('a node arms a NIC that supports Wake-on-LAN, and off warns about the other node', async (t) => {
+  t.like(await plumpos('off', '--all', '--dry-run'), {
+    stdout: 'n1: would switch off\nn2: would switch off\n',
+    stderr: 'warning: n1: it will need its power button: none of its NICs supports Wake-on-LAN\n',
+  });
+  t.true((await lab.events('n2')).some(({ type }) => type === 'nic.wake'));
 });
 
 test.serial('off --all ends both nodes, and their jobs finish at home', async (t) => {
@@ -118,7 +126,6 @@ test.serial('off --all ends both nodes, and their jobs finish at home', async (t
   t.like(await plumpos('off', '--all'), {
     status: 0,
     stdout: 'n1: switches off; 1 guest moved away\nn2: switches off; 1 guest moved away\n',
-    stderr: 'warning: n1 will need its power button: none of its NICs supports Wake-on-LAN\n',
   });
   for (const screen of screens) t.regex(await screen, /reboot: Power down/);
   await lab.settle('head', ['head alive', 'n1 left', 'n2 left']);
