@@ -14,12 +14,12 @@ const packagedFiles = () => root("find /usr/lib/plumpos /usr/share/plumpos -prin
 
 test.before(async () => {
   const released = await releasedHead('1f9c6b28');
-  await lab.upNative('0', '--head', '--no-join');
+  await lab.up('0', '--head', '--no-join', '--memory', 'head=2560', '--cpus', 'head=2');
   await lab.ok('copy', released, 'head:/root/released.tar.zst');
   await lab.ok('copy', path.join(finalFolder, 'head.tar.zst'), 'head:/root/same.tar.zst');
   await lab.ok('copy', DEB, 'head:/var/tmp/plumpos.deb');
-  await root(`for name in released same; do mkdir $name; tar -xf $name.tar.zst -C $name; done
-    same/plumpos/bin/plumpos key new; released/plumpos/bin/plumpos join --name desk --wait 300`);
+  await root(`for name in released same; do mkdir $name; tar -xf $name.tar.zst -C $name; rm $name.tar.zst; done
+    same/plumpos/bin/plumpos key new; released/plumpos/bin/plumpos join --name desk --wait 300; rm -r released`);
 });
 test.after.always(() => lab[Symbol.asyncDispose]());
 
@@ -46,7 +46,7 @@ test.serial('join and leave change no packaged file, and join refuses another bu
   const before = await packagedFiles();
   lab.hangUp();
   await root('plumpos leave; test ! -e /var/lib/plumpos');
-  await root('cp -a same other; echo >>other/plumpos/tools.cjs');
+  await root('cp -al same other; touch other/plumpos/lib/another-file');
   const joinOther = () => root('other/plumpos/bin/plumpos join 2>&1 || true');
   t.regex(await joinOther(), /is of another build.*\n.*sudo apt install/);
   await root('test ! -e /var/lib/plumpos; same/plumpos/bin/plumpos join --wait 300');
