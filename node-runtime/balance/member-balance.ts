@@ -12,7 +12,7 @@ import { MemoryGrowth } from './core/memory-growth.ts';
 import { type MemoryState, shortMemory } from './core/memory-pressure.ts';
 import type { MoveCost } from './core/move-cost.ts';
 import { figuresIn } from './core/node-load.ts';
-import { BALANCE, type BalanceSettings } from './core/settings.ts';
+import { BALANCE } from './core/settings.ts';
 import type { CpuSlot, ReservedPlacement, HomeBalance, SlotRequest } from '../home/core/home-deps.ts';
 import { shareOf } from '../job/core/fair-share.ts';
 import { maskAllows } from '../home/core/job-mask.ts';
@@ -28,6 +28,7 @@ import { type GuestReading, guestKey } from './guest-readings.ts';
 import { type LocalJob, localJob } from './local-job.ts';
 import type { MemberBalanceDeps } from './member-balance-deps.ts';
 import { MemberBook } from './member-book.ts';
+import { settingsOf } from './member-settings.ts';
 import { PastMoves } from './past-moves.ts';
 
 /** A member's load and the age of that information. */
@@ -36,12 +37,6 @@ export interface KnownLoad {
   readonly ageMs: number;
 }
 
-/** The reply timeout allows for busy or slow PCs. A round ends earlier once all members have replied. */
-const ROUND_MS = 500;
-/** A reservation must last while the home checks the job and the target. */
-const RESERVE_MS = 10_000;
-/** A resting member must still hear of the others within {@link BalanceSettings.maxAgeMs}. */
-const REST_PERIODS = 6;
 /** A job that was placed at home shows up in the readings within this time. */
 const PLACED_MS = 10_000;
 /** After `expel` the member takes no guests for this long, so that they do not return at once. */
@@ -359,18 +354,4 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   #isUnmeasured(guest: GuestReading | undefined): boolean {
     return guest?.runs === true && !this.#meters.isMeasured(guest.key);
   }
-}
-
-/** Adapts the defaults to real machines: slower replies, and no more concurrent migrations than homes allow. */
-function settingsOf({ moves }: MemberBalanceDeps): BalanceSettings {
-  return {
-    ...BALANCE,
-    roundMs: ROUND_MS,
-    reserveMs: RESERVE_MS,
-    restPeriods: REST_PERIODS,
-    outgoingShare: 0,
-    get outgoing() {
-      return moves();
-    },
-  };
 }

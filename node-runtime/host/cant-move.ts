@@ -10,7 +10,7 @@ import type { Guest } from './guest.ts';
 import { mfsBlockers, mfsLockBlockers } from './mfs-blockers.ts';
 import { type Holder, refusals } from './refused-files.ts';
 import { displayable } from './displayable.ts';
-import { guardOf } from './guard.ts';
+import { guardOf } from './guard-state.ts';
 
 /** The tasks of a job and the environment in which they run. */
 export interface JobTasks {

@@ -5,7 +5,8 @@ import { runShim } from '../linux/shim.ts';
 import type { TaskStatus } from '../model/task.ts';
 import type { Guest } from './guest.ts';
 import { isStopped, tasksOf } from './quiesce-guest.ts';
-import { guardOf, runGuard } from './guard.ts';
+import { runGuard } from './guard.ts';
+import { guardOf } from './guard-state.ts';
 
 const TIMEOUT_MS = 20_000;
 const STOP_SIGNALS = (1n << BigInt(constants.signals.SIGCHLD - 1)) | (1n << BigInt(constants.signals.SIGCONT - 1));

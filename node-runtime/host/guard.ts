@@ -1,43 +1,18 @@
-// Starts, reads and ends the guard of a guest whose host lacks CPU features of its home (native/guard/main.c).
+// Starts and ends the guard of a guest whose host lacks CPU features of its home (native/guard/main.c).
 import { mkdirSync } from 'node:fs';
 import { PlumpError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll-until.ts';
 import { GUARD } from '../linux/native-program.ts';
-import { processState } from '../linux/process-state.ts';
-import { readText } from '../linux/read-text.ts';
 import { runShim, type ShimRecord } from '../linux/shim.ts';
-import { CODE_TRAITS } from '../model/cpu-rules.ts';
 import { SCANS_FOLDER } from '../model/guest-paths.ts';
-import type { Hold } from '../model/guest.ts';
 import { displayable } from './displayable.ts';
+import { guardOf, killGuard, signalGuard } from './guard-state.ts';
 import type { Guest } from './guest.ts';
 
 /** A scan reads all of a job's code, which can be hundreds of megabytes on another member. */
 const RUN_TIMEOUT_MS = 600_000;
 const RELEASE_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 10;
-
-export interface GuardState {
-  readonly pid: number;
-  /** Why the guard keeps a thread from running. */
-  readonly hold: Hold | undefined;
-  /** The host PIDs of the processes that a signal has stopped. /proc shows a traced one as any other ptrace stop. */
-  readonly stopped: readonly number[];
-}
-
-/** Returns undefined unless a guard, or the program that adapts the guest, is running. */
-export function guardOf({ paths }: Pick<Guest, 'paths'>): GuardState | undefined {
-  const [text = ''] = readText(paths.guardState).split('\0');
-  const [, pid, start] = /^guard (\d+) (\d+)$/m.exec(text) ?? [];
-  if (pid === undefined || processState(Number(pid))?.start !== start) return undefined;
-  const [, name, file = ''] = /^hold (\S+) (.*)$/m.exec(text) ?? [];
-  const reason = CODE_TRAITS.find((trait) => trait === name) ?? 'instruction';
-  return {
-    pid: Number(pid),
-    hold: name === undefined ? undefined : { reason, file: displayable(file) },
-    stopped: [...text.matchAll(/^stopped (\d+)$/gm)].map(([, stopped]) => Number(stopped)),
-  };
-}
 
 /** Runs a command of `guard`, and returns its output. @throws PlumpError PLUMP_REFUSED */
 export async function runGuard(guest: Guest, args: readonly string[], more: readonly ShimRecord[]): Promise<string> {
@@ -76,24 +51,4 @@ export async function releaseGuard(guest: Guest): Promise<boolean> {
   const polling = { clock: guest.context.clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: RELEASE_TIMEOUT_MS };
   if (await pollUntil(() => !signalGuard(guest, 'SIGUSR1'), polling)) return true;
   throw new PlumpError('PLUMP_BUSY', `a task of job ${guest.ref.id} does not stop`);
-}
-
-/** The held threads then get their illegal instruction. */
-export function dropHold(guest: Guest): void {
-  signalGuard(guest, 'SIGUSR2');
-}
-
-/** The kernel then kills the tasks that it traces. */
-export function killGuard(guest: Pick<Guest, 'paths'>): void {
-  signalGuard(guest, 'SIGKILL');
-}
-
-/** Returns false if there is no guard. */
-function signalGuard(guest: Pick<Guest, 'paths'>, signal: NodeJS.Signals): boolean {
-  const guard = guardOf(guest);
-  try {
-    return guard !== undefined && process.kill(guard.pid, signal);
-  } catch {
-    return false;
-  }
 }

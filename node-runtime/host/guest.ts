@@ -24,7 +24,7 @@ import { Departure } from './departure.ts';
 import type { FileClients } from './file-clients.ts';
 import type { GuestRecord } from './guest-record.ts';
 import { Restraint } from './restraint.ts';
-import { killGuard } from './guard.ts';
+import { killGuard } from './guard-state.ts';
 
 /** What all guests of a host share. */
 export interface HostContext {

@@ -26,7 +26,7 @@ import { signalGuest } from './signal-guest.ts';
 import { startGuest } from './start-guest.ts';
 import { UsageCache } from './usage-cache.ts';
 import { scanGuest } from './adapt-guest.ts';
-import { dropHold, guardOf } from './guard.ts';
+import { dropHold, guardOf } from './guard-state.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules {

@@ -8,7 +8,7 @@ import type { TaskStatus } from '../model/task.ts';
 import { readTask } from '../linux/task-facts.ts';
 import type { Guest } from './guest.ts';
 import { pollUntil } from '../base/poll-until.ts';
-import { guardOf } from './guard.ts';
+import { guardOf } from './guard-state.ts';
 
 /** A shim that is traced or out of memory never answers, and waiting for it would also block the abort. */
 const CLOSE_TIMEOUT_MS = 10_000;

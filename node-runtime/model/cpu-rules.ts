@@ -42,10 +42,32 @@ export interface Finding {
 
 /** The trait that shows a use of a feature. `mmxext` is a part of SSE, and `misalignsse` is off unless a program asks. */
 const TRAIT_OF: Readonly<Record<string, CodeTrait | 'none'>> = {
-  ...{ mmxext: 'none', misalignsse: 'none', xsave: 'xsave', xsaveopt: 'xsave', xsavec: 'xsave', xgetbv1: 'xsave' },
-  ...{ sse4a: 'sse4a', '3dnow': '3dnow', '3dnowext': '3dnow', xop: 'xop', tbm: 'xop', fma4: 'fma4', clzero: 'clzero' },
-  ...{ sha_ni: 'sha', adx: 'adx', rdseed: 'rdseed', rdpid: 'rdpid', clwb: 'clwb', clflushopt: 'clwb', gfni: 'gfni' },
-  ...{ vaes: 'vaes', vpclmulqdq: 'vaes', pku: 'pku', ospke: 'pku', rtm: 'rtm', avx10: 'avx512' },
+  mmxext: 'none',
+  misalignsse: 'none',
+  xsave: 'xsave',
+  xsaveopt: 'xsave',
+  xsavec: 'xsave',
+  xgetbv1: 'xsave',
+  sse4a: 'sse4a',
+  '3dnow': '3dnow',
+  '3dnowext': '3dnow',
+  xop: 'xop',
+  tbm: 'xop',
+  fma4: 'fma4',
+  clzero: 'clzero',
+  sha_ni: 'sha',
+  adx: 'adx',
+  rdseed: 'rdseed',
+  rdpid: 'rdpid',
+  clwb: 'clwb',
+  clflushopt: 'clwb',
+  gfni: 'gfni',
+  vaes: 'vaes',
+  vpclmulqdq: 'vaes',
+  pku: 'pku',
+  ospke: 'pku',
+  rtm: 'rtm',
+  avx10: 'avx512',
 };
 
 /** A CPU without these features executes their instructions as others, without a fault. */

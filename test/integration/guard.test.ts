@@ -37,7 +37,7 @@ function adaptToK10(pids: readonly number[]): string {
 
 async function start(mode: string) {
   rmSync(`${directory}/${mode}.ready`, { force: true });
-  const child = spawn('./cpu-case', [mode], { cwd: directory });
+  const child = spawn(`${directory}/cpu-case`, [mode], { cwd: directory });
   const ended = endOf(child, '');
   await until('it is ready', () => existsSync(`${directory}/${mode}.ready`));
   const finish = async () => (child.kill('SIGCONT'), child.kill('SIGUSR1'), `${(await ended).stdout}`);

@@ -2,6 +2,7 @@
 import type { Clock } from '#runtime/base/clock.ts';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { GuestRef } from '#runtime/model/guest.ts';
+import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
 import type { HomeFiles } from './home-files.ts';
 import type { MemoryImage } from './memory-guest.ts';
 import type { MemoryHost } from './memory-host.ts';
@@ -15,6 +16,13 @@ export interface HostWorld {
   save(token: string, image: MemoryImage | undefined): void;
   /** Whether jobs hold a file lock. */
   readonly locks: boolean;
+}
+
+/** A failure of the next call of an operation. */
+export interface HostFault {
+  readonly on: keyof HostOps | keyof ImageReceiver;
+  /** `hangs` fails at the watchdog's timeout, and `is slow` succeeds after minutes. */
+  readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow' | 'has no room';
 }
 
 export function key({ home, id, generation }: GuestRef): string {

@@ -15,15 +15,8 @@ import type {
 import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
 import type { Finding } from '#runtime/model/cpu-rules.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
-import { type HostWorld, key, refused } from './host-world.ts';
+import { type HostFault, type HostWorld, key, refused } from './host-world.ts';
 import type { MemoryGuest, MemoryImage } from './memory-guest.ts';
-
-/** A failure of the next call of an operation. */
-export interface HostFault {
-  readonly on: keyof HostOps | keyof ImageReceiver;
-  /** `hangs` fails at the watchdog's timeout, and `is slow` succeeds after minutes. */
-  readonly what: 'fails' | 'hangs' | 'is refused' | 'is slow' | 'has no room';
-}
 
 /** What a killed agent waits for. */
 export const NEVER = new Promise<never>(() => {});
@@ -116,16 +109,9 @@ export class MemoryHost implements HostOps {
     return spec?.argv[0] === 'io_uring' ? ['io_uring'] : [];
   }
 
-  async scan(ref: GuestRef): Promise<readonly Finding[]> {
-    this.#guest(ref);
-    await this.#work('scan');
-    return this.code;
-  }
+  scan: HostOps['scan'] = async (ref) => (this.#guest(ref), await this.#work('scan'), this.code);
 
-  async dropHold(ref: GuestRef): Promise<void> {
-    delete this.#guest(ref).hold;
-    await this.#work('dropHold');
-  }
+  dropHold: HostOps['dropHold'] = async (ref) => void delete this.#guest(ref).hold;
 
   async prepare(ref: GuestRef): Promise<void> {
     this.#guest(ref);

@@ -3,7 +3,7 @@
 import test from 'ava';
 import { violations } from '../../../helpers/move-room/aftermath.ts';
 import { MIGRATION_CASES, type MigrationCase, sceneOf } from '../../../helpers/move-room/faults.ts';
-import type { HostFault } from '../../../helpers/move-room/memory-host.ts';
+import type { HostFault } from '../../../helpers/move-room/host-world.ts';
 import type { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
 const SOURCE = ['cantmove', 'list', 'link', 'precopy', 'quiet', 'dump', 'send', 'unlock', 'discard'] as const;
