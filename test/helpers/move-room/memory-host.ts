@@ -12,7 +12,7 @@ import type {
   PrecopyRecord,
   Reservation,
 } from '#runtime/model/guest.ts';
-import type { HostOps, ImageReceiver } from '#runtime/model/guest-ops.ts';
+import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { Finding } from '#runtime/model/cpu-rules.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
 import { type HostFault, type HostWorld, key, refused } from './host-world.ts';
