@@ -11,11 +11,8 @@ fetch_root() {
 	rm -rf /lib/modules
 	ln -s /netmodules/lib/modules /lib/modules
 	modprobe -a -q af_packet virtio_net 2>/dev/null
-	coldplug
-	get_address
+	find_server "$1"
 	say "PlumpOS fetches its root from $1 ..."
-	fetch_file "$1" id && cmp -s /fetched/id /etc/plumpos/id ||
-		fail "$1 has no root for this kernel and initrd" 'Let kernel, initrd and root come from the same build.'
 	fetch_listed "$1"
 	mv "$modules" /fetched/
 	ifconfig "$nic" 0.0.0.0 down
@@ -30,35 +27,56 @@ fetch_listed() {
 	done
 }
 
-# fetch_file URL NAME: downloads one file over HTTP or TFTP. A failed download leaves no partial file.
+# fetch_file URL NAME [SECONDS]: downloads one file over HTTP or TFTP. A failed download leaves no partial file.
 fetch_file() {
 	case $1 in
 		tftp://*)
 			rest=${1#tftp://}
 			host=${rest%%/*}
 			folder=${rest#"$host"}
-			tftp -g -b 1428 -l "/fetched/$2" -r "${folder#/}/$2" "${host%%:*}" 2>/dev/null
+			${3:+timeout $3} tftp -g -b 1428 -l "/fetched/$2" -r "${folder#/}/$2" "${host%%:*}"
 			;;
-		*) wget -q -O "/fetched/$2" "$1/$2" 2>/dev/null ;;
-	esac && return 0
+		*) ${3:+timeout $3} wget -q -O "/fetched/$2" "$1/$2" ;;
+	esac 2>/dev/null && return 0
 	rm -f "/fetched/$2"
 	return 1
 }
 
-# Tries DHCP on each NIC that has a link until one gets an address. The boot fails after 30 rounds.
-get_address() {
+# find_server URL: sets nic to a NIC through which URL has this image's id. The boot fails after 30 rounds.
+find_server() {
+	problem='no network card got an address, so the root cannot be fetched'
+	advice='Check the cable and the DHCP server.'
 	rounds=0
 	while [ $rounds -lt 30 ]; do
+		# A USB NIC appears seconds after the driver of its controller has loaded.
+		coldplug
 		for path in /sys/class/net/*; do
 			nic=${path##*/}
 			[ "$nic" = lo ] && continue
 			ifconfig "$nic" up 2>/dev/null
 			[ "$(cat "$path/carrier" 2>/dev/null)" = 1 ] || continue
-			udhcpc -i "$nic" -n -q -t 3 -T 2 -s /lib/plumpos/lease >/dev/null 2>&1 && return
+			udhcpc -i "$nic" -n -q -t 3 -T 2 -s /lib/plumpos/lease >/dev/null 2>&1 || continue
+			has_our_id "$1" && return
+			# This may be another network, whose address and default route would misdirect the next NIC's packets.
+			ifconfig "$nic" 0.0.0.0
 		done
-		[ $rounds = 5 ] && say 'PlumpOS waits for an address from the network ...'
+		[ $rounds = 5 ] && say "PlumpOS keeps trying: $problem" "$advice"
 		rounds=$((rounds + 1))
 		sleep 1
 	done
-	fail 'no network card got an address, so the root cannot be fetched' 'Check the cable and the DHCP server.'
+	fail "$problem" "$advice"
+}
+
+# has_our_id URL: sets problem and advice if it fails. A wrong id stays the problem when another NIC gets no answer.
+has_our_id() {
+	if fetch_file "$1" id 10; then
+		cmp -s /fetched/id /etc/plumpos/id && return
+		has_answered=1
+		problem="$1 has no root for this kernel and initrd"
+		advice='Let kernel, initrd and root come from the same build.'
+	elif [ -z "$has_answered" ]; then
+		problem="$nic got an address, but $1/id cannot be fetched"
+		advice='Check the cable to that server, that it still runs, and its firewall.'
+	fi
+	return 1
 }
