@@ -8,8 +8,9 @@ import { labLikeARoom, testNothingLeftBehind } from '../helpers/lab-fixtures.ts'
 import { endLoops, startLoops } from '../helpers/loops.ts';
 import { expectRightAfterResume, expectWholeAfterPrecopy } from '../helpers/migration-checks.ts';
 
-// The head and n1 are alike. n2 keeps the lab's plain CPU, without XSAVE and SSE4, so jobs are adapted and guarded there.
-const { lab, disks } = labLikeARoom('ext4', '--cpu', 'head=SandyBridge', '--cpu', 'n1=SandyBridge');
+// The head and n1 are alike. n2 has no AVX and no XSAVE, so jobs are adapted and guarded there.
+const CPUS = ['head=IvyBridge', 'n1=IvyBridge', 'n2=Westmere,+rdrand'];
+const { lab, disks } = labLikeARoom('ext4', ...CPUS.flatMap((cpu) => ['--cpu', cpu]));
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 test.serial('a head and two nodes see each other, and showmap lists all three', async (t) => {
@@ -48,7 +49,7 @@ test.serial('the threads of a job lose no change while it migrates to and from a
   await expectWholeAfterPrecopy(t, lab, { program: 'threads', megabytes: 24, targets: ['n1', 'n2'] });
 });
 
-test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab));
+test.serial('a job resumes from its checkpoint on another member', (t) => expectRightAfterResume(t, lab, 'head'));
 
 // The members have five CPUs, so five loops need both nodes.
 test.serial('five loops started at home spread to the nodes by themselves, and each result is right', async (t) => {

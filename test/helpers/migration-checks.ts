@@ -31,13 +31,13 @@ export async function expectWholeAfterPrecopy(
     t.regex(steps.map(({ name }) => name).join(' '), / link precopy .*hold /);
 }
 
-/** Stops a job on n1 with a checkpoint, resumes it on n2, and expects each line of its output once. */
-export async function expectRightAfterResume(t: ExecutionContext, lab: LabUnderTest): Promise<void> {
+/** Stops a job on n1 with a checkpoint, resumes it on the target, and expects each line of its output once. */
+export async function expectRightAfterResume(t: ExecutionContext, lab: LabUnderTest, target = 'n2'): Promise<void> {
   const step = (words: string) => aliceRuns(lab, `timeout 400 bash checkpoint.sh ${words}`);
   await giveAlice(lab, 'steps.c', 'checkpoint.sh');
   await step('start --on n1');
   const { id } = JSON.parse(await aliceRuns(lab, 'plumpos checkpoint $(cat pid) --json --stop')) as CheckpointReport;
   t.is(await step('ended'), 'status 75');
-  await step(`resume ${id} --on n2`);
+  await step(`resume ${id} --on ${target}`);
   t.is(await step('finish'), 'status 0\nthe output is right');
 }
