@@ -19,7 +19,8 @@ export async function addSlurmNode(directory: string, keyFile: string, controlle
     mkdirSync(file(name), { recursive: true });
   const mungeKey = randomBytes(128);
   writeFileSync(file('munge.key'), mungeKey);
-  const recipe = /plumpos (package add .*)/.exec(readFileSync(path.join(root, 'docs/image.md'), 'utf8'))?.[1] ?? '';
+  const recipe =
+    /plumpos (package add slurmd .*)/.exec(readFileSync(path.join(root, 'docs/image.md'), 'utf8'))?.[1] ?? '';
   await plumpos(directory, recipe.split(' '));
   copyFileSync(path.join(root, 'docs/slurm/slurmd'), file('overlay/etc/plumpos/services/slurmd'));
   writeFileSync(file('overlay/etc/slurm/controller'), `${controller}\n`);
