@@ -15,11 +15,14 @@ const WANTS = '/etc/systemd/system/multi-user.target.wants';
 const SEARCH_PATH = `${HEAD_TREE}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
 /** The agent is mostly idle. On emulated PCs, V8's compilers and helper threads cost it more CPU than they saved. */
 const INTERPRETED = ['--no-opt', '--no-maglev', '--no-sparkplug', '--single-threaded'];
+/** On a PC with much memory, V8 would let the garbage of a long batch grow to several times the live heap. */
+const SMALL_HEAP = ['--max-semi-space-size=8', '--heap-growing-percent=25'];
 /** Without this flag, the first TLS connection parses all of Node.js's root certificates, none of which is needed. */
 const NO_ROOT_CERTIFICATES = '--use-openssl-ca';
 const AGENT = [
   `${HEAD_TREE}/bin/node`,
   ...INTERPRETED,
+  ...SMALL_HEAP,
   NO_ROOT_CERTIFICATES,
   '--disable-warning=ExperimentalWarning',
   `${HEAD_TREE}/agent.cjs`,
