@@ -76,11 +76,19 @@ export const FULL_PARTS: readonly Part[] = [
   part(
     'addons',
     'build',
-    'package add, list and remove, and --firmware',
+    'package add, list and remove, --firmware, sbatch and Java',
+    'docs/slurm/',
     ...BUILD,
     ...builder('addons/', 'commands/package'),
   ),
   part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe', ...BOOT),
+  part(
+    'netboot',
+    'boot',
+    'a USB NIC, a second network, an incomplete iPXE (needs root)',
+    ...BOOT,
+    ...runtime('serve/'),
+  ),
   part('console', 'boot', "a node's screen and keys, plumpos boot", ...BOOT, ...runtime('nic/', 'agent/')),
   part(
     'membership',
