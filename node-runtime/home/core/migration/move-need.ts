@@ -28,7 +28,8 @@ export async function needOfMove(home: NeedDeps, job: Job, candidates: readonly 
   const isAlike = candidates.every((other) => other.immobile !== undefined || fitsUnchanged(cpu, other));
   const code = isAlike ? [] : await home.host(job.host).scan(currentRef(home.self, job));
   const result = { ...need, adapts: { home: self, code, barred: job.barredCpus ?? [] } };
+  if (isAlike) return result;
   const kinds = new Set(members.filter((member) => cpuBlockers(member, result).length > 0).map(cpuKind));
-  if (!isAlike) job.unsuitedCpus = { kinds: [...kinds], until: home.clock.wall() + UNSUITED_MS };
+  job.unsuitedCpus = { kinds: [...kinds], until: home.clock.wall() + UNSUITED_MS };
   return result;
 }
