@@ -153,6 +153,7 @@ export const FULL_PARTS: readonly Part[] = [
     ...runtime('head/', 'package-hook', 'commands/installed-agent', 'commands/join', 'cli/'),
     ...builder('debian/', 'formats/ar', 'render/debian-package', 'steps/make-deb', 'steps/make-head'),
   ),
+  part('power', 'cluster', 'off, reboot, wake and a bug report', ...JOBS, 'rootfs/', ...runtime('power/', 'nic/')),
   part('capture', 'cluster', 'ordinary processes migrate on request', ...JOBS, ...runtime('capture/')),
   part('plain', 'cluster', 'prove --plain on a node', ...BALANCE, ...runtime('capture/')),
   part(
