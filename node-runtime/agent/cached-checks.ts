@@ -1,11 +1,11 @@
-// Keeps the results of checks that run other programs, so that a status request can use them at once.
+// Shares the results of checks that run other programs among the status requests of the same moment.
 import { type Clock, sleep } from '../base/clock.ts';
 import type { Check } from '../model/status.ts';
 
 /** A result is reused for this long. */
 const CACHE_MS = 2000;
-/** A status request waits at most this long for the result, because programs start slowly on a busy machine. */
-const QUERY_TIMEOUT_MS = 1000;
+/** Programs start slowly on a busy machine. After this time, the status is sent without these checks. */
+const QUERY_TIMEOUT_MS = 10_000;
 
 /** Runs the checks on demand, because the owner may have fixed a problem a moment ago. */
 export class CachedChecks {
@@ -32,6 +32,7 @@ export class CachedChecks {
   }
 
   async #runQuery(): Promise<void> {
+    this.#checks = [];
     this.#checks = await this.#query().catch(() => []);
     this.#queriedAt = this.#clock.now();
     this.#pending = undefined;

@@ -1,6 +1,8 @@
 // Tests the cache of the checks that run other programs.
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { CachedChecks } from '#runtime/agent/cached-checks.ts';
+import { sleep } from '#runtime/base/clock.ts';
 import type { Check } from '#runtime/model/status.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 
@@ -18,11 +20,20 @@ test('a failed check is reused for a moment, and clears once the problem is fixe
   t.deepEqual(cached.checks(), []);
 });
 
-test('a slow check does not block the status', async (t) => {
+test('a slow check is awaited, and one that hangs neither blocks the status nor shows its last result', async (t) => {
   const clock = new VirtualClock();
-  const cached = new CachedChecks(clock, () => new Promise(() => {}));
-  const looked = cached.look();
-  clock.pass(1000);
-  await looked;
-  t.deepEqual(cached.checks(), []);
+  const closed: Check[] = [{ name: 'firewall', ok: false, text: 'closed' }];
+  let delayMs = 3000;
+  const cached = new CachedChecks(clock, () => sleep(clock, delayMs).then(() => closed));
+  const look = async (passingMs: number) => {
+    const checks = cached.look().then(() => cached.checks());
+    clock.pass(passingMs / 2);
+    await setImmediate();
+    clock.pass(passingMs / 2);
+    return await checks;
+  };
+  t.deepEqual(await look(3000), closed);
+  clock.pass(60_000);
+  delayMs = 3_600_000;
+  t.deepEqual(await look(10_000), []);
 });
