@@ -39,6 +39,10 @@ const BALANCE = runtime('balance/', 'settings/', 'home/', 'agent/', 'commands/',
 const NETWORK = runtime('nic/', 'discovery/', 'overlay/', 'membership/', 'agent/');
 const I586 = [...BOOT, ...runtime('engine/')];
 const LAB = builder('lab/', 'commands/lab');
+const PACKAGE = [
+  ...runtime('head/', 'package-hook', 'commands/installed-agent', 'commands/join', 'cli/'),
+  ...builder('debian/', 'formats/ar', 'render/debian-package', 'steps/make-deb', 'steps/make-head'),
+];
 
 const part = (name: string, kind: Kind, summary: string, ...covers: string[]): Part => ({
   name,
@@ -154,13 +158,8 @@ export const FULL_PARTS: readonly Part[] = [
     'a head of the last release is upgraded',
     ...runtime('head/', 'checkpoint/', 'history/', 'model/'),
   ),
-  part(
-    'package',
-    'cluster',
-    'plumpos.deb: lintian, completion, and apt on a head with jobs (needs root)',
-    ...runtime('head/', 'package-hook', 'commands/installed-agent', 'commands/join', 'cli/'),
-    ...builder('debian/', 'formats/ar', 'render/debian-package', 'steps/make-deb', 'steps/make-head'),
-  ),
+  part('package', 'cluster', 'plumpos.deb: lintian, completion, and apt on a head with jobs (needs root)', ...PACKAGE),
+  part('package-change', 'cluster', "a head changes from the last release's tarball to plumpos.deb", ...PACKAGE),
   part('power', 'cluster', 'off, reboot, wake and a bug report', ...JOBS, 'rootfs/', ...runtime('power/', 'nic/')),
   part('capture', 'cluster', 'ordinary processes migrate on request', ...JOBS, ...runtime('capture/')),
   part('plain', 'cluster', 'prove --plain on a node', ...BALANCE, ...runtime('capture/')),
