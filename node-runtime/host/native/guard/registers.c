@@ -24,16 +24,6 @@ struct place {
 
 static uint8_t area[MAX_XSAVE_BYTES];
 
-uint32_t own_xsave_mask(void)
-{
-	unsigned eax, ebx, ecx, edx;
-	__cpuid(1, eax, ebx, ecx, edx);
-	if (!(ecx & bit_OSXSAVE))
-		return 0;
-	__asm__ volatile("xgetbv" : "=a"(eax), "=d"(edx) : "c"(0));
-	return eax;
-}
-
 static struct place place_of(unsigned set)
 {
 	unsigned eax, ebx, ecx, edx;

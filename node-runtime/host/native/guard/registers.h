@@ -6,13 +6,14 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "native/xcr0.h"
+
 enum { MAX_XSAVE_BYTES = 16384, FXSAVE_BYTES = 512 };
 
 /* Masks of register sets, as in XCR0. */
 enum { SETS_LEGACY = 0x3, SET_AVX = 0x4, SETS_MPX = 0x18, SET_ZMM_UPPER = 0x40, SETS_AVX512 = 0xe0, SET_PKRU = 0x200 };
 
-/* This CPU's XCR0, or 0 without XSAVE, and the size of its XSAVE area. */
-uint32_t own_xsave_mask(void);
+/* The size of this CPU's XSAVE area. */
 uint32_t own_xsave_bytes(void);
 
 /* Returns those of the sets that are not all zero in an XSAVE area of this CPU. */

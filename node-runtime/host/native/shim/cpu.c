@@ -4,6 +4,8 @@
 #include <cpuid.h>
 #include <stdio.h>
 
+#include "native/xcr0.h"
+
 /* Prints nothing for a leaf that the CPU does not have. A subleaf that it does not have reads as zero. */
 static void print_leaf(unsigned leaf, unsigned subleaf)
 {
@@ -15,17 +17,6 @@ static void print_leaf(unsigned leaf, unsigned subleaf)
 		printf("%x.%x.%s %x\n", leaf, subleaf, names[i], values[i]);
 }
 
-/* Returns the low half of XCR0, or 0 if the kernel has not enabled XSAVE: XGETBV raises SIGILL then. */
-static unsigned read_xcr0(void)
-{
-	unsigned eax, ebx, ecx, edx;
-	__cpuid(1, eax, ebx, ecx, edx);
-	if (!(ecx & bit_OSXSAVE))
-		return 0;
-	__asm__ volatile("xgetbv" : "=a"(eax), "=d"(edx) : "c"(0));
-	return eax;
-}
-
 int cpu_print(void)
 {
 	static const unsigned leaves[][2] = {
@@ -33,6 +24,6 @@ int cpu_print(void)
 	};
 	for (size_t i = 0; i < sizeof leaves / sizeof leaves[0]; i++)
 		print_leaf(leaves[i][0], leaves[i][1]);
-	printf("xcr0 %x\n", read_xcr0());
+	printf("xcr0 %x\n", own_xsave_mask());
 	return fflush(stdout) == 0 ? 0 : 1;
 }
