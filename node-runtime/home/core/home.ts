@@ -18,6 +18,7 @@ import { JobQueue, type Queued } from './job-queue.ts';
 import { Launcher } from './launch.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { offload } from './migration/offload.ts';
+import { unsuitedCpuExpiry } from './migration/move-need.ts';
 import { Rescue } from './migration/rescue.ts';
 import { Starvation } from './migration/starvation.ts';
 import type { StartRequest } from './new-job.ts';
@@ -63,6 +64,7 @@ export class Home implements Disposable {
       this.#signals,
       this.#queue,
       new Starvation(parts, this.#mover),
+      unsuitedCpuExpiry(parts),
       new Rescue(parts, this.#mover),
       captureHook(parts),
       this.checkpoints,

@@ -30,7 +30,7 @@ export function cpuNeedOf(job: Job, members: readonly NodeView[]): Cpu {
  */
 export function cpuNeedAfterMove(job: Job, target: string, members: readonly NodeView[]): Cpu {
   const need = cpuNeedOf(job, members);
-  const [there, home] = [members.find(({ overlay }) => overlay === target), members.find(({ self }) => self)];
+  const [there, home] = memberAndHome(target, members);
   if (there === undefined) return need;
   // The scan has shown that the job does not use a feature that both lack.
   const kept = need.cpuFlags.filter((flag) => there.cpuFlags.includes(flag) || home?.cpuFlags.includes(flag) !== false);
@@ -41,7 +41,7 @@ export function cpuNeedAfterMove(job: Job, target: string, members: readonly Nod
 /** What the job's host must do before the job can run on `target`. It is undefined if nothing is needed, or possible. */
 export function adaptationFor(job: Job, target: string, members: readonly NodeView[]): Adaptation | undefined {
   const need = cpuNeedOf(job, members);
-  const [there, home] = [members.find(({ overlay }) => overlay === target), members.find(({ self }) => self)];
+  const [there, home] = memberAndHome(target, members);
   if (there === undefined || home === undefined || fitsUnchanged(need, there) || !canAdapt(need, there))
     return undefined;
   return {
@@ -54,7 +54,7 @@ export function adaptationFor(job: Job, target: string, members: readonly NodeVi
 
 /** How the member must guard a job that has seen these features. A job that could never come home needs no guard. */
 export function guardFor(member: string, seen: readonly string[], members: readonly NodeView[]): Guarding | undefined {
-  const [there, home] = [members.find(({ overlay }) => overlay === member), members.find(({ self }) => self)];
+  const [there, home] = memberAndHome(member, members);
   const guarding = there && home && guardingOn(there, seen, home);
   const isMobile = (view: NodeView | undefined) => view !== undefined && criuTrouble(view) === undefined;
   return guarding?.isStrict === true || (isMobile(there) && isMobile(home)) ? guarding : undefined;
@@ -63,8 +63,7 @@ export function guardFor(member: string, seen: readonly string[], members: reado
 /** The message for a job that SIGILL ended on a member that lacks features of its home; otherwise undefined. */
 export function sigillAdvice(job: Job, status: number, members: readonly NodeView[]): string | undefined {
   if (status !== SIGILL_STATUS) return undefined;
-  const home = members.find(({ self }) => self);
-  const host = members.find(({ overlay }) => overlay === job.host);
+  const [host, home] = memberAndHome(job.host, members);
   if (home === undefined || host === undefined) return undefined;
   if (is32Bit(host))
     return (
@@ -79,4 +78,8 @@ export function sigillAdvice(job: Job, status: number, members: readonly NodeVie
     `${missing.slice(0, MAX_FEATURES_SHOWN).join(' ')}${more}. ` +
     `If the program was built for the CPU of ${home.name}, run it with --not ${host.name}`
   );
+}
+
+function memberAndHome(member: string, members: readonly NodeView[]): [NodeView | undefined, NodeView | undefined] {
+  return [members.find(({ overlay }) => overlay === member), members.find(({ self }) => self)];
 }

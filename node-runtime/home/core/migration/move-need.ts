@@ -3,7 +3,9 @@ import { PlumpError } from '../../../base/errors.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
 import { cpuKind, fitsUnchanged } from '../../../model/cpu-rules.ts';
 import type { Uses } from '../home-parts.ts';
+import type { JobHook } from '../hooks.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
+import { traitsOf } from '../job-traits.ts';
 import { type Candidate, cpuBlockers, type Need } from '../placement.ts';
 
 export type NeedDeps = Uses<'self' | 'clock' | 'host' | 'members' | 'reports'>;
@@ -32,4 +34,17 @@ export async function needOfMove(home: NeedDeps, job: Job, candidates: readonly 
   const kinds = new Set(members.filter((member) => cpuBlockers(member, result).length > 0).map(cpuKind));
   job.unsuitedCpus = { kinds: [...kinds], until: home.clock.wall() + UNSUITED_MS };
   return result;
+}
+
+/** Tells the balancer of a job's host when it may propose the unsuited CPUs again. */
+export function unsuitedCpuExpiry({ self, clock, host }: NeedDeps): JobHook {
+  return {
+    reported(job) {
+      if (job.unsuitedCpus === undefined || clock.wall() <= job.unsuitedCpus.until) return;
+      delete job.unsuitedCpus;
+      host(job.host)
+        .steer(currentRef(self, job), traitsOf(clock, job))
+        .catch(() => {});
+    },
+  };
 }

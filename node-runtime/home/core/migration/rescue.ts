@@ -5,10 +5,9 @@ import { cpuKind, findingText } from '../../../model/cpu-rules.ts';
 import type { GuestView, Hold } from '../../../model/guest.ts';
 import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
-import { traitsOf } from '../job-traits.ts';
 import type { Mover } from './mover.ts';
 
-type Deps = Uses<'self' | 'clock' | 'event' | 'host' | 'members' | 'liveness'>;
+type Deps = Uses<'self' | 'event' | 'host' | 'members' | 'liveness'>;
 
 /** Some obstacles, such as a directory that is being read, can be gone a moment later. */
 const MAX_REFUSALS = 3;
@@ -26,14 +25,7 @@ export class Rescue implements JobHook {
   }
 
   reported(job: Job, { hold }: GuestView): void {
-    const { self, clock, host } = this.#home;
-    if (job.unsuitedCpus !== undefined && clock.wall() > job.unsuitedCpus.until) {
-      delete job.unsuitedCpus;
-      host(job.host)
-        .steer(currentRef(self, job), traitsOf(clock, job))
-        .catch(() => {});
-    }
-    if (hold === undefined || job.host === self || this.#busy.has(job)) return;
+    if (hold === undefined || job.host === this.#home.self || this.#busy.has(job)) return;
     this.#busy.add(job);
     void this.#bringHome(job, hold).finally(() => this.#busy.delete(job));
   }
