@@ -37,15 +37,14 @@ export function gateStages({ kinds, isRoot, includeFullTier }: GateRequest): rea
     const names = lanes.flat().map(({ kind }) => kind);
     return { name: names.join(', '), budgetMinutes, lanes };
   };
-  // As root the integration tests mostly wait, which leaves the CPUs to the build tests. In virtual PCs they do not.
+  // As root the integration tests mostly wait, which leaves a CPU to the others. In virtual PCs they do not.
   const middle = isRoot
-    ? [stage(8, suite('integration'), suite('build', 19))]
-    : [stage(14, suite('integration')), stage(2, suite('build'))];
+    ? [stage(10, suite('integration'), [...suite('build', 19), ...suite('boot', 5), ...suite('fuzz', 19)])]
+    : [stage(14, suite('integration')), stage(2, suite('build')), stage(4, suite('boot'), suite('fuzz', 19))];
   return [
-    stage(7, [...suite('lint'), ...suite('unit'), ...suite('web')]),
+    // Most linters use one CPU, and the other tests leave gaps while they wait.
+    stage(8, suite('lint', 19), [...suite('unit'), ...suite('web')]),
     ...middle,
-    // A booting PC uses one CPU.
-    stage(4, suite('boot'), suite('fuzz', 19)),
-    stage(13, suite('cluster')),
+    stage(14, suite('cluster')),
   ].filter(({ name }) => name !== '');
 }

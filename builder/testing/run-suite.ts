@@ -36,7 +36,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
     previous = now;
   };
   if (kind === 'lint') {
-    if (match === undefined) for await (const check of runChecks(root, io)) add(check);
+    if (match === undefined) for await (const check of runChecks(root, io, nice)) add(check);
   } else {
     const files = [...new Set(globSync([...globs], { cwd: root }))].toSorted();
     const run = {
