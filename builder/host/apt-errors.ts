@@ -6,6 +6,12 @@ import { keyringSteps } from './debian-keyring.ts';
 const MAX_ERROR_LINES = 3;
 /** The wording of gpgv, and of sqv, which apt 3 uses. apt prints it as a warning, before an error without the cause. */
 const MISSING_KEY = /NO_PUBKEY|Missing key|no keyring is specified/;
+const NOT_FOUND = /^ +(404 |File not found)/m;
+
+interface Output {
+  readonly stdout: string;
+  readonly stderr: string;
+}
 
 export function missingPackageError(name: string): PlumpError {
   return new PlumpError('PLUMP_FETCH', `the Debian archive has no package '${name}'`, {
@@ -21,10 +27,10 @@ export function aptError(command: string, cause: unknown): PlumpError {
   const omitted = lines.splice(MAX_ERROR_LINES).length;
   if (omitted > 0) lines.push(`… and ${omitted} more errors`);
   const message = `apt-get ${command} failed: ${lines.join('\n') || messageOf(cause)}`;
-  return new PlumpError('PLUMP_FETCH', message, { hint: hintFor(stderrOf(cause)), cause });
+  return new PlumpError('PLUMP_FETCH', message, { hint: hintFor(outputOf(cause)), cause });
 }
 
-function hintFor(stderr: string): string {
+function hintFor({ stdout, stderr }: Output): string {
   if (MISSING_KEY.test(stderr) && stderr.includes('is not signed')) {
     const steps = [
       ...keyringSteps(),
@@ -32,14 +38,15 @@ function hintFor(stderr: string): string {
     ];
     return ['apt lacks the key with which the archive is signed.', ...steps].join('\n  ');
   }
-  if (stderr.includes('does not have a Release file'))
+  // apt also misses the Release file of an archive that it cannot reach. Only its progress lines tell the difference.
+  if (stderr.includes('does not have a Release file') && NOT_FOUND.test(stdout))
     return "check the suite's name and the archive's address, which is that of the directory that contains dists/";
   return "check the network connection, and that 'apt-get update' can reach its archive";
 }
 
 /** Returns apt's error lines, without the details that follow them (such as the hashes of a mismatch). */
 export function aptErrorLines(error: unknown): string[] {
-  return stderrOf(error).match(/^E: .*/gm) ?? [];
+  return outputOf(error).stderr.match(/^E: .*/gm) ?? [];
 }
 
 /** Whether `apt-get update` failed only for optional sources. It has then fetched the lists of all others. */
@@ -49,8 +56,8 @@ export function onlyOptionalFailed(error: unknown, sources: readonly AptSource[]
   return lines.length > 0 && lines.every((line) => suites.some((suite) => line.includes(suite)));
 }
 
-function stderrOf(error: unknown): string {
-  const { stderr, cause } = error as { stderr?: unknown; cause?: unknown };
-  if (typeof stderr === 'string') return stderr;
-  return cause === undefined ? '' : stderrOf(cause);
+function outputOf(error: unknown): Output {
+  const { stdout = '', stderr, cause } = error as Partial<Output> & { cause?: unknown };
+  if (typeof stderr === 'string') return { stdout, stderr };
+  return cause === undefined ? { stdout: '', stderr: '' } : outputOf(cause);
 }

@@ -222,7 +222,7 @@ export class AptRoot {
     if (stampStats && !this.#options.fresh && Date.now() - stampStats.mtimeMs < MAX_LIST_AGE_MS) return;
     this.#options.notice('fetching the Debian package lists');
     try {
-      await this.#apt(['update', '-qq', '--error-on=any']).catch((error: unknown) => {
+      await this.#apt(['update', '-q', '--error-on=any']).catch((error: unknown) => {
         if (!onlyOptionalFailed(error, this.#options.sources)) throw error;
       });
     } catch (error) {

@@ -102,6 +102,16 @@ test.serial('the build fails with a fetch error without a network and a cache', 
   await refuses(t, place, (at) => at.runIn('n', 'exec "$@"', ...args), unreachable);
 });
 
+test.serial('the build names a wrong address of the archive, and does not blame the network for it', async (t) => {
+  const empty = createServer((client) => client.resume().end('HTTP/1.0 404 Not Found\r\nContent-Length: 0\r\n\r\n'));
+  t.teardown(() => empty.close());
+  await once(empty.listen(0, '127.0.0.1'), 'listening');
+  using place = new Workplace();
+  const mirror = `http://127.0.0.1:${(empty.address() as AddressInfo).port}/debian`;
+  const wrong = { status: 75, code: 'PLUMP_FETCH', message: /check the suite's name and the archive's address/ };
+  await refuses(t, place, (at) => at.run('build', '--mirror', mirror), wrong);
+});
+
 test.serial('the build succeeds without a network if everything is cached', async (t) => {
   using place = new Workplace(['media']);
   const end = await place.runIn('n', 'exec "$@"', 'build');
