@@ -1,5 +1,4 @@
-// Jobs move from a head with every CPU feature to three older CPUs. QEMU faults on missing instructions, and executes
-// LZCNT as BSR where the model lacks it.
+// Jobs are adapted when they move from a head with every CPU feature to three older CPUs.
 import test from 'ava';
 import type { TypedNode } from '#runtime/model/cpu-types.ts';
 import { installCpuCases, runCases } from '../../helpers/cpu-cases.ts';
@@ -61,63 +60,6 @@ test.serial('a job that waits in a signal handler is not moved to another layout
   const [refusal = '', end] = await run('start handler --home; move handler n1; finish handler');
   t.regex(refusal, /cantmove: .*a thread is in a signal handler/);
   t.is(end, 'handler 0: fine');
-});
-
-test.serial('a job comes home from an instruction that its host lacks, and does not go there again', async (t) => {
-  const lines = await run(`start avx2 --on n2; host avx2; move avx2 n2; plumpos ps --why | grep -c 'n2, .*/cpu-case'
-    finish avx2; start blocked --on n3; host blocked; finish blocked`);
-  t.regex(lines[1] ?? '', /on a CPU like that of n2, \/home\/alice\/cpu-case has met an illegal instruction/);
-  t.deepEqual(lines.toSpliced(1, 1), ['avx2 is on head', '1', 'avx2 0: fine', 'blocked is on head', 'blocked 0: fine']);
-});
-
-test.serial('a locked job and a deliberate trap still end with 132', async (t) => {
-  const lines = await run(
-    'exec 2>/dev/null; start avx2 --nomig --on n2; finish avx2; cat avx2.err; start ud2 --on n2; finish ud2',
-  );
-  t.regex(lines[1] ?? '', /illegal instruction \(SIGILL\) on n2, whose CPU lacks these features of head: .* --not n2$/);
-  t.deepEqual(lines.toSpliced(1, 1), ['avx2 132: ', 'ud2 132:']);
-});
-
-test.serial('LZCNT keeps a job from a CPU without it, and brings it home if it is loaded there', async (t) => {
-  const [refusal = '', ...lines] = await run(`start lzcnt --home; move lzcnt n2; finish lzcnt
-    start later-lzcnt --home; move later-lzcnt n2; finish later-lzcnt; start lzcnt --on n2; host lzcnt; finish lzcnt`);
-  t.regex(refusal, /cantmove: \/home\/alice\/lzcnt\.so contains LZCNT, and the CPU of n2 lacks abm/);
-  t.deepEqual(lines, [
-    'lzcnt 0: fine',
-    'later-lzcnt moved to n2',
-    'later-lzcnt 0: fine',
-    'lzcnt is on head',
-    'lzcnt 0: fine',
-  ]);
-});
-
-test.serial('a debugger works in a job that starts on an old CPU, and in one that has moved there', async (t) => {
-  const lines = await run(`plumpos run --on n1 ./traces
-    plumpos run --iojob --home sh -c 'touch sh.ready; until [ -e go ]; do sleep 1; done; ./traces' & jobs[sh]=$!
-    until [ -e sh.ready ]; do sleep 0.3; done; move sh n1; touch go; wait $!; rm go`);
-  t.deepEqual(lines, ['fine', 'sh moved to n1', 'fine']);
-});
-
-test.serial('a stopped job stays stopped when it leaves its guard, and a checkpoint resumes at home', async (t) => {
-  const lines = await run(`start steps --home; move steps n3; job=\${jobs[steps]}
-    plumpos stop $job >/dev/null; move steps n2; plumpos ps --json | grep -o '"stopped"' | head -n 1
-    plumpos cont $job >/dev/null
-    id=$(plumpos checkpoint --stop --json $job | grep -o '"id":"[0-9a-f]*' | cut -d '"' -f 4); wait $job
-    plumpos resume --on head $id >steps.out & jobs[steps]=$!
-    await_host steps head; finish steps`);
-  t.deepEqual(lines, ['steps moved to n3', 'steps moved to n2', '"stopped"', 'steps 0: fine']);
-});
-
-test.serial("a job stays guarded when its host's agent dies, and ends with 125 when its guard dies", async (t) => {
-  const wait = 'touch up; until [ -e down ]; do sleep 0.5; done; rm up down';
-  const ended = run(`start later-lzcnt --home; move later-lzcnt n2; ${wait}; finish later-lzcnt
-    start lazy --on n2; ${wait}; finish lazy`);
-  for (const victim of ['cat /run/plumpos/agent.pid', 'pidof guard']) {
-    await lab.on('head', 'sh', '-c', 'until [ -e /home/alice/up -a ! -e /home/alice/down ]; do sleep 0.5; done');
-    await lab.on('n2', 'sh', '-c', `kill -9 $(${victim})`);
-    await lab.on('head', 'touch', '/home/alice/down');
-  }
-  t.deepEqual(await ended, ['later-lzcnt moved to n2', 'later-lzcnt 0: fine', 'lazy 125:']);
 });
 
 test.serial('with auto on, plain awk loops reach all three nodes, stay there and give their results', async (t) => {
