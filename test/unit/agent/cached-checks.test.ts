@@ -1,5 +1,4 @@
 // Tests the cache of the checks that run other programs.
-import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { CachedChecks } from '#runtime/agent/cached-checks.ts';
 import { sleep } from '#runtime/base/clock.ts';
@@ -27,9 +26,7 @@ test('a slow check is awaited, and one that hangs neither blocks the status nor 
   const cached = new CachedChecks(clock, () => sleep(clock, delayMs).then(() => closed));
   const look = async (passingMs: number) => {
     const checks = cached.look().then(() => cached.checks());
-    clock.pass(passingMs / 2);
-    await setImmediate();
-    clock.pass(passingMs / 2);
+    await clock.passGently(passingMs);
     return await checks;
   };
   t.deepEqual(await look(3000), closed);
