@@ -38,7 +38,7 @@ function hintFor({ stdout, stderr }: Output): string {
     ];
     return ['apt lacks the key with which the archive is signed.', ...steps].join('\n  ');
   }
-  // apt also misses the Release file of an archive that it cannot reach. Only its progress lines tell the difference.
+  // apt prints this error for an unreachable archive too. Only its standard output shows the server's response.
   if (stderr.includes('does not have a Release file') && NOT_FOUND.test(stdout))
     return "check the suite's name and the archive's address, which is that of the directory that contains dists/";
   return "check the network connection, and that 'apt-get update' can reach its archive";

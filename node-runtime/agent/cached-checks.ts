@@ -1,4 +1,4 @@
-// Shares the results of checks that run other programs among the status requests of the same moment.
+// Caches the results of checks that run other programs, so that concurrent status requests run them only once.
 import { type Clock, sleep } from '../base/clock.ts';
 import type { Check } from '../model/status.ts';
 
