@@ -13,6 +13,7 @@ const FEATURE_OF = {
   guard: 'node-runtime/host',
   homefs: 'node-runtime/exports',
   'lab-agent': 'builder/lab',
+  'lab-criu.so': 'builder/lab',
   'lab-tunnel': 'builder/lab',
   mfs: 'node-runtime/mfs',
   plumpos: 'node-runtime/home',
@@ -24,12 +25,14 @@ const FEATURE_OF = {
 
 export type CProgram = keyof typeof FEATURE_OF;
 export const C_PROGRAMS = Object.keys(FEATURE_OF) as readonly CProgram[];
-/** The programs of a node. Only the native lab uses lab-tunnel, and brings it along. */
-export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => name !== 'lab-tunnel');
+/** Only the native lab uses these, and brings them along. */
+const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-tunnel'];
+/** The programs of a node. */
+export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => !NATIVE_LAB_PROGRAMS.includes(name));
 
-/** The code that all programs share. Its directory `tracing` is only for the TRACERS and the shared libraries. */
+/** The code that all programs share. Its directory `tracing` is only for the TRACERS. */
 const SHARED = 'node-runtime/native';
-export const TRACERS: readonly CProgram[] = ['capture', 'freeze', 'guard'];
+export const TRACERS: readonly CProgram[] = ['capture', 'dump-pipes.so', 'freeze', 'guard', 'restore-tty.so'];
 
 /** The include path and the shared constants, for a compiler that runs in the checkout's root. */
 export const PREPROCESSOR_FLAGS: readonly string[] = [
@@ -43,8 +46,7 @@ export function isLibrary(name: CProgram): boolean {
 
 /** The program's C files, relative to the checkout `root`. */
 export function sourcesOf(root: string, name: CProgram): string[] {
-  const isTracer = isLibrary(name) || TRACERS.includes(name);
-  const shared = [...(isLibrary(name) ? [] : [SHARED]), ...(isTracer ? [`${SHARED}/tracing`] : [])];
+  const shared = [...(isLibrary(name) ? [] : [SHARED]), ...(TRACERS.includes(name) ? [`${SHARED}/tracing`] : [])];
   const patterns = [`${FEATURE_OF[name]}/native/${name}`, ...shared].map((directory) => `${directory}/*.c`);
   return globSync(patterns, { cwd: root }).toSorted();
 }

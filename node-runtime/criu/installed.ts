@@ -13,13 +13,11 @@ export interface InstalledCriu {
 
 /** This file exists only with CONFIG_CHECKPOINT_RESTORE, without which CRIU cannot work. */
 const KERNEL_SUPPORT = '/proc/sys/kernel/ns_last_pid';
-const PROGRAMS = {
-  node: ['/usr/sbin/criu'],
-  head: ['/usr/lib/plumpos/bin/criu', `/usr/lib/plumpos/${NEWER_CRIU_DIRECTORY}/criu`],
-} as const;
+const NEWER = `/usr/lib/plumpos/${NEWER_CRIU_DIRECTORY}/criu`;
+const PROGRAMS = { node: ['/usr/sbin/criu', NEWER], head: ['/usr/lib/plumpos/bin/criu', NEWER] } as const;
 const VERSION_TIMEOUT_MS = 120_000;
 
-/** Returns the binaries in order of preference. The one that the nodes also have comes first. */
+/** Returns the binaries in order of preference. The one that every member has comes first. */
 export async function findInstalledCriu(run: RunCommand, kind: 'node' | 'head'): Promise<InstalledCriu[]> {
   if (!existsSync(KERNEL_SUPPORT)) return [];
   const programs = PROGRAMS[kind].filter((file) => existsSync(file));

@@ -18,7 +18,7 @@ export interface ContainerSpec {
   readonly name: string;
   /** The directory that the machine sees as /run/plumpos-lab. */
   readonly files: string;
-  /** The squashfs files of its root, the lowest first. */
+  /** The squashfs files and directories of its root, the lowest first. */
   readonly layers: readonly string[];
   /** What it reads in /proc/cmdline. */
   readonly append: string;

@@ -8,6 +8,7 @@ import { readAt } from '../../host/read-at.ts';
 import { compileNative } from '../../steps/compile-native.ts';
 import type { LabImage } from '../room/room-image.ts';
 import type { LabSupplies } from '../supplies.ts';
+import { writeCriuLayer } from './criu-layer.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 
@@ -33,7 +34,9 @@ export async function writeNativeFiles(supplies: LabSupplies, image: LabImage, f
   for (const [name, source] of Object.entries(copies)) await cp(source, path.join(shared, name));
   await mkdir(path.join(shared, 'mount'));
   await symlink(supplies.vm.root, path.join(shared, 'tools'));
-  return { shared, nodeLayers: await extractImage(image, folder, path.join(shared, 'image.json')) };
+  const criu = path.join(shared, 'criu');
+  await writeCriuLayer(supplies, image.head, path.join(programs, 'lab-criu.so'), criu);
+  return { shared, nodeLayers: [...(await extractImage(image, folder, path.join(shared, 'image.json'))), criu] };
 }
 
 /** Copies the layers and the configuration out of the ISO, so that a new build does not disturb a running lab. */

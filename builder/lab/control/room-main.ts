@@ -2,6 +2,7 @@
 // If the parent exits before that, this process stops too.
 
 import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { closeInherited } from './close-inherited.ts';
 import { runLab } from './hold-room.ts';
 import type { LabSettings } from './lab-settings.ts';
 import type { LabMessage } from './start-room.ts';
@@ -9,6 +10,7 @@ import type { LabMessage } from './start-room.ts';
 const stop = new AbortController();
 let up = false;
 
+closeInherited();
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
   process.on(name, () => stop.abort(new PlumpError('PLUMP_STOPPED', `stopped by ${name}`)));
 process.on('disconnect', () => {
