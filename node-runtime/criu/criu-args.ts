@@ -28,6 +28,12 @@ export const GHOST_LIMIT_MB = 128;
 const CPU_CHECK = '--cpu-cap=none';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 
+/**
+ * With `--empty-ns`, a restore drops the job's packets until all sockets exist. Otherwise the first end of a loopback
+ * connection is reset as soon as it sends its queued bytes.
+ */
+const LOCK_RESTORED_NETWORK = '--network-lock nftables --empty-ns net';
+
 /** The descriptor on which the shim passes the page server's socket to a dump. */
 const PAGES_FD = 3;
 
@@ -51,6 +57,7 @@ export function restoreArgs({ root, images, externals }: RestoreRequest): string
     ...splitArgs(
       `restore -d -o restore.log ${COMMON} ${CPU_CHECK} --inherit-fd fd[${C_CONSTANTS.FD_RESTORE_NET}]:${NET}`,
     ),
+    ...splitArgs(LOCK_RESTORED_NETWORK),
     '-D',
     images,
     '--root',
