@@ -6,6 +6,7 @@
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <net/if.h>
@@ -30,7 +31,9 @@
 enum result { WORKS = 0, SETUP_FAILED = 1, DUMP_FAILED = 2, RESTORE_FAILED = 3, RESUME_FAILED = 4, INTERRUPTED = 5 };
 enum { FD_PAGES = 3, PORT = 4000, KILLED = -1 };
 
-#define SUBJECT "bin/subject"
+/* The directory that becomes the subject's root, and the subject's path in it. */
+#define ROOT "root"
+#define SUBJECT "/subject"
 
 static void require(int succeeded, const char *operation)
 {
@@ -63,6 +66,13 @@ static int has_port(int fd)
 	return getsockname(fd, (struct sockaddr *)&address, &length) == 0 && address.sin_port == htons(PORT);
 }
 
+/* This fails while CRIU's network lock is in place. */
+static int can_send(int fd)
+{
+	struct sockaddr_in self = { .sin_family = AF_INET, .sin_port = htons(PORT), .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	return sendto(fd, "x", 1, 0, (struct sockaddr *)&self, sizeof self) == 1;
+}
+
 /*
  * The process that is dumped. Like a job, it has sockets and a seccomp filter. It closes stdout when it is ready. After
  * the restore, SIGUSR1 makes it check its sockets and read the clock through the vDSO.
@@ -88,19 +98,50 @@ static int run_subject(void)
 	while (sigwait(&resume, &number) != 0)
 		;
 	int intact = has_port(tcp) && has_port(udp) && recv(pair[1], &byte, 1, MSG_DONTWAIT) == 1 && byte == 'x';
-	return intact && clock_gettime(CLOCK_MONOTONIC, &now) == 0 ? 0 : 1;
+	return intact && can_send(udp) && clock_gettime(CLOCK_MONOTONIC, &now) == 0 ? 0 : 1;
+}
+
+static void enable_loopback(void)
+{
+	struct ifreq request = { .ifr_name = "lo", .ifr_flags = IFF_UP };
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	require(fd >= 0 && ioctl(fd, SIOCSIFFLAGS, &request) == 0, "enable lo");
+	close(fd);
+}
+
+/* Returns the descriptor of a new network namespace, which programs inherit. The caller stays in its own. */
+static int create_network(void)
+{
+	int own = open("/proc/self/ns/net", O_RDONLY);
+	require(own >= 0 && unshare(CLONE_NEWNET) == 0, "network namespace");
+	enable_loopback();
+	int created = open("/proc/self/ns/net", O_RDONLY);
+	require(created >= 0 && setns(own, CLONE_NEWNET) == 0, "network namespace");
+	close(own);
+	return created;
+}
+
+/*
+ * CRIU ignores some errors for a process that shares its namespaces, such as a socket protocol that the kernel lacks.
+ * The subject therefore has its own, as a job has.
+ */
+static void enter_namespaces(int network)
+{
+	require(setns(network, CLONE_NEWNET) == 0 && unshare(CLONE_NEWNS) == 0, "namespaces");
+	require(chdir(ROOT) == 0 && syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0, "pivot_root");
 }
 
 /* The subject runs from a tmpfs, as the pid 1 of a job does, so the type of the root file system does not matter. */
-static pid_t start_subject(void)
+static pid_t start_subject(int network)
 {
 	int ready[2];
 	char byte;
-	require(mkdir("bin", 0700) == 0 && mount("probe", "bin", "tmpfs", MS_NOSUID | MS_NODEV, "size=1m") == 0, "tmpfs");
-	require(copy_file("/proc/self/exe", SUBJECT, 0700) == 0, SUBJECT);
+	require(mkdir(ROOT, 0700) == 0 && mount("probe", ROOT, "tmpfs", MS_NOSUID | MS_NODEV, "size=1m") == 0, "tmpfs");
+	require(copy_file("/proc/self/exe", ROOT SUBJECT, 0700) == 0, SUBJECT);
 	require(pipe2(ready, O_CLOEXEC) == 0, "pipe");
 	pid_t subject = fork();
 	if (subject == 0) {
+		enter_namespaces(network);
 		dup2(ready[1], STDOUT_FILENO);
 		syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
 		execl(SUBJECT, "subject", (char *)NULL);
@@ -131,33 +172,43 @@ static void run_criu(char *const *args, enum result failure)
 		_exit(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL ? INTERRUPTED : failure);
 }
 
-/* CRIU connects to itself when it detects the kernel's features. */
-static void enable_loopback(void)
+/* The options for the network are those of a job's dump and restore (criu-args.ts). */
+#define COMMON "-v1", "-D", ".", "--manage-cgroups=ignore", "--network-lock=nftables"
+
+static void dump(char *criu, pid_t subject, int network)
 {
-	struct ifreq request = { .ifr_name = "lo", .ifr_flags = IFF_UP };
-	int fd = socket(AF_INET, SOCK_DGRAM, 0);
-	require(fd >= 0 && ioctl(fd, SIOCSIFFLAGS, &request) == 0, "enable lo");
-	close(fd);
+	struct stat state;
+	char tree[32], external[64];
+	require(fstat(network, &state) == 0, "network namespace");
+	snprintf(tree, sizeof tree, "--tree=%d", subject);
+	snprintf(external, sizeof external, "--external=net[%llu]:net", (unsigned long long)state.st_ino);
+	run_criu((char *[]){ criu, "dump", COMMON, tree, external, "--page-server", "--ps-socket=3", NULL }, DUMP_FAILED);
+}
+
+static void restore(char *criu, int network)
+{
+	char root[PATH_MAX], inherit[64];
+	require(realpath(ROOT, root) != NULL, ROOT);
+	snprintf(inherit, sizeof inherit, "--inherit-fd=fd[%d]:net", network);
+	char *args[] = { criu, "restore", COMMON, "--restore-detached", "--root", root, inherit, "--empty-ns=net", NULL };
+	run_criu(args, RESTORE_FAILED);
 }
 
 /* Runs as pid 1 of the new pid namespace, and so inherits the restored subject when CRIU exits. */
 static enum result dump_and_restore(char *criu)
 {
-	char pid[16];
 	require(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && setsid() > 0, "setsid");
 	require(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0, "make mounts private");
 	require(mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0, "mount /proc");
+	/* CRIU connects to itself when it detects the kernel's features. */
 	enable_loopback();
-	pid_t subject = start_subject();
-	snprintf(pid, sizeof pid, "%d", subject);
-#define COMMON "-v1", "-D", ".", "--manage-cgroups=ignore"
-	char *dump[] = { criu, "dump", COMMON, "-t", pid, "--network-lock=nftables", "--page-server", "--ps-socket=3", NULL };
-	char *restore[] = { criu, "restore", COMMON, "--restore-detached", NULL };
-	run_criu(dump, DUMP_FAILED);
+	int network = create_network();
+	pid_t subject = start_subject(network);
+	dump(criu, subject, network);
 	close(FD_PAGES);
 	/* The dump kills the subject. Reaping it frees its pid for the restore. */
 	wait_for(subject);
-	run_criu(restore, RESTORE_FAILED);
+	restore(criu, create_network());
 	return kill(subject, SIGUSR1) == 0 && wait_for(subject) == 0 ? WORKS : RESUME_FAILED;
 }
 
