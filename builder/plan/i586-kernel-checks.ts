@@ -3,7 +3,13 @@ import { type KernelFinding, SECURE_BOOT } from '#runtime/model/kernel-needs.ts'
 import type { KernelConfig } from '../formats/kernel-config.ts';
 
 /** A 32-bit node has no CRIU, is no home for remote jobs and boots only with a BIOS, whatever its kernel can do. */
-const UNUSED_FEATURES: ReadonlySet<string> = new Set(['moving jobs', 'moving sockets', 'file server', SECURE_BOOT]);
+const UNUSED_FEATURES: ReadonlySet<string> = new Set([
+  'moving jobs',
+  'pre-copy',
+  'moving sockets',
+  'file server',
+  SECURE_BOOT,
+]);
 
 /** With these options the compiler emits CMOV, or the kernel needs page tables that a 586 does not have. */
 const NEWER_CPU_OPTIONS = ['X86_CMOV', 'X86_PAE'];

@@ -108,9 +108,15 @@ const NEEDS: readonly Need[] = [
       ...['CHECKPOINT_RESTORE', 'NAMESPACES', 'PID_NS', 'IPC_NS', 'UTS_NS', 'USER_NS', 'CGROUPS', 'CGROUP_FREEZER'].map(
         (one) => o(one),
       ),
-      ...['FHANDLE', 'EVENTFD', 'EPOLL', 'SYSVIPC', 'MEM_SOFT_DIRTY', 'USERFAULTFD'].map((one) => o(one)),
+      ...['FHANDLE', 'EVENTFD', 'EPOLL', 'SYSVIPC', 'USERFAULTFD'].map((one) => o(one)),
     ],
     without: 'jobs cannot be checkpointed or restored here, so none moves',
+  },
+  {
+    feature: 'pre-copy',
+    essential: false,
+    all: [o('MEM_SOFT_DIRTY')],
+    without: 'a job that migrates from here is stopped while all its memory is copied',
   },
   {
     feature: 'moving sockets',
@@ -211,7 +217,7 @@ function checkSignature(signed: boolean): KernelFinding[] {
   return [{ level: 'warning', feature: SECURE_BOOT, missing: [], text }];
 }
 
-/** Warns if the CRIU that the nodes carry is too old for their kernel. */
+/** Warns if `criu`, the newest version that the nodes carry, is too old for their kernel. */
 export function checkCriu(release: string, criu: string): KernelFinding[] {
   const need = unmetCriuNeed(criu, release);
   if (need === undefined) return [];

@@ -38,6 +38,10 @@ test('the table names the CRIU version that a kernel or CPU needs', (t) => {
   t.is(unmetCriuNeed('4.1.1', '6.15.9'), undefined);
   t.is(unmetCriuNeed('4.1.1-1', '6.16-rc1'), 'Linux 6.16-rc1 needs CRIU 4.2 or later');
   t.is(unmetCriuNeed('3.17.1', '7.0.0'), 'Linux 7.0.0 needs CRIU 4.2 or later');
+  t.is(unmetCriuNeed('4.2', '7.0.14'), undefined);
+  t.is(unmetCriuNeed('4.2-1', '7.1-rc1'), 'Linux 7.1-rc1 needs CRIU 4.2.1 or later');
+  t.is(unmetCriuNeed('4.1.9', '7.3.8+deb13-amd64'), 'Linux 7.3.8+deb13-amd64 needs CRIU 4.2.1 or later');
+  t.is(unmetCriuNeed('4.2.1-1', '7.3.8+deb13-amd64'), undefined);
   t.is(unmetCriuNeed('4.10', '7.3.0'), undefined);
   t.is(unmetCriuNeed('3.17.1', '6.1.0', ['amx_tile']), 'a CPU with AMX needs CRIU 3.19 or later');
   t.is(unmetCriuNeed('3.19', '6.1.0', ['amx_tile']), undefined);
