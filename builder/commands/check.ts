@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { defineVerb, type Io } from '#runtime/cli/verb.ts';
 import { checkCriu, type KernelFinding } from '#runtime/model/kernel-needs.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { openApt, openTools } from '../host/open-tools.ts';
@@ -12,6 +12,7 @@ import type { RootCompression } from '../plan/kernel-boot-checks.ts';
 import { findKernels, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
 import { imageCriuVersion } from '../steps/image-criu.ts';
+import { fetchNewerCriu, newerCriuSources, versionOf } from '../steps/newer-criu.ts';
 import { chosenModules } from '../steps/pack-modules.ts';
 import { inspectKernel } from '../steps/prepare-kernels.ts';
 
@@ -61,7 +62,7 @@ export const checkVerb = defineVerb({
     let allBoot = true;
     for (const source of sources) {
       const checked = await check(tools, source, cacheFolder(io.env), values.compress);
-      const ofCriu = values.arch === 'amd64' ? checkCriu(checked.release, criu) : [];
+      const ofCriu = values.arch === 'amd64' ? await findingsOfCriu(checked.release, criu, io) : [];
       const report = { ...checked, findings: [...checked.findings, ...ofCriu] };
       allBoot &&= report.boots;
       io.out(values.json ? `${JSON.stringify(report)}\n` : formatReport(report));
@@ -69,6 +70,16 @@ export const checkVerb = defineVerb({
     return allBoot ? EXIT.done : EXIT.badConfiguration;
   },
 });
+
+/** The build adds the newer CRIU for a kernel that needs it, so there is a finding only if that does not help. */
+async function findingsOfCriu(release: string, imageCriu: string, io: Io): Promise<KernelFinding[]> {
+  if (checkCriu(release, imageCriu).length === 0) return [];
+  const { PLUMPOS_MIRROR, PLUMPOS_KEYRING } = io.env;
+  const sources = newerCriuSources({ mirror: PLUMPOS_MIRROR || undefined, keyring: PLUMPOS_KEYRING || undefined });
+  const options = { cache: cacheFolder(io.env), sources, signal: io.signal };
+  const newer = await fetchNewerCriu(imageCriu, options, { notice: io.err, warn: io.err });
+  return checkCriu(release, newer ? versionOf(newer) : imageCriu);
+}
 
 async function check(tools: Tools, source: KernelSource, cache: string, compress: RootCompression): Promise<Report> {
   await using scratch = await scratchDirectory(cache);

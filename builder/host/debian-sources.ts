@@ -18,6 +18,7 @@ export interface SourceOptions {
 
 const DEBIAN_SUITES =
   /^(bullseye|bookworm|trixie|forky|oldoldstable|oldstable|stable|testing|sid|unstable)(-updates|-security|-backports|\/updates)?$/;
+const CODENAMES = new Map(Object.entries({ 11: 'bullseye', 12: 'bookworm', 13: 'trixie', 14: 'forky' }));
 const SECURITY_PAGE = 'https://www.debian.org/security/';
 
 /**
@@ -64,6 +65,19 @@ export function debianSources({ suite, mirror, keyring }: SourceOptions, root = 
   if (!archive) throw noArchiveError(keyring === undefined ? keyringSteps(root) : []);
   const main = source(archive.uri, [suite, `${suite}-updates`], archive.fields);
   return security ? [main, source(security.uri, [`${suite}-security`], security.fields)] : [main];
+}
+
+/** Returns the sources of a suite together with its backports, which a private mirror may lack. */
+export function sourcesWithBackports(options: SourceOptions): readonly AptSource[] {
+  const sources = debianSources(options);
+  const suites = [`${options.suite}-backports`];
+  return [...sources, ...sources.slice(0, 1).map((archive) => ({ ...archive, suites, optional: true }))];
+}
+
+/** Returns the suite of a backport. Its version names the Debian release, as in 7.3.8-1~bpo13+1. */
+export function backportsSuiteOf(version: string): string | undefined {
+  const codename = CODENAMES.get(/~bpo(\d+)\+/.exec(version)?.[1] ?? '');
+  return codename && `${codename}-backports`;
 }
 
 /** Parses `URL[,URL]`. Without the second, it expects the security archive where mirrors have it: beside debian/. */

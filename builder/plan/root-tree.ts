@@ -1,11 +1,20 @@
 // Holds the planned content of the root file system before it is packed.
 import type { BaseKind } from './addon-owners.ts';
 
-/** One path of the root file system. A file's `owner` names the package or component that provides it. */
+/**
+ * One path of the root file system. A file's `owner` names the package or component that provides it, and `suite` that
+ * package's Debian suite if it is not the image's.
+ */
 export type RootEntry =
   | { readonly kind: 'folder'; readonly mode: number }
   | { readonly kind: 'link'; readonly target: string }
-  | { readonly kind: 'file'; readonly mode: number; readonly source: string; readonly owner: string };
+  | {
+      readonly kind: 'file';
+      readonly mode: number;
+      readonly source: string;
+      readonly owner: string;
+      readonly suite?: string;
+    };
 
 /** The entries of a root file system by path. Paths have no leading slash. */
 export class RootTree {

@@ -20,6 +20,6 @@ export function wantedSources(packages: readonly ManifestPackage[]): WantedSourc
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([source, of]) => {
       const [name = '', version = ''] = source.split(' ');
-      return { name, version, of: of.toSorted() };
+      return { name, version, of: [...new Set(of)].toSorted() };
     });
 }

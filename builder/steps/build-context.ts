@@ -58,7 +58,7 @@ export interface BuildContext {
   microcode?: string | undefined;
   /** addons.squashfs, if there are add-ons or an overlay. */
   addons?: string | undefined;
-  /** The second CRIU in head.tar.zst, if it has one. */
+  /** The second CRIU, if there is one. Heads always get it, and nodes if one of their kernels needs it. */
   newerCriu?: HeadProgram | undefined;
   /** The dnsmasq in head.tar.zst, for `plumpos serve`. */
   dnsmasq?: HeadProgram;

@@ -1,5 +1,6 @@
 // Lists the steps of a build in order. This is the place to start reading this directory.
 import path from 'node:path';
+import { unmetCriuNeed } from '#runtime/model/criu-versions.ts';
 import { checkCriu, SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
 import { OLD_NAMES } from '#runtime/model/old-names.ts';
 import { AptRoot } from '../host/apt-root.ts';
@@ -18,7 +19,7 @@ import { makeKernelPart } from './kernel-part.ts';
 import { makeAddons } from './make-addons.ts';
 import { makeHead } from './make-head.ts';
 import { makeMedia } from './make-media.ts';
-import { fetchNewerCriu, newerCriuSources } from './newer-criu.ts';
+import { addNewerCriu, fetchNewerCriu, newerCriuSources, versionOf } from './newer-criu.ts';
 import { prepareNode } from './prepare-node.ts';
 import { publish } from './publish.ts';
 import { squashRoot } from './squash-root.ts';
@@ -32,10 +33,10 @@ export function buildList(context: BuildContext): Step[] {
     step('Stripping Node.js', (report) => makeNode(context, report)),
     step('Compiling the C programs', () => makeNative(context)),
     step('Bundling agent and tools', () => makeBundle(context)),
-    step('Assembling the root file system', () => makeTree(context)),
+    step('Assembling the root file system', () => makeImageTree(context)),
     step('Merging add-ons and overlay', (report) => makeAddons(context, report)),
     step('Packing the root file system', () => squashRoot(context)),
-    step('Packing the tree of a head', (report) => makeHeadTree(context, report)),
+    step('Packing the tree of a head', () => makeHeadTree(context)),
     step('Writing ISO and network boot files', (report) => makeMedia(context, report)),
     ...(context.plan.options.sources
       ? [step('Collecting the source packages', (report) => collectSources(context, report))]
@@ -61,7 +62,7 @@ async function openTools(context: BuildContext, report: StepReport): Promise<str
 
 async function makeKernels(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const parts: KernelPart[] = [];
-  const criu = await imageCriuVersion(made(context, 'apt'));
+  const criu = await fetchNewestCriu(context, report);
   for (const source of context.plan.kernels) {
     const taken = namesTaken(context.plan.kernels, parts);
     const from = source.form === 'stock' ? { ...source, path: await stockKernel(context) } : source;
@@ -76,6 +77,15 @@ async function makeKernels(context: BuildContext, report: StepReport): Promise<s
   return parts.find((part) => part.why !== undefined)?.why;
 }
 
+/** Sets `context.newerCriu`, and returns the newest version of CRIU that the image can have. */
+async function fetchNewestCriu(context: BuildContext, report: StepReport): Promise<string> {
+  const { plan, cacheFolder: cache, signal } = context;
+  const options = { cache, signal, sources: newerCriuSources(plan.options), fresh: plan.options['no-cache'] };
+  const imageCriu = await imageCriuVersion(made(context, 'apt'));
+  context.newerCriu = await fetchNewerCriu(imageCriu, options, report);
+  return context.newerCriu ? versionOf(context.newerCriu) : imageCriu;
+}
+
 /** Downloads the suite's stock kernel, which the metapackage linux-image-amd64 depends on, and returns its path. */
 async function stockKernel(context: BuildContext): Promise<string> {
   const apt = made(context, 'apt');
@@ -84,11 +94,8 @@ async function stockKernel(context: BuildContext): Promise<string> {
   return (await apt.fetch(image))[0] as string;
 }
 
-async function makeHeadTree(context: BuildContext, report: StepReport): Promise<string | undefined> {
-  const { plan, cacheFolder: cache, signal } = context;
-  const options = { cache, signal, sources: newerCriuSources(plan.options), fresh: plan.options['no-cache'] };
-  context.newerCriu = await fetchNewerCriu(await imageCriuVersion(made(context, 'apt')), options, report);
-  context.dnsmasq = await unpackHeadProgram(cache, made(context, 'apt'), 'dnsmasq-base', 'dnsmasq');
+async function makeHeadTree(context: BuildContext): Promise<string | undefined> {
+  context.dnsmasq = await unpackHeadProgram(context.cacheFolder, made(context, 'apt'), 'dnsmasq-base', 'dnsmasq');
   return await makeHead(context);
 }
 
@@ -116,6 +123,15 @@ async function makeBundle(context: BuildContext): Promise<string | undefined> {
   const result = await bundleRuntime(context.cache, context.plan.root);
   context.bundle = result.folder;
   return result.why;
+}
+
+/** The newer CRIU joins the base system only if a kernel needs it. The suite's CRIU stays, for the other kernels. */
+async function makeImageTree(context: BuildContext): Promise<string | undefined> {
+  const why = await makeTree(context);
+  const criu = await imageCriuVersion(made(context, 'apt'));
+  if (made(context, 'kernels').some(({ release }) => unmetCriuNeed(criu, release) !== undefined))
+    await addNewerCriu(context, made(context, 'tree'), 'usr/lib/plumpos');
+  return why;
 }
 
 async function makeTree(context: BuildContext): Promise<string | undefined> {

@@ -9,10 +9,11 @@ import { type BzImage, readBzImage } from '../formats/bz-image.ts';
 import { type KernelConfig, parseKernelConfig } from '../formats/kernel-config.ts';
 import { openDeb, openTarball } from '../host/open-tarball.ts';
 import type { Tools } from '../host/tool-tree.ts';
+import { kernelDebs, SPLIT_KERNEL_HINT } from '../plan/kernel-debs.ts';
 import { findImage, findKernelFiles, type KernelFiles } from '../plan/kernel-files.ts';
 import type { KernelSource } from '../plan/kernel-sources.ts';
 import { treeModules } from './kernel-tree.ts';
-import { copyModules, listModuleFiles, unpackKernel } from './unpack-kernel.ts';
+import { copyModules, listModuleFiles, type UnpackedKernel, unpackKernel } from './unpack-kernel.ts';
 
 /** A kernel whose modules, if it has any, are in lib/modules/RELEASE of the scratch directory. */
 export interface CollectedKernel {
@@ -93,17 +94,20 @@ async function fromTree({ path: tree, arch }: KernelSource, scratch: string): Pr
 }
 
 async function fromDeb({ path: deb, arch }: KernelSource, scratch: string): Promise<CollectedKernel> {
-  const { boot, releases, licence } = await unpackKernel(openDeb(deb), deb, scratch);
-  const inside = boot.find((file) => file.startsWith('boot/vmlinuz-'));
+  const parts: UnpackedKernel[] = [];
+  for (const file of kernelDebs(deb)) parts.push(await unpackKernel(openDeb(file), file, scratch));
+  const releases = [...new Set(parts.flatMap((part) => part.releases))];
+  const licence = parts.find((part) => part.licence !== undefined)?.licence;
+  const inside = parts.flatMap(({ boot }) => boot).find((file) => path.basename(file).startsWith('vmlinuz'));
   if (inside === undefined)
     throw new PlumpError('PLUMP_KERNEL', `${deb} contains no kernel (boot/vmlinuz-...)`, {
-      hint: "if it is a metapackage, use the packages that it depends on; unpack several into one directory with 'dpkg-deb -x'",
+      hint: `if it is a metapackage, use the packages that it depends on; ${SPLIT_KERNEL_HINT}`,
     });
   const image = path.join(scratch, inside);
   const header = readImage(image, arch);
   const hasModules = releases.includes(header.release);
   if (!hasModules) rejectOtherReleases(deb, header.release, releases);
-  const config = readConfig(path.join(scratch, inside.replace('vmlinuz-', 'config-')));
+  const config = readConfig(path.join(scratch, inside.replace('/vmlinuz', '/config')));
   if (licence === undefined) return { image, header, hasModules, config };
   return {
     image,

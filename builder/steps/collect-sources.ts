@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
 import type { AptSource } from '../formats/apt-sources.ts';
 import { AptRoot } from '../host/apt-root.ts';
-import { debianSources } from '../host/debian-sources.ts';
+import { debianSources, type SourceOptions, sourcesWithBackports } from '../host/debian-sources.ts';
 import { SOURCE_LIST } from '../host/own-output.ts';
 import { OUTPUTS } from '../plan/arch.ts';
 import { wantedSources } from '../plan/wanted-sources.ts';
@@ -12,7 +12,7 @@ import type { StepReport } from '../progress/build-progress.ts';
 import { shownPath } from '../render/shown-path.ts';
 import { type BuildContext, made, stepName } from './build-context.ts';
 import { fetchSource } from './fetch-source.ts';
-import { newerCriuSources } from './newer-criu.ts';
+import { NEWER_CRIU_SUITE, newerCriuSources } from './newer-criu.ts';
 
 /** Marks the entries of sources/list that could not be downloaded. */
 const MISSING = 'MISSING';
@@ -29,9 +29,10 @@ export async function collectSources(context: BuildContext, report: StepReport):
     sources: wantedSources(binaries),
   });
   const archives = [];
-  for (const [suite, binaries] of Map.groupBy([...packages, ...headPackages], (pkg) => pkg.suite ?? plan.suite))
-    archives.push(await open(debianSources({ suite, mirror, keyring }), binaries));
-  if (headCriu) archives.push(await open(newerCriuSources(plan.options), headCriu.packages));
+  const ofHeadCriu = headCriu?.packages.map((pkg) => ({ ...pkg, suite: headCriu.suite })) ?? [];
+  const all = [...packages, ...headPackages, ...ofHeadCriu];
+  for (const [suite, binaries] of Map.groupBy(all, (pkg) => pkg.suite ?? plan.suite))
+    archives.push(await open(sourcesOfSuite({ suite, mirror, keyring }), binaries));
   const wanted = archives.flatMap(({ apt, sources }) => sources.map((source) => ({ apt, source })));
   // An archive may get a missing package back, so the step runs again whenever the lists are refreshed.
   const inputs = {
@@ -60,4 +61,10 @@ export async function collectSources(context: BuildContext, report: StepReport):
         `${list} has the reasons and other places to look`,
     );
   return result.why;
+}
+
+function sourcesOfSuite(options: SourceOptions): readonly AptSource[] {
+  if (options.suite === NEWER_CRIU_SUITE) return newerCriuSources(options);
+  const suite = options.suite.replace(/-backports$/, '');
+  return suite === options.suite ? debianSources(options) : sourcesWithBackports({ ...options, suite });
 }

@@ -1,12 +1,17 @@
-// Fetches a Debian program that only heads get, with its libraries and licences.
+// Fetches a Debian program with its own libraries and licences, and makes it independent of a machine's libraries.
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
+import { copyFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/base/errors.ts';
 import type { AptRoot } from '../host/apt-root.ts';
+import type { Tools } from '../host/tool-tree.ts';
 import { type SelectedLibrary, selectLibraries } from './select-libraries.ts';
 import { type UnpackedPackage, unpackPackages } from './unpack-packages.ts';
 
-/** The program with everything that it needs to run on any head. */
+/** Where `plumpos join` installs a head's tree. Its programs refer to their loader and libraries by this path. */
+export const INSTALL_DIRECTORY = '/usr/lib/plumpos';
+
+/** The program with everything that it needs to run on any member. */
 export interface HeadProgram {
   readonly program: string;
   /** The loader is among them. */
@@ -34,6 +39,17 @@ export async function unpackHeadProgram(
     return file === undefined ? [] : [[pkg.name, file] as const];
   });
   return { program, libraries, packages, copyrights: new Map(copyrights) };
+}
+
+/** Copies a program and points it at the tree's loader and libraries. DT_RPATH also covers indirect dependencies. */
+export async function relocated(tools: Tools, file: string, work: string, libraries: string): Promise<string> {
+  const copy = path.join(work, path.basename(file));
+  await mkdir(work, { recursive: true });
+  await copyFile(file, copy);
+  // Keep these as two calls in this order. Otherwise patchelf 0.18 writes program headers with which Node.js crashes.
+  await tools.run('patchelf', ['--force-rpath', '--set-rpath', libraries, copy]);
+  await tools.run('patchelf', ['--set-interpreter', `${libraries}/ld-linux-x86-64.so.2`, copy]);
+  return copy;
 }
 
 /** A package's documentation directory may be a link to that of another package. */

@@ -8,6 +8,7 @@ import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import type { StepInputs } from '../cache/step-cache.ts';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
+import { kernelDebs } from '../plan/kernel-debs.ts';
 import { checkKernelName, nameFromRelease, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists, type ModuleLists } from '../plan/module-choice.ts';
 import { type BuildContext, type KernelPart, made, stepName } from './build-context.ts';
@@ -42,7 +43,7 @@ export async function makeKernelPart(
     allModules: plan.options['all-modules'],
     epoch: plan.list.epoch,
     squashfs: SQUASHFS_RECIPE[plan.options.compress],
-    recipe: 9,
+    recipe: 10,
   };
   const made = await cache.result(stepName(context, 'kernel'), inputs, (folder) =>
     writeKernelPart(context, source, lists, folder),
@@ -119,7 +120,8 @@ async function manifestEntry({ path: file, source }: ModuleFile): Promise<Omit<M
 export async function hashKernelSource(source: KernelSource): Promise<string> {
   const { form, path: from } = source;
   // The stock kernel has the same key as its .deb given by path.
-  if (form === 'deb' || form === 'stock') return `deb ${await hashFile(from)}`;
+  if (form === 'deb' || form === 'stock')
+    return `deb ${(await Promise.all(kernelDebs(from).map((deb) => hashFile(deb)))).join(' ')}`;
   const sum = createHash('sha256').update(`${form}\n`);
   const addContents = async (files: readonly (string | undefined)[]) => {
     for (const file of files)

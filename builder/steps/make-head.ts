@@ -1,23 +1,20 @@
 // Builds head.tar.zst and plumpos.deb, which both hold a self-contained /usr/lib/plumpos for an ordinary Debian machine.
 // It has its own loader and libraries, so it works with any Debian release.
 import { hash } from 'node:crypto';
-import { copyFile, mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, createZstdCompress } from 'node:zlib';
 import { settleBoth } from '#runtime/base/settle-both.ts';
-import { NEWER_CRIU_DIRECTORY } from '#runtime/model/criu-versions.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 import { writeTarball } from '../host/pack-tree.ts';
-import type { Tools } from '../host/tool-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { WEB_BUNDLE } from './bundle-web.ts';
 import { IMAGE_PROGRAMS } from './c-programs.ts';
+import { INSTALL_DIRECTORY, relocated } from './head-program.ts';
 import { DEBIAN_FILES, makeDeb } from './make-deb.ts';
+import { addNewerCriu } from './newer-criu.ts';
 import { selectLibraries } from './select-libraries.ts';
-
-/** Where `plumpos join` installs the tree. The programs refer to their loader and libraries by this absolute path. */
-const INSTALL_DIRECTORY = '/usr/lib/plumpos';
 
 /** The packages of the image that a head does not get. It uses its own shell and `tar`. */
 const LEFT_TO_HOST = ['busybox-static', 'tar'];
@@ -90,37 +87,11 @@ async function headTree(context: BuildContext, work: string): Promise<RootTree> 
   ))
     tree.add(`plumpos/lib/${soname}`, { kind: 'file', mode: 0o755, source: file, owner });
   addRuntime(tree, context);
-  await addNewerCriu(tree, context, path.join(work, NEWER_CRIU_DIRECTORY));
+  await addNewerCriu(context, tree, 'plumpos');
   await writeFile(path.join(work, 'launcher'), LAUNCHER);
   const launcher = { kind: 'file', mode: 0o755, source: path.join(work, 'launcher'), owner: 'plumpos' } as const;
   tree.add('plumpos/bin/plumpos-tools', launcher);
   return tree;
-}
-
-/** Copies a program and points it at the tree's loader and libraries. DT_RPATH also covers indirect dependencies. */
-async function relocated(tools: Tools, file: string, work: string, libraries: string): Promise<string> {
-  const copy = path.join(work, path.basename(file));
-  await copyFile(file, copy);
-  // Keep these as two calls in this order. Otherwise patchelf 0.18 writes program headers with which Node.js crashes.
-  await tools.run('patchelf', ['--force-rpath', '--set-rpath', libraries, copy]);
-  await tools.run('patchelf', ['--set-interpreter', `${libraries}/ld-linux-x86-64.so.2`, copy]);
-  return copy;
-}
-
-/** The newer CRIU needs a newer glibc than the rest of the tree, so it gets a loader and libraries of its own. */
-async function addNewerCriu(tree: RootTree, context: BuildContext, work: string): Promise<void> {
-  if (context.newerCriu === undefined) return;
-  const { program, libraries, copyrights } = context.newerCriu;
-  const add = (name: string, source: string, owner: string, mode = 0o755) =>
-    tree.add(`plumpos/${NEWER_CRIU_DIRECTORY}/${name}`, { kind: 'file', mode, source, owner });
-  await mkdir(work, { recursive: true });
-  add(
-    'criu',
-    await relocated(made(context, 'tools'), program, work, `${INSTALL_DIRECTORY}/${NEWER_CRIU_DIRECTORY}/lib`),
-    'criu',
-  );
-  for (const { soname, file, owner } of libraries) add(`lib/${soname}`, file, owner);
-  for (const [name, file] of copyrights) add(`licenses/${name}/copyright`, file, name, 0o644);
 }
 
 function addRuntime(tree: RootTree, context: BuildContext): void {

@@ -12,7 +12,7 @@ import { type BuildContext, made } from './build-context.ts';
 import type { KernelPart } from './build-context.ts';
 import { FILE_LIST } from './kernel-part.ts';
 import { SECURE_BOOT_CHAIN } from './make-iso.ts';
-import { kernelPackage } from './manifest-packages.ts';
+import { kernelPackages } from './manifest-packages.ts';
 
 /** Lists the files on a node: those of the root file system, the modules and the add-ons. */
 export async function nodeFiles(context: BuildContext): Promise<ManifestFile[]> {
@@ -21,7 +21,8 @@ export async function nodeFiles(context: BuildContext): Promise<ManifestFile[]> 
     root.map(async ([destination, entry]) => {
       if (entry.kind !== 'file') return [];
       const [sha256, { size }] = await Promise.all([hashFile(entry.source), stat(entry.source)]);
-      return [{ path: `/${destination}`, sha256, bytes: size, from: entry.owner }];
+      const suite = entry.suite === undefined ? {} : { suite: entry.suite };
+      return [{ path: `/${destination}`, sha256, bytes: size, from: entry.owner, ...suite }];
     }),
   );
   const modules = await Promise.all(made(context, 'kernels').map(moduleFiles));
@@ -31,7 +32,7 @@ export async function nodeFiles(context: BuildContext): Promise<ManifestFile[]> 
 }
 
 async function moduleFiles(kernel: KernelPart): Promise<ManifestFile[]> {
-  const from = (await kernelPackage(kernel)).name;
+  const from = (await kernelPackages(kernel)).modules.name;
   const files = await readFiles(path.join(path.dirname(kernel.image), FILE_LIST));
   return files.map((file) => ({ ...file, from }));
 }
@@ -47,7 +48,7 @@ export async function mediumFiles(tree: string, iso: string, context: BuildConte
     ['isolinux/ldlinux.c32', 'syslinux-common'],
   ]);
   for (const kernel of made(context, 'kernels'))
-    owners.set(`boot/${kernel.name}/vmlinuz`, (await kernelPackage(kernel)).name);
+    owners.set(`boot/${kernel.name}/vmlinuz`, (await kernelPackages(kernel)).image.name);
   const files = listFiles(tree).map((name) =>
     manifestEntry(path.join(tree, name), `/cdrom/${name}`, owners.get(name) ?? 'plumpos'),
   );

@@ -16,8 +16,9 @@ const BELOW_RELEASE = /^(?:.*?\/)??(?:modules\/|^)(\d+\.\d+[^/]*)\/(.+)$/;
 /** An archive that was packed inside the release's directory. The modules' vermagic is checked later. */
 const WITHOUT_RELEASE = /^(?:modules\/)?((?:kernel|extra|updates)\/.+|modules\.[a-z.]+)$/;
 const DEPMOD_INPUT = /^modules\.(order|builtin|builtin\.modinfo)$/;
-const BOOT = /^boot\/(vmlinuz|config)-[^/]+$/;
-const LICENCE = /^usr\/share\/doc\/(linux-image-[^/]+)\/copyright$/;
+/** A split kernel has these two files among its modules. */
+const BOOT = /^(?:boot\/(?:vmlinuz|config)-[^/]+|(?:usr\/)?lib\/modules\/[^/]+\/(?:vmlinuz|config))$/;
+const LICENCE = /^usr\/share\/doc\/(linux-(?:image|base)-[^/]+)\/copyright$/;
 /** Of several modules with one name, the one in the earliest of these directories is used. */
 const SEARCH_ORDER = [/^updates\//, /^extra\//, /^(?!kernel\/)/, /^kernel\//];
 
@@ -25,7 +26,7 @@ const SEARCH_ORDER = [/^updates\//, /^extra\//, /^(?!kernel\/)/, /^kernel\//];
 export interface UnpackedKernel {
   /** The releases for which it has modules, including those that were not unpacked. */
   readonly releases: readonly string[];
-  /** The files below boot/, relative to the scratch directory. */
+  /** The kernel's image and configuration, relative to the scratch directory. */
   readonly boot: readonly string[];
   /** The package whose licence text was unpacked as usr/share/doc/NAME/copyright. */
   readonly licence: string | undefined;

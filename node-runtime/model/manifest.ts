@@ -6,6 +6,8 @@ export interface ManifestFile {
   readonly bytes: number;
   /** Name of the package or part it is from; {@link Manifest.packages} has its version. */
   readonly from: string;
+  /** That package's Debian suite, if the image may also have a package of this name from its own suite. */
+  readonly suite?: string;
 }
 
 /** A package, or a part of our own, that the image holds something of. */
@@ -44,7 +46,7 @@ export interface Manifest {
   readonly sizes: Readonly<Record<string, number>>;
   readonly minimumRamMB: { readonly cd: number; readonly pxe: number; readonly uefi?: number };
   readonly packages: readonly ManifestPackage[];
-  /** The packages of the newer CRIU, which are in head.tar.zst but not on the media. */
+  /** The packages of the newer CRIU in head.tar.zst. If a kernel of the image needs it, `packages` has them too. */
   readonly headCriu?: { readonly suite: string; readonly packages: readonly ManifestPackage[] };
   /** The packages of dnsmasq, from the image's suite. They too are only in head.tar.zst. */
   readonly headPackages?: readonly ManifestPackage[];

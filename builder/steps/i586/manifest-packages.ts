@@ -5,7 +5,7 @@ import { CROSS_SUITE } from '../../host/cross-tools.ts';
 import type { DebianSource } from '../../host/debian-source.ts';
 import { type BuildContext, type KernelPart, made } from '../build-context.ts';
 import { bundledPackages } from '../bundle-runtime.ts';
-import { kernelPackage } from '../manifest-packages.ts';
+import { kernelPackages } from '../manifest-packages.ts';
 import { debianPackage, loaderPackages, npmPackages } from '../source-packages.ts';
 import { BIOS_LOADERS, type CompiledParts, CROSS_LIBGCC } from './assemble-root.ts';
 import { KERNEL_SOURCE } from './compile-kernel.ts';
@@ -14,7 +14,7 @@ export async function compiledPackages(context: BuildContext, parts: CompiledPar
   const { cross, userland, engine } = parts;
   const binaries = [...made(context, 'packages'), ...cross.musl.filter(({ name }) => name === 'musl-dev')];
   const describeKernel = async (kernel: KernelPart): Promise<ManifestPackage> => {
-    const described = await kernelPackage(kernel);
+    const { image: described } = await kernelPackages(kernel);
     if (kernel.form !== 'stock') return described;
     const [{ version, hash }] = (await cross.apt.exact([KERNEL_SOURCE])) as [DebReference];
     return {

@@ -1,6 +1,6 @@
 // Inspects small kernels in the layouts that people use, with real tar and real depmod.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
@@ -9,6 +9,7 @@ import { chooseModules } from '#builder/plan/module-choice.ts';
 import { hashKernelSource } from '#builder/steps/kernel-part.ts';
 import { chosenModules } from '#builder/steps/pack-modules.ts';
 import { inspectKernel, type PreparedKernel } from '#builder/steps/prepare-kernels.ts';
+import type { PlumpError } from '#runtime/base/errors.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 import { bzImage, kernelModule, withConfig } from '../../../helpers/kernel-bytes.ts';
 
@@ -44,6 +45,18 @@ function errors({ findings }: PreparedKernel): string[] {
   return findings.flatMap(({ level, missing }) => (level === 'error' ? missing : []));
 }
 
+/** Packs the kernel as Debian splits it. `deb PART` makes a package of the directory PART. */
+const SPLIT = `deb() {
+    mkdir -p $1/DEBIAN; chmod 755 $1/DEBIAN
+    printf 'Package: x\\nVersion: 1\\nArchitecture: amd64\\nMaintainer: x\\nDescription: x\\n' >$1/DEBIAN/control
+    dpkg-deb --root-owner-group -Zgzip -b $1 linux-$1-$R\\_1_amd64.deb
+  }
+  D=usr/lib/modules/$R L=base/usr/share/doc/linux-base-$R
+  mkdir -p binary/$D base/$D $L modules
+  mv k/bzImage binary/$D/vmlinuz; mv k/config base/$D; echo GPL >$L/copyright; mv t modules/usr
+  for part in image binary base modules; do deb $part; done`;
+const splitPackage = (part: string) => `linux-${part}-${RELEASE}_1_amd64.deb`;
+
 const LAYOUTS: readonly (readonly [title: string, script: string, kernel?: string])[] = [
   ['modules.tar.gz', 'tar -C t -czf k/modules.tar.gz .'],
   ['an uncompressed modules.tgz', 'tar -C t -cf k/modules.tgz lib'],
@@ -59,6 +72,8 @@ const LAYOUTS: readonly (readonly [title: string, script: string, kernel?: strin
   ['vmlinuz-X in a directory', 'mv k/bzImage k/vmlinuz-x; mv k/config k/config-x; mv t/lib k'],
   ['vmlinuz-X in boot/', 'mv k/bzImage k/vmlinuz-$R; mv k/config k/config-$R; mv k t/boot', 't/boot/vmlinuz-$R'],
   ['vmlinuz among its modules', 'mv k/bzImage $M/vmlinuz; mv k/config $M', 't/lib/modules/$R/vmlinuz'],
+  ['split packages, named by the one with the image', SPLIT, splitPackage('binary')],
+  ['split packages, named by the one that depends on them', SPLIT, splitPackage('image')],
   ['a configuration with CRLF', "sed -i 's/$/\\r/' k/config; mv t/lib k"],
   ['config.gz', 'gzip k/config; mv t/lib k'],
 ];
@@ -95,6 +110,27 @@ test.serial('an ambiguous or mismatched kernel directory is rejected with the ca
   };
   for (const [script, message] of Object.entries(cases))
     await t.throwsAsync(inspect(prepare(t, script)), { code: 'PLUMP_KERNEL', message }, script);
+});
+
+test.serial('a split kernel has its licence, and each of its packages counts', async (t) => {
+  const cwd = prepare(t, SPLIT);
+  const kernel = source(cwd, splitPackage('binary'));
+  t.is(readFileSync((await inspect(cwd, kernel.path)).licence?.file ?? '', 'utf8'), 'GPL\n');
+  const key = await hashKernelSource(kernel);
+  writeFileSync(path.join(cwd, splitPackage('modules')), 'changed');
+  t.not(await hashKernelSource(kernel), key);
+  rmSync(path.join(cwd, splitPackage('modules')));
+  await t.throwsAsync(inspect(cwd, kernel.path), { message: /missing beside it: linux-modules-6\S+deb$/ });
+  rmSync(kernel.path);
+  const error = await t.throwsAsync<PlumpError>(inspect(cwd, splitPackage('image')), { message: /contains no kernel/ });
+  t.regex(error.hint ?? '', /linux-binary-RELEASE/);
+});
+
+test.serial('a kernel without soft-dirty bits lacks only the pre-copy', async (t) => {
+  const { findings } = await inspect(prepare(t, 'mv t/lib k'));
+  const features = findings.filter(({ missing }) => missing.includes('CONFIG_MEM_SOFT_DIRTY'));
+  t.like(features, [{ feature: 'pre-copy', missing: ['CONFIG_MEM_SOFT_DIRTY'] }]);
+  t.is(features.length, 1);
 });
 
 test.serial('updates/ overrides extra/, which overrides kernel/, and out-of-tree modules reach the node', async (t) => {
@@ -144,6 +180,6 @@ test('the 32-bit image takes a 32-bit kernel, warns if it needs a 686, and refus
   const kernel = await inspect32(prepare(t, 'echo CONFIG_X86_CMOV=y >>k/config', bzImage({ is64: false })));
   const warnings = kernel.findings.map(({ feature, text }) => `${feature}: ${text}`).join('\n');
   t.regex(warnings, /^CPU: it does not start on a Pentium.*CONFIG_X86_CMOV/m);
-  t.notRegex(warnings, /moving jobs|Secure Boot/);
+  t.notRegex(warnings, /moving jobs|pre-copy|Secure Boot/);
   await t.throwsAsync(inspect32(prepare(t, ':')), { code: 'PLUMP_KERNEL', message: /is a 64-bit kernel/ });
 });
