@@ -192,6 +192,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('lockdown', 'cluster', 'migration between nodes with Secure Boot', ...JOBS, ...BOOT),
   part('old-head', 'cluster', 'a Debian 12 head with Debian 13 nodes', ...JOBS, 'rootfs/', 'builder/steps/'),
   part('old-nodes', 'cluster', 'a Debian 13 head with Debian 12 nodes', ...JOBS, 'rootfs/', ...BUILD),
+  part('new-kernel', 'cluster', "nodes with the kernel of Debian's backports", ...JOBS, 'rootfs/', ...BUILD),
   part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster', ...JOBS, ...NETWORK, ...I586),
   part('i586-boot', 'boot', 'the 32-bit image with little RAM, ISA cards, USB and pxelinux', ...BUILD, ...I586),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', ...BALANCE),

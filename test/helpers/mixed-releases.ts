@@ -1,6 +1,9 @@
 // The tests for a cluster whose head and nodes run different Debian releases.
+import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
+import { execa } from 'execa';
+import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import type { Status } from '#runtime/model/status.ts';
 import { script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, randomAddresses } from './jobs-room.ts';
@@ -9,16 +12,18 @@ import { LabUnderTest } from './lab.ts';
 /** One combination of releases. */
 export interface MixedReleases {
   readonly headSuite: 'bookworm' | 'trixie';
-  readonly nodeSuite: 'bookworm' | 'trixie';
+  /** The suite of the node's kernel. */
+  readonly nodeSuite: keyof typeof KERNELS;
   /** Returns the directory with the built image. `scratch` does not exist yet and is removed after the tests. */
   image(scratch: string): Promise<string>;
 }
 
-const KERNELS = { bookworm: /^6\.1\./, trixie: /^6\.12\./ } as const;
+const LAUNCHER = path.resolve(import.meta.dirname, '../../plumpos');
+const KERNELS = { bookworm: /^6\.1\./, trixie: /^6\.12\./, 'trixie-backports': /^([7-9]|\d\d)\./ } as const;
 const ALL_INTACT = 'random wipe-on-fork no-droppable tcp clock flocked locked';
 
-/** Declares the tests, which run in a lab with one head and one node. */
-export function testMixedReleases({ headSuite, nodeSuite, image }: MixedReleases): void {
+/** Declares the tests, which run in a lab with one head and one node, and returns that lab. */
+export function testMixedReleases({ headSuite, nodeSuite, image }: MixedReleases): LabUnderTest {
   const lab = new LabUnderTest();
   const statusOf = async (name: string) =>
     JSON.parse((await lab.exec(name, ['plumpos', 'status', '--json'])).stdout) as Status;
@@ -65,4 +70,12 @@ export function testMixedReleases({ headSuite, nodeSuite, image }: MixedReleases
         t.deepEqual(stdout.trim().split('\n'), [...expected, 'status 0'], stderr);
       },
     );
+  return lab;
+}
+
+/** Runs `plumpos build` in a directory, and returns what it has printed. */
+export async function buildIn(directory: string, ...options: string[]): Promise<string> {
+  mkdirSync(directory, { recursive: true });
+  const [program, ...args] = endsWithUs([LAUNCHER, 'build', ...options], 'TERM');
+  return (await execa(program, args, { cwd: directory, all: true })).all;
 }

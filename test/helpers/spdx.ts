@@ -43,11 +43,13 @@ export function checkSpdx(t: ExecutionContext, sbom: Spdx, packages: readonly Ma
   }
   // The archive for heads has its own copies of some packages.
   const inImage = sbom.packages.filter((entry) => !entry.SPDXID.endsWith('-head'));
-  for (const { name, version, kind } of packages) {
-    const found = inImage.filter((entry) => entry.name === name && entry.versionInfo === version);
+  for (const { name, version, kind, suite = 'trixie' } of packages) {
+    const found = inImage
+      .filter((entry) => entry.name === name && entry.versionInfo === version)
+      .filter((entry) => kind !== 'debian' || entry.externalRefs?.[0]?.referenceLocator.endsWith(`&distro=${suite}`));
     t.is(found.length, 1, `${name} ${version}`);
     const locator = found[0]?.externalRefs?.[0]?.referenceLocator;
-    if (kind === 'debian') t.regex(locator ?? '', /^pkg:deb\/debian\/.+@.+\?arch=(amd64|all)&distro=trixie$/);
+    if (kind === 'debian') t.regex(locator ?? '', /^pkg:deb\/debian\/.+@.+\?arch=(amd64|all)&distro=[a-z-]+$/);
     if (kind === 'npm') t.regex(locator ?? '', /^pkg:npm\/.+@.+$/);
   }
   t.deepEqual(

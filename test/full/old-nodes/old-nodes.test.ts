@@ -1,17 +1,18 @@
 // Jobs migrate between a Debian 13 head and nodes that were built with --suite bookworm.
-import { mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { execa } from 'execa';
-import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { testMixedReleases } from '../../helpers/mixed-releases.ts';
-
-const launcher = path.resolve(import.meta.dirname, '../../../plumpos');
+import test from 'ava';
+import { moveLoopbackBacklog } from '../../helpers/loopback-backlog.ts';
+import { buildIn, testMixedReleases } from '../../helpers/mixed-releases.ts';
 
 async function buildBookwormImage(directory: string): Promise<string> {
-  mkdirSync(directory);
-  const [program, ...args] = endsWithUs([launcher, 'build', '--suite', 'bookworm'], 'TERM');
-  await execa(program, args, { cwd: directory });
+  await buildIn(directory, '--suite', 'bookworm');
   return path.join(directory, 'final');
 }
 
-testMixedReleases({ headSuite: 'trixie', nodeSuite: 'bookworm', image: buildBookwormImage });
+const lab = testMixedReleases({ headSuite: 'trixie', nodeSuite: 'bookworm', image: buildBookwormImage });
+
+test.serial('CRIU 3.17.1 dumps and restores a connection inside a job that has unsent bytes', async (t) => {
+  t.regex(await lab.on('n1', 'plumpos', 'status'), /tested with CRIU 3\.17\.1\)/);
+  const { stdout, stderr } = await moveLoopbackBacklog(lab, ['n1', 'home', 'n1']);
+  t.is(stdout, 'full\nwhole\n', stderr);
+});
