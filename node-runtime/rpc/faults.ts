@@ -1,5 +1,4 @@
 // Fault injection around the calls between members. It is compiled only into the agents that tests build.
-import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../base/errors.ts';
@@ -7,7 +6,7 @@ import { PlumpError } from '../base/errors.ts';
 /** True in test bundles (test/helpers/agents.ts). The builder defines it as false, which removes this code. */
 declare const PLUMPOS_FAULTS: boolean;
 
-/** Each line has the form `SIDE.OPERATION[.done] ACTION [ARGUMENT]` and triggers once. */
+/** Each line has the form `SIDE.OPERATION[.done] ACTION [LABEL]` and triggers once. Labels tell equal lines apart. */
 const FILE = '/run/plumpos/fault';
 const POLL_INTERVAL_MS = 50;
 
@@ -40,10 +39,10 @@ async function trigger(point: string): Promise<void> {
   const lines = pendingFaults();
   const line = lines.find((candidate) => candidate.startsWith(`${point} `));
   if (line === undefined) return;
-  const [, action, argument = ''] = line.split(' ');
+  const [, action] = line.split(' ');
   writeFileSync(FILE, lines.filter((candidate) => candidate !== line).join('\n'));
   appendFileSync(`${FILE}.done`, `${point}\n`);
-  await ACTIONS[action as keyof typeof ACTIONS](argument);
+  await ACTIONS[action as keyof typeof ACTIONS]();
 }
 
 function pendingFaults(): readonly string[] {
@@ -54,14 +53,9 @@ function pendingFaults(): readonly string[] {
   }
 }
 
-/** Waits for the next criu process, and kills it `$0` seconds later. */
-const KILL_CRIU = `i=0; until pidof criu || [ $((i += 1)) -gt 600 ]; do sleep 0.05; done; sleep "$0"; kill -9 $(pidof criu)`;
-
 const ACTIONS = {
   /** Kills the agent. */
   kill: () => process.kill(process.pid, 'SIGKILL'),
-  /** Resets the machine, as a power failure would. */
-  power: () => writeFileSync('/proc/sysrq-trigger', 'b'),
   /** Blocks the call until the file `fault.go` exists, so that the test can act in the meantime. */
   hold: async () => {
     while (!existsSync(`${FILE}.go`)) await wait(POLL_INTERVAL_MS);
@@ -70,5 +64,4 @@ const ACTIONS = {
   fail: () => {
     throw new PlumpError('PLUMP_REFUSED', 'a test wants this to fail');
   },
-  criu: (seconds: string) => spawn('sh', ['-c', KILL_CRIU, seconds], { stdio: 'ignore', detached: true }).unref(),
 } as const;

@@ -1,11 +1,12 @@
-// Kills the agents of lab machines, and installs agents with fault injection points.
+// Kills the agents, relays and CRIUs of lab machines, and installs agents with fault injection points.
 
 import { bundle } from '#builder/steps/bundle-runtime.ts';
-import { existsSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { LabUnderTest } from './lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
+const GO_FILE = '/run/plumpos/fault.go';
 
 /** Returns a shell script that kills a machine's agent. It retries, because the agent may be restarting. */
 export function killAgent(isHead: boolean): string {
@@ -13,12 +14,47 @@ export function killAgent(isHead: boolean): string {
   return `until pid=$(${pid}) && [ "$pid" -gt 1 ] && kill -9 "$pid"; do sleep 0.5; done`;
 }
 
+/** A shell script that kills a machine's relay. It retries, because the relay may be restarting. */
+export const KILL_RELAY = 'until pid=$(pidof relay) && kill -9 $pid; do sleep 0.2; done';
+
+export interface CriuKill {
+  readonly command: 'pre-dump' | 'dump' | 'restore';
+  /** The time from the start of CRIU's work. */
+  readonly afterSeconds: number;
+  /** How long to wait for such a CRIU. */
+  readonly waitSeconds: number;
+  /** Whether to resume the agent from a `hold` point once the kill is prepared. */
+  readonly resumes?: boolean;
+}
+
+/** Kills the next CRIU on a machine. @returns the id of its job, or undefined if none was still at work in time */
+export async function killCriu(lab: LabUnderTest, name: string, kill: CriuKill): Promise<string | undefined> {
+  const script = readFileSync(path.join(root, 'test/fixtures/soak/kill-criu.sh'), 'utf8');
+  const args = [kill.command, kill.afterSeconds.toFixed(3), `${kill.waitSeconds}`, kill.resumes ? GO_FILE : '/dev/null'];
+  const { stdout } = await lab.exec(name, ['sh', '-c', script, 'sh', ...args]);
+  return /^\/run\/plumpos\/guests\/([^/]+)-\d+\//.exec(stdout)?.[1];
+}
+
+/** Returns the last lines of a machine's agent log and the states of its guests, or nothing if it is off. */
+export async function agentLog(lab: LabUnderTest, name: string, lines: number): Promise<string> {
+  const log = name.startsWith('head')
+    ? `journalctl -u plumpos -o cat -n ${lines}`
+    : `tail -n ${lines} /run/plumpos/agent.log`;
+  const states = `grep -Hos '"state":"[a-z]*"' /run/plumpos/guests/*/record.json`;
+  const read = lab.exec(name, ['sh', '-c', `${log}; ${states}`], AbortSignal.timeout(60_000));
+  return (await read.catch(() => ({ stdout: '' }))).stdout;
+}
+
+/** The bundle of the agent with fault points, which is made once per process. */
+let faultyBundle: Promise<Buffer> | undefined;
+
 /** Replaces the agents of running machines with a build that supports {@link failAt}. */
 export async function faultyAgents(lab: LabUnderTest, names: readonly string[]): Promise<void> {
-  const folder = lab.file('faulty-agents');
-  if (!existsSync(folder)) await bundle(root, folder, true);
+  const [folder, file] = [lab.file('faulty-agents'), lab.file('faulty-agent.cjs')];
+  faultyBundle ??= bundle(root, folder, true).then(() => readFileSync(path.join(folder, 'agent.cjs')));
+  writeFileSync(file, await faultyBundle);
   for (const name of names) {
-    await lab.ok('copy', path.join(folder, 'agent.cjs'), `${name}:/usr/lib/plumpos/agent.cjs`);
+    await lab.ok('copy', file, `${name}:/usr/lib/plumpos/agent.cjs`);
     await lab.on(name, 'sh', '-c', killAgent(name.startsWith('head')));
   }
 }
@@ -26,10 +62,7 @@ export async function faultyAgents(lab: LabUnderTest, names: readonly string[]):
 export interface FaultPoint {
   /** A host operation on the calling side (`home.dump`) or on the host (`host.dump`). With `.done`, just after it. */
   readonly place: string;
-  /**
-   * `kill` the agent, cut the `power`, `hold` until {@link goOn}, `fail` the operation, or `criu SECONDS` to kill CRIU
-   * that long after it starts.
-   */
+  /** `kill` the agent, `hold` until {@link goOn}, or `fail` the operation. */
   readonly action: string;
 }
 
@@ -48,5 +81,5 @@ export async function hasFailedAt(lab: LabUnderTest, name: string, place: string
 
 /** Resumes an agent that is paused at a `hold` point. */
 export async function goOn(lab: LabUnderTest, name: string): Promise<void> {
-  await lab.on(name, 'touch', '/run/plumpos/fault.go');
+  await lab.on(name, 'touch', GO_FILE);
 }

@@ -17,7 +17,7 @@ export const JUMBO_FRAMES = ['--mtu', '64000'];
  * @param more additional options for `lab up`.
  */
 export async function upForJobs(lab: LabUnderTest, nodes: readonly string[], ...more: string[]): Promise<void> {
-  const memory = nodes.flatMap((name) => ['--memory', `${name}=${NODE_MB}`]);
+  const memory = more.includes('--native') ? [] : nodes.flatMap((name) => ['--memory', `${name}=${NODE_MB}`]);
   await lab.up(`${nodes.length}`, '--head', '--cpus', 'head=2', ...JUMBO_FRAMES, ...more, ...memory);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   await equallyFast(lab, ['head', ...nodes]);

@@ -23,6 +23,8 @@ const root = path.resolve(import.meta.dirname, '../..');
 /** A safety net for commands that hang. No test or part of a soak takes this long on any machine. */
 const LIMIT_SECONDS = 14_400;
 const POLL_INTERVAL_MS = 1000;
+/** A native lab is usually ready much sooner, so its polls begin at this interval and back off. */
+const FIRST_NATIVE_POLL_MS = 40;
 const WAIT_SECONDS = 180;
 
 export const CAN_RUN_NATIVE = process.getuid?.() === 0;
@@ -41,6 +43,8 @@ export class LabUnderTest implements AsyncDisposable {
   readonly folder: string;
   /** True for an existing lab, which is left running. */
   readonly kept: boolean;
+  /** True if its machines are containers. {@link up} sets it; for an existing lab, the caller does. */
+  isNative = false;
   readonly #watchdog: ChildProcess;
   readonly #signal: AbortSignal | undefined;
   readonly #agents: AgentLines;
@@ -114,10 +118,11 @@ export class LabUnderTest implements AsyncDisposable {
   /** `lab up` with the image under test. */
   async up(...args: string[]): Promise<readonly MachineView[]> {
     const iso = path.join(finalFolder, 'plumpos.iso');
+    this.isNative = args.includes('--native');
     return JSON.parse(await this.ok('up', ...args, '--iso', iso, '--json')) as MachineView[];
   }
 
-  /** Like {@link up}, for a test that needs no boot and no migration. Without root it gets virtual PCs all the same. */
+  /** Like {@link up}, for a test that needs no boot and no pre-copy. Without root it gets virtual PCs all the same. */
   upNative(...args: string[]): Promise<readonly MachineView[]> {
     return this.up(...args, ...(CAN_RUN_NATIVE ? ['--native'] : []));
   }
@@ -201,10 +206,10 @@ export class LabUnderTest implements AsyncDisposable {
   /** Like {@link until}, but returns the last value on timeout. The caller must check the result. */
   async poll<T>(read: () => Promise<T>, isDone: (value: T) => boolean, seconds = WAIT_SECONDS): Promise<T> {
     const end = performance.now() + seconds * 1000;
-    for (;;) {
+    for (let pauseMs = this.isNative ? FIRST_NATIVE_POLL_MS : POLL_INTERVAL_MS; ; pauseMs *= 1.4) {
       const value = await read();
       if (isDone(value) || performance.now() > end) return value;
-      await this.pause(POLL_INTERVAL_MS);
+      await this.pause(Math.min(pauseMs, POLL_INTERVAL_MS));
     }
   }
 

@@ -1,9 +1,9 @@
-// `plumpos soak faults`: injects every fault in every phase of a migration, on virtual PCs.
+// `plumpos soak faults`: injects every fault in every phase of a migration.
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/cli/verb.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
-import { allCases, shuffled } from './faults/cases.ts';
+import { allCases, runsNatively, shuffled } from './faults/cases.ts';
 import { lineOf, reportOf, reportText, type Result } from './faults/report.ts';
 import { runRounds } from './faults/run-cases.ts';
 import { groupIntoRounds } from './faults/rounds.ts';
@@ -20,6 +20,7 @@ const faultsSoak = defineVerb({
   ].join('\n'),
   examples: [
     'plumpos soak faults --list',
+    'plumpos soak faults --native',
     "plumpos soak faults --only 'host.dump.done: power n1'",
     'plumpos soak faults --count 20 --seed 4711 --json',
     'plumpos soak faults --count 20 --seed 4711 --skip 20',
@@ -40,13 +41,14 @@ const faultsSoak = defineVerb({
       min: 0,
       help: 'repeat the order of the run that printed this seed',
     },
+    native: { type: 'flag', help: 'use a native lab, and leave out the cases of pre-copy and of full memory' },
     list: { type: 'flag', help: 'print the names of the cases and exit' },
     json: { type: 'flag', help: 'print the report as one JSON object' },
   },
-  async run({ values: { only, count, skip, seed: givenSeed, list, json }, io }) {
-    const chosen = allCases().filter(({ name }) => only.length === 0 || only.some((text) => name.includes(text)));
+  async run({ values: { only, count, skip, seed: givenSeed, native, list, json }, io }) {
+    const chosen = allCases().filter((faultCase) => !native || runsNatively(faultCase)).filter(({ name }) => only.length === 0 || only.some((text) => name.includes(text)));
     if (chosen.length === 0)
-      throw new PlumpError('PLUMP_USAGE', `no case has '${only.join("' or '")}' in its name`, {
+      throw new PlumpError('PLUMP_USAGE', `no ${native ? 'native ' : ''}case has '${only.join("' or '")}' in its name`, {
         hint: 'plumpos soak faults --list',
       });
     if (list) {
@@ -58,10 +60,10 @@ const faultsSoak = defineVerb({
     const rounds = shuffled(groupIntoRounds(chosen), seed).slice(skip, count === undefined ? undefined : skip + count);
     const { seconds, say } = progressLog(io);
     say(`seed ${seed}, ${rounds.length} rounds of ${rounds.flat().length} cases`);
-    await using lab = await openSoakLab(['n1', 'n2'], io);
+    await using lab = await openSoakLab(['n1', 'n2'], io, native);
     const results: Result[] = [];
     const work = async () => {
-      for await (const round of runRounds(rounds, { room: lab.folder, signal: io.signal, say })) {
+      for await (const round of runRounds(rounds, { room: lab.folder, isNative: native, signal: io.signal, say })) {
         results.push(...round);
         for (const result of round) say(lineOf(result));
       }

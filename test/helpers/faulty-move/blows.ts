@@ -1,6 +1,6 @@
 // Injects faults into a lab from outside its machines, and recovers from them.
 
-import { faultyAgents, killAgent } from '../agents.ts';
+import { faultyAgents, KILL_RELAY, killAgent } from '../agents.ts';
 import type { LabUnderTest } from '../lab.ts';
 import { type Blow, MACHINES, type Store } from './trial.ts';
 
@@ -8,10 +8,13 @@ const ALIVE = MACHINES.map((name) => `${name} alive`);
 /** A generous limit, because emulated machines can be very slow. */
 const SETTLE_SECONDS = 300;
 
-/** Shell scripts that fill each store. Memory is filled down to the host's reserve (host/core/host-rules.ts). */
+/**
+ * Shell scripts that fill each store, with about 1 GB at most. Memory is filled down to the host's reserve
+ * (host/core/host-rules.ts).
+ */
 const FILL: Readonly<Record<Store, string>> = {
-  run: 'dd if=/dev/zero of=/run/full bs=64k',
-  images: 'for folder in /run/plumpos/guests/*/img; do dd if=/dev/zero of=$folder/full bs=64k; done',
+  run: 'dd if=/dev/zero of=/run/full bs=64k count=16384',
+  images: 'for folder in /run/plumpos/guests/*/img; do dd if=/dev/zero of=$folder/full bs=64k count=16384; done',
   memory: [
     // Use ramfs: with tmpfs the kernel would keep swapping and finally kill the shell.
     'mkdir -p /tmp/full && mount -t ramfs full /tmp/full; i=0',
@@ -29,7 +32,7 @@ export async function agentsThatFail(lab: LabUnderTest): Promise<void> {
 
 export async function strike(lab: LabUnderTest, blow: Blow): Promise<void> {
   if (blow.kind === 'agent') await lab.on(blow.machine, 'sh', '-c', killAgent(blow.machine === 'head'));
-  else if (blow.kind === 'relay') await lab.on(blow.machine, 'sh', '-c', 'kill -9 $(pidof relay)');
+  else if (blow.kind === 'relay') await lab.on(blow.machine, 'sh', '-c', KILL_RELAY);
   else if (blow.kind === 'power') await lab.ok('kill', blow.machine);
   else if (blow.kind === 'reboot') await lab.exec(blow.machine, ['systemctl', 'reboot']);
   else if (blow.kind === 'cut') await lab.ok('cut', ...blow.of.filter((name) => name !== undefined));

@@ -7,10 +7,10 @@ import type { Trial } from './trial.ts';
 import type { Outcome } from './verdict.ts';
 
 /**
- * Both programs count until the file `go` exists. The second also holds a lock on its output file, and
+ * Both programs count every TICK seconds until the file `go` exists. The second also holds a lock on its output file, and
  * enough memory for a round of pre-copy.
  */
-const SHELL = `sh -c 'i=0; until [ -e go ]; do i=$((i+1)); echo $i; echo $i >>count; sleep 1; done; exit 7'`;
+const SHELL = `sh -c 'i=0; until [ -e go ]; do i=$((i+1)); echo $i; echo $i >>count; sleep $TICK; done; exit 7'`;
 const WITH_LOCK = `use Fcntl;
 open my $file, '>>', 'count' or die $!;
 fcntl $file, F_SETLKW, my $whole = pack('s x30', F_WRLCK) or die $!;
@@ -18,7 +18,7 @@ my $memory = 'x';
 $memory x= 6_000_000;
 for (my $number = 1; !-e 'go'; $number++) {
     syswrite $_, "$number\\n" or die $! for *STDOUT, $file;
-    sleep 1;
+    select undef, undef, undef, $ENV{TICK};
 }
 exit 7;
 `;
@@ -58,7 +58,8 @@ export class Counter {
     const where = index % 2 === 0 ? '--on n1' : '--home';
     const program = trial.locks ? 'perl counts.pl' : SHELL;
     const setup = `rm -rf ${name}; mkdir ${name}; cd ${name}; cat >counts.pl <<'END'\n${WITH_LOCK}END\n`;
-    const end = lab.as('head', 'alice', `${setup} plumpos run ${where} ${trial.options ?? ''} -- ${program} ${name}`);
+    const run = `TICK=${lab.isNative ? 0.1 : 1} plumpos run ${where} ${trial.options ?? ''} -- ${program} ${name}`;
+    const end = lab.as('head', 'alice', `${setup} ${run}`);
     // Avoid an unhandled rejection if the lab stops while nothing awaits the job.
     end.catch(() => {});
     const findJob = async () =>

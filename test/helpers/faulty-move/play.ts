@@ -1,6 +1,6 @@
 // Runs fault scenarios in a lab: starts counting jobs, injects a fault around their migration and collects the outcome.
 
-import { failAt, type FaultPoint, goOn, hasFailedAt } from '../agents.ts';
+import { failAt, type FaultPoint, goOn, hasFailedAt, killCriu } from '../agents.ts';
 import { migrate } from '../jobs-room.ts';
 import type { LabUnderTest } from '../lab.ts';
 import { jobsOf } from '../loops.ts';
@@ -11,9 +11,9 @@ import {
   type Blow,
   type Fate,
   type HeldTrial,
+  isOwnBlow,
   type Machine,
   MACHINES,
-  ownBlow,
   type Place,
   takesHomeAway,
   type Trial,
@@ -22,7 +22,12 @@ import type { Outcome } from './verdict.ts';
 
 const MEMBERS = { home: 'head', nodes: ['n1', 'n2'] } as const;
 const POLL_INTERVAL_MS = 300;
+const NATIVE_POLL_INTERVAL_MS = 50;
 const POLLS_AFTER_END = 20;
+/** CRIU works about this many times faster in a native lab. */
+const NATIVE_SPEEDUP = 40;
+const CRIU_TRIES = 6;
+const CRIU_WAIT_SECONDS = 60;
 
 type Move = Awaited<ReturnType<typeof migrate>>;
 /** Whether each job's migration succeeded, or undefined if that is unknown. */
@@ -80,13 +85,10 @@ export async function playHeld(
       await Promise.all(machinesOf(trial).map((machine) => failAt(lab, machine, pointsOf(trial, machine, 'hold'))));
       const moving = background(migrate(lab, pid, 'n2'));
       moves.push(moving);
-      const { when } = trial;
-      await waitForFaultPoint(lab, () => hasFailedAt(lab, when.machine, when.operation), when, moving);
+      await waitForFaultPoint(lab, trial.when, moving);
     }
     await strike(lab, blow);
-    const isOff = (machine: Machine) => blow.kind === 'power' && blow.machine === machine;
-    for (const machine of new Set(trials.map(({ when }) => when.machine)))
-      if (!isOff(machine)) await goOn(lab, machine);
+    for (const machine of new Set(trials.map(({ when }) => when.machine))) await resumeAfter(lab, blow, machine);
     await overcome(lab, blow);
     return takesHomeAway(blow) ? [] : (await Promise.all(moves)).map(({ status }) => status === 0);
   });
@@ -147,9 +149,9 @@ async function outcomesOf(lab: LabUnderTest, counters: readonly Counter[], moved
 /** Injects the fault and waits for recovery. @returns whether the migration succeeded, if that is known. */
 async function injectFault(lab: LabUnderTest, { trial, pid }: Counter): Promise<boolean | undefined> {
   const { when, blow } = trial;
-  await Promise.all(
-    MACHINES.map((machine) => failAt(lab, machine, pointsOf(trial, machine, ownBlow(trial) ?? 'hold'))),
-  );
+  if (blow.kind === 'criu' && typeof when === 'object') return await strikeCriu(lab, pid, when, blow.after);
+  const action = isOwnBlow(trial) ? 'kill' : 'hold';
+  await Promise.all(MACHINES.map((machine) => failAt(lab, machine, pointsOf(trial, machine, action))));
   if (typeof when === 'string') await strike(lab, blow);
   if (when === 'away') {
     await overcome(lab, blow);
@@ -171,27 +173,46 @@ function pointsOf({ when, fails }: Trial, machine: string, action: string): Faul
 }
 
 async function strikeAt(lab: LabUnderTest, trial: Trial, place: Place, moving: Promise<Move>): Promise<void> {
-  const isOff = async () => (await lab.list()).some(({ name, state }) => name === place.machine && state === 'off');
-  const isThere = () => (ownBlow(trial) === 'power' ? isOff() : hasFailedAt(lab, place.machine, place.operation));
-  await waitForFaultPoint(lab, isThere, place, moving);
-  if (ownBlow(trial) !== undefined) return;
+  await waitForFaultPoint(lab, place, moving);
+  if (isOwnBlow(trial)) return;
   await strike(lab, trial.blow);
-  await goOn(lab, place.machine);
+  await resumeAfter(lab, trial.blow, place.machine);
+}
+
+/** Lets a paused agent continue, unless the fault has switched its machine off. */
+async function resumeAfter(lab: LabUnderTest, blow: Blow, machine: Machine): Promise<void> {
+  if (blow.kind !== 'power' || blow.machine !== machine) await goOn(lab, machine);
+}
+
+/**
+ * Migrates the job to n2 and kills the CRIU of one step. If CRIU has finished by then, the job returns to n1, and the
+ * next attempt has half the delay. @returns whether the migration succeeded
+ */
+async function strikeCriu(lab: LabUnderTest, pid: number, place: Place, seconds: number): Promise<boolean> {
+  const { machine, operation } = place;
+  const command = operation === 'host.restore' ? 'restore' : operation === 'host.dump' ? 'dump' : 'pre-dump';
+  for (let tries = 0; tries < CRIU_TRIES; tries++) {
+    await failAt(lab, machine, [{ place: operation, action: 'hold' }]);
+    const moving = background(migrate(lab, pid, 'n2'));
+    await waitForFaultPoint(lab, place, moving);
+    const afterSeconds = seconds / (lab.isNative ? NATIVE_SPEEDUP : 1) / 2 ** tries;
+    const hit = await killCriu(lab, machine, { command, afterSeconds, waitSeconds: CRIU_WAIT_SECONDS, resumes: true });
+    const move = await moving;
+    if (hit !== undefined) return move.status === 0;
+    const { status, stderr } = move.status === 0 ? await migrate(lab, pid, 'n1') : move;
+    if (status !== 0) throw new Error(`a migration failed although CRIU was not killed: ${stderr}`);
+  }
+  throw new Error(`CRIU had finished before the kill in all ${CRIU_TRIES} attempts`);
 }
 
 /** @throws if the migration ends without reaching the fault point. */
-async function waitForFaultPoint(
-  lab: LabUnderTest,
-  isThere: () => Promise<boolean>,
-  place: Place,
-  moving: Promise<Move>,
-): Promise<void> {
+async function waitForFaultPoint(lab: LabUnderTest, place: Place, moving: Promise<Move>): Promise<void> {
   let end: Move | undefined;
   void moving.then((value) => (end = value)).catch(() => {});
-  // Keep polling briefly after the migration ends: the fault may have hit last, and a machine takes time to stop.
+  // Keep polling briefly after the migration ends: the fault point may come last.
   for (let polls = 0; polls < POLLS_AFTER_END; polls += end === undefined ? 0 : 1) {
-    if (await isThere()) return;
-    await lab.pause(POLL_INTERVAL_MS);
+    if (await hasFailedAt(lab, place.machine, place.operation)) return;
+    await lab.pause(lab.isNative ? NATIVE_POLL_INTERVAL_MS : POLL_INTERVAL_MS);
   }
   throw new Error(`the move ended before ${place.operation}: ${end?.stderr.trim() || 'it succeeded'}`);
 }

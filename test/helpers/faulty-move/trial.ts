@@ -12,7 +12,7 @@ export type Blow =
   | { readonly kind: 'agent' | 'relay' | 'power'; readonly machine: Machine }
   /** A clean reboot. */
   | { readonly kind: 'reboot'; readonly machine: 'head' }
-  /** CRIU is killed `after` seconds from its start. */
+  /** CRIU is killed `after` seconds from the start of its work, or proportionally sooner in a native lab. */
   | { readonly kind: 'criu'; readonly machine: Machine; readonly after: number }
   /** A silent partition, either of one machine from all others or between two machines. */
   | { readonly kind: 'cut'; readonly of: readonly [Machine, Machine?]; readonly seconds: number }
@@ -46,12 +46,9 @@ export interface Trial {
 /** A trial whose migration can pause at its step until other migrations have reached theirs. */
 export type HeldTrial = Trial & { readonly when: Place };
 
-/** Returns the action if the agent injects the fault itself, or undefined if the fault comes from outside. */
-export function ownBlow({ when, blow }: Pick<Trial, 'when' | 'blow'>): string | undefined {
-  if (typeof when === 'string' || !('machine' in blow) || blow.machine !== when.machine) return undefined;
-  if (blow.kind === 'agent') return 'kill';
-  if (blow.kind === 'power') return 'power';
-  return blow.kind === 'criu' ? `criu ${blow.after}` : undefined;
+/** Returns whether the agent kills itself at its fault point. For any other fault it pauses there. */
+export function isOwnBlow({ when, blow }: Pick<Trial, 'when' | 'blow'>): boolean {
+  return typeof when === 'object' && blow.kind === 'agent' && blow.machine === when.machine;
 }
 
 /** Returns whether the fault ends all of home's jobs. */

@@ -1,4 +1,5 @@
 // Provides the lab that a soak test runs in.
+import { PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/cli/verb.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
@@ -6,15 +7,11 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 const HOME = 'head';
 
 /** Starts a head with these nodes, which disposal shuts down. A lab that PLUMPOS_LAB names is reused and stays up. */
-export async function openSoakLab(nodes: readonly string[], { env, signal }: Io): Promise<LabUnderTest> {
+export async function openSoakLab(nodes: readonly string[], { env, signal }: Io, isNative = false): Promise<LabUnderTest> {
   const lab = new LabUnderTest(env['PLUMPOS_LAB']);
-  if (lab.kept) {
-    // Turn the balancer off, so that only the soak test moves jobs.
-    await lab.on(HOME, 'plumpos', 'ctl', 'stay');
-    return lab;
-  }
   try {
-    await upForJobs(lab, nodes, '--life', '1440');
+    if (lab.kept) return await adopt(lab, isNative);
+    await upForJobs(lab, nodes, '--life', '1440', ...(isNative ? ['--native', '--cpus', '2'] : []));
     const all = [HOME, ...nodes].map((name) => `${name} alive`);
     await lab.settle(HOME, all);
     signal.throwIfAborted();
@@ -23,4 +20,15 @@ export async function openSoakLab(nodes: readonly string[], { env, signal }: Io)
     await lab[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+async function adopt(lab: LabUnderTest, isNative: boolean): Promise<LabUnderTest> {
+  // Turn the balancer off, so that only the soak test moves jobs.
+  await lab.on(HOME, 'plumpos', 'ctl', 'stay');
+  lab.isNative = (await lab.exec(HOME, ['grep', '-q', 'container=plumpos-lab', '/proc/1/environ'])).status === 0;
+  if (lab.isNative !== isNative)
+    throw new PlumpError('PLUMP_USAGE', `the lab in ${lab.folder} is ${lab.isNative ? '' : 'not '}native`, {
+      hint: 'soak migrate and soak faults need --native for a native lab, and only then',
+    });
+  return lab;
 }

@@ -31,6 +31,7 @@ const STEPS: readonly (readonly [string, Machine])[] = [
   ['go', 'n2'],
   ['discard', 'n1'],
 ];
+const PRECOPY_STEPS = ['precopy', 'receiveRound'];
 const AFTER_COMMIT = ['discard', 'go'];
 /** The requests of an abort: the target discards its copy and the source resumes. */
 const ABORT: readonly (readonly [string, Machine])[] = [
@@ -68,6 +69,12 @@ export function allCases(): readonly Case[] {
     ...full(),
     ...away(),
   ];
+}
+
+/** Whether a native lab can run the case. Its kernel may lack soft-dirty bits, and its memory is this machine's. */
+export function runsNatively({ when, blow }: Trial): boolean {
+  if (blow.kind === 'full' && blow.store === 'memory') return false;
+  return typeof when === 'string' || !PRECOPY_STEPS.includes(when.operation.split('.')[1] ?? '');
 }
 
 /** Shuffles deterministically by the seed, so that any prefix is a random sample. */

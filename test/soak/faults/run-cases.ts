@@ -1,6 +1,6 @@
 // Runs rounds of fault cases in a lab, with a timeout per round and a restart of the lab after a failure.
 import { messageOf } from '#runtime/base/errors.ts';
-import { faultyAgents } from '../../helpers/agents.ts';
+import { agentLog, faultyAgents } from '../../helpers/agents.ts';
 import { agentsThatFail, settled } from '../../helpers/faulty-move/blows.ts';
 import { play, playHeld } from '../../helpers/faulty-move/play.ts';
 import { MACHINES, type Trial } from '../../helpers/faulty-move/trial.ts';
@@ -12,14 +12,15 @@ import { mayHold, type Round } from './rounds.ts';
 
 /** Timeout of a round, to which the duration of its fault is added. */
 const CASE_SECONDS = 900;
+const NATIVE_CASE_SECONDS = 300;
 const RESTART_SECONDS = 1500;
 const RESTART_TRIES = 3;
 const LINES_SHOWN = 15;
-const GUEST_STATES = `grep -Hos '"state":"[a-z]*"' /run/plumpos/guests/*/record.json`;
 
 export interface RunOptions {
   /** The lab's directory. */
   readonly room: string;
+  readonly isNative: boolean;
   readonly signal: AbortSignal;
   /** Logs one line of progress. */
   readonly say: (text: string) => void;
@@ -52,7 +53,7 @@ async function restartWithRetries(options: RunOptions): Promise<void> {
 
 async function resultsOf(round: Round, options: RunOptions): Promise<readonly Result[]> {
   const seconds = stopwatch();
-  const limit = CASE_SECONDS + Math.max(...round.map(faultSeconds));
+  const limit = (options.isNative ? NATIVE_CASE_SECONDS : CASE_SECONDS) + Math.max(...round.map(faultSeconds));
   try {
     const outcomes = await withLabTimeout(options, limit, async (lab) => {
       await settled(lab);
@@ -87,13 +88,14 @@ function faultSeconds({ blow }: Trial): number {
 
 /** Runs the work with a timeout. Lab commands that it started are aborted when it ends. */
 async function withLabTimeout<T>(
-  { room, signal }: RunOptions,
+  { room, isNative, signal }: RunOptions,
   seconds: number,
   work: (lab: LabUnderTest) => Promise<T>,
 ): Promise<T> {
   const finished = new AbortController();
   const timeout = AbortSignal.timeout(seconds * 1000);
   await using lab = new LabUnderTest(room, AbortSignal.any([signal, timeout, finished.signal]));
+  lab.isNative = isNative;
   try {
     return await work(lab);
   } catch (error) {
@@ -107,15 +109,10 @@ async function withLabTimeout<T>(
 
 /** Prints the end of each agent's log and the states of its guests, for diagnosis. */
 async function showLogs({ room, say }: RunOptions): Promise<void> {
-  for (const machine of MACHINES) {
-    const log =
-      machine === 'head'
-        ? `journalctl -u plumpos -o cat -n ${LINES_SHOWN}`
-        : `tail -n ${LINES_SHOWN} /run/plumpos/agent.log`;
-    await using lab = new LabUnderTest(room, AbortSignal.timeout(60_000));
-    const { stdout } = await lab.exec(machine, ['sh', '-c', `${log}; ${GUEST_STATES}`]).catch(() => ({ stdout: '' }));
-    for (const line of stdout.split('\n').filter(Boolean)) say(`        ${machine}: ${line}`);
-  }
+  await using lab = new LabUnderTest(room);
+  for (const machine of MACHINES)
+    for (const line of (await agentLog(lab, machine, LINES_SHOWN)).split('\n').filter(Boolean))
+      say(`        ${machine}: ${line}`);
 }
 
 /** Restores the network, power-cycles all machines and starts the agents that have fault points. */

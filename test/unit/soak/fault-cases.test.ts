@@ -1,7 +1,7 @@
 // Tests the coverage of the fault table and its grouping into rounds.
 import test from 'ava';
-import { ownBlow } from '../../helpers/faulty-move/trial.ts';
-import { allCases, type Case, shuffled } from '../../soak/faults/cases.ts';
+import { isOwnBlow } from '../../helpers/faulty-move/trial.ts';
+import { allCases, type Case, runsNatively, shuffled } from '../../soak/faults/cases.ts';
 import { groupIntoRounds } from '../../soak/faults/rounds.ts';
 
 const cases = allCases();
@@ -64,12 +64,16 @@ test('only the cut that is meant to end a job exceeds its lost-ttl', (t) => {
   t.is(named('away: cut n1 90 s').options, '--lost-ttl 30s');
 });
 
-test('an agent injects its own failure at the fault point, and pauses for any other fault', (t) => {
-  t.is(ownBlow(named('host.dump: agent n1')), 'kill');
-  t.is(ownBlow(named('host.restore.done: power n2')), 'power');
-  t.is(ownBlow(named('host.restore: criu n2 0.5 s')), 'criu 0.5');
-  for (const name of ['host.dump: agent head', 'host.dump: relay n1', 'host.dump: cut n1-n2 20 s', 'away: power n1'])
-    t.is(ownBlow(named(name)), undefined, name);
+test('an agent kills itself at its fault point, and pauses for any other fault', (t) => {
+  t.true(isOwnBlow(named('host.dump: agent n1')));
+  const others = ['agent head', 'relay n1', 'power n1', 'criu n1 0.3 s', 'cut n1-n2 20 s'];
+  for (const name of [...others.map((fault) => `host.dump: ${fault}`), 'away: agent n1'])
+    t.false(isOwnBlow(named(name)), name);
+});
+
+test('a native lab runs every case except those of pre-copy and of full memory', (t) => {
+  for (const faultCase of cases)
+    t.is(runsNatively(faultCase), !/precopy|receiveRound|full memory/.test(faultCase.name), faultCase.name);
 });
 
 test('shuffling depends only on the seed and keeps every case', (t) => {
