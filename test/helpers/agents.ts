@@ -30,7 +30,12 @@ export interface CriuKill {
 /** Kills the next CRIU on a machine. @returns the id of its job, or undefined if none was still at work in time */
 export async function killCriu(lab: LabUnderTest, name: string, kill: CriuKill): Promise<string | undefined> {
   const script = readFileSync(path.join(root, 'test/fixtures/soak/kill-criu.sh'), 'utf8');
-  const args = [kill.command, kill.afterSeconds.toFixed(3), `${kill.waitSeconds}`, kill.resumes ? GO_FILE : '/dev/null'];
+  const args = [
+    kill.command,
+    kill.afterSeconds.toFixed(3),
+    `${kill.waitSeconds}`,
+    kill.resumes ? GO_FILE : '/dev/null',
+  ];
   const { stdout } = await lab.exec(name, ['sh', '-c', script, 'sh', ...args]);
   return /^\/run\/plumpos\/guests\/([^/]+)-\d+\//.exec(stdout)?.[1];
 }

@@ -13,7 +13,7 @@ import { runProgram } from '#runtime/cli/cli.ts';
 import { VERSION } from '#runtime/base/version.ts';
 import type { ClusterEvent } from '#runtime/model/event.ts';
 import type { NodeView } from '#runtime/model/member.ts';
-import { AgentLines } from './agent-lines.ts';
+import { type AgentAnswer, AgentLines } from './agent-lines.ts';
 import { finalFolder } from './boots.ts';
 import { type Ended, labExec } from './lab-exec.ts';
 
@@ -152,8 +152,13 @@ export class LabUnderTest implements AsyncDisposable {
   }
 
   /** Queries the agent of a head as a user. The request is a POST if it has a body. */
-  async answer(machine: string, path: string, { user = 'root', body }: AskOptions = {}): Promise<unknown> {
-    const { status, body: answer } = await this.#agents.ask({ machine, user, path, body });
+  ask(machine: string, path: string, { user = 'root', body }: AskOptions = {}): Promise<AgentAnswer> {
+    return this.#agents.ask({ machine, user, path, body });
+  }
+
+  /** Like {@link ask}, but returns only the body. @throws if the agent answers with an error */
+  async answer(machine: string, path: string, options: AskOptions = {}): Promise<unknown> {
+    const { status, body: answer } = await this.ask(machine, path, options);
     if (status !== 200)
       throw new Error(`the agent of ${machine} answered ${path} with ${status} ${JSON.stringify(answer)}`);
     return answer;

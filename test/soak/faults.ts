@@ -46,11 +46,17 @@ const faultsSoak = defineVerb({
     json: { type: 'flag', help: 'print the report as one JSON object' },
   },
   async run({ values: { only, count, skip, seed: givenSeed, native, list, json }, io }) {
-    const chosen = allCases().filter((faultCase) => !native || runsNatively(faultCase)).filter(({ name }) => only.length === 0 || only.some((text) => name.includes(text)));
+    const chosen = allCases()
+      .filter((faultCase) => !native || runsNatively(faultCase))
+      .filter(({ name }) => only.length === 0 || only.some((text) => name.includes(text)));
     if (chosen.length === 0)
-      throw new PlumpError('PLUMP_USAGE', `no ${native ? 'native ' : ''}case has '${only.join("' or '")}' in its name`, {
-        hint: 'plumpos soak faults --list',
-      });
+      throw new PlumpError(
+        'PLUMP_USAGE',
+        `no ${native ? 'native ' : ''}case has '${only.join("' or '")}' in its name`,
+        {
+          hint: 'plumpos soak faults --list',
+        },
+      );
     if (list) {
       const names = chosen.map(({ name }) => name);
       io.out(json ? `${JSON.stringify(names)}\n` : `${names.join('\n')}\n`);

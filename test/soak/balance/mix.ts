@@ -1,8 +1,10 @@
 // Drives `plumpos soak balance`: starts the arriving jobs, and collects moves, idle times and verdicts.
 import { setTimeout as wait } from 'node:timers/promises';
+import type { JobView } from '#runtime/model/job.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
-import { JobsOnHead, type JobsSnapshot } from '../migrate/jobs-on-head.ts';
+import { JobsOnHead } from '../migrate/jobs-on-head.ts';
 import type { JobPlan } from '../migrate/kinds.ts';
+import { EMULATED } from '../migrate/pace.ts';
 import { judge } from '../migrate/verdict.ts';
 import { arrivals } from './arrivals.ts';
 import { type Busy, IdleWatch } from './idle-watch.ts';
@@ -35,6 +37,7 @@ export class Mix {
   readonly #options: MixOptions;
   readonly #head: JobsOnHead;
   readonly #live = new Map<string, JobPlan>();
+  readonly #ended = new Set<string>();
   readonly #startMs = performance.now();
   #seq = 0;
   #eventsAt = 0;
@@ -42,7 +45,7 @@ export class Mix {
   constructor(lab: LabUnderTest, options: MixOptions) {
     this.#lab = lab;
     this.#options = options;
-    this.#head = new JobsOnHead(lab, options.home, options.signal);
+    this.#head = new JobsOnHead(lab, options.home, EMULATED.tickSeconds);
   }
 
   async run(): Promise<void> {
@@ -57,7 +60,7 @@ export class Mix {
     for (;;) {
       const now = this.#now();
       if (now < end && now >= due) {
-        for (const plan of next.jobs) if (this.#live.size < maxJobs) await this.#start(plan);
+        for (const plan of next.jobs) if (this.#live.size < maxJobs) this.#start(plan);
         next = upcoming.next().value;
         due = now + next.afterS;
       }
@@ -74,22 +77,22 @@ export class Mix {
     return (performance.now() - this.#startMs) / 1000;
   }
 
-  async #start(plan: JobPlan): Promise<void> {
+  #start(plan: JobPlan): void {
     this.#live.set(plan.id, plan);
     this.#options.say(`${plan.id}: ${plan.kind}, counts to ${plan.ticks}, ${plan.where}`);
-    await this.#head.start(plan);
+    const noteEnd = () => this.#ended.add(plan.id);
+    this.#head.run(plan).then(noteEnd, noteEnd);
   }
 
   async #poll(cpus: Cpus): Promise<void> {
-    const snapshot = await this.#head.snapshot();
-    if (snapshot.jobs !== undefined) this.tally.idle.record(this.#now(), busyOn(cpus, this.#live, snapshot));
-    for (const id of snapshot.ended) if (this.#live.has(id)) await this.#recordVerdict(id);
+    this.tally.idle.record(this.#now(), busyOn(cpus, this.#live, await this.#head.jobs()));
+    for (const id of this.#ended) if (this.#live.has(id)) await this.#recordVerdict(id);
   }
 
   async #recordVerdict(id: string): Promise<void> {
     const plan = this.#live.get(id) as JobPlan;
     this.#live.delete(id);
-    const verdict = judge(plan, { ...(await this.#head.outcome(id)), killedHosts: [] });
+    const verdict = judge(plan, { ...(await this.#head.output(plan)), killedHosts: [] });
     this.tally.verdicts.push(verdict);
     this.#options.say(`${id}: ${verdict.fate}${'why' in verdict ? `: ${verdict.why}` : ''}`);
   }
@@ -110,11 +113,11 @@ export class Mix {
 export function busyOn(
   cpus: Cpus,
   live: ReadonlyMap<string, JobPlan>,
-  { jobs = [], pids }: JobsSnapshot,
+  jobs: ReadonlyMap<string, JobView>,
 ): Map<string, Busy> {
-  const computing = new Set([...live.values()].flatMap(({ id, kind }) => (kind === 'awk' ? [pids[id]] : [])));
+  const computing = [...jobs].flatMap(([id, job]) => (live.get(id)?.kind === 'awk' ? [job] : []));
   const here = (member: string, state: string) =>
-    jobs.filter((job) => computing.has(job.pid) && job.host === member && job.state === state).length;
+    computing.filter((job) => job.host === member && job.state === state).length;
   return new Map(
     [...cpus].map(([member, count]) => {
       return [member, { cpus: count, running: here(member, 'running'), leaving: here(member, 'moving') }];

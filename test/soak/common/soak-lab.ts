@@ -7,7 +7,11 @@ import { LabUnderTest } from '../../helpers/lab.ts';
 const HOME = 'head';
 
 /** Starts a head with these nodes, which disposal shuts down. A lab that PLUMPOS_LAB names is reused and stays up. */
-export async function openSoakLab(nodes: readonly string[], { env, signal }: Io, isNative = false): Promise<LabUnderTest> {
+export async function openSoakLab(
+  nodes: readonly string[],
+  { env, signal }: Io,
+  isNative = false,
+): Promise<LabUnderTest> {
   const lab = new LabUnderTest(env['PLUMPOS_LAB']);
   try {
     if (lab.kept) return await adopt(lab, isNative);

@@ -1,97 +1,101 @@
 // Starts, migrates and inspects the soak jobs on a lab head, using the programs in test/fixtures/soak.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { CheckpointView } from '#runtime/model/checkpoint.ts';
 import type { JobView } from '#runtime/model/job.ts';
+import type { AgentAnswer } from '../../helpers/agent-lines.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 import type { JobPlan } from './kinds.ts';
 import { type MoveResult, moveResult } from './move-result.ts';
-import type { Outcome } from './verdict.ts';
+import type { Output } from './verdict.ts';
 
 const fixtures = path.resolve(import.meta.dirname, '../../fixtures/soak');
-const PROGRAMS = ['job.sh', 'count.pl', 'count.py', 'count.js', 'threads.c', 'look.py'];
 const USER = 'alice';
-const DIRECTORY = `/home/${USER}/soak`;
+/** Separates the files of a job in the output of one command. */
+const SEPARATOR = '\u001C';
 
-/** A snapshot of the jobs at home. */
-export interface JobsSnapshot {
-  /** Undefined if the agent did not answer. */
-  readonly jobs: readonly JobView[] | undefined;
-  /** The ids of the jobs that have a checkpoint. */
-  readonly saved?: readonly string[];
-  /** The deputies' PIDs by plan id. */
-  readonly pids: Readonly<Record<string, number>>;
-  /** The plan ids of the jobs that have ended. */
-  readonly ended: ReadonlySet<string>;
-}
-
-/** Controls jobs as the ordinary user alice. */
+/** Controls jobs as the ordinary user alice. While the head is off, its methods return what an idle head would. */
 export class JobsOnHead {
   readonly #lab: LabUnderTest;
   readonly #home: string;
-  readonly #signal: AbortSignal;
+  readonly #tickSeconds: number;
 
-  constructor(lab: LabUnderTest, home: string, signal: AbortSignal) {
+  constructor(lab: LabUnderTest, home: string, tickSeconds: number) {
     this.#lab = lab;
     this.#home = home;
-    this.#signal = signal;
+    this.#tickSeconds = tickSeconds;
   }
 
-  /** Copies the job programs to the head and compiles the C one. */
+  /** Copies the job programs to the head and compiles the C one. @throws if the head is off */
   async prepare(): Promise<void> {
     const file = (name: string) =>
       `base64 -d >${name} <<'END'\n${readFileSync(path.join(fixtures, name)).toString('base64')}\nEND`;
-    const script = ['rm -rf soak', 'mkdir soak', 'cd soak', ...PROGRAMS.map(file), 'gcc -pthread -o threads threads.c'];
-    await this.#exec(['su', USER, '-s', '/bin/sh', '-c', `cd; set -e; ${script.join('\n')}`]);
+    const files = readdirSync(fixtures).map(file);
+    const script = ['set -e', 'rm -rf soak', 'mkdir soak', 'cd soak', ...files, 'gcc -O -pthread -o busy busy.c'];
+    const { status, stderr } = await this.#lab.as(this.#home, USER, script.join('\n'));
+    if (status !== 0) throw new Error(`cannot install the soak programs on ${this.#home}: ${stderr}`);
   }
 
-  /** @param checkpointSeconds the interval of the job's checkpoints, if it has any */
-  async start({ id, kind, ticks, where }: JobPlan, checkpointSeconds?: number): Promise<void> {
-    const args = [id, kind, `${ticks}`, where, checkpointSeconds ?? ''].join(' ');
-    const script = `cd ${DIRECTORY}; setsid sh job.sh ${args} </dev/null >/dev/null 2>&1 &`;
-    await this.#exec(['su', USER, '-s', '/bin/sh', '-c', script]);
+  /** Runs a job until it has ended. @param checkpointSeconds the interval of its checkpoints, if it has any */
+  async run({ id, kind, ticks, where }: JobPlan, checkpointSeconds?: number): Promise<void> {
+    const options = checkpointSeconds === undefined ? where : `${where} --checkpoint ${checkpointSeconds}`;
+    await this.#sh(`TICK=${this.#tickSeconds} sh job.sh ${id} ${kind} ${ticks} ${options} >/dev/null 2>&1`);
   }
 
-  async snapshot(): Promise<JobsSnapshot> {
-    const { jobs, checkpoints, pids, status } = JSON.parse(await this.#exec(['python3', `${DIRECTORY}/look.py`])) as {
-      jobs: JobView[] | null;
-      checkpoints: CheckpointView[] | null;
-      pids: Record<string, string>;
-      status: Record<string, string>;
-    };
-    return {
-      jobs: jobs ?? undefined,
-      saved: (checkpoints ?? []).flatMap(({ id, taken }) => (taken === undefined ? [] : [id])),
-      pids: Object.fromEntries(Object.entries(pids).map(([id, pid]) => [id, Number(pid)])),
-      ended: new Set(Object.keys(status)),
-    };
+  /** Returns the jobs by the ids of their plans. */
+  async jobs(): Promise<ReadonlyMap<string, JobView>> {
+    return new Map((await this.#list<JobView>('/v1/jobs')).map((view) => [view.argv.at(-1) ?? '', view]));
   }
 
-  /** Reads a job's status, output and file. */
-  async outcome(id: string): Promise<Omit<Outcome, 'killedHosts'>> {
-    const all = JSON.parse(await this.#exec(['python3', `${DIRECTORY}/look.py`, id])) as Record<
-      string,
-      Record<'status' | 'out' | 'err' | 'seen', string | null>
-    >;
-    const lines = (text: string | null | undefined) => (text ? text.split('\n') : []);
-    const found = all[id];
-    const status = found?.status ? Number(found.status) : undefined;
-    return { status, out: lines(found?.out), err: lines(found?.err), seen: lines(found?.seen) };
+  async hasCheckpoint(jobId: string): Promise<boolean> {
+    return (await this.#list<CheckpointView>('/v1/checkpoints')).some(({ id, taken }) => id === jobId && taken);
   }
 
-  /** The soak's programs exit with other statuses than 0, so their checkpoints stay. */
+  /** Most of the soak's programs exit with other statuses than 0, so their checkpoints stay. */
   async removeCheckpoint(id: string): Promise<void> {
-    await this.#lab.exec(this.#home, ['plumpos', 'checkpoint', '--remove', id], this.#signal);
+    await this.#ask('/v1/checkpoints/remove', { id });
   }
 
   async migrate(pid: number, to: string): Promise<MoveResult> {
-    const command = ['su', USER, '-c', `plumpos migrate ${pid} ${to} --json`];
-    return moveResult(await this.#lab.exec(this.#home, command, this.#signal));
+    return moveResult(await this.#ask('/v1/jobs/migrate', { pid, to: to === this.#home ? 'home' : to }));
   }
 
-  async #exec(command: readonly string[]): Promise<string> {
-    const run = await this.#lab.exec(this.#home, command, this.#signal);
-    if (run.status !== 0) throw new Error(`${command.slice(0, 2).join(' ')} on ${this.#home}: ${run.stderr}`);
-    return run.stdout;
+  /** Returns a text that changes whenever the job writes. */
+  progress({ id }: JobPlan): Promise<string> {
+    return this.#sh(`stat -c %s ${id}/out ${id}/seen`);
   }
+
+  /** Reads a job's status, output and file. */
+  async output({ id }: JobPlan): Promise<Output> {
+    const text = await this.#sh(`cd ${id} && for f in status out err seen; do cat $f; printf '${SEPARATOR}'; done`);
+    const [status = [], out = [], err = [], seen = []] = text.split(SEPARATOR).map(linesOf);
+    return { status: status.length === 0 ? undefined : Number(status[0]), out, err, seen };
+  }
+
+  /** Returns the job's directory as a tar archive. */
+  async archive({ id }: JobPlan): Promise<Buffer> {
+    return Buffer.from(await this.#sh(`tar -c ${id} | base64`), 'base64');
+  }
+
+  /** Kills the job's deputy and partners if they still run, and removes its directory. */
+  async remove({ id }: JobPlan): Promise<void> {
+    await this.#sh(`[ -e ${id}/status ] || fuser -sk ${id}; rm -rf ${id}`);
+  }
+
+  async #list<T>(route: string): Promise<readonly T[]> {
+    const { status, body } = await this.#ask(route);
+    return status === 200 ? (body as T[]) : [];
+  }
+
+  #ask(route: string, body?: unknown): Promise<AgentAnswer> {
+    return this.#lab.ask(this.#home, route, { user: USER, body }).catch(() => ({ status: 0, body: undefined }));
+  }
+
+  async #sh(script: string): Promise<string> {
+    return (await this.#lab.as(this.#home, USER, `cd soak || exit; ${script}`)).stdout;
+  }
+}
+
+function linesOf(text: string): string[] {
+  return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }

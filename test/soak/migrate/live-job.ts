@@ -1,6 +1,7 @@
-// Tracks where a soak job may be, so that its loss can be attributed to a power cut.
-import type { JobsSnapshot } from './jobs-on-head.ts';
+// Tracks where a soak job may be and which faults have hit it, so that its loss can be attributed to one.
 import type { JobPlan } from './kinds.ts';
+import type { MoveResult } from './move-result.ts';
+import type { Harm } from './verdict.ts';
 
 /** The soak test's view of one job, from its start to its verdict. */
 export class LiveJob {
@@ -8,48 +9,62 @@ export class LiveJob {
   pid: number | undefined;
   /** The job id that home assigned. */
   id = '';
-  /** The last host that home reported. */
+  /** Its host, or undefined if home must be asked. */
   host: string | undefined;
-  state = 'new';
-  ended = false;
+  /** The target of the migration in progress. */
+  target: string | undefined;
   hasCheckpoint = false;
-  /** Source and target of the migration in progress. */
-  asked: readonly [string, string] | undefined;
-  readonly killedHosts = new Set<string>();
-  powerCuts = 0;
   /** The job's history, which is printed if it fails. */
   readonly story: string[] = [];
+  /** The faults that may still end the job, each with the number of migrations that had been requested by then. */
+  readonly #killedHosts = new Map<string, number>();
+  #criuKilledAt: number | undefined;
+  #requests = 0;
+  #powerCuts = 0;
+  #isHomeKilled = false;
 
   constructor(plan: JobPlan) {
     this.plan = plan;
   }
 
-  /** Updates this job from a snapshot. */
-  update({ jobs, saved = [], pids, ended }: JobsSnapshot): void {
-    this.pid = pids[this.plan.id] ?? this.pid;
-    this.ended = ended.has(this.plan.id);
-    this.hasCheckpoint ||= saved.includes(this.id);
-    const view = jobs?.find(({ pid }) => pid === this.pid);
-    if (view === undefined) return;
-    if (view.host !== this.host) this.story.push(`on ${view.host}`);
-    [this.id, this.state, this.host] = [view.id, view.state, view.state === 'queued' ? undefined : view.host];
+  get harm(): Harm {
+    return {
+      killedHosts: [...this.#killedHosts.keys()],
+      powerCuts: this.#powerCuts,
+      isCriuKilled: this.#criuKilledAt !== undefined,
+      isHomeKilled: this.#isHomeKilled,
+    };
   }
 
-  /** Whether a migration can be requested now. */
-  get ready(): boolean {
-    return !this.ended && this.asked === undefined && this.state === 'running' && this.host !== undefined;
+  beginMove(target: string): void {
+    this.target = target;
+    this.#requests++;
   }
 
-  /** Whether the member may hold the job: it is the host, the host is unknown, or the job is in transit. */
+  /** A successful migration proves that the job has survived the faults from before its request. */
+  endMove(result: MoveResult): void {
+    this.target = undefined;
+    this.host = result.kind === 'done' ? result.to : undefined;
+    if (result.kind !== 'done') return;
+    for (const [host, requests] of this.#killedHosts) if (requests < this.#requests) this.#killedHosts.delete(host);
+    if (this.#criuKilledAt !== this.#requests) this.#criuKilledAt = undefined;
+  }
+
   mayBeOn(member: string): boolean {
-    if (this.host === undefined || this.host === member) return true;
-    return ['starting', 'moving'].includes(this.state) || (this.asked?.includes(member) ?? false);
+    return this.host === undefined || this.host === member || this.target === member;
   }
 
-  losesPower(member: string): void {
-    if (!this.mayBeOn(member)) return;
-    this.killedHosts.add(member);
-    this.powerCuts++;
-    this.story.push(`${member} lost its power`);
+  hostLosesPower(member: string): void {
+    this.#killedHosts.set(member, this.#requests);
+    this.#powerCuts++;
+    if (this.target === undefined) this.host = undefined;
+  }
+
+  homeLosesPower(): void {
+    this.#isHomeKilled = true;
+  }
+
+  losesDumpingCriu(): void {
+    this.#criuKilledAt = this.#requests;
   }
 }

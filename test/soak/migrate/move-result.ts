@@ -1,13 +1,9 @@
-// Classifies the output of `plumpos migrate --json` for the soak report.
+// Classifies the agent's answer to a migration request for the soak report.
+import type { MoveReport } from '#runtime/model/job.ts';
+import type { AgentAnswer } from '../../helpers/agent-lines.ts';
 
 export type MoveResult =
-  | {
-      readonly kind: 'done';
-      readonly from: string;
-      readonly to: string;
-      readonly frozenMs: number;
-      readonly totalMs: number;
-    }
+  | ({ readonly kind: 'done' } & Pick<MoveReport, 'from' | 'to' | 'frozenMs' | 'totalMs'>)
   /** The migration was refused with a reason. */
   | { readonly kind: 'refused'; readonly cause: string }
   /** The migration broke off or its result is unknown, so the job may be on the source or on the target. */
@@ -15,18 +11,13 @@ export type MoveResult =
 
 const REFUSALS = ['PLUMP_REFUSED', 'PLUMP_BUSY', 'PLUMP_USAGE', 'PLUMP_DENIED'];
 
-export function moveResult({ status, stdout, stderr }: { status: number; stdout: string; stderr: string }): MoveResult {
-  if (status === 0) {
-    const { from, to, frozenMs, totalMs } = JSON.parse(stdout) as Extract<MoveResult, { kind: 'done' }>;
+/** The cause is the agent's own message. */
+export function moveResult({ status, body }: AgentAnswer): MoveResult {
+  if (status === 200) {
+    const { from, to, frozenMs, totalMs } = body as MoveReport;
     return { kind: 'done', from, to, frozenMs, totalMs };
   }
-  const [line = ''] = stderr.split('\n');
-  const [, text, code] = /^plumpos: (.*?)(?: \((PLUMP_\w+)\))?$/.exec(line) ?? [];
-  const cause = text === undefined ? line || `status ${status}` : withoutNumbers(text);
-  return { kind: REFUSALS.includes(code ?? '') ? 'refused' : 'failed', cause };
-}
-
-/** Removes ids and numbers, so that equal causes are counted together. Member names are kept. */
-function withoutNumbers(text: string): string {
-  return text.replaceAll(/\b[\da-f]{8,}\b|\b\d+(\.\d+)?\b/g, '…');
+  const { error } = (body ?? {}) as { error?: { code: string; message: string } };
+  if (error === undefined) return { kind: 'failed', cause: "home's agent did not answer" };
+  return { kind: REFUSALS.includes(error.code) ? 'refused' : 'failed', cause: error.message };
 }

@@ -1,79 +1,105 @@
-// Generates the seeded sequence of jobs, migrations and faults for `plumpos soak migrate`.
+// Generates the seeded sequences of jobs, migrations and faults for `plumpos soak migrate`.
 import { seededRandom } from '#runtime/base/seeded-random.ts';
-import { type JobPlan, type KindName, KINDS } from './kinds.ts';
+import { type JobPlan, type KindName, KINDS, placement } from './kinds.ts';
+import type { Pace, Range } from './pace.ts';
 
 /** The members and the job count of a run. */
 export interface SoakCluster {
-  /** The home of all jobs. Its power is never cut. */
+  /** The home of all jobs. */
   readonly home: string;
   readonly nodes: readonly string[];
   /** The number of concurrent jobs. */
   readonly slots: number;
 }
 
-/** One step of a run. */
-export type Action =
-  /** If the job is already on `to`, it moves to the next member instead. */
-  { readonly kind: 'move'; readonly slot: number; readonly to: string } | Fault;
+/** What the sequences depend on. The timing of a run is not among it. */
+export interface Setting {
+  readonly stage: SoakCluster;
+  readonly pace: Pace;
+  readonly seed: number;
+}
 
-/** A fault that starts `delayMs` after the previous action, so it can hit during or between migrations. */
-export type Fault = { readonly delayMs: number } & (
-  | { readonly kind: 'agent'; readonly member: string }
-  | { readonly kind: 'cut'; readonly member: string; readonly other: string | undefined; readonly seconds: number }
-  | { readonly kind: 'power'; readonly member: string; readonly seconds: number }
+/** The names of the kinds are keys of the report. */
+export type Fault = { readonly member: string } & (
+  | { readonly kind: 'agent' | 'relay' }
+  | { readonly kind: 'dumpingCriu' | 'restoringCriu'; readonly afterMs: number }
+  | { readonly kind: 'cut'; readonly other: string | undefined; readonly seconds: number }
+  | { readonly kind: 'power' | 'homePower'; readonly seconds: number }
 );
 
-/** Percent of all actions; the rest are migrations. */
-const FAULT_PERCENT = { agent: 7, cut: 7, power: 4 } as const;
-const MAX_DELAY_MS = 10_000;
-/** Far below `lost-ttl` (120 s), because emulated PCs on a busy host take long to reconnect. */
-const CUT_SECONDS = [2, 20] as const;
-const OFF_SECONDS = [1, 30] as const;
-
-/** Yields actions forever. The sequence depends only on the seed, not on the timing of a run. */
-export function* actions(stage: SoakCluster, seed: number): Generator<Action, never> {
-  const random = seededRandom(seed);
-  for (;;) yield nextAction(stage, random);
+/** A fault that is injected `delayMs` after the run has completed `afterMoves` migrations. */
+export interface PlannedFault {
+  readonly fault: Fault;
+  readonly afterMoves: number;
+  readonly delayMs: number;
 }
 
-function nextAction(stage: SoakCluster, random: () => number): Action {
-  const members = [stage.home, ...stage.nodes];
-  const roll = random() * 100;
-  if (roll >= FAULT_PERCENT.agent + FAULT_PERCENT.cut + FAULT_PERCENT.power)
-    return { kind: 'move', slot: between([0, stage.slots - 1], random), to: pick(members, random) };
-  const delayMs = between([0, MAX_DELAY_MS], random);
-  if (roll < FAULT_PERCENT.power)
-    return { kind: 'power', member: pick(stage.nodes, random), seconds: between(OFF_SECONDS, random), delayMs };
-  if (roll < FAULT_PERCENT.power + FAULT_PERCENT.agent)
-    return { kind: 'agent', member: pick(members, random), delayMs };
-  return { kind: 'cut', ...pickLink(stage, random), seconds: between(CUT_SECONDS, random), delayMs };
+/** The faults of one series follow each other, and the two series overlap. Outages are rare, because they take long. */
+export const FAULT_SERIES = {
+  kills: { movesBetween: [6, 26], weights: { agent: 3, relay: 3, dumpingCriu: 2, restoringCriu: 2 } },
+  outages: { movesBetween: [30, 130], weights: { cut: 8, power: 7, homePower: 1 } },
+} as const satisfies Record<string, { movesBetween: Range; weights: Partial<Record<Fault['kind'], number>> }>;
+
+export type SeriesName = keyof typeof FAULT_SERIES;
+
+/** Yields the faults of one series forever. */
+export function* faultsOf(series: SeriesName, setting: Setting): Generator<PlannedFault, never> {
+  const random = seededRandom(setting.seed + (series === 'kills' ? 0 : 104_729));
+  const { movesBetween, weights } = FAULT_SERIES[series];
+  const kinds = weighted(Object.entries(weights) as [Fault['kind'], number][]);
+  for (let afterMoves = 0; ; ) {
+    afterMoves += between(movesBetween, random);
+    const fault = faultOf(pick(kinds, random), setting, random);
+    yield { fault, afterMoves, delayMs: between(setting.pace.faultDelayMs, random) };
+  }
 }
 
-/** Picks a link to cut: between two members, or between one and all others. */
-function pickLink({ home, nodes }: SoakCluster, random: () => number): { member: string; other: string | undefined } {
-  const member = pick(nodes, random);
-  const others = [undefined, home, ...nodes.filter((node) => node !== member)];
-  return { member, other: pick(others, random) };
+function faultOf(kind: Fault['kind'], { stage: { home, nodes }, pace }: Setting, random: () => number): Fault {
+  if (kind === 'power' || kind === 'homePower')
+    return { kind, member: kind === 'power' ? pick(nodes, random) : home, seconds: between(pace.offSeconds, random) };
+  if (kind === 'cut') {
+    const member = pick(nodes, random);
+    const other = pick([undefined, home, ...nodes.filter((node) => node !== member)], random);
+    return { kind, member, other, seconds: between(pace.cutSeconds, random) };
+  }
+  const member = pick([home, ...nodes], random);
+  if (kind === 'agent' || kind === 'relay') return { kind, member };
+  return { kind, member, afterMs: between(pace.criuDelayMs, random) };
 }
 
 /** Yields the successive jobs of one slot. */
-export function* jobsOf(slot: number, seed: number): Generator<JobPlan, never> {
+export function* jobsOf(slot: number, { stage, seed }: Setting, hasCheckpoints = false): Generator<JobPlan, never> {
   const random = seededRandom(seed + 7919 * (slot + 1));
+  const names = (Object.keys(KINDS) as KindName[]).filter((name) => !hasCheckpoints || KINDS[name].isResumable);
+  const kinds = weighted(names.map((name) => [name, KINDS[name].weight]));
   for (let nth = 1; ; nth++) {
-    const kind = pick(Object.keys(KINDS) as KindName[], random);
-    const where = random() < 0.25 ? '--home' : '--now';
+    const kind = pick(kinds, random);
+    const where = placement(kind, random() < 0.25 ? '--home' : '--now', stage.home);
     yield { id: `s${slot}-${nth}`, kind, where, ticks: between(KINDS[kind].ticks, random) };
   }
 }
 
-/** Returns `to`, or the member after it if the job is already there. */
-export function destination({ home, nodes }: SoakCluster, to: string, from: string): string {
-  const members = [home, ...nodes];
-  if (to !== from) return to;
-  return members[(members.indexOf(to) + 1) % members.length] as string;
+/** One migration: the time for which the job runs before it, and the members in the order of their choice as target. */
+export interface PlannedMove {
+  readonly restMs: number;
+  readonly targets: readonly string[];
 }
 
-function between([min, max]: readonly [number, number], random: () => number): number {
+/** Yields the successive migrations of one slot. */
+export function* movesOf(slot: number, { stage, pace, seed }: Setting): Generator<PlannedMove, never> {
+  const random = seededRandom(seed + 15_485_863 * (slot + 1));
+  for (;;) {
+    const ranked = [stage.home, ...stage.nodes].map((member) => ({ member, rank: random() }));
+    const targets = ranked.toSorted((a, b) => a.rank - b.rank).map(({ member }) => member);
+    yield { restMs: between(pace.restMs, random), targets };
+  }
+}
+
+function weighted<T>(weights: readonly (readonly [T, number])[]): readonly T[] {
+  return weights.flatMap(([item, weight]) => Array.from({ length: weight }, () => item));
+}
+
+function between([min, max]: Range, random: () => number): number {
   return min + Math.floor(random() * (max - min + 1));
 }
 

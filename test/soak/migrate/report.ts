@@ -1,6 +1,6 @@
 // Summarises a run of `plumpos soak migrate` as JSON and as text.
 import type { MoveResult } from './move-result.ts';
-import type { Verdict } from './verdict.ts';
+import type { LossCause, Verdict } from './verdict.ts';
 
 /** Everything that a run observed. */
 export interface Tally {
@@ -8,11 +8,15 @@ export interface Tally {
   readonly verdicts: Verdict[];
   /** The number of injected faults by kind. */
   readonly faults: Record<string, number>;
+  /** How many of them hit a member that took part in a migration. */
+  faultsInMoves: number;
   /** Resources that ended jobs left on the members. */
   readonly leftOver: string[];
+  /** The directories with the files of each failure. */
+  readonly evidence: string[];
 }
 
-/** The output of `plumpos soak migrate --json`. */
+/** The output of `plumpos soak migrate --json`. The counts of several runs can be added up. */
 export interface SoakReport {
   readonly seed: number;
   readonly seconds: number;
@@ -21,10 +25,17 @@ export interface SoakReport {
   readonly freezeMs: Percentiles;
   readonly totalMs: Percentiles;
   readonly faults: Readonly<Record<string, number>>;
+  readonly faultsInMoves: number;
   readonly jobs: { readonly right: number; readonly gone: number };
+  readonly goneWith: Readonly<Record<LossCause, number>>;
+  /** The sum of `wrong` and `hung`. */
   readonly lost: number;
+  /** Jobs with a wrong output, file or status, including a 125 that no fault explains. */
+  readonly wrong: number;
+  readonly hung: number;
   readonly doubled: number;
   readonly leftOver: readonly string[];
+  readonly evidence: readonly string[];
 }
 
 interface Percentiles {
@@ -36,6 +47,9 @@ export function reportOf(tally: Tally, seed: number, seconds: number): SoakRepor
   const of = <K extends MoveResult['kind']>(kind: K) =>
     tally.moves.filter((move): move is Extract<MoveResult, { kind: K }> => move.kind === kind);
   const fates = (fate: Verdict['fate']) => tally.verdicts.filter((verdict) => verdict.fate === fate).length;
+  const goneWith = (cause: LossCause) =>
+    tally.verdicts.filter((verdict) => verdict.fate === 'gone' && verdict.cause === cause).length;
+  const hung = tally.verdicts.filter((verdict) => 'isHung' in verdict).length;
   const [done, refused, failed] = [of('done'), of('refused'), of('failed')];
   return {
     seed,
@@ -45,15 +59,20 @@ export function reportOf(tally: Tally, seed: number, seconds: number): SoakRepor
     freezeMs: percentiles(done.map(({ frozenMs }) => frozenMs)),
     totalMs: percentiles(done.map(({ totalMs }) => totalMs)),
     faults: { ...tally.faults },
+    faultsInMoves: tally.faultsInMoves,
     jobs: { right: fates('right'), gone: fates('gone') },
+    goneWith: { host: goneWith('host'), home: goneWith('home'), dumpingCriu: goneWith('dumpingCriu') },
     lost: fates('lost'),
+    wrong: fates('lost') - hung,
+    hung,
     doubled: fates('doubled'),
     leftOver: [...tally.leftOver],
+    evidence: [...tally.evidence],
   };
 }
 
 export function reportText(report: SoakReport): string {
-  const { moves, jobs, freezeMs, totalMs } = report;
+  const { moves, jobs, goneWith, freezeMs, totalMs } = report;
   const seconds = ({ p50, p99 }: Percentiles) => `p50 ${(p50 / 1000).toFixed(1)} s, p99 ${(p99 / 1000).toFixed(1)} s`;
   const list = (counts: Readonly<Record<string, number>>) =>
     Object.entries(counts).map(([name, count]) => `${count} × ${name}`);
@@ -63,9 +82,11 @@ export function reportText(report: SoakReport): string {
     ...list(report.causes.failed).map((line) => `         failed: ${line}`),
     `frozen   ${seconds(freezeMs)}`,
     `whole    ${seconds(totalMs)}`,
-    `faults   ${list(report.faults).join(', ') || 'none'}`,
-    `jobs     ${jobs.right} right, ${jobs.gone} gone with their host, ${report.lost} lost, ${report.doubled} doubled`,
+    `faults   ${list(report.faults).join(', ') || 'none'}; ${report.faultsInMoves} during a move`,
+    `jobs     ${jobs.right} right, ${jobs.gone} gone, ${report.wrong} wrong, ${report.hung} hung, ${report.doubled} doubled`,
+    `gone     ${goneWith.host} with their host, ${goneWith.home} with their home, ${goneWith.dumpingCriu} with their dumping CRIU`,
     ...report.leftOver.map((what) => `left     ${what}`),
+    ...report.evidence.map((directory) => `files    ${directory}`),
     `seed ${report.seed}, ${report.seconds} s`,
     '',
   ].join('\n');
@@ -73,8 +94,13 @@ export function reportText(report: SoakReport): string {
 
 function counted(moves: readonly { readonly cause: string }[]): Record<string, number> {
   const counts: Record<string, number> = {};
-  for (const { cause } of moves) counts[cause] = (counts[cause] ?? 0) + 1;
+  for (const cause of moves.map((move) => withoutNumbers(move.cause))) counts[cause] = (counts[cause] ?? 0) + 1;
   return counts;
+}
+
+/** Removes ids, numbers and the names of nodes, so that equal causes are counted together. */
+function withoutNumbers(text: string): string {
+  return text.replaceAll(/\b[\da-f]{8,}\b|\bf[\da-f]{3}:[\da-f:]+|\d+(\.\d+)?/g, '…');
 }
 
 /** Uses the nearest-rank method, and returns 0 for an empty list. */

@@ -1,190 +1,225 @@
-// Drives `plumpos soak migrate`: keeps the job slots filled, and executes the planned migrations and faults.
-import { setTimeout as wait } from 'node:timers/promises';
+// Drives `plumpos soak migrate`. Each slot runs one job after the other and keeps moving it, while faults are injected.
 import type { LabUnderTest } from '../../helpers/lab.ts';
-import { injectFault, faultText } from './inject-fault.ts';
+import { leftOver } from '../../helpers/left-over.ts';
+import { Evidence } from './evidence.ts';
+import { faultText, Injector } from './inject-fault.ts';
 import { JobsOnHead } from './jobs-on-head.ts';
-import type { JobPlan } from './kinds.ts';
 import { LiveJob } from './live-job.ts';
-import { actions, destination, type Fault, jobsOf, type SoakCluster } from './plan.ts';
+import { type Fault, faultsOf, jobsOf, movesOf, type PlannedMove, type SeriesName, type Setting } from './plan.ts';
 import type { Tally } from './report.ts';
-import { judge } from './verdict.ts';
+import { judge, type Output } from './verdict.ts';
 
-/** Matches the agent's default limit of concurrent migrations. */
-const MAX_CONCURRENT_MOVES = 2;
-/** Migrations requested during one fault. Further ones wait for the repair. */
-const MAX_MOVES_PER_FAULT = 5;
-const POLL_INTERVAL_MS = 3000;
-const STEP_MS = 300;
-/** A migration is skipped and counted as failed if its job is not ready within this time. */
-const READY_SECONDS = 300;
-/** A job that is still running this long after the last migration counts as lost. */
-const DRAIN_TIMEOUT_SECONDS = 900;
+const STEP_MS = 50;
+/** A job's progress is read this often within the time after which it counts as hung. */
+const LOOKS_PER_HANG = 12;
+/** The run is given up after this many times that time without a successful migration. */
+const MAX_STALLED_HANGS = 5;
+/** A CRIU that finishes before its kill is no fault, so the kill is repeated with half the delay. */
+const CRIU_TRIES = 3;
 
-export interface SoakOptions {
-  readonly stage: SoakCluster;
-  readonly seed: number;
-  /** The number of migrations to request. */
+export interface SoakOptions extends Setting {
+  /** The number of migrations that must succeed. */
   readonly count: number;
   /** Runs the jobs with `--checkpoint` at this interval. */
   readonly checkpointSeconds?: number | undefined;
-  readonly signal: AbortSignal;
   /** Logs one line of progress. */
   readonly say: (text: string) => void;
 }
 
-/** One run. It ends when all migrations have been requested and every job has a verdict. */
+/** One run. It ends when enough migrations have succeeded and every job has a verdict. */
 export class Soak {
-  readonly tally: Tally = { moves: [], verdicts: [], faults: {}, leftOver: [] };
+  readonly tally: Tally = { moves: [], verdicts: [], faults: {}, faultsInMoves: 0, leftOver: [], evidence: [] };
   readonly #options: SoakOptions;
   readonly #lab: LabUnderTest;
   readonly #head: JobsOnHead;
-  readonly #plans: readonly Generator<JobPlan, never>[];
-  readonly #slots: (LiveJob | undefined)[];
-  #moving = 0;
-  #fault: Fault | undefined;
-  #movesInFault = 0;
-  #closing = false;
-  #failure: { readonly error: unknown } | undefined;
+  readonly #jobs = new Set<LiveJob>();
+  readonly #injector: Injector;
+  readonly #evidence: Evidence;
+  /** What the jobs had written just before their home lost its power, and their files with it. */
+  readonly #lastOutputs = new WeakMap<LiveJob, Output>();
+  #done = 0;
+  #lastDoneAt = performance.now();
+  #isHomeUp = true;
+  #hasFailed = false;
 
   constructor(lab: LabUnderTest, options: SoakOptions) {
-    const { stage, seed, signal } = options;
+    const { stage, pace, say } = options;
     this.#lab = lab;
     this.#options = options;
-    this.#head = new JobsOnHead(lab, stage.home, signal);
-    this.#plans = Array.from({ length: stage.slots }, (_, slot) => jobsOf(slot, seed));
-    this.#slots = this.#plans.map(() => undefined);
+    this.#head = new JobsOnHead(lab, stage.home, pace.tickSeconds);
+    this.#injector = new Injector(lab, options, this.#jobs);
+    this.#evidence = new Evidence(lab, [stage.home, ...stage.nodes], say);
   }
 
   async run(): Promise<void> {
-    const { stage, seed, count } = this.#options;
+    await this.#prepareHome();
+    const slots = Array.from({ length: this.#options.stage.slots }, (_, slot) => this.#runSlot(slot));
+    try {
+      await Promise.all([...slots, this.#injectSeries('kills'), this.#injectSeries('outages'), this.#watchMoves()]);
+    } catch (error) {
+      this.#hasFailed = true;
+      await this.#keep('run', {}).catch(() => {});
+      throw error;
+    }
+    await this.#findLeftovers();
+  }
+
+  get #isClosing(): boolean {
+    return this.#hasFailed || this.#done >= this.#options.count;
+  }
+
+  /** A lab's head runs from RAM, so this is needed after each boot. Without `stay` the balancer would move jobs too. */
+  async #prepareHome(): Promise<void> {
+    const { stage, pace } = this.#options;
+    await this.#lab.answer(stage.home, '/v1/ctl', { body: { stay: true, moves: pace.movesPerMember } });
     await this.#head.prepare();
-    this.#background(this.#superviseJobs());
-    let requested = 0;
-    for (const action of actions(stage, seed)) {
-      if (requested === count) break;
-      if (action.kind === 'move') {
-        requested++;
-        await this.#move(action.slot, action.to);
-      } else await this.#startFault(action);
-    }
-    await this.#until(() => this.#moving === 0 && this.#fault === undefined);
-    this.#closing = true;
-    const deadline = performance.now() + DRAIN_TIMEOUT_SECONDS * 1000;
-    await this.#until(() => this.#slots.every((job) => job === undefined) || performance.now() > deadline);
-    const stuck = this.#slots.filter((job) => job !== undefined);
-    this.#slots.fill(undefined);
-    for (const job of stuck) await this.#recordVerdict(job);
   }
 
-  /** Polls the jobs and replaces those that have ended, until the run is closing and all slots are empty. */
-  async #superviseJobs(): Promise<void> {
-    while (!this.#closing || this.#slots.some((job) => job !== undefined)) {
-      await this.#poll();
-      for (const [slot, job] of this.#slots.entries()) {
-        if (job?.ended) {
-          await this.#recordVerdict(job);
-          this.#slots[slot] = undefined;
-        }
-        if (this.#slots[slot] === undefined && !this.#closing) await this.#start(slot);
-      }
-      await wait(POLL_INTERVAL_MS, undefined, { signal: this.#options.signal });
+  async #watchMoves(): Promise<void> {
+    const seconds = MAX_STALLED_HANGS * this.#options.pace.hangSeconds;
+    await this.#until(() => this.#isClosing || performance.now() - this.#lastDoneAt > seconds * 1000);
+    if (!this.#isClosing) throw new Error(`no migration has succeeded for ${seconds} s`);
+  }
+
+  async #runSlot(slot: number): Promise<void> {
+    const { checkpointSeconds, say } = this.#options;
+    const moves = movesOf(slot, this.#options);
+    for (const plan of jobsOf(slot, this.#options, checkpointSeconds !== undefined)) {
+      await this.#until(() => this.#isHomeUp);
+      if (this.#isClosing) return;
+      const job = new LiveJob(plan);
+      this.#jobs.add(job);
+      say(`${plan.id}: ${plan.kind}, counts to ${plan.ticks}, ${plan.where}`);
+      let isOver = false;
+      const moving = this.#keepMoving(job, moves, () => isOver);
+      const ended = this.#head.run(plan, checkpointSeconds);
+      await Promise.race([ended, this.#untilHung(job, () => isOver), moving.then(() => ended)]);
+      isOver = true;
+      await this.#recordVerdict(job);
+      this.#jobs.delete(job);
     }
   }
 
-  /** Updates the jobs from a snapshot, and returns whether home's agent answered. */
-  async #poll(): Promise<boolean> {
-    const snapshot = await this.#head.snapshot();
-    for (const job of this.#slots) job?.update(snapshot);
-    return snapshot.jobs !== undefined;
+  async #untilHung({ plan }: LiveJob, isOver: () => boolean): Promise<void> {
+    const intervalMs = (this.#options.pace.hangSeconds * 1000) / LOOKS_PER_HANG;
+    for (let [last, looks] = ['', 0]; looks < LOOKS_PER_HANG; ) {
+      await this.#lab.pause(intervalMs);
+      if (isOver()) return;
+      const progress = await this.#head.progress(plan);
+      [last, looks] = [progress, progress === last ? looks + 1 : 0];
+    }
   }
 
-  async #start(slot: number): Promise<void> {
-    const plan = this.#plans[slot]?.next().value as JobPlan;
-    const job = new LiveJob(plan);
-    this.#slots[slot] = job;
-    if (this.#fault?.kind === 'power') job.losesPower(this.#fault.member);
-    this.#options.say(`${plan.id}: ${plan.kind}, counts to ${plan.ticks}, ${plan.where}`);
-    await this.#head.start(plan, this.#options.checkpointSeconds);
+  async #keepMoving(job: LiveJob, moves: Iterator<PlannedMove, never>, isOver: () => boolean): Promise<void> {
+    while (!isOver() && !this.#isClosing) {
+      const { restMs, targets } = moves.next().value;
+      await this.#lab.pause(restMs);
+      if (job.host === undefined) await this.#locate(job);
+      if (this.#options.checkpointSeconds !== undefined) job.hasCheckpoint ||= await this.#head.hasCheckpoint(job.id);
+      const { pid, host } = job;
+      if (pid === undefined || host === undefined || isOver() || this.#isClosing || !this.#isHomeUp) continue;
+      const target = targets.find((member) => member !== host && !this.#injector.isBlocked(host, member));
+      if (target !== undefined) await this.#move(job, pid, target);
+    }
   }
 
-  async #recordVerdict({ plan, id, pid, killedHosts, powerCuts, hasCheckpoint, story }: LiveJob): Promise<void> {
-    const outcome = await this.#head.outcome(plan.id);
-    const verdict = judge(plan, { ...outcome, killedHosts: [...killedHosts], powerCuts, hasCheckpoint });
+  async #locate(job: LiveJob): Promise<void> {
+    const view = (await this.#head.jobs()).get(job.plan.id);
+    if (view === undefined) return;
+    [job.pid, job.id] = [view.pid, view.id];
+    if (view.state === 'running') job.host = view.host;
+  }
+
+  async #move(job: LiveJob, pid: number, target: string): Promise<void> {
+    const route = `from ${job.host} to ${target}`;
+    job.beginMove(target);
+    job.story.push(`${timeOfDay()} asked to move ${route}`);
+    const result = await this.#head.migrate(pid, target);
+    job.endMove(result);
+    this.tally.moves.push(result);
+    if (result.kind === 'done') [this.#done, this.#lastDoneAt] = [this.#done + 1, performance.now()];
+    const how =
+      result.kind === 'done'
+        ? `move ${this.#done} ${route}: frozen ${Math.round(result.frozenMs)} ms of ${Math.round(result.totalMs)}`
+        : `move ${route} ${result.kind}: ${result.cause}`;
+    job.story.push(`${timeOfDay()} ${how}`);
+    this.#options.say(`${job.plan.id}: ${how}`);
+  }
+
+  async #recordVerdict(job: LiveJob): Promise<void> {
+    const { plan, id, pid, hasCheckpoint, story } = job;
+    const read = await this.#head.output(plan);
+    await this.#injector.attributed;
+    const output = read.status === undefined ? (this.#lastOutputs.get(job) ?? read) : read;
+    const verdict = judge(plan, { ...output, ...job.harm, hasCheckpoint });
     this.tally.verdicts.push(verdict);
-    const { fate } = verdict;
-    const why = 'why' in verdict ? ` (job ${id}, pid ${pid}): ${verdict.why}; it was ${story.join(', ')}` : '';
     const saved = 'isResumed' in verdict ? ', resumed from a checkpoint' : hasCheckpoint ? ', with a checkpoint' : '';
-    this.#options.say(`${plan.id}: ${fate}${saved}${why}`);
+    const cause = 'cause' in verdict ? ` with its ${verdict.cause}` : '';
+    const why = 'why' in verdict ? ` (${plan.kind}, job ${id}, pid ${pid}): ${verdict.why}` : '';
+    this.#options.say(`${plan.id}: ${verdict.fate}${cause}${saved}${why}`);
+    if ('why' in verdict) {
+      const { out, err, seen } = output;
+      const view = [JSON.stringify((await this.#head.jobs()).get(plan.id) ?? 'not listed')];
+      await this.#keep(plan.id, { verdict: [why], story, view, out, err, seen }, await this.#head.archive(plan));
+    }
+    await this.#head.remove(plan);
     if (hasCheckpoint) await this.#head.removeCheckpoint(id);
   }
 
-  async #move(slot: number, to: string): Promise<void> {
+  async #injectSeries(series: SeriesName): Promise<void> {
+    for (const { fault, afterMoves, delayMs } of faultsOf(series, this.#options)) {
+      await this.#until(() => this.#isClosing || (this.#done >= afterMoves && this.#isHomeUp));
+      if (this.#isClosing) return;
+      await this.#lab.pause(delayMs);
+      await (fault.kind === 'homePower' ? this.#rebootHome(fault) : this.#inject(fault));
+    }
+  }
+
+  async #inject(fault: Fault, tries = 1): Promise<void> {
+    const { tally } = this;
     const { stage, say } = this.#options;
-    const deadline = performance.now() + READY_SECONDS * 1000;
-    const mayBegin = () =>
-      this.#moving < MAX_CONCURRENT_MOVES && (this.#fault === undefined || this.#movesInFault < MAX_MOVES_PER_FAULT);
-    await this.#until(() => mayBegin() && (this.#slots[slot]?.ready === true || performance.now() > deadline));
-    const job = this.#slots[slot];
-    if (job?.pid === undefined || job.host === undefined || !job.ready) {
-      this.tally.moves.push({ kind: 'failed', cause: `no job was running for ${READY_SECONDS} s` });
-      return;
-    }
-    const target = destination(stage, to, job.host);
-    job.asked = [job.host, target];
-    this.#moving++;
-    this.#movesInFault++;
-    const { pid, plan } = job;
-    const migration = this.#head.migrate(pid, target === stage.home ? 'home' : target).then((result) => {
-      this.tally.moves.push(result);
-      job.story.push(result.kind === 'done' ? `moved to ${target}` : `not moved to ${target}`);
-      if (result.kind === 'done') job.host = result.to;
-      const how =
-        result.kind === 'done'
-          ? `frozen ${Math.round(result.frozenMs)} ms of ${Math.round(result.totalMs)}`
-          : `${result.kind}: ${result.cause}`;
-      say(`${plan.id}: move ${this.tally.moves.length} from ${job.asked?.[0]} to ${target}: ${how}`);
-      job.asked = undefined;
-      this.#moving--;
-    });
-    this.#background(migration);
+    const jobs = [...this.#jobs].filter((job) => fault.member === stage.home || job.mayBeOn(fault.member));
+    const isInMove = 'afterMs' in fault || jobs.some(({ target }) => target !== undefined);
+    say(faultText(fault));
+    for (const { story } of jobs) story.push(`${timeOfDay()} fault: ${faultText(fault)}`);
+    const hasHit = await this.#injector.inject(fault);
+    if (!hasHit || 'seconds' in fault) say(`${hasHit ? 'over' : 'missed'}: ${faultText(fault)}`);
+    if (hasHit) {
+      tally.faults[fault.kind] = (tally.faults[fault.kind] ?? 0) + 1;
+      tally.faultsInMoves += isInMove ? 1 : 0;
+    } else if ('afterMs' in fault && tries < CRIU_TRIES && !this.#isClosing)
+      await this.#inject({ ...fault, afterMs: Math.floor(fault.afterMs / 2) }, tries + 1);
   }
 
-  async #startFault(fault: Fault): Promise<void> {
-    await this.#until(() => this.#fault === undefined);
-    await wait(fault.delayMs, undefined, { signal: this.#options.signal });
-    this.#fault = fault;
-    this.#movesInFault = 0;
-    this.tally.faults[fault.kind] = (this.tally.faults[fault.kind] ?? 0) + 1;
-    this.#options.say(faultText(fault));
-    if (fault.kind === 'power') {
-      while (!(await this.#poll())) await wait(STEP_MS, undefined, { signal: this.#options.signal });
-      this.#recordPowerLoss(fault.member);
-    }
-    const { stage, signal } = this.#options;
-    this.#background(
-      injectFault(this.#lab, stage, fault, signal).then(() => {
-        this.#fault = undefined;
-        this.#options.say(`over: ${faultText(fault)}`);
-      }),
-    );
+  /** No copy of a job may survive its home, so new jobs wait until the members have been checked. */
+  async #rebootHome(fault: Fault): Promise<void> {
+    this.#isHomeUp = false;
+    const reads = [...this.#jobs].map(async (job) => this.#lastOutputs.set(job, await this.#head.output(job.plan)));
+    await Promise.all(reads);
+    for (const job of this.#jobs) job.homeLosesPower();
+    await this.#inject(fault);
+    await this.#findLeftovers();
+    await this.#prepareHome();
+    this.#isHomeUp = true;
   }
 
-  /** Records that every job that may be on this member may be lost with it. */
-  #recordPowerLoss(member: string): void {
-    for (const job of this.#slots) job?.losesPower(member);
+  async #findLeftovers(): Promise<void> {
+    const left = await leftOver(this.#lab, this.#options.stage);
+    const found = left.filter((what) => !this.tally.leftOver.includes(what));
+    this.tally.leftOver.push(...found);
+    if (found.length > 0) await this.#keep(`left-after-${this.#done}-moves`, { left: found });
   }
 
-  #background(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      this.#failure ??= { error };
-    });
+  async #keep(...evidence: Parameters<Evidence['keep']>): Promise<void> {
+    this.tally.evidence.push(await this.#evidence.keep(...evidence));
   }
 
   async #until(condition: () => boolean): Promise<void> {
-    for (;;) {
-      if (this.#failure !== undefined) throw this.#failure.error;
-      if (condition()) return;
-      await wait(STEP_MS, undefined, { signal: this.#options.signal });
-    }
+    while (!this.#hasFailed && !condition()) await this.#lab.pause(STEP_MS);
   }
+}
+
+/** The time in UTC, as in the agents' logs. */
+function timeOfDay(): string {
+  return new Date().toISOString().slice(11, 23);
 }

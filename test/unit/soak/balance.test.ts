@@ -42,15 +42,19 @@ test('idle time counts only while another member has two jobs per CPU', (t) => {
 test('only CPU-bound soak jobs count as load, and a migrating job counts on its source', (t) => {
   const plan = (id: string, kind: JobPlan['kind']): [string, JobPlan] => [id, { id, kind, ticks: 9, where: '--best' }];
   const live = new Map([plan('b1', 'awk'), plan('b2', 'awk'), plan('b3', 'shell')]);
-  const job = (pid: number, host: string, state: string) => ({ pid, host, state }) as JobView;
-  const jobs = [job(1, 'n1', 'running'), job(2, 'n1', 'moving'), job(3, 'n1', 'running'), job(4, 'n2', 'running')];
-  const snapshot = { jobs, pids: { b1: 1, b2: 2, b3: 3, b0: 4 }, ended: new Set<string>() };
+  const job = (id: string, host: string, state: string) => [id, { host, state } as JobView] as const;
+  const jobs = new Map([
+    job('b1', 'n1', 'running'),
+    job('b2', 'n1', 'moving'),
+    job('b3', 'n1', 'running'),
+    job('b0', 'n2', 'running'),
+  ]);
   const cpus = new Map([
     ['n1', 1],
     ['n2', 2],
   ]);
   t.deepEqual(
-    [...busyOn(cpus, live, snapshot)],
+    [...busyOn(cpus, live, jobs)],
     [
       ['n1', { cpus: 1, running: 1, leaving: 1 }],
       ['n2', { cpus: 2, running: 0, leaving: 0 }],

@@ -1,40 +1,41 @@
-// Tests how `plumpos soak migrate` tracks the location and readiness of a job.
+// Tests how `plumpos soak migrate` tracks the location of a job and the faults that may end it.
 import test from 'ava';
-import type { JobView } from '#runtime/model/job.ts';
-import type { JobsSnapshot } from '../../soak/migrate/jobs-on-head.ts';
 import { LiveJob } from '../../soak/migrate/live-job.ts';
 
-const plan = { id: 's0-1', kind: 'perl', ticks: 4, where: '--best' } as const;
-const snapshot = (view: Partial<JobView>): JobsSnapshot => ({
-  jobs: [{ pid: 7, id: '0123abcd', state: 'running', host: 'n1', ...view } as JobView],
-  pids: { 's0-1': 7 },
-  ended: new Set(),
-});
+const FAILED = { kind: 'failed', cause: 'n2 did not answer' } as const;
+const done = (to: string) => ({ kind: 'done', from: 'n1', to, frozenMs: 1, totalMs: 2 }) as const;
 
-function observedJob(view: Partial<JobView>): LiveJob {
-  const job = new LiveJob(plan);
-  job.update(snapshot(view));
+function jobOn(host: string | undefined): LiveJob {
+  const job = new LiveJob({ id: 's0-1', kind: 'perl', ticks: 4, where: '--now' });
+  job.host = host;
   return job;
 }
 
-test('a job may be on a member if that is its host, it is in transit, or its host is unknown', (t) => {
-  t.true(new LiveJob(plan).mayBeOn('n2'));
-  t.true(observedJob({}).mayBeOn('n1'));
-  t.false(observedJob({}).mayBeOn('n2'));
-  t.true(observedJob({ state: 'moving' }).mayBeOn('n2'));
-  const asked = observedJob({});
-  asked.asked = ['n1', 'n2'];
-  t.true(asked.mayBeOn('n2'));
-  t.false(asked.mayBeOn('n3'));
+test('a job may be on its host and on its target, and anywhere after a failed move', (t) => {
+  const job = jobOn('n1');
+  const places = () => ['n1', 'n2', 'n3'].filter((member) => job.mayBeOn(member)).join();
+  t.is(places(), 'n1');
+  job.beginMove('n2');
+  t.is(places(), 'n1,n2');
+  job.endMove(done('n2'));
+  t.is(places(), 'n2');
+  job.beginMove('n1');
+  job.endMove(FAILED);
+  t.is(places(), 'n1,n2,n3');
 });
 
-test('only a running job that is not migrating is ready for a migration', (t) => {
-  t.false(new LiveJob(plan).ready);
-  t.true(observedJob({}).ready);
-  t.false(observedJob({ state: 'moving' }).ready);
-  const job = observedJob({});
-  job.update({ jobs: undefined, pids: {}, ended: new Set() });
-  t.true(job.ready, 'a snapshot without an answer from the agent keeps the last state');
-  job.update({ jobs: [], pids: { 's0-1': 7 }, ended: new Set(['s0-1']) });
-  t.false(job.ready);
+test('a fault explains the loss of a job only until a later move has succeeded', (t) => {
+  const job = jobOn('n1');
+  const harmed = { killedHosts: ['n2'], powerCuts: 1, isCriuKilled: true, isHomeKilled: false };
+  job.beginMove('n2');
+  job.hostLosesPower('n2');
+  job.losesDumpingCriu();
+  job.endMove(done('n2'));
+  t.deepEqual(job.harm, harmed, 'the move may have finished just before the fault');
+  job.beginMove('n1');
+  job.endMove(FAILED);
+  t.deepEqual(job.harm, harmed);
+  job.beginMove('n1');
+  job.endMove(done('n1'));
+  t.deepEqual(job.harm, { ...harmed, killedHosts: [], isCriuKilled: false });
 });

@@ -1,64 +1,65 @@
 // Tests the seeded plan of `plumpos soak migrate`.
 import test from 'ava';
-import { type Action, actions, destination, jobsOf } from '../../soak/migrate/plan.ts';
+import { KINDS } from '../../soak/migrate/kinds.ts';
+import { NATIVE } from '../../soak/migrate/pace.ts';
+import { faultsOf, jobsOf, movesOf, type PlannedFault, type Setting } from '../../soak/migrate/plan.ts';
 
-const stage = { home: 'head', nodes: ['n1', 'n2'], slots: 5 };
+const MEMBERS = ['head', 'n1', 'n2'];
 
-function first(count: number, seed: number): Action[] {
-  return actions(stage, seed).take(count).toArray();
+function setting(seed: number): Setting {
+  return { stage: { home: 'head', nodes: ['n1', 'n2'], slots: 5 }, pace: NATIVE, seed };
 }
 
-test('the plan repeats for the same seed and differs for another', (t) => {
-  t.deepEqual(first(200, 7), first(200, 7));
-  t.notDeepEqual(first(200, 7), first(200, 8));
-  t.deepEqual(jobsOf(2, 7).take(50).toArray(), jobsOf(2, 7).take(50).toArray());
-  t.notDeepEqual(
-    jobsOf(2, 7)
-      .take(50)
-      .toArray()
-      .map(({ kind }) => kind),
-    jobsOf(3, 7)
-      .take(50)
-      .toArray()
-      .map(({ kind }) => kind),
-  );
+function faultsWithin(moves: number, seed: number): PlannedFault[] {
+  const series = (['kills', 'outages'] as const).map((name) => faultsOf(name, setting(seed)).take(moves).toArray());
+  return series.flat().filter(({ afterMoves }) => afterMoves < moves);
+}
+
+function distinct(values: readonly unknown[]): string[] {
+  return [...new Set(values.map(String))].toSorted();
+}
+
+test('the plan repeats for the same seed, and differs for another seed or slot', (t) => {
+  t.deepEqual(faultsWithin(500, 7), faultsWithin(500, 7));
+  t.notDeepEqual(faultsWithin(500, 7), faultsWithin(500, 8));
+  const kinds = (slot: number, seed: number) => [...jobsOf(slot, setting(seed)).take(50)].map(({ kind }) => kind);
+  const moves = (slot: number, seed: number) => [...movesOf(slot, setting(seed)).take(50)];
+  for (const planOf of [kinds, moves]) {
+    t.deepEqual(planOf(2, 7), planOf(2, 7));
+    t.notDeepEqual(planOf(2, 7), planOf(3, 7));
+    t.notDeepEqual(planOf(2, 7), planOf(2, 8));
+  }
 });
 
-test("most actions are moves, they cover all jobs and members, and home's power is never cut", (t) => {
-  const all = first(5000, 1);
-  const moves = all.filter((action) => action.kind === 'move');
-  t.true(moves.length > 3500 && moves.length < 4500, `${moves.length} moves`);
-  t.deepEqual([...new Set(moves.map(({ to }) => to))].toSorted(), ['head', 'n1', 'n2']);
-  t.deepEqual(
-    [...new Set(moves.map(({ slot }) => slot))].toSorted((a, b) => a - b),
-    [0, 1, 2, 3, 4],
-  );
-  const members = (kind: 'agent' | 'cut' | 'power') =>
-    [
-      ...new Set(
-        all.filter((action) => action.kind === kind).map((action) => ('member' in action ? action.member : '')),
-      ),
-    ].toSorted();
-  t.deepEqual(members('agent'), ['head', 'n1', 'n2']);
+test('10,000 moves come with more than 500 faults, of every kind and on every member', (t) => {
+  const faults = faultsWithin(10_000, 1).map(({ fault }) => fault);
+  t.true(faults.length > 500, `${faults.length} faults`);
+  const members = (kind: string) => distinct(faults.filter((fault) => fault.kind === kind).map(({ member }) => member));
+  for (const kind of ['agent', 'relay', 'dumpingCriu', 'restoringCriu']) t.deepEqual(members(kind), MEMBERS, kind);
   t.deepEqual(members('power'), ['n1', 'n2']);
-  t.deepEqual(members('cut'), ['n1', 'n2']);
-  t.deepEqual([...new Set(all.filter((action) => action.kind === 'cut').map(({ other }) => `${other}`))].toSorted(), [
-    'head',
-    'n1',
-    'n2',
-    'undefined',
-  ]);
-  t.false(all.some((action) => action.kind === 'cut' && action.member === action.other));
+  t.deepEqual(members('homePower'), ['head']);
+  const cuts = faults.filter((fault) => fault.kind === 'cut');
+  t.deepEqual(distinct(cuts.map(({ other }) => other)), [...MEMBERS, 'undefined']);
+  t.false(cuts.some(({ member, other }) => member === other));
 });
 
-test('planned jobs have unique ids and cover all kinds', (t) => {
-  const jobs = [0, 1, 2].flatMap((slot) => jobsOf(slot, 3).take(60).toArray());
+test('planned jobs have unique ids and cover all kinds, and those with a lock start away from home', (t) => {
+  const jobs = [0, 1, 2].flatMap((slot) => jobsOf(slot, setting(3)).take(100).toArray());
   t.is(new Set(jobs.map(({ id }) => id)).size, jobs.length);
-  t.is(new Set(jobs.map(({ kind }) => kind)).size, 8);
+  t.deepEqual(distinct(jobs.map(({ kind }) => kind)), Object.keys(KINDS).toSorted());
+  t.deepEqual(distinct(jobs.filter(({ kind }) => KINDS[kind].locks).map(({ where }) => where)), ['--now --not head']);
 });
 
-test('a job that is already on its planned target moves to the next member', (t) => {
-  t.is(destination(stage, 'n2', 'n1'), 'n2');
-  t.is(destination(stage, 'n1', 'n1'), 'n2');
-  t.is(destination(stage, 'n2', 'n2'), 'head');
+test('a run with checkpoints has only jobs that can be resumed', (t) => {
+  t.true(
+    jobsOf(0, setting(3), true)
+      .take(100)
+      .every(({ kind }) => KINDS[kind].isResumable),
+  );
+});
+
+test('each move offers every member as a target, and each member comes first in some', (t) => {
+  const moves = movesOf(0, setting(3)).take(100).toArray();
+  for (const { targets } of moves) t.deepEqual(targets.toSorted(), MEMBERS);
+  t.deepEqual(distinct(moves.map(({ targets }) => targets[0])), MEMBERS);
 });

@@ -6,20 +6,14 @@ import { reportOf, reportText, type Tally } from '../../soak/migrate/report.ts';
 const done = (frozenMs: number, totalMs: number) =>
   ({ kind: 'done', from: 'n1', to: 'n2', frozenMs, totalMs }) as const;
 
-test('migrate output is classified as done, refused or failed, with numbers removed from the cause', (t) => {
-  const stdout = '{"id":"0123abcd","pid":7,"from":"n1","to":"n2","bytes":5,"frozenMs":700,"totalMs":9000}\n';
-  t.deepEqual(moveResult({ status: 0, stdout, stderr: '' }), done(700, 9000));
-  const failed = (stderr: string, status = 1) => moveResult({ status, stdout: '', stderr });
-  t.deepEqual(failed('plumpos: 4711 is being moved already (PLUMP_BUSY)\n', 75), {
-    kind: 'refused',
-    cause: '… is being moved already',
-  });
-  t.deepEqual(failed('plumpos: n2 is dead (PLUMP_REFUSED)\n  a hint\n'), { kind: 'refused', cause: 'n2 is dead' });
-  t.deepEqual(failed('plumpos: n2 (fd00::1) did not answer within 1.5 s (PLUMP_UNREACHABLE)\n', 75), {
-    kind: 'failed',
-    cause: 'n2 (fd00::…) did not answer within … s',
-  });
-  t.deepEqual(failed('', 255), { kind: 'failed', cause: 'status 255' });
+test("the agent's answer is classified as done, refused or failed", (t) => {
+  const body = { id: '0123abcd', pid: 7, from: 'n1', to: 'n2', bytes: 5, frozenMs: 700, totalMs: 9000 };
+  t.deepEqual(moveResult({ status: 200, body }), done(700, 9000));
+  const kindOf = (status: number, code: string) => moveResult({ status, body: { error: { code, message: 'why' } } });
+  t.deepEqual(kindOf(503, 'PLUMP_BUSY'), { kind: 'refused', cause: 'why' });
+  t.deepEqual(kindOf(409, 'PLUMP_REFUSED'), { kind: 'refused', cause: 'why' });
+  t.deepEqual(kindOf(503, 'PLUMP_UNREACHABLE'), { kind: 'failed', cause: 'why' });
+  t.deepEqual(moveResult({ status: 0, body: undefined }), { kind: 'failed', cause: "home's agent did not answer" });
 });
 
 test('the report counts moves by cause and jobs by verdict', (t) => {
@@ -27,42 +21,63 @@ test('the report counts moves by cause and jobs by verdict', (t) => {
     moves: [
       ...Array.from({ length: 100 }, (_, index) => done(index + 1, 10 * (index + 1))),
       { kind: 'refused', cause: 'n2 is dead' },
-      { kind: 'refused', cause: 'n2 is dead' },
-      { kind: 'failed', cause: 'criu failed' },
+      { kind: 'refused', cause: 'n1 is dead' },
+      { kind: 'failed', cause: 'job 0123abcd on fd00::1a timed out after 1.5 s' },
     ],
-    verdicts: [{ fate: 'right' }, { fate: 'right' }, { fate: 'gone' }, { fate: 'lost', why: 'status 1: ' }],
+    verdicts: [
+      { fate: 'right' },
+      { fate: 'right' },
+      { fate: 'gone', cause: 'host' },
+      { fate: 'gone', cause: 'host' },
+      { fate: 'gone', cause: 'dumpingCriu' },
+      { fate: 'lost', why: 'status 1: ' },
+      { fate: 'lost', why: 'the job hangs', isHung: true },
+    ],
     faults: { cut: 2 },
+    faultsInMoves: 1,
     leftOver: [],
+    evidence: ['/tmp/s0-1'],
   };
   const report = reportOf(tally, 7, 61.4);
   t.deepEqual(report, {
     seed: 7,
     seconds: 61,
     moves: { done: 100, refused: 2, failed: 1 },
-    causes: { refused: { 'n2 is dead': 2 }, failed: { 'criu failed': 1 } },
+    causes: { refused: { 'n… is dead': 2 }, failed: { 'job … on … timed out after … s': 1 } },
     freezeMs: { p50: 50, p99: 99 },
     totalMs: { p50: 500, p99: 990 },
     faults: { cut: 2 },
-    jobs: { right: 2, gone: 1 },
-    lost: 1,
+    faultsInMoves: 1,
+    jobs: { right: 2, gone: 3 },
+    goneWith: { host: 2, home: 0, dumpingCriu: 1 },
+    lost: 2,
+    wrong: 1,
+    hung: 1,
     doubled: 0,
     leftOver: [],
+    evidence: ['/tmp/s0-1'],
   });
   t.is(
     reportText(report),
     `moves    100 done, 2 refused, 1 failed
-         refused: 2 × n2 is dead
-         failed: 1 × criu failed
+         refused: 2 × n… is dead
+         failed: 1 × job … on … timed out after … s
 frozen   p50 0.1 s, p99 0.1 s
 whole    p50 0.5 s, p99 1.0 s
-faults   2 × cut
-jobs     2 right, 1 gone with their host, 1 lost, 0 doubled
+faults   2 × cut; 1 during a move
+jobs     2 right, 3 gone, 1 wrong, 1 hung, 0 doubled
+gone     2 with their host, 0 with their home, 1 with their dumping CRIU
+files    /tmp/s0-1
 seed 7, 61 s
 `,
   );
 });
 
 test('a run without moves reports zeros', (t) => {
-  const { freezeMs, moves } = reportOf({ moves: [], verdicts: [], faults: {}, leftOver: [] }, 1, 0);
+  const { freezeMs, moves } = reportOf(
+    { moves: [], verdicts: [], faults: {}, faultsInMoves: 0, leftOver: [], evidence: [] },
+    1,
+    0,
+  );
   t.deepEqual({ freezeMs, moves }, { freezeMs: { p50: 0, p99: 0 }, moves: { done: 0, refused: 0, failed: 0 } });
 });

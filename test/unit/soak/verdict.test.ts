@@ -67,3 +67,43 @@ test('a job that is gone must have printed a correct prefix, whose last line may
   t.is(fateOf({ ...gone, out: ['1', '2', '3', '4', 'who'] }), 'gone');
   t.is(fateOf({ ...gone, out: ['1', 'x'] }), 'lost');
 });
+
+test('a loss is attributed to the host, the home or the dumping CRIU', (t) => {
+  const unexplained = { ...gone, killedHosts: [], err: ['plumpos run: n1 could not resume the job after an abort'] };
+  t.deepEqual(judge(plan, gone), { fate: 'gone', cause: 'host' });
+  t.deepEqual(judge(plan, { ...unexplained, isCriuKilled: true }), { fate: 'gone', cause: 'dumpingCriu' });
+  t.deepEqual(judge(plan, { ...unexplained, status: undefined, isHomeKilled: true }), { fate: 'gone', cause: 'home' });
+  t.is(fateOf(unexplained), 'lost');
+  t.is(fateOf({ ...unexplained, isHomeKilled: true }), 'lost', 'it had ended before its home');
+});
+
+test('no fault excuses a crash, a gap or a repetition', (t) => {
+  const harm = { killedHosts: ['n2'], isCriuKilled: true, isHomeKilled: true };
+  t.is(fateOf({ ...gone, ...harm, status: 139 }), 'lost');
+  for (const status of [125, undefined]) {
+    t.is(fateOf({ ...gone, ...harm, status, out: ['1', '3'] }), 'lost');
+    t.is(fateOf({ ...gone, ...harm, status, seen: ['1', '3'] }), 'lost');
+    t.is(fateOf({ ...gone, ...harm, status, out: ['1', '2', '2'] }), 'doubled');
+    t.is(fateOf({ ...gone, ...harm, status, seen: ['1', '2', '2'] }), 'doubled');
+  }
+});
+
+test('a truncated last line is no repetition', (t) => {
+  const out = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11', '1'];
+  t.is(fateOf({ ...gone, out }, { ...plan, ticks: 20 }), 'gone');
+});
+
+test('a job without an end hangs, even if its host was killed', (t) => {
+  t.like(judge(plan, { ...gone, status: undefined }), { fate: 'lost', isHung: true });
+});
+
+test("a job is wrong if another process won its lock before the job's last write", (t) => {
+  const locking: JobPlan = { ...plan, kind: 'busy' };
+  const fate = (outcome: Outcome, ...seen: string[]) => fateOf({ ...outcome, seen }, locking);
+  const ended = { ...whole, status: 8 };
+  t.is(fate(ended, '1', '2', '3', '4', 'unlocked'), 'right');
+  t.is(fate(ended, '1', '2', 'unlocked', '3', '4'), 'lost');
+  t.is(fate(ended, '1', '2', '3', '4'), 'lost');
+  t.is(fate(gone, '1', '2', 'unlocked'), 'gone');
+  t.is(fate(gone, '1', '2', 'unlocked', '3'), 'lost');
+});
