@@ -93,7 +93,10 @@ export class AgentLines implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const { session } of this.#lines) session.destroy();
+    for (const { session, take } of this.#lines) {
+      session.destroy();
+      take?.(undefined);
+    }
     this.#lines.clear();
   }
 }

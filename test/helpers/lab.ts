@@ -58,6 +58,8 @@ export class LabUnderTest implements AsyncDisposable {
     this.kept = kept !== undefined;
     this.folder = kept ?? path.join(this.#scratch, 'lab');
     this.#agents = new AgentLines(this.folder);
+    // A request that the agent never answers would otherwise outlast the signal.
+    signal?.addEventListener('abort', () => this.hangUp(), { once: true });
     this.#watchdog = startWatchdog(this.#scratch, path.join(this.#scratch, 'lab'));
   }
 
