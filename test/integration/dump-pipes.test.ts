@@ -1,5 +1,5 @@
-// Tests dump-pipes.so, which protects a job from SIGPIPE when CRIU dies during a dump, and the shortcut for
-// empty archives that it shares with restore-tty.so.
+// Tests dump-pipes.so, which protects a job from SIGPIPE when CRIU dies during a dump and keeps CRIU's own code out of
+// the pages that it sends, and the shortcut for empty archives that it shares with restore-tty.so.
 
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -27,6 +27,35 @@ test('a task that writes its memory to a killed CRIU gets no SIGPIPE', async (t)
   t.like(await run({}), { stdout: 'memory', signal: 'SIGPIPE' });
   const library = path.join(await nativePrograms(), 'dump-pipes.so');
   t.like(await run({ LD_PRELOAD: library }), { stdout: 'memory', stderr: '', exitCode: 0 });
+});
+
+/** Plays CRIU, which sends a task's page and then writes into it, and a page server that reads late. */
+const PATCHING_CRIU = `
+import ctypes, mmap, os, signal, socket, threading
+POKE, SEIZE, INTERRUPT = 5, 0x4206, 0x4207
+libc, word = ctypes.CDLL(None), ctypes.c_ulong
+page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE)
+address = ctypes.addressof(ctypes.c_char.from_buffer(page))
+reading, writing = os.pipe()
+task = os.fork()
+if task == 0:
+    page[:8] = b'original'
+    libc.vmsplice(writing, (word * 2)(address, 4096), 1, 0)
+    signal.pause()
+criu, server = socket.socketpair()
+os.splice(reading, criu.fileno(), 4096)
+libc.ptrace(SEIZE, task, None, None), libc.ptrace(INTERRUPT, task, None, None), os.waitpid(task, 0)
+patched = threading.Event()
+threading.Thread(target=lambda: (patched.wait(2), print(server.recv(4096)[:8].decode()))).start()
+assert libc.ptrace(POKE, task, word(address), word(int.from_bytes(b'injected', 'little'))) == 0
+patched.set()
+os.kill(task, signal.SIGKILL)
+`;
+
+test('the page server never gets the code that CRIU injects into a page after sending it', async (t) => {
+  const run = async (env: Record<string, string>) => (await execa('python3', ['-c', PATCHING_CRIU], { env })).stdout;
+  t.is(await run({}), 'injected');
+  t.is(await run({ LD_PRELOAD: path.join(await nativePrograms(), 'dump-pipes.so') }), 'original');
 });
 
 test('an empty directory is archived and restored without tar, and any other one with it', async (t) => {

@@ -4,6 +4,7 @@
 #include <sys/ptrace.h>
 
 #include "native/tracing/interrupted-call.h"
+#include "sent-pages.h"
 
 /* If the thread has exited, CRIU finds that out when it waits for it. */
 static long interrupt(pid_t tid)
@@ -30,6 +31,8 @@ long ptrace(int request, ...)
 	seized = request == PTRACE_SEIZE ? tid : 0;
 	if (is_freeze)
 		return interrupt(tid);
+	if (request == PTRACE_POKEDATA || request == PTRACE_POKETEXT)
+		await_sent_pages();
 	if (request == PTRACE_DETACH)
 		reentry_apply(tid);
 	return ptrace_as_usual(request, tid, address, data);
