@@ -1,8 +1,9 @@
 // Checks, with the rights of the job's user, that the files which a job holds can be opened again.
 import type { JobUser } from '../model/job-spec.ts';
-import { checkFileAccess, type FileAnswer, SIZE, type WantedFile } from '../linux/access-check.ts';
+import { type AccessContext, checkFileAccess, type FileAnswer, SIZE, type WantedFile } from '../linux/access-check.ts';
 import { GHOST_LIMIT_MB } from '../criu/criu-args.ts';
 import { type OpenResource, readOpenResources } from './linux/open-resources.ts';
+import { pinFile } from './linux/pinned-file.ts';
 
 /** A task and its open resources. */
 export interface Holder {
@@ -10,6 +11,17 @@ export interface Holder {
   readonly resources: readonly OpenResource[];
 }
 
+/** A file that a task holds. `link` leads to it from outside the job if it has a descriptor. */
+interface TaskFile {
+  readonly pid: number;
+  readonly resource: OpenResource;
+  readonly link: string;
+}
+
+type Refused<T> = T & { readonly reason: string };
+
+/** A file that is renamed back and forth can pass for missing in one check, but hardly in all of them. */
+const CONFIRMATIONS = 8;
 /** Paths that are not on home's file systems: the job's private mounts and the kernel's unnamed files. */
 const NOT_HOME_FILE = /^\/(proc|sys|dev)(\/|$)|^\/(memfd:|SYSV|secretmem|anon_hugepage|\[aio\])/;
 const DELETED = / \(deleted\)$/;
@@ -44,49 +56,54 @@ export async function refusals(
   // Root's jobs always stay at home, where root can open everything.
   if (root === undefined || user.uid === 0) return new Map();
   const place = { user, root: `/proc/${root}/root`, ...(shim === undefined ? {} : { shim }) };
-  const candidates = holders.map(({ pid, resources }) => ({ pid, resources: resources.filter(isFile) }));
-  const files = Map.groupBy(
-    candidates.flatMap(({ pid, resources }) => resources.map((resource) => accessCheckFor(pid, resource))),
-    keyOf,
-  );
-  const { answers } = await checkFileAccess(
+  const held = holders.flatMap(({ pid, resources }) => resources.filter(isFile).map((resource) => ({ pid, resource })));
+  let refused = await check(
     place,
-    [...files.values()].map(([file]) => file as WantedFile),
+    held.map((file) => ({ ...file, link: `/proc/${file.pid}/fd/${file.resource.fd}` })),
   );
-  const byFile = new Map([...files.keys()].map((key, index) => [key, answers[index] ?? {}]));
-  const reasons = await Promise.all(
-    candidates.map(async ({ pid, resources }) => [pid, await reasonsOf(pid, resources, byFile)] as const),
-  );
-  return new Map(reasons);
+  for (let round = 0; round < CONFIRMATIONS && refused.length > 0; round++) refused = await confirm(place, refused);
+  const byTask = Map.groupBy(refused, ({ pid }) => pid);
+  return new Map([...byTask].map(([pid, files]) => [pid, [...new Set(files.map(({ reason }) => reason))]]));
 }
 
 function isFile({ target, fd }: OpenResource): boolean {
   return target.startsWith('/') && !NOT_HOME_FILE.test(target) && (!DELETED.test(target) || fd !== undefined);
 }
 
-function accessCheckFor(pid: number, { target, modes, fd }: OpenResource): WantedFile {
-  if (!DELETED.test(target)) return { path: target, modes };
-  return { path: `/proc/${pid}/fd/${fd}`, modes: SIZE };
+/** Returns the files that are obstacles, each with its reason. */
+async function check<T extends TaskFile>(place: AccessContext, files: readonly T[]): Promise<Refused<T>[]> {
+  const groups = [...Map.groupBy(files, (file) => keyOf(accessCheckFor(file))).values()];
+  const { answers } = await checkFileAccess(
+    place,
+    groups.map(([file]) => accessCheckFor(file as T)),
+  );
+  return groups.flatMap((group, index) =>
+    group.flatMap((file) => {
+      const reason = reasonText(file.resource.target, answers[index] ?? {});
+      return reason === undefined ? [] : [{ ...file, reason }];
+    }),
+  );
+}
+
+/**
+ * The tasks run meanwhile, so a name or a descriptor can stand for one file before a check and for another after it.
+ * This repeats the check on the very files that they hold now.
+ */
+async function confirm(place: AccessContext, files: readonly TaskFile[]): Promise<Refused<TaskFile>[]> {
+  using pins = new DisposableStack();
+  const pinned = files.flatMap((file) => {
+    const pin = pins.use(pinFile(file.pid, file.resource));
+    return pin === undefined ? [] : [{ ...file, link: pin.link, pin }];
+  });
+  return (await check(place, pinned)).filter(({ pin }) => pin.isUnchanged());
+}
+
+function accessCheckFor({ resource: { target, modes }, link }: TaskFile): WantedFile {
+  return DELETED.test(target) ? { path: link, modes: SIZE } : { path: target, modes };
 }
 
 function keyOf({ path, modes }: WantedFile): string {
   return `${modes}:${path}`;
-}
-
-async function reasonsOf(
-  pid: number,
-  resources: readonly OpenResource[],
-  answers: ReadonlyMap<string, FileAnswer>,
-): Promise<string[]> {
-  const found = resources.flatMap((resource) => {
-    const answer = answers.get(keyOf(accessCheckFor(pid, resource))) ?? {};
-    const text = reasonText(resource.target, answer);
-    return text === undefined ? [] : [{ target: resource.target, text }];
-  });
-  if (found.length === 0) return [];
-  // A file that was closed or deleted in the meantime is no longer an obstacle.
-  const stillOpen = new Set((await readOpenResources(pid)).map(({ target }) => target));
-  return [...new Set(found.flatMap(({ target, text }) => (stillOpen.has(target) ? [text] : [])))];
 }
 
 function reasonText(target: string, { error, bytes, names = 0 }: FileAnswer): string | undefined {

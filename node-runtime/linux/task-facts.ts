@@ -88,6 +88,12 @@ export function readOwnPaths(pid: number): string[] {
   return ['exe', 'cwd', 'root'].map((name) => link(`/proc/${pid}/${name}`));
 }
 
+/** Maps each file that a task holds without a descriptor to one of its links below /proc/PID. */
+export function readFileLinks(pid: number): Map<string, string> {
+  const links = [...names(`/proc/${pid}/map_files`).map((range) => `map_files/${range}`), 'exe', 'cwd', 'root'];
+  return new Map(links.map((name) => [link(`/proc/${pid}/${name}`), name]));
+}
+
 function names(directory: string): string[] {
   try {
     return readdirSync(directory);

@@ -81,6 +81,22 @@ test('the cantmove reason for a program with a deleted file that has another lin
   t.deepEqual(await reasonsOf(held.pid), [text]);
 });
 
+/** Each name and each descriptor stands for a new file, a renamed one and a deleted one in turn. */
+const REPLACES_FILES = `
+$| = 1; print "ready $$\\n";
+while (1) {
+  open(my $file, '>', 'replaced.new') or die; select(undef, undef, undef, 0.0003);
+  rename('replaced.new', 'replaced') or die; select(undef, undef, undef, 0.0003);
+  unlink('replaced') or die; select(undef, undef, undef, 0.0003);
+}`;
+
+test('a program that keeps creating, renaming and deleting files has no cantmove reason', async (t) => {
+  using held = await holding(['/usr/bin/perl', '-e', REPLACES_FILES], alice);
+  const reasons: string[] = [];
+  for (let look = 0; look < 200; look++) reasons.push(...(await reasonsOf(held.pid)));
+  t.deepEqual(reasons, []);
+});
+
 test('the cantmove reason for a program with a unix socket connected outside the job', async (t) => {
   await using server = createServer().listen(own('server'));
   await once(server, 'listening');

@@ -22,7 +22,7 @@ export interface OpenResource {
   readonly hasLocalLock?: boolean;
 }
 
-const O_PATH = 0o10000000;
+export const O_PATH = 0o10000000;
 const MODES = ['r', 'w', 'rw', 'rw'];
 /** How often a descriptor is read again before it is reported as opened outside the job. */
 const CONFIRMATION_READS = 20;
