@@ -131,6 +131,13 @@ test.serial('the sleeps, waits and large writes of a process continue after a fa
   t.is(await plain.finish(), 'checked\n');
 });
 
+test.serial('a child that exits during a capture ends no wait of another thread', async (t) => {
+  using plain = await PlainProcess.start(rig, await compileFixture(rig.path('work-here'), 'ignored-signal'));
+  // The capture can fail, because the child exits in the middle of it.
+  t.regex(await capture(rig, plain.pid), /^captured$|freezing it failed/);
+  t.is(await plain.finish(), '0 waits ended\n');
+});
+
 test.serial('input that a captured process has not read yet still reaches it', async (t) => {
   const reader = `sh -c 'read first; echo $$ >pid; exec python3 -c "import os, shutil, sys, time
 while not os.path.exists(\\"stop\\"): time.sleep(0.02)

@@ -11,19 +11,29 @@ import { nativePrograms } from '../helpers/member-programs.ts';
 import { compileFixture, until } from '../helpers/plain-process.ts';
 import { endOf } from '../helpers/room-command.ts';
 
-test('writes and waits continue after a freeze and a stop, and no signal tells of them', async (t) => {
-  using directory = mkdtempDisposableSync(path.join(os.tmpdir(), 'plumpos-freeze-'));
-  const cgroup = path.join(
-    readMounts().find(({ type }) => type === 'cgroup2')?.path ?? '',
-    path.basename(directory.path),
-  );
-  const [programs, blocked] = [await nativePrograms(), await compileFixture(directory.path, 'blocked')];
+/** Starts a program of test/fixtures/capture in a new cgroup, and waits until it is blocked. */
+async function startInCgroup(directory: string, command: string) {
+  const cgroup = path.join(readMounts().find(({ type }) => type === 'cgroup2')?.path ?? '', path.basename(directory));
   mkdirSync(cgroup);
-  const child = spawn('sh', ['-c', `echo $$ >${cgroup}/cgroup.procs; exec ${blocked} job`], { cwd: directory.path });
+  const child = spawn('sh', ['-c', `echo $$ >${cgroup}/cgroup.procs; exec ${command}`], { cwd: directory });
   const ended = endOf(child, '');
   const hasEvent = (line: string) => readFileSync(`${cgroup}/cgroup.events`, 'utf8').includes(line);
-  await until('it is blocked', () => existsSync(`${directory.path}/pid`));
-  const pids = readDescendants(readStat(child.pid as number)!, 2).map(({ pid }) => pid);
+  await until('it is blocked', () => existsSync(`${directory}/pid`));
+  const finish = async () => {
+    writeFileSync(`${directory}/stop`, '');
+    const { stdout } = await ended;
+    await until('all have exited', () => hasEvent('populated 0'));
+    rmdirSync(cgroup);
+    return `${stdout}`;
+  };
+  return { cgroup, pid: child.pid as number, hasEvent, finish };
+}
+
+test.serial('writes and waits continue after a freeze and a stop, and no signal tells of them', async (t) => {
+  using directory = mkdtempDisposableSync(path.join(os.tmpdir(), 'plumpos-freeze-'));
+  const [programs, blocked] = [await nativePrograms(), await compileFixture(directory.path, 'blocked')];
+  const { cgroup, pid: first, hasEvent, finish } = await startInCgroup(directory.path, `${blocked} job`);
+  const pids = readDescendants(readStat(first)!, 2).map(({ pid }) => pid);
 
   execFileSync(`${programs}/freeze`, [cgroup]);
   await until('it is frozen', () => hasEvent('frozen 1'));
@@ -35,8 +45,35 @@ test('writes and waits continue after a freeze and a stop, and no signal tells o
   }
   execFileSync(`${programs}/shim`, ['continue', ...pids.map(String)]);
 
-  writeFileSync(`${directory.path}/stop`, '');
-  t.is(`${(await ended).stdout}`, 'checked\n');
-  await until('all have exited', () => hasEvent('populated 0'));
-  rmdirSync(cgroup);
+  t.is(await finish(), 'checked\n');
 });
+
+/** Freezes a process as CRIU does: one thread after the other, the main one first. */
+const LIKE_CRIU = `
+import ctypes, os, sys
+SEIZE, INTERRUPT, ALL = 0x4206, 0x4207, 0x40000000
+ptrace = ctypes.CDLL(None).ptrace
+for tid in map(int, os.listdir(f'/proc/{sys.argv[1]}/task')):
+    assert ptrace(SEIZE, tid, None, None) == 0 and ptrace(INTERRUPT, tid, None, None) == 0
+    os.waitpid(tid, ALL)
+`;
+
+const FREEZES: Readonly<Record<string, (programs: string, cgroup: string, pid: number) => void>> = {
+  'the freeze for an owner': (programs, cgroup) => {
+    execFileSync(`${programs}/freeze`, [cgroup]);
+    writeFileSync(`${cgroup}/cgroup.freeze`, '0');
+  },
+  'a dump': (programs, _, pid) => {
+    const env = { ...process.env, LD_PRELOAD: `${programs}/dump-pipes.so` };
+    execFileSync('python3', ['-c', LIKE_CRIU, String(pid)], { env });
+  },
+};
+
+for (const [name, freeze] of Object.entries(FREEZES))
+  test.serial(`a child that exits during ${name} ends no wait of another thread`, async (t) => {
+    using directory = mkdtempDisposableSync(path.join(os.tmpdir(), 'plumpos-freeze-'));
+    const [programs, program] = [await nativePrograms(), await compileFixture(directory.path, 'ignored-signal')];
+    const { cgroup, pid, finish } = await startInCgroup(directory.path, program);
+    freeze(programs, cgroup, pid);
+    t.is(await finish(), '0 waits ended\n');
+  });

@@ -1,4 +1,4 @@
-/* Stops a seized thread and continues its call, for tracers that have no means of their own to inject a call. */
+/* Continues the call of a stopped thread, for tracers that have no means of their own to inject a call. */
 #define _GNU_SOURCE
 #include <signal.h>
 #include <sys/ptrace.h>
@@ -79,10 +79,4 @@ int continue_call(pid_t tid, const struct sleep *before, long options, struct us
 	continue_transfer(thread);
 	*regs = thread->regs;
 	return trace(PTRACE_SETREGS, tid, 0, regs) < 0 ? -1 : 0;
-}
-
-int interrupt_thread(pid_t tid, struct user_regs_struct *regs)
-{
-	struct sleep before = sleep_observe(tid);
-	return trace(PTRACE_INTERRUPT, tid, 0, NULL) < 0 || await_interrupt(tid) < 0 ? -1 : continue_call(tid, &before, 0, regs);
 }

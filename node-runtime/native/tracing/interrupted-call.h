@@ -18,10 +18,10 @@ void continue_wait(struct stopped_thread *thread, const struct sleep *before);
 /* transfer.c: a blocking read or write that has returned after a part of its bytes. */
 void continue_transfer(struct stopped_thread *thread);
 
-/* interrupt.c: interrupts a seized thread, applies both and stores `regs`. Returns -1 if it has exited or is 32-bit. */
-int interrupt_thread(pid_t tid, struct user_regs_struct *regs);
-
-/* interrupt.c: the same for a thread that is in its interrupt stop already, and that has these ptrace options. */
+/*
+ * interrupt.c: applies both to a thread that is in its interrupt stop and has these ptrace options, and stores `regs`.
+ * Returns -1 if it has exited or is 32-bit.
+ */
 int continue_call(pid_t tid, const struct sleep *before, long options, struct user_regs_struct *regs);
 
 /*

@@ -1,6 +1,5 @@
 /* Stops the originals with ptrace. Unlike SIGSTOP, that is invisible to the shell that waits for them. */
 #define _GNU_SOURCE
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/kcmp.h>
@@ -16,6 +15,7 @@
 #include <unistd.h>
 
 #include "native/tracing/interrupted-call.h"
+#include "native/tracing/thread-group.h"
 #include "process.h"
 #include "state.h"
 
@@ -41,38 +41,6 @@ static void check_identity(pid_t pid, uint64_t start, uid_t uid)
 		fail("checking its owner", EPERM);
 	close(fd);
 	free(status);
-}
-
-/* Returns the signal of the stop, which is SIGTRAP unless the task was stopped before, or 0 if the task has exited. */
-static int interrupt(pid_t tid)
-{
-	ptrace(PTRACE_INTERRUPT, tid, 0, 0);
-	for (;;) {
-		int status = task_wait(tid);
-		if (status == -1)
-			fail("waiting for it to stop", ETIMEDOUT);
-		if (!WIFSTOPPED(status))
-			return 0;
-		if (status >> 16 == PTRACE_EVENT_STOP)
-			return WSTOPSIG(status);
-		/* Another stop came first and has used up the request. A signal is delivered as usual. */
-		ptrace(PTRACE_INTERRUPT, tid, 0, 0);
-		ptrace(PTRACE_CONT, tid, 0, (long)(status >> 16 == 0 ? WSTOPSIG(status) : 0));
-	}
-}
-
-/* The pid may be reused at any time until the process is seized, and it may exec until it has stopped. */
-static int seize_process(pid_t pid, uint64_t start, uid_t uid, long options)
-{
-	check_identity(pid, start, uid);
-	if (ptrace(PTRACE_SEIZE, pid, 0, OPTIONS) < 0)
-		fail("ptrace", errno);
-	check_identity(pid, start, uid);
-	int stop = interrupt(pid);
-	check_identity(pid, start, uid);
-	if (stop == 0 || ptrace(PTRACE_SETOPTIONS, pid, 0, options) < 0)
-		fail("the process has exited", ESRCH);
-	return stop;
 }
 
 /* A preempted restartable sequence must be aborted (rseq(2)). The kernel would forget that after an injected call. */
@@ -115,49 +83,52 @@ static void add_thread(struct process *process, pid_t tid, const struct sleep *b
 		refuse("a thread has descriptors or a directory of its own");
 }
 
-static int has_thread(const struct process *process, pid_t tid)
+/* An id can be reused until its thread is seized. */
+static void check_threads(const struct thread_group *group)
 {
-	for (size_t i = 0; i < process->thread_count; i++)
-		if (process->originals[i].tid == tid)
-			return 1;
-	return 0;
-}
-
-/* Returns 0 if the thread has exited in the meantime. */
-static int seize_thread(const struct process *process, pid_t tid)
-{
-	if (process->thread_count == MAX_THREADS)
+	if (group->count > MAX_THREADS)
 		fail("too many threads", EAGAIN);
-	if (ptrace(PTRACE_SEIZE, tid, 0, OPTIONS) < 0)
-		return 0;
-	if (syscall(SYS_tgkill, process->pid, tid, 0) < 0) /* the id was reused */
-		fail("a thread has exited", ESRCH);
-	return interrupt(tid) != 0;
+	for (size_t i = 0; i < group->count; i++)
+		if (group->threads[i].state == THREAD_SEIZED && syscall(SYS_tgkill, group->pid, group->threads[i].tid, 0) < 0)
+			fail("a thread has exited", ESRCH);
 }
 
-/* Returns how many threads were not frozen before. Those may have created further ones. */
-static int freeze_new_threads(struct process *process)
+/* The pid may be reused at any time until the process is seized, and it may exec until it has stopped. */
+static void stop_threads(struct thread_group *group, uint64_t start, uid_t uid)
 {
-	struct dirent *entry;
-	int found = 0;
-	DIR *threads = fdopendir(proc_open(process->pid, "task", O_RDONLY | O_DIRECTORY));
-	while (threads != NULL && (entry = readdir(threads)) != NULL) {
-		pid_t tid = atoi(entry->d_name);
-		if (tid == 0 || has_thread(process, tid))
-			continue;
-		found++;
-		struct sleep before = sleep_observe(tid);
-		if (seize_thread(process, tid))
-			add_thread(process, tid, &before);
+	enum { MAX_ROUNDS = 100 };
+	check_identity(group->pid, start, uid);
+	for (int round = 0, found; (found = group_seize(group)) != 0; round++) {
+		if (found < 0 || round == MAX_ROUNDS)
+			fail("stopping its threads", EAGAIN);
+		check_identity(group->pid, start, uid);
+		check_threads(group);
+		if (group_stop(group) < 0)
+			fail("waiting for it to stop", ETIMEDOUT);
 	}
-	if (threads == NULL || closedir(threads) < 0)
-		fail("listing its threads", errno);
-	return found;
+	check_identity(group->pid, start, uid);
+	if (group->count == 0 || group->threads[0].state != THREAD_STOPPED)
+		fail("ptrace", EPERM);
+	/* Another tracer may have a thread. The state of one that has exited is X, Z or empty. */
+	for (size_t i = 0; i < group->count; i++)
+		if (group->threads[i].state != THREAD_STOPPED &&
+		    strchr("XZ", *stat_text(tracee_file(group->threads[i].tid, "stat"), STAT_STATE)) == NULL)
+			fail("stopping its threads", EPERM);
+}
+
+/* Returns the signal of the main thread's stop, which is SIGTRAP unless the process was stopped before. */
+static int collect_stops(const struct thread_group *group)
+{
+	int status = 0;
+	for (size_t i = group->count; i > 0; i--)
+		if (group->threads[i - 1].state == THREAD_STOPPED)
+			waitpid(group->threads[i - 1].tid, &status, __WALL);
+	return WSTOPSIG(status);
 }
 
 static void freeze_process(pid_t pid, uint64_t start, uid_t uid)
 {
-	enum { MAX_ROUNDS = 100 };
+	struct thread_group group = { .pid = pid, .options = OPTIONS };
 	if (process_count == MAX_CAPTURED_PROCESSES)
 		fail("too many processes", EAGAIN);
 	struct process *process = &processes[process_count++];
@@ -166,13 +137,13 @@ static void freeze_process(pid_t pid, uint64_t start, uid_t uid)
 	process->copies = calloc(MAX_THREADS, sizeof(struct task));
 	if (process->originals == NULL || process->copies == NULL)
 		fail("memory", ENOMEM);
-	struct sleep before = sleep_observe(pid);
-	process->was_stopped = seize_process(pid, start, uid, OPTIONS) != SIGTRAP;
+	stop_threads(&group, start, uid);
+	process->was_stopped = collect_stops(&group) != SIGTRAP;
 	space_open(&process->original, pid, 1);
-	add_thread(process, pid, &before);
-	for (int round = 0; freeze_new_threads(process) > 0; round++)
-		if (round == MAX_ROUNDS)
-			fail("stopping its threads", EAGAIN);
+	for (size_t i = 0; i < group.count; i++)
+		if (group.threads[i].state == THREAD_STOPPED)
+			add_thread(process, group.threads[i].tid, &group.threads[i].before);
+	free(group.threads);
 }
 
 static void freeze_children(pid_t pid, pid_t tid, uid_t uid)
@@ -201,7 +172,12 @@ void freeze_tree(pid_t pid, uint64_t start, uid_t uid)
 void attach_placeholder(pid_t pid, uint64_t start, uid_t uid)
 {
 	struct process *first = &processes[0];
-	seize_process(pid, start, uid, COPY_OPTIONS);
+	struct thread_group group = { .pid = pid, .options = OPTIONS };
+	stop_threads(&group, start, uid);
+	collect_stops(&group);
+	free(group.threads);
+	if (ptrace(PTRACE_SETOPTIONS, pid, 0, COPY_OPTIONS) < 0)
+		fail("the process has exited", ESRCH);
 	space_open(&first->copy, pid, 0);
 	task_load(&first->copies[0], pid, &first->copy);
 	first->copies[0].blocked = ~0ULL;

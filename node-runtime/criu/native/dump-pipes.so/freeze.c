@@ -4,13 +4,28 @@
 #include <sys/ptrace.h>
 
 #include "native/tracing/interrupted-call.h"
+#include "native/tracing/thread-group.h"
 #include "sent-pages.h"
 
-/* If the thread has exited, CRIU finds that out when it waits for it. */
-static long interrupt(pid_t tid)
+static int is_held(pid_t tid)
 {
 	struct user_regs_struct regs;
-	if (interrupt_thread(tid, &regs) == 0) {
+	return trace(PTRACE_GETREGS, tid, 0, &regs) == 0;
+}
+
+/* CRIU asks for one thread after the other. All of them stop when it asks for the first. */
+static int hold(pid_t tid)
+{
+	if (!is_held(tid))
+		group_hold(&(struct thread_group){ .pid = tid });
+	return is_held(tid);
+}
+
+/* If the thread has exited, CRIU finds that out when it waits for it. */
+static long mark(pid_t tid)
+{
+	struct user_regs_struct regs;
+	if (trace(PTRACE_GETREGS, tid, 0, &regs) == 0 && regs.cs == CODE_SEGMENT_64) {
 		reentry_mark(&regs);
 		trace(PTRACE_SETREGS, tid, 0, &regs);
 	}
@@ -19,7 +34,7 @@ static long interrupt(pid_t tid)
 
 long ptrace(int request, ...)
 {
-	static pid_t seized;
+	static pid_t held;
 	va_list rest;
 	va_start(rest, request);
 	pid_t tid = va_arg(rest, pid_t);
@@ -27,10 +42,12 @@ long ptrace(int request, ...)
 	void *data = va_arg(rest, void *);
 	va_end(rest);
 	/* A freeze is an interrupt right after the seize. The later interrupts are for CRIU's own code in the thread. */
-	int is_freeze = request == PTRACE_INTERRUPT && tid == seized;
-	seized = request == PTRACE_SEIZE ? tid : 0;
+	int is_freeze = request == PTRACE_INTERRUPT && tid == held;
+	held = request == PTRACE_SEIZE && hold(tid) ? tid : 0;
+	if (held != 0)
+		return 0;
 	if (is_freeze)
-		return interrupt(tid);
+		return mark(tid);
 	if (request == PTRACE_POKEDATA || request == PTRACE_POKETEXT)
 		await_sent_pages();
 	if (request == PTRACE_DETACH)

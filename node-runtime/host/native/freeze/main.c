@@ -8,11 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ptrace.h>
 #include <unistd.h>
 
 #include "native/clock.h"
-#include "native/tracing/interrupted-call.h"
+#include "native/tracing/thread-group.h"
 
 /* Such a thread may wait for a file server for long, and a freeze does not interrupt it. */
 static int is_uninterruptible(pid_t tid)
@@ -40,16 +39,15 @@ static void hold_guarded(pid_t tid)
 /* The exit releases the threads, which then meet the freezer before they run. */
 int main(int argc, char **argv)
 {
-	struct user_regs_struct regs;
-	FILE *threads = argc == 2 && chdir(argv[1]) == 0 ? fopen("cgroup.threads", "re") : NULL;
+	FILE *processes = argc == 2 && chdir(argv[1]) == 0 ? fopen("cgroup.procs", "re") : NULL;
+	FILE *threads = processes == NULL ? NULL : fopen("cgroup.threads", "re");
 	if (threads == NULL) {
 		fprintf(stderr, "usage: freeze CGROUP-DIRECTORY\n");
 		return 2;
 	}
+	for (int pid; fscanf(processes, "%d", &pid) == 1;)
+		group_hold(&(struct thread_group){ .pid = pid, .skips_uninterruptible = 1 });
 	for (int tid; fscanf(threads, "%d", &tid) == 1;)
-		if (!is_uninterruptible(tid) && trace(PTRACE_SEIZE, tid, 0, NULL) == 0)
-			interrupt_thread(tid, &regs);
-		else
-			hold_guarded(tid);
+		hold_guarded(tid);
 	return write(open("cgroup.freeze", O_WRONLY | O_CLOEXEC), "1", 1) != 1;
 }

@@ -1,0 +1,48 @@
+/*
+ * Stops all threads of a process together. The kernel keeps an ignored signal, such as SIGCHLD, if the thread that it
+ * is meant for is traced. If that thread is stopped, the signal wakes another one, whose system call then ends early.
+ * All threads are therefore traced before the first one stops.
+ */
+#ifndef TRACING_THREAD_GROUP_H
+#define TRACING_THREAD_GROUP_H
+
+#include "sleep-time.h"
+
+#pragma GCC visibility push(hidden)
+
+enum thread_state { THREAD_LISTED, THREAD_SEIZED, THREAD_STOPPED, THREAD_GONE };
+
+struct group_thread {
+	pid_t tid;
+	enum thread_state state;
+	int gets_signals; /* it is the main thread or has children */
+	struct sleep before;
+};
+
+/* The caller sets the first three fields and frees `threads`. */
+struct thread_group {
+	pid_t pid;
+	long options;              /* for PTRACE_SEIZE */
+	int skips_uninterruptible; /* a thread in the state D counts as gone, instead of being waited for */
+	struct group_thread *threads;
+	size_t count;
+};
+
+/*
+ * Seizes the threads that are new since the last call, and returns their number. They can create further ones until
+ * they have stopped, so call both functions in turn until this returns 0. Returns -1 if memory is short.
+ */
+int group_seize(struct thread_group *group);
+
+/*
+ * Interrupts the seized threads, and waits until each is stopped or gone. The caller can still wait for each stop, and
+ * for the exit of the main thread. Returns -1 after about 30 s, or when a signal handler ends the wait.
+ */
+int group_stop(struct thread_group *group);
+
+/* Stops all threads that can be traced, continues their system calls and frees `threads`. */
+void group_hold(struct thread_group *group);
+
+#pragma GCC visibility pop
+
+#endif
