@@ -1,6 +1,7 @@
 // `plumpos soak migrate`: migrates jobs at random while processes, links and members fail, and verifies every job.
 import { EXIT } from '#runtime/base/errors.ts';
 import { defineVerb } from '#runtime/cli/verb.ts';
+import { LabUnderTest } from '../helpers/lab.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
 import { EMULATED, NATIVE } from './migrate/pace.ts';
@@ -38,7 +39,10 @@ const migrateSoak = defineVerb({
     const stage = { home: 'head', nodes, slots: values.jobs };
     const { seconds, say } = progressLog(io);
     say(`seed ${seed}`);
-    await using lab = await openSoakLab(nodes, io, values.native);
+    await using opened = await openSoakLab(nodes, io, values.native);
+    // An interrupt aborts the commands of this handle, and the first one can still shut the lab down.
+    await using lab = new LabUnderTest(opened.folder, io.signal);
+    lab.isNative = opened.isNative;
     const soak = new Soak(lab, {
       stage,
       pace: values.native ? NATIVE : EMULATED,

@@ -29,6 +29,8 @@ export class Evidence {
    * @returns the directory that holds them
    */
   async keep(name: string, texts: Readonly<Record<string, readonly string[]>>, archive?: Buffer): Promise<string> {
+    // This throws after an interrupt, which needs no evidence.
+    await this.#lab.pause(0);
     this.#directory ??= mkdtempSync(path.join(os.tmpdir(), 'plumpos-soak-'));
     const directory = path.join(this.#directory, name);
     mkdirSync(directory, { recursive: true });

@@ -31,7 +31,16 @@ export class JobsOnHead {
     const file = (name: string) =>
       `base64 -d >${name} <<'END'\n${readFileSync(path.join(fixtures, name)).toString('base64')}\nEND`;
     const files = readdirSync(fixtures).map(file);
-    const script = ['set -e', 'rm -rf soak', 'mkdir soak', 'cd soak', ...files, 'gcc -O -pthread -o busy busy.c'];
+    // An interrupted run may have left jobs in a lab that stays up.
+    const script = [
+      'fuser -sk soak/*/ || true',
+      'set -e',
+      'rm -rf soak',
+      'mkdir soak',
+      'cd soak',
+      ...files,
+      'gcc -O -pthread -o busy busy.c',
+    ];
     const { status, stderr } = await this.#lab.as(this.#home, USER, script.join('\n'));
     if (status !== 0) throw new Error(`cannot install the soak programs on ${this.#home}: ${stderr}`);
   }

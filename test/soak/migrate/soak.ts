@@ -149,9 +149,11 @@ export class Soak {
   async #recordVerdict(job: LiveJob): Promise<void> {
     const { plan, id, pid, hasCheckpoint, story } = job;
     const read = await this.#head.output(plan);
-    await this.#injector.attributed;
     const output = read.status === undefined ? (this.#lastOutputs.get(job) ?? read) : read;
-    const verdict = judge(plan, { ...output, ...job.harm, hasCheckpoint });
+    const judgeNow = () => judge(plan, { ...output, ...job.harm, hasCheckpoint });
+    // The fault that explains this end may not have been reported yet.
+    if ('why' in judgeNow()) await this.#injector.attributed;
+    const verdict = judgeNow();
     this.tally.verdicts.push(verdict);
     const saved = 'isResumed' in verdict ? ', resumed from a checkpoint' : hasCheckpoint ? ', with a checkpoint' : '';
     const cause = 'cause' in verdict ? ` with its ${verdict.cause}` : '';
@@ -159,8 +161,8 @@ export class Soak {
     this.#options.say(`${plan.id}: ${verdict.fate}${cause}${saved}${why}`);
     if ('why' in verdict) {
       const { out, err, seen } = output;
-      const view = [JSON.stringify((await this.#head.jobs()).get(plan.id) ?? 'not listed')];
-      await this.#keep(plan.id, { verdict: [why], story, view, out, err, seen }, await this.#head.archive(plan));
+      const view = [JSON.stringify((await this.#head.jobs()).get(plan.id) ?? 'not listed'), verdict.why];
+      await this.#keep(plan.id, { story, view, out, err, seen }, await this.#head.archive(plan));
     }
     await this.#head.remove(plan);
     if (hasCheckpoint) await this.#head.removeCheckpoint(id);
