@@ -13,6 +13,8 @@ export function lanPaths(deps: {
     const view = deps.members().find(({ overlay }) => overlay === member);
     const endpoint = deps.overlay.paths().find(({ id }) => id === view?.id)?.endpoint;
     const current = /^([\d.]+):\d+$/.exec(endpoint ?? '')?.[1];
-    return { addresses: view && current ? [current, ...view.addresses] : [], port: PORTS.images };
+    const own = deps.members().find(({ self }) => self)?.cpuFlags ?? [];
+    const hasAesNi = own.includes('aes') && own.includes('pclmulqdq');
+    return { addresses: view && current ? [current, ...view.addresses] : [], port: PORTS.images, hasAesNi };
   };
 }

@@ -1,7 +1,7 @@
 // Tests a CRIU binary by dumping and restoring a tiny process (criu/native/criu-probe) through the agent's page server.
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
-import type { Duplex } from 'node:stream';
 import { messageOf, PlumpError } from '../base/errors.ts';
+import type { BulkSocket } from '../linux/bulk-socket.ts';
 import { runShim } from '../linux/shim.ts';
 import { summarizeErrors } from './log-errors.ts';
 import { pageImages } from './wire/page-server.ts';
@@ -37,7 +37,7 @@ export async function probeCriu(criu: string, options: ProbeOptions): Promise<Pr
     mkdirSync(directory, { mode: 0o700 });
     using _scratch = { [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) };
     let receiving: Promise<unknown> = Promise.resolve();
-    const channel = (stream: Duplex) => {
+    const channel = (stream: BulkSocket) => {
       receiving = receivePages(stream, directory);
     };
     const { status, err } = await runShim({ program, args: [directory, criu], timeoutMs, channel });
@@ -55,12 +55,12 @@ export async function probeCriu(criu: string, options: ProbeOptions): Promise<Pr
 }
 
 /** Writes each image before CRIU gets its next reply, so all exist when the dump ends. Returns the error, if any. */
-async function receivePages(stream: Duplex, directory: string): Promise<unknown> {
+async function receivePages(stream: BulkSocket, directory: string): Promise<unknown> {
   let socketFailed = false;
   // CRIU reports its own reason when it closes the socket early.
   stream.on('error', () => (socketFailed = true));
   try {
-    for await (const image of pageImages(stream, (bytes) => void stream.write(bytes)))
+    for await (const image of pageImages(stream.chunks(), (bytes) => void stream.write(bytes)))
       for await (const piece of image.content()) appendFileSync(`${directory}/${image.name}`, piece);
     return undefined;
   } catch (error) {

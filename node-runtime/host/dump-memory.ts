@@ -71,19 +71,20 @@ function errorsOf(log: string): string {
 }
 
 export function streamedFile(name: string, path: string): StreamedFile {
-  return { name, size: statSync(path).size, content: () => readChunks(path) };
+  const { size } = statSync(path);
+  return { name, size, content: () => readChunks(path, size) };
 }
 
-/** Reads synchronously, because the images are on a tmpfs. */
-async function* readChunks(path: string): AsyncGenerator<Uint8Array> {
+/**
+ * Reads synchronously, because the images are on a tmpfs. Most are tiny, and a large buffer for each would start a full
+ * garbage collection during the job's pause. A chunk is valid until the next one is requested.
+ */
+async function* readChunks(path: string, size: number): AsyncGenerator<Uint8Array> {
+  const buffer = Buffer.allocUnsafe(Math.min(size + 1, CHUNK_BYTES));
   const file = openSync(path, 'r');
   try {
-    for (;;) {
-      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-      const length = readSync(file, chunk);
-      if (length === 0) return;
-      yield chunk.subarray(0, length);
-    }
+    for (let length = readSync(file, buffer); length > 0; length = readSync(file, buffer))
+      yield buffer.subarray(0, length);
   } finally {
     closeSync(file);
   }

@@ -1,9 +1,8 @@
 // The source's page server: forwards a guest's memory to the target during a dump or pre-dump.
-import type { Duplex } from 'node:stream';
 import { PlumpError } from '../base/errors.ts';
-import { freeNow } from '../base/free-now.ts';
 import type { StreamedFile } from '../criu/wire/image-stream.ts';
 import { pageImages, type PageLayout } from '../criu/wire/page-server.ts';
+import type { BulkSocket } from '../linux/bulk-socket.ts';
 
 /** Where the memory of one dump goes. */
 export interface PageDestination {
@@ -25,15 +24,12 @@ export class PageSender {
   }
 
   /** Starts to serve CRIU's page server channel. `alive` is called for each chunk, as a heartbeat. */
-  begin(stream: Duplex, alive: () => void): void {
+  begin(stream: BulkSocket, alive: () => void): void {
     // CRIU reports its own errors.
     stream.on('error', () => {});
-    const first = new Promise<void>((resolve) => {
-      stream.once('readable', resolve);
-      stream.once('close', resolve);
-    });
     // An error is kept as a value until ended() is called.
-    this.#sent = first
+    this.#sent = stream
+      .hasChunk()
       .then(() => this.#forward(stream, alive))
       .then(
         () => undefined,
@@ -56,9 +52,9 @@ export class PageSender {
     return this.#bytes;
   }
 
-  #forward(stream: Duplex, alive: () => void): Promise<void> {
+  #forward(stream: BulkSocket, alive: () => void): Promise<void> {
     const { layout, send, progress } = this.#destination;
-    const chunks = withHeartbeat(stream, ({ length }) => {
+    const chunks = withHeartbeat(stream.chunks(), ({ length }) => {
       progress.sentBytes += length;
       alive();
     });
@@ -73,7 +69,6 @@ export class PageSender {
   }
 }
 
-/** Calls `onChunk` for each chunk, and frees the chunk when the next one is requested. */
 async function* withHeartbeat(
   stream: AsyncIterable<Uint8Array>,
   onChunk: (chunk: Uint8Array) => void,
@@ -81,7 +76,5 @@ async function* withHeartbeat(
   for await (const chunk of stream) {
     onChunk(chunk);
     yield chunk;
-    // A chunk that is a view of a larger buffer may share it with the next chunk.
-    if (chunk.length === chunk.buffer.byteLength) freeNow(chunk);
   }
 }

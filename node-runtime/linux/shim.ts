@@ -1,7 +1,7 @@
 // Runs the shim, the C program that launches, inspects, dumps and restores jobs.
-import type { Duplex } from 'node:stream';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import type { JobUser } from '../model/job-spec.ts';
+import type { BulkSocket } from './bulk-socket.ts';
 import { SHIM } from './native-program.ts';
 import { type Child, spawnChild } from './spawn.ts';
 
@@ -45,8 +45,8 @@ export interface ShimStart {
 export interface ShimCall extends Omit<ShimStart, 'hasChannel'> {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** Receives a duplex stream to the shim's descriptor 3, and `alive`, which restarts the timeout. */
-  readonly channel?: (stream: Duplex, alive: () => void) => void;
+  /** Receives a socket to the shim's descriptor 3, which closes when the shim exits, and `alive`, which restarts the timeout. */
+  readonly channel?: (stream: BulkSocket, alive: () => void) => void;
   /** Receives standard output as it arrives. */
   readonly heard?: (text: string) => void;
 }
@@ -60,14 +60,15 @@ export interface ShimCall extends Omit<ShimStart, 'hasChannel'> {
 export async function runShim(call: ShimCall, started?: Child): Promise<ShimEnd> {
   const { timeoutMs, signal, channel, heard } = call;
   const child = started ?? startShim({ ...call, hasChannel: channel !== undefined });
-  const [stdout, stderr, extra] = child.streams;
+  const [stdout, stderr] = child.streams;
+  const extra = child.streams[2] as BulkSocket | undefined;
   const kill = () => child.kill();
   // If the shim fails or is killed, its children may hang and keep its output open.
   const hangUp = () => [stdout, stderr].forEach((stream) => void stream?.destroy());
   void child.exited.then(({ status }) => {
     if (status !== 0) setTimeout(hangUp, OUTPUT_GRACE_MS).unref();
-    // A channel closes only when it is read to its end.
-    if (extra?.listenerCount('readable') === 0) extra.resume();
+    // Nothing is lost, because a dump that succeeds has waited for the answer to its last message.
+    extra?.destroy();
   });
   let timer = setTimeout(kill, timeoutMs);
   if (extra) channel?.(extra, () => timer.refresh());

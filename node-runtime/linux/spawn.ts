@@ -5,6 +5,7 @@ import { Socket } from 'node:net';
 import os from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
 import { PlumpError } from '../base/errors.ts';
+import { BulkSocket } from './bulk-socket.ts';
 
 /** What to start. */
 export interface SpawnRequest {
@@ -14,7 +15,7 @@ export interface SpawnRequest {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The whole standard input. The child reads it from a memfd. */
   readonly input: Uint8Array;
-  /** The number of sockets that the child gets as its descriptors 1, 2 and so on. */
+  /** The number of sockets that the child gets as its descriptors 1, 2 and 3. */
   readonly streams: number;
   readonly cwd?: string;
 }
@@ -27,15 +28,15 @@ export interface ChildExit {
 
 /** A running child. */
 export interface Child {
-  /** Our ends of the child's descriptors 1, 2 and so on. */
+  /** Our ends of the child's descriptors 1, 2 and 3. The last one is a {@link BulkSocket}. */
   readonly streams: readonly Socket[];
   readonly exited: Promise<ChildExit>;
   /** Like `exited`, but it also waits until every stream has closed. */
   readonly closed: Promise<ChildExit>;
   /** Sends SIGKILL, unless the child has exited. */
   kill(): void;
-  /** Sends one byte that the child can read from its descriptor 1. Returns false if that is closed. */
-  wake(): boolean;
+  /** Sends a short text and a zero byte, which the child can read from its descriptor 1. Returns false if that is closed. */
+  wake(text?: string): boolean;
 }
 
 const AF_UNIX = 1;
@@ -88,13 +89,16 @@ export function spawnChild(request: SpawnRequest): Child {
   } finally {
     for (const fd of theirs) libc.close(fd);
   }
-  const streams = ours.map((fd, index) => new Socket({ fd, readable: true, writable: index > 1 }));
-  return { ...watch(pid, streams), wake: () => streams[0]?.destroyed === false && sendByte(ours[0] as number) };
+  const streams = ours.map((fd, index) =>
+    index > 1 ? new BulkSocket(fd) : new Socket({ fd, readable: true, writable: false }),
+  );
+  const wake = (text = '') => streams[0]?.destroyed === false && sendAll(ours[0] as number, Buffer.from(`${text}\0`));
+  return { ...watch(pid, streams), wake };
 }
 
-function sendByte(fd: number): boolean {
+function sendAll(fd: number, bytes: Buffer): boolean {
   try {
-    return writeSync(fd, Buffer.alloc(1)) === 1;
+    return writeSync(fd, bytes) === bytes.length;
   } catch {
     return false;
   }

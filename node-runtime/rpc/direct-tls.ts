@@ -25,8 +25,14 @@ const HANDSHAKE_TIMEOUT_MS = 8000;
 const MAX_CONNECTIONS = 8;
 /** The maximum size of a TLS record (RFC 8446, section 5.1). */
 const RECORD_BYTES = 2 ** 14;
-/** ChaCha20 is fast on every CPU, while AES-GCM is five times slower without AES-NI. No certificate is trusted. */
-const TLS_OPTIONS = { minVersion: 'TLSv1.3' as const, ciphers: 'TLS_CHACHA20_POLY1305_SHA256', ca: [] };
+/**
+ * AES-GCM takes half the time of ChaCha20 on a CPU with AES-NI, and five times as long on others. An end offers it only
+ * if its own CPU is of the first kind. No certificate is trusted.
+ */
+function tlsOptions(hasAesNi: boolean) {
+  const ciphers = `${hasAesNi ? 'TLS_AES_128_GCM_SHA256:' : ''}TLS_CHACHA20_POLY1305_SHA256`;
+  return { minVersion: 'TLSv1.3' as const, ciphers, ca: [] };
+}
 
 /** Loaded on first use, because members that cannot migrate run this code on an engine without TLS. */
 function tls() {
@@ -38,10 +44,10 @@ function tls() {
  * @param peers the peer's IPv4 addresses; connections from others are closed before a byte is read
  * @param port the preferred port; another one is used while it is taken
  */
-export async function listenDirect(peers: readonly string[], port: number): Promise<DirectListener> {
+export async function listenDirect(peers: readonly string[], port: number, hasAesNi = false): Promise<DirectListener> {
   const key = randomBytes(KEY_BYTES);
   const accepted = Promise.withResolvers<Socket>();
-  const handshakes = tls().createServer({ ...TLS_OPTIONS, pskCallback: () => key }, accepted.resolve);
+  const handshakes = tls().createServer({ ...tlsOptions(hasAesNi), pskCallback: () => key }, accepted.resolve);
   handshakes.on('secureConnection', (socket) => socket.on('error', () => {}));
   const untaken = new Set<Socket>();
   const server = createServer((socket) => {
@@ -74,13 +80,13 @@ async function listen(server: Server, port: number): Promise<void> {
 }
 
 /** Connects to a listener. @throws if the port is blocked, or the other end does not prove the key */
-export async function connectDirect(address: string, { key, port }: DirectOffer): Promise<ImageLink> {
+export async function connectDirect(address: string, { key, port }: DirectOffer, hasAesNi = false): Promise<ImageLink> {
   // Reading into one buffer halves the receiver's CPU time. Node.js offers that only to the end that connects.
   const buffer = Buffer.allocUnsafe(RECORD_BYTES);
   const callback = (length: number) => (
     link.deliver(length === RECORD_BYTES ? buffer : buffer.subarray(0, length)), true
   );
-  const options = { ...TLS_OPTIONS, onread: { buffer, callback } };
+  const options = { ...tlsOptions(hasAesNi), onread: { buffer, callback } };
   const socket = tls().connect({
     ...options,
     host: address,

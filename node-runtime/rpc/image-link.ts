@@ -2,18 +2,18 @@
 import type { Socket } from 'node:net';
 import type { Decoder } from '../base/decoder.ts';
 import { PlumpError } from '../base/errors.ts';
-import { ByteRing } from './byte-ring.ts';
+import { ReceiveBuffer } from './receive-buffer.ts';
 
 /** A message is its length (u32le) followed by JSON. A length of 0 is a heartbeat. */
 const LENGTH_BYTES = 4;
 const MAX_MESSAGE_BYTES = 32 * 1024;
 /** Reading pauses above this amount, so that TCP slows the sender down. It exceeds the size of any single read. */
-const MAX_BUFFERED_BYTES = 2 ** 20;
+const MAX_BUFFERED_BYTES = 2 ** 20 + 2 ** 16;
 
 /** Reads exact byte counts from a socket. Only one read may be pending at a time. */
 export class ImageLink implements Disposable {
   readonly #socket: Socket;
-  readonly #buffered = new ByteRing();
+  readonly #buffered = new ReceiveBuffer();
   #reader: { readonly length: number; readonly wake: () => void } | undefined;
   #failure: Error | undefined;
   #silence: NodeJS.Timeout | undefined;
@@ -39,14 +39,15 @@ export class ImageLink implements Disposable {
     this.#silence = ms === undefined || this.#failure ? undefined : setTimeout(expire, ms);
   }
 
-  /** Returns the next `length` bytes in a buffer of their own. Bytes from before a failure can still be read. */
+  /** Returns the next `length` bytes, which are valid until the next read. Bytes from before a failure can still be read. */
   async read(length: number): Promise<Buffer> {
+    this.#buffered.recycle();
     while (this.#buffered.length < length) {
       if (this.#failure) throw this.#failure;
       if (this.#socket.isPaused()) this.#socket.resume();
       await new Promise<void>((wake) => void (this.#reader = { length, wake }));
     }
-    return this.#buffered.shift(length);
+    return this.#buffered.take(length);
   }
 
   /** Resolves when the kernel has accepted the bytes. */

@@ -34,6 +34,8 @@ export interface LanPath {
   readonly addresses: readonly string[];
   /** The preferred TCP port for listening. */
   readonly port: number;
+  /** Whether this member's CPU has instructions for AES-GCM. */
+  readonly hasAesNi?: boolean;
 }
 
 /**
@@ -50,16 +52,17 @@ export async function negotiateDirect(
   return (await first(link, lan)) ?? (await second(link, lan));
 }
 
-async function makeOffer(link: ImageLink, { addresses, port }: LanPath): Promise<ImageLink | undefined> {
-  using listener = addresses.length === 0 ? undefined : await listenDirect(addresses, port).catch(() => undefined);
+async function makeOffer(link: ImageLink, { addresses, port, hasAesNi }: LanPath): Promise<ImageLink | undefined> {
+  using listener =
+    addresses.length === 0 ? undefined : await listenDirect(addresses, port, hasAesNi).catch(() => undefined);
   link.send({ offer: listener?.offer });
   const { connected } = await link.receive(decodeOutcome);
   return connected ? await listener?.take() : undefined;
 }
 
-async function takeOffer(link: ImageLink, { addresses: [address] }: LanPath): Promise<ImageLink | undefined> {
+async function takeOffer(link: ImageLink, { addresses: [address], hasAesNi }: LanPath): Promise<ImageLink | undefined> {
   const { offer } = await link.receive(decodeOffer);
-  const direct = offer && address ? await connectDirect(address, offer).catch(() => undefined) : undefined;
+  const direct = offer && address ? await connectDirect(address, offer, hasAesNi).catch(() => undefined) : undefined;
   link.send({ connected: direct !== undefined });
   return direct;
 }

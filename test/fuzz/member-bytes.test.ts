@@ -39,7 +39,8 @@ const KEY = Buffer.alloc(32, 1);
 
 function compressedBlock(): Buffer {
   const frame = zstdCompressSync(Buffer.alloc(5000, 'text'));
-  return Buffer.concat([Buffer.of(frame.length, 0, 0, 0, 1), frame, Buffer.of(2, 0, 0, 0, 0, 7, 7), END_BLOCK]);
+  const header = (length: number, size: number) => Buffer.from(Uint32Array.of(length, size).buffer);
+  return Buffer.concat([header(frame.length, 5000), frame, header(2, 2), Buffer.of(7, 7), END_BLOCK]);
 }
 
 async function decompress(bytes: Buffer): Promise<number> {

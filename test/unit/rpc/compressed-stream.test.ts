@@ -19,10 +19,11 @@ async function decompress(bytes: Buffer): Promise<Buffer> {
   return Buffer.concat(await Array.fromAsync(decompressed(read), (piece) => Buffer.from(piece)));
 }
 
-function block(kind: number, bytes: Buffer, length = bytes.length): Buffer {
-  const head = Buffer.from([0, 0, 0, 0, kind]);
-  head.writeUInt32LE(length);
-  return Buffer.concat([head, bytes]);
+function block(payload: Buffer, size: number): Buffer {
+  const head = Buffer.alloc(8);
+  head.writeUInt32LE(payload.length);
+  head.writeUInt32LE(size, 4);
+  return Buffer.concat([head, payload]);
 }
 
 test('a stream survives compression and decompression with any chunk sizes', async (t) => {
@@ -44,12 +45,13 @@ test('compressible data shrinks even after random data, and random data barely g
 
 test('invalid blocks and decompression bombs are rejected', async (t) => {
   const bad = {
-    'no frame': block(1, Buffer.from('no frame of zstd')),
-    'another kind': block(2, Buffer.from('x')),
-    'too long': block(0, Buffer.alloc(2 ** 20)),
-    'a bomb': block(1, zstdCompressSync(Buffer.alloc(300_000))),
+    'no frame': block(Buffer.from('no frame of zstd'), 100),
+    'a payload that is longer than its block': block(Buffer.from('xx'), 1),
+    'too long': block(Buffer.alloc(2 ** 20 + 1), 2 ** 20 + 1),
+    'a bomb': block(zstdCompressSync(Buffer.alloc(300_000)), 1000),
+    'a frame that is too short': block(zstdCompressSync(Buffer.alloc(999)), 1000),
     // RFC 8878, 3.1.1.
-    'a window of 1 GB': block(1, Buffer.from('28b52ffd00a0010000', 'hex')),
+    'a window of 1 GB': block(Buffer.from('28b52ffd00a0010000', 'hex'), 1000),
   };
   for (const [name, bytes] of Object.entries(bad))
     await t.throwsAsync(decompress(bytes), { code: 'PLUMP_PROTOCOL' }, name);

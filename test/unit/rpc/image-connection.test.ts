@@ -112,7 +112,7 @@ test('a discarded copy takes no further stream', async (t) => {
   t.is(received.length, 1);
 });
 
-test('a target that falls silent is reported, and the next attempt avoids the direct connection', async (t) => {
+test.serial('a target that falls silent is reported, and the next attempt avoids the direct connection', async (t) => {
   let streams = 0;
   const receive = async (images: AsyncIterable<Uint8Array>) => {
     await Array.fromAsync(images, ({ length }) => length);
@@ -147,6 +147,20 @@ test('a direct connection needs the fresh key and the expected address, and its 
   await t.throwsAsync(connectDirect(LOCAL, listener.offer), { code: 'ECONNREFUSED' });
   await client.write(Buffer.from('still open'));
   t.is(String(await server.read(10)), 'still open');
+});
+
+test('two ends connect directly whichever of them has AES-NI', async (t) => {
+  for (const [listens, connects] of [
+    [true, true],
+    [true, false],
+    [false, true],
+  ]) {
+    using listener = await listenDirect([LOCAL], 0, listens);
+    using client = await connectDirect(LOCAL, listener.offer, connects);
+    using server = await listener.take();
+    await server.write(Buffer.from('pages'));
+    t.is(String(await client.read(5)), 'pages');
+  }
 });
 
 test('a direct connection shows nothing of its contents on the wire', async (t) => {

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -236,8 +237,11 @@ int run_criu(struct spec *spec, char **args)
 {
 	report_to = STDERR_FILENO;
 	/* An open FD_PAGES means a dump. Check it before opening anything, which would get that number. */
-	if (fcntl(FD_PAGES, F_GETFD) >= 0)
+	if (fcntl(FD_PAGES, F_GETFD) >= 0) {
 		preload("dump-pipes.so");
+		/* The agent's cost is per read. The socket holds only references to the job's pages. */
+		setsockopt(FD_PAGES, SOL_SOCKET, SO_SNDBUFFORCE, &(int){ 1 << 20 }, sizeof(int));
+	}
 	/*
 	 * Mounts mean a restore. Fork before joining the cgroup, so that the processes outside the job stay out of it.
 	 */
