@@ -28,12 +28,6 @@ export const GHOST_LIMIT_MB = 128;
 const CPU_CHECK = '--cpu-cap=none';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 
-/**
- * With `--empty-ns`, a restore drops the job's packets until all sockets exist. Otherwise the first end of a loopback
- * connection is reset as soon as it sends its queued bytes.
- */
-const LOCK_RESTORED_NETWORK = '--network-lock nftables --empty-ns net';
-
 /** The descriptor on which the shim passes the page server's socket to a dump. */
 const PAGES_FD = 3;
 
@@ -57,13 +51,22 @@ export function restoreArgs({ root, images, externals }: RestoreRequest): string
     ...splitArgs(
       `restore -d -o restore.log ${COMMON} ${CPU_CHECK} --inherit-fd fd[${C_CONSTANTS.FD_RESTORE_NET}]:${NET}`,
     ),
-    ...splitArgs(LOCK_RESTORED_NETWORK),
+    ...splitArgs('--network-lock nftables'),
     '-D',
     images,
     '--root',
     root,
     ...externalArgs(externals),
   ];
+}
+
+/**
+ * Returns the further argument for a restore of these images, if they have TCP connections. It makes CRIU drop the job's
+ * packets until all sockets exist. Otherwise the first end of a loopback connection would be reset as soon as it sends
+ * its queued bytes. Other jobs are spared the 15 ms that this takes.
+ */
+export function networkLockArgument(imageNames: readonly string[]): string | undefined {
+  return imageNames.some((name) => name.startsWith('tcp-stream-')) ? '--empty-ns=net' : undefined;
 }
 
 function splitArgs(text: string): string[] {

@@ -29,15 +29,18 @@ export class HeldCriu {
     await promise;
   }
 
-  /** Like {@link runShim}. It releases the held CRIU if that was started for exactly this call. */
-  async run(call: ShimCall): Promise<ShimEnd> {
+  /**
+   * Like {@link runShim}. It releases the held CRIU if that was started for exactly this call.
+   * @param lastArgument one more argument for CRIU, which need not be known when it is started
+   */
+  async run(call: ShimCall, lastArgument?: string): Promise<ShimEnd> {
     const held = this.#held;
-    if (held?.isLoaded === true && held.key === keyOf(call) && held.child.wake()) {
+    if (held?.isLoaded === true && held.key === keyOf(call) && held.child.wake(lastArgument)) {
       this.#held = undefined;
       return await runShim(call, held.child);
     }
     await this.cancel();
-    return await runShim(call);
+    return await runShim(lastArgument === undefined ? call : { ...call, args: [...call.args, lastArgument] });
   }
 
   /** Ends the held CRIU, if there is one. It exits when its socket closes. */

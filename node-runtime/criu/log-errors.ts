@@ -2,8 +2,12 @@
 
 const LINES_SHOWN = 2;
 const MAX_LENGTH = 500;
-/** CRIU also logs these when nothing is wrong: members have no iptables, and the page server's socket is not TCP. */
-const HARMLESS = /\): exited, status=|Unable to restore TCP_|(Dump|Restor)ing FAILED/;
+/**
+ * These lines name no cause. CRIU logs them after any failure, or because members have no iptables, the page server's
+ * socket is not TCP, and root in a container cannot raise its limit of descriptors.
+ */
+const HARMLESS =
+  /\): exited, status=|Unable to restore TCP_|(Dump|Restor)ing FAILED|RLIMIT_NOFILE for self|cgroupd: recv/;
 
 /** Returns the first errors, which are the cause, and the last, which name the step that failed, in one line. */
 export function summarizeErrors(log: string): string {

@@ -13,7 +13,7 @@ import { guardOf } from './guard-state.ts';
 /** A shim that is traced or out of memory never answers, and waiting for it would also block the abort. */
 const CLOSE_TIMEOUT_MS = 10_000;
 const STOP_TIMEOUT_MS = 5000;
-const STOP_POLL_MS = 10;
+const STOP_POLL_MS = 2;
 
 /** The `quiet` step: closes the job's byte stream and disconnects its network. The job keeps running. */
 export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {

@@ -8,7 +8,7 @@ import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { forgetSizes } from '../criu/wire/file-sizes.ts';
 import { rearmTimers } from '../criu/wire/timer-descriptors.ts';
-import { restoreArgs } from '../criu/criu-args.ts';
+import { networkLockArgument, restoreArgs } from '../criu/criu-args.ts';
 import { withoutMounts } from '../criu/wire/without-mounts.ts';
 import { removeMounts } from './linux/guest-dev.ts';
 import { writeTexts } from './linux/guest-texts.ts';
@@ -122,11 +122,8 @@ function restoreCommand(guest: Guest, spec: JobSpec): ShimStart {
 async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
   const { paths, context } = guest;
   await context.clients.open(guest.ref.home, spec);
-  const end = await guest.criu.run({
-    ...restoreCommand(guest, spec),
-    timeoutMs: RESTORE_TIMEOUT_MS,
-    signal: guest.stop.signal,
-  });
+  const call = { ...restoreCommand(guest, spec), timeoutMs: RESTORE_TIMEOUT_MS, signal: guest.stop.signal };
+  const end = await guest.criu.run(call, networkLockArgument(readdirSync(paths.images)));
   if (end.status !== 0)
     throw new PlumpError(
       'PLUMP_REFUSED',

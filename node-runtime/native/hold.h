@@ -20,16 +20,19 @@ static int is_hold_argument(const char *argument)
 	return 0;
 }
 
-/* Writes a byte to the socket that is standard output, and waits for one. glibc passes main's arguments to constructors. */
+/*
+ * Writes a byte to the socket that is standard output, and waits for the argument that replaces HOLD_ARGUMENT. It ends
+ * with a zero byte, and may be empty. glibc passes main's arguments to constructors.
+ */
 __attribute__((constructor)) static void hold(int argc, char **argv)
 {
-	static char harmless[] = "-v2";
-	char byte = 0;
+	static char harmless[] = "-v2", argument[64];
 	if (argc < 2 || !is_hold_argument(argv[argc - 1]))
 		return;
-	if (call(SYS_write, 1, (long)&byte, 1, 0) != 1 || call(SYS_read, 1, (long)&byte, 1, 0) != 1)
+	long length = call(SYS_write, 1, (long)argument, 1, 0) == 1 ? call(SYS_read, 1, (long)argument, sizeof argument, 0) : 0;
+	if (length <= 0 || argument[length - 1] != 0)
 		call(SYS_exit_group, 1, 0, 0, 0);
-	argv[argc - 1] = harmless;
+	argv[argc - 1] = argument[0] == 0 ? harmless : argument;
 }
 
 #endif

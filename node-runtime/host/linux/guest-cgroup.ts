@@ -23,7 +23,7 @@ export interface CgroupLimits {
 }
 
 const CPU_PERIOD_US = 100_000;
-const POLL_INTERVAL_MS = 20;
+const POLL_INTERVAL_MS = 4;
 const NICE = 'cpu.weight.nice';
 /** The kernel's maximum. No nice value maps to it, so it also marks a boosted cgroup. */
 const BOOSTED_WEIGHT = '10000';

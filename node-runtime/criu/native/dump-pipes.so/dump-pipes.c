@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "connections.h"
 #include "native/empty-archive.h"
 #include "native/hold.h"
 #include "native/raw-call.h"
@@ -51,6 +52,7 @@ static int reopen_read_write(int fd)
 /* If the pipe cannot be reopened, the message is sent unchanged. */
 ssize_t sendmsg(int socket, const struct msghdr *message, int flags)
 {
+	skip_empty_connection_table(message);
 	int *fd = carried_fd(message);
 	int both = fd != NULL && writes_to_pipe(*fd) ? reopen_read_write(*fd) : -1;
 	if (both < 0)
