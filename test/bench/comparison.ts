@@ -12,8 +12,8 @@ export interface Comparison {
   peer(): Promise<number>;
 }
 
-export function printHeader(): void {
-  console.log(`host: ${hostText(CAN_RUN_NATIVE ? 'native lab' : undefined)}\n`);
+export function printHeader(isNative = CAN_RUN_NATIVE): void {
+  console.log(`host: ${hostText(isNative ? 'native lab' : undefined)}\n`);
   console.log('| Measured | PlumpOS | Peer | Ratio | Goal |\n|---|---|---|---|---|');
 }
 

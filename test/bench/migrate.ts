@@ -1,53 +1,50 @@
 // `plumpos bench migrate`: compares migration times with bare CRIU and with podman in one lab.
 import { messageOf, PlumpError } from '#runtime/base/errors.ts';
-import type { MoveReport } from '#runtime/model/job.ts';
-import { HeadsLab } from './heads-lab.ts';
-import { hostText } from './host-text.ts';
-import { type ManualMove, manualMove, preCheckpointedMove } from './migrate/manual-move.ts';
-import { installPodman } from './migrate/podman.ts';
 import { parseBenchOptions } from './bench-options.ts';
+import { compare, printHeader, printPairs } from './comparison.ts';
+import { HeadsLab } from './heads-lab.ts';
+import { type ManualMove, manualMove, preCheckpointedMove } from './migrate/manual-move.ts';
+import { agentSecondsPerMove, type Move, ownMoves } from './migrate/own-moves.ts';
+import { installPodman } from './migrate/podman.ts';
+import { ReleasedAgents } from './migrate/released-agents.ts';
 
 const OPTIONS = {
-  runs: { type: 'integer', min: 1, help: 'migrations per size; the fastest counts (default: 3, and 1 from 64 MB on)' },
+  native: { type: 'flag', help: 'use the native lab (needs root) instead of virtual PCs' },
+  runs: { type: 'integer', min: 1, help: 'repetitions (default: 5 natively; otherwise 3, and 1 from 64 MB on)' },
   megabytes: { type: 'list', value: 'SIZE', help: 'memory sizes of the program (default: 1, 256)' },
 } as const;
-/** From this size on, each migration takes long enough to be measured once, and podman also gets a pre-checkpoint. */
+/** From this size on, an emulated migration takes long enough to be measured once. */
 const LARGE_MB = 64;
-
-/** A migration's report, with the longest gap in the job's output. */
-type Move = MoveReport & { readonly seenMs: number };
+/** The goals for the ratios to bare CRIU in the native lab, by size. */
+const GOALS = { pause: { 1: '≤ 1.7' }, whole: { 256: '≤ 1.4' } } as Record<string, Record<number, string>>;
+/** The agents' CPU time is compared with that of this release, over this many moves of a job of this size. */
+const CPU_TIME = { release: 'a28bc634', moves: 4, megabytes: 256, runs: 3 } as const;
 
 const values = await parseBenchOptions({
   name: 'migrate',
-  summary: 'compare migration times with bare CRIU, a raw copy and podman',
+  summary: 'compare migration times with bare CRIU and a TLS copy, and with podman',
   options: OPTIONS,
-  check: ({ megabytes }) => void sizesOf(megabytes),
+  check({ megabytes, native }) {
+    sizesOf(megabytes);
+    if (native && process.getuid?.() !== 0) throw new PlumpError('PLUMP_USAGE', '--native needs root');
+  },
 });
+const { native } = values;
 const sizes = values.megabytes.length > 0 ? sizesOf(values.megabytes) : [1, 256];
 
-await using heads = await HeadsLab.open(3);
+// Each native machine may use two CPUs, so that it never waits for the one that its peer is using.
+await using heads = await HeadsLab.open(3, native ? { native, up: ['--cpus', '2'] } : {});
 await Promise.all(
   [heads.home, ...heads.hosts].map(async (head) => {
     await heads.copyFixtures(head, ['resident.c', 'moves.py', 'bare.py', 'podman.py']);
     await heads.as(head.name, 'cd bench && gcc -O1 -static -o resident resident.c');
   }),
 );
-/** If podman fails, only its columns stay empty. */
+/** If podman fails, only its rows are left out. */
 let podmanWorks = await succeeds('podman', () => installPodman(heads));
-console.log(`host: ${hostText()}\n`);
-const COLUMNS = [
-  'memory',
-  'pause',
-  'whole move',
-  'bare dump + restore',
-  'plain copy',
-  'podman',
-  'podman with pre-checkpoint',
-  'podman ÷ pause',
-  'with pre-checkpoint ÷ pause',
-];
-console.log(`| ${COLUMNS.join(' | ')} |\n|${'---|'.repeat(COLUMNS.length)}`);
+printHeader(native);
 for (const [index, megabytes] of sizes.entries()) await measure(megabytes, index === 0 ? 2 : 0);
+if (native && sizes.includes(CPU_TIME.megabytes)) await compareCpuTime();
 
 function sizesOf(args: readonly string[]): readonly number[] {
   return args
@@ -68,41 +65,51 @@ async function succeeds(what: string, work: () => Promise<unknown>): Promise<boo
   }
 }
 
-/** Repeats a migration with podman. Returns no results if podman fails. */
-async function withPodman(runs: number, move: () => Promise<ManualMove>): Promise<ManualMove[]> {
-  const moves: ManualMove[] = [];
-  for (let i = 0; i < runs && podmanWorks; i++)
-    podmanWorks = await succeeds('podman', async () => moves.push(await move()));
-  return moves;
+/** Returns undefined if podman fails, or has failed before. */
+async function withPodman(move: () => Promise<ManualMove>): Promise<ManualMove | undefined> {
+  let result: ManualMove | undefined;
+  podmanWorks &&= await succeeds('podman', async () => (result = await move()));
+  return result;
+}
+
+/** One move of PlumpOS and of each peer. A pre-checkpoint needs soft-dirty bits, which a native lab may lack. */
+async function oneRun(megabytes: number, warmups: number) {
+  const [ours] = (await ownMoves(heads, megabytes, warmups, 1)) as [Move];
+  const bare = await manualMove(heads, 'bare.py', megabytes);
+  const podman = await withPodman(() => manualMove(heads, 'podman.py', megabytes));
+  const hasPreCheckpoint = !native && megabytes >= LARGE_MB;
+  const early = hasPreCheckpoint ? await withPodman(() => preCheckpointedMove(heads, megabytes)) : undefined;
+  console.error(JSON.stringify({ megabytes, bare, podman, preCheckpointed: early }));
+  return { pause: ours.seenMs / 1000, whole: ours.totalMs / 1000, bare, podman, early };
 }
 
 async function measure(megabytes: number, warmups: number): Promise<void> {
-  const [from, to] = heads.hosts.map(({ name }) => name);
-  const isLarge = megabytes >= LARGE_MB;
-  const runs = values.runs ?? (isLarge ? 1 : 3);
-  const command = `cd bench && python3 moves.py ${megabytes} ${from} ${to} ${warmups} ${runs}`;
-  const moves = JSON.parse(await heads.as(heads.home.name, command)) as Move[];
-  console.error(JSON.stringify({ megabytes, moves }));
-  const podman = await withPodman(runs, () => manualMove(heads, 'podman.py', megabytes));
-  console.error(JSON.stringify({ megabytes, podman }));
-  const early = await withPodman(isLarge ? runs : 0, () => preCheckpointedMove(heads, megabytes));
-  if (isLarge) console.error(JSON.stringify({ megabytes, preCheckpointed: early }));
-  const bare: ManualMove[] = [];
-  for (let i = 0; i < runs; i++) bare.push(await manualMove(heads, 'bare.py', megabytes));
-  const minOf = <T>(list: readonly T[], of: (move: T) => number) => Math.min(...list.map(of));
-  const pause = minOf(moves, (move) => move.seenMs) / 1000;
-  const byPodman = [podman, early].map((list) => minOf(list, (move) => move.dump + move.copy + move.restore));
-  const seconds = [
-    pause,
-    minOf(moves, (move) => move.totalMs) / 1000,
-    minOf(bare, (move) => move.dump + move.restore),
-    minOf(bare, (move) => move.copy),
-    ...byPodman,
-  ];
-  const cells = [
-    `${megabytes} MB`,
-    ...seconds.map((s) => (Number.isFinite(s) ? `${s.toFixed(2)} s` : '–')),
-    ...byPodman.map((s) => (Number.isFinite(s) ? (s / pause).toFixed(1) : '–')),
-  ];
-  console.log(`| ${cells.join(' | ')} |`);
+  const count = values.runs ?? (native ? 5 : megabytes >= LARGE_MB ? 1 : 3);
+  const runs: Awaited<ReturnType<typeof oneRun>>[] = [];
+  while (runs.length < count) runs.push(await oneRun(megabytes, native ? 2 : runs.length === 0 ? warmups : 0));
+  const peers = { bare: 'bare CRIU and a TLS copy', podman: 'podman', early: 'podman after a pre-checkpoint' } as const;
+  for (const [peer, name] of Object.entries(peers) as [keyof typeof peers, string][])
+    for (const figure of peer === 'early' ? (['pause'] as const) : (['pause', 'whole'] as const)) {
+      const pairs = runs.flatMap(({ [figure]: ours, [peer]: move }) =>
+        move ? [[ours, move.dump + move.copy + move.restore] as const] : [],
+      );
+      const what = `${figure === 'pause' ? 'Pause' : 'Whole move'} of ${megabytes} MB, against ${name}`;
+      const goal = (native && peer === 'bare' ? GOALS[figure]?.[megabytes] : undefined) ?? '';
+      if (pairs.length > 0) printPairs({ what, unit: 's', goal }, pairs);
+    }
+}
+
+async function compareCpuTime(): Promise<void> {
+  const { release, moves, megabytes, runs } = CPU_TIME;
+  const agents = await ReleasedAgents.install(heads, release);
+  const secondsOf = (version: 'current' | 'released') =>
+    agents.use(version).then(() => agentSecondsPerMove(heads, megabytes, moves));
+  await compare(values.runs ?? runs, {
+    what: `The agents' CPU time for ${megabytes} MB, against the agent of ${release}`,
+    unit: 's',
+    goal: '≤ 0.5',
+    ours: () => secondsOf('current'),
+    peer: () => secondsOf('released'),
+  });
+  await agents.use('current');
 }

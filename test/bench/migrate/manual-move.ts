@@ -5,7 +5,7 @@ import type { Head, HeadsLab } from '../heads-lab.ts';
 /** The seconds of each step, and the size of the images. */
 export interface ManualMove {
   readonly dump: number;
-  /** Copying the images over one TCP connection, from tmpfs to tmpfs. */
+  /** Copying the images over one TLS connection, from tmpfs to tmpfs. */
   readonly copy: number;
   readonly restore: number;
   readonly bytes: number;

@@ -6,6 +6,8 @@ import { unpackPackages } from '../unpack-packages.ts';
 const PACKAGES = ['podman', 'runc', 'iptables'];
 /** CRIU locks the network with these programs. Their links are normally created when iptables is configured. */
 const TABLES = ['iptables', 'iptables-save', 'iptables-restore', 'ip6tables', 'ip6tables-save', 'ip6tables-restore'];
+/** podman gets the same CRIU as PlumpOS. */
+const CRIU = '/usr/lib/plumpos/bin/criu';
 /** Paths on the hosts. */
 const [PROGRAM, IMAGE] = ['/home/alice/bench/podman.py', '/root/bench-image.tar'];
 
@@ -14,6 +16,7 @@ export async function installPodman({ lab, hosts }: HeadsLab): Promise<void> {
   const names = hosts.map(({ name }) => name);
   await unpackPackages(lab, names, PACKAGES);
   const links = TABLES.map((table) => `ln -sf ${table.replace('tables', 'tables-nft')} /usr/sbin/${table}`);
+  links.push(`ln -sf ${CRIU} /usr/sbin/criu`);
   await Promise.all(names.map((name) => lab.on(name, 'sh', '-ec', links.join('; '))));
   // All hosts share one image, because a container can be restored only from the image that it was started from.
   const image = lab.file('image.tar');
