@@ -110,7 +110,7 @@ export const FULL_PARTS: readonly Part[] = [
     ...LAB,
     ...runtime('head/', 'commands/'),
   ),
-  part('native', 'cluster', 'the native lab: isolation, speed, faults, cleanup (needs root)', ...LAB, 'rootfs/'),
+  part('native', 'cluster', 'the native lab: isolation, migration, faults, cleanup (needs root)', ...LAB, 'rootfs/'),
   part(
     'room',
     'cluster',

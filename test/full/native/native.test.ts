@@ -1,8 +1,12 @@
-// The native lab: its machines cannot harm this one, its commands work as in the virtual lab, and it leaves nothing.
+// The native lab: its machines migrate jobs and cannot harm this one, its commands work, and it leaves nothing.
 import { globSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import test from 'ava';
+import { execa } from 'execa';
+import { finalFolder } from '../../helpers/boots.ts';
+import { jobFile } from '../../helpers/job-scripts.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
+import { moveLoopbackBacklog } from '../../helpers/loopback-backlog.ts';
 
 const ALL_ALIVE = ['head alive', 'n1 alive', 'n2 alive'];
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
@@ -77,9 +81,53 @@ test.serial('a job on a node reaches a job on another node through its home', as
   t.is(stdout, "b'hello'\n", stderr);
 });
 
-test.serial('a member migrates jobs, or says why it cannot', async (t) => {
-  const { migration } = JSON.parse(await lab.on('n1', 'plumpos', 'status', '--json'));
-  t.true(migration.state === 'works' || /CRIU/.test(migration.reason), JSON.stringify(migration));
+test.serial('a job with unsent bytes on a connection to itself migrates between all members', async (t) => {
+  const { status, stdout, stderr } = await moveLoopbackBacklog(lab, ['n1', 'n2', 'head', 'n1']);
+  t.deepEqual([status, stdout], [0, 'full\nwhole\n'], stderr);
+});
+
+test.serial('such a job is saved, stopped and resumed', async (t) => {
+  await lab.ok('copy', jobFile('loopback-backlog.pl'), 'head:/tmp/backlog.pl');
+  const script = `cd "$(mktemp -d -p .)"
+    plumpos run --on n1 perl /tmp/backlog.pl go >>out &
+    until [ -s out ] || ! kill -0 $!; do sleep 0.2; done
+    id=$(plumpos checkpoint --stop --json $! | sed 's/.*"id":"\\([^"]*\\)".*/\\1/')
+    wait $!; touch go
+    plumpos resume "$id"; echo "status $?"; cat out`;
+  const { stdout, stderr } = await lab.as('head', 'alice', script);
+  t.is(stdout, 'status 0\nfull\nwhole\n', stderr);
+});
+
+test.serial('an ordinary process is captured and migrates, and its monotonic clock goes on', async (t) => {
+  const program = `import os, time
+open("ready", "w").close()
+last, steps = time.monotonic(), []
+while not os.path.exists("go"):
+    time.sleep(0.01)
+    steps.append(-last + (last := time.monotonic()))
+print(min(steps) > 0, max(steps) < 600)`;
+  const script = `cd "$(mktemp -d -p .)"
+    python3 -c '${program}' >out 2>&1 &
+    until [ -e ready ]; do sleep 0.2; done
+    plumpos migrate $! n2 >&2 && plumpos migrate $! n1 >&2 && echo moved
+    sleep 0.2; touch go; wait $!; cat out`;
+  const { stdout, stderr } = await lab.as('head', 'alice', script);
+  t.is(stdout, 'moved\nTrue True\n', stderr);
+});
+
+test.serial('a job at home that watches a directory migrates', async (t) => {
+  const program = `import ctypes, os, time
+libc = ctypes.CDLL(None)
+assert libc.inotify_add_watch(libc.inotify_init(), b".", 0x100) > 0
+open("ready", "w").close()
+while not os.path.exists("go"): time.sleep(0.05)`;
+  const script = `cd "$(mktemp -d -p .)"
+    plumpos run --home python3 -c '${program}' &
+    until [ -e ready ]; do sleep 0.2; done
+    plumpos migrate $! n1 >&2 && echo moved
+    touch go; wait $!`;
+  const { status, stdout, stderr } = await lab.as('head', 'alice', script);
+  t.deepEqual([status, stdout], [0, 'moved\n'], stderr);
 });
 
 test.serial('cut, mend, kill, start, add and off work as in the virtual lab', async (t) => {
@@ -110,6 +158,14 @@ test.serial('down leaves nothing behind, even with a job running', async (t) => 
   t.deepEqual(lab.leftovers(), []);
   const now = async () => stateOfThisMachine();
   t.deepEqual(await lab.poll(now, ({ loopDevices }) => loopDevices === before.loopDevices), before);
+});
+
+test.serial("a lab's machines do not inherit the descriptors of its starter", async (t) => {
+  const stray = lab.file('stray');
+  const up = `exec 77>"$1"; exec ./plumpos lab up 1 --native --iso "$2"`;
+  await execa('bash', ['-c', up, 'bash', stray, `${finalFolder}/plumpos.iso`], { env: { PLUMPOS_LAB: lab.folder } });
+  t.false((await lab.on('n1', 'ls', '-l', '/proc/1/fd')).includes(stray));
+  await lab.ok('down');
 });
 
 test.serial('a lab whose process is killed leaves nothing behind either', async (t) => {
