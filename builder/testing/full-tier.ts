@@ -153,6 +153,13 @@ export const FULL_PARTS: readonly Part[] = [
   part('precopy', 'cluster', 'pre-copy, its faults, and firewalls between members', ...JOBS),
   part('checkpoints', 'cluster', 'jobs outlive power cuts of hosts and home', ...JOBS, ...runtime('checkpoint/')),
   part(
+    'trial-restore',
+    'cluster',
+    'checkpoints are tested without harm to the job',
+    ...JOBS,
+    ...runtime('checkpoint/'),
+  ),
+  part(
     'upgrade',
     'cluster',
     'a head of the last release is upgraded',

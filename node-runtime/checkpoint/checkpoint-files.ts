@@ -2,12 +2,15 @@
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { KeyedSerialQueue } from '../base/serial-queue.ts';
 import { writeError } from '../base/write-error.ts';
-import type {
-  Checkpoint,
-  CheckpointEntry,
-  CheckpointStore,
-  Intake,
-  IntakeRequest,
+import {
+  type Checkpoint,
+  type CheckpointEntry,
+  type CheckpointKey,
+  type CheckpointStore,
+  type Intake,
+  type IntakeRequest,
+  reliesOnPrevious,
+  storedBytes,
 } from '../home/core/checkpoints/checkpoint-store.ts';
 import type { GuestRef, ImageTarget } from '../model/guest.ts';
 import type { SendImages } from '../model/guest-ops.ts';
@@ -19,7 +22,10 @@ import {
   type Manifest,
   manifestName,
   parseManifestName,
+  type Segment,
   segmentsOf,
+  type Snapshot,
+  snapshotsOf,
 } from './manifest.ts';
 import { streamOf } from './segment.ts';
 
@@ -67,9 +73,9 @@ export class CheckpointFiles implements CheckpointStore {
   }
 
   open(request: IntakeRequest): Intake {
-    const { id, uid, isIncremental } = request;
+    const { id, isIncremental } = request;
     const base = isIncremental ? (this.#stored.get(id)?.manifest?.pages ?? []) : [];
-    const incoming = new IncomingImages(request, this.#disk, base, (bytes) => this.#admit(uid, bytes));
+    const incoming = new IncomingImages(request, this.#disk, base, (bytes) => this.#admit(request, bytes));
     this.#incoming.add(incoming);
     return {
       get receivedBytes() {
@@ -94,52 +100,69 @@ export class CheckpointFiles implements CheckpointStore {
     return this.#changes.run(id, () => Promise.resolve());
   }
 
-  async send(id: string, ref: GuestRef, to: ImageTarget): Promise<void> {
-    const segments = segmentsOf(this.#manifest(id));
+  async send({ id, token }: CheckpointKey, ref: GuestRef, to: ImageTarget): Promise<void> {
+    const snapshot = this.#snapshots(id).find(({ checkpoint }) => checkpoint.token === token);
+    if (snapshot === undefined) throw new PlumpError('PLUMP_REFUSED', `there is no checkpoint ${id}`);
+    const segments = segmentsOf(snapshot);
     for (const segment of segments)
       await this.#deps.send(ref, to, segment === segments.at(-1) ? 'rest' : 'round', streamOf(this.#disk, segment));
   }
 
-  setDelivered(id: string, delivered: readonly number[]): Promise<void> {
+  amend: CheckpointStore['amend'] = ({ id, token }, facts) =>
+    this.#changes.run(id, async () => {
+      const manifest = this.#stored.get(id)?.manifest;
+      if (manifest?.checkpoint.token !== token) return;
+      await this.#replace({ ...manifest, checkpoint: { ...manifest.checkpoint, ...facts } }, []);
+    });
+
+  drop({ id, token }: CheckpointKey): Promise<void> {
     return this.#changes.run(id, async () => {
-      const manifest = this.#manifest(id);
-      await this.#replace({ ...manifest, checkpoint: { ...manifest.checkpoint, delivered } }, []);
+      const snapshots = this.#snapshots(id);
+      if (!snapshots.some(({ checkpoint }) => checkpoint.token === token)) return;
+      const other = snapshots.find(({ checkpoint }) => checkpoint.token !== token);
+      await (other === undefined ? this.#removeAll(id) : this.#replace(other, []));
     });
   }
 
   remove(id: string): Promise<void> {
     for (const incoming of this.#incoming) if (incoming.request.id === id) void incoming.close();
-    return this.#changes.run(id, async () => {
-      const entry = this.#stored.get(id);
-      if (entry === undefined) return;
-      await this.#disk.remove(manifestName(id, entry.uid));
-      this.#stored.delete(id);
-      await this.#disk.syncNames();
-      await this.#delete([...this.#disk.list().keys()].filter((name) => idOf(name) === id));
-    });
+    return this.#changes.run(id, () => this.#removeAll(id));
   }
 
-  #manifest(id: string): Manifest {
+  async #removeAll(id: string): Promise<void> {
+    const entry = this.#stored.get(id);
+    if (entry === undefined) return;
+    await this.#disk.remove(manifestName(id, entry.uid));
+    this.#stored.delete(id);
+    await this.#disk.syncNames();
+    await this.#delete([...this.#disk.list().keys()].filter((name) => idOf(name) === id));
+  }
+
+  #snapshots(id: string): Snapshot[] {
     const manifest = this.#stored.get(id)?.manifest;
-    if (manifest === undefined) throw new PlumpError('PLUMP_REFUSED', `there is no checkpoint ${id}`);
-    return manifest;
+    return manifest === undefined ? [] : snapshotsOf(manifest);
+  }
+
+  #fileNames(id: string): string[] {
+    return this.#snapshots(id)
+      .flatMap(segmentsOf)
+      .map(({ name }) => name);
   }
 
   async #commit(incoming: IncomingImages, checkpoint: Checkpoint): Promise<void> {
-    const manifest = { checkpoint, ...incoming.segments() };
-    const before = this.#stored.get(checkpoint.id)?.manifest;
+    const manifest = { checkpoint, ...incoming.segments(), previous: this.#snapshots(checkpoint.id)[0] };
     const fresh = segmentsOf(manifest).flatMap(({ name }) => (incoming.files.includes(name) ? [name] : []));
     await this.#deps.flushFiles(checkpoint.spec);
     await this.#replace(manifest, fresh);
     this.#incoming.delete(incoming);
-    await this.#delete(before === undefined ? [] : segmentsOf(before).map(({ name }) => name));
   }
 
-  /** @param fresh the segments that are not durable yet */
+  /** Also deletes the files that only the old manifest needs. @param fresh the segments that are not durable yet */
   async #replace(manifest: Manifest, fresh: readonly string[]): Promise<void> {
     const disk = this.#disk;
     const { id, spec } = manifest.checkpoint;
     const name = manifestName(id, spec.user.uid);
+    const before = this.#fileNames(id);
     try {
       await disk.remove(`${name}.new`);
       await disk.append(`${name}.new`, encodeManifest(manifest));
@@ -152,6 +175,7 @@ export class CheckpointFiles implements CheckpointStore {
       await this.#delete([`${name}.new`]);
       throw writeError('a checkpoint', disk.directory, cause);
     }
+    await this.#delete(before);
   }
 
   /** Deletes those of the files that no checkpoint needs. The next agent deletes what this one cannot. */
@@ -163,13 +187,16 @@ export class CheckpointFiles implements CheckpointStore {
   #isNeeded(name: string): boolean {
     const entry = this.#stored.get(idOf(name));
     if (entry?.manifest === undefined) return entry !== undefined || !/^[0-9a-f]{8}-/.test(name);
-    return name === manifestName(entry.id, entry.uid) || segmentsOf(entry.manifest).some((each) => each.name === name);
+    return name === manifestName(entry.id, entry.uid) || this.#fileNames(entry.id).includes(name);
   }
 
   #load({ id, uid }: Pick<Stored, 'id' | 'uid'>, files: ReadonlyMap<string, number>): Stored {
     try {
       const manifest = decodeManifest(this.#disk.readText(manifestName(id, uid)));
-      const missing = segmentsOf(manifest).find(({ name, bytes }) => files.get(name) !== bytes);
+      const isMissing = ({ name, bytes }: Segment) => files.get(name) !== bytes;
+      // While one of the two is whole, the damage of the other shows when it is sent.
+      const isOneWhole = snapshotsOf(manifest).some((snapshot) => !segmentsOf(snapshot).some(isMissing));
+      const missing = isOneWhole ? undefined : segmentsOf(manifest).find(isMissing);
       if (missing !== undefined) throw new PlumpError('PLUMP_INPUT', `its file ${missing.name} is missing or damaged`);
       return entryOf(manifest);
     } catch (error) {
@@ -178,26 +205,47 @@ export class CheckpointFiles implements CheckpointStore {
     }
   }
 
-  async #admit(uid: number, bytes: number): Promise<void> {
-    const stored = [...this.#stored.values()].filter((entry) => entry.uid === uid);
-    const incoming = [...this.#incoming].filter(({ request }) => request.uid === uid);
+  /** Previous checkpoints give way to a new one, beginning with that of its own job. */
+  async #admit({ id, uid }: IntakeRequest, bytes: number): Promise<void> {
+    for (;;) {
+      const overQuota = this.#quotaShortage(uid, bytes);
+      const shortage = overQuota ?? (await this.#spaceShortage(bytes));
+      if (shortage === undefined) return;
+      const spare = this.list().filter((entry) => (overQuota === undefined || entry.uid === uid) && isSpare(entry));
+      const previous = (spare.find((entry) => entry.id === id) ?? spare[0])?.previous;
+      if (previous === undefined) throw new PlumpError('PLUMP_DISK', shortage);
+      await this.drop(previous.checkpoint);
+    }
+  }
+
+  #quotaShortage(uid: number, bytes: number): string | undefined {
+    const stored = [...this.#stored.values()].filter((entry) => entry.uid === uid).map(storedBytes);
+    const incoming = [...this.#incoming].filter(({ request }) => request.uid === uid).map((each) => each.bytes);
     const quota = this.#deps.quotaBytes();
-    if (sum([...stored, ...incoming].map((each) => each.bytes)) + bytes > quota)
-      throw new PlumpError(
-        'PLUMP_DISK',
-        `the checkpoints of user ${uid} would exceed their quota of ${quota / 2 ** 20} MB (plumpos ctl set checkpoints)`,
-      );
+    if (sum([...stored, ...incoming]) + bytes <= quota) return undefined;
+    return `the checkpoints of user ${uid} would exceed their quota of ${quota / 2 ** 20} MB (plumpos ctl set checkpoints)`;
+  }
+
+  async #spaceShortage(bytes: number): Promise<string | undefined> {
     const { freeBytes, totalBytes } = await this.#disk.space();
-    if (freeBytes - bytes < Math.min(RESERVE.maxBytes, RESERVE.share * totalBytes))
-      throw new PlumpError('PLUMP_DISK', `not enough space for a checkpoint in ${this.#disk.directory}`);
+    if (freeBytes - bytes >= Math.min(RESERVE.maxBytes, RESERVE.share * totalBytes)) return undefined;
+    return `not enough space for a checkpoint in ${this.#disk.directory}`;
   }
 }
 
+function isSpare(entry: CheckpointEntry): boolean {
+  return entry.previous !== undefined && !reliesOnPrevious(entry);
+}
+
 function entryOf(manifest: Manifest): Stored {
-  const { checkpoint } = manifest;
-  const sizes = segmentsOf(manifest).map(({ bytes }) => bytes);
+  const { checkpoint, previous } = manifest;
   const { id, spec } = checkpoint;
-  return { id, uid: spec.user.uid, bytes: sum(sizes), files: sizes.length, checkpoint, manifest };
+  const own = segmentsOf(manifest);
+  const bytesOf = (segments: readonly Segment[]) => sum(segments.map(({ bytes }) => bytes));
+  const entry = { id, uid: spec.user.uid, bytes: bytesOf(own), files: own.length, checkpoint, manifest };
+  if (previous === undefined) return entry;
+  const others = segmentsOf(previous).filter(({ name }) => !own.some((segment) => segment.name === name));
+  return { ...entry, previous: { checkpoint: previous.checkpoint, bytes: bytesOf(others) } };
 }
 
 /** Every file's name begins with the id of its checkpoint. */

@@ -12,12 +12,18 @@ export interface Segment {
   readonly crc32: number;
 }
 
-export interface Manifest {
+/** One checkpoint with its files. */
+export interface Snapshot {
   readonly checkpoint: Checkpoint;
   /** Pieces of memory, oldest first. A later piece replaces an earlier one at the same address. */
   readonly pages: readonly Segment[];
   /** The shim's executable and CRIU's images. */
   readonly images: readonly Segment[];
+}
+
+/** The previous checkpoint may share segments of memory with the newest. */
+export interface Manifest extends Snapshot {
+  readonly previous?: Snapshot | undefined;
 }
 
 /** The name tells the owner even if the content is damaged. */
@@ -34,13 +40,35 @@ export function segmentsOf({ pages, images }: Pick<Manifest, 'pages' | 'images'>
   return [...pages, ...images];
 }
 
+/** The manifest's checkpoints, newest first. */
+export function snapshotsOf({ previous, ...newest }: Manifest): Snapshot[] {
+  return previous === undefined ? [newest] : [newest, previous];
+}
+
 /** The file has the job's options under the name `wish`. */
-type StoredManifest = Omit<Manifest, 'checkpoint'> & {
+type StoredManifest = Pick<Manifest, 'pages' | 'images'> & {
+  readonly previous?: StoredManifest;
   readonly checkpoint: Omit<Checkpoint, 'options'> & { readonly wish: Checkpoint['options'] };
 };
 
-export function encodeManifest({ checkpoint: { options, ...checkpoint }, ...segments }: Manifest): Buffer {
-  const content: StoredManifest = { checkpoint: { ...checkpoint, wish: options }, ...segments };
+function toStored({ checkpoint: { options, ...checkpoint }, previous, ...segments }: Manifest): StoredManifest {
+  return {
+    checkpoint: { ...checkpoint, wish: options },
+    ...segments,
+    ...(previous && { previous: toStored(previous) }),
+  };
+}
+
+function fromStored({ checkpoint: { wish, ...checkpoint }, previous, ...segments }: StoredManifest): Manifest {
+  return {
+    checkpoint: { ...checkpoint, options: wish },
+    ...segments,
+    ...(previous && { previous: fromStored(previous) }),
+  };
+}
+
+export function encodeManifest(manifest: Manifest): Buffer {
+  const content = toStored(manifest);
   return Buffer.from(`${JSON.stringify({ version: VERSION, crc32: crc32(JSON.stringify(content)), content })}\n`);
 }
 
@@ -53,9 +81,7 @@ export function decodeManifest(text: string): Manifest {
   if (typeof version === 'number' && version !== VERSION)
     throw new PlumpError('PLUMP_INPUT', `it has the format ${version}, and this PlumpOS reads the format ${VERSION}`);
   if (version !== VERSION || content === undefined || sum !== crc32(JSON.stringify(content))) throw damaged();
-  const { checkpoint: stored, ...segments } = content as StoredManifest;
-  const { wish, ...checkpoint } = stored;
-  return { checkpoint: { ...checkpoint, options: wish }, ...segments };
+  return fromStored(content as StoredManifest);
 }
 
 function parse(text: string): Readonly<Record<string, unknown>> {

@@ -1,6 +1,7 @@
 // Validates the request of `plumpos resume` and turns it into a start request for the home.
 import { randomBytes } from 'node:crypto';
 import { textOf } from '../base/byte-text.ts';
+import { durationText } from '../base/duration.ts';
 import { PlumpError } from '../base/errors.ts';
 import {
   type Checkpoint,
@@ -35,7 +36,7 @@ export async function resumeProgram(
   withdrawn: AbortSignal,
   say: Say,
 ): Promise<StartAnswer> {
-  const { checkpoint, problem } = home.checkpoints.find(caller.user.uid, id);
+  const { checkpoint, previous, problem } = home.checkpoints.find(caller.user.uid, id);
   const blocker = checkpoint
     ? (resumeBlocker(checkpoint.spec) ?? lostGroup(checkpoint.spec.user, caller.user))
     : problem;
@@ -48,7 +49,7 @@ export async function resumeProgram(
   for (const { fd, path } of outputs) say('output', `${fd} ${Buffer.from(path, 'latin1').toString('hex')}`);
   for (const note of notesOn(checkpoint, outputs)) say('note', note);
   for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
-  return await home.start({
+  const answer = await home.start({
     deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
     spec,
     used: [],
@@ -66,6 +67,14 @@ export async function resumeProgram(
     onWait: () => say('waiting', ''),
     onQueued: () => say('queued', 'the job is queued (plumpos ctl set jobs)'),
   });
+  if (previous !== undefined && home.checkpoints.isNewest(previous.checkpoint))
+    say('note', fallbackNote(previous.checkpoint));
+  return answer;
+}
+
+function fallbackNote({ takenAt }: Checkpoint): string {
+  const age = durationText(Math.max(0, Date.now() - takenAt) / 1000);
+  return `the newest checkpoint is unusable, so the job continues from the one of ${age} ago ('plumpos events' says why)`;
 }
 
 function notesOn({ files, delivered }: Checkpoint, outputs: readonly SavedOutput[]): string[] {

@@ -18,9 +18,10 @@ export const checkpointVerb = defineVerb({
   summary: "save a job on this PC's disk, or list and remove checkpoints",
   words: '[PID]',
   maxWords: 1,
-  details: `A job has one checkpoint, which each newer one replaces. 'plumpos resume ID' continues from it, also after a
-reboot of this PC. The checkpoint is removed when its program exits with status 0, and is kept in every other case.
-With --stop the job ends at the checkpoint, and its 'plumpos run' exits with status 75. Files are not part of a
+  details: `'plumpos resume ID' continues from a job's newest checkpoint, also after a reboot of this PC, or from the one
+before if that fails. They are removed when the program exits with status 0, and are kept in every other case. Each
+checkpoint is tested with a trial restore, if a member has room for it. With --stop the job ends at the checkpoint, and
+its 'plumpos run' exits with status 75; if the trial fails, the job continues instead. Files are not part of a
 checkpoint (docs/limits.md).`,
   examples: ['plumpos checkpoint 4711 --stop', 'plumpos checkpoint --list', 'plumpos checkpoint --remove 5f3a09c2'],
   options: {
@@ -71,13 +72,16 @@ function usage(text: string): PlumpError {
   return new PlumpError('PLUMP_USAGE', `plumpos checkpoint: ${text}`, { hint: 'plumpos checkpoint --help' });
 }
 
-function reportText({ id, pid, bytes, writtenBytes, stillMs, totalMs, stopped }: CheckpointReport): string {
+function reportText(report: CheckpointReport): string {
+  const { id, pid, bytes, writtenBytes, stillMs, totalMs, stopped, untestedBecause } = report;
   const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
   const size = writtenBytes < bytes ? `${bytesText(writtenBytes)} of ${bytesText(bytes)}` : bytesText(bytes);
   const rest = stopped
     ? `; it has ended, and 'plumpos resume ${id}' continues it`
     : `, stood still for ${seconds(stillMs)}`;
-  return `${pid} saved as checkpoint ${id}: ${size} written in ${seconds(totalMs)}${rest}\n`;
+  const untested =
+    untestedBecause === undefined ? '' : `the checkpoint is untested: ${withoutControls(untestedBecause)}\n`;
+  return `${pid} saved as checkpoint ${id}: ${size} written in ${seconds(totalMs)}${rest}\n${untested}`;
 }
 
 function listText(views: readonly CheckpointView[], now: number): string {

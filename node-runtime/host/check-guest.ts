@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { textOf } from '../base/byte-text.ts';
 import { PlumpError } from '../base/errors.ts';
 import { checkImages, checkNamespaces } from './core/image-check.ts';
-import { externalMountKeys, type JobMount, launchMounts } from './core/job-mounts.ts';
+import { externalMountKeys, isCoveredInTrial, type JobMount, launchMounts } from './core/job-mounts.ts';
 import { mayBeRealTime } from '../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected } from './core/task-check.ts';
 import type { DumpRecord, HeldFile } from '../model/guest.ts';
@@ -78,12 +78,17 @@ function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
     mfs: 'tmpfs',
     text: 'tmpfs',
   };
-  const mounts = launchMounts(spec, guest.paths, guest.ref).map(({ kind, target }) => ({
-    path: target,
-    type: target === '/dev' ? 'tmpfs' : (types[kind] ?? kind),
+  const typeOf = (mount: JobMount) => {
+    if (!guest.isTrial || !isCoveredInTrial(mount))
+      return mount.target === '/dev' ? 'tmpfs' : (types[mount.kind] ?? mount.kind);
+    return spec.files?.volumes.some(({ path, isFile }) => isFile && path === mount.target) ? 'tmpfs' : 'overlay';
+  };
+  const mounts = launchMounts(spec, guest.paths, guest.ref).map((mount) => ({
+    path: mount.target,
+    type: typeOf(mount),
     // The empty directory is absent if the directory that it would cover is gone.
     // The kernel unmounts a `text` mount when home replaces the file below it.
-    optional: ['empty', 'mfs', 'text'].includes(kind) || (kind === 'mask' && !existsSync(target)),
+    optional: ['empty', 'mfs', 'text'].includes(mount.kind) || (mount.kind === 'mask' && !existsSync(mount.target)),
   }));
   // The list has /mfs as an empty directory, which it is on a member that lacks it.
   const mfs = spec.mounts.flatMap(({ path, mfs: isMfs }) => (isMfs ? [{ path, type: MFS.type, optional: true }] : []));

@@ -129,6 +129,11 @@ export class Guest {
     return this.#isUnkillable;
   }
 
+  /** True if the guest only tests a checkpoint. It never runs, and its job may be on this host as well. */
+  get isTrial(): boolean {
+    return this.#record.want.isTrial === true;
+  }
+
   /** True if this member is the guest's home. */
   get atHome(): boolean {
     return this.ref.home === this.context.self;
@@ -228,7 +233,7 @@ export class Guest {
   }
 
   closeRelay(): void {
-    rmSync(this.paths.relay, { force: true });
+    if (!this.isTrial) rmSync(this.paths.relay, { force: true });
   }
 
   /** Creates the guest's network namespace. A job without an address uses its home's network instead. */
@@ -266,7 +271,7 @@ export class Guest {
   /** Removes the veth from the firewall, and the whole address unless this member is home or has another copy. */
   async #removeFromFirewall(): Promise<void> {
     const { gate } = this.context;
-    if (!this.#record.spec || this.address === undefined) return;
+    if (this.isTrial || !this.#record.spec || this.address === undefined) return;
     const interfaces = await gate.jobInterfaces(this.address);
     const remaining = interfaces.filter((name) => name !== this.names.veth);
     const used = this.atHome || remaining.some((name) => name.startsWith('v'));

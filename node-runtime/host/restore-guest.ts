@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { sleep } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { mayRunAway } from './core/host-rules.ts';
-import { mountRecord, restoreExternals, restoreMounts } from './core/job-mounts.ts';
+import { mountRecord, restoreExternals, restoreMounts, trialMounts } from './core/job-mounts.ts';
 import type { DumpRecord } from '../model/guest.ts';
 import type { JobSpec } from '../model/job-spec.ts';
 import { forgetSizes } from '../criu/wire/file-sizes.ts';
@@ -13,7 +13,7 @@ import { withoutMounts } from '../criu/wire/without-mounts.ts';
 import { removeMounts } from './linux/guest-dev.ts';
 import { writeTexts } from './linux/guest-texts.ts';
 import { openNamespace } from '../linux/netns.ts';
-import type { ShimRecord, ShimStart } from '../linux/shim.ts';
+import { runShim, type ShimRecord, type ShimStart } from '../linux/shim.ts';
 import { checkGuest, checkGuestImages } from './check-guest.ts';
 import { continueTasks } from './continue-tasks.ts';
 import { whyFailed } from './dump-memory.ts';
@@ -22,6 +22,7 @@ import { waitsForLock } from './guest-locks.ts';
 import { adoptHomeLocks, ownHomeLocks } from './home-locks.ts';
 import { writeLastExecs } from './last-execs.ts';
 import { tasksOf, untilStopped } from './quiesce-guest.ts';
+import { trialPaths } from './trial-paths.ts';
 import { writeVectorRegisters } from './adapt-guest.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
@@ -98,7 +99,18 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
 export async function loadCriuForRestore(guest: Guest, spec: JobSpec): Promise<void> {
   makeMountPoints(guest, spec);
   guest.cgroup.make({});
-  await guest.criu.start(restoreCommand(guest, spec));
+  await (guest.isTrial ? checkTrialMounts(guest, spec) : guest.criu.start(restoreCommand(guest, spec)));
+}
+
+/**
+ * The sandbox of a trial depends on the images, so CRIU cannot wait in it. It is built once without them, because a
+ * member that has no overlays must fail before `restore`, where the checkpoint would get the blame.
+ */
+async function checkTrialMounts(guest: Guest, spec: JobSpec): Promise<void> {
+  const args = ['criu', '--', guest.context.criu(), '--version'];
+  const call = { args, records: records(guest, spec), timeoutMs: RESTORE_TIMEOUT_MS, signal: guest.stop.signal };
+  const { status, err } = await runShim(call);
+  if (status !== 0) throw new PlumpError('PLUMP_REFUSED', `cannot cover the job's files for a trial: ${err.trim()}`);
 }
 
 function makeMountPoints({ paths }: Guest, spec: JobSpec): void {
@@ -147,6 +159,7 @@ function repairFiles(file: string): void {
 
 /** The `go` step: connects the guest's network and byte stream, and continues its tasks. */
 export async function activateGuest(guest: Guest): Promise<void> {
+  if (guest.isTrial) throw new PlumpError('PLUMP_REFUSED', `this copy of job ${guest.ref.id} is only a trial`);
   if (guest.record.state === 'running') return;
   if (guest.record.state !== 'prepared')
     throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} is in the state ${guest.record.state}, not prepared`);
@@ -173,7 +186,9 @@ export function freeImagesSoon(guest: Guest): void {
 
 function records(guest: Guest, spec: JobSpec): ShimRecord[] {
   const { paths, names, ref } = guest;
-  const mounts = restoreMounts(spec, paths, ref);
+  const mounts = guest.isTrial
+    ? trialMounts(spec, paths, ref, trialPaths(paths.images))
+    : restoreMounts(spec, paths, ref);
   return [
     ['cgroup', guest.cgroup.directory],
     ['netns', names.namespace],

@@ -14,7 +14,7 @@ export const decodeCheckpointView = object({
   /** The PID of the job that it belongs to, while that job runs. */
   pid: optional(integer(1)),
   argv: list(text({ max: 8 * 2 ** 20 }), 200_000),
-  /** Why it cannot be read, or why the job's last attempt to save a newer one failed. */
+  /** Why it cannot be read, or why the job's last attempt to save a newer one or its trial restore failed. */
   problem: optional(text({ max: 65_536 })),
 });
 export type CheckpointView = Decoded<typeof decodeCheckpointView>;
@@ -30,5 +30,9 @@ export const decodeCheckpointReport = object({
   stillMs: amount,
   totalMs: amount,
   stopped: boolean,
+  /** A trial restore of the checkpoint has worked. Agents of earlier releases leave this out. */
+  tested: optional(boolean),
+  /** Why no member could do the trial. */
+  untestedBecause: optional(text({ max: 65_536 })),
 });
 export type CheckpointReport = Decoded<typeof decodeCheckpointReport>;

@@ -45,6 +45,8 @@ export const decodeReservation = object({
   ownResolver: optional(boolean),
   /** The job uses /mfs, so a member without it must refuse before the job is frozen. */
   usesMfs: optional(boolean),
+  /** The copy only tests a checkpoint. It cannot change the job's files, and the host refuses to let it run. */
+  isTrial: optional(boolean),
   /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
   reservationId: optional(integer(0, 2 ** 32 - 1)),
 });

@@ -3,7 +3,7 @@
 import { KeyedSerialQueue } from '../../base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../model/guest-ops.ts';
 import { type HomeMount, type JobSpec, type JobUser, userKey } from '../../model/job-spec.ts';
-import { clearingOn, type Job, moveOf } from '../../job/core/job.ts';
+import { clearingOn, comingCopies, type Job } from '../../job/core/job.ts';
 import { type Lease, Linger, type LingerDeps } from './linger.ts';
 import { hasEnded } from '../../job/core/job-state.ts';
 import type { Ended, JobHook } from './hooks.ts';
@@ -37,7 +37,8 @@ function requiredAccess(
   const isThere = (job: Job) => usesServer(self, job, member) || job.staleCopies.length > 0;
   const userJobs = jobs().filter((job) => isThere(job) && userKey(member, job.spec.user) === key);
   const hasLiveJob = userJobs.some(
-    (job) => !hasEnded(job) && clearingOn(job) !== member && usesServer(self, job, member),
+    (job) =>
+      !hasEnded(job) && (clearingOn(job) !== member || job.trial?.to === member) && usesServer(self, job, member),
   );
   const stale = userJobs.flatMap((job) => job.staleCopies).filter((copy) => copy.member === member);
   if (hasLiveJob)
@@ -47,7 +48,7 @@ function requiredAccess(
 
 function usesServer(self: string, job: Job, member: string): boolean {
   const hosted = job.host === member && !(member === self && job.local);
-  return hosted || moveOf(job)?.to === member;
+  return hosted || comingCopies(job).some(({ to }) => to === member);
 }
 
 /** Keeps home's kernel consistent with the job table. Changes for one member and user are serialised. */

@@ -1,7 +1,7 @@
 // The entry point to a member's own jobs. It queues and starts them, and delegates migration, signals and monitoring.
 import { sleep } from '../../base/clock.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
-import { currentRef, FAILURE_STATUS, type Job, moveOf } from '../../job/core/job.ts';
+import { comingCopies, currentRef, FAILURE_STATUS, type Job, moveOf } from '../../job/core/job.ts';
 import { endOf, hasEnded, isSettled, isStarting } from '../../job/core/job-state.ts';
 import type { GuestRef } from '../../model/guest.ts';
 import type { HomeOps } from '../../model/guest-ops.ts';
@@ -259,7 +259,7 @@ export class Home implements Disposable {
     const matches = (copy: { generation: number } | undefined, member?: string) =>
       member === sender && copy?.generation === generation;
     if (home === this.#parts.self && job !== undefined && !hasEnded(job))
-      if (matches(job, job.host) || (coming && matches(moveOf(job), moveOf(job)?.to))) return job;
+      if (matches(job, job.host) || (coming && comingCopies(job).some((copy) => matches(copy, copy.to)))) return job;
     throw new PlumpError('PLUMP_DENIED', `this home has no job ${id} of generation ${generation} on ${sender}`);
   }
 

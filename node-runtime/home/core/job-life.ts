@@ -1,5 +1,13 @@
 // Every transition between the states of a job, with its journal write. ARCHITECTURE.md has the diagram.
-import { FAILURE_STATUS, isSameCopy, type Job, type JobProgress, moveOf, withStale } from '../../job/core/job.ts';
+import {
+  FAILURE_STATUS,
+  isSameCopy,
+  type Job,
+  type JobProgress,
+  moveOf,
+  trialCopy,
+  withStale,
+} from '../../job/core/job.ts';
 import { captureOf, hasEnded, type JobEnd, type JobState, type Move } from '../../job/core/job-state.ts';
 import { PlumpError } from '../../base/errors.ts';
 import type { HomeDeps } from './home-deps.ts';
@@ -115,8 +123,22 @@ export class JobLife {
     await this.#commit(job, { state: { name: 'saving', generation } });
   }
 
+  /** Records the copy of a trial restore before it exists. The next agent discards it if this one is killed. */
+  async beginTrial(job: Job, to: string): Promise<Move> {
+    stateIn(job, 'running', 'migrating', 'arriving', 'aborting', 'saving');
+    const trial = { to, generation: this.nextGeneration(job), token: this.#home.newToken() };
+    await this.#commit(job, { trial });
+    return trial;
+  }
+
+  /** Makes the trial's copy stale. The journal has it as such already. */
+  endTrial(job: Job): void {
+    change(job, { staleCopies: withStale(job.staleCopies, ...trialCopy(job)), trial: undefined });
+  }
+
   /** any state → ended. All copies become stale. @param exited the job's tasks are known to be gone */
   end(job: Job, end: JobEnd, { exited, isClean }: { readonly exited: boolean; readonly isClean: boolean }) {
+    this.endTrial(job);
     const current =
       job.generation === 0 ? [] : [{ member: job.host, generation: job.generation, runs: !exited, exited }];
     change(job, { staleCopies: withStale(job.staleCopies, ...current, ...targetCopy(job)) });
@@ -129,6 +151,7 @@ export class JobLife {
    * start, migration or checkpoint that still works on the old record therefore stops as at a job's end.
    */
   replace(job: Job, reason: string, { origin, ...counts }: Recovery, usedMs: number): void {
+    this.endTrial(job);
     const current = job.generation === 0 ? [] : [{ member: job.host, generation: job.generation, runs: true }];
     const { movedAtMs: _, ...kept } = job;
     const next: Job = {

@@ -47,7 +47,13 @@ export class StaleCopies {
    * @throws PlumpError PLUMP_REFUSED if a copy is not removed
    */
   async untilCleared(job: Job, member: string): Promise<void> {
-    const { table, clock, stop, life } = this.#home;
+    await this.untilUserCleared(job, member);
+    this.#home.life.cleared(job);
+  }
+
+  /** Like {@link untilCleared} for a trial, during which the job may be waiting for another member. */
+  async untilUserCleared(job: Job, member: string): Promise<void> {
+    const { table, clock, stop } = this.#home;
     const { uid } = job.spec.user;
     const userJobs = table.all().filter((other) => other.staleCopies.length > 0 && other.spec.user.uid === uid);
     const running = () => userJobs.flatMap((other) => other.staleCopies.filter((c) => c.member === member && c.runs));
@@ -58,7 +64,6 @@ export class StaleCopies {
     await pollUntil(isOver, { ...CLEAR_POLL, clock, signal: stop });
     if (remaining().length > 0)
       throw new PlumpError('PLUMP_REFUSED', "the member must first remove a stale copy of this user's job");
-    life.cleared(job);
   }
 
   /** Whether the copy's member answers and has not failed to remove it. */

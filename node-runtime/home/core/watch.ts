@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { JobHook } from './hooks.ts';
 import { currentCopyIn, reportAt } from './host-reports.ts';
 import type { Uses } from './home-parts.ts';
-import { type Job, moveOf } from '../../job/core/job.ts';
+import { comingCopies, type Job, moveOf } from '../../job/core/job.ts';
 import { hasEnded, isOwnedByHost, isUnderWay } from '../../job/core/job-state.ts';
 
 type Deps = Uses<
@@ -171,8 +171,7 @@ export class HostWatch implements JobHook {
     const job = this.#home.table.get(ref.id);
     if (job === undefined) return true;
     const current = !hasEnded(job) && job.host === member && job.generation === ref.generation;
-    const move = moveOf(job);
-    const coming = move?.to === member && move.generation === ref.generation;
+    const coming = comingCopies(job).some(({ to, generation }) => to === member && generation === ref.generation);
     const stale = job.staleCopies.some((copy) => copy.member === member && copy.generation === ref.generation);
     return !current && !coming && !stale;
   }

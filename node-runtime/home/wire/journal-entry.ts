@@ -1,6 +1,6 @@
 // Converts a job to and from the JSON object that the journal stores. Released agents have written this format.
 import type { Job, JobOptions, Losses, StaleCopy } from '../../job/core/job.ts';
-import { moveOf } from '../../job/core/job.ts';
+import { moveOf, trialCopy } from '../../job/core/job.ts';
 import {
   captureOf,
   endOf,
@@ -11,7 +11,8 @@ import {
   originOf,
 } from '../../job/core/job-state.ts';
 
-type Converted = 'state' | 'options' | 'staleCopies' | 'signals' | 'lastSave' | 'losses' | 'movedAtMs' | 'isDeputyGone';
+type Converted = 'state' | 'options' | 'staleCopies' | 'signals' | 'lastSave' | 'losses' | Unstored;
+type Unstored = 'movedAtMs' | 'isDeputyGone' | 'trial';
 
 export interface StoredJob extends Omit<Job, Converted>, Omit<Losses, 'reason'> {
   readonly state: 'starting' | 'running' | 'ended';
@@ -31,7 +32,8 @@ export interface StoredJob extends Omit<Job, Converted>, Omit<Losses, 'reason'> 
 }
 
 export function storedJob(job: Job): StoredJob {
-  const { state, options, staleCopies, lastSave, losses, movedAtMs: _moved, isDeputyGone: _gone, ...same } = job;
+  const { movedAtMs: _moved, isDeputyGone: _gone, trial: _trial, ...stored } = job;
+  const { state, options, staleCopies, lastSave, losses, ...same } = stored;
   const { reason, ...counts } = losses ?? {};
   const [move, origin] = [moveOf(job), originOf(job)];
   return {
@@ -39,7 +41,7 @@ export function storedJob(job: Job): StoredJob {
     ...counts,
     state: state.name === 'ended' ? 'ended' : isStarting(job) ? 'starting' : 'running',
     wish: options,
-    owed: staleCopies,
+    owed: [...staleCopies, ...trialCopy(job)],
     capture: captureOf(job),
     recovery: origin === 'checkpoint' ? 'checkpoint' : origin === 'retry' ? 'start' : undefined,
     move: move && { phase: state.name === 'arriving' ? 'decided' : 'open', ...move },

@@ -5,7 +5,7 @@ import type { GuestRef } from '../../model/guest.ts';
 import { CLIENTS_FOLDER, type GuestPaths } from '../../model/guest-paths.ts';
 import type { FileAccess, HomeMount, JobSpec } from '../../model/job-spec.ts';
 import { jobDirectory } from '../../model/mfs.ts';
-import { isWithin, JOB_PRIVATE_MOUNTS } from '../../job/core/home-mounts.ts';
+import { isWithin, JOB_PRIVATE_MOUNTS, mountOf } from '../../job/core/home-mounts.ts';
 import { SCRATCH_DIRECTORY } from './job-environment.ts';
 
 /**
@@ -17,6 +17,7 @@ import { SCRATCH_DIRECTORY } from './job-environment.ts';
  * - `mask`: covers a file with /dev/null
  * - `empty`: covers a directory, if it exists, with an empty read-only one. `data` lists mount points to create there.
  * - `mfs`: a bind of the job's directory in this member's /mfs, or like `empty` if there is none
+ * - `overlay`: covers the mount at the target, and keeps all changes in memory. `data` lists the paths that will change.
  */
 export interface JobMount {
   readonly kind:
@@ -31,7 +32,8 @@ export interface JobMount {
     | 'tmpfs'
     | 'mask'
     | 'empty'
-    | 'mfs';
+    | 'mfs'
+    | 'overlay';
   readonly source: string;
   readonly target: string;
   readonly flags: readonly ('ro' | 'nosuid' | 'nodev' | 'noexec')[];
@@ -92,8 +94,31 @@ function wholeTree(): JobMount[] {
 export function restoreMounts(spec: JobSpec, paths: GuestPaths, ref: GuestRef): JobMount[] {
   return spec.mounts.flatMap((_, i) => {
     const mount = homeMount(spec, i, paths, ref);
-    return mount === undefined ? [] : { ...mount, target: i === 0 ? '/root' : `/m/${i}` };
+    return mount === undefined ? [] : { ...mount, target: restoreTarget(i) };
   });
+}
+
+/**
+ * Like {@link restoreMounts}, with an overlay on each mount that leads to the files of a member.
+ * @param changed the paths (bytes) that CRIU will change
+ */
+export function trialMounts(spec: JobSpec, paths: GuestPaths, ref: GuestRef, changed: readonly string[]): JobMount[] {
+  const byMount = Map.groupBy(changed, (file) => mountOf(spec.mounts, file));
+  const overlays = spec.mounts.flatMap((home, i): JobMount[] => {
+    const mount = homeMount(spec, i, paths, ref);
+    if (mount === undefined || !isCoveredInTrial(mount)) return [];
+    const data = (byMount.get(home) ?? []).map((file) => file.slice(home.path.length).replace(/^\//, '')).join('//');
+    return [{ kind: 'overlay', source: '', target: restoreTarget(i), flags: mount.flags, data }];
+  });
+  return [...restoreMounts(spec, paths, ref), ...overlays];
+}
+
+export function isCoveredInTrial({ kind }: JobMount): boolean {
+  return kind === 'homefs' || kind === 'mfs';
+}
+
+function restoreTarget(index: number): string {
+  return index === 0 ? '/root' : `/m/${index}`;
 }
 
 /** The host chooses each source, so neither home nor an image can give a job the files of another one. */

@@ -99,6 +99,8 @@ export interface JobProgress {
   readonly usedMs: number;
   /** The generation of the last checkpoint that was begun. */
   readonly lastSave?: number;
+  /** The copy that tests the job's checkpoint. It is independent of the state, and the journal stores it as stale. */
+  readonly trial?: Move | undefined;
   readonly losses?: Losses;
 }
 
@@ -134,6 +136,16 @@ export function moveOf(job: Pick<Job, 'state' | 'host' | 'generation' | 'token'>
   const { state, host, generation, token } = job;
   if (state.name === 'migrating') return state.move;
   return state.name === 'arriving' ? { to: host, generation, token } : undefined;
+}
+
+/** The copies that are being restored: those of the job's migration and of its trial. */
+export function comingCopies(job: Pick<Job, 'state' | 'host' | 'generation' | 'token' | 'trial'>): Move[] {
+  return [moveOf(job), job.trial].filter((copy) => copy !== undefined);
+}
+
+/** The job's trial as the stale copy that it becomes. It has never run. */
+export function trialCopy({ trial }: Pick<Job, 'trial'>): StaleCopy[] {
+  return trial === undefined ? [] : [{ member: trial.to, generation: trial.generation, runs: false }];
 }
 
 /** The member on which the job waits for stale copies to be removed, if any. */

@@ -1,6 +1,6 @@
 // Decides with whose rights a file server acts for a caller. See "/mfs" in docs/security.md.
 import { PlumpError } from '../../base/errors.ts';
-import { type Job, moveOf } from '../../job/core/job.ts';
+import { comingCopies, type Job } from '../../job/core/job.ts';
 import type { JobUser } from '../../model/job-spec.ts';
 import type { Claim, Confirmation } from '../../model/mfs.ts';
 import type { Hello } from './hello.ts';
@@ -51,20 +51,20 @@ function anonymous(id: number, shownAs: JobUser | undefined, isLocal: boolean): 
 }
 
 /** What a home needs to know about a job to confirm a claim. */
-export type HomeJob = Pick<Job, 'id' | 'host' | 'generation' | 'token' | 'state'> & {
+export type HomeJob = Pick<Job, 'id' | 'host' | 'generation' | 'token' | 'state' | 'trial'> & {
   readonly spec: Pick<Job['spec'], 'user'>;
 };
 
 /**
  * Checks a claim at its home, and returns the user of the job. A job counts on its host and on the target of its
- * migration, which must open its files. A stale copy never counts.
+ * migration or trial, which must open its files. A stale copy never counts.
  * @throws PlumpError PLUMP_DENIED
  */
 export function confirmedUser(self: string, jobs: readonly HomeJob[], claim: Claim): JobUser | undefined {
   const { host, job: ref } = claim;
   if (ref === undefined && host === self) return undefined;
   const job = jobs.find((each) => ref?.home === self && each.id === ref.id && !hasEnded(each));
-  const copies = job === undefined ? [] : [{ to: job.host, generation: job.generation }, moveOf(job)];
-  if (copies.some((copy) => copy?.to === host && copy.generation === ref?.generation)) return job?.spec.user;
+  const copies = job === undefined ? [] : [{ to: job.host, generation: job.generation }, ...comingCopies(job)];
+  if (copies.some((copy) => copy.to === host && copy.generation === ref?.generation)) return job?.spec.user;
   throw new PlumpError('PLUMP_DENIED', `this home has no such job or user on ${host}`);
 }

@@ -27,9 +27,14 @@ export interface MemoryGuest {
   rounds?: number;
   /** Its image comes from a stored checkpoint. */
   isRewound?: boolean;
+  /** It only tests a checkpoint, so its locks are not those of home's files. */
+  readonly isTrial?: boolean;
   /** Its guard holds it. */
   hold?: Hold;
 }
 
 /** The state that a checkpoint contains. */
-export type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'>;
+export type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'> & {
+  /** No member can restore it. */
+  readonly isUnusable?: boolean;
+};

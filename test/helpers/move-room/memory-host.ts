@@ -209,9 +209,10 @@ export class MemoryHost implements HostOps {
     await this.#work('restore');
     this.#guest(ref);
     if (guest.image === undefined) throw refused('there are no images');
+    if (guest.image.isUnusable) throw refused('CRIU cannot restore the job');
     guest.spec = spec;
     Object.assign(guest, guest.image);
-    const free = !this.#world.locks || this.#world.files.lock(this.overlay, ref);
+    const free = !this.#world.locks || guest.isTrial === true || this.#world.files.lock(this.overlay, ref);
     return (guest.state = free ? 'prepared' : 'queued');
   }
 

@@ -18,6 +18,7 @@ const HOST = 'fd00::2';
 
 type Entry = ReturnType<typeof fileOf>;
 const page = (number: number, letter: string) => fileOf(pieceName(7, number * 4096), Buffer.alloc(4096, letter));
+const keyOf = (letter: string) => ({ id: ID, token: letter.repeat(32) });
 const image = (name: string, text: string) => fileOf(name, Buffer.from(text));
 
 /** A store, with the operations of a host and of a target. */
@@ -51,10 +52,10 @@ function storeOn(disk: Disk, quotaBytes = 2 ** 30, flushFiles = async () => {}) 
     await intake.commit();
   };
   /** Returns the first byte of each page, then a space and those of the images. */
-  const restore = async () => {
-    if (files.get(ID) === undefined) return 'none';
+  const restore = async (checkpoint = files.get(ID)?.checkpoint) => {
+    if (checkpoint === undefined) return 'none';
     received.clear();
-    await files.send(ID, REF, { overlay: HOST, generation: 3, token: '' });
+    await files.send(checkpoint, REF, { overlay: HOST, generation: 3, token: '' });
     const letters = (isPage: boolean) => [...received].filter(([name]) => name.startsWith('memory') === isPage);
     return [true, false]
       .map((isPage) =>
@@ -64,22 +65,32 @@ function storeOn(disk: Disk, quotaBytes = 2 ** 30, flushFiles = async () => {}) 
       )
       .join(' ');
   };
-  return { files, open, save, restore };
+  const restorePrevious = async () => {
+    const previous = files.get(ID)?.previous;
+    return previous === undefined ? 'none' : await restore(previous.checkpoint);
+  };
+  return { files, open, save, restore, restorePrevious };
 }
 
-test('a power cut after any write leaves the old or the new checkpoint whole, and nothing else', async (t) => {
+test('a power cut after any write leaves the old or the new pair of checkpoints whole, and nothing else', async (t) => {
   const disk = new MemoryDisk();
   const store = storeOn(disk);
   const changes: readonly (readonly [string, () => Promise<void>])[] = [
-    ['aa aaa', () => store.save('a', [page(0, 'a'), page(1, 'a')])],
-    ['abb bbb', () => store.save('b', [page(1, 'b'), page(2, 'b')], true)],
-    ['abb bbb', () => store.files.setDelivered(ID, [1, 2, 3])],
-    ['c ccc', () => store.save('c', [fileOf(RESET_ENTRY), page(0, 'c')], true)],
-    ['none', () => store.files.remove(ID)],
+    ['aa aaa, none', () => store.save('a', [page(0, 'a'), page(1, 'a')])],
+    ['abb bbb, aa aaa', () => store.save('b', [page(1, 'b'), page(2, 'b')], true)],
+    ['abb bbb, aa aaa', () => store.files.amend(keyOf('b'), { delivered: [1, 2, 3] })],
+    ['abd ddd, abb bbb', () => store.save('d', [page(2, 'd')], true)],
+    ['abb bbb, none', () => store.files.drop(keyOf('d'))],
+    ['ebb eee, abb bbb', () => store.save('e', [page(0, 'e')], true)],
+    ['ebb eee, none', () => store.files.drop(keyOf('b'))],
+    ['c ccc, ebb eee', () => store.save('c', [fileOf(RESET_ENTRY), page(0, 'c')], true)],
+    ['none, none', () => store.files.remove(ID)],
+    ['f fff, none', () => store.save('f', [page(0, 'f')])],
+    ['none, none', () => store.files.drop(keyOf('f'))],
   ];
   const cuts = () =>
     [true, false].flatMap((names) => [true, false].map((contents) => disk.afterPowerCut({ names, contents })));
-  let before = 'none';
+  let before = 'none, none';
   for (const [after, change] of changes) {
     const during: MemoryDisk[] = [];
     disk.onChange = () => void during.push(...cuts());
@@ -89,9 +100,14 @@ test('a power cut after any write leaves the old or the new checkpoint whole, an
       ...cuts().map((each) => [each, [after]] as const),
     ]) {
       const next = storeOn(found);
-      t.true((allowed as readonly string[]).includes(await next.restore()), `between '${before}' and '${after}'`);
+      const pair = `${await next.restore()}, ${await next.restorePrevious()}`;
+      t.true((allowed as readonly string[]).includes(pair), `between '${before}' and '${after}'`);
       await next.files.settled(ID);
-      t.is(found.files.size, (next.files.get(ID)?.files ?? -1) + 1);
+      const manifest = found.files.get(`${ID}-1000.json`)?.bytes.toString() ?? '';
+      t.deepEqual(
+        [...found.files.keys()].filter((name) => name !== `${ID}-1000.json` && !manifest.includes(name)),
+        [],
+      );
     }
     before = after;
   }
@@ -187,6 +203,24 @@ test('a checkpoint that exceeds the quota or would fill the disk is refused, and
   disk.freeBytes = 2 ** 30;
   await t.throwsAsync(store.save('c', []), { code: 'PLUMP_DISK', message: /not enough space/ });
   t.is(await store.restore(), 'a aaa');
+});
+
+test('the previous checkpoint gives way to a new one, unless the newest has failed its trial', async (t) => {
+  const store = storeOn(new MemoryDisk(), 10_000);
+  for (const letter of 'abc') await store.save(letter, [page(0, letter)]);
+  t.deepEqual([await store.restore(), await store.restorePrevious()], ['c ccc', 'b bbb']);
+  await store.files.amend(keyOf('c'), { trialFailure: 'CRIU fails' });
+  await t.throwsAsync(store.save('d', [page(0, 'd')]), { message: /quota/ });
+  t.is(await store.restorePrevious(), 'b bbb');
+});
+
+test('the previous checkpoint is still there when a file of the newest is lost', async (t) => {
+  const disk = new MemoryDisk();
+  for (const letter of 'ab') await storeOn(disk).save(letter, [page(0, letter)]);
+  await disk.remove([...disk.files.keys()].find((name) => /bbbb.*pages/.test(name)) as string);
+  const store = storeOn(disk);
+  await t.throwsAsync(store.restore(), { code: 'PLUMP_INPUT', message: /damaged/ });
+  t.is(await store.restorePrevious(), 'a aaa');
 });
 
 test('on a real disk only the owner of the directory can reach the files, and the next agent reads them', async (t) => {

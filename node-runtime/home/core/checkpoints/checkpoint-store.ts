@@ -18,7 +18,7 @@ export interface SavedOutput extends FileState {
 
 /** Everything that a resume needs besides the images. checkpoint/manifest.ts stores it under these names, apart from `options`. */
 export interface Checkpoint extends Pick<Job, 'spec' | 'options' | 'cpuFlags' | 'xsave' | 'usedMs'> {
-  /** The id of the first job that it was taken of. A job has one checkpoint, which each newer one replaces. */
+  /** The id of the first job that it was taken of. All later checkpoints of the job have the same. */
   readonly id: string;
   /** The job, and the generation and token of the attempt that took it. */
   readonly job: string;
@@ -35,18 +35,22 @@ export interface Checkpoint extends Pick<Job, 'spec' | 'options' | 'cpuFlags' | 
   readonly outputs?: readonly SavedOutput[];
   /** After `--stop`: how many bytes of stdout, stderr and the terminal the job's deputy has written. */
   readonly delivered?: readonly number[];
+  /** Why its trial restore has failed. */
+  readonly trialFailure?: string;
 }
 
 /** What is stored under one id. */
 export interface CheckpointEntry {
   readonly id: string;
   readonly uid: number;
+  /** The size of the newest checkpoint, and the number of files that hold its images. */
   readonly bytes: number;
-  /** The number of files that hold its images. */
   readonly files: number;
   /** Missing if it cannot be read. `problem` then says why. */
   readonly checkpoint?: Checkpoint;
   readonly problem?: string;
+  /** The checkpoint before it, and the size of the files that only that one needs. */
+  readonly previous?: { readonly checkpoint: Checkpoint; readonly bytes: number };
 }
 
 /** Announces the images of a new checkpoint. */
@@ -64,7 +68,7 @@ export interface IntakeRequest {
 /** Receives a new checkpoint. The stored one stays whole until the commit, and disposal without one drops the new. */
 export interface Intake extends AsyncDisposable {
   readonly receivedBytes: number;
-  /** Replaces the stored checkpoint, and resolves when a power cut would leave the new one. */
+  /** Makes the stored checkpoint the previous one, and resolves when a power cut would leave the new one. */
   commit(checkpoint: Checkpoint): Promise<void>;
 }
 
@@ -75,9 +79,26 @@ export interface CheckpointStore {
   /** Resolves when the changes to this checkpoint that have begun are over. */
   settled(id: string): Promise<void>;
   /** Sends the images to a member that has prepared for them. @throws PlumpError PLUMP_INPUT if they are damaged */
-  send(id: string, ref: GuestRef, to: ImageTarget): Promise<void>;
-  setDelivered(id: string, delivered: readonly number[]): Promise<void>;
+  send(checkpoint: CheckpointKey, ref: GuestRef, to: ImageTarget): Promise<void>;
+  /** Adds to the record of a checkpoint, if that is still the newest. */
+  amend(checkpoint: CheckpointKey, facts: Pick<Checkpoint, 'delivered' | 'trialFailure'>): Promise<void>;
+  /** Removes this checkpoint, if it is still stored, and keeps the other one of its job. */
+  drop(checkpoint: CheckpointKey): Promise<void>;
   remove(id: string): Promise<void>;
+}
+
+/** Names one of the two checkpoints that are stored under an id. */
+export type CheckpointKey = Pick<Checkpoint, 'id' | 'token'>;
+
+/** The space that an entry takes on the disk. */
+export function storedBytes({ bytes, previous }: CheckpointEntry): number {
+  return bytes + (previous?.bytes ?? 0);
+}
+
+/** Whether a failed trial has left the previous checkpoint as the only one that is likely to work. */
+export function reliesOnPrevious({ checkpoint, previous }: CheckpointEntry): boolean {
+  const isPreviousSound = previous !== undefined && previous.checkpoint.trialFailure === undefined;
+  return isPreviousSound && checkpoint?.trialFailure !== undefined;
 }
 
 /** The id under which the job's checkpoint is stored. A job from `plumpos resume` keeps that of its predecessor. */
@@ -86,8 +107,14 @@ export function checkpointIdOf({ id, options }: Pick<Job, 'id' | 'options'>): st
 }
 
 export function checkpointOf(store: CheckpointStore | undefined, job: Job): Checkpoint | undefined {
+  return checkpointsOf(store, job)[0];
+}
+
+/** The job's stored checkpoints, newest first. */
+export function checkpointsOf(store: CheckpointStore | undefined, job: Job): Checkpoint[] {
   const entry = store?.get(checkpointIdOf(job));
-  return entry?.uid === job.spec.user.uid ? entry.checkpoint : undefined;
+  if (entry?.uid !== job.spec.user.uid) return [];
+  return [entry.checkpoint, entry.previous?.checkpoint].filter((checkpoint) => checkpoint !== undefined);
 }
 
 /** Tells the user of an ended job how to go on, if it has left a checkpoint. */

@@ -1,6 +1,7 @@
 // The checkpoints of a home: takes them on time or on request, lists and removes them, and admits a resume.
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
+import { KeyedSerialQueue } from '../../../base/serial-queue.ts';
 import { type Job, STOPPED_STATUS } from '../../../job/core/job.ts';
 import { endOf, hasEnded, isSettled, originOf } from '../../../job/core/job-state.ts';
 import type { CheckpointReport, CheckpointView } from '../../../model/checkpoint.ts';
@@ -8,16 +9,20 @@ import { FairSemaphore } from '../fair-semaphore.ts';
 import type { JobHook, Recovery, StartAnswer } from '../hooks.ts';
 import { LOCKED } from '../placement.ts';
 import {
+  type Checkpoint,
   type CheckpointEntry,
   checkpointIdOf,
   checkpointOf,
+  checkpointsOf,
   type CheckpointStore,
   resumeBlocker,
   resumeHint,
+  storedBytes,
 } from './checkpoint-store.ts';
 import { recoveryOf } from './recovery.ts';
 import { relaunch, type RelaunchDeps } from './relaunch.ts';
-import { takeCheckpoint, type TakeDeps } from './take-checkpoint.ts';
+import { takeCheckpoint, type TakeDeps, type Taken } from './take-checkpoint.ts';
+import { type TrialReport, trialRestore } from './trial-restore.ts';
 
 /** All checkpoints share home's network and disk, so more at one time would only pause each job for longer. */
 const MAX_TRANSFERS = 2;
@@ -44,6 +49,9 @@ export class Checkpoints implements JobHook {
   readonly #moves: Moves;
   readonly #saves = transferLimit();
   readonly #restores = transferLimit();
+  readonly #trials = transferLimit();
+  /** A job's next checkpoint waits for the trial of its last one. */
+  readonly #turns = new KeyedSerialQueue();
   /** When each job's next checkpoint is due, on the monotonic clock. It is infinite while one is taken. */
   readonly #dueAt = new WeakMap<Job, number>();
   /** Why each job's last checkpoint failed. */
@@ -66,25 +74,49 @@ export class Checkpoints implements JobHook {
     }
   }
 
-  /** Takes a checkpoint, after any migration or checkpoint in progress. @throws PlumpError with the reason */
+  /**
+   * Takes and tests a checkpoint, after any migration, checkpoint or trial in progress.
+   * @throws PlumpError with the reason
+   */
   async take(job: Job, { stops }: { readonly stops: boolean }): Promise<CheckpointReport> {
     const blocker = stops ? resumeBlocker(job.spec) : undefined;
     if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', `the job could not be resumed: ${blocker}`);
+    return await this.#turns.run(job.id, async () => {
+      const { checkpoint, report } = await this.#save(job, stops);
+      const trial = stops ? undefined : await this.#testWhileRunning(job, checkpoint);
+      this.#problems.delete(job);
+      if (stops) await this.#untilReported(job);
+      return { ...report, ...trial };
+    });
+  }
+
+  async #save(job: Job, stops: boolean): Promise<Taken> {
     await this.#saves.enter(this.#home.stop, () => {});
     let hasTurn = true;
     const onSent = () => {
       if (hasTurn) this.#saves.leave();
       hasTurn = false;
     };
-    const report = await this.#moves
+    return await this.#moves
       .withoutMoves(job, async (isUrgent) => {
         await this.#checkSavable(job);
         return await takeCheckpoint(this.#home, this.#store, job, { stops, isUrgent, onSent });
       })
       .finally(onSent);
-    this.#problems.delete(job);
-    if (stops) await this.#untilReported(job);
-    return report;
+  }
+
+  /** A checkpoint that fails stays until the next one begins, because a resume may still have more luck with it. */
+  async #testWhileRunning(job: Job, checkpoint: Checkpoint): Promise<TrialReport> {
+    await this.#trials.enter(this.#home.stop, () => {});
+    const outcome = await trialRestore(this.#home, job, checkpoint).finally(() => this.#trials.leave());
+    if (!('failure' in outcome)) return outcome;
+    await this.#store.amend(checkpoint, { trialFailure: outcome.failure });
+    throw new PlumpError('PLUMP_REFUSED', outcome.failure);
+  }
+
+  /** Whether a resume would try this checkpoint first. */
+  isNewest({ id, token }: Checkpoint): boolean {
+    return this.#store.get(id)?.checkpoint?.token === token;
   }
 
   /** The caller's checkpoints, and the jobs that have failed to get one. Root sees those of all users. */
@@ -162,17 +194,16 @@ export class Checkpoints implements JobHook {
   }
 
   /**
-   * Answers a deputy with the generation of the job's checkpoint and the highest generation so far, from which it can
-   * tell which input it may drop. `delivered` is its report after `--stop`.
+   * Answers a deputy with the generation of the job's oldest checkpoint and the highest generation so far, from which
+   * it can tell which input it may drop. `delivered` is its report after `--stop`.
    */
   async progress(id: string, deputyToken: string, delivered: readonly number[]): Promise<readonly [number, number]> {
     const job = this.#home.table.known(id);
     if (job?.deputy.token !== deputyToken) throw new PlumpError('PLUMP_DENIED', `there is no job ${id} of yours`);
-    const checkpoint = checkpointOf(this.#store, job);
-    if (checkpoint?.job !== id) return [0, job.lastGeneration];
-    if (delivered.length > 0 && endOf(job)?.status === STOPPED_STATUS)
-      await this.#store.setDelivered(checkpoint.id, delivered);
-    return [checkpoint.generation, job.lastGeneration];
+    const [newest, oldest = newest] = checkpointsOf(this.#store, job);
+    if (newest?.job === id && delivered.length > 0 && endOf(job)?.status === STOPPED_STATUS)
+      await this.#store.amend(newest, { delivered });
+    return [oldest?.job === id ? oldest.generation : 0, job.lastGeneration];
   }
 
   get #store(): CheckpointStore {
@@ -225,13 +256,14 @@ export class Checkpoints implements JobHook {
     return this.#home.table.live().find((job) => checkpointIdOf(job) === id);
   }
 
-  #viewOf({ id, uid, bytes, checkpoint, problem: damage }: CheckpointEntry): CheckpointView {
+  #viewOf(entry: CheckpointEntry): CheckpointView {
+    const { id, uid, checkpoint, problem: damage } = entry;
     const job = this.#liveJob(id);
-    const problem = damage ?? (job && this.#problems.get(job));
+    const problem = damage ?? (job && this.#problems.get(job)) ?? checkpoint?.trialFailure;
     return {
       id,
       uid,
-      bytes,
+      bytes: storedBytes(entry),
       ...(checkpoint && { taken: new Date(checkpoint.takenAt).toISOString() }),
       ...(job && { pid: job.deputy.pid }),
       argv: (checkpoint ?? job)?.spec.argv ?? [],

@@ -11,9 +11,9 @@ import { connectOnce, publishPorts } from '../job-links.ts';
 import { retryForever } from '../retry.ts';
 import { type StartDeps, startJob } from '../start.ts';
 import { byBalancer, type OfferDeps } from '../start-offers.ts';
-import { type Checkpoint, checkpointIdOf, checkpointOf } from './checkpoint-store.ts';
+import { type Checkpoint, checkpointIdOf, checkpointsOf } from './checkpoint-store.ts';
 import { type RestoreDeps, restoreOn, type RestoreFailure, targetsFor } from './restore-job.ts';
-import { checkFiles } from './saved-files.ts';
+import { changedFile } from './saved-files.ts';
 import { endOf, hasEnded, originOf } from '../../../job/core/job-state.ts';
 import { pollUntil, retryUntil } from '../../../base/poll-until.ts';
 
@@ -67,24 +67,51 @@ function startWhenDiskAllows(home: RelaunchDeps, job: Job): Promise<Started> {
   return retryUntil(() => startJob(home, job, [byBalancer(home)]), isDiskFull, polling);
 }
 
+/** Resumes from the newest checkpoint, or else from the one before it. */
 async function resume(home: RelaunchDeps, job: Job, transfers: FairSemaphore): Promise<string> {
   await home.checkpoints?.settled(checkpointIdOf(job));
-  const checkpoint = checkpointOf(home.checkpoints, job);
-  if (checkpoint === undefined) throw new PlumpError('PLUMP_REFUSED', 'its checkpoint is gone');
+  const [newest, previous] = checkpointsOf(home.checkpoints, job);
+  if (newest === undefined) throw new PlumpError('PLUMP_REFUSED', 'its checkpoint is gone');
   await untilFenced(home, job);
+  const failure = await resumeFrom(home, job, newest, transfers);
+  if (failure === undefined) return resumedText(home, job, newest);
+  if (!failure.isRestore || previous === undefined) throw new PlumpError('PLUMP_REFUSED', failure.text);
+  const again = await resumeFrom(home, job, previous, transfers);
+  if (again !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', `${failure.text}; the checkpoint before it failed too: ${again.text}`);
+  // The job now takes another course, to which the newer checkpoint does not belong.
+  await home.checkpoints?.drop(newest).catch((error: unknown) => home.event('job.trouble', messageOf(error)));
+  return `${resumedText(home, job, previous)}, because the newest one is unusable (${failure.text})`;
+}
+
+/** Returns undefined once the job runs. A failure has `isRestore` if the checkpoint may be its cause. */
+async function resumeFrom(
+  home: RelaunchDeps,
+  job: Job,
+  checkpoint: Checkpoint,
+  transfers: FairSemaphore,
+): Promise<RestoreFailure | undefined> {
   // A user who waits at `plumpos resume` gets the reasons at once.
   const timeoutMs = job.losses === undefined ? 0 : WAIT_FOR_MEMBER_MS;
   let failures: readonly RestoreFailure[] | undefined;
   let failedRestores = 0;
   const isOver = async () => {
-    if (home.files) await checkFiles(home.files, checkpoint);
-    failures = await tryTargets(home, job, checkpoint, transfers);
+    const change = home.files && (await changedFile(home.files, checkpoint));
+    // A job that was stopped has not changed its files itself, so its user may still put them back.
+    if (change !== undefined) failures = [{ text: change, isRestore: checkpoint.delivered === undefined }];
+    else failures = await tryTargets(home, job, checkpoint, transfers);
     failedRestores += failures?.filter(({ isRestore }) => isRestore).length ?? 0;
-    return failures === undefined || failedRestores >= MAX_FAILED_RESTORES;
+    return failures === undefined || change !== undefined || failedRestores >= MAX_FAILED_RESTORES;
   };
   await pollUntil(isOver, { clock: home.clock, intervalMs: RETRY_DELAY_MS, timeoutMs, signal: home.stop });
-  if (failures !== undefined)
-    throw new PlumpError('PLUMP_REFUSED', failures.map(({ text }) => text).join('; ') || 'no member can take it');
+  if (failures === undefined) return undefined;
+  return {
+    text: failures.map(({ text }) => text).join('; ') || 'no member can take it',
+    isRestore: failedRestores > 0,
+  };
+}
+
+function resumedText(home: RelaunchDeps, job: Job, checkpoint: Checkpoint): string {
   const age = durationText(Math.max(0, home.clock.wall() - checkpoint.takenAt) / 1000);
   const unchecked = home.files && checkpoint.files === undefined ? ', whose files cannot be checked' : '';
   return `resumed on ${home.liveness.name(job.host)} from a checkpoint of ${age} ago${unchecked}`;

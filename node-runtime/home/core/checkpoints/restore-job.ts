@@ -2,14 +2,14 @@
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';
 import { UNKNOWN_LAYOUT } from '../../../model/cpu-compatibility.ts';
-import type { Reservation } from '../../../model/guest.ts';
+import type { DumpRecord, Reservation } from '../../../model/guest.ts';
 import { mayBeOn } from '../constraints.ts';
 import type { Uses } from '../home-parts.ts';
 import { type SpecDeps, specFor } from '../host-spec.ts';
 import { routeToHost } from '../job-links.ts';
 import { cpuNeedAfterMove } from '../job-cpu.ts';
 import { imageCapacity } from '../transfer/image-capacity.ts';
-import { bestCandidates, type Candidate, placementBlockers } from '../placement.ts';
+import { bestCandidates, type Candidate, type Need, placementBlockers } from '../placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
 
@@ -28,8 +28,7 @@ export interface RestoreFailure {
  * for a job whose host shuts down.
  */
 export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkpoint) {
-  const { cpuFlags, xsave = UNKNOWN_LAYOUT, fitsCpus = [], dump } = checkpoint;
-  const need = { memoryBytes: memoryOf(job, checkpoint) + dump.bytes, cpuFlags, xsave, fitsCpus, moves: true };
+  const need = needOf(job, checkpoint);
   const places = await home.places();
   const isKept = home.settings().stayHome && typeof job.options.where !== 'object';
   const isAllowed = ({ overlay, self }: Candidate) => (isKept ? self : mayBeOn(home, job, overlay));
@@ -39,6 +38,12 @@ export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkp
     targets: groups.flatMap((group) => bestCandidates(group, need, home.random).map(({ overlay }) => overlay)),
     reasons: groups.flat().flatMap((place) => placementBlockers(place, need)),
   };
+}
+
+/** What a member must have to restore the checkpoint. */
+export function needOf(job: Job, checkpoint: Checkpoint): Need {
+  const { cpuFlags, xsave = UNKNOWN_LAYOUT, fitsCpus = [], dump } = checkpoint;
+  return { memoryBytes: memoryOf(job, checkpoint) + dump.bytes, cpuFlags, xsave, fitsCpus, moves: true };
 }
 
 /** Returns undefined once the job runs on the member. After a failure the job has no host again. */
@@ -56,16 +61,12 @@ export async function restoreOn(
     // Even at home the copy uses homefs, because CRIU must not open the job's files as root.
     await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false }));
     const [host, ref, { generation, token }] = [home.host(member), currentRef(home.self, job), job];
-    await step(() => host.reserve(ref, reservationFor(home, job, checkpoint)));
+    await step(() => host.reserve(ref, reservationFor(home, job, checkpoint, token)));
     const spec = await step(() => specFor(home, job, member, checkpoint.cpuFlags));
     await step(() => host.prepare(ref, spec));
     reached = 'images';
-    await step(async () => home.checkpoints?.send(checkpoint.id, ref, { overlay: member, generation, token }));
-    // Tasks that were stopped at the checkpoint run again: the signal that continued them since is not repeated.
-    const quiet = { ...checkpoint.dump.quiet, stopped: [] };
-    // No server holds the checkpoint's locks any more, so their tickets are void.
-    const homeLocks = (checkpoint.dump.homeLocks ?? []).map((lock) => ({ ...lock, file: '' }));
-    const dump = { ...checkpoint.dump, quiet, homeLocks };
+    await step(async () => home.checkpoints?.send(checkpoint, ref, { overlay: member, generation, token }));
+    const dump = dumpOf(checkpoint);
     if ((await step(() => host.restore(ref, spec, token, dump))) === 'queued') await step(() => host.prepared(ref));
     await step(() => routeToHost(home, job));
     reached = 'go';
@@ -85,12 +86,20 @@ export async function restoreOn(
   }
 }
 
+/** The record of the dump, as the `restore` step needs it. */
+export function dumpOf({ dump }: Checkpoint): DumpRecord {
+  // Tasks that were stopped at the checkpoint run again: the signal that continued them since is not repeated.
+  const quiet = { ...dump.quiet, stopped: [] };
+  // No server holds the checkpoint's locks any more, so their tickets are void.
+  return { ...dump, quiet, homeLocks: (dump.homeLocks ?? []).map((lock) => ({ ...lock, file: '' })) };
+}
+
 function memoryOf({ options }: Job, { memoryBytes }: Checkpoint): number {
   return Math.max(memoryBytes, options.memoryBytes);
 }
 
-function reservationFor({ self }: RestoreDeps, job: Job, checkpoint: Checkpoint): Reservation {
-  const { spec, token } = job;
+export function reservationFor({ self }: RestoreDeps, job: Job, checkpoint: Checkpoint, token: string): Reservation {
+  const { spec } = job;
   const address = addressOf(job);
   return {
     token,

@@ -42,17 +42,18 @@ function forwardedOutputs(userFiles: UserFiles, job: Job): Pick<SavedOutput, 'fd
   });
 }
 
-/** @throws PlumpError PLUMP_REFUSED, which names the first file that the job cannot continue with */
-export async function checkFiles(userFiles: UserFiles, { spec, files }: Checkpoint): Promise<void> {
-  if (files === undefined) return;
+/** Returns what has happened to the first file that the job cannot continue with, if there is one. */
+export async function changedFile(userFiles: UserFiles, { spec, files }: Checkpoint): Promise<string | undefined> {
+  if (files === undefined) return undefined;
   const states = await userFiles.identify(
     spec.user,
     files.map(({ path }) => path),
   );
   for (const [index, file] of files.entries()) {
     const change = changeOf(file, states[index]);
-    if (change !== undefined) throw changed(file, change);
+    if (change !== undefined) return changed(file, change).message;
   }
+  return undefined;
 }
 
 /**

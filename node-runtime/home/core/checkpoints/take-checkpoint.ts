@@ -11,24 +11,37 @@ import { adaptationFor, cpuNeedOf } from '../job-cpu.ts';
 import { type ResumeDeps, resumeOnHost } from '../transfer/resume-on-host.ts';
 import { precopy } from '../transfer/precopy.ts';
 import { Steps } from '../transfer/steps.ts';
-import { type Checkpoint, checkpointIdOf, type CheckpointStore, type Intake } from './checkpoint-store.ts';
+import {
+  type Checkpoint,
+  checkpointIdOf,
+  type CheckpointStore,
+  type Intake,
+  reliesOnPrevious,
+} from './checkpoint-store.ts';
 import { saveFiles } from './saved-files.ts';
-import { endOf } from '../../../job/core/job-state.ts';
+import { type TrialDeps, type TrialReport, trialRestore } from './trial-restore.ts';
+import { endOf, hasEnded } from '../../../job/core/job-state.ts';
 import { cpuKind } from '../../../model/cpu-rules.ts';
 
 /** Each incremental checkpoint adds files. Above these limits the next one sends all memory, and replaces them. */
 const MAX_FILES = 256;
 const MAX_SIZE_TO_MEMORY = 1.5;
 
-export type TakeDeps = ResumeDeps & Uses<'newToken' | 'members' | 'files' | 'reports'>;
+export type TakeDeps = ResumeDeps & TrialDeps & Uses<'newToken' | 'reports'>;
 
 export interface TakeOptions {
-  /** The job ends at the checkpoint instead of running on. */
+  /** The job ends at the checkpoint instead of running on, unless the trial restore fails. */
   readonly stops: boolean;
   /** Whether the job's host is waiting to be rid of it, which matters more than the checkpoint. */
   isUrgent(): boolean;
   /** Called when no more images travel. */
   onSent(): void;
+}
+
+/** A stored checkpoint, and the report on it. */
+export interface Taken {
+  readonly checkpoint: Checkpoint;
+  readonly report: CheckpointReport;
 }
 
 /** @throws PlumpError that says why there is no new checkpoint. The job then runs on, and its older one is whole. */
@@ -37,7 +50,7 @@ export async function takeCheckpoint(
   store: CheckpointStore,
   job: Job,
   options: TakeOptions,
-): Promise<CheckpointReport> {
+): Promise<Taken> {
   const startedAt = home.clock.now();
   const id = checkpointIdOf(job);
   const { memoryBytes, base } = await look(home, store, job);
@@ -61,35 +74,63 @@ export async function takeCheckpoint(
   const steps = new Steps(home.clock);
   const resume = () => steps.time('resume', resumeOnHost(home, job));
   let checkpoint: Checkpoint;
+  let trial: TrialReport | undefined;
   try {
     await home.life.beginSave(job, to.generation);
-    checkpoint = { id, memoryBytes, ...(await transfer(home, job, to, { steps, ...options }).finally(options.onSent)) };
-    if (options.stops) await commit(intake, job, checkpoint);
+    checkpoint = { id, memoryBytes, ...(await transfer(home, job, to, { steps, ...options })) };
+    if (options.stops) trial = await commitAndTest(home, store, job, { intake, checkpoint });
   } catch (error) {
     options.onSent();
     await resume();
     throw error;
   }
-  const text = `the job was stopped: 'plumpos resume ${id}' continues it`;
-  if (options.stops) await steps.time('resume', home.ending.end(job, { status: STOPPED_STATUS, text }));
+  options.onSent();
+  if (trial !== undefined) await steps.time('resume', stop(home, job, id, trial));
   else await settleBoth(commit(intake, job, checkpoint), resume());
-  return {
-    id,
-    pid: job.deputy.pid,
-    bytes: store.get(id)?.bytes ?? 0,
-    writtenBytes: intake.receivedBytes,
-    stillMs: steps.between('hold', 'resume'),
-    totalMs: home.clock.now() - startedAt,
-    stopped: options.stops,
-  };
+  const sizes = { bytes: store.get(id)?.bytes ?? 0, writtenBytes: intake.receivedBytes };
+  const times = { stillMs: steps.between('hold', 'resume'), totalMs: home.clock.now() - startedAt };
+  return { checkpoint, report: { id, pid: job.deputy.pid, ...sizes, ...times, stopped: options.stops, ...trial } };
+}
+
+/**
+ * The commit comes first, so that the checkpoint is there if the host fails during the trial.
+ * @throws PlumpError PLUMP_REFUSED if the trial fails. The older checkpoint is then the newest again.
+ */
+async function commitAndTest(
+  home: TakeDeps,
+  store: CheckpointStore,
+  job: Job,
+  { intake, checkpoint }: { readonly intake: Intake; readonly checkpoint: Checkpoint },
+): Promise<TrialReport> {
+  await commit(intake, job, checkpoint);
+  const outcome = await trialRestore(home, job, checkpoint);
+  checkAlive(job);
+  if ('failure' in outcome) {
+    await store.drop(checkpoint);
+    throw new PlumpError('PLUMP_REFUSED', `the job was not stopped, because ${outcome.failure}`);
+  }
+  // A resume that fails now has a cause that the user can remove, and must not go back to an earlier state.
+  const previous = store.get(checkpoint.id)?.previous;
+  if (outcome.tested && previous !== undefined) await store.drop(previous.checkpoint);
+  checkAlive(job);
+  return outcome;
+}
+
+function stop(home: TakeDeps, job: Job, id: string, { tested }: TrialReport): Promise<void> {
+  const text = `the job was stopped: 'plumpos resume ${id}' continues it${tested ? '' : ' from an untested checkpoint'}`;
+  return home.ending.end(job, { status: STOPPED_STATUS, text });
 }
 
 /** Asks the host for the job's size, and decides whether the new checkpoint may build on the stored one. */
 async function look(home: TakeDeps, store: CheckpointStore, job: Job) {
   const seen = currentCopyIn(await home.host(job.host).list(), job);
+  const stored = store.get(checkpointIdOf(job));
+  // The commit keeps only one older checkpoint, and that must be the sound one.
+  if (stored?.checkpoint && reliesOnPrevious(stored) && !hasEnded(job)) await store.drop(stored.checkpoint);
   const { checkpoint, files = 0, bytes = 0 } = store.get(checkpointIdOf(job)) ?? {};
   const isCompact = files < MAX_FILES && bytes <= MAX_SIZE_TO_MEMORY * (seen?.imageBytes ?? 0);
-  const base: NonNullable<ImageTarget['checkpoint']> = checkpoint && isCompact ? { base: checkpoint.token } : {};
+  const isBase = checkpoint !== undefined && checkpoint.trialFailure === undefined && isCompact;
+  const base: NonNullable<ImageTarget['checkpoint']> = isBase ? { base: checkpoint.token } : {};
   return { memoryBytes: seen?.memoryBytes ?? 0, base };
 }
 

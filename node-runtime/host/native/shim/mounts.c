@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "native/records.h"
+#include "overlay.h"
 
 static int flag_of(const char *name)
 {
@@ -199,7 +200,9 @@ static int apply_mount(const struct spec *spec, char *line)
 	if (target < 0)
 		return is_optional || (strcmp(fields[0], "mask") == 0 && errno == ENOENT) ? 0 : -1;
 	snprintf(at, sizeof at, "/proc/self/fd/%d", target);
-	int result = mount_by_kind(spec, fields[0], fields[1], at, (unsigned long)flags, fields[4]);
+	int result = strcmp(fields[0], "overlay") != 0 ? mount_by_kind(spec, fields[0], fields[1], at, (unsigned long)flags, fields[4])
+	             : overlay_cover(target, fields[4]) < 0 ? -1
+	                                                    : 1;
 	close(target);
 	if (result > 0) { /* reopen the target to reach the new mount, and set its flags */
 		target = open_target(spec->root, fields[2]);

@@ -1,7 +1,7 @@
 // Tests which changes to a job's files forbid its resume.
 import test from 'ava';
 import type { Checkpoint } from '#runtime/home/core/checkpoints/checkpoint-store.ts';
-import { checkFiles, continuedOutputs, saveFiles } from '#runtime/home/core/checkpoints/saved-files.ts';
+import { changedFile, continuedOutputs, saveFiles } from '#runtime/home/core/checkpoints/saved-files.ts';
 import type { FileState, UserFiles } from '#runtime/home/core/user-files.ts';
 import type { Job } from '#runtime/job/core/job.ts';
 
@@ -24,8 +24,8 @@ function filesWith(changes: Record<string, Partial<FileState> | 'missing'> = {})
 const saved = { spec: JOB.spec, ...(await saveFiles(filesWith(), JOB, HELD)) } as Checkpoint;
 
 test('a resume is refused with the name of a file that is another one, has shrunk, or is changed code', async (t) => {
-  const refuses = (changes: Parameters<typeof filesWith>[0], message: RegExp) =>
-    t.throwsAsync(checkFiles(filesWith(changes), saved), { message });
+  const refuses = async (changes: Parameters<typeof filesWith>[0], message: RegExp) =>
+    t.regex((await changedFile(filesWith(changes), saved)) ?? '', message);
   await refuses({ '/data': { identity: '7:2' } }, /^\/data was replaced/);
   await refuses({ '/data': 'missing' }, /^\/data was deleted/);
   await refuses({ '/data': { size: 9 } }, /^\/data has shrunk from 10 to 9 bytes/);
@@ -33,8 +33,8 @@ test('a resume is refused with the name of a file that is another one, has shrun
 });
 
 test('a data file may have grown, and a checkpoint without a record of its files resumes', async (t) => {
-  await t.notThrowsAsync(checkFiles(filesWith({ '/data': { size: 11, modified: '2' } }), saved));
-  await t.notThrowsAsync(checkFiles(filesWith({ '/data': 'missing' }), { spec: JOB.spec } as Checkpoint));
+  t.is(await changedFile(filesWith({ '/data': { size: 11, modified: '2' } }), saved), undefined);
+  t.is(await changedFile(filesWith({ '/data': 'missing' }), { spec: JOB.spec } as Checkpoint), undefined);
 });
 
 test('output continues in a rotated log, but neither in a replaced nor in a truncated result', async (t) => {
