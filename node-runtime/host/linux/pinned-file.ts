@@ -25,8 +25,8 @@ export function pinFile(pid: number, { target, fd }: OpenResource): PinnedFile |
 function openPath(link: string): number | undefined {
   try {
     return openSync(link, O_PATH);
-  } catch (error) {
-    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
+  } catch {
+    // The task has closed the file or has exited.
+    return undefined;
   }
 }
