@@ -120,6 +120,7 @@ export const FULL_PARTS: readonly Part[] = [
     ...BALANCE,
     ...LAB,
   ),
+  part('races', 'cluster', 'jobs move while they fork, exec and replace files (needs root)', ...JOBS),
   part('many-jobs', 'cluster', 'one home runs 2,000 jobs at once (needs root)', ...JOBS, ...BALANCE),
   part(
     'serve',

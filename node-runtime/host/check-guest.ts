@@ -61,10 +61,18 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
     );
 }
 
-/** CRIU opens files by name, and home may have given a name to another file since the source looked it up. */
-function replacedFiles({ files = [] }: DumpRecord, restored: readonly HeldFile[]): string[] {
+/**
+ * CRIU opens files by name, and home may have given a name to another file since the dump. If that happened before the
+ * source listed the job's files, the list lacks the name, and the task's file counts as deleted.
+ */
+function replacedFiles({ files, tasks }: DumpRecord, restored: readonly HeldFile[]): string[] {
+  if (files === undefined) return [];
   const inodes = new Map(files.map(({ path, inode }) => [path, inode]));
-  const isOther = ({ path, inode }: HeldFile) => inode !== undefined && !isSameInode(inodes.get(path) ?? inode, inode);
+  const held = new Set(tasks.flatMap((task) => task.files));
+  const isOther = ({ path, inode }: HeldFile) =>
+    inodes.has(path)
+      ? inode !== undefined && !isSameInode(inodes.get(path) ?? inode, inode)
+      : held.has(`${path} (deleted)`);
   return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
 }
 

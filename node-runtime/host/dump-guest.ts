@@ -27,7 +27,7 @@ import { flushGuest } from './flush-guest.ts';
 import type { Guest } from './guest.ts';
 import { readLocks } from './guest-locks.ts';
 import { readLastExecs } from './last-execs.ts';
-import { readHeldFiles } from './linux/held-files.ts';
+import { identifyHeldFiles } from './linux/held-files.ts';
 import { mfsLockBlockers } from './mfs-blockers.ts';
 import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
@@ -184,7 +184,7 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
       stopped: isStopped(task) && stopped.includes(task.hostPid),
       files: readHeldPaths(task.hostPid),
     })),
-    files: readHeldFiles(tasks, guest.spec),
+    files: await identifyHeldFiles(tasks, guest.spec),
     execs: readLastExecs(guest, tasks),
   };
 }

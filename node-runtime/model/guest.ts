@@ -86,7 +86,7 @@ const taskFacts = object({
 /** A file of home that the job has open or mapped. */
 const decodeHeldFile = object({
   path: bytes(4096),
-  /** Known if the job uses homefs, whose cached names may still lead to a file that home has replaced. */
+  /** It shows whether the name leads to another file by the time of a restore. */
   inode: optional(inodeText),
   /** It is a program, library or script, or is mapped privately. The job's memory depends on its contents. */
   isCode: boolean,

@@ -1,4 +1,5 @@
-// Lists the files of home that a job's stopped tasks have open or mapped, without any request to the file server.
+// Lists the files of home that a job's stopped tasks have open or mapped.
+import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
 import { readBytes, readText } from '../../linux/read-text.ts';
@@ -8,10 +9,14 @@ import type { JobSpec } from '../../model/job-spec.ts';
 import type { TaskStatus } from '../../model/task.ts';
 
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
+type Spec = Pick<JobSpec, 'mounts' | 'files'>;
+/** `link` leads to the file itself, whatever has its name now. */
+type LinkedFile = HeldFile & { readonly link: string };
 
 /** CRIU saves the contents of deleted files, and /proc shows a newline in a mapping's name ambiguously. */
 const UNNAMED = / \(deleted\)$|\\012/;
-const MAPPING = /^\S+ ...(.) \S+ \S+ (\d+) +(\/.*)$/gm;
+/** The names in map_files have no leading zeros. */
+const MAPPING = /^0*(\w+)-0*(\w+) ...(.) \S+ \S+ (\d+) +(\/.*)$/gm;
 /** These are read piece by piece while they run. */
 const SCRIPT_NAME = /\.(?:sh|bash|zsh|ksh|csh|[Rr]|pl|py|rb|lua|tcl|m|gp|awk|sql|jar)$/;
 const SHELL = /^(?:ba|da|z|k|mk|a|c|tc)?sh$/;
@@ -21,30 +26,59 @@ const FIRST_SHELL_FD = 10;
 const MAX_TASK_NAME = 15;
 const ACCESS_MODE = 3;
 
-export function readHeldFiles(tasks: readonly Task[], spec: Pick<JobSpec, 'mounts' | 'files'>): HeldFile[] {
+/** For a job that uses homefs. It sends no request to the file server. */
+export function readHeldFiles(tasks: readonly Task[], spec: Spec): HeldFile[] {
+  return linkedFiles(tasks, spec).map(({ path: name, isCode, inode }) => heldFile(name, isCode, inode));
+}
+
+/** For any job. On some file systems of a home, /proc shows other inode numbers than stat(2) and homefs do. */
+export async function identifyHeldFiles(tasks: readonly Task[], spec: Spec): Promise<HeldFile[]> {
+  if (spec.files !== undefined) return readHeldFiles(tasks, spec);
+  const files = linkedFiles(tasks, spec).map(async ({ path: name, isCode, link }) => {
+    const state = await stat(link, { bigint: true }).catch(() => undefined);
+    return heldFile(name, isCode, state?.ino.toString());
+  });
+  return await Promise.all(files);
+}
+
+function heldFile(name: string, isCode: boolean, inode: string | undefined): HeldFile {
+  return { path: name, isCode, ...(inode !== undefined && { inode }) };
+}
+
+function linkedFiles(tasks: readonly Task[], spec: Spec): LinkedFile[] {
   const isNamed = (name: string) => name.startsWith('/') && !UNNAMED.test(name) && isHomeFile(spec.mounts, name);
-  const files = new Map<string, HeldFile>();
+  const files = new Map<string, LinkedFile>();
   for (const task of tasks)
-    for (const { inode, ...file } of [...mappedFiles(task), ...openFiles(task, isNamed)]) {
+    for (const file of [...mappedFiles(task), ...openFiles(task, isNamed)]) {
       const isCode = file.isCode || files.get(file.path)?.isCode === true;
-      if (isNamed(file.path))
-        files.set(file.path, { ...file, isCode, ...(spec.files && inode !== undefined && { inode }) });
+      if (isNamed(file.path)) files.set(file.path, { ...file, isCode });
     }
   return [...files.values()];
 }
 
-function mappedFiles({ hostPid }: Task): HeldFile[] {
+function mappedFiles({ hostPid }: Task): LinkedFile[] {
   const mappings = [...readBytes(`/proc/${hostPid}/maps`).matchAll(MAPPING)];
-  return mappings.map(([, sharing, inode = '', name = '']) => ({ path: name, inode, isCode: sharing === 'p' }));
+  return mappings.map(([, start, end, sharing, inode = '', name = '']) => ({
+    path: name,
+    inode,
+    isCode: sharing === 'p',
+    link: `/proc/${hostPid}/map_files/${start}-${end}`,
+  }));
 }
 
-function openFiles(task: Task, isNamed: (name: string) => boolean): HeldFile[] {
+function openFiles(task: Task, isNamed: (name: string) => boolean): LinkedFile[] {
   const descriptors = readDescriptors(task.hostPid).filter(({ target }) => isNamed(target));
   return descriptors.map(({ fd, target }) => {
     const info = readText(`/proc/${task.hostPid}/fdinfo/${fd}`);
     const [flags = '0', inode] = [/^flags:\s+(\d+)/m.exec(info)?.[1], /^ino:\s+(\d+)/m.exec(info)?.[1]];
     const isReadOnly = (Number.parseInt(flags, 8) & ACCESS_MODE) === 0;
-    return { path: target, isCode: isReadOnly && isScript(task, fd, target), ...(inode !== undefined && { inode }) };
+    const link = `/proc/${task.hostPid}/fd/${fd}`;
+    return {
+      path: target,
+      link,
+      isCode: isReadOnly && isScript(task, fd, target),
+      ...(inode !== undefined && { inode }),
+    };
   });
 }
 
