@@ -58,7 +58,7 @@ test.serial('the licences, the manifest and the SBOM cover the newer CRIU and th
   const namesOf = (suite: string) => packages.filter((pkg) => pkg.suite === suite).map(({ name }) => name);
   const ofCriu = files.filter((file) => file.path.startsWith(NEWER_CRIU));
   t.true(ofCriu.length > 0 && ofCriu.every(({ suite }) => suite === 'forky'));
-  t.deepEqual(new Set(ofCriu.map(({ from }) => from)), new Set(namesOf('forky')));
+  t.deepEqual([...new Set(ofCriu.map(({ from }) => from))].toSorted(), namesOf('forky').toSorted());
   const paths = files.map((file) => file.path);
   for (const name of namesOf('forky')) t.true(paths.includes(`${NEWER_CRIU}licenses/${name}/copyright`), name);
   const ofKernel = namesOf('trixie-backports');
