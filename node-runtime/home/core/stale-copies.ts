@@ -44,6 +44,8 @@ export class StaleCopies {
   /**
    * The `clear` step. Waits until the member has removed this user's stale copies that may be running, because granting
    * access would let them write again. A job that has just ended is such a copy until its host has removed it.
+   * It also waits for the stopped copies of this job. A file server tells jobs apart but not their copies, so an older
+   * copy that ended later would release the locks of the new one.
    * @throws PlumpError PLUMP_REFUSED if a copy is not removed
    */
   async untilCleared(job: Job, member: string): Promise<void> {
@@ -56,10 +58,11 @@ export class StaleCopies {
     const { table, clock, stop } = this.#home;
     const { uid } = job.spec.user;
     const userJobs = table.all().filter((other) => other.staleCopies.length > 0 && other.spec.user.uid === uid);
-    const running = () => userJobs.flatMap((other) => other.staleCopies.filter((c) => c.member === member && c.runs));
+    const harmful = () =>
+      userJobs.flatMap((other) => other.staleCopies.filter((c) => c.member === member && (c.runs || other === job)));
     // Ignore jobs that end from now on. With many short jobs there would always be another one.
-    const copies = new Set(running());
-    const remaining = () => running().filter((copy) => copies.has(copy));
+    const copies = new Set(harmful());
+    const remaining = () => harmful().filter((copy) => copies.has(copy));
     const isOver = () => remaining().length === 0 || hasEnded(job) || !remaining().every((copy) => this.isGoing(copy));
     await pollUntil(isOver, { ...CLEAR_POLL, clock, signal: stop });
     if (remaining().length > 0)

@@ -1,6 +1,7 @@
 // How a stale copy that its host cannot remove affects the other jobs of its user.
 import test from 'ava';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { messageOf } from '#runtime/base/errors.ts';
 import { hasEnded } from '#runtime/job/core/job-state.ts';
 
 const leftOver = (room: MoveRoom) => room.events.filter((event) => event.startsWith('job.left-over'));
@@ -46,4 +47,20 @@ test("a migration gets no file access on the target until the user's stale copy 
   const moved = move();
   await room.clock.passGently(60_000);
   t.is((await moved).to, 'n1');
+});
+
+test("a job returns to a member only when its stopped copy there is gone, which would release the new one's locks", async (t) => {
+  const room = new MoveRoom();
+  const [first, second] = [room.member('n1').host, room.member('n2').host];
+  const job = await room.run('n1', { pid: 1001 });
+  const move = async (member: string) => {
+    const outcome = room.home.move(job, { member }).then(({ to }) => to, messageOf);
+    await room.clock.passGently(3000);
+    return await outcome;
+  };
+  for (let i = 0; i < 2; i++) first.faults.push({ on: 'discard', what: 'is refused' });
+  t.is(await move(second.overlay), 'n2');
+  t.regex(await move(first.overlay), /must first remove a stale copy/);
+  await room.clock.passGently(60_000);
+  t.is(await move(first.overlay), 'n1');
 });
