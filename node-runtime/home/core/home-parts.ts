@@ -20,7 +20,7 @@ export type Uses<Name extends keyof HomeParts> = Readonly<Pick<HomeParts, Name>>
 /** Each service is given only those that precede it. The caller fills `hooks` before the first job changes. */
 export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hooks: readonly JobHook[]) {
   const { clock, event, members, settings } = given;
-  const liveness = new HostLiveness(clock, given.memory);
+  const liveness = new HostLiveness(clock, given.memory, () => given.members());
   const host = (member: string) => withLivenessTracking(given.host(member), () => liveness.heard(member));
   const onJournalError = (error: unknown) => event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
   const table = new JobTable(given.journal, recovered, onJournalError);

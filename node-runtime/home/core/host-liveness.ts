@@ -28,12 +28,15 @@ export class HostLiveness {
   readonly #heard = new Map<string, number>();
   readonly #heardLate = new Map<string, number>();
   readonly #memory: MemberMemory;
+  readonly #current: () => readonly NodeView[];
   readonly #seen: Map<string, SeenMember>;
   #members: readonly NodeView[] = [];
   /** Whether another agent has run on this member since it booted. */
   readonly hasEarlierAgent: boolean;
 
-  constructor(clock: Clock, memory: MemberMemory) {
+  /** @param current lists the members now, including those that have joined since the last {@link see} */
+  constructor(clock: Clock, memory: MemberMemory, current: () => readonly NodeView[] = () => []) {
+    this.#current = current;
     this.#clock = clock;
     this.#memory = memory;
     this.#seen = new Map(memory.load());
@@ -90,7 +93,7 @@ export class HostLiveness {
   }
 
   name(member: string): string {
-    return this.#seen.get(member)?.name ?? member;
+    return (this.#seen.get(member) ?? this.#current().find(({ overlay }) => overlay === member))?.name ?? member;
   }
 
   statusOf(member: string): MemberStatus {

@@ -37,3 +37,9 @@ test('an unchanged member list is not saved again', (t) => {
   for (let i = 0; i < 3; i++) all.see([view('one', 1)]);
   t.is(memory.writes, 1);
 });
+
+test('a member that has only just joined is called by its name', (t) => {
+  const current = () => [{ overlay: 'fd00::1', name: 'n1' } as NodeView];
+  const named = new HostLiveness(new VirtualClock(), { load: () => new Map(), save: () => {} }, current);
+  t.deepEqual([named.name('fd00::1'), named.name('fd00::2')], ['n1', 'fd00::2']);
+});
