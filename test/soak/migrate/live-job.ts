@@ -14,6 +14,11 @@ export class LiveJob {
   /** The target of the migration in progress. */
   target: string | undefined;
   hasCheckpoint = false;
+  /**
+   * It has written nothing since the last look, and is left alone until it does. A connection that has lost packets waits
+   * for a retransmission, and moves without a break could swallow every one.
+   */
+  isStalled = false;
   /** The job's history, which is printed if it fails. */
   readonly story: string[] = [];
   /** The faults that may still end the job, each with the number of migrations that had been requested by then. */

@@ -100,13 +100,14 @@ export class Soak {
     }
   }
 
-  async #untilHung({ plan }: LiveJob, isOver: () => boolean): Promise<void> {
+  async #untilHung(job: LiveJob, isOver: () => boolean): Promise<void> {
     const intervalMs = (this.#options.pace.hangSeconds * 1000) / LOOKS_PER_HANG;
     for (let [last, looks] = ['', 0]; looks < LOOKS_PER_HANG; ) {
       await this.#lab.pause(intervalMs);
       if (isOver()) return;
-      const progress = await this.#head.progress(plan);
+      const progress = await this.#head.progress(job.plan);
       [last, looks] = [progress, progress === last ? looks + 1 : 0];
+      job.isStalled = looks > 0;
     }
   }
 
@@ -114,6 +115,7 @@ export class Soak {
     while (!isOver() && !this.#isClosing) {
       const { restMs, targets } = moves.next().value;
       await this.#lab.pause(restMs);
+      if (job.isStalled) continue;
       if (job.host === undefined) await this.#locate(job);
       if (this.#options.checkpointSeconds !== undefined) job.hasCheckpoint ||= await this.#head.hasCheckpoint(job.id);
       const { pid, host } = job;
