@@ -58,6 +58,45 @@ test('the page server never gets the code that CRIU injects into a page after se
   t.is(await run({ LD_PRELOAD: path.join(await nativePrograms(), 'dump-pipes.so') }), 'original');
 });
 
+/** Plays CRIU, which takes the steps in its arguments and is then killed, and prints what becomes of the job's PID 1. */
+const DYING_CRIU = `
+import ctypes, os, signal, sys
+POKE, CONT, SEIZE, INTERRUPT, SETSIGMASK = 5, 7, 0x4206, 0x4207, 0x420b
+libc, word = ctypes.CDLL(None), ctypes.c_ulong
+code = word(1)
+init, task = [os.fork() or signal.pause() for _ in range(2)]
+poke = lambda value: libc.ptrace(POKE, task, ctypes.byref(code), word(value))
+mask = lambda value: libc.ptrace(SETSIGMASK, task, word(8), ctypes.byref(word(value)))
+steps = dict(patch=lambda: poke(2), unpatch=lambda: poke(1), block=lambda: mask(2**64 - 1), unblock=lambda: mask(0),
+             run=lambda: libc.ptrace(CONT, task, None, None))
+criu = os.fork()
+if criu == 0:
+    for pid in init, task: libc.ptrace(SEIZE, pid, None, None), libc.ptrace(INTERRUPT, pid, None, None), os.waitpid(pid, 0)
+    for step in sys.argv[1:]: assert steps[step]() == 0
+    os.kill(os.getpid(), signal.SIGKILL)
+assert os.waitpid(criu, 0)[1] == signal.SIGKILL
+os.kill(init, signal.SIGTERM), os.kill(task, signal.SIGKILL)
+print('killed' if os.waitpid(init, 0)[1] == signal.SIGKILL else 'goes on')
+`;
+
+test('a job is killed with its CRIU exactly if a task would otherwise go on with a state that CRIU has changed', async (t) => {
+  const env = { LD_PRELOAD: path.join(await nativePrograms(), 'dump-pipes.so') };
+  const expected = {
+    '': 'goes on',
+    patch: 'killed',
+    block: 'killed',
+    'patch block run': 'killed',
+    'patch block unblock': 'killed',
+    'patch block unblock unpatch': 'goes on',
+    // This starts the parasite, which restores the task by itself.
+    'block run': 'goes on',
+  };
+  for (const [steps, outcome] of Object.entries(expected)) {
+    const { stdout } = await execa('python3', ['-c', DYING_CRIU, ...steps.split(' ').filter(Boolean)], { env });
+    t.is(stdout, outcome, steps);
+  }
+});
+
 test('an empty directory is archived and restored without tar, and any other one with it', async (t) => {
   const [directory, work] = [folderWith(t, []), folderWith(t, [])];
   const archive = path.join(work, 'tmpfs.tar.gz');

@@ -149,13 +149,17 @@ int group_stop(struct thread_group *group)
 	return 0;
 }
 
-void group_hold(struct thread_group *group)
+void group_stop_all(struct thread_group *group)
 {
-	struct user_regs_struct regs;
 	for (int round = 0; round < MAX_ROUNDS && group_seize(group) > 0 && group_stop(group) == 0;)
 		round++;
+}
+
+void group_continue_calls(struct thread_group *group, long options)
+{
+	struct user_regs_struct regs;
 	for (size_t i = 0; i < group->count; i++)
 		if (group->threads[i].state == THREAD_STOPPED)
-			continue_call(group->threads[i].tid, &group->threads[i].before, group->options, &regs);
+			continue_call(group->threads[i].tid, &group->threads[i].before, options, &regs);
 	free(group->threads);
 }

@@ -40,8 +40,11 @@ int group_seize(struct thread_group *group);
  */
 int group_stop(struct thread_group *group);
 
-/* Stops all threads that can be traced, continues their system calls and frees `threads`. */
-void group_hold(struct thread_group *group);
+/* Stops all threads that can be traced. */
+void group_stop_all(struct thread_group *group);
+
+/* Continues the system calls of the stopped threads, which keep these ptrace options, and frees `threads`. */
+void group_continue_calls(struct thread_group *group, long options);
 
 #pragma GCC visibility pop
 

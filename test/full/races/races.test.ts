@@ -1,9 +1,11 @@
 // Migrates jobs that are frozen at awkward moments: in a fork or an exec, with exiting threads or with replaced files.
+import path from 'node:path';
 import test from 'ava';
 import { inPython, script } from '../../helpers/job-scripts.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 
 const MOVES = 12;
+const KILL_CRIU = path.resolve(import.meta.dirname, '../../fixtures/soak/kill-criu.sh');
 
 const lab = new LabUnderTest();
 
@@ -29,6 +31,23 @@ for (const [what, activities] of Object.entries(ACTIVITIES))
     const output = await outputOf(`python3 - ${MOVES} ${activities} <<'END'\n${script('restless.py')}END`);
     t.is(output, `checked\n${MOVES} moves, status 0\n`);
   });
+
+test.serial('a job whose dumping CRIU is killed ends with 125, or goes on unharmed and migrates again', async (t) => {
+  await lab.ok('copy', KILL_CRIU, 'n1:/tmp/kill-criu.sh');
+  const outcomes = new Set<string>();
+  for (let delayMs = 2; delayMs < 40; delayMs += 2) {
+    const killer = lab.exec('n1', ['sh', '/tmp/kill-criu.sh', 'dump', `${delayMs / 1000}`, '30', '/tmp/ready']);
+    const output = await outputOf(`cd "$(mktemp -d -p .)"
+      plumpos run --on n1 ../restless threads >out 2>/dev/null </dev/null &
+      until [ -s out ]; do sleep 0.05; done
+      plumpos migrate $! n2 >/dev/null 2>&1 || plumpos migrate $! n2 >/dev/null 2>&1; moved=$?
+      touch stop; wait $!; status=$?
+      [ $status = 125 ] && echo lost || echo "moved $moved, status $status, $(tail -n 1 out)"`);
+    if ((await killer).status === 0) outcomes.add(output.trim());
+  }
+  outcomes.delete('lost');
+  t.deepEqual([...outcomes], ['moved 0, status 0, checked']);
+});
 
 test.serial('a job that leaves its home never gets a file that has taken the name of its open one', async (t) => {
   for (const delayMs of [0, 5, 10, 20, 40, 80]) {

@@ -150,9 +150,11 @@ function makeCase(when: Trial['when'], fault: Blow, overrides: Partial<Trial> = 
   return { ...trial, name: `${phaseText(trial)}: ${faultText(fault)}` };
 }
 
-/** Returns the allowed outcome: a job may be lost only with the machine that owns it, or with its home. */
+/** Returns the allowed outcome: a job may be lost only with the machine that owns it, its home or its dumping CRIU. */
 function fateOf(when: Trial['when'], fault: Blow, aborted: boolean): Fate {
   if (fault.kind === 'reboot') return 'ends with home';
+  // The source's CRIU may be killed while it has changed a task.
+  if (fault.kind === 'criu' && fault.machine === 'n1') return { mayBeLost: 'n1' };
   if (fault.kind !== 'power') return 'whole';
   if (fault.machine === 'head') return 'ends with home';
   const step = typeof when === 'object' ? when.operation.split('.')[1] : undefined;

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <sys/ptrace.h>
 
+#include "injection.h"
 #include "native/tracing/interrupted-call.h"
 #include "native/tracing/thread-group.h"
 #include "sent-pages.h"
@@ -16,8 +17,14 @@ static int is_held(pid_t tid)
 /* CRIU asks for one thread after the other. All of them stop when it asks for the first. */
 static int hold(pid_t tid)
 {
-	if (!is_held(tid))
-		group_hold(&(struct thread_group){ .pid = tid });
+	if (is_held(tid))
+		return 1;
+	struct thread_group group = { .pid = tid };
+	group_stop_all(&group);
+	injection_note_stop(tid);
+	injection_set_own(1);
+	group_continue_calls(&group, injection_options(tid));
+	injection_set_own(0);
 	return is_held(tid);
 }
 
@@ -52,5 +59,5 @@ long ptrace(int request, ...)
 		await_sent_pages();
 	if (request == PTRACE_DETACH)
 		reentry_apply(tid);
-	return ptrace_as_usual(request, tid, address, data);
+	return injection_ptrace(request, tid, address, data);
 }

@@ -45,8 +45,11 @@ int main(int argc, char **argv)
 		fprintf(stderr, "usage: freeze CGROUP-DIRECTORY\n");
 		return 2;
 	}
-	for (int pid; fscanf(processes, "%d", &pid) == 1;)
-		group_hold(&(struct thread_group){ .pid = pid, .skips_uninterruptible = 1 });
+	for (int pid; fscanf(processes, "%d", &pid) == 1;) {
+		struct thread_group group = { .pid = pid, .skips_uninterruptible = 1 };
+		group_stop_all(&group);
+		group_continue_calls(&group, 0);
+	}
 	for (int tid; fscanf(threads, "%d", &tid) == 1;)
 		hold_guarded(tid);
 	return write(open("cgroup.freeze", O_WRONLY | O_CLOEXEC), "1", 1) != 1;

@@ -18,6 +18,7 @@
 #include "home-files.h"
 #include "lifetime.h"
 #include "listeners.h"
+#include "parasite.h"
 #include "parent.h"
 #include "position.h"
 
@@ -102,8 +103,10 @@ static void serve_newcomer(void)
 {
 	struct stream_frame frame;
 	int got = stream_read(&newcomer, &frame);
-	if (got > 0 && frame.type == STREAM_QUIET)
+	if (got > 0 && frame.type == STREAM_QUIET) {
 		stream_open(&client, -1);
+		parasite_unmap();
+	}
 	if (got > 0 && frame.type == STREAM_UNSAVED) {
 		write_error = frame.arg;
 		flush_homefs();
