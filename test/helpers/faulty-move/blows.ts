@@ -50,6 +50,9 @@ export async function overcome(lab: LabUnderTest, blow: Blow): Promise<void> {
     );
     await lab.ok('start', blow.machine);
     await faultyAgents(lab, [blow.machine]);
+    // The head does not notice so short an absence, and still lists the member as alive.
+    const statesThere = () => lab.states(blow.machine).catch(() => []);
+    await lab.until(statesThere, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
   } else if (blow.kind === 'cut') {
     await lab.pause(blow.seconds * 1000);
     await lab.ok('mend');
