@@ -146,7 +146,9 @@ export class Guest {
 
   /** The limits that home has set, tightened by this host's own. */
   get limits(): CgroupLimits {
-    const { limits, nice } = this.spec;
+    const { nice } = this.spec;
+    // A trial also keeps the job's deleted files in memory, which a real copy has on home's disk.
+    const limits: JobSpec['limits'] = this.isTrial ? {} : this.spec.limits;
     const tasks = Math.min(limits.tasks ?? MAX_TASKS, MAX_TASKS);
     return { ...limits, ...this.restraint.cpuLimit(limits.cpuPercent), tasks, nice: this.niceHere(nice) };
   }

@@ -102,4 +102,19 @@ test.serial('a stop that no member can test says so, and a resume falls back if 
   t.regex(await step('finish'), new RegExp(`the newest checkpoint is unusable, so .*\n${UNHARMED}$`));
 });
 
+test.serial('a resume whose file is missing keeps the newest checkpoint, and never repeats older work', async (t) => {
+  const text = `cd "$(mktemp -d -p .)"; echo data >input
+    pause='pause() { touch at$1; until [ -e go$1 ]; do sleep 0.1; done; }'
+    plumpos run --on n1 --checkpoint 1h sh -c "$pause; pause 1; echo booked >>ledger; exec 3<input; pause 2" >/dev/null 2>&1 &
+    for step in 1 2; do
+      until [ -e at$step ]; do sleep 0.1; done
+      id=$(plumpos checkpoint --json $! | sed 's/.*"id":"\\([^"]*\\)".*/\\1/'); touch go1
+    done
+    kill -9 $!; wait $!; touch go2; mv input away
+    plumpos resume "$id" 2>&1; echo "status $?"
+    mv away input; plumpos resume "$id" 2>/dev/null; echo "status $?"; cat ledger`;
+  const { stdout, stderr } = await lab.as('head', 'alice', text);
+  t.regex(stdout, /input was deleted or renamed since the checkpoint.*\nstatus 125\nstatus 0\nbooked\n$/s, stderr);
+});
+
 testNothingLeftBehind(lab, ['n1', 'n2']);

@@ -35,6 +35,8 @@ export interface Checkpoint extends Pick<Job, 'spec' | 'options' | 'cpuFlags' | 
   readonly outputs?: readonly SavedOutput[];
   /** After `--stop`: how many bytes of stdout, stderr and the terminal the job's deputy has written. */
   readonly delivered?: readonly number[];
+  /** Its trial restore has worked while the job ran on. */
+  readonly isTested?: true;
   /** Why its trial restore has failed. */
   readonly trialFailure?: string;
 }
@@ -81,7 +83,7 @@ export interface CheckpointStore {
   /** Sends the images to a member that has prepared for them. @throws PlumpError PLUMP_INPUT if they are damaged */
   send(checkpoint: CheckpointKey, ref: GuestRef, to: ImageTarget): Promise<void>;
   /** Adds to the record of a checkpoint, if that is still the newest. */
-  amend(checkpoint: CheckpointKey, facts: Pick<Checkpoint, 'delivered' | 'trialFailure'>): Promise<void>;
+  amend(checkpoint: CheckpointKey, facts: Pick<Checkpoint, 'delivered' | 'isTested' | 'trialFailure'>): Promise<void>;
   /** Removes this checkpoint, if it is still stored, and keeps the other one of its job. */
   drop(checkpoint: CheckpointKey): Promise<void>;
   remove(id: string): Promise<void>;

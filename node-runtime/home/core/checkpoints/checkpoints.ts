@@ -109,7 +109,10 @@ export class Checkpoints implements JobHook {
   async #testWhileRunning(job: Job, checkpoint: Checkpoint): Promise<TrialReport> {
     await this.#trials.enter(this.#home.stop, () => {});
     const outcome = await trialRestore(this.#home, job, checkpoint).finally(() => this.#trials.leave());
-    if (!('failure' in outcome)) return outcome;
+    if (!('failure' in outcome)) {
+      if (outcome.tested) await this.#store.amend(checkpoint, { isTested: true });
+      return outcome;
+    }
     await this.#store.amend(checkpoint, { trialFailure: outcome.failure });
     throw new PlumpError('PLUMP_REFUSED', outcome.failure);
   }

@@ -75,13 +75,21 @@ async function resume(home: RelaunchDeps, job: Job, transfers: FairSemaphore): P
   await untilFenced(home, job);
   const failure = await resumeFrom(home, job, newest, transfers);
   if (failure === undefined) return resumedText(home, job, newest);
-  if (!failure.isRestore || previous === undefined) throw new PlumpError('PLUMP_REFUSED', failure.text);
+  if (previous === undefined || !isUnusable(newest, failure)) throw new PlumpError('PLUMP_REFUSED', failure.text);
   const again = await resumeFrom(home, job, previous, transfers);
   if (again !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `${failure.text}; the checkpoint before it failed too: ${again.text}`);
   // The job now takes another course, to which the newer checkpoint does not belong.
   await home.checkpoints?.drop(newest).catch((error: unknown) => home.event('job.trouble', messageOf(error)));
   return `${resumedText(home, job, previous)}, because the newest one is unusable (${failure.text})`;
+}
+
+/**
+ * Whether the failure lies in the checkpoint itself. Any other cause may pass, and the one before it would repeat work
+ * on files that have moved on. A stopped job has delivered all its work, so it goes back only if nothing else is left.
+ */
+function isUnusable({ isTested, delivered }: Checkpoint, { isDamaged, isRestore }: RestoreFailure): boolean {
+  return isDamaged === true || (isRestore === true && isTested !== true && delivered === undefined);
 }
 
 /** Returns undefined once the job runs. A failure has `isRestore` if the checkpoint may be its cause. */
@@ -97,9 +105,7 @@ async function resumeFrom(
   let failedRestores = 0;
   const isOver = async () => {
     const change = home.files && (await changedFile(home.files, checkpoint));
-    // A job that was stopped has not changed its files itself, so its user may still put them back.
-    if (change !== undefined) failures = [{ text: change, isRestore: checkpoint.delivered === undefined }];
-    else failures = await tryTargets(home, job, checkpoint, transfers);
+    failures = change === undefined ? await tryTargets(home, job, checkpoint, transfers) : [{ text: change }];
     failedRestores += failures?.filter(({ isRestore }) => isRestore).length ?? 0;
     return failures === undefined || change !== undefined || failedRestores >= MAX_FAILED_RESTORES;
   };
@@ -107,7 +113,8 @@ async function resumeFrom(
   if (failures === undefined) return undefined;
   return {
     text: failures.map(({ text }) => text).join('; ') || 'no member can take it',
-    isRestore: failedRestores > 0,
+    isRestore: failures.some(({ isRestore }) => isRestore),
+    isDamaged: failures.some(({ isDamaged }) => isDamaged),
   };
 }
 

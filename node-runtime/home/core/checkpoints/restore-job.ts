@@ -21,6 +21,8 @@ export interface RestoreFailure {
   readonly text: string;
   /** The member took the job and answered, but the images could not be sent or restored. */
   readonly isRestore?: boolean;
+  /** The stored images cannot be read, or have a wrong checksum. */
+  readonly isDamaged?: boolean;
 }
 
 /**
@@ -78,10 +80,11 @@ export async function restoreOn(
   } catch (error) {
     home.stop.throwIfAborted();
     if (!hasEnded(job)) await home.life.dropHost(job, { runs: reached === 'go' });
-    const isSilent = error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE';
+    const code = error instanceof PlumpError ? error.code : undefined;
     return {
       text: `${home.liveness.name(member)}: ${messageOf(error)}`,
-      isRestore: reached !== 'nothing' && !isSilent,
+      isRestore: reached !== 'nothing' && code !== 'PLUMP_UNREACHABLE',
+      isDamaged: code === 'PLUMP_INPUT',
     };
   }
 }

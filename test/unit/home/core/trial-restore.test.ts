@@ -79,10 +79,11 @@ test('any number of unusable periodic checkpoints leaves the last good one, from
 });
 
 test('a resume falls back from an untested checkpoint, which is then removed', async (t) => {
-  const { room, take, tokens, resume, good } = await saved();
+  const { room, job, take, tokens, resume, good } = await saved();
   room.checkpoints.spoils = true;
   for (const name of MEMBERS) room.member(name).place = { freeBytes: 0 };
-  await take(true);
+  await take(false);
+  await room.outcome(room.home.deputyGone(job));
   await t.throwsAsync(resume(), { message: /not enough memory/ });
   t.is(tokens().length, 2);
   for (const name of MEMBERS) room.member(name).place = {};
@@ -92,11 +93,35 @@ test('a resume falls back from an untested checkpoint, which is then removed', a
 
 test('both checkpoints stay if neither can be resumed', async (t) => {
   const { room, job, take, tokens, resume } = await saved();
+  for (const name of MEMBERS) room.member(name).place = { freeBytes: 0 };
   await take(false);
+  for (const name of MEMBERS) room.member(name).place = {};
   await room.outcome(room.home.deputyGone(job));
   for (const name of MEMBERS)
     room.member(name).host.faults.push({ on: 'restore', what: 'fails' }, { on: 'restore', what: 'fails' });
   await t.throwsAsync(resume(), { message: /the checkpoint before it failed too/ });
+  t.is(tokens().length, 2);
+});
+
+test('a failed restore of a tested checkpoint does not send the job back, and a later resume works', async (t) => {
+  const { room, job, take, tokens, resume } = await saved();
+  await take(false);
+  const both = tokens();
+  await room.outcome(room.home.deputyGone(job));
+  for (const name of MEMBERS) room.member(name).host.faults.push({ on: 'restore', what: 'fails' });
+  await t.throwsAsync(resume(), { message: /could not be resumed/ });
+  await resume();
+  t.deepEqual(tokens(), both);
+});
+
+test('a failed restore does not send a job back behind its untested stop', async (t) => {
+  const { room, job, take, tokens, resume } = await saved();
+  for (const name of MEMBERS) room.member(name).place = { freeBytes: 0 };
+  await take(true);
+  await room.outcome(room.home.checkpoints.progress(job.id, job.deputy.token, [0, 0, 0]));
+  for (const name of MEMBERS) room.member(name).place = {};
+  for (const name of MEMBERS) room.member(name).host.faults.push({ on: 'restore', what: 'fails' });
+  await t.throwsAsync(resume(), { message: /could not be resumed/ });
   t.is(tokens().length, 2);
 });
 
