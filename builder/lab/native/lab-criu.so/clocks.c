@@ -1,8 +1,9 @@
 /*
- * Lets the native lab's CRIU give a restored job its clocks. Writing the offsets of a time namespace needs CAP_SYS_TIME,
- * which the lab's machines lack, because it would also let them set this machine's clock. The kernel checks that
- * capability in the user namespace that owns the time namespace (time_namespaces(7)). This library therefore collects
- * the offsets, and makes CRIU enter a time namespace that a child has created in a user namespace of its own.
+ * Lets the native lab's CRIU give a restored job its clocks. Writing the offsets of a time namespace needs
+ * CAP_SYS_TIME, which the lab's machines lack, because it would also let them set this machine's clock. The kernel
+ * checks that capability in the user namespace that owns the time namespace (time_namespaces(7)). This library
+ * therefore collects the offsets, and makes CRIU enter a time namespace that a child has created in a user namespace of
+ * its own.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -23,6 +24,8 @@ static struct {
 	size_t length;
 } offsets;
 
+/* clang-tidy 14 loses track of va_start in every file but its first. */
+/* NOLINTBEGIN(clang-analyzer-valist.Uninitialized) */
 static int collect_offset(va_list args)
 {
 	size_t room = sizeof offsets.text - offsets.length;
@@ -41,6 +44,7 @@ int dprintf(int fd, const char *format, ...)
 	va_end(args);
 	return length;
 }
+/* NOLINTEND(clang-analyzer-valist.Uninitialized) */
 
 /* Runs in the child, which shares its descriptors with CRIU. Returns 0, or the errno of the step that failed. */
 static long create_namespace_at(int fd)

@@ -4,7 +4,6 @@
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,8 @@
 
 #include "native/raw-call.h"
 
-/* /proc/PID/limits has a heading, and then one line with fixed columns for each resource, in the order of their numbers. */
+/* /proc/PID/limits has a heading, and then one line with fixed columns for each resource, in the order of their
+ * numbers. */
 enum { SOFT_COLUMN = 26, HARD_COLUMN = 47, MAX_ARGUMENTS = 6 };
 
 static rlim_t parse_limit(const char *text)
@@ -54,15 +54,10 @@ static long raw_syscall(long number, const long args[MAX_ARGUMENTS])
 	return result;
 }
 
-/* CRIU calls prlimit through this function (criu/cr-dump.c). */
-long syscall(long number, ...)
+/* CRIU calls prlimit through this function (criu/cr-dump.c). Like the C library's, it takes all six arguments. */
+long syscall(long number, long a, long b, long c, long d, long e, long f)
 {
-	long args[MAX_ARGUMENTS];
-	va_list rest;
-	va_start(rest, number);
-	for (int i = 0; i < MAX_ARGUMENTS; i++)
-		args[i] = va_arg(rest, long);
-	va_end(rest);
+	const long args[MAX_ARGUMENTS] = { a, b, c, d, e, f };
 	long result = raw_syscall(number, args);
 	int is_denied_read = number == SYS_prlimit64 && result == -EPERM && args[2] == 0 && args[3] != 0;
 	return or_errno(is_denied_read ? limit_from_proc(args[0], args[1], (struct rlimit *)args[3]) : result);

@@ -6,6 +6,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/netlink.h>
+#include <stddef.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
@@ -23,15 +24,15 @@ static int tracks_no_connection(void)
 }
 
 /*
- * To list the connections of one namespace, the kernel walks the hash table of the whole machine, which takes over 10 ms
- * on a PC with 4 GB. If there are none, this turns the request into one for the expected connections, whose list is then
- * empty as well, and whose table is small.
+ * To list the connections of one namespace, the kernel walks the hash table of the whole machine, which takes over 10
+ * ms on a PC with 4 GB. If there are none, this turns the request into one for the expected connections, whose list is
+ * then empty as well, and whose table is small.
  */
 static void skip_empty_connection_table(const struct msghdr *message)
 {
 	const struct sockaddr_nl *to = message->msg_name;
-	if (to == NULL || message->msg_namelen != sizeof *to || to->nl_family != AF_NETLINK || message->msg_iovlen != 1 ||
-	    message->msg_iov->iov_len != NLMSG_LENGTH(sizeof(struct nfgenmsg)))
+	if (to == NULL || message->msg_namelen != sizeof *to || to->nl_family != AF_NETLINK ||
+	    message->msg_iovlen != 1 || message->msg_iov->iov_len != NLMSG_LENGTH(sizeof(struct nfgenmsg)))
 		return;
 	struct nlmsghdr *request = message->msg_iov->iov_base;
 	if (request->nlmsg_type == (NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET) && tracks_no_connection())

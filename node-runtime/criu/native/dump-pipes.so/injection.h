@@ -1,8 +1,8 @@
 /*
  * Ends the job if CRIU dies while a task has foreign code, registers or a foreign signal mask. The kernel would release
- * such a task, and it would crash or go on with a wrong state, while its parent might still end with status 0. For those
- * moments the job's PID 1 gets PTRACE_O_EXITKILL, so the kernel kills the whole job instead.
- * CRIU's parasite restores its task by itself when CRIU dies, so the long parts of a dump do not count.
+ * such a task, and it would crash or go on with a wrong state, while its parent might still end with status 0. For
+ * those moments the job's PID 1 gets PTRACE_O_EXITKILL, so the kernel kills the whole job instead. CRIU's parasite
+ * restores its task by itself when CRIU dies, so the long parts of a dump do not count.
  */
 #ifndef DUMP_INJECTION_H
 #define DUMP_INJECTION_H
