@@ -42,7 +42,7 @@ test('the table has agent kills, power cuts and link cuts before and after every
       for (const moment of ['', '.done']) t.truthy(named(`${phase}${moment}: ${fault}`), `${phase} ${fault}`);
 });
 
-test('a case allows a lost job only if its owner or its home fails', (t) => {
+test('a case allows a lost job only if its owner, its home or its dumping CRIU fails', (t) => {
   const fate = (name: string) => named(name).fate;
   t.deepEqual(fate('host.restore.done: power n1'), { mayBeLost: 'n1' });
   t.is(fate('host.restore.done: power n2'), 'whole');
@@ -54,7 +54,9 @@ test('a case allows a lost job only if its owner or its home fails', (t) => {
   t.is(fate('host.dump: power head'), 'ends with home');
   t.is(fate('away: reboot head'), 'ends with home');
   t.deepEqual(fate('away: cut n1 90 s'), { lost: 'n1' });
-  const mayBeGone = cases.filter((faultCase) => faultCase.fate !== 'whole');
+  t.deepEqual(fate('host.dump: criu n1 0.3 s'), { mayBeLost: 'n1' });
+  const others = cases.filter(({ name }) => !name.includes(': criu n1 '));
+  const mayBeGone = others.filter((faultCase) => faultCase.fate !== 'whole');
   t.true(mayBeGone.every(({ blow, name }) => ['power', 'reboot'].includes(blow.kind) || name === 'away: cut n1 90 s'));
 });
 
