@@ -97,6 +97,33 @@ test('a job is killed with its CRIU exactly if a task would otherwise go on with
   }
 });
 
+/** Plays CRIU, which dumps a connection and is killed or exits, and then the job, which reads from that connection. */
+const REPAIRING_CRIU = `
+import ctypes, os, signal, socket, sys
+TCP_REPAIR = 19
+libc = ctypes.CDLL(None)
+server = socket.create_server(('127.0.0.1', 0))
+socket.create_connection(server.getsockname()).send(b'data')
+connection = server.accept()[0]
+if os.fork() == 0:
+    connection.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
+    libc.openat64(os.open('.', os.O_RDONLY), b'tcp-stream-1.img', os.O_CREAT, 0o600)
+    os.kill(os.getpid(), signal.SIGKILL) if sys.argv[1] == 'killed' else libc.exit(0)
+os.wait()
+try: print(connection.recv(9).decode(), connection.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR))
+except PermissionError: print('in repair mode')
+`;
+
+test("a job's connections work after its CRIU was killed, and stay in repair mode after a whole dump", async (t) => {
+  const cwd = folderWith(t, []);
+  const preload = { LD_PRELOAD: path.join(await nativePrograms(), 'dump-pipes.so') };
+  const run = async (end: string, env = {}) =>
+    (await execa('python3', ['-c', REPAIRING_CRIU, end], { cwd, env })).stdout;
+  t.is(await run('killed'), 'in repair mode');
+  t.is(await run('killed', preload), 'data 1');
+  t.is(await run('exits', preload), 'in repair mode');
+});
+
 test('an empty directory is archived and restored without tar, and any other one with it', async (t) => {
   const [directory, work] = [folderWith(t, []), folderWith(t, [])];
   const archive = path.join(work, 'tmpfs.tar.gz');
