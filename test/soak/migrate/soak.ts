@@ -85,7 +85,7 @@ export class Soak {
     const { checkpointSeconds, say } = this.#options;
     const moves = movesOf(slot, this.#options);
     for (const plan of jobsOf(slot, this.#options, checkpointSeconds !== undefined)) {
-      await this.#until(() => this.#isHomeUp);
+      await this.#untilHomeSeesNodes();
       if (this.#isClosing) return;
       const job = new LiveJob(plan);
       this.#jobs.add(job);
@@ -98,6 +98,14 @@ export class Soak {
       await this.#recordVerdict(job);
       this.#jobs.delete(job);
     }
+  }
+
+  /** For a moment after its agent's start, home knows no other member, and refuses a job that must not run at home. */
+  async #untilHomeSeesNodes(): Promise<void> {
+    const { home } = this.#options.stage;
+    const seesNodes = async () => (await this.#lab.nodes(home).catch(() => [])).some(({ kind }) => kind === 'node');
+    while (!this.#hasFailed && !(this.#isHomeUp && (await seesNodes()) && this.#isHomeUp))
+      await this.#lab.pause(STEP_MS);
   }
 
   async #untilHung(job: LiveJob, isOver: () => boolean): Promise<void> {
