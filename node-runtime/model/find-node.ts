@@ -17,8 +17,9 @@ export function findNode<T extends NodeView>(nodes: readonly T[], query: string)
       node.addresses.includes(query) ||
       (query.length >= 6 && node.id.startsWith(query)),
   );
-  // A rebooted machine may be listed twice, so a living member takes precedence.
-  const living = found.filter(isLiving);
+  // A rebooted machine may be listed twice, so a living member takes precedence, and of two the later boot.
+  const alive = found.filter(isLiving);
+  const living = alive.filter((node) => !alive.some((other) => hasReplaced(other, node)));
   const matches = living.length > 0 ? living : found;
   const [only] = matches;
   if (only !== undefined && matches.length === 1) return only;
@@ -30,6 +31,10 @@ export function findNode<T extends NodeView>(nodes: readonly T[], query: string)
   throw new PlumpError('PLUMP_USAGE', `${matches.length} members are called '${query}'`, {
     hint: `use a number: ${numbers}`,
   });
+}
+
+function hasReplaced(later: NodeView, earlier: NodeView): boolean {
+  return later.booted > earlier.booted && later.macs.some((mac) => earlier.macs.includes(mac));
 }
 
 /** A member's number as openMosix printed it. */
