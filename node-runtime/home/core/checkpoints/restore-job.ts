@@ -32,7 +32,7 @@ export interface RestoreFailure {
 export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkpoint) {
   const need = needOf(job, checkpoint);
   const places = await home.places();
-  const isKept = home.settings().stayHome && typeof job.options.where !== 'object';
+  const isKept = isKeptHome(home, job);
   const isAllowed = ({ overlay, self }: Candidate) => (isKept ? self : mayBeOn(home, job, overlay));
   const fallback = places.filter((place) => place.self && !isAllowed(place) && job.losses !== undefined);
   const groups = [places.filter(isAllowed), fallback];
@@ -40,6 +40,16 @@ export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkp
     targets: groups.flatMap((group) => bestCandidates(group, need, home.random).map(({ overlay }) => overlay)),
     reasons: groups.flat().flatMap((place) => placementBlockers(place, need)),
   };
+}
+
+/** Whether `lstay` keeps the job at home. It does not apply to a job that names its member. */
+export function isKeptHome(home: RestoreDeps, job: Job): boolean {
+  return home.settings().stayHome && typeof job.options.where !== 'object';
+}
+
+/** Returns a function that runs one step of a restore, or rejects if the job has ended. */
+export function unlessEnded(job: Job): <T>(work: () => Promise<T>) => Promise<T> {
+  return (work) => (hasEnded(job) ? Promise.reject(new PlumpError('PLUMP_STOPPED', 'the job has ended')) : work());
 }
 
 /** What a member must have to restore the checkpoint. */
@@ -56,8 +66,7 @@ export async function restoreOn(
   member: string,
 ): Promise<RestoreFailure | undefined> {
   let reached: 'nothing' | 'images' | 'go' = 'nothing';
-  const step = <T>(work: () => Promise<T>) =>
-    !hasEnded(job) ? work() : Promise.reject(new PlumpError('PLUMP_STOPPED', 'the job has ended'));
+  const step = unlessEnded(job);
   try {
     await home.staleCopies.untilCleared(job, member);
     // Even at home the copy uses homefs, because CRIU must not open the job's files as root.

@@ -8,7 +8,15 @@ import type { Uses } from '../home-parts.ts';
 import { specFor } from '../host-spec.ts';
 import { bestCandidates, type Candidate, placementBlockers } from '../placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
-import { dumpOf, needOf, reservationFor, type RestoreDeps, type RestoreFailure } from './restore-job.ts';
+import {
+  dumpOf,
+  isKeptHome,
+  needOf,
+  reservationFor,
+  type RestoreDeps,
+  type RestoreFailure,
+  unlessEnded,
+} from './restore-job.ts';
 import { changedFile } from './saved-files.ts';
 
 /** One failure may be the member's. After this many the checkpoint counts as unusable. */
@@ -45,7 +53,7 @@ export async function trialRestore(
 /** Home comes first, because it has the images. `--on` does not count, since it only says where the program runs. */
 async function membersFor(home: TrialDeps, job: Job, checkpoint: Checkpoint) {
   const need = needOf(job, checkpoint);
-  const isKept = home.settings().stayHome && typeof job.options.where !== 'object';
+  const isKept = isKeptHome(home, job);
   const isAllowed = ({ self, overlay }: Candidate) =>
     self || overlay === job.host || (!isKept && maskBlocker(home, job, overlay) === undefined);
   const places = (await home.places()).filter(isAllowed);
@@ -64,8 +72,7 @@ async function trialOn(
   member: string,
 ): Promise<RestoreFailure | undefined> {
   let isRestoring = false;
-  const step = <T>(work: () => Promise<T>) =>
-    !hasEnded(job) ? work() : Promise.reject(new PlumpError('PLUMP_STOPPED', 'the job has ended'));
+  const step = unlessEnded(job);
   try {
     await home.staleCopies.untilUserCleared(job, member);
     const { generation, token } = await home.life.beginTrial(job, member);
