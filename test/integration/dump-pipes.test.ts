@@ -97,6 +97,54 @@ test('a job is killed with its CRIU exactly if a task would otherwise go on with
   }
 });
 
+/**
+ * Plays CRIU, which is killed while it freezes a task with a thread in a blocking write. It dies right after its
+ * interrupts, or while it waits for the main thread, which cannot stop until its child has opened a FIFO.
+ */
+const FREEZING_CRIU = `
+import ctypes, fcntl, os, select, signal, struct, sys, threading, time
+SEIZE, WAITID, SIZE = 0x4206, 247, 1 << 20
+libc = ctypes.CDLL(None)
+def until(condition):
+    while not condition(): time.sleep(0.01)
+def threads(name): return [open(f'/proc/{task}/task/{tid}/{name}').read() for tid in os.listdir(f'/proc/{task}/task')]
+os.mkfifo('fifo')
+init = os.fork() or signal.pause()
+reading, writing = os.pipe()
+task = os.fork()
+if task == 0:
+    writer = threading.Thread(target=os.write, args=(writing, bytes(SIZE)))
+    writer.start(), select.select([reading], [], [])
+    os.posix_spawn('/bin/true', ['true'], {}, file_actions=[(os.POSIX_SPAWN_OPEN, 0, 'fifo', os.O_RDONLY, 0)])
+    writer.join(), os._exit(0)
+os.close(writing)
+until(lambda: [stat.split()[2] for stat in threads('stat')] == ['D', 'S'])
+criu = os.fork()
+if criu == 0:
+    libc.ptrace(SEIZE, init, None, None)
+    if sys.argv[1] == 'at once':
+        code = struct.pack('HBBI' * 4, 0x20, 0, 0, 0, 0x15, 0, 1, WAITID, 6, 0, 0, 0x80000000, 6, 0, 0, 0x7fff0000)
+        assert libc.prctl(22, 2, struct.pack('HP', 4, ctypes.cast(code, ctypes.c_void_p).value)) == 0
+    libc.ptrace(SEIZE, task, None, None)
+    signal.pause()
+if sys.argv[1] == 'waiting':
+    sleeps = lambda: int(open(f'/proc/{criu}/status').read().split('\\nvoluntary_ctxt_switches:')[1].split()[0])
+    until(lambda: sleeps() > 100)
+    os.kill(criu, signal.SIGKILL)
+os.waitpid(criu, 0)
+os.close(os.open('fifo', os.O_WRONLY))
+written = len(os.fdopen(reading, 'rb').read())
+os.kill(init, signal.SIGTERM)
+print('killed' if os.waitpid(init, 0)[1] == signal.SIGKILL else 'whole write' if written == SIZE else 'short write')
+`;
+
+test('a job never goes on with a short write if its CRIU is killed during the freeze', async (t) => {
+  const env = { LD_PRELOAD: path.join(await nativePrograms(), 'dump-pipes.so') };
+  const run = async (moment: string) =>
+    (await execa('python3', ['-c', FREEZING_CRIU, moment], { cwd: folderWith(t, []), env })).stdout;
+  t.deepEqual([await run('at once'), await run('waiting')], ['killed', 'whole write']);
+});
+
 /** Plays CRIU, which dumps a connection and is killed or exits, and then the job, which reads from that connection. */
 const REPAIRING_CRIU = `
 import ctypes, os, signal, socket, sys

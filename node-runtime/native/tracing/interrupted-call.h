@@ -15,6 +15,9 @@
 /* timed-wait.c: a wait that has failed with EINTR, or whose timeout only this kernel knows. */
 void continue_wait(struct stopped_thread *thread, const struct sleep *before);
 
+/* timed-wait.c: whether an interrupt can end the current call of a thread that has not stopped yet. 1 if that is not known. */
+int can_be_cut_short(pid_t tid);
+
 /* transfer.c: a blocking read or write that has returned after a part of its bytes. */
 void continue_transfer(struct stopped_thread *thread);
 

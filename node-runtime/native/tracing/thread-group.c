@@ -130,9 +130,41 @@ static int has_only_stragglers(const struct thread_group *group)
 	return 1;
 }
 
+static void report_risk(const struct thread_group *group, int is_at_risk)
+{
+	if (group->on_risk != NULL)
+		group->on_risk(is_at_risk);
+}
+
+static void continue_stopped(struct thread_group *group, long options)
+{
+	struct user_regs_struct regs;
+	for (size_t i = 0; i < group->count; i++) {
+		struct group_thread *thread = &group->threads[i];
+		if (thread->state != THREAD_STOPPED || thread->is_continued)
+			continue;
+		report_risk(group, 1);
+		continue_call(thread->tid, &thread->before, options, &regs);
+		thread->is_continued = 1;
+	}
+}
+
+/* A thread can wait for home's files as long as the link is cut. That ends the risk, unless its own call is at risk. */
+static void use_long_wait(struct thread_group *group)
+{
+	int is_at_risk = 0;
+	continue_stopped(group, group->options);
+	for (size_t i = 0; i < group->count; i++) {
+		const struct group_thread *thread = &group->threads[i];
+		is_at_risk |= thread->state == THREAD_SEIZED && can_be_cut_short(thread->tid);
+	}
+	report_risk(group, is_at_risk);
+}
+
 /* No wait covers just these threads and leaves their stops unreported, so this polls. */
 int group_stop(struct thread_group *group)
 {
+	report_risk(group, 1);
 	for (size_t i = 0; i < group->count; i++)
 		if (group->threads[i].state == THREAD_SEIZED)
 			trace(PTRACE_INTERRUPT, group->threads[i].tid, 0, NULL);
@@ -142,6 +174,8 @@ int group_stop(struct thread_group *group)
 			pause.tv_nsec *= 2;
 		else if (has_only_stragglers(group))
 			break;
+		else if (group->on_risk != NULL)
+			use_long_wait(group);
 		if (polls == MAX_POLLS || call(SYS_nanosleep, (long)&pause, 0, 0, 0) < 0)
 			return -1;
 	}
@@ -157,9 +191,7 @@ void group_stop_all(struct thread_group *group)
 
 void group_continue_calls(struct thread_group *group, long options)
 {
-	struct user_regs_struct regs;
-	for (size_t i = 0; i < group->count; i++)
-		if (group->threads[i].state == THREAD_STOPPED)
-			continue_call(group->threads[i].tid, &group->threads[i].before, options, &regs);
+	continue_stopped(group, options);
+	report_risk(group, 0);
 	free(group->threads);
 }

@@ -16,14 +16,20 @@ struct group_thread {
 	pid_t tid;
 	enum thread_state state;
 	int gets_signals; /* it is the main thread or has children */
+	int is_continued; /* its interrupted call has been rewritten */
 	struct sleep before;
 };
 
-/* The caller sets the first three fields and frees `threads`. */
+/* The caller sets the first four fields and frees `threads`. */
 struct thread_group {
 	pid_t pid;
 	long options;              /* for PTRACE_SEIZE */
 	int skips_uninterruptible; /* a thread in the state D counts as gone, instead of being waited for */
+	/*
+	 * Optional. It gets 1 before a system call can be cut short, and 0 when each such call has been continued. With
+	 * this function, the calls are continued during a long wait for a thread, too.
+	 */
+	void (*on_risk)(int is_at_risk);
 	struct group_thread *threads;
 	size_t count;
 };

@@ -1,8 +1,12 @@
 /* Restarts an interrupted wait with the rest of its timeout. */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/futex.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 
@@ -104,4 +108,26 @@ void continue_wait(struct stopped_thread *thread, const struct sleep *before)
 		regs->rax = (uint64_t)-RESTART_NO_HANDLER;
 		shorten_timeout(thread, &WAITS[i], before);
 	}
+}
+
+/* The file system is not asked, because it may be what the thread is waiting for. */
+static int is_regular_file(pid_t tid, long fd)
+{
+	char path[64];
+	struct statx file;
+	snprintf(path, sizeof path, "/proc/%d/fd/%ld", (int)tid, fd);
+	return statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_TYPE, &file) == 0 && S_ISREG(file.stx_mode);
+}
+
+int can_be_cut_short(pid_t tid)
+{
+	const char *text = tracee_file(tid, "syscall");
+	char *arguments;
+	long number = strtol(text, &arguments, 10);
+	int result = arguments == text || number == SYS_getrandom || number == SYS_restart_syscall;
+	for (size_t i = 0; i < sizeof WAITS / sizeof *WAITS; i++)
+		result |= WAITS[i].number == number;
+	for (size_t i = 0; i < sizeof UNTIMED / sizeof *UNTIMED; i++)
+		result |= UNTIMED[i] == number && (number == SYS_semop || !is_regular_file(tid, strtol(arguments, NULL, 16)));
+	return result;
 }

@@ -19,12 +19,10 @@ static int hold(pid_t tid)
 {
 	if (is_held(tid))
 		return 1;
-	struct thread_group group = { .pid = tid };
+	struct thread_group group = { .pid = tid, .on_risk = injection_set_own };
 	group_stop_all(&group);
 	injection_note_stop(tid);
-	injection_set_own(1);
 	group_continue_calls(&group, injection_options(tid));
-	injection_set_own(0);
 	return is_held(tid);
 }
 

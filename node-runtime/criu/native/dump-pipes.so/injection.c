@@ -22,16 +22,21 @@ static struct patch {
 } patches[MAX_PATCHES];
 static size_t patch_count;
 
+static int needs_arming(void)
+{
+	return is_own_under_way || has_foreign_registers || patch_count > 0;
+}
+
 /* PID 1 is stopped whenever an injection begins or ends, even one into itself. */
 static long set_options(void)
 {
-	is_armed = is_own_under_way || has_foreign_registers || patch_count > 0;
+	is_armed = needs_arming();
 	return trace(PTRACE_SETOPTIONS, init, 0, (void *)(init_options | (is_armed ? PTRACE_O_EXITKILL : 0)));
 }
 
 static void update(void)
 {
-	if (init != 0 && is_armed != (is_own_under_way || has_foreign_registers || patch_count > 0))
+	if (init != 0 && is_armed != needs_arming())
 		set_options();
 }
 

@@ -14,7 +14,7 @@
 /* Notes a stopped process. The first one is the job's PID 1. */
 void injection_note_stop(pid_t pid);
 
-/* Marks the begin or the end of another such moment: an injection by this library, or the repair of a socket. */
+/* Marks the begin or the end of another such moment: a call that a freeze has cut short, or the repair of a socket. */
 void injection_set_own(int is_under_way);
 
 /* Returns the ptrace options that this process must keep during an injection. */
