@@ -63,6 +63,13 @@ test.serial('owners, the last of 41 groups and extended attributes are those of 
   t.is(await rig.sh(script), "4242:5039\nshared\nb'1'\n");
 });
 
+test.serial("another user's file can be read through an overlay, as in a trial restore", async (t) => {
+  await rig.asRoot(`mkdir -p home/lower empty overlay; echo foreign >home/lower/f
+    mount -t overlay -o lowerdir=one/lower:empty overlay overlay`);
+  t.is(await rig.sh('cat overlay/f'), 'foreign\n');
+  t.regex(await rig.sh('dd if=one/lower/f iflag=noatime'), /Operation not permitted/);
+});
+
 for (const kind of ['flock', 'lockf'])
   test.serial(`${kind} protects a counter that two hosts and home share`, async (t) => {
     const count = `for view in $H $A $A $B; do python3 fixtures/locks.py ${kind} $view/n & done; wait`;

@@ -95,6 +95,9 @@ int handles_open(struct request *request)
 	if ((flags & OPEN_FOR_EXEC) && access(FD_PATH(request->fd), X_OK) < 0)
 		return -errno;
 	int fd = reopen_node(node, (int)flags & PASSED_FLAGS);
+	/* An overlay on the host adds O_NOATIME, which needs ownership. The host has checked a task's own flag. */
+	if (fd < 0 && errno == EPERM && (flags & O_NOATIME))
+		fd = reopen_node(node, (int)flags & PASSED_FLAGS & ~O_NOATIME);
 	if (fd < 0)
 		return -errno;
 	changes_read(flags & O_TRUNC ? node : NULL);
