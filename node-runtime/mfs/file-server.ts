@@ -79,7 +79,7 @@ export class FileServer implements Disposable {
   }
 
   #start(socket: Socket, { actsAs, shownAs, isLocal }: Rights): ChildProcess {
-    const { program, shares, self } = this.#deps;
+    const { program, shares, self, log } = this.#deps;
     if (socket.destroyed) throw new PlumpError('PLUMP_STOPPED', 'the connection was closed');
     const ids = [accountOf(actsAs), `${shownAs.uid}`, `${shownAs.gid}`];
     const served = shares.served().flatMap(({ readOnly, path, source }) => [readOnly ? 'ro' : 'rw', path, source]);
@@ -88,6 +88,9 @@ export class FileServer implements Disposable {
     socket.destroy();
     this.#processes.add(child);
     const forget = () => this.#processes.delete(child);
+    child.on('exit', (_, signal) => {
+      if (signal !== null && !child.killed) log.error('an /mfs server process has crashed', { signal });
+    });
     return child.on('exit', forget).on('error', forget);
   }
 

@@ -1,6 +1,7 @@
 // Tests /mfs between three members in namespaces: its file operations, its rights and its failures.
 import test from 'ava';
 import { MfsRoom, type RoomJob } from '../helpers/mfs-room.ts';
+import { until } from '../helpers/plain-process.ts';
 
 const [ROOT, ALICE, BOB] = [0, 1000, 1001];
 const ALICES_JOB: RoomJob = { id: '0000000a', home: 'head', host: 'n1', uid: ALICE };
@@ -248,4 +249,14 @@ test.serial('a connection that does not follow the protocol is closed, and the s
   t.is(await room.sh('n2', ROOT, send(garbage)), '0\n');
   t.is(await room.sh('n2', BOB, 'ls /mfs/n1'), 'scratch\n');
   t.notRegex(room.log, /"level":"error"/);
+});
+
+test.serial('a server process that crashes is logged, and its client connects again', async (t) => {
+  await room.sh(
+    'n1',
+    ROOT,
+    'for pid in $(pidof mfs homefs); do grep -qz ^share$ /proc/$pid/cmdline && kill -SEGV $pid; done',
+  );
+  t.is(await room.sh('n2', BOB, 'until ls /mfs/n1 2>/dev/null; do sleep 0.2; done'), 'scratch\n');
+  await until('the crash is logged', () => /server process has crashed.*SIGSEGV/.test(room.log));
 });
