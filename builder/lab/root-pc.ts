@@ -14,6 +14,8 @@ const UP_MS = 300_000;
 const MEMORY_MB = 3072;
 /** With more emulated CPUs, programs with a JIT compiler, such as Node.js, occasionally crash (QEMU 7.2). */
 const CPUS = 1;
+/** The tests of the guard need AVX. */
+const CPU_MODEL = 'IvyBridge';
 
 /**
  * The local directories appear at the same paths in the PC. Changes to them stay in the PC's memory.
@@ -33,7 +35,7 @@ export async function startRootPc(
         name: 'plumpos-root',
         memoryMB: MEMORY_MB,
         firmware: 'bios',
-        cpu: 'qemu64',
+        cpu: CPU_MODEL,
         cpus: CPUS,
         accel: supplies.accel,
         drives: debian.layers.map(disk),

@@ -16,8 +16,6 @@ import { endOf } from '../helpers/room-command.ts';
 
 const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-guard-'));
 let programs: string;
-/** Without root, the integration tests run in a virtual PC whose CPU has no AVX. */
-const withAvx = /\bavx\b/.test(readFileSync('/proc/cpuinfo', 'latin1')) ? test.serial : test.serial.skip;
 
 test.before(async () => {
   [programs] = await Promise.all([nativePrograms([]), compileCpuCases(directory)]);
@@ -46,7 +44,7 @@ async function start(mode: string) {
   return { pid: child.pid as number, finish };
 }
 
-withAvx('after it is adapted to a K10, glibc executes no instruction that a K10 lacks', async (t) => {
+test.serial('after it is adapted to a K10, glibc executes no instruction that a K10 lacks', async (t) => {
   t.is(await (await start('steps')).finish(), 'too new\n');
   const { pid, finish } = await start('steps');
   t.is(adaptToK10([pid]), 'adapted');
@@ -54,7 +52,7 @@ withAvx('after it is adapted to a K10, glibc executes no instruction that a K10 
   t.is(await finish(), 'fine\n');
 });
 
-withAvx('a process with a live AVX register is refused, also in a signal frame, and is not harmed', async (t) => {
+test.serial('a process with a live AVX register is refused, also in a signal frame, and is not harmed', async (t) => {
   for (const [mode, reason] of [
     ['register', 'refused a thread uses registers that the target lacks'],
     ['handler', 'refused a thread is in a signal handler'],
