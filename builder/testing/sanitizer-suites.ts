@@ -17,7 +17,7 @@ function suite(programs: readonly string[], ...globs: string[]): Suite {
 export const SANITIZER_SUITES: readonly Suite[] = [
   suite(PROGRAMS, 'full/sanitizers/first'),
   suite(PROGRAMS, `integration/${JOB_TESTS}`, `integration/${OTHER_TESTS}`, 'integration/capture{,-refusals}'),
-  suite(['homefs'], 'full/homefs/*'),
+  suite(['homefs'], 'integration/homefs/*'),
   suite(['engine'], 'build/engine'),
   suite([], 'full/sanitizers/last'),
 ];

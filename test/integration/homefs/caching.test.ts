@@ -9,9 +9,11 @@ const { link } = await rig.addHost({ root: '/', work: 'home' });
 await rig.asRoot('mount --bind work root/mnt; mount --bind /dev root/dev; mount -t proc proc root/proc');
 test.after.always(() => rig[Symbol.asyncDispose]());
 
+const FUSE_READ = 15;
+
 /**
- * Lists the requests of a warm run, after a barrier as at the start of a job. It takes the best of several, because the
- * kernel may reclaim cached pages at any time.
+ * Lists the requests of the worst of three warm runs, each after a barrier as at the start of a job. Only the reads are
+ * those of the best run, because the kernel may reclaim cached pages at any time.
  */
 async function warmRequests(command: string): Promise<number[]> {
   const runs: number[][] = [];
@@ -22,7 +24,12 @@ async function warmRequests(command: string): Promise<number[]> {
     if (output !== '') throw new Error(output);
     runs.push([...link.requests]);
   }
-  return runs.reduce((best, run) => (run.length < best.length ? run : best));
+  const sorted = (isRead: boolean) =>
+    runs
+      .slice(2)
+      .map((run) => run.filter((opcode) => (opcode === FUSE_READ) === isRead))
+      .toSorted((a, b) => a.length - b.length);
+  return [...sorted(true)[0]!, ...sorted(false).at(-1)!];
 }
 
 test.serial('a warm start of Python waits for at most 5 requests', async (t) => {
