@@ -14,7 +14,7 @@ export const KINDS = {
   unit: { concurrency: 2, hangMinutes: 3, needsImage: false },
   fuzz: { concurrency: 2, hangMinutes: 5, needsImage: false },
   web: { concurrency: 1, hangMinutes: 5, needsImage: false },
-  integration: { concurrency: 1, hangMinutes: 5, needsImage: false },
+  integration: { concurrency: 2, hangMinutes: 5, needsImage: false },
   build: { concurrency: 1, hangMinutes: 15, needsImage: true },
   boot: { concurrency: 1, hangMinutes: 15, needsImage: true },
   cluster: { concurrency: 1, hangMinutes: 20, needsImage: true },
@@ -38,5 +38,7 @@ export interface Stage {
   readonly budgetMinutes: number;
   /** Whether its tests also need the 32-bit image. */
   readonly needs32BitImage?: boolean;
+  /** Neighbouring stages with the same name here use one virtual lab. */
+  readonly sharedLab?: string | undefined;
   readonly lanes: readonly (readonly Suite[])[];
 }

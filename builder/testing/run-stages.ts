@@ -6,6 +6,7 @@ import type { StageTime, TestOutcome, TestReport } from '../progress/test-report
 import { IMAGE_BUDGET_MINUTES } from './gate.ts';
 import { KINDS, type Stage } from './kinds.ts';
 import { runSuite, type SuiteContext } from './run-suite.ts';
+import { SharedLab } from './shared-lab.ts';
 
 /** The budget for the 32-bit image. Its first build compiles Linux, and later ones take seconds. */
 const SOURCE_BUILD_BUDGET_MINUTES = 20;
@@ -40,8 +41,13 @@ export async function runStages(stages: readonly Stage[], run: TestRun): Promise
   if (needsImage) await timed('image', IMAGE_BUDGET_MINUTES, () => buildCurrentImage(root, io));
   if (stages.some(({ needs32BitImage }) => needs32BitImage))
     await timed('image-i586', SOURCE_BUILD_BUDGET_MINUTES, () => buildCurrentImage(root, io, 'i586'));
-  for (const stage of stages)
-    await timed(stage.name, stage.budgetMinutes, () => runLanes(stage, { ...run, onOutcome }));
+  await using lab = new SharedLab(root);
+  for (const stage of stages) {
+    const [env, failedBefore] = [await lab.use(stage.sharedLab), counts.failed];
+    await timed(stage.name, stage.budgetMinutes, () => runLanes(stage, { ...run, env, onOutcome }));
+    // A test that has failed may have left jobs or faults behind.
+    if (counts.failed > failedBefore) await lab.stop();
+  }
   report.stages(times);
   const seconds = times.reduce((sum, time) => sum + time.seconds, 0);
   report.result(counts.passed, counts.failed, seconds);

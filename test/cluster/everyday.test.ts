@@ -1,12 +1,15 @@
 // The gate's cluster: a head and two nodes join, run jobs, migrate them, balance them and survive a power cut.
 import test from 'ava';
-import { withoutMoves } from '../helpers/job-output.ts';
+import type { JobView } from '#runtime/model/job.ts';
+import { expectRightAfterResume } from '../helpers/checkpoint-steps.ts';
+import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
 import { jobFile, script } from '../helpers/job-scripts.ts';
 import { onlyJob } from '../helpers/jobs-room.ts';
 import { lastSeq, movesAfter } from '../helpers/lab-events.ts';
 import { labLikeARoom, testNothingLeftBehind } from '../helpers/lab-fixtures.ts';
-import { endLoops, startLoops } from '../helpers/loops.ts';
-import { expectRightAfterResume, expectWholeAfterPrecopy } from '../helpers/migration-checks.ts';
+import { CAN_RUN_NATIVE } from '../helpers/lab.ts';
+import { jobsOf, startLoops } from '../helpers/loops.ts';
+import { aliceRuns, expectWholeAfterPrecopy } from '../helpers/migration-checks.ts';
 
 // The head and n1 are alike. n2 has no AVX and no XSAVE, so jobs are adapted and guarded there.
 const CPUS = ['head=IvyBridge', 'n1=IvyBridge', 'n2=Westmere,+rdrand'];
@@ -21,6 +24,8 @@ test.serial('a head and two nodes see each other, and showmap lists all three', 
   }
 });
 
+if (!CAN_RUN_NATIVE) testJobBasics(lab);
+
 test.serial(
   'a job on a node has the host name, user, directory and input of home, and returns its exit status',
   async (t) => {
@@ -34,14 +39,8 @@ test.serial(
 
 test.serial(
   'memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job',
-  async (t) => {
-    await lab.ok('copy', jobFile('kinds.py'), 'head:/home/alice/kinds.py');
-    const { status, stdout, stderr } = await asAlice(script('kinds.sh'));
-    t.is(status, 0, `${stdout}${stderr}`);
-    const lines = stdout.trim().split('\n');
-    t.deepEqual(withoutMoves(lines), ['holds 22', 'looked 0', 'looked 1', 'looked 2', 'looked 3'], stderr);
-    t.is(lines.length, 3 + 5, 'three moves');
-  },
+  // For root, the native cluster makes the whole round trip.
+  (t) => expectKindsAfterMoves(t, lab, CAN_RUN_NATIVE ? ['n1', 'n2'] : ['home', 'n1', 'n2', 'home']),
 );
 
 test.serial('the threads of a job lose no change while it migrates to and from a node with two CPUs', async (t) => {
@@ -49,44 +48,31 @@ test.serial('the threads of a job lose no change while it migrates to and from a
   await expectWholeAfterPrecopy(t, lab, { program: 'threads', megabytes: 24, targets: ['n1', 'n2'] });
 });
 
-test.serial('a job resumes from its checkpoint on another member', (t) => expectRightAfterResume(t, lab, 'head'));
+test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab, 'n2', 'n1'));
 
-// The members have five CPUs, so five loops need both nodes.
-test.serial('five loops started at home spread to the nodes by themselves, and each result is right', async (t) => {
+// The members have five CPUs, and home has two. So three loops leave, of which one at least is a plain one.
+test.serial('jobs and plain awk loops spread to the nodes by themselves, and each result is right', async (t) => {
   const seq = await lastSeq(lab);
   await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
   await lab.answer('head', '/v1/ctl', { body: { stay: false } });
   t.teardown(() => lab.answer('head', '/v1/ctl', { body: { stay: true } }));
-  const output = startLoops(lab, 5, '--home');
-  t.teardown(() => endLoops(lab));
-  await lab.until(
-    () => movesAfter(lab, seq),
-    (moves) => ['n1', 'n2'].every((name) => moves.some(({ fields }) => fields['to'] === name)),
-    300,
-  );
-  await endLoops(lab);
-  t.is(await output, 'whole\n'.repeat(5));
+  const endAll = () => asAlice('touch go plain-over');
+  t.teardown(endAll);
+  const jobs = startLoops(lab, 2, '--home');
+  const plain = asAlice(script('plain-loops.sh'));
+  const untilAway = (isEnough: (away: readonly JobView[]) => boolean) =>
+    lab.until(async () => (await jobsOf(lab)).filter(({ host }) => host !== 'head'), isEnough, 300);
+  // Until auto is on, only the jobs can leave.
+  await untilAway((away) => away.length > 0);
+  await aliceRuns(lab, 'plumpos auto on');
+  t.teardown(() => asAlice('plumpos auto off'));
+  await untilAway((away) => away.length >= 3 && new Set(away.map(({ host }) => host)).size === 2);
+  await endAll();
+  t.is(await jobs, 'whole\n'.repeat(2));
+  const { stdout, stderr } = await plain;
+  t.is(stdout, '1 whole\n2 whole\n3 whole\n', stderr);
   t.deepEqual([...new Set((await movesAfter(lab, seq)).map(({ fields }) => fields['why']))], ['load']);
 });
-
-test.serial(
-  'with auto on, five plain awk loops spread to the nodes and end with the right output and status',
-  async (t) => {
-    const seq = await lastSeq(lab);
-    await lab.answer('head', '/v1/ctl', { body: { stay: false } });
-    t.teardown(() => lab.answer('head', '/v1/ctl', { body: { stay: true } }));
-    const loops = asAlice(script('plain-loops.sh'));
-    t.teardown(() => asAlice('touch plain-over'));
-    await lab.until(
-      () => movesAfter(lab, seq),
-      (moves) => ['n1', 'n2'].every((name) => moves.some(({ fields }) => fields['to'] === name)),
-      300,
-    );
-    await asAlice('touch plain-over');
-    const { stdout, stderr } = await loops;
-    t.is(stdout, '1 whole\n2 whole\n3 whole\n4 whole\n5 whole\n', stderr);
-  },
-);
 
 testNothingLeftBehind(lab, ['n1', 'n2']);
 

@@ -1,54 +1,14 @@
-// Jobs that need no boot and no migration. As root they run in the native lab, which is much faster.
+// The gate's native cluster. Without root, everyday.test.ts runs these tests in its virtual PCs.
 import test from 'ava';
-import { expectAsAtHome } from '../helpers/as-at-home.ts';
-import { jobFile } from '../helpers/job-scripts.ts';
-import { LabUnderTest } from '../helpers/lab.ts';
-import { testNothingLeftBehind } from '../helpers/lab-fixtures.ts';
+import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
+import { labForJobs, testNothingLeftBehind } from '../helpers/lab-fixtures.ts';
 
-const WAL = 'a SQLite database in WAL mode works on only one member at a time';
+const lab = labForJobs();
 
-const lab = new LabUnderTest();
-const asAlice = (text: string) => lab.as('head', 'alice', text);
+testJobBasics(lab);
 
-test.before(async () => {
-  await lab.upNative('2', '--head');
-  await lab.on('head', 'plumpos', 'ctl', 'stay');
-});
-test.after.always(() => lab[Symbol.asyncDispose]());
-
-test.serial("a home's first jobs on a node all start when they arrive at the same time", async (t) => {
-  const { stdout, stderr } = await asAlice('for i in 1 2 3 4; do plumpos run --on n1 echo there & done; wait');
-  t.is(stdout, 'there\n'.repeat(4), stderr);
-});
-
-test.serial("root's jobs stay at home, and --on another member is refused", async (t) => {
-  const away = await lab.exec('head', ['plumpos', 'run', '--on', 'n2', '--', 'id']);
-  t.is(away.status, 125);
-  t.is(away.stderr, "plumpos run: root's programs stay at home (runuser -u NAME -- plumpos run …)\n");
-  t.is(await lab.on('head', 'plumpos', 'run', '--', 'id', '-u'), '0');
-});
-
-test.serial('a batch runs on several members through the queue, and its results are whole and in order', async (t) => {
-  await lab.ok('copy', jobFile('batch.sh'), 'head:/home/alice/batch.sh');
-  const { stdout, stderr } = await asAlice('sh batch.sh');
-  t.regex(stdout, /^1000000 2000000 3000000 4000000 5000000 6000000\nmembers: [23]\n$/, stderr);
-});
-
-test.serial('make on a node runs in parallel with the tokens of a make at home', (t) =>
-  expectAsAtHome(t, lab, 'jobserver', ['status 0']),
-);
-
-test.serial('appends from two members and from home keep every line', (t) =>
-  expectAsAtHome(t, lab, 'appends', ['900']),
-);
-
-test.serial('jobs with one WAL database run on one member, or wait for each other', (t) =>
-  expectAsAtHome(t, lab, 'databases', [
-    `second: 0 plumpos run: the job runs on n1, where named.db is open: ${WAL}`,
-    'first: 0 ok 40',
-    'second: 0 ',
-    'first: 0 ok 40',
-  ]),
+test.serial('a job with resources of 22 kinds migrates to both nodes and back home', (t) =>
+  expectKindsAfterMoves(t, lab, ['home', 'n1', 'n2', 'home']),
 );
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

@@ -61,10 +61,10 @@ export class HomeRig implements AsyncDisposable {
     return path.join(this.folder, name);
   }
 
-  /** Wraps a command so that it runs in the member's mount namespace. */
+  /** Wraps a command so that it runs in the member's mount and IPC namespaces. */
   inside(...argv: string[]): string[] {
     // nsenter's --wd is not used, because it resolves the directory outside the namespace.
-    const enter = ['nsenter', '-t', String(this.#holder?.pid), '-m'];
+    const enter = ['nsenter', '-t', String(this.#holder?.pid), '-m', '-i'];
     return [...enter, 'sh', '-c', 'cd "$0" && exec "$@"', this.path('work-here'), ...argv];
   }
 
@@ -104,7 +104,7 @@ export class HomeRig implements AsyncDisposable {
     const [node, script] = [this.path('tools/node'), this.path('tools/tools.cjs')];
     const tools = `#!/bin/sh\nexec ${node} --disable-warning=ExperimentalWarning ${script} "$@"\n`;
     mkdirSync(this.path('tools'));
-    cpSync(process.execPath, node);
+    writeFileSync(node, '');
     cpSync(path.join(await bundledRuntime(), 'tools.cjs'), script);
     cpSync(path.join(await bundledRuntime(), 'web.cjs'), this.path('tools/web.cjs'));
     writeFileSync(path.join(programs, 'plumpos-tools'), tools, { mode: 0o755 });
@@ -114,13 +114,17 @@ export class HomeRig implements AsyncDisposable {
     const script = [
       'mount --bind "$0/run" /run/plumpos',
       'mount -t overlay -o "lowerdir=/usr/lib,upperdir=$0/upper,workdir=$0/work" overlay /usr/lib',
+      'mount --bind "$1" "$0/tools/node"',
       'touch /run/plumpos/overlay',
       'unshare --net=/run/plumpos/overlay true',
       'echo ready',
       'exec sleep infinity',
     ].join('\n');
     mkdirSync('/run/plumpos', { recursive: true });
-    this.#holder = spawnTied(['unshare', '--mount', 'sh', '-ec', script, this.folder], 'pipe');
+    this.#holder = spawnTied(
+      ['unshare', '--mount', '--ipc', 'sh', '-ec', script, this.folder, process.execPath],
+      'pipe',
+    );
     const [text] = (await once(this.#holder.stdout as NonNullable<ChildProcess['stdout']>, 'data')) as [Buffer];
     if (`${text}` !== 'ready\n') throw new Error(`failed to set up the mount namespace: ${text}`);
   }

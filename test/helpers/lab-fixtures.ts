@@ -1,63 +1,94 @@
 // Labs that a test file starts before its first test and takes down after its last one.
+import { existsSync } from 'node:fs';
 import test from 'ava';
+import { criuTrouble } from '#runtime/model/criu-trouble.ts';
 import { jobFile, script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, upForJobs } from './jobs-room.ts';
-import { LabUnderTest } from './lab.ts';
+import { LabUnderTest, nativeOr } from './lab.ts';
 import { leftOver } from './left-over.ts';
 import { NodeDisks } from './node-disks.ts';
 
-const ALL_ALIVE = ['head alive', 'n1 alive', 'n2 alive'];
+const NODES = ['n1', 'n2'];
+const MEMBERS = ['head', ...NODES];
+const BALANCING_MEMORY = ['--memory', 'n1=256', '--memory', 'n2=512'];
 
-interface JobsLab {
+interface LabWithDisks {
   readonly lab: LabUnderTest;
   readonly disks: () => NodeDisks;
 }
 
-/** A head and the nodes n1 and n2, whose PCs have disks. Jobs migrate only when a test asks for it. */
-export function labForJobs(): JobsLab {
-  return startLab([], async () => {});
+/** A head and the nodes n1 and n2, which are native for root. Jobs migrate only when a test asks for it. */
+export function labForJobs(): LabUnderTest {
+  return startLab((lab) => upForJobs(lab, NODES, ...nativeOr()));
 }
 
-/**
- * Like {@link labForJobs}, but without the settings that make emulation fast: frames have 1500 bytes, addresses are
- * random, n1 has two CPUs, and the head's /home is on a disk.
- */
-export function labLikeARoom(home: 'ext4' | 'btrfs', ...options: string[]): JobsLab {
-  return startLab(['--mtu', '1500', '--cpus', 'n1=2', ...options], async (lab) => {
-    await lab.on('head', 'sh', '-c', script('home-disk.sh'), 'sh', home);
-    for (const name of ['head', 'n1', 'n2'])
-      await lab.on(name, 'sh', '-c', 'echo 2 >/proc/sys/kernel/randomize_va_space');
-  });
+/** Like {@link labForJobs}, but always in virtual PCs, with the shipped kernel. */
+export function virtualLabForJobs(): LabUnderTest {
+  return startLab((lab) => upForJobs(lab, NODES));
 }
 
-function startLab(options: readonly string[], prepare: (lab: LabUnderTest) => Promise<void>): JobsLab {
-  const lab = new LabUnderTest();
+/** Like {@link virtualLabForJobs}, and the nodes' PCs have disks. @param options for `lab up` */
+export function labWithDisks(
+  options: readonly string[] = [],
+  prepare?: (lab: LabUnderTest) => Promise<void>,
+): LabWithDisks {
   let disks: NodeDisks | undefined;
-  test.before(async () => {
-    disks = await NodeDisks.make(['n1', 'n2']);
-    await upForJobs(lab, ['n1', 'n2'], ...disks.options, ...options);
-    await prepare(lab);
-    await lab.settle('head', ALL_ALIVE);
+  const lab = startLab(async () => {
+    disks = await NodeDisks.make(NODES);
+    await upForJobs(lab, NODES, ...disks.options, ...options);
+    await prepare?.(lab);
   });
-  test.after.always(async () => {
-    await lab[Symbol.asyncDispose]();
-    await disks?.[Symbol.asyncDispose]();
-  });
+  test.after.always(() => disks?.[Symbol.asyncDispose]());
   return { lab, disks: () => disks as NodeDisks };
 }
 
-/** A head, a small node n1 and a larger node n2, all with one CPU of the same speed. Alice has loop.awk. */
+/**
+ * Like {@link labWithDisks}, but without the settings that make emulation fast: frames have 1500 bytes, addresses are
+ * random, n1 has two CPUs, and the head's /home is on a disk.
+ */
+export function labLikeARoom(home: 'ext4' | 'btrfs', ...options: string[]): LabWithDisks {
+  return labWithDisks(['--mtu', '1500', '--cpus', 'n1=2', ...options], async (lab) => {
+    await lab.on('head', 'sh', '-c', script('home-disk.sh'), 'sh', home);
+    for (const name of MEMBERS) await lab.on(name, 'sh', '-c', 'echo 2 >/proc/sys/kernel/randomize_va_space');
+  });
+}
+
+/** A head, n1 and n2, all with one CPU of the same speed, which are native for root. Alice has loop.awk. */
 export function labForBalancing(): LabUnderTest {
-  const lab = new LabUnderTest();
+  return startLab((lab) => upForBalancing(lab, nativeOr(...BALANCING_MEMORY)));
+}
+
+/** Like {@link labForBalancing}, but always in virtual PCs. n1 has little memory. */
+export function virtualLabForBalancing(): LabUnderTest {
+  return startLab((lab) => upForBalancing(lab, BALANCING_MEMORY));
+}
+
+async function upForBalancing(lab: LabUnderTest, options: readonly string[]): Promise<void> {
+  // A node that is added later has ordinary frames, and must get jobs all the same.
+  await lab.up('2', '--head', ...options, ...JUMBO_FRAMES, '--mtu', 'n3=1500');
+  await equallyFast(lab, MEMBERS);
+  await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
+}
+
+/** The test runner names a lab for the parts that share one, and stops it after the last of them. */
+function startLab(up: (lab: LabUnderTest) => Promise<void>): LabUnderTest {
+  const lab = new LabUnderTest(process.env['PLUMPOS_SHARED_LAB']);
   test.before(async () => {
-    // A node that is added later has ordinary frames, and must get jobs all the same.
-    await lab.up('2', '--head', '--memory', 'n1=256', '--memory', 'n2=512', ...JUMBO_FRAMES, '--mtu', 'n3=1500');
-    await lab.settle('head', ALL_ALIVE);
-    await equallyFast(lab, ['head', 'n1', 'n2']);
-    await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
+    if (!existsSync(lab.folder)) await up(lab);
+    await lab.settle(
+      'head',
+      MEMBERS.map((name) => `${name} alive`),
+    );
+    await untilAllCanMigrate(lab);
   });
   test.after.always(() => lab[Symbol.asyncDispose]());
   return lab;
+}
+
+/** A member tests its CRIU after it has joined, and after each restart of its agent. */
+export async function untilAllCanMigrate(lab: LabUnderTest): Promise<void> {
+  const troubles = async () => (await lab.nodes('head')).flatMap((member) => criuTrouble(member) ?? []);
+  await lab.until(troubles, (all) => all.length === 0);
 }
 
 /** Adds a test that the jobs of the tests before it left no process, mount, route or file on any member. */

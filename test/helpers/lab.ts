@@ -29,6 +29,11 @@ const WAIT_SECONDS = 180;
 
 export const CAN_RUN_NATIVE = process.getuid?.() === 0;
 
+/** The options of `lab up` for a test that needs no boot and no pre-copy: a native lab, or these without root. */
+export function nativeOr(...virtualOptions: string[]): string[] {
+  return CAN_RUN_NATIVE ? ['--native'] : virtualOptions;
+}
+
 /** The `plumpos lab` commands that only send a request to the lab process. */
 const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'speed', 'kill', 'off', 'start']);
 
@@ -122,11 +127,6 @@ export class LabUnderTest implements AsyncDisposable {
     const iso = path.join(finalFolder, 'plumpos.iso');
     this.isNative = args.includes('--native');
     return JSON.parse(await this.ok('up', ...args, '--iso', iso, '--json')) as MachineView[];
-  }
-
-  /** Like {@link up}, for a test that needs no boot and no pre-copy. Without root it gets virtual PCs all the same. */
-  upNative(...args: string[]): Promise<readonly MachineView[]> {
-    return this.up(...args, ...(CAN_RUN_NATIVE ? ['--native'] : []));
   }
 
   /** Runs a command on a machine and returns its trimmed stdout. @throws if it fails */

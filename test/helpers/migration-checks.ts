@@ -1,6 +1,5 @@
-// Checks of migrations and checkpoints that several labs repeat.
+// Checks of migrations that several labs repeat.
 import type { ExecutionContext } from 'ava';
-import type { CheckpointReport } from '#runtime/model/checkpoint.ts';
 import type { MoveReport } from '#runtime/model/job.ts';
 import { jobFile } from './job-scripts.ts';
 import type { LabUnderTest } from './lab.ts';
@@ -29,15 +28,4 @@ export async function expectWholeAfterPrecopy(
   t.deepEqual(lines.slice(targets.length), ['ready', 'whole']);
   for (const { steps } of lines.slice(0, targets.length).map((line) => JSON.parse(line) as MoveReport))
     t.regex(steps.map(({ name }) => name).join(' '), / link precopy .*hold /);
-}
-
-/** Stops a job on n1 with a checkpoint, resumes it on the target, and expects each line of its output once. */
-export async function expectRightAfterResume(t: ExecutionContext, lab: LabUnderTest, target = 'n2'): Promise<void> {
-  const step = (words: string) => aliceRuns(lab, `timeout 400 bash checkpoint.sh ${words}`);
-  await giveAlice(lab, 'steps.c', 'checkpoint.sh');
-  await step('start --on n1');
-  const { id } = JSON.parse(await aliceRuns(lab, 'plumpos checkpoint $(cat pid) --json --stop')) as CheckpointReport;
-  t.is(await step('ended'), 'status 75');
-  await step(`resume ${id} --on ${target}`);
-  t.is(await step('finish'), 'status 0\nthe output is right');
 }

@@ -2,7 +2,8 @@
 import path from 'node:path';
 import test from 'ava';
 import { migrate, upForJobs } from './jobs-room.ts';
-import { LabUnderTest } from './lab.ts';
+import { untilAllCanMigrate } from './lab-fixtures.ts';
+import { LabUnderTest, nativeOr } from './lab.ts';
 import { zdtmPrograms } from './zdtm.ts';
 
 /** @param refused the programs that cannot migrate, each with its reason */
@@ -10,8 +11,9 @@ export function testZdtm(moved: readonly string[], refused: Readonly<Record<stri
   const lab = new LabUnderTest();
   test.before(async () => {
     const programs = await zdtmPrograms([...moved, ...Object.keys(refused)]);
-    await upForJobs(lab, ['n1']);
+    await upForJobs(lab, ['n1'], ...nativeOr());
     await lab.settle('head', ['head alive', 'n1 alive']);
+    await untilAllCanMigrate(lab);
     await lab.ok('copy', path.join(programs, 'programs.tar'), 'head:/home/alice/programs.tar');
     await lab.on('head', 'tar', '-C', '/home/alice', '-xf', '/home/alice/programs.tar');
   });

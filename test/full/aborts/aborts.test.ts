@@ -7,7 +7,7 @@ import { jobFile } from '../../helpers/job-scripts.ts';
 import { migrate, onlyJob } from '../../helpers/jobs-room.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
-const { lab, disks } = labForJobs();
+const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 testWorstCase(lab, WORST.sourceAndTargetPartitioned);
@@ -72,7 +72,3 @@ test.serial('a migrating job never reads a file that replaced its own during the
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);
-
-test.serial('no byte has changed on the disks of the nodes', async (t) => {
-  t.deepEqual(await disks().changed(), []);
-});

@@ -3,7 +3,7 @@ import test from 'ava';
 import { expectAsAtHome } from '../../helpers/as-at-home.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
-const { lab } = labForJobs();
+const lab = labForJobs();
 
 test.serial('a background process migrates after its program has exited, and plumpos kill ends it', (t) =>
   expectAsAtHome(t, lab, 'background', ['status 4', 'ended']),

@@ -1,9 +1,9 @@
 // With `plumpos auto on`, CPU-bound processes spread by themselves, however a shell has started them.
 import test from 'ava';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
 import { countsOf, endLoops, jobsOf } from '../../helpers/loops.ts';
 
-const lab = labForBalancing();
+const lab = virtualLabForBalancing();
 
 const EACH = 'for i in 1 2 3 4; do';
 const STARTS = {

@@ -1,7 +1,8 @@
 // Jobs run, migrate and resume over a link with loss and delay, from a home on btrfs with subvolumes.
 import test from 'ava';
+import { expectRightAfterResume } from '../../helpers/checkpoint-steps.ts';
 import { labLikeARoom, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { aliceRuns, expectRightAfterResume, expectWholeAfterPrecopy } from '../../helpers/migration-checks.ts';
+import { aliceRuns, expectWholeAfterPrecopy } from '../../helpers/migration-checks.ts';
 
 const { lab } = labLikeARoom('btrfs', '--loss', '1', '--delay', '5');
 
@@ -16,7 +17,7 @@ test.serial('a job that keeps changing its memory arrives whole on a node', (t) 
   expectWholeAfterPrecopy(t, lab, { program: 'churn', megabytes: 16, targets: ['n1'] }),
 );
 
-test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab));
+test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab, 'n1', 'n2'));
 
 test.serial('no member was taken for dead', async (t) => {
   const events = await lab.events('head');

@@ -8,7 +8,7 @@ import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts
 import { copyProgram, migratePipeline } from '../../helpers/plain-lab.ts';
 import { compileFixture } from '../../helpers/plain-process.ts';
 
-const { lab } = labForJobs();
+const lab = labForJobs();
 
 test.serial('a process in a pipeline migrates twice and comes home, and its output is whole', async (t) => {
   const { stdout, stderr } = await migratePipeline(lab, 'best', 'home', 'n2');

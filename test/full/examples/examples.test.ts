@@ -4,8 +4,8 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { examplePrograms, installPrograms } from '../../helpers/example-programs.ts';
 import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const DIRECTORY = '/home/alice/examples';
@@ -15,9 +15,10 @@ test.before(async (t) => {
   t.timeout(1_200_000);
   const [programs] = await Promise.all([
     examplePrograms(),
-    lab.up('2', '--head', '--memory', '512', '--memory', 'head=1024', ...JUMBO_FRAMES),
+    lab.up('2', '--head', ...nativeOr('--memory', '512', '--memory', 'head=1024'), ...JUMBO_FRAMES),
   ]);
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
+  await untilAllCanMigrate(lab);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   await equallyFast(lab, ['head', 'n1', 'n2']);
   await installPrograms(lab, programs);
@@ -66,18 +67,6 @@ test.serial('MPI ranks migrate while they exchange messages', (t) =>
     '4 ranks are running',
     '4 ranks got every message',
   ]),
-);
-
-test.serial(
-  "a user's jobs reach each other from every member, and another user's jobs do not reach them",
-  async (t) => {
-    t.timeout(600_000);
-    const outcomes = { alice: 'reached reached', bob: 'dropped dropped' };
-    t.deepEqual(
-      (await lab.on('head', 'timeout', '500', `${DIRECTORY}/peers.sh`)).split('\n'),
-      Object.entries(outcomes).flatMap(([user, said]) => ['head', 'n1', 'n2'].map((on) => `${user} on ${on}: ${said}`)),
-    );
-  },
 );
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

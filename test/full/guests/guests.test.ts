@@ -1,4 +1,4 @@
-// A remote job has home's files, services and streams, sees nothing of its host, and outlives the agents.
+// A remote job has home's files, services and streams, and outlives the agents.
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { killAgent } from '../../helpers/agents.ts';
@@ -6,12 +6,12 @@ import { expectAsAtHome } from '../../helpers/as-at-home.ts';
 import { WORST } from '../../helpers/faulty-move/worst.ts';
 import { testWorstCase } from '../../helpers/faulty-move/worst-test.ts';
 import { COUNTER, expectedCounterOutput } from '../../helpers/job-output.ts';
-import { inPython, jobFile, script } from '../../helpers/job-scripts.ts';
+import { inPython, script } from '../../helpers/job-scripts.ts';
 import { onlyJob } from '../../helpers/jobs-room.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 import { migratePipeline } from '../../helpers/plain-lab.ts';
 
-const { lab } = labForJobs();
+const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 test.serial('a job on warm mounts sees every change that was made at home before its start', async (t) => {
@@ -76,16 +76,6 @@ test.serial(
     for (const size of seen.flat()) t.true(size < 1024, `${size} kB`);
   },
 );
-
-test.serial('a guest can neither see nor change anything of its host', async (t) => {
-  const [n2] = (await lab.nodes('head')).filter(({ name }) => name === 'n2');
-  await lab.ok('copy', jobFile('guest.py'), 'head:/home/alice/guest.py');
-  const { status, stdout, stderr } = await asAlice(
-    `plumpos run --on n2 -- python3 guest.py n2 ${n2?.overlay} ${n2?.addresses[0]} </dev/null`,
-  );
-  t.is(stdout, 'nothing more\n', stderr);
-  t.is(status, 0);
-});
 
 test.serial('a job survives the death of both agents and five seconds without a link to its host', async (t) => {
   const job = asAlice(`rm -f over; plumpos run --on n2 -- ${COUNTER}`);

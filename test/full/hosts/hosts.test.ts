@@ -5,10 +5,10 @@ import { settled } from '../../helpers/faulty-move/blows.ts';
 import { COUNTER, expectedCounterOutput } from '../../helpers/job-output.ts';
 import { jobFile, script } from '../../helpers/job-scripts.ts';
 import { disksForHome, migrate, onlyJob } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { labWithDisks, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 import { leftOver } from '../../helpers/left-over.ts';
 
-const { lab, disks } = labForJobs();
+const { lab, disks } = labWithDisks();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 test.serial('plumpos all runs a command on every member and prefixes each line with its name', async (t) => {

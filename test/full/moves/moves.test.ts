@@ -5,7 +5,7 @@ import { script } from '../../helpers/job-scripts.ts';
 import { randomAddresses } from '../../helpers/jobs-room.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
-const { lab, disks } = labForJobs();
+const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 test.serial(
@@ -52,14 +52,4 @@ test.serial(
   },
 );
 
-test.serial('an interactive shell on a node keeps working while it migrates', async (t) => {
-  const { status, stdout, stderr } = await asAlice(script('in-terminal.sh'));
-  t.is(status, 0, `${stdout}${stderr}`);
-  t.regex(stdout, /^count whole\nfine\n$/m);
-});
-
 testNothingLeftBehind(lab, ['n1', 'n2']);
-
-test.serial('no byte has changed on the disks of the nodes', async (t) => {
-  t.deepEqual(await disks().changed(), []);
-});

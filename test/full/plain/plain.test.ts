@@ -1,9 +1,9 @@
 // The ordinary processes of a node migrate by themselves.
 import test from 'ava';
 import type { ProveReport } from '#runtime/commands/prove/report.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
-const { lab } = labForJobs();
+const lab = virtualLabForJobs();
 
 test.serial("prove --plain spreads loops from a node, where the account's processes migrate by default", async (t) => {
   const { status, stdout, stderr } = await lab.exec(

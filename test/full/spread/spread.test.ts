@@ -2,12 +2,11 @@
 import test from 'ava';
 import type { ProveReport } from '#runtime/commands/prove/report.ts';
 import type { Counts } from '../../helpers/loops.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
 import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
 import { countsOf, endLoops, jobsOf, startLoops, describeCounts } from '../../helpers/loops.ts';
 
-const lab = labForBalancing();
+const lab = virtualLabForBalancing();
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);
 
 test.serial('prove uses both nodes through the balancer alone, and every result is right', async (t) => {
@@ -52,23 +51,6 @@ test.serial('six jobs spread by themselves, most to the fastest member, and a no
   );
   await endLoops(lab);
   t.is(await output, 'whole\n'.repeat(6));
-});
-
-test.serial('batch retries a lost job elsewhere, and the lost copy writes nothing after that', async (t) => {
-  const asAlice = (script: string) => lab.as('head', 'alice', script);
-  await lab.ok('copy', jobFile('batch-lost.sh'), 'head:/home/alice/batch-lost.sh');
-  const batch = asAlice('sh batch-lost.sh');
-  await asAlice('until [ -s tries ]; do sleep 0.5; done');
-  const [{ host = '' } = {}] = await jobsOf(lab);
-  await lab.ok('cut', host);
-  const ended = await batch;
-  await lab.ok('mend');
-  t.deepEqual(ended, { status: 0, stdout: 'retried\n', stderr: '' });
-  await lab.until(
-    () => lab.on(host, 'plumpos', 'ps', '--guests', '--json'),
-    (guests) => guests === '[]',
-  );
-  t.is((await asAlice('uniq tries')).stdout, 'first\nsecond\n');
 });
 
 test.serial('/run/hpc is removed when the member leaves', async (t) => {

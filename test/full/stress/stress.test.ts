@@ -4,7 +4,7 @@ import type { StressResult } from '#runtime/commands/stress/result.ts';
 import { jobFile } from '../../helpers/job-scripts.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
-const { lab } = labForJobs();
+const lab = labForJobs();
 const REPORT = '/tmp/report.html';
 
 async function expectPass(t: ExecutionContext, home: string, members: readonly string[], ...options: string[]) {

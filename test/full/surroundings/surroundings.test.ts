@@ -3,9 +3,9 @@ import test from 'ava';
 import { withoutMoves } from '../../helpers/job-output.ts';
 import { jobFile, script } from '../../helpers/job-scripts.ts';
 import { disksForHome } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
-const { lab } = labForJobs();
+const lab = virtualLabForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 test.serial('a job that exceeds --mem is killed on its host, and home reports the cause', async (t) => {

@@ -1,10 +1,9 @@
 // A checkpoint is tested without any harm to its job, and one that is unusable costs neither the job nor the one before.
 import test from 'ava';
-import type { CheckpointReport, CheckpointView } from '#runtime/model/checkpoint.ts';
-import { criuTrouble } from '#runtime/model/criu-trouble.ts';
 import { failAt, faultyAgents, goOn, hasFailedAt, killAgent } from '../../helpers/agents.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { checkpointSteps } from '../../helpers/checkpoint-steps.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
+import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
 import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
 
 const MEMBERS = ['head', 'n1', 'n2'];
@@ -21,18 +20,15 @@ const startWithFiles = (place: string) =>
     `KINDS='files mapped_file deleted_file locks inotify unix_sockets pipes' timeout 200 bash trial.sh start ${place}`,
   );
 const stop = (options = '') => lab.as('head', 'alice', `plumpos checkpoint $(cat pid) --stop ${options}`);
-const save = async (options = '') =>
-  JSON.parse(await alice(`plumpos checkpoint $(cat pid) --json ${options}`)) as CheckpointReport;
-const stored = async () => JSON.parse(await alice('plumpos checkpoint --list --json')) as CheckpointView[];
+const { save, stored } = checkpointSteps(lab);
 const arm = (name: string, place: string, action: string) => failAt(lab, name, [{ place, action }]);
 const reached = (name: string, place: string) => lab.until(() => hasFailedAt(lab, name, place), Boolean, 120);
 
 test.before(async () => {
-  await lab.upNative('2', '--head');
+  await lab.up('2', '--head', ...nativeOr());
   await faultyAgents(lab, MEMBERS);
   await lab.settle('head', ALL_ALIVE);
-  const canMigrate = async () => (await lab.nodes('head')).every((member) => criuTrouble(member) === undefined);
-  await lab.until(canMigrate, Boolean, 120);
+  await untilAllCanMigrate(lab);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   // The second trial is then on n1.
   await lab.on('n2', 'plumpos', 'ctl', 'block');

@@ -1,40 +1,19 @@
-// The balancer copes with members that refuse jobs, starve them, run out of memory or fail during migrations.
+// The balancer copes with members that starve jobs, run out of memory or fail during migrations.
 import test from 'ava';
 import type { JobPlan } from '../../soak/migrate/kinds.ts';
 import { JobsOnHead } from '../../soak/migrate/jobs-on-head.ts';
 import { judge } from '../../soak/migrate/verdict.ts';
-import { failAt, faultyAgents, killAgent } from '../../helpers/agents.ts';
+import { killAgent } from '../../helpers/agents.ts';
 import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
 import { jobsOf, Loops, describeCounts } from '../../helpers/loops.ts';
 
-const lab = labForBalancing();
+const lab = virtualLabForBalancing();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);
 /** Does what `plumpos ctl` does on the head, without starting Node.js beside the busy loops. */
 const set = (settings: Readonly<Record<string, boolean | number | string>>) =>
   lab.answer('head', '/v1/ctl', { body: settings });
-
-test.serial('an idle member that refuses every job is asked less often, and all jobs run', async (t) => {
-  await Promise.all([faultyAgents(lab, ['n1']), lab.on('n2', 'plumpos', 'ctl', 'block')]);
-  t.teardown(() => Promise.all([failAt(lab, 'n1', []), ctl('n2', 'noblock')]));
-  const always = Array.from({ length: 100 }, (_, k) => ({ place: 'guests.reserve', action: `fail ${k}` }));
-  const refusals = async () => (await lab.exec('n1', ['cat', '/run/plumpos/fault.done'])).stdout.length;
-  /** Starts a job and reports whether home asked n1 to take it. */
-  const isAsked = async () => {
-    const before = await refusals();
-    t.deepEqual(await lab.as('head', 'alice', 'plumpos run echo ran'), { status: 0, stdout: 'ran\n', stderr: '' });
-    return (await refusals()) > before;
-  };
-  await using _ = await Loops.start(lab, 1, '--nomig');
-  await failAt(lab, 'n1', always);
-  t.true(await lab.until(isAsked, (asked) => asked), 'the load sends jobs to n1');
-  // The pause doubles with each refusal, so it soon outlasts three starts, however slow they are.
-  const history = [true];
-  const isSpared = () => history.slice(-3).every((asked) => !asked);
-  while (history.length < 16 && !isSpared()) history.push(await isAsked());
-  t.true(isSpared(), history.join(' '));
-});
 
 test.serial('a host that starves a job loses it and gets no other for a while', async (t) => {
   const seq = await lastSeq(lab);

@@ -3,9 +3,8 @@ import test from 'ava';
 import type { ControlResult } from '#runtime/model/member-control.ts';
 import { killAgent } from '../../helpers/agents.ts';
 import { startBrowser } from '../../helpers/browser.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
+import { labForJobs } from '../../helpers/lab-fixtures.ts';
 import { tunnelTo } from '../../helpers/lab-tunnel.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
 import { jobsOf } from '../../helpers/loops.ts';
 import { dotOf, holdOver, memberOf, notice } from '../../helpers/web-page.ts';
 
@@ -13,13 +12,7 @@ const TIMEOUT_MS = 180_000;
 /** Counts without a gap or a repetition for as long as the file `counting` exists. */
 const COUNTER = 'i=0; while [ -e counting ]; do echo $((i += 1)); sleep 1; done';
 
-const lab = new LabUnderTest();
-test.before(async () => {
-  await upForJobs(lab, ['n1', 'n2']);
-  await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
-});
-test.after.always(() => lab[Symbol.asyncDispose]());
-
+const lab = labForJobs();
 const asAlice = async (script: string) => (await lab.as('head', 'alice', script)).stdout;
 
 test.serial('a job that was started in the page is dragged from n1 to n2 and runs on', async (t) => {
