@@ -1,11 +1,12 @@
-// Chooses the parts of the full tier that a change can affect.
+// Chooses the parts of the full tier that own the changed files.
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
 import { FULL_PARTS, type Part } from './full-tier.ts';
+import { OWNERS } from './owners.ts';
 
-/** Documentation, lint settings, the test runner, and tests that are outside the full tier. */
-const AFFECTS_NO_PART =
-  /\.md$|^(docs|\.ci|builder\/testing|test\/(unit|integration|build|boot|cluster|bench))\/|^(LICENSE|\.gitignore|biome\.json|knip\.json|oxlint\.config\.ts)$/;
+/** Documentation, settings of tools, the test runner, and tests that are outside the full tier. */
+const NO_PART =
+  /\.md$|^\.|^docs\/[^/]*$|^builder\/testing\/|^test\/(unit|merged|integration|web|build|boot|cluster|bench|soak)\/|^(LICENSE|biome\.json|knip\.json|oxlint\.config\.ts|(test\/)?tsconfig\.json)$/;
 
 /**
  * The files that differ between a commit and the working tree, untracked ones included.
@@ -22,11 +23,22 @@ export async function changedFiles(root: string, ref: string): Promise<readonly 
   return `${diff.stdout}\0${untracked.stdout}`.split('\0').filter((file) => file !== '');
 }
 
-/** The parts that cover these files. A file that no part claims, such as a shared helper, selects every part. */
+/** The names of the parts that own a file. A part owns its own tests. */
+export function ownersOf(file: string): readonly string[] {
+  const [, ownPart] = /^test\/full\/([^/]+)\//.exec(file) ?? [];
+  if (ownPart !== undefined) return [ownPart];
+  if (affectsNoPart(file)) return [];
+  const prefixes = Object.keys(OWNERS).filter((prefix) => file.startsWith(prefix));
+  const [longest = ''] = prefixes.toSorted((a, b) => b.length - a.length);
+  return OWNERS[longest] ?? [];
+}
+
+export function affectsNoPart(file: string): boolean {
+  return NO_PART.test(file) && !(file in OWNERS);
+}
+
+/** The parts that own any of these files. */
 export function partsForFiles(files: readonly string[]): readonly Part[] {
-  const covers = ({ name, covers: prefixes }: Part, file: string) =>
-    [`test/full/${name}/`, ...prefixes].some((prefix) => file.startsWith(prefix));
-  const relevant = files.filter((file) => !AFFECTS_NO_PART.test(file));
-  if (relevant.some((file) => !FULL_PARTS.some((part) => covers(part, file)))) return FULL_PARTS;
-  return FULL_PARTS.filter((part) => relevant.some((file) => covers(part, file)));
+  const names = new Set(files.flatMap(ownersOf));
+  return FULL_PARTS.filter(({ name }) => names.has(name));
 }

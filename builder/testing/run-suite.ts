@@ -10,6 +10,7 @@ import { startAvaPc } from '../lab/ava-in-pc.ts';
 import type { TestOutcome, TestReport } from '../progress/test-report.ts';
 import { runChecks } from './checks.ts';
 import { KINDS, type Suite } from './kinds.ts';
+import { mergeFiles } from './merged-files.ts';
 
 export interface SuiteContext {
   /** The checkout. */
@@ -17,6 +18,8 @@ export interface SuiteContext {
   readonly match: string | undefined;
   readonly report: TestReport;
   readonly io: Io;
+  /** Variables for all tests of the stage. */
+  readonly env: Readonly<Record<string, string>>;
   onOutcome(outcome: TestOutcome): void;
 }
 
@@ -38,7 +41,8 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
   if (kind === 'lint') {
     if (match === undefined) for await (const check of runChecks(root, io, nice)) add(check);
   } else {
-    const files = [...new Set(globSync([...globs], { cwd: root }))].toSorted();
+    const found = [...new Set(globSync([...globs], { cwd: root }))].toSorted();
+    const { files, env: merged } = kind === 'unit' ? mergeFiles(root, found) : { files: found, env: {} };
     const run = {
       ...KINDS[kind],
       files,
@@ -49,7 +53,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
     const problems =
       kind === 'integration' && process.getuid?.() !== 0
         ? await runInPcs(run, context)
-        : await runAva({ ...run, start: localAva(root, io.signal, nice, env) });
+        : await runAva({ ...run, start: localAva(root, io.signal, nice, { ...context.env, ...env, ...merged }) });
     for (const notes of problems) add({ name: 'every test file loads and ends', passed: false, notes });
   }
   report.kind(kind, (performance.now() - start) / 1000);
@@ -64,7 +68,8 @@ async function runInPcs(run: Omit<AvaRun, 'start'>, { root, report, io }: SuiteC
   const runs: Promise<readonly string[]>[] = [];
   for (const files of splitBySize(root, run.files, Math.min(MAX_PCS, cpus().length))) {
     const pc = pcs.use(await startAvaPc(root, { env: io.env, signal: io.signal, notice }));
-    const running = runAva({ ...run, files, start: pc.start, hangMinutes: EMULATION_FACTOR * run.hangMinutes });
+    const hangMinutes = EMULATION_FACTOR * run.hangMinutes;
+    const running = runAva({ ...run, files, start: pc.start, concurrency: 1, hangMinutes });
     // If the next PC fails to start, this run is rejected too, and nothing awaits it.
     running.catch(() => {});
     runs.push(running);

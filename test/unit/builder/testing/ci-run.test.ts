@@ -8,21 +8,30 @@ import { folderWith } from '../../../helpers/folder-with.ts';
 const PARTS = ['fuzz', 'i586', 'i586-boot', 'moves', 'hosts', 'head', 'web', 'roles'];
 
 const SCRIPTS = {
-  plumpos: `[ "$3" != --list ] || exec printf '%s   summary\\n' ${PARTS.join(' ')}
+  plumpos: `[ "$3 $4" != '--list --changed' ] || exec printf '%s   summary\\n' $CHANGED
+[ "$3" != --list ] || exec printf '%s   summary\\n' ${PARTS.join(' ')}
+[ "$1" != build ] || exit 0
 echo "\${3:-gate}" >>ran
 echo $(($(cat now) + 60 * ($# > 1 ? 6 : GATE_MINUTES))) >now
 [ "\${3:-gate}" != "$FAILING" ]`,
+  'bin/timeout': `[ "$5" != build ] || [ "$3" -ge $((60 * BUILD_MINUTES)) ] || exit 124
+shift 3; exec "$@"`,
   'bin/date': 'cat now',
-  'bin/git': 'echo "$COMMIT"',
+  'bin/git': '[ "$1" = log ] && echo 0 || echo "$COMMIT"',
 };
 
-async function runCi(t: ExecutionContext, { commit = 'a', gateMinutes = 33, failing = '' }) {
+/** @param buildMinutes the time that the 32-bit image needs */
+async function runCi(
+  t: ExecutionContext,
+  { commit = 'a', gateMinutes = 33, buildMinutes = 20, changed = '', failing = '' },
+) {
   const cwd = folderWith(t, ['.ci/run', 'bin/.keep']);
   copyFileSync(path.resolve(import.meta.dirname, '../../../../.ci/run'), path.join(cwd, '.ci/run'));
   writeFileSync(path.join(cwd, 'now'), '0');
   for (const [name, text] of Object.entries(SCRIPTS))
     writeFileSync(path.join(cwd, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  const env = { PATH: `${cwd}/bin:/usr/bin:/bin`, COMMIT: commit, GATE_MINUTES: `${gateMinutes}`, FAILING: failing };
+  const times = { GATE_MINUTES: `${gateMinutes}`, BUILD_MINUTES: `${buildMinutes}` };
+  const env = { PATH: `${cwd}/bin:/usr/bin:/bin`, COMMIT: commit, CHANGED: changed, FAILING: failing, ...times };
   const { exitCode, stdout } = await execa('sh', ['.ci/run'], { cwd, env, reject: false });
   return { exitCode, stdout, ran: readFileSync(path.join(cwd, 'ran'), 'utf8').trim().split('\n') };
 }
@@ -36,9 +45,16 @@ test('CI starts parts until minute 50, in an order that depends on the commit', 
   t.notDeepEqual((await runCi(t, { commit: 'b' })).ran, ran);
 });
 
-test('CI runs each part once, except those that compile a kernel', async (t) => {
-  const { ran } = await runCi(t, { gateMinutes: 0 });
-  t.deepEqual(ran.toSorted(), ['fuzz', 'gate', 'head', 'hosts', 'moves', 'roles', 'web']);
+test('CI runs the owners of the change first, then a job on a 586, and each other part once', async (t) => {
+  const { ran } = await runCi(t, { gateMinutes: 0, changed: 'i586-boot roles web' });
+  t.deepEqual(ran.slice(0, 4), ['gate', 'roles', 'web', 'i586']);
+  t.deepEqual(ran.slice(4).toSorted(), ['fuzz', 'head', 'hosts', 'moves']);
+});
+
+test('without the time to build its kernel, CI runs a job on a 586 only if that is cached', async (t) => {
+  const { exitCode, ran } = await runCi(t, { gateMinutes: 55 });
+  t.deepEqual([exitCode, ran], [0, ['gate']]);
+  t.deepEqual((await runCi(t, { gateMinutes: 55, buildMinutes: 1 })).ran, ['gate', 'i586']);
 });
 
 test('a failed gate ends the run', async (t) => {

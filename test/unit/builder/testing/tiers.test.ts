@@ -5,10 +5,12 @@ import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import { changedFiles, partsForFiles } from '#builder/testing/changed-parts.ts';
+import { affectsNoPart, changedFiles, ownersOf, partsForFiles } from '#builder/testing/changed-parts.ts';
 import { chooseParts, FULL_PARTS, globsOfPart, stageOfPart } from '#builder/testing/full-tier.ts';
 import { chooseKinds, type GateRequest, gateStages, IMAGE_BUDGET_MINUTES } from '#builder/testing/gate.ts';
 import type { Stage } from '#builder/testing/kinds.ts';
+import { MERGED_ENTRIES, mergeFiles } from '#builder/testing/merged-files.ts';
+import { OWNERS } from '#builder/testing/owners.ts';
 import { scriptsToCheck } from '#builder/testing/shell-scripts.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
@@ -19,7 +21,7 @@ const globsOf = (stages: readonly Stage[]) => stages.flatMap(({ lanes }) => lane
 const partNames = (...files: string[]) => partsForFiles(files).map(({ name }) => name);
 
 test('every test file belongs to the gate or to a part of the full tier, and no part is empty', (t) => {
-  const run = new Set(filesOf([...globsOf(gate({})), ...FULL_PARTS.flatMap(globsOfPart)]));
+  const run = new Set(filesOf([...globsOf(gate({})), ...MERGED_ENTRIES, ...FULL_PARTS.flatMap(globsOfPart)]));
   t.deepEqual(
     filesOf(['test/**/*.test.ts']).filter((file) => !run.has(file)),
     [],
@@ -30,8 +32,8 @@ test('every test file belongs to the gate or to a part of the full tier, and no 
   );
 });
 
-test("the gate's budgets add up to at most 35 minutes", (t) => {
-  t.true(gate({}).reduce((sum, stage) => sum + stage.budgetMinutes, IMAGE_BUDGET_MINUTES) <= 35);
+test("the gate's budgets add up to at most 25 minutes", (t) => {
+  t.true(gate({}).reduce((sum, stage) => sum + stage.budgetMinutes, IMAGE_BUDGET_MINUTES) <= 25);
 });
 
 test('a kind runs only its tests of the gate, and --match also searches the full tier', (t) => {
@@ -48,18 +50,39 @@ test('the fuzz part gets a fresh seed unless the environment has one', (t) => {
   t.is(seed({ PLUMPOS_SEED: '7' }), '7');
 });
 
-test('--changed chooses the parts that cover the files, none for docs and all for shared code', (t) => {
-  t.deepEqual(partNames('node-runtime/hpc/hpc.ts', 'test/full/boot/matrix.test.ts'), ['boot', 'hpc']);
+test('--changed chooses the owners of the files, and none for docs and unit tests', (t) => {
+  t.deepEqual(partNames('node-runtime/hpc/hpc.ts', 'test/full/boot/matrix.test.ts'), ['hpc', 'boot']);
+  t.deepEqual(partNames('node-runtime/model/cpu-rules.ts'), ['cpus', 'cpu-levels']);
+  t.deepEqual(partNames('docs/getting-started.md'), ['getting-started']);
   t.deepEqual(partNames('docs/jobs.md', 'test/unit/cli/cli.test.ts'), []);
-  t.is(partNames('node-runtime/base/errors.ts').length, FULL_PARTS.length);
 });
 
-test('every path that a part covers exists', (t) => {
-  const prefixes = new Set(FULL_PARTS.flatMap(({ covers }) => covers));
+test('every source file has an owning part, and every listed path and owner exists', (t) => {
+  const files = filesOf(['{builder,node-runtime,rootfs,test}/**/*.*']).filter((file) => !affectsNoPart(file));
+  const names = new Set(FULL_PARTS.map(({ name }) => name));
   t.deepEqual(
-    [...prefixes].filter((prefix) => filesOf([`${prefix}*`]).length === 0),
+    files.filter((file) => ownersOf(file).length === 0),
     [],
   );
+  t.deepEqual(
+    Object.keys(OWNERS).filter((prefix) => filesOf([`${prefix}*`]).length === 0),
+    [],
+  );
+  t.deepEqual(
+    Object.values(OWNERS)
+      .flat()
+      .filter((name) => !names.has(name)),
+    [],
+  );
+});
+
+test('each unit test file runs once, and one with a hook keeps its own worker', (t) => {
+  const all = filesOf(['test/unit/**/*.test.ts']).toSorted();
+  const { files, env } = mergeFiles(root, all);
+  const merged = (JSON.parse(env['PLUMPOS_MERGED']!) as string[][]).flat();
+  t.deepEqual([...merged, ...files.slice(MERGED_ENTRIES.length)].toSorted(), all);
+  t.true(files.includes('test/unit/cli/completion.test.ts'));
+  t.true(merged.length > 0.8 * all.length);
 });
 
 test('--changed sees committed, edited and new files, and refuses an unknown commit', async (t) => {
