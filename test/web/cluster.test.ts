@@ -223,6 +223,6 @@ test.serial('the charts share their cursor and zoom, and the period is exported 
   await page.getByRole('button', { name: 'Reset zoom' }).click();
   await page.getByRole('listitem').filter({ hasText: 'after the move' }).waitFor();
   await page.getByRole('button', { name: 'Zoom in' }).click();
-  await page.getByRole('button', { name: '30 d', pressed: false }).click();
+  await page.getByRole('button', { name: '30 d', exact: true, pressed: false }).click();
   await page.getByRole('button', { name: 'Reset zoom', disabled: true }).waitFor();
 });
