@@ -115,7 +115,7 @@ task = os.fork()
 if task == 0:
     writer = threading.Thread(target=os.write, args=(writing, bytes(SIZE)))
     writer.start(), select.select([reading], [], [])
-    os.posix_spawn('/bin/true', ['true'], {}, file_actions=[(os.POSIX_SPAWN_OPEN, 0, 'fifo', os.O_RDONLY, 0)])
+    os.posix_spawn('/bin/cat', ['cat'], {}, file_actions=[(os.POSIX_SPAWN_OPEN, 0, 'fifo', os.O_RDONLY, 0)])
     writer.join(), os._exit(0)
 os.close(writing)
 until(lambda: [stat.split()[2] for stat in threads('stat')] == ['D', 'S'])
@@ -129,10 +129,13 @@ if criu == 0:
     signal.pause()
 if sys.argv[1] == 'waiting':
     sleeps = lambda: int(open(f'/proc/{criu}/status').read().split('\\nvoluntary_ctxt_switches:')[1].split()[0])
-    until(lambda: sleeps() > 100)
+    until(lambda: threads('stat')[1].split()[2] == 't')
+    enough = sleeps() + 100
+    until(lambda: sleeps() > enough)
     os.kill(criu, signal.SIGKILL)
 os.waitpid(criu, 0)
-os.close(os.open('fifo', os.O_WRONLY))
+# The child lives on, because a SIGCHLD during the spawn would end the write too.
+os.open('fifo', os.O_WRONLY)
 written = len(os.fdopen(reading, 'rb').read())
 os.kill(init, signal.SIGTERM)
 print('killed' if os.waitpid(init, 0)[1] == signal.SIGKILL else 'whole write' if written == SIZE else 'short write')
