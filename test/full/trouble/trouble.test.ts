@@ -82,6 +82,7 @@ test.serial('a job that grows on a small node migrates before the OOM killer act
   t.is(await lab.on('n1', 'sh', '-c', 'dmesg | grep -ci "killed process" || true'), '0');
 });
 
+const TICK_SECONDS = 0.5;
 /** Busy jobs that count to their output and to a file of their own. */
 const COUNTING: readonly JobPlan[] = Array.from({ length: 6 }, (_, k) => {
   return { id: `b${k + 1}`, kind: 'awk', ticks: 300, where: '--home' };
@@ -89,11 +90,15 @@ const COUNTING: readonly JobPlan[] = Array.from({ length: 6 }, (_, k) => {
 
 test.serial('faults during migrations double no job and lose only those on the killed node', async (t) => {
   await set({ lostTtlSeconds: 60 });
-  const head = new JobsOnHead(lab, 'head', new AbortController().signal);
+  const head = new JobsOnHead(lab, 'head', TICK_SECONDS);
   await head.prepare();
   // The jobs wait at home, so that the balancer has not finished before the first fault.
   await set({ stay: true });
-  for (const plan of COUNTING) await head.start(plan);
+  const ended = Promise.all(COUNTING.map((plan) => head.run(plan)));
+  await lab.until(
+    () => jobsOf(lab),
+    (all) => all.filter(({ state }) => state === 'running').length === COUNTING.length,
+  );
   await set({ stay: false });
   // The lab fails the test when no migration is in flight, because the faults would then prove nothing.
   const inFlight = async () => {
@@ -111,13 +116,9 @@ test.serial('faults during migrations double no job and lose only those on the k
   const second = await inFlight();
   await lab.ok('kill', 'n2');
   t.log(`${first}; ${second}`);
-  await lab.until(
-    () => head.snapshot(),
-    ({ ended }) => COUNTING.every(({ id }) => ended.has(id)),
-    400,
-  );
+  await ended;
   const verdicts = await Promise.all(
-    COUNTING.map(async (plan) => judge(plan, { ...(await head.outcome(plan.id)), killedHosts: ['n2'] })),
+    COUNTING.map(async (plan) => judge(plan, { ...(await head.output(plan)), killedHosts: ['n2'] })),
   );
   t.deepEqual(
     verdicts.filter(({ fate }) => fate === 'lost' || fate === 'doubled'),
