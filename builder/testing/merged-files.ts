@@ -22,3 +22,8 @@ export function mergeFiles(root: string, files: readonly string[]): MergedFiles 
   const entries = MERGED_ENTRIES.filter((_, group) => groups[group]?.length !== 0);
   return { files: [...entries, ...separate], env: { PLUMPOS_MERGED: JSON.stringify(groups) } };
 }
+
+/** Removes the directory and the merged file that ava puts before the title of a unit test. */
+export function withoutWorker(title: string): string {
+  return title.replace(/^(merged › \w+|unit) › /, '');
+}

@@ -10,7 +10,7 @@ import { startAvaPc } from '../lab/ava-in-pc.ts';
 import type { TestOutcome, TestReport } from '../progress/test-report.ts';
 import { runChecks } from './checks.ts';
 import { KINDS, type Suite } from './kinds.ts';
-import { mergeFiles } from './merged-files.ts';
+import { mergeFiles, withoutWorker } from './merged-files.ts';
 
 export interface SuiteContext {
   /** The checkout. */
@@ -48,7 +48,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
       files,
       match,
       signal: io.signal,
-      onResult: (result: TapResult) => add(outcomeOf(result)),
+      onResult: (result: TapResult) => add(outcomeOf({ ...result, name: withoutWorker(result.name) })),
     };
     const problems =
       kind === 'integration' && process.getuid?.() !== 0
