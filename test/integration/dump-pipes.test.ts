@@ -148,6 +148,35 @@ test('a job never goes on with a short write if its CRIU is killed during the fr
   t.deepEqual([await run('at once'), await run('waiting')], ['killed', 'whole write']);
 });
 
+/** Plays CRIU, whose alarm rings while the task cannot stop in its write, because a splice has locked the pipe. */
+const IMPATIENT_CRIU = `
+import ctypes, os, signal, socket, time
+SEIZE, SIZE = 0x4206, 1 << 20
+def until(condition):
+    while not condition(): time.sleep(0.01)
+state = lambda pid: open(f'/proc/{pid}/stat').read().split()[2]
+sleeps = lambda pid: int(open(f'/proc/{pid}/status').read().split('\\nvoluntary_ctxt_switches:')[1].split()[0])
+(reading, writing), (near, far) = os.pipe(), socket.socketpair()
+holder = os.fork() or os._exit(os.splice(far.fileno(), writing, 1))
+until(lambda: state(holder) == 'S')
+task = os.fork() or os._exit(os.write(writing, bytes(SIZE)) & 0)
+os.close(writing)
+until(lambda: state(task) == 'D')
+criu = os.fork()
+if criu == 0:
+    signal.signal(signal.SIGALRM, lambda *_: None), signal.setitimer(signal.ITIMER_REAL, 0.05, 0.05)
+    os._exit(ctypes.CDLL(None).ptrace(SEIZE, task, None, None))
+until(lambda: state(criu) == 'Z' or sleeps(criu) > 500)
+near.send(b'.')
+until(lambda: state(criu) == 'Z' and state(task) != 'D')
+print(len(os.fdopen(reading, 'rb').read()) - 1)
+`;
+
+test("a write stays whole if CRIU's timeout expires while the freeze waits for that thread", async (t) => {
+  const env = { LD_PRELOAD: path.join(await nativePrograms(), 'dump-pipes.so') };
+  t.is((await execa('python3', ['-c', IMPATIENT_CRIU], { env })).stdout, `${1 << 20}`);
+});
+
 /** Plays CRIU, which dumps a connection and is killed or exits, and then the job, which reads from that connection. */
 const REPAIRING_CRIU = `
 import ctypes, os, signal, socket, sys

@@ -130,10 +130,12 @@ static int has_only_stragglers(const struct thread_group *group)
 	return 1;
 }
 
-static void report_risk(const struct thread_group *group, int is_at_risk)
+static void report_risk(struct thread_group *group, int is_at_risk)
 {
-	if (group->on_risk != NULL)
-		group->on_risk(is_at_risk);
+	if (group->on_risk == NULL)
+		return;
+	group->is_at_risk = is_at_risk;
+	group->on_risk(is_at_risk);
 }
 
 static void continue_stopped(struct thread_group *group, long options)
@@ -149,16 +151,31 @@ static void continue_stopped(struct thread_group *group, long options)
 	}
 }
 
-/* A thread can wait for home's files as long as the link is cut. That ends the risk, unless its own call is at risk. */
+static int is_in_exec(pid_t tid)
+{
+	long number = strtol(tracee_file(tid, "syscall"), NULL, 10);
+	return number == SYS_execve || number == SYS_execveat;
+}
+
+/*
+ * A thread can wait for home's files as long as the link is cut, so the others are continued meanwhile. That has to
+ * wait for an exec, which would kill them in the middle of it.
+ */
 static void use_long_wait(struct thread_group *group)
 {
-	int is_at_risk = 0;
-	continue_stopped(group, group->options);
+	int is_exposed = 0, has_exec = 0, has_stopped = 0;
 	for (size_t i = 0; i < group->count; i++) {
 		const struct group_thread *thread = &group->threads[i];
-		is_at_risk |= thread->state == THREAD_SEIZED && can_be_cut_short(thread->tid);
+		has_stopped |= thread->state == THREAD_STOPPED && !thread->is_continued;
+		if (thread->state != THREAD_SEIZED)
+			continue;
+		is_exposed |= can_be_cut_short(thread->tid);
+		has_exec |= is_in_exec(thread->tid);
 	}
-	report_risk(group, is_at_risk);
+	int must_wait = is_exposed || (has_exec && has_stopped);
+	if (!must_wait)
+		continue_stopped(group, group->options);
+	report_risk(group, must_wait);
 }
 
 /* No wait covers just these threads and leaves their stops unreported, so this polls. */
@@ -176,7 +193,8 @@ int group_stop(struct thread_group *group)
 			break;
 		else if (group->on_risk != NULL)
 			use_long_wait(group);
-		if (polls == MAX_POLLS || call(SYS_nanosleep, (long)&pause, 0, 0, 0) < 0)
+		int is_late = call(SYS_nanosleep, (long)&pause, 0, 0, 0) < 0 || polls >= MAX_POLLS;
+		if (is_late && !group->is_at_risk)
 			return -1;
 	}
 	count_running(group);

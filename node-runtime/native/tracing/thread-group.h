@@ -27,9 +27,10 @@ struct thread_group {
 	int skips_uninterruptible; /* a thread in the state D counts as gone, instead of being waited for */
 	/*
 	 * Optional. It gets 1 before a system call can be cut short, and 0 when each such call has been continued. With
-	 * this function, the calls are continued during a long wait for a thread, too.
+	 * this function, calls are continued during a long wait for a thread too, and no wait ends while one is at risk.
 	 */
 	void (*on_risk)(int is_at_risk);
+	int is_at_risk;
 	struct group_thread *threads;
 	size_t count;
 };

@@ -64,7 +64,7 @@ test.serial('owners, the last of 41 groups and extended attributes are those of 
 });
 
 test.serial("another user's file can be read through an overlay, as in a trial restore", async (t) => {
-  await rig.asRoot(`mkdir -p home/lower empty overlay; echo foreign >home/lower/f
+  await rig.asRoot(`mkdir -p home/lower empty overlay; echo foreign >home/lower/f; chown 4242 home/lower/f
     mount -t overlay -o lowerdir=one/lower:empty overlay overlay`);
   t.is(await rig.sh('cat overlay/f'), 'foreign\n');
   t.regex(await rig.sh('dd if=one/lower/f iflag=noatime'), /Operation not permitted/);

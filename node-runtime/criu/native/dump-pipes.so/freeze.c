@@ -1,5 +1,6 @@
 /* Takes part in CRIU's freeze of each thread, so that the thread's interrupted system call continues afterwards. */
 #define _GNU_SOURCE
+#include <signal.h>
 #include <stdarg.h>
 #include <sys/ptrace.h>
 
@@ -14,12 +15,25 @@ static int is_held(pid_t tid)
 	return trace(PTRACE_GETREGS, tid, 0, &regs) == 0;
 }
 
+/* CRIU's alarm would make it give up or abort, and so release a thread whose call is cut short. */
+static void on_risk(int is_at_risk)
+{
+	sigset_t alarm;
+	sigemptyset(&alarm);
+	sigaddset(&alarm, SIGALRM);
+	if (is_at_risk)
+		sigprocmask(SIG_BLOCK, &alarm, NULL);
+	injection_set_own(is_at_risk);
+	if (!is_at_risk)
+		sigprocmask(SIG_UNBLOCK, &alarm, NULL);
+}
+
 /* CRIU asks for one thread after the other. All of them stop when it asks for the first. */
 static int hold(pid_t tid)
 {
 	if (is_held(tid))
 		return 1;
-	struct thread_group group = { .pid = tid, .on_risk = injection_set_own };
+	struct thread_group group = { .pid = tid, .on_risk = on_risk };
 	group_stop_all(&group);
 	injection_note_stop(tid);
 	group_continue_calls(&group, injection_options(tid));
