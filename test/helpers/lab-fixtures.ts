@@ -58,7 +58,10 @@ export function labForBalancing(): LabUnderTest {
   return startLab((lab) => upForBalancing(lab, nativeOr(...BALANCING_MEMORY)));
 }
 
-/** Like {@link labForBalancing}, but always in virtual PCs. n1 has little memory. */
+/**
+ * Like {@link labForBalancing}, but always in virtual PCs, and n1 has little memory. Native members can share a CPU, so
+ * the balancer would rightly find that several busy jobs starve there.
+ */
 export function virtualLabForBalancing(): LabUnderTest {
   return startLab((lab) => upForBalancing(lab, BALANCING_MEMORY));
 }
