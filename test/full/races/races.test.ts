@@ -39,10 +39,11 @@ test.serial('a job whose dumping CRIU is killed ends with 125, or goes on unharm
     const killer = lab.exec('n1', ['sh', '/tmp/kill-criu.sh', 'dump', `${delayMs / 1000}`, '30', '/tmp/ready']);
     const output = await outputOf(`cd "$(mktemp -d -p .)"
       plumpos run --on n1 ../restless threads >out 2>/dev/null </dev/null &
-      until [ -s out ]; do sleep 0.05; done
-      plumpos migrate $! n2 >/dev/null 2>&1 || plumpos migrate $! n2 >/dev/null 2>&1; moved=$?
+      until [ -s out ] && plumpos ps | grep -q "^ *$! .* running "; do sleep 0.05; done
+      plumpos migrate $! n2 >said 2>&1 || plumpos migrate $! n2 >>said 2>&1; moved=$?
       touch stop; wait $!; status=$?
-      [ $status = 125 ] && echo lost || echo "moved $moved, status $status, $(tail -n 1 out)"`);
+      [ $status = 125 ] && echo lost || echo "moved $moved, status $status, $(tail -n 1 out)"
+      [ $status = 125 ] || [ $moved = 0 ] || cat said`);
     if ((await killer).status === 0) outcomes.add(output.trim());
   }
   outcomes.delete('lost');
