@@ -9,31 +9,30 @@ const { link } = await rig.addHost({ root: '/', work: 'home' });
 await rig.asRoot('mount --bind work root/mnt; mount --bind /dev root/dev; mount -t proc proc root/proc');
 test.after.always(() => rig[Symbol.asyncDispose]());
 
-const FUSE_READ = 15;
+const [FUSE_READ, FUSE_READDIR] = [15, 28];
 
 /**
- * Lists the requests of the worst of three warm runs, each after a barrier as at the start of a job. Only the reads are
- * those of the best run, because the kernel may reclaim cached pages at any time.
+ * Lists the requests of the worst warm run, each after a barrier as at the start of a job. The kernel may reclaim cached
+ * pages at any time. A run that reads them again does not count, nor does the next, which asks for their access times.
  */
 async function warmRequests(command: string): Promise<number[]> {
   const runs: number[][] = [];
-  for (let run = 0; run < 5; run++) {
+  for (let run = 0; run < 7; run++) {
     await rig.sh('stat -f work');
     link.requests = [];
     const output = await rig.sh(`cd /mnt; export HOME=/mnt TMPDIR=/dev/shm; exec ${command}`, 'root');
     if (output !== '') throw new Error(output);
     runs.push([...link.requests]);
   }
-  const sorted = (isRead: boolean) =>
-    runs
-      .slice(2)
-      .map((run) => run.filter((opcode) => (opcode === FUSE_READ) === isRead))
-      .toSorted((a, b) => a.length - b.length);
-  return [...sorted(true)[0]!, ...sorted(false).at(-1)!];
+  const reads = runs.map((run) => run.filter((opcode) => opcode === FUSE_READ || opcode === FUSE_READDIR).length);
+  const warm = runs.filter((_, at) => reads[at] === Math.min(...reads) && reads[at - 1] === reads[at]);
+  if (warm.length === 0) throw new Error(`no two runs in a row were warm; their reads: ${reads}`);
+  return warm.reduce((worst, run) => (run.length > worst.length ? run : worst));
 }
 
 test.serial('a warm start of Python waits for at most 5 requests', async (t) => {
-  const requests = await warmRequests('python3 -c pass');
+  // Without -P, Python 3.13 also searches the working directory for a module.
+  const requests = await warmRequests('python3 -P -c pass');
   t.log(requests.length);
   t.true(requests.length <= 5, `opcodes ${requests}`);
 });
