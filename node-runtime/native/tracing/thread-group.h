@@ -26,8 +26,9 @@ struct thread_group {
 	long options;              /* for PTRACE_SEIZE */
 	int skips_uninterruptible; /* a thread in the state D counts as gone, instead of being waited for */
 	/*
-	 * Optional. It gets 1 before a system call can be cut short, and 0 when each such call has been continued. With
-	 * this function, calls are continued during a long wait for a thread too, and no wait ends while one is at risk.
+	 * Optional. It gets 1 before a system call can be cut short, and 0 when each such call has been continued.
+	 * With this function, calls are continued during a long wait for a thread too, and no wait ends while one
+	 * is at risk.
 	 */
 	void (*on_risk)(int is_at_risk);
 	int is_at_risk;
