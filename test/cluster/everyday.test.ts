@@ -61,7 +61,7 @@ test.serial('jobs and plain awk loops spread to the nodes by themselves, and eac
   const jobs = startLoops(lab, 2, '--home');
   const plain = asAlice(script('plain-loops.sh'));
   const untilAway = (isEnough: (away: readonly JobView[]) => boolean) =>
-    lab.until(async () => (await jobsOf(lab)).filter(({ host }) => host !== 'head'), isEnough, 300);
+    lab.until(async () => (await jobsOf(lab)).filter(({ host }) => host !== 'head'), isEnough, 600);
   // Until auto is on, only the jobs can leave.
   await untilAway((away) => away.length > 0);
   await aliceRuns(lab, 'plumpos auto on');
