@@ -17,7 +17,7 @@ export const testVerb = defineVerb({
   summary: 'run the tests (builds the image first where it is needed)',
   words: `[${Object.keys(KINDS).join('|')}…] | full [PART…]`,
   details: [
-    'Without arguments this runs the gate, which takes about 33 minutes on two cores, and longer without root.',
+    'Without arguments this runs the gate, which takes about 40 minutes on two cores, and longer without root.',
     'A kind selects a subset of the gate. The slower tests are in the full tier, in parts with a budget of 9 minutes.',
   ].join('\n'),
   examples: [
