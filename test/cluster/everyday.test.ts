@@ -50,7 +50,7 @@ test.serial('the threads of a job lose no change while it migrates to and from a
 
 test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab, 'n2', 'n1'));
 
-// The members have five CPUs, and home has two. So three loops leave, of which one at least is a plain one.
+// The members have five CPUs, and home has two. Three loops must therefore leave, including a plain process.
 test.serial('jobs and plain awk loops spread to the nodes by themselves, and each result is right', async (t) => {
   const seq = await lastSeq(lab);
   await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');

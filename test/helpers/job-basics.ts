@@ -2,8 +2,9 @@
 import test, { type ExecutionContext } from 'ava';
 import { expectAsAtHome } from './as-at-home.ts';
 import { withoutMoves } from './job-output.ts';
-import { jobFile, script } from './job-scripts.ts';
+import { script } from './job-scripts.ts';
 import type { LabUnderTest } from './lab.ts';
+import { giveAlice } from './migration-checks.ts';
 
 const WAL = 'a SQLite database in WAL mode works on only one member at a time';
 
@@ -26,7 +27,7 @@ export function testJobBasics(lab: LabUnderTest): void {
   test.serial(
     'a batch runs on several members through the queue, and its results are whole and in order',
     async (t) => {
-      await lab.ok('copy', jobFile('batch.sh'), 'head:/home/alice/batch.sh');
+      await giveAlice(lab, 'batch.sh');
       const { stdout, stderr } = await asAlice('sh batch.sh');
       t.regex(stdout, /^1000000 2000000 3000000 4000000 5000000 6000000\nmembers: [23]\n$/, stderr);
     },
@@ -52,7 +53,7 @@ export function testJobBasics(lab: LabUnderTest): void {
 
 /** Starts kinds.py on the first member, migrates it to each of the others, and expects its resources to be unchanged. */
 export async function expectKindsAfterMoves(t: ExecutionContext, lab: LabUnderTest, members: readonly string[]) {
-  await lab.ok('copy', jobFile('kinds.py'), 'head:/home/alice/kinds.py');
+  await giveAlice(lab, 'kinds.py');
   const { status, stdout, stderr } = await lab.as(
     'head',
     'alice',

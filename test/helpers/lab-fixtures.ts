@@ -2,10 +2,11 @@
 import { existsSync } from 'node:fs';
 import test from 'ava';
 import { criuTrouble } from '#runtime/model/criu-trouble.ts';
-import { jobFile, script } from './job-scripts.ts';
+import { script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, upForJobs } from './jobs-room.ts';
 import { LabUnderTest, nativeOr } from './lab.ts';
 import { leftOver } from './left-over.ts';
+import { giveAlice } from './migration-checks.ts';
 import { NodeDisks } from './node-disks.ts';
 
 const NODES = ['n1', 'n2'];
@@ -70,7 +71,7 @@ async function upForBalancing(lab: LabUnderTest, options: readonly string[]): Pr
   // A node that is added later has ordinary frames, and must get jobs all the same.
   await lab.up('2', '--head', ...options, ...JUMBO_FRAMES, '--mtu', 'n3=1500');
   await equallyFast(lab, MEMBERS);
-  await lab.ok('copy', jobFile('loop.awk'), 'head:/home/alice/loop.awk');
+  await giveAlice(lab, 'loop.awk');
 }
 
 /** The test runner names a lab for the parts that share one, and stops it after the last of them. */
