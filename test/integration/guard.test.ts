@@ -68,31 +68,43 @@ test.serial('a scan names the file that contains LZCNT, and ignores glibc', asyn
   await finish();
 });
 
-for (const watched of [[], [['watch', 'xop']]])
-  test.serial(
-    `blocked calls do not notice ${watched.length > 0 ? 'a watching' : 'an idle'} guard come and go`,
-    async (t) => {
-      for (const name of ['pid', 'stop']) rmSync(`${directory}/${name}`, { force: true });
-      const child = spawn(await compileFixture(directory, 'blocked'), ['job'], { cwd: directory });
-      const ended = endOf(child, '');
-      await until('it is blocked', () => existsSync(`${directory}/pid`));
-      const children = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'latin1').trim().split(' ');
-      const pids = [child.pid as number, ...children.filter(Boolean).map(Number)];
-      const untilStopped = () => until('all are stopped', () => pids.every((pid) => readStat(pid)?.state === 'T'));
-      const guardAll = () => guard(['continue', ...pids.map(String)], pids, watched);
+const GUARDS = [
+  ['an idle', []],
+  ['a watching', [['watch', 'xop']]],
+] as const;
 
-      t.is(adaptToK10(pids), 'adapted');
-      await untilStopped();
-      guardAll();
-      const guardPid = Number(readFileSync(`${directory}/state`, 'latin1').split(' ')[1]);
-      await until(
-        'the guard has left',
-        () => !existsSync(`/proc/${guardPid}/exe`) || !process.kill(guardPid, 'SIGUSR1'),
-      );
-      await untilStopped();
-      guardAll();
-      for (const pid of pids) process.kill(pid, 'SIGWINCH');
-      writeFileSync(`${directory}/stop`, '');
-      t.is(`${(await ended).stdout}`, 'checked\n');
-    },
-  );
+for (const [kind, watched] of GUARDS)
+  test.serial(`blocked calls do not notice ${kind} guard come and go`, async (t) => {
+    for (const name of ['pid', 'stop']) rmSync(`${directory}/${name}`, { force: true });
+    const child = spawn(await compileFixture(directory, 'blocked'), ['job'], { cwd: directory });
+    const ended = endOf(child, '');
+    await until('it is blocked', () => existsSync(`${directory}/pid`));
+    const children = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'latin1').trim().split(' ');
+    const pids = [child.pid as number, ...children.filter(Boolean).map(Number)];
+    const untilStopped = () => until('all are stopped', () => pids.every((pid) => readStat(pid)?.state === 'T'));
+    const guardAll = () => guard(['continue', ...pids.map(String)], pids, watched);
+
+    t.is(adaptToK10(pids), 'adapted');
+    await untilStopped();
+    guardAll();
+    const guardPid = Number(readFileSync(`${directory}/state`, 'latin1').split(' ')[1]);
+    await until('the guard has left', () => !existsSync(`/proc/${guardPid}/exe`) || !process.kill(guardPid, 'SIGUSR1'));
+    await untilStopped();
+    guardAll();
+    for (const pid of pids) process.kill(pid, 'SIGWINCH');
+    writeFileSync(`${directory}/stop`, '');
+    t.is(`${(await ended).stdout}`, 'checked\n');
+  });
+
+for (const [kind, watched] of GUARDS)
+  test.serial(`under ${kind} guard, a child's exit ends no call of another thread`, async (t) => {
+    for (const name of ['pid', 'go']) rmSync(`${directory}/${name}`, { force: true });
+    const child = spawn(await compileFixture(directory, 'ignored-signals'), [], { cwd: directory });
+    const [pid, ended] = [child.pid as number, endOf(child, '')];
+    await until('it is ready', () => existsSync(`${directory}/pid`));
+    t.is(adaptToK10([pid]), 'adapted');
+    await until('it is stopped', () => readStat(pid)?.state === 'T');
+    guard(['continue', String(pid)], [pid], watched);
+    writeFileSync(`${directory}/go`, '');
+    t.is(`${(await ended).stdout}`, 'checked\n');
+  });

@@ -21,6 +21,9 @@ int can_be_cut_short(pid_t tid);
 /* transfer.c: a blocking read or write that has returned after a part of its bytes. */
 void continue_transfer(struct stopped_thread *thread);
 
+/* transfer.c: whether `continue_transfer` has anything to continue. */
+int is_transfer_cut(const struct stopped_thread *thread);
+
 /*
  * interrupt.c: applies both to a thread that is in its interrupt stop and has these ptrace options, and stores `regs`.
  * Returns -1 if it has exited or is 32-bit.

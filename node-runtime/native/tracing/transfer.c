@@ -90,29 +90,48 @@ static struct iovec split_vector(pid_t tid, const struct transfer *transfer, str
 	return rest;
 }
 
-static void transfer_rest(struct stopped_thread *thread, const struct transfer *transfer)
+/* Returns the call, if it has transferred any bytes. */
+static const struct transfer *transfer_of(const struct user_regs_struct *regs)
 {
-	struct continuation continuation = continuation_begin(thread);
-	struct user_regs_struct *regs = &continuation.regs;
+	long result = (long)regs->rax;
+	for (size_t i = 0; i < sizeof TRANSFERS / sizeof *TRANSFERS; i++)
+		if ((uint64_t)TRANSFERS[i].number == regs->orig_rax && result > 0 && result < MAX_TRANSFER)
+			return &TRANSFERS[i];
+	return NULL;
+}
+
+/* Returns whether bytes remain, and prepares the call for them. It does not change the thread. */
+static int prepare_rest(const struct stopped_thread *thread, struct continuation *continuation)
+{
+	const struct transfer *transfer = transfer_of(&thread->regs);
+	if (transfer == NULL)
+		return 0;
+	*continuation = continuation_begin(thread);
+	struct user_regs_struct *regs = &continuation->regs;
 	int position = transfer->number == SYS_getrandom ? 0 : 1;
 	unsigned long long *buffer = argument_of(regs, position), *length = argument_of(regs, position + 1);
 	uint64_t flags = transfer->flags == NONE ? 0 : *argument_of(regs, transfer->flags);
 	struct iovec rest = { (char *)*buffer + regs->rax, *length > regs->rax ? *length - regs->rax : 0 };
 	if (transfer->shape != BUFFER)
-		rest = split_vector(thread->tid, transfer, &continuation);
+		rest = split_vector(thread->tid, transfer, continuation);
 	if (rest.iov_len == 0 || !was_cut(thread, transfer, flags))
-		return;
-	continuation.frame.done += regs->rax;
+		return 0;
+	continuation->frame.done += regs->rax;
 	regs->orig_rax = (uint64_t)transfer->plain;
 	*buffer = (uint64_t)rest.iov_base;
 	*length = rest.iov_len;
-	continuation_install(thread, &continuation);
+	return 1;
+}
+
+int is_transfer_cut(const struct stopped_thread *thread)
+{
+	struct continuation unused;
+	return prepare_rest(thread, &unused);
 }
 
 void continue_transfer(struct stopped_thread *thread)
 {
-	long result = (long)thread->regs.rax;
-	for (size_t i = 0; i < sizeof TRANSFERS / sizeof *TRANSFERS; i++)
-		if ((uint64_t)TRANSFERS[i].number == thread->regs.orig_rax && result > 0 && result < MAX_TRANSFER)
-			return transfer_rest(thread, &TRANSFERS[i]);
+	struct continuation continuation;
+	if (prepare_rest(thread, &continuation))
+		continuation_install(thread, &continuation);
 }

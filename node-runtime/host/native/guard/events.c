@@ -10,37 +10,32 @@
 #include <unistd.h>
 
 #include "holds.h"
+#include "ignored-signals.h"
 #include "native/clock.h"
 #include "native/process-stat.h"
+#include "request.h"
 #include "state.h"
 
 enum { SYSCALL_STOP = SIGTRAP | 0x80, RUN_MS = 20, PARK_MS = 1000 };
 
-#define SIGNAL_BIT(signal) (1ULL << ((signal)-1))
-
 static int parks_all;
 
-static int is_ignored(pid_t tid, int signal)
-{
-	const uint64_t by_default =
-		SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGCONT) | SIGNAL_BIT(SIGURG) | SIGNAL_BIT(SIGWINCH);
-	return ((thread_status(tid, "SigIgn:", 16) | (by_default & ~thread_status(tid, "SigCgt:", 16))) &
-	        SIGNAL_BIT(signal)) != 0;
-}
-
-/* Returns the signal to deliver. An ignored signal wakes only a traced thread, and would end its system call early. */
+/* Returns the signal to deliver. */
 static int on_signal(struct thread *thread, int signal)
 {
-	struct user_regs_struct regs;
 	if (thread->is_init)
 		return signal;
 	if (hold_at_fault(thread, signal))
 		return 0;
-	int has_returned = trace(PTRACE_GETREGS, thread->tid, 0, &regs) == 0 && (long)regs.orig_rax >= 0 &&
-	                   ((long)regs.rax == -EINTR || (long)regs.rax > 0);
-	if (has_returned && !thread->is_disturbed && is_ignored(thread->tid, signal))
-		thread_interrupt(thread);
+	ignored_on_signal(thread, signal);
 	return signal;
+}
+
+static void on_syscall_stop(struct thread *thread)
+{
+	if (request.watched != 0)
+		hold_before_mapping(thread);
+	ignored_on_syscall(thread);
 }
 
 /* Our own signals must not interrupt the system call that this may inject. */
@@ -53,6 +48,7 @@ static void continue_disturbed(struct thread *thread)
 	continue_call(thread->tid, &thread->sleep, TRACE_OPTIONS, &regs);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	thread->is_disturbed = 0;
+	thread->sleep = (struct sleep){ 0 };
 }
 
 static void on_interrupt_stop(struct thread *thread, int is_stopped)
@@ -61,6 +57,7 @@ static void on_interrupt_stop(struct thread *thread, int is_stopped)
 		return;
 	if (thread->is_disturbed)
 		continue_disturbed(thread);
+	thread->is_followed = thread_has_siblings(thread);
 	if (thread->is_stopped != is_stopped) {
 		thread->is_stopped = is_stopped;
 		state_write();
@@ -103,11 +100,13 @@ void events_handle(pid_t tid, int status)
 	if (event == PTRACE_EVENT_STOP)
 		return on_interrupt_stop(thread, WSTOPSIG(status) != SIGTRAP);
 	if (WSTOPSIG(status) == SYSCALL_STOP)
-		hold_before_mapping(thread);
+		on_syscall_stop(thread);
 	else if (event == 0)
 		signal = on_signal(thread, WSTOPSIG(status));
 	/* Any stop cancels an interrupt, and counts as a sleep. */
 	thread->sleep.switches++;
+	if (!thread->is_disturbed)
+		thread->sleep = (struct sleep){ 0 };
 	if (parks_all || thread->is_disturbed || thread->is_dismissed || thread->hold != NOT_HELD)
 		trace(PTRACE_INTERRUPT, tid, 0, NULL);
 	thread_resume(thread, signal);
@@ -115,11 +114,15 @@ void events_handle(pid_t tid, int status)
 
 int events_next(void)
 {
+	siginfo_t info;
 	int status;
-	pid_t tid = waitpid(-1, &status, __WALL);
-	if (tid > 0)
-		events_handle(tid, status);
-	return tid < 0 && errno == ECHILD ? -1 : 0;
+	if (waitid(P_ALL, 0, &info, WEXITED | WNOWAIT | __WALL) < 0)
+		return errno == ECHILD ? -1 : 0;
+	if (info.si_code != CLD_TRAPPED)
+		ignored_before_reaping(info.si_pid);
+	if (waitpid(info.si_pid, &status, WNOHANG | __WALL) > 0)
+		events_handle(info.si_pid, status);
+	return 0;
 }
 
 static int is_any_running(void)

@@ -84,6 +84,20 @@ int threads_seize_all(void)
 	return missed_threads == 0 ? 0 : -1;
 }
 
+int thread_has_siblings(const struct thread *thread)
+{
+	EACH_THREAD(other)
+	if (other->process == thread->process && other != thread)
+		return 1;
+	return 0;
+}
+
+/* New code can only be seen before it runs by stopping at each system call. */
+int thread_stops_at_calls(const struct thread *thread)
+{
+	return (request.watched != 0 || thread->is_followed) && !thread->is_init;
+}
+
 void thread_interrupt(struct thread *thread)
 {
 	if (!thread->is_disturbed)
@@ -92,10 +106,8 @@ void thread_interrupt(struct thread *thread)
 	trace(PTRACE_INTERRUPT, thread->tid, 0, NULL);
 }
 
-/* New code can only be seen before it runs by stopping at each system call. */
 void thread_resume(struct thread *thread, int signal)
 {
 	thread->is_parked = 0;
-	trace(request.watched != 0 && !thread->is_init ? PTRACE_SYSCALL : PTRACE_CONT, thread->tid, 0,
-	      (void *)(long)signal);
+	trace(thread_stops_at_calls(thread) ? PTRACE_SYSCALL : PTRACE_CONT, thread->tid, 0, (void *)(long)signal);
 }

@@ -21,6 +21,8 @@ struct thread {
 	int is_parked;    /* it is in an interrupt stop, and stays there */
 	int is_stopped;   /* its process was stopped by a signal */
 	int is_disturbed; /* the tracer may have ended its system call early */
+	int is_followed;  /* it stops at the entry and the exit of its current or next system call */
+	int may_be_woken; /* another thread has taken an ignored signal since its last call */
 	int is_dismissed; /* it is detached at its next interrupt stop */
 	int takes_fault;  /* its next illegal instruction is delivered */
 	int is_adapted;
@@ -30,7 +32,7 @@ struct thread {
 extern struct thread threads[];
 extern int thread_count;
 
-#define EACH_THREAD(thread) for (struct thread * (thread) = threads; (thread) < threads + thread_count; (thread)++)
+#define EACH_THREAD(name) for (struct thread * (name) = threads; (name) < threads + thread_count; (name)++)
 
 /* Returns the thread's entry, which it adds if needed, or NULL if this process does not trace the thread. */
 struct thread *thread_of(pid_t tid);
@@ -43,6 +45,9 @@ void threads_seize(pid_t pid);
 
 /* Seizes all threads of the job. Returns -1 if one of them has another tracer. */
 int threads_seize_all(void);
+
+int thread_has_siblings(const struct thread *thread);
+int thread_stops_at_calls(const struct thread *thread);
 
 void thread_interrupt(struct thread *thread);
 void thread_resume(struct thread *thread, int signal);

@@ -1,0 +1,76 @@
+/* Marks a thread as disturbed if a signal that its process ignores may have ended its system call. */
+#define _GNU_SOURCE
+#include "ignored-signals.h"
+
+#include <errno.h>
+#include <signal.h>
+
+#define SIGNAL_BIT(signal) (1ULL << ((signal)-1))
+
+static uint64_t ignored_signals(pid_t tid)
+{
+	const uint64_t by_default =
+		SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGCONT) | SIGNAL_BIT(SIGURG) | SIGNAL_BIT(SIGWINCH);
+	return thread_status(tid, "SigIgn:", 16) | (by_default & ~thread_status(tid, "SigCgt:", 16));
+}
+
+void ignored_on_signal(struct thread *thread, int signal)
+{
+	struct user_regs_struct regs;
+	int has_returned = trace(PTRACE_GETREGS, thread->tid, 0, &regs) == 0 && (long)regs.orig_rax >= 0 &&
+	                   ((long)regs.rax == -EINTR || (long)regs.rax > 0);
+	if (!(has_returned || thread_has_siblings(thread)) || !(ignored_signals(thread->tid) & SIGNAL_BIT(signal)))
+		return;
+	if (has_returned && !thread->is_disturbed)
+		thread_interrupt(thread);
+	EACH_THREAD(other)
+	other->may_be_woken |= other->process == thread->process && other != thread;
+}
+
+/* A signal leaves the queue and stops its thread in one step, so it is found in one of the two places. */
+static int is_ignored_signal_undelivered(const struct thread *thread)
+{
+	uint64_t ignored = ignored_signals(thread->tid);
+	siginfo_t info;
+	if (thread_status(thread->tid, "ShdPnd:", 16) & ignored)
+		return 1;
+	EACH_THREAD(other)
+	if (other->process == thread->process && trace(PTRACE_GETSIGINFO, other->tid, 0, &info) == 0 &&
+	    info.si_signo != SIGTRAP && (ignored & SIGNAL_BIT(info.si_signo)))
+		return 1;
+	return 0;
+}
+
+/* At the entry of a call, its result is -ENOSYS. A call that the kernel will restart has not ended. */
+void ignored_on_syscall(struct thread *thread)
+{
+	struct stopped_thread stopped = { .tid = thread->tid };
+	if (!(thread->is_followed || thread_has_siblings(thread)) ||
+	    trace(PTRACE_GETREGS, thread->tid, 0, &stopped.regs) < 0)
+		return;
+	long error = interrupted_with(&stopped.regs);
+	if (error == ENOSYS || (error >= RESTART_SYS && error <= RESTART_BLOCK))
+		return;
+	thread->is_disturbed |= (error == EINTR || is_transfer_cut(&stopped)) &&
+	                        (thread->may_be_woken || is_ignored_signal_undelivered(thread));
+	thread->is_followed = thread->may_be_woken = 0;
+}
+
+/* A followed thread is not interrupted again, because its timeout might never end among many short children. */
+void ignored_before_reaping(pid_t tid)
+{
+	const struct thread *child = thread_of(tid);
+	pid_t parent = child != NULL && child->process == tid ? (pid_t)thread_status(tid, "PPid:", 10) : 0;
+	if (parent == 0 || thread_status(parent, "Threads:", 10) < 2 ||
+	    !(ignored_signals(parent) & SIGNAL_BIT(SIGCHLD)))
+		return;
+	EACH_THREAD(thread)
+	{
+		if (thread->process != parent || thread->is_parked || thread->is_stopped || thread->is_disturbed)
+			continue;
+		if (thread_stops_at_calls(thread))
+			thread->sleep = sleep_observe(thread->tid);
+		else
+			thread_interrupt(thread);
+	}
+}
