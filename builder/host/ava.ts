@@ -80,6 +80,11 @@ export function avaFolder(root: string): string {
   return path.join(root, 'node_modules/.bin');
 }
 
+/** Without the compile cache, each test file would strip the types of all its imports again. */
+export function avaEnvironment(root: string): Readonly<Record<string, string>> {
+  return { NO_COLOR: '1', NODE_COMPILE_CACHE: path.join(root, 'node_modules/.cache/compiled') };
+}
+
 /**
  * Starts ava on this machine with the pinned Node.js.
  * @param nice the niceness, from 0 to 19.
@@ -92,8 +97,6 @@ export function localAva(
 ): StartAva {
   return (avaArgs) => {
     const bin = avaFolder(root);
-    // Each test file would otherwise strip the types of all its imports again.
-    const compileCache = path.join(root, 'node_modules/.cache/compiled');
     const [file, ...args] = endsWithUs(['nice', '-n', String(nice), path.join(bin, 'ava'), ...avaArgs], 'TERM');
     const child = execa(file, args, {
       cwd: root,
@@ -101,7 +104,7 @@ export function localAva(
       cancelSignal: signal,
       gracefulCancel: false,
       forceKillAfterDelay: 20_000,
-      env: { ...env, PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1', NODE_COMPILE_CACHE: compileCache },
+      env: { ...env, PATH: `${bin}:${process.env['PATH'] ?? ''}`, ...avaEnvironment(root) },
       buffer: { stdout: false },
     });
     // A process that a test left behind may still hold the pipes open. Do not wait for it.

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { avaFolder, type StartAva } from '../host/ava.ts';
+import { avaEnvironment, avaFolder, type StartAva } from '../host/ava.ts';
 import { openTools } from '../host/open-tools.ts';
 import { chooseAccelerator } from './kvm-probe.ts';
 import { labKernel } from './lab-kernel.ts';
@@ -50,7 +50,7 @@ export async function startAvaPc(
     PLUMPOS_KEYRING: options.env['PLUMPOS_KEYRING'] ?? '',
     HOME: '/root',
     LANG: 'C.UTF-8',
-    NO_COLOR: '1',
+    ...avaEnvironment(root),
   };
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
   return {
