@@ -57,7 +57,7 @@ static void on_interrupt_stop(struct thread *thread, int is_stopped)
 		return;
 	if (thread->is_disturbed)
 		continue_disturbed(thread);
-	thread->is_followed = thread_has_siblings(thread);
+	ignored_follow(thread);
 	if (thread->is_stopped != is_stopped) {
 		thread->is_stopped = is_stopped;
 		state_write();

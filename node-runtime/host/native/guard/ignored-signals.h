@@ -8,6 +8,9 @@
 
 #include "threads.h"
 
+/* For a while, makes a thread that has siblings stop at each system call. This applies when it is next resumed. */
+void ignored_follow(struct thread *thread);
+
 /* The thread is stopped before the delivery of this signal. */
 void ignored_on_signal(struct thread *thread, int signal);
 

@@ -95,7 +95,7 @@ int thread_has_siblings(const struct thread *thread)
 /* New code can only be seen before it runs by stopping at each system call. */
 int thread_stops_at_calls(const struct thread *thread)
 {
-	return (request.watched != 0 || thread->is_followed) && !thread->is_init;
+	return (request.watched != 0 || thread->followed_until != 0) && !thread->is_init;
 }
 
 void thread_interrupt(struct thread *thread)

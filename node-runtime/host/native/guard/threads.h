@@ -21,11 +21,11 @@ struct thread {
 	int is_parked;    /* it is in an interrupt stop, and stays there */
 	int is_stopped;   /* its process was stopped by a signal */
 	int is_disturbed; /* the tracer may have ended its system call early */
-	int is_followed;  /* it stops at the entry and the exit of its current or next system call */
 	int may_be_woken; /* another thread has taken an ignored signal since its last call */
 	int is_dismissed; /* it is detached at its next interrupt stop */
 	int takes_fault;  /* its next illegal instruction is delivered */
 	int is_adapted;
+	long long followed_until; /* it stops at each system call until one ends after this time; otherwise 0 */
 	struct sleep sleep;
 };
 
