@@ -74,10 +74,11 @@ async function runFullTier(args: readonly string[], options: TestOptions, report
   const parts = options.changed ? await changedParts(args) : chooseParts(args);
   if (options.list) {
     const rows = parts.map(({ name, kind, summary }) => ({ name, kind, summary }));
+    const width = Math.max(...rows.map(({ name }) => name.length));
     io.out(
       options.json
         ? `${JSON.stringify(rows)}\n`
-        : rows.map(({ name, summary }) => `${name.padEnd(14)}${summary}\n`).join(''),
+        : rows.map(({ name, summary }) => `${name.padEnd(width)}  ${summary}\n`).join(''),
     );
     return EXIT.done;
   }

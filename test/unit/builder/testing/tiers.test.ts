@@ -43,6 +43,14 @@ test('a kind runs only its tests of the gate, and --match also searches the full
   t.false(files(true).includes('test/full/moves/moves.test.ts'));
 });
 
+test('the first word of each line of --list is the name of a part', async (t) => {
+  const { stdout } = await execa(path.join(root, 'plumpos'), ['test', 'full', '--list']);
+  t.deepEqual(
+    stdout.split('\n').map((line) => line.split(' ')[0]),
+    FULL_PARTS.map(({ name }) => name),
+  );
+});
+
 test('the fuzz part gets a fresh seed unless the environment has one', (t) => {
   const seed = (env: Record<string, string>) =>
     chooseParts(['fuzz']).map((part) => stageOfPart(part, env))[0]?.lanes[0]?.[0]?.env?.['PLUMPOS_SEED'];
