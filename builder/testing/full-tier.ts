@@ -12,7 +12,7 @@ export interface Part {
   readonly kind: Kind;
   readonly summary: string;
   /** Neighbouring parts with the same name here use one virtual lab. Only the last of them may damage it. */
-  readonly sharedLab?: 'jobs' | undefined;
+  readonly sharedLab?: 'jobs' | 'balancing' | undefined;
 }
 
 const part = (name: string, kind: Kind, summary: string, sharedLab?: Part['sharedLab']): Part => ({
@@ -55,10 +55,10 @@ export const FULL_PARTS: readonly Part[] = [
   part('isolation', 'cluster', 'guests see nothing of their host or of other users, and keep their terminal', 'jobs'),
   part('precopy', 'cluster', 'pre-copy, its faults, incremental checkpoints, and firewalls between members', 'jobs'),
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names, ports and disks", 'jobs'),
-  part('hpc', 'cluster', 'masks, locks and /run/hpc'),
-  part('settings', 'cluster', 'stay, block, expel and decay steer the balancer'),
-  part('auto', 'cluster', 'ordinary processes spread by themselves'),
-  part('spread', 'cluster', 'prove, unequal members, a node that joins'),
+  part('hpc', 'cluster', 'masks, locks and /run/hpc', 'balancing'),
+  part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', 'balancing'),
+  part('auto', 'cluster', 'ordinary processes spread by themselves', 'balancing'),
+  part('spread', 'cluster', 'prove, unequal members, a node that joins', 'balancing'),
   part('addons', 'build', 'package add, list and remove, --firmware, sbatch and Java'),
   part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe'),
   part('netboot', 'boot', 'a USB NIC, a second network, an incomplete iPXE (needs root)'),

@@ -15,6 +15,7 @@ const STARTS = {
 for (const [how, command] of Object.entries(STARTS))
   test.serial(`four awk loops that were started ${how} spread, and give their results`, async (t) => {
     await lab.as('head', 'alice', 'rm -f go out.*; plumpos auto on');
+    t.teardown(() => lab.as('head', 'alice', 'plumpos auto off'));
     const ended = lab.as('head', 'alice', command);
     const counts = await lab.poll(
       () => countsOf(lab),

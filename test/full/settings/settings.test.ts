@@ -30,6 +30,7 @@ test.serial('stay, lstay and quiet keep jobs at home, block refuses guests and e
   const load = async () => Number(await ctl('head', 'getload'));
   const byReference = await load();
   await ctl('head', 'setyard', 'n1');
+  t.teardown(() => ctl('head', 'setyard', 'standard'));
   const byYard = await load();
   t.true(byYard > 0 && byReference > 5 * byYard, `a PC a tenth as fast as the reference: ${byReference}, ${byYard}`);
 

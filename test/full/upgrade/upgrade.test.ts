@@ -1,11 +1,11 @@
 // A head of the release 1f9c6b28 is upgraded, keeps what it has stored, and answers with the same fields.
 import path from 'node:path';
 import test from 'ava';
-import type { CheckpointReport } from '#runtime/model/checkpoint.ts';
 import { finalFolder } from '../../helpers/boots.ts';
+import { checkpointSteps } from '../../helpers/checkpoint-steps.ts';
 import { fieldsOf } from '../../helpers/json-fields.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
+import { aliceRuns } from '../../helpers/migration-checks.ts';
 import { releasedHead } from '../../helpers/released-head.ts';
 
 const ROUTES = `status nodes speed ctl members/ctl shares queue places checkpoints auto history/jobs
@@ -14,12 +14,12 @@ const BATCH = 'plumpos batch --joblog batch.log --resume echo :::';
 
 const lab = new LabUnderTest();
 const alice = (command: string) => aliceRuns(lab, command);
-const step = (words: string) => alice(`timeout 300 bash checkpoint.sh ${words}`);
+const { install, step, save } = checkpointSteps(lab);
 const ask = (route: string) => lab.answer('head', `/v1/${route}`, { user: 'alice' });
 
 /** The fields of the answers about a running job, of which this takes a checkpoint. */
 async function fieldsOfAnswers(): Promise<string[]> {
-  const fields = fieldsOf(JSON.parse(await alice('plumpos checkpoint $(cat pid) --json')), 'checkpoint');
+  const fields = fieldsOf(await save(), 'checkpoint');
   for (const route of ROUTES) fields.push(...fieldsOf(await ask(route), route));
   // The CPU use of a job is known from its host's second report on.
   const readJobs = async () => fieldsOf(await ask('jobs'), 'jobs');
@@ -46,12 +46,12 @@ test.before(async () => {
   const archive = await releasedHead('1f9c6b28');
   await lab.up('0', '--head', '--no-join', '--memory', 'head=1536');
   await join(archive);
-  await giveAlice(lab, 'steps.c', 'checkpoint.sh');
+  await install();
   await lab.on('head', 'plumpos', 'share', '--read-only', '/usr/share');
   await alice(`plumpos auto on; plumpos mark start; ${BATCH} a 'b c'`);
   await step('start --home');
   const fields = await fieldsOfAnswers();
-  const { id } = JSON.parse(await alice('plumpos checkpoint $(cat pid) --json --stop')) as CheckpointReport;
+  const { id } = await save('--stop');
   await step('ended');
   released = { id, fields, shares: await ask('shares'), history: await recordedJobs() };
   await join(path.join(finalFolder, 'head.tar.zst'));
