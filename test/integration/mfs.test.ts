@@ -252,11 +252,12 @@ test.serial('a connection that does not follow the protocol is closed, and the s
 });
 
 test.serial('a server process that crashes is logged, and its client connects again', async (t) => {
+  // A sanitized server would catch SIGSEGV and report it.
   await room.sh(
     'n1',
     ROOT,
-    'for pid in $(pidof mfs homefs); do grep -qz ^share$ /proc/$pid/cmdline && kill -SEGV $pid; done',
+    'for pid in $(pidof mfs homefs); do grep -qz ^share$ /proc/$pid/cmdline && kill -ABRT $pid; done',
   );
   t.is(await room.sh('n2', BOB, 'until ls /mfs/n1 2>/dev/null; do sleep 0.2; done'), 'scratch\n');
-  await until('the crash is logged', () => /server process has crashed.*SIGSEGV/.test(room.log));
+  await until('the crash is logged', () => /server process has crashed.*SIGABRT/.test(room.log));
 });
