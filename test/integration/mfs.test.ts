@@ -252,6 +252,7 @@ test.serial('a connection that does not follow the protocol is closed, and the s
 });
 
 test.serial('a server process that crashes is logged, and its client connects again', async (t) => {
+  t.is(await room.sh('n2', BOB, 'ls /mfs/n1'), 'scratch\n');
   // A sanitized server would catch SIGSEGV and report it.
   await room.sh(
     'n1',
