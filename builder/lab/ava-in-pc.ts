@@ -48,6 +48,7 @@ export async function startAvaPc(
     PLUMPOS_SUITE: options.env['PLUMPOS_SUITE'] ?? '',
     PLUMPOS_MIRROR: options.env['PLUMPOS_MIRROR'] ?? '',
     PLUMPOS_KEYRING: options.env['PLUMPOS_KEYRING'] ?? '',
+    PLUMPOS_PREPARED: options.env['PLUMPOS_PREPARED'] ?? '',
     HOME: '/root',
     LANG: 'C.UTF-8',
     ...avaEnvironment(root),

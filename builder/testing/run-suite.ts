@@ -63,11 +63,14 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
 async function runInPcs(run: Omit<AvaRun, 'start'>, { root, report, io }: SuiteContext): Promise<readonly string[]> {
   const notice = (text: string) => report.notice(text);
   notice('the integration tests need root: they run in virtual PCs, which takes a quarter of an hour without KVM');
-  await execa(process.execPath, [path.join(root, 'test/fixtures/prepare-pcs.ts')], { cancelSignal: run.signal });
+  const prepared = path.join(root, 'node_modules/.prepared.json');
+  const prepare = path.join(root, 'test/fixtures/prepare-pcs.ts');
+  await execa(process.execPath, [prepare, prepared], { cancelSignal: run.signal });
+  const env = { ...io.env, PLUMPOS_PREPARED: prepared };
   await using pcs = new AsyncDisposableStack();
   const runs: Promise<readonly string[]>[] = [];
   for (const files of splitBySize(root, run.files, Math.min(MAX_PCS, cpus().length))) {
-    const pc = pcs.use(await startAvaPc(root, { env: io.env, signal: io.signal, notice }));
+    const pc = pcs.use(await startAvaPc(root, { env, signal: io.signal, notice }));
     const hangMinutes = EMULATION_FACTOR * run.hangMinutes;
     const running = runAva({ ...run, files, start: pc.start, concurrency: 1, hangMinutes });
     // If the next PC fails to start, this run is rejected too, and nothing awaits it.

@@ -8,11 +8,11 @@ import path from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { writeTarball } from '#builder/addons/write-tarball.ts';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { openTools } from '#builder/host/open-tools.ts';
 import { writeKeyFile } from '#runtime/linux/key-file.ts';
 import { Lan, type LanHost } from './lan.ts';
+import { bundledFixture, bundledRuntime } from './member-programs.ts';
+import { testTools } from './test-tools.ts';
 
-const root = path.resolve(import.meta.dirname, '../..');
 export const ROOT_BYTES = 3_000_000;
 
 /** Creates the LAN. The server is 10.9.0.1, and everything ends with the test. */
@@ -35,7 +35,7 @@ export async function bootRoom(t: ExecutionContext) {
     return machine;
   };
   const start = (on: LanHost, script: string, args: readonly string[], input = '') => {
-    const all = ['--disable-warning=ExperimentalWarning', path.join(root, script), ...args];
+    const all = ['--disable-warning=ExperimentalWarning', script, ...args];
     // /sys shows the NICs of the namespace that mounted it. An empty /run hides this machine's logind and NetworkManager.
     const mounts = 'mount -t sysfs sysfs /sys && mount -t tmpfs tmpfs /run';
     const isolated = ['unshare', '-m', 'sh', '-c', `${mounts} && exec "$@"`, 'sh'];
@@ -56,15 +56,16 @@ export async function bootRoom(t: ExecutionContext) {
     return { child, output, ended, prints };
   };
   const server = await host(1);
+  const tools = path.join(await bundledRuntime(), 'tools.cjs');
   return {
     directory,
     secret: secret.toString('hex'),
     server,
     host,
     shell: (script: string) => server.run('env', [`PATH=${env['PATH']}`, 'sh', '-ec', script]),
-    plumpos: (args: readonly string[], input?: string) => start(server, 'node-runtime/tools.ts', args, input),
+    plumpos: (args: readonly string[], input?: string) => start(server, tools, args, input),
     pc: async (number: number, medium: 'pxe' | 'cd') =>
-      start(await host(number), 'test/fixtures/pxe-pc.ts', [macOf(number), medium]),
+      start(await host(number), await bundledFixture('pxe-pc'), [macOf(number), medium]),
   };
 }
 
@@ -74,7 +75,7 @@ export function macOf(number: number): string {
 
 /** Returns an environment whose PATH has the nft of the tool tree. */
 async function withNft(directory: string): Promise<NodeJS.ProcessEnv> {
-  const { file, args } = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
+  const { file, args } = (await testTools('vm')).command('nft');
   writeFileSync(path.join(directory, 'nft'), `#!/bin/sh\nexec ${[file, ...args].join(' ')} "$@"\n`, { mode: 0o755 });
   return { ...process.env, PATH: `${directory}:${process.env['PATH']}` };
 }
@@ -88,7 +89,7 @@ async function writeFinal(final: string): Promise<void> {
     'root.cpio': randomBytes(ROOT_BYTES),
   };
   for (const [name, content] of Object.entries(files)) writeFileSync(path.join(final, 'pxe', name), content);
-  const tools = await openTools('vm', { env: process.env, notice: () => {} });
+  const tools = await testTools('vm');
   await writeTarball(path.join(final, 'head.tar.zst'), async (tar) => {
     const link = (name: string, file: string) =>
       tar.link(`plumpos/${name}`, 'link', tools.path(file), { mode: 0o777, mtime: 0 });

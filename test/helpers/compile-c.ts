@@ -4,9 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { findGcc } from '#builder/host/gcc.ts';
-import { openTools } from '#builder/host/open-tools.ts';
-import type { ToolSet } from '#builder/host/tool-sets.ts';
 import type { Tools } from '#builder/host/tool-tree.ts';
+import { testTools } from './test-tools.ts';
 
 export interface CompileOptions {
   /** The directory that source paths are relative to. */
@@ -25,8 +24,7 @@ export interface CompileOptions {
 /** The program runs with the C library of Debian 12 or later. The sanitizers are linked statically. */
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
   const { cwd, flags = [], unchecked = [], sanitize = false, fuzz = false, isLibrary = false } = options;
-  const open = (set: ToolSet) => openTools(set, { env: process.env, notice: () => {} });
-  const trees = { tools: await open('image'), libc: await open('libc') };
+  const trees = { tools: await testTools('image'), libc: await testTools('libc') };
   const { tools } = trees;
   const work = mkdtempSync(path.join(os.tmpdir(), 'plumpos-cc-'));
   try {
@@ -56,7 +54,7 @@ export async function compileC(out: string, sources: readonly string[], options:
     if (isLibrary) return void (await tools.run('ld', ['-shared', '-o', out, ...(await Promise.all(objects))]));
     await link(
       trees,
-      [...(await Promise.all(objects)), ...(fuzz ? libFuzzer(await open('fuzzer')) : [])],
+      [...(await Promise.all(objects)), ...(fuzz ? libFuzzer(await testTools('fuzzer')) : [])],
       out,
       sanitize,
     );

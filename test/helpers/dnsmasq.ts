@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { openTools } from '#builder/host/open-tools.ts';
 import type { LanHost } from './lan.ts';
+import { testTools } from './test-tools.ts';
 
 /** A dnsmasq process on one host. Disposing of it kills it at once, which simulates a power failure. */
 export class Dnsmasq implements AsyncDisposable {
@@ -25,7 +25,7 @@ export class Dnsmasq implements AsyncDisposable {
 
   /** Starts dnsmasq with an empty lease file. Options are written as in its configuration file. */
   static async start(host: LanHost, options: readonly string[]): Promise<Dnsmasq> {
-    const tools = await openTools('vm', { env: process.env, notice: () => {} });
+    const tools = await testTools('vm');
     const { file, args } = tools.command('dnsmasq');
     const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-dnsmasq-'));
     const fixed = ['port=0', 'no-daemon', 'log-dhcp', 'no-ping', 'user=root', 'bind-dynamic', 'dhcp-authoritative'];

@@ -5,7 +5,9 @@ import { StepCache } from '#builder/cache/step-cache.ts';
 import { openCrossTools } from '#builder/host/cross-tools.ts';
 import { compileNativeI586 } from '#builder/steps/compile-native.ts';
 import { compileEngine, makeEngine } from '#builder/steps/make-engine.ts';
-import { SANITIZED, sanitizedEngine } from './sanitized-programs.ts';
+import { prepared } from './prepared.ts';
+import { sanitizedEngine } from './sanitized-programs.ts';
+import { SANITIZED } from './sanitizer-settings.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const options = {
@@ -22,7 +24,11 @@ export async function engineProgram(): Promise<string> {
 }
 
 /** Returns the directories of the engine with its bytecode, and of the C programs. */
-export async function programs32(): Promise<readonly string[]> {
+export function programs32(): Promise<readonly string[]> {
+  return prepared('32-bit', buildPrograms32);
+}
+
+async function buildPrograms32(): Promise<readonly string[]> {
   const cross = await openCrossTools(options);
   const engine = await makeEngine(cross, options, root, 'i586');
   const native = await compileNativeI586(new StepCache(options.cache), cross, root);

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { close, open, read, writeSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 
 /** Request opcodes from linux/fuse.h. */
@@ -42,10 +43,11 @@ export async function mountFuse(
   const fd = await promisify(open)('/dev/fuse', 'r+');
   const options = `fd=3,rootmode=40000,user_id=${uid},group_id=${uid}`;
   const [command, ...words] = inside('mount', '-i', '-t', 'fuse', '-o', options, 'test', directory);
-  const mounting = spawn(command as string, words, { stdio: ['ignore', 'inherit', 'inherit', fd] });
+  const mounting = spawn(command as string, words, { stdio: ['ignore', 'inherit', 'pipe', fd] });
+  const errors = text(mounting.stderr!);
   const state = { requests: 0 };
   const [status] = (await once(mounting, 'exit')) as [number];
-  if (status !== 0) throw new Error(`mount: ${status}`);
+  if (status !== 0) throw new Error(`mount ended with ${status}: ${await errors}`);
   // Start reading only now. A read before the mount would never succeed.
   void serve(fd, uid, file, state);
   return {

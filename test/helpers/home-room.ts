@@ -8,11 +8,9 @@ import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { readMounts } from '#runtime/linux/mount-table.ts';
-import { bundledRuntime, nativePrograms } from './member-programs.ts';
+import { bundledFixture, bundledRuntime, nativePrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
-import { SANITIZED } from './sanitized-programs.ts';
-
-const root = path.resolve(import.meta.dirname, '../..');
+import { SANITIZED } from './sanitizer-settings.ts';
 
 /** The default UID of commands. */
 const USER = 1234;
@@ -82,7 +80,7 @@ export class HomeRig implements AsyncDisposable {
 
   async startAgent(): Promise<void> {
     for (const name of ['agent.sock', 'run.sock']) rmSync(this.path(`run/${name}`), { force: true });
-    const script = path.join(root, 'test/fixtures/lone-agent.ts');
+    const script = await bundledFixture('lone-agent');
     const options = JSON.stringify({ state: this.state, cgroups: this.cgroups, ...this.#options });
     const argv = [process.execPath, '--disable-warning=ExperimentalWarning', script, options];
     this.#agent = spawnTied(this.inside(...argv));

@@ -25,7 +25,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { encodeJobFrame } from '#runtime/job/wire/frame.ts';
 import { type PeerCredentials, peerCredentials } from '#runtime/linux/peer-credentials.ts';
 import { nativePrograms, sanitizedPrograms } from './member-programs.ts';
-import { sanitizerReports } from './sanitized-programs.ts';
+import { sanitizerReports } from './sanitizer-settings.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
 
 /** A deputy's request: the values of each key, in order. */

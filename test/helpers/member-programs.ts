@@ -1,24 +1,24 @@
-// Builds and caches a member's programs for tests: the C programs and the bundled runtime.
-import path from 'node:path';
-import { cacheFolder } from '#builder/cache/cache-folder.ts';
-import { StepCache } from '#builder/cache/step-cache.ts';
-import { openTools } from '#builder/host/open-tools.ts';
-import { bundleRuntime } from '#builder/steps/bundle-runtime.ts';
-import { compileNative } from '#builder/steps/compile-native.ts';
-import { SANITIZED, withSanitized } from './sanitized-programs.ts';
+// Provides a member's programs for tests: the C programs, the bundled runtime and the bundled stand-ins for the agent.
+import type { BUNDLED_FIXTURES } from './build-programs.ts';
+import { prepared } from './prepared.ts';
+import { SANITIZED } from './sanitizer-settings.ts';
 
-const root = path.resolve(import.meta.dirname, '../..');
+/** A process whose programs are prepared does not load the builder. */
+const builder = () => import('./build-programs.ts');
 
 /** Returns the directory of the C programs. They are built as for the image, except those that are to be sanitized. */
-export async function nativePrograms(sanitized = SANITIZED): Promise<string> {
-  const tools = await openTools('image', { env: process.env, notice: () => {} });
-  const { folder } = await compileNative(new StepCache(cacheFolder(process.env)), tools, root);
-  return sanitized.length === 0 ? folder : await withSanitized(folder, sanitized);
+export function nativePrograms(sanitized = SANITIZED): Promise<string> {
+  return prepared(`native ${sanitized.join(' ')}`, async () => (await builder()).buildNative(sanitized));
 }
 
 /** Returns the directory of agent.cjs and tools.cjs, built as for the image. */
-export async function bundledRuntime(): Promise<string> {
-  return (await bundleRuntime(new StepCache(cacheFolder(process.env)), root)).folder;
+export function bundledRuntime(): Promise<string> {
+  return prepared('runtime', async () => (await builder()).buildRuntime());
+}
+
+/** Returns the path of a program of test/fixtures as one file, which starts in a fraction of the time. */
+export async function bundledFixture(name: (typeof BUNDLED_FIXTURES)[number]): Promise<string> {
+  return `${await prepared('fixtures', async () => (await builder()).buildFixtures())}/${name}.mjs`;
 }
 
 /** The programs that the gate tests with ASan and UBSan. */

@@ -9,7 +9,7 @@ import { runCommand } from '#runtime/linux/run-command.ts';
 import { readText } from '#runtime/linux/read-text.ts';
 import { jobDirectory, type ShareChange } from '#runtime/model/mfs.ts';
 import { Lan } from './lan.ts';
-import { nativePrograms } from './member-programs.ts';
+import { bundledFixture, nativePrograms } from './member-programs.ts';
 import { asUser, endOf } from './room-command.ts';
 
 const NAMES = ['head', 'n1', 'n2'] as const;
@@ -111,7 +111,7 @@ export class MfsRoom implements AsyncDisposable {
     // Duplicate address detection would delay the address.
     await host.run('sysctl', ['-qw', 'net.ipv6.conf.default.accept_dad=0']);
     await host.plug('eth0', 0, `${addressOf(name)}/64`);
-    const node = [process.execPath, '--disable-warning=ExperimentalWarning', `${FIXTURES}/member.ts`];
+    const node = [process.execPath, '--disable-warning=ExperimentalWarning', await bundledFixture('mfs/member')];
     const member = [`${FIXTURES}/member.sh`, this.#directory, ...node, program, String(NAMES.indexOf(name))];
     const [file, ...args] = endsWithUs(['unshare', '--mount-proc', '-p', '-f', '--kill-child', ...member], 'KILL');
     const child = host.namespace.run(() => spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] }));

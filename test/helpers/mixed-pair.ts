@@ -16,13 +16,13 @@ import {
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { openTools } from '#builder/host/open-tools.ts';
 import { readMounts } from '#runtime/linux/mount-table.ts';
 import { encodeJoinCode } from '#runtime/model/join-code.ts';
 import { engineProgram, programs32 } from './engine.ts';
 import { Lan, type LanHost } from './lan.ts';
 import { bundledRuntime, nativePrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
+import { testTools } from './test-tools.ts';
 
 type Name = 'old' | 'new';
 
@@ -115,7 +115,7 @@ export class MixedPair implements AsyncDisposable {
       cpSync(process.execPath, path.join(lib, 'node'));
       cpSync(await engineProgram(), path.join(lib, 'engine'));
     }
-    const nft = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
+    const nft = (await testTools('vm')).command('nft');
     const scripts = {
       ...STAND_INS,
       nft: `exec ${[nft.file, ...nft.args].join(' ')} "$@"`,

@@ -7,6 +7,9 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Check, NicStatus } from '#runtime/model/status.ts';
 import type { LanHost } from './lan.ts';
+import { bundledFixture } from './member-programs.ts';
+
+const fixture = await bundledFixture('nic-agent');
 
 /** One output line of the fixture. */
 export interface NicEvent {
@@ -43,7 +46,6 @@ export class NicAgent implements AsyncDisposable {
 
   /** @param directory where the service keeps its files; a new temporary directory by default */
   static start(host: LanHost, options: Record<string, unknown> = {}, directory = makeDirectory()): NicAgent {
-    const fixture = path.join(import.meta.dirname, '../fixtures/nic-agent.ts');
     const args = [
       process.execPath,
       '--disable-warning=ExperimentalWarning',

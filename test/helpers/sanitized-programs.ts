@@ -1,5 +1,5 @@
 // Builds C programs with glibc, ASan and UBSan.
-import { chmodSync, cpSync, globSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { hashFolder } from '#builder/cache/hash-files.ts';
@@ -8,18 +8,10 @@ import type { DebianSource } from '#builder/host/debian-source.ts';
 import { cInputs, type CProgram, PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/c-programs.ts';
 import { QUICKJS_UNITS, quickjsFlags } from '#builder/steps/make-engine.ts';
 import { compileC, type CompileOptions } from './compile-c.ts';
+import { REPORTS_DIRECTORY } from './sanitizer-settings.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const cache = new StepCache(cacheFolder(process.env));
-
-/** The programs that the part `sanitizers` asks for. */
-export const SANITIZED: readonly string[] = process.env['PLUMPOS_SANITIZE']?.split(' ') ?? [];
-
-/** What a limit on a program's memory must allow for the sanitizers themselves. */
-export const SANITIZER_KB = SANITIZED.length === 0 ? 0 : 32_768;
-
-/** The sanitizers write their reports to `found.PID` here, because the programs' stderr belongs to the job. */
-export const REPORTS_DIRECTORY = '/tmp/plumpos-sanitizers';
 
 /** Leak detection is off, because it does not work in PID 1 of a job. */
 const OPTIONS = `
@@ -28,13 +20,6 @@ const char *__asan_default_options(void) { return "detect_leaks=0:log_path=${REP
 const char *__ubsan_default_options(void);
 const char *__ubsan_default_options(void) { return "log_path=${REPORTS_DIRECTORY}/found"; }
 `;
-
-/** Lists the reports so far, and makes sure that programs of all users can add one. */
-export function sanitizerReports(): string[] {
-  mkdirSync(REPORTS_DIRECTORY, { recursive: true });
-  chmodSync(REPORTS_DIRECTORY, 0o777);
-  return readdirSync(REPORTS_DIRECTORY);
-}
 
 /** Returns a directory like `plain`, in which the named programs are sanitized. */
 export async function withSanitized(plain: string, names: readonly string[]): Promise<string> {

@@ -12,7 +12,7 @@ import {
   PlainProcess,
   until,
 } from '../helpers/plain-process.ts';
-import { SANITIZER_KB } from '../helpers/sanitized-programs.ts';
+import { SANITIZER_KB } from '../helpers/sanitizer-settings.ts';
 
 let rig: HomeRig;
 test.before(async () => {

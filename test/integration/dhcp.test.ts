@@ -1,6 +1,5 @@
 // Tests the DHCP client against a real dnsmasq in network namespaces.
 import test from 'ava';
-import { openTools } from '#builder/host/open-tools.ts';
 import { busybox } from '../helpers/busybox.ts';
 import {
   dhcpLan,
@@ -14,6 +13,7 @@ import {
 } from '../helpers/dhcp-lan.ts';
 import { Dnsmasq } from '../helpers/dnsmasq.ts';
 import { NicAgent } from '../helpers/nic-agent.ts';
+import { testTools } from '../helpers/test-tools.ts';
 
 const OTHER_RANGE = 'dhcp-range=10.10.0.200,10.10.0.250,255.255.255.0,120';
 
@@ -143,7 +143,7 @@ test.serial("busybox's client obtains and releases the lease when our own client
   await using _ = lan;
   await node.plug('eth0', 0);
   // The filter drops the replies to our UDP socket. busybox's client uses a packet socket, which precedes the filter.
-  const nft = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
+  const nft = (await testTools('vm')).command('nft');
   const filter = (rules: string) => node.run(nft.file, [...nft.args, rules]);
   await filter(
     'add table ip t; add chain ip t i { type filter hook input priority 0; }; add rule ip t i udp dport 68 drop',

@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { openTools } from '#builder/host/open-tools.ts';
 import { JobLinks } from '#runtime/job/linux/job-links.ts';
 import { nftProgram } from '#runtime/linux/nft.ts';
 import { openNamespace } from '#runtime/linux/netns.ts';
@@ -11,6 +10,7 @@ import { HOME_EXIT, setFilter } from '#runtime/overlay/linux/overlay-filter.ts';
 import { OverlayFirewall } from '#runtime/overlay/linux/overlay-firewall.ts';
 import type { RunCommand } from '#runtime/linux/run-command.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
+import { testTools } from '../helpers/test-tools.ts';
 
 const [ALICE, BOB] = [1000, 1001];
 const TUNNEL = 'pj000000000001';
@@ -35,7 +35,7 @@ async function connect(one: LanHost, two: LanHost, name: string): Promise<void> 
 
 async function openMember(t: ExecutionContext, lan: Lan, name: string) {
   const host = lan.host(name);
-  const { file, args: first } = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
+  const { file, args: first } = (await testTools('vm')).command('nft');
   const nft: RunCommand = (_, args, options) => host.run(file, [...first, ...args], options);
   await setFilter(nft, 'fd00:1:2:0', true);
   const links = new JobLinks(host.namespace, 'fd00:1:2::1');

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { JobRig } from '../helpers/job-room.ts';
-import { SANITIZER_KB } from '../helpers/sanitized-programs.ts';
+import { SANITIZER_KB } from '../helpers/sanitizer-settings.ts';
 
 const MAX_RESIDENT_KB = 1024 + SANITIZER_KB;
 

@@ -1,6 +1,5 @@
 // A 32-bit node has no nft and sends its rules to the kernel itself. The result must be what nft makes of them.
 import test, { type ExecutionContext } from 'ava';
-import { openTools } from '#builder/host/open-tools.ts';
 import { NAME_RULES } from '#runtime/job/linux/job-names.ts';
 import { type Nft, nftProgram } from '#runtime/linux/nft.ts';
 import { runNftDirect } from '#runtime/linux/nftables/nft-direct.ts';
@@ -9,6 +8,7 @@ import type { RunCommand } from '#runtime/linux/run-command.ts';
 import { setFilter } from '#runtime/overlay/linux/overlay-filter.ts';
 import { OverlayFirewall } from '#runtime/overlay/linux/overlay-firewall.ts';
 import { Lan } from '../helpers/lan.ts';
+import { testTools } from '../helpers/test-tools.ts';
 
 const PREFIX = 'fd00:1:2:0';
 
@@ -25,7 +25,7 @@ const noProgram: RunCommand = async (program) => {
 async function sides(t: ExecutionContext): Promise<{ real: Side; direct: Side }> {
   const lan = await Lan.make();
   t.teardown(() => lan[Symbol.asyncDispose]());
-  const { file, args: first } = (await openTools('vm', { env: process.env, notice: () => {} })).command('nft');
+  const { file, args: first } = (await testTools('vm')).command('nft');
   const side = (name: 'real' | 'direct'): Side => {
     const host = lan.host(name);
     const program = nftProgram((_, args, options) => host.run(file, [...first, ...args], options));

@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { openTools } from '#builder/host/open-tools.ts';
 import { systemClock } from '#runtime/base/clock.ts';
 import { makeLog } from '#runtime/base/log.ts';
 import { FILE_PORTS, PORTS } from '#runtime/model/ports.ts';
@@ -18,6 +17,7 @@ import { setFilter } from '#runtime/overlay/linux/overlay-filter.ts';
 import { OverlayFirewall } from '#runtime/overlay/linux/overlay-firewall.ts';
 import { type RunCommand, runCommand } from '#runtime/linux/run-command.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
+import { testTools } from '../helpers/test-tools.ts';
 
 const PREFIX = 'fd00:1:2:0';
 /** The prefix of another cluster. */
@@ -43,7 +43,7 @@ async function pair(lan: Lan): Promise<[LanHost, LanHost]> {
 
 /** Uses nft from the VM tool tree, because it may not be installed on this machine. */
 async function withNft(host: LanHost): Promise<RunCommand> {
-  const tools = await openTools('vm', { env: process.env, notice: () => {} });
+  const tools = await testTools('vm');
   return (program, args, options) => {
     const { file, args: first } = program === 'nft' ? tools.command('nft') : { file: program, args: [] };
     return host.run(file, [...first, ...args], options);

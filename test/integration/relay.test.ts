@@ -9,7 +9,7 @@ import path from 'node:path';
 import test from 'ava';
 import { buffer } from 'node:stream/consumers';
 import { nativePrograms } from '../helpers/member-programs.ts';
-import { SANITIZER_KB } from '../helpers/sanitized-programs.ts';
+import { SANITIZER_KB } from '../helpers/sanitizer-settings.ts';
 
 const programs = await nativePrograms();
 const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-relay-'));

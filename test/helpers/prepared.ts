@@ -1,0 +1,18 @@
+// Makes what many tests need once for each process. An emulated PC gets it ready-made, because even finding a result in
+// the cache takes half a minute there.
+import { readFileSync, writeFileSync } from 'node:fs';
+
+const file = process.env['PLUMPOS_PREPARED'];
+const results = new Map<string, unknown>(file ? Object.entries(JSON.parse(readFileSync(file, 'utf8'))) : []);
+
+/** @param make returns a value that JSON can represent */
+export async function prepared<T>(name: string, make: () => Promise<T>): Promise<T> {
+  if (!results.has(name)) results.set(name, make());
+  return (await results.get(name)) as T;
+}
+
+/** Writes all results so far to a file for PLUMPOS_PREPARED. */
+export async function writePrepared(target: string): Promise<void> {
+  const entries = await Promise.all([...results].map(async ([name, result]) => [name, await result]));
+  writeFileSync(target, JSON.stringify(Object.fromEntries(entries)));
+}
