@@ -24,6 +24,11 @@ const [ENOENT, ENOSYS] = [2, 38];
 const HEADER = 40;
 const DIRECTORY = { node: 1, mode: 0o040_755 };
 const FILE = { node: 2, mode: 0o100_755 };
+/** The `mount` of Debian 13 examines the new mount, which root may not do here. */
+const MOUNT = `import ctypes, os, sys
+libc = ctypes.CDLL(None, use_errno=True)
+if libc.mount(b'test', os.fsencode(sys.argv[1]), b'fuse', 0, sys.argv[2].encode()) != 0:
+    sys.exit(os.strerror(ctypes.get_errno()))`;
 
 /** A mounted FUSE file system. It is served until the last user of its descriptor is gone. */
 export interface FuseFolder extends AsyncDisposable {
@@ -42,7 +47,7 @@ export async function mountFuse(
 ): Promise<FuseFolder> {
   const fd = await promisify(open)('/dev/fuse', 'r+');
   const options = `fd=3,rootmode=40000,user_id=${uid},group_id=${uid}`;
-  const [command, ...words] = inside('mount', '-i', '-t', 'fuse', '-o', options, 'test', directory);
+  const [command, ...words] = inside('python3', '-c', MOUNT, directory, options);
   const mounting = spawn(command as string, words, { stdio: ['ignore', 'inherit', 'pipe', fd] });
   const errors = text(mounting.stderr!);
   const state = { requests: 0 };
