@@ -19,11 +19,15 @@ export interface HostClock {
  *
  * QEMU translates code again for every address that it is loaded at, so a small program starts three times faster
  * without address randomisation.
+ *
+ * On an Intel model, Linux would switch page tables in each system call to mitigate Meltdown. QEMU flushes its caches
+ * for that, so the call takes ten times as long. Zeroing each allocation is slow under emulation too.
  */
 export function guestArguments(accel: 'tcg' | 'kvm', host: HostClock = hostClock()): string {
   if (accel === 'kvm') return 'tsc=unstable';
   const kHz = cycleKHz(host);
-  return `${kHz === undefined ? 'tsc=unstable' : `tsc=reliable tsc_early_khz=${kHz}`} norandmaps`;
+  const clock = kHz === undefined ? 'tsc=unstable' : `tsc=reliable tsc_early_khz=${kHz}`;
+  return `${clock} norandmaps mitigations=off init_on_alloc=0`;
 }
 
 /** On x86, BogoMIPS is twice the TSC rate in MHz (arch/x86/kernel/tsc.c). Unprivileged users have no other source. */

@@ -1,4 +1,4 @@
-// Tests the kernel arguments that set a VM's clock source and address randomisation.
+// Tests the kernel arguments that set a VM's clock source and make emulation faster.
 
 import test from 'ava';
 import { guestArguments } from '#builder/lab/guest-arguments.ts';
@@ -9,7 +9,7 @@ const host = {
 };
 
 test('an emulated PC is given the TSC rate of this machine', (t) => {
-  t.is(guestArguments('tcg', host), 'tsc=reliable tsc_early_khz=2593980 norandmaps');
+  t.is(guestArguments('tcg', host), 'tsc=reliable tsc_early_khz=2593980 norandmaps mitigations=off init_on_alloc=0');
 });
 
 test('the TSC is not used if it can stop, is not a clock source here or has an unknown rate', (t) => {
@@ -18,9 +18,9 @@ test('the TSC is not used if it can stop, is not a clock source here or has an u
     { sources: 'hpet acpi_pm \n' },
     { cpuinfo: host.cpuinfo.replace('bogomips', 'other') },
   ])
-    t.is(guestArguments('tcg', { ...host, ...other }), 'tsc=unstable norandmaps');
+    t.is(guestArguments('tcg', { ...host, ...other }), 'tsc=unstable norandmaps mitigations=off init_on_alloc=0');
 });
 
-test('address randomisation stays enabled with KVM', (t) => {
-  t.notRegex(guestArguments('kvm', host), /norandmaps/);
+test('address randomisation and the mitigations stay enabled with KVM', (t) => {
+  t.notRegex(guestArguments('kvm', host), /norandmaps|mitigations/);
 });
