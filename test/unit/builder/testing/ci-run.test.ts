@@ -16,6 +16,7 @@ echo $(($(cat now) + 60 * ($# > 1 ? 6 : GATE_MINUTES))) >now
 [ "\${3:-gate}" != "$FAILING" ]`,
   'bin/timeout': `[ "$5" != build ] || [ "$3" -ge $((60 * BUILD_MINUTES)) ] || exit 124
 shift 3; exec "$@"`,
+  '.ci/as-user': 'shift 2; echo "user $*" >>ran; [ "$FAILING" != user ]',
   'bin/date': 'cat now',
   'bin/git': '[ "$1" = log ] && echo 0 || echo "$COMMIT"',
 };
@@ -55,6 +56,17 @@ test('without the time to build its kernel, CI runs a job on a 586 only if that 
   const { exitCode, ran } = await runCi(t, { gateMinutes: 55 });
   t.deepEqual([exitCode, ran], [0, ['gate']]);
   t.deepEqual((await runCi(t, { gateMinutes: 55, buildMinutes: 1 })).ran, ['gate', 'i586']);
+});
+
+test('some commits repeat a share of the gate without root, and a failure there ends the run', async (t) => {
+  const commits = Array.from({ length: 40 }, (_, index) => `${index}`);
+  const runs = await Promise.all(commits.map((commit) => runCi(t, { commit, gateMinutes: 55, failing: 'user' })));
+  t.deepEqual([...new Set(runs.map(({ exitCode, ran }) => `${exitCode}: ${ran.join(', ')}`))].toSorted(), [
+    '0: gate',
+    '1: gate, user build boot',
+    '1: gate, user cluster',
+    '1: gate, user lint unit web fuzz',
+  ]);
 });
 
 test('a failed gate ends the run', async (t) => {
