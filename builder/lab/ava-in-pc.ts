@@ -11,8 +11,8 @@ import { labKernel } from './lab-kernel.ts';
 import { startRootPc } from './root-pc.ts';
 import { openSupplies } from './supplies.ts';
 
-/** Under emulation the tests take about 15 minutes. */
-const LIMIT_SECONDS = 5400;
+/** Under emulation on a slow CPU, the tests take more than an hour. */
+const LIMIT_SECONDS = 4 * 3600;
 const SIGTERM = 15;
 /** This machine's apt configuration. The tests open tool trees that were built with it. */
 const APT = ['/etc/apt', '/usr/share/keyrings'];

@@ -62,7 +62,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
 /** The integration tests need root, so an ordinary user runs them in virtual PCs, one for each CPU. */
 async function runInPcs(run: Omit<AvaRun, 'start'>, { root, report, io }: SuiteContext): Promise<readonly string[]> {
   const notice = (text: string) => report.notice(text);
-  notice('the integration tests need root: they run in virtual PCs, which takes a quarter of an hour without KVM');
+  notice('the integration tests need root: they run in virtual PCs, which can take over an hour without KVM');
   const prepared = path.join(root, 'node_modules/.prepared.json');
   const prepare = path.join(root, 'test/fixtures/prepare-pcs.ts');
   await execa(process.execPath, [prepare, prepared], { cancelSignal: run.signal });

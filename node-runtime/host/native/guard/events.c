@@ -16,7 +16,7 @@
 #include "request.h"
 #include "state.h"
 
-enum { SYSCALL_STOP = SIGTRAP | 0x80, RUN_MS = 20, PARK_MS = 1000 };
+enum { SYSCALL_STOP = SIGTRAP | 0x80, RUN_MS = 20, PARK_MS = 1000, MAX_STOPS_FIRST = 16 };
 
 static int parks_all;
 
@@ -57,7 +57,6 @@ static void on_interrupt_stop(struct thread *thread, int is_stopped)
 		return;
 	if (thread->is_disturbed)
 		continue_disturbed(thread);
-	ignored_follow(thread);
 	if (thread->is_stopped != is_stopped) {
 		thread->is_stopped = is_stopped;
 		state_write();
@@ -112,16 +111,36 @@ void events_handle(pid_t tid, int status)
 	thread_resume(thread, signal);
 }
 
+static void handle_event_of(pid_t tid)
+{
+	int status;
+	if (waitpid(tid, &status, WNOHANG | __WALL) > 0)
+		events_handle(tid, status);
+}
+
+/* Stops come first. While the thread that has forked the child is stopped, the SIGCHLD would wake another one. */
+static void reap_for(pid_t parent, pid_t child)
+{
+	siginfo_t stop;
+	for (int i = 0; i < MAX_STOPS_FIRST && waitid(P_ALL, 0, &stop, WSTOPPED | WNOHANG | WNOWAIT | __WALL) == 0 &&
+	                stop.si_pid != 0;
+	     i++)
+		handle_event_of(stop.si_pid);
+	ignored_before_reaping(parent);
+	handle_event_of(child);
+	ignored_after_reaping(parent);
+}
+
 int events_next(void)
 {
 	siginfo_t info;
-	int status;
 	if (waitid(P_ALL, 0, &info, WEXITED | WNOWAIT | __WALL) < 0)
 		return errno == ECHILD ? -1 : 0;
-	if (info.si_code != CLD_TRAPPED)
-		ignored_before_reaping(info.si_pid);
-	if (waitpid(info.si_pid, &status, WNOHANG | __WALL) > 0)
-		events_handle(info.si_pid, status);
+	pid_t parent = info.si_code == CLD_TRAPPED ? 0 : ignored_threaded_parent(info.si_pid);
+	if (parent == 0)
+		handle_event_of(info.si_pid);
+	else
+		reap_for(parent, info.si_pid);
 	return 0;
 }
 

@@ -1,14 +1,19 @@
-/* Marks a thread as disturbed if a signal that its process ignores may have ended its system call. */
+/* Keeps a signal that a process ignores from ending a system call unnoticed. */
 #define _GNU_SOURCE
 #include "ignored-signals.h"
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include "native/clock.h"
+#include "native/process-stat.h"
+#include "request.h"
 
-/* Ignored signals come in bursts, and stops at every call cost too much to keep them for good. */
-enum { FOLLOW_MS = 1000 };
+/* A thread that has used this much CPU time has left the kernel's code for signals. */
+enum { SETTLE_NS = 500000 };
+enum { FOLLOW_MS = 1000, MAX_WAIT_MS = 1000, POLL_US = 50 };
 
 #define SIGNAL_BIT(signal) (1ULL << ((signal)-1))
 
@@ -24,34 +29,16 @@ void ignored_follow(struct thread *thread)
 	thread->followed_until = thread_has_siblings(thread) ? monotonic_ms() + FOLLOW_MS : 0;
 }
 
-/* A followed thread is not interrupted again, because its timeout might never end among frequent signals. */
-static void follow_process(pid_t process)
-{
-	EACH_THREAD(thread)
-	{
-		if (thread->process != process || thread->is_parked || thread->is_stopped || thread->is_disturbed)
-			continue;
-		if (thread_stops_at_calls(thread))
-			thread->sleep = sleep_observe(thread->tid);
-		else
-			thread_interrupt(thread);
-		ignored_follow(thread);
-	}
-}
-
 void ignored_on_signal(struct thread *thread, int signal)
 {
 	struct user_regs_struct regs;
 	int has_returned = trace(PTRACE_GETREGS, thread->tid, 0, &regs) == 0 && (long)regs.orig_rax >= 0 &&
 	                   ((long)regs.rax == -EINTR || (long)regs.rax > 0);
-	if (!(has_returned || thread_has_siblings(thread)) || !(ignored_signals(thread->tid) & SIGNAL_BIT(signal)))
+	int has_watched_siblings = thread_stops_at_calls(thread) && thread_has_siblings(thread);
+	if (!(has_returned || has_watched_siblings) || !(ignored_signals(thread->tid) & SIGNAL_BIT(signal)))
 		return;
 	if (has_returned && !thread->is_disturbed)
 		thread_interrupt(thread);
-	/* The kernel sends SIGPIPE to one thread, so it wakes no other. */
-	if (signal == SIGPIPE || !thread_has_siblings(thread))
-		return;
-	follow_process(thread->process);
 	EACH_THREAD(other)
 	other->may_be_woken |= other->process == thread->process && other != thread;
 }
@@ -87,10 +74,58 @@ void ignored_on_syscall(struct thread *thread)
 		thread->followed_until = 0;
 }
 
-void ignored_before_reaping(pid_t tid)
+pid_t ignored_threaded_parent(pid_t tid)
 {
 	const struct thread *child = thread_of(tid);
 	pid_t parent = child != NULL && child->process == tid ? (pid_t)thread_status(tid, "PPid:", 10) : 0;
-	if (parent != 0 && thread_status(parent, "Threads:", 10) > 1 && (ignored_signals(parent) & SIGNAL_BIT(SIGCHLD)))
-		follow_process(parent);
+	if (parent == 0 || thread_status(parent, "Threads:", 10) < 2)
+		return 0;
+	return ignored_signals(parent) & SIGNAL_BIT(SIGCHLD) ? parent : 0;
+}
+
+static int is_runnable(pid_t tid)
+{
+	return *stat_text(tracee_file(tid, "stat"), STAT_STATE) == 'R';
+}
+
+static int is_runnable_with_sigchld(pid_t tid)
+{
+	return is_runnable(tid) &&
+	       (thread_status(tid, "ShdPnd:", 16) & ~thread_status(tid, "SigBlk:", 16) & SIGNAL_BIT(SIGCHLD));
+}
+
+static long long cpu_ns(pid_t tid)
+{
+	return strtoll(tracee_file(tid, "schedstat"), NULL, 10);
+}
+
+/* Waits for as long as the condition holds and the thread has hardly run. */
+static void await_run(pid_t tid, int (*is_unsettled)(pid_t tid), long long deadline)
+{
+	for (long long start = cpu_ns(tid);
+	     is_unsettled(tid) && cpu_ns(tid) < start + SETTLE_NS && time_until(deadline) > 0;)
+		usleep(POLL_US);
+}
+
+void ignored_before_reaping(pid_t parent)
+{
+	long long deadline = monotonic_ms() + MAX_WAIT_MS;
+	EACH_THREAD(thread)
+	{
+		if (thread->process != parent)
+			continue;
+		if (thread->was_resumed && request.watched == 0)
+			await_run(thread->tid, is_runnable, deadline);
+		thread->was_resumed = 0;
+		if (thread_stops_at_calls(thread) && !thread->is_disturbed)
+			thread->sleep = sleep_observe(thread->tid);
+	}
+}
+
+void ignored_after_reaping(pid_t parent)
+{
+	long long deadline = monotonic_ms() + MAX_WAIT_MS;
+	EACH_THREAD(thread)
+	if (thread->process == parent && !thread_stops_at_calls(thread))
+		await_run(thread->tid, is_runnable_with_sigchld, deadline);
 }

@@ -109,5 +109,6 @@ void thread_interrupt(struct thread *thread)
 void thread_resume(struct thread *thread, int signal)
 {
 	thread->is_parked = 0;
+	thread->was_resumed = 1;
 	trace(thread_stops_at_calls(thread) ? PTRACE_SYSCALL : PTRACE_CONT, thread->tid, 0, (void *)(long)signal);
 }

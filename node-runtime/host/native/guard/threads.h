@@ -22,6 +22,7 @@ struct thread {
 	int is_stopped;   /* its process was stopped by a signal */
 	int is_disturbed; /* the tracer may have ended its system call early */
 	int may_be_woken; /* another thread has taken an ignored signal since its last call */
+	int was_resumed;  /* it may not have run since */
 	int is_dismissed; /* it is detached at its next interrupt stop */
 	int takes_fault;  /* its next illegal instruction is delivered */
 	int is_adapted;

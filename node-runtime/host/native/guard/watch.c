@@ -12,6 +12,7 @@
 
 #include "events.h"
 #include "holds.h"
+#include "ignored-signals.h"
 #include "native/continue.h"
 #include "native/io.h"
 #include "native/unix.h"
@@ -176,6 +177,7 @@ int guard_continue(char **pids)
 	}
 	EACH_THREAD(thread)
 	{
+		ignored_follow(thread);
 		trace(PTRACE_INTERRUPT, thread->tid, 0, NULL);
 		thread_resume(thread, 0);
 	}
