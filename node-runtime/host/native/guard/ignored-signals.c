@@ -11,8 +11,11 @@
 #include "native/process-stat.h"
 #include "request.h"
 
-/* A thread that has used this much CPU time has left the kernel's code for signals. */
-enum { SETTLE_NS = 500000 };
+/*
+ * The CPU time after which a thread has certainly looked for signals. A resumed thread does so first. A woken one may
+ * have been running, and the kernel adds that time only at its next tick.
+ */
+enum { RESUMED_NS = 500000, WOKEN_NS = 15000000 };
 enum { FOLLOW_MS = 1000, MAX_WAIT_MS = 1000, POLL_US = 50 };
 
 #define SIGNAL_BIT(signal) (1ULL << ((signal)-1))
@@ -83,15 +86,17 @@ pid_t ignored_threaded_parent(pid_t tid)
 	return ignored_signals(parent) & SIGNAL_BIT(SIGCHLD) ? parent : 0;
 }
 
-static int is_runnable(pid_t tid)
+/* The state in `stat` can be S for a thread that has not gone to sleep yet. `syscall` waits until that is decided. */
+static int is_active(pid_t tid)
 {
-	return *stat_text(tracee_file(tid, "stat"), STAT_STATE) == 'R';
+	char state = *stat_text(tracee_file(tid, "stat"), STAT_STATE);
+	return state == 'R' || (state == 'S' && *tracee_file(tid, "syscall") == 'r');
 }
 
-static int is_runnable_with_sigchld(pid_t tid)
+static int may_take_sigchld(pid_t tid)
 {
-	return is_runnable(tid) &&
-	       (thread_status(tid, "ShdPnd:", 16) & ~thread_status(tid, "SigBlk:", 16) & SIGNAL_BIT(SIGCHLD));
+	return (thread_status(tid, "ShdPnd:", 16) & ~thread_status(tid, "SigBlk:", 16) & SIGNAL_BIT(SIGCHLD)) &&
+	       (is_active(tid) || *stat_text(tracee_file(tid, "stat"), STAT_STATE) == 'D');
 }
 
 static long long cpu_ns(pid_t tid)
@@ -99,11 +104,10 @@ static long long cpu_ns(pid_t tid)
 	return strtoll(tracee_file(tid, "schedstat"), NULL, 10);
 }
 
-/* Waits for as long as the condition holds and the thread has hardly run. */
-static void await_run(pid_t tid, int (*is_unsettled)(pid_t tid), long long deadline)
+/* Waits while the condition holds, until the thread has used this much CPU time. */
+static void await_run(pid_t tid, int (*is_unsettled)(pid_t tid), long ns, long long deadline)
 {
-	for (long long start = cpu_ns(tid);
-	     is_unsettled(tid) && cpu_ns(tid) < start + SETTLE_NS && time_until(deadline) > 0;)
+	for (long long start = cpu_ns(tid); is_unsettled(tid) && cpu_ns(tid) < start + ns && time_until(deadline) > 0;)
 		usleep(POLL_US);
 }
 
@@ -115,7 +119,7 @@ void ignored_before_reaping(pid_t parent)
 		if (thread->process != parent)
 			continue;
 		if (thread->was_resumed && request.watched == 0)
-			await_run(thread->tid, is_runnable, deadline);
+			await_run(thread->tid, is_active, RESUMED_NS, deadline);
 		thread->was_resumed = 0;
 		if (thread_stops_at_calls(thread) && !thread->is_disturbed)
 			thread->sleep = sleep_observe(thread->tid);
@@ -127,5 +131,5 @@ void ignored_after_reaping(pid_t parent)
 	long long deadline = monotonic_ms() + MAX_WAIT_MS;
 	EACH_THREAD(thread)
 	if (thread->process == parent && !thread_stops_at_calls(thread))
-		await_run(thread->tid, is_runnable_with_sigchld, deadline);
+		await_run(thread->tid, may_take_sigchld, WOKEN_NS, deadline);
 }
