@@ -23,9 +23,10 @@ export async function buildRuntime(): Promise<string> {
   return (await bundleRuntime(cache, root)).folder;
 }
 
-export async function buildFixtures(): Promise<string> {
+/** @param runtime the directory of the bundled runtime, whose name changes with the runtime's sources */
+export async function buildFixtures(runtime: string): Promise<string> {
   const inputs = {
-    runtime: path.basename(await buildRuntime()),
+    runtime: path.basename(runtime),
     sources: await hashFolder(path.join(root, 'test'), '{fixtures,helpers}/**/*.ts'),
   };
   const { folder } = await cache.result('test-fixtures', inputs, async (outdir) => {

@@ -24,7 +24,7 @@ const [ENOENT, ENOSYS] = [2, 38];
 const HEADER = 40;
 const DIRECTORY = { node: 1, mode: 0o040_755 };
 const FILE = { node: 2, mode: 0o100_755 };
-/** The `mount` of Debian 13 examines the new mount, which root may not do here. */
+/** The `mount` of Debian 13 fails here, because it examines the new mount and root has no access to it. */
 const MOUNT = `import ctypes, os, sys
 libc = ctypes.CDLL(None, use_errno=True)
 if libc.mount(b'test', os.fsencode(sys.argv[1]), b'fuse', 0, sys.argv[2].encode()) != 0:

@@ -18,7 +18,8 @@ export function bundledRuntime(): Promise<string> {
 
 /** Returns the path of a program of test/fixtures as one file, which starts in a fraction of the time. */
 export async function bundledFixture(name: (typeof BUNDLED_FIXTURES)[number]): Promise<string> {
-  return `${await prepared('fixtures', async () => (await builder()).buildFixtures())}/${name}.mjs`;
+  const directory = await prepared('fixtures', async () => (await builder()).buildFixtures(await bundledRuntime()));
+  return `${directory}/${name}.mjs`;
 }
 
 /** The programs that the gate tests with ASan and UBSan. */

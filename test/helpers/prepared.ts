@@ -1,5 +1,5 @@
-// Makes what many tests need once for each process. An emulated PC gets it ready-made, because even finding a result in
-// the cache takes half a minute there.
+// Caches the results of slow set-up steps within a process. Tests in an emulated PC read them from the file in
+// PLUMPOS_PREPARED, because even a lookup in the build cache takes half a minute there.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const file = process.env['PLUMPOS_PREPARED'];
