@@ -19,8 +19,6 @@ import { LabCgroup } from './lab-cgroups.ts';
 import { type NativeFiles, writeNativeFiles } from './native-files.ts';
 
 const ETHERNET_MTU = 1500;
-/** A head works for all nodes, so dozens of them on its CPU must not leave it the share of one. */
-const HEAD_WEIGHT = 20;
 /** These would give a head control over parts of the kernel that all machines share. */
 const SHARED_MOUNTS = `sys-fs-fuse-connections.mount sys-kernel-config.mount sys-kernel-debug.mount
   sys-kernel-tracing.mount dev-hugepages.mount proc-sys-fs-binfmt_misc.automount`.split(/\s+/);
@@ -43,6 +41,8 @@ export class NativePlatform implements LabPlatform {
   readonly #options: LabOptions;
   readonly #parts: Parts;
   readonly #cpus = allowedCpus();
+  readonly #headCgroups = new Set<LabCgroup>();
+  #nodeCount = 0;
   #nextCpu = 0;
   #headLayers: Promise<readonly string[]> | undefined;
 
@@ -78,6 +78,7 @@ export class NativePlatform implements LabPlatform {
   async install(seat: Seat, { append = '' }: Addition): Promise<PowerOn> {
     const { files } = this.#parts;
     const { kind, name } = seat;
+    if (kind === 'node') this.#nodeCount++;
     const count = Math.min(this.#options.cpus(name) ?? 1, this.#cpus.length);
     const spec = {
       kind,
@@ -120,7 +121,9 @@ export class NativePlatform implements LabPlatform {
     await using stack = new AsyncDisposableStack();
     const pc = stack.use(await startContainer({ ...spec, append, cgroup }, this.#options.supplies.signal));
     limit(speed);
-    if (seat.kind === 'head') cgroup.weigh(HEAD_WEIGHT);
+    if (seat.kind === 'head') this.#headCgroups.add(cgroup);
+    stack.defer(() => void this.#headCgroups.delete(cgroup));
+    this.#weighHeads();
     // The cables go first. Dying processes close their connections, which a PC without power does not.
     stack.defer(() => bridges.remove(seat));
     await bridges.plug(seat);
@@ -137,6 +140,15 @@ export class NativePlatform implements LabPlatform {
       pressPowerButton: async () => void process.kill(pc.pid, POWER_OFF_SIGNAL[seat.kind]),
       [Symbol.asyncDispose]: () => owned.disposeAsync(),
     };
+  }
+
+  /**
+   * A head works for all nodes, so it weighs as much as the nodes on its CPU together. With more, its own jobs would
+   * starve the jobs of those nodes.
+   */
+  #weighHeads(): void {
+    const nodesPerCpu = Math.max(1, Math.floor(this.#nodeCount / this.#cpus.length));
+    for (const cgroup of this.#headCgroups) cgroup.weigh(nodesPerCpu);
   }
 
   async #prepareHeads(): Promise<readonly string[]> {
