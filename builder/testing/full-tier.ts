@@ -11,8 +11,8 @@ export interface Part {
   readonly name: string;
   readonly kind: Kind;
   readonly summary: string;
-  /** Neighbouring parts with the same name here use one virtual lab. Only the last of them may damage it. */
-  readonly sharedLab?: 'jobs' | 'balancing' | undefined;
+  /** Neighbouring parts with the same name here use one lab. Only the last of them may damage it. */
+  readonly sharedLab?: 'jobs' | 'balancing' | 'small-node' | undefined;
 }
 
 const part = (name: string, kind: Kind, summary: string, sharedLab?: Part['sharedLab']): Part => ({
@@ -41,6 +41,10 @@ export const FULL_PARTS: readonly Part[] = [
   part('native', 'cluster', 'the native lab: isolation, migration, faults, cleanup (needs root)'),
   part('refusals', 'cluster', 'a member that refuses jobs is asked less often, and a lost batch job is retried'),
   part('stress', 'cluster', 'plumpos stress on a head and on a node, and Ctrl-C'),
+  part('hpc', 'cluster', 'masks, locks and /run/hpc', 'balancing'),
+  part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', 'balancing'),
+  part('spread', 'cluster', 'prove, unequal members, a node that joins', 'balancing'),
+  part('roles', 'cluster', 'roles and the load limit steer the balancer'),
   part('many-jobs', 'cluster', 'one home runs 2,000 jobs at once (needs root)'),
   part('room', 'cluster', '50 native members run 2,000 jobs through faults (needs root)'),
   // These need no lab.
@@ -55,10 +59,6 @@ export const FULL_PARTS: readonly Part[] = [
   part('isolation', 'cluster', 'guests see nothing of their host or of other users, and keep their terminal', 'jobs'),
   part('precopy', 'cluster', 'pre-copy, its faults, incremental checkpoints, and firewalls between members', 'jobs'),
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names, ports and disks", 'jobs'),
-  part('hpc', 'cluster', 'masks, locks and /run/hpc', 'balancing'),
-  part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', 'balancing'),
-  part('auto', 'cluster', 'ordinary processes spread by themselves', 'balancing'),
-  part('spread', 'cluster', 'prove, unequal members, a node that joins', 'balancing'),
   part('addons', 'build', 'package add, list and remove, --firmware, sbatch and Java'),
   part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe'),
   part('netboot', 'boot', 'a USB NIC, a second network, an incomplete iPXE (needs root)'),
@@ -85,9 +85,10 @@ export const FULL_PARTS: readonly Part[] = [
   part('new-kernel', 'cluster', "nodes with the kernel of Debian's backports"),
   part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster'),
   part('i586-boot', 'boot', 'the 32-bit image with little RAM, ISA cards, USB and pxelinux'),
-  part('roles', 'cluster', "roles, an owner's return, and limits for guests"),
   part('mfs', 'cluster', '/mfs: rights, migration, balancing, a dead member'),
-  part('trouble', 'cluster', 'balancing with starvation, low memory and faults'),
+  part('auto', 'cluster', 'ordinary processes spread by themselves', 'small-node'),
+  part('owner', 'cluster', "an owner's return, and the CPU limit for guests", 'small-node'),
+  part('trouble', 'cluster', 'balancing with starvation, low memory and faults', 'small-node'),
   part('home-reboot', 'cluster', 'a checkpoint outlives a reboot of its home'),
 ];
 

@@ -38,7 +38,7 @@ export interface Stage {
   readonly budgetMinutes: number;
   /** Whether its tests also need the 32-bit image. */
   readonly needs32BitImage?: boolean;
-  /** Neighbouring stages with the same name here use one virtual lab. */
+  /** Neighbouring stages with the same name here use one lab. */
   readonly sharedLab?: string | undefined;
   readonly lanes: readonly (readonly Suite[])[];
 }

@@ -66,7 +66,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/nic/': ['console', 'head'],
   'node-runtime/overlay/': ['membership', 'isolation'],
   'node-runtime/package-hook': ['package'],
-  'node-runtime/pools/': ['roles'],
+  'node-runtime/pools/': ['roles', 'owner'],
   'node-runtime/power/': ['power'],
   'node-runtime/rpc/': ['aborts', 'precopy'],
   'node-runtime/serve/': ['serve-network', 'serve'],

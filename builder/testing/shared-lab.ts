@@ -1,4 +1,4 @@
-// Owns the directory of a virtual lab that several stages use. The first of their tests starts the lab.
+// Owns the directory of a lab that several stages use. The first of their tests starts the lab.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';

@@ -4,7 +4,7 @@ import test from 'ava';
 import { criuTrouble } from '#runtime/model/criu-trouble.ts';
 import { script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, upForJobs } from './jobs-room.ts';
-import { LabUnderTest, nativeOr } from './lab.ts';
+import { CAN_RUN_NATIVE, LabUnderTest, nativeOr } from './lab.ts';
 import { leftOver } from './left-over.ts';
 import { giveAlice } from './migration-checks.ts';
 import { NodeDisks } from './node-disks.ts';
@@ -56,12 +56,15 @@ export function labLikeARoom(home: 'ext4' | 'btrfs', ...options: string[]): LabW
 
 /** A head, n1 and n2, all with one CPU of the same speed, which are native for root. Alice has loop.awk. */
 export function labForBalancing(): LabUnderTest {
-  return startLab((lab) => upForBalancing(lab, nativeOr(...BALANCING_MEMORY)));
+  const lab = startLab(() => upForBalancing(lab, nativeOr(...BALANCING_MEMORY)));
+  // An earlier part may have started it.
+  lab.isNative = CAN_RUN_NATIVE;
+  return lab;
 }
 
 /**
- * Like {@link labForBalancing}, but always in virtual PCs, and n1 has little memory. Native members can share a CPU, so
- * the balancer would rightly find that several busy jobs starve there.
+ * Like {@link labForBalancing}, but always in virtual PCs, and n1 has little memory. Only these have a /proc/schedstat
+ * of their own, from which `auto` learns that ordinary processes wait for a CPU.
  */
 export function virtualLabForBalancing(): LabUnderTest {
   return startLab((lab) => upForBalancing(lab, BALANCING_MEMORY));

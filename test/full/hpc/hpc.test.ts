@@ -1,10 +1,10 @@
 // Masks, locks and the openMosix files below /run/hpc steer the balancer of a real cluster.
 import test from 'ava';
 import { lastSeq } from '../../helpers/lab-events.ts';
-import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
+import { labForBalancing } from '../../helpers/lab-fixtures.ts';
 import { endLoops, jobsOf, startLoops } from '../../helpers/loops.ts';
 
-const lab = virtualLabForBalancing();
+const lab = labForBalancing();
 const STILL_MS = 20_000;
 const SPREAD_SECONDS = 300;
 

@@ -1,9 +1,9 @@
 // The settings of `plumpos ctl` steer the balancer of a real cluster.
 import test from 'ava';
-import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
+import { labForBalancing } from '../../helpers/lab-fixtures.ts';
 import { jobsOf, Loops, describeCounts } from '../../helpers/loops.ts';
 
-const lab = virtualLabForBalancing();
+const lab = labForBalancing();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);
 /** Does what `plumpos ctl` does on the head, without starting Node.js beside the busy loops. */

@@ -3,14 +3,15 @@ import test from 'ava';
 import type { ProveReport } from '#runtime/commands/prove/report.ts';
 import type { Counts } from '../../helpers/loops.ts';
 import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
+import { labForBalancing } from '../../helpers/lab-fixtures.ts';
 import { countsOf, endLoops, jobsOf, startLoops, describeCounts } from '../../helpers/loops.ts';
 
-const lab = virtualLabForBalancing();
+const lab = labForBalancing();
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);
 
 test.serial('prove uses both nodes through the balancer alone, and every result is right', async (t) => {
-  const argv = 'plumpos prove --seconds 40 --per-cpu 0 --json'.split(' ');
+  // A loop must outlast its migration.
+  const argv = `plumpos prove --seconds ${lab.isNative ? 12 : 40} --per-cpu 0 --json`.split(' ');
   const { status, stdout, stderr } = await lab.exec('n2', argv);
   t.is(status, 0, `${stderr}${stdout}`);
   const report = JSON.parse(stdout) as ProveReport;
