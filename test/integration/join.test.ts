@@ -11,7 +11,7 @@ build /tmp/built
 mkdir -p /usr/local/bin
 echo mine >/usr/local/bin/migrate
 cd /tmp/built
-"$checkout/plumpos" key new --file other.key 2>/dev/null
+plumpos key new --file other.key 2>/dev/null
 pc >/tmp/before
 `;
 
@@ -31,8 +31,8 @@ setpriv --reuid 65534 --regid 65534 --clear-groups bash -c "source $completions/
 ls $completions | sed 's/^/completion /'
 echo "completion of mps is $(cat $completions/mps)"
 echo "man $(head -n 1 /usr/local/share/man/man1/plumpos.1)"
-"$checkout/plumpos" join --key other.key || echo "again $?"
-"$checkout/plumpos" leave --json
+plumpos join --key other.key || echo "again $?"
+plumpos leave --json
 pc | diff /tmp/before - && echo 'left nothing'`);
   t.is(code, 0, err);
   t.regex(out, /^joined as pc: no other member yet$/m);
@@ -60,22 +60,22 @@ pc | diff /tmp/before - && echo 'left nothing'`);
 
 test('a join code is read from standard input, where no other user sees it', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}
-"$checkout/plumpos" key show --file other.key 2>/dev/null | head -n 1 | "$checkout/plumpos" join --code -
+plumpos key show --file other.key 2>/dev/null | head -n 1 | plumpos join --code -
 cmp other.key /var/lib/plumpos/secret && echo 'same yes'
-"$checkout/plumpos" leave`);
+plumpos leave`);
   t.is(code, 0, err);
   t.deepEqual(labelled(out, 'same'), ['yes']);
 });
 
 test('a PC without systemd rejoins after a power cycle with the key that it already has', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}
-"$checkout/plumpos" join --key other.key
+plumpos join --key other.key
 for pid in $(cat /run/plumpos/*.pid); do kill -s KILL -- -$pid; done
 rm -r /run/plumpos
-"$checkout/plumpos" key new --file another.key 2>/dev/null
-"$checkout/plumpos" join --key another.key 2>&1 || echo "other $?"
-"$checkout/plumpos" join 2>&1 | sed 's/^/woken /'
-"$checkout/plumpos" leave
+plumpos key new --file another.key 2>/dev/null
+plumpos join --key another.key 2>&1 || echo "other $?"
+plumpos join 2>&1 | sed 's/^/woken /'
+plumpos leave
 pc | diff /tmp/before - && echo 'left nothing'`);
   t.is(code, 0, err);
   t.regex(out, /a member already, of a cluster with another key/);
@@ -103,12 +103,12 @@ chmod 755 /usr/bin/systemctl
 
 test('a leave that fails halfway reports it, keeps its state and completes when it is run again', async (t) => {
   const { code, out, err } = await inOwnRoot(`${BUILT}${SYSTEMD}
-"$checkout/plumpos" join --key other.key
+plumpos join --key other.key
 touch /tmp/broken
-"$checkout/plumpos" leave 2>&1 | sed 's/^/first /'
+plumpos leave 2>&1 | sed 's/^/first /'
 ls -d /etc/systemd/system/plumpos.service /usr/lib/plumpos/agent.cjs /var/lib/plumpos/installed.json
 rm /tmp/broken
-"$checkout/plumpos" leave
+plumpos leave
 pc | diff /tmp/before - && echo 'left nothing'`);
   t.is(code, 0, err);
   t.regex(
@@ -127,10 +127,10 @@ if grep -qs plumpos "/proc/$(cat /run/plumpos/agent.pid)/cmdline"; then agent=ru
 echo "labelled $(cat /usr/lib/plumpos/tools.cjs) $agent $*" >>/tmp/labelled
 END
 chmod 755 /usr/local/bin/restorecon
-"$checkout/plumpos" join --key other.key && "$checkout/plumpos" leave
+plumpos join --key other.key && plumpos leave
 mkdir -p /sys/fs/selinux && touch /sys/fs/selinux/enforce
-"$checkout/plumpos" join --key other.key
-build /tmp/newer && cd /tmp/newer && "$checkout/plumpos" join
+plumpos join --key other.key
+build /tmp/newer && cd /tmp/newer && plumpos join
 cat /tmp/labelled`);
   t.is(code, 0, err);
   t.deepEqual(

@@ -34,7 +34,6 @@ chmod 755 /usr/bin/systemctl
 /** A running head of the old release, and a newer build in the working directory. */
 const OLD_HEAD = `${HEAD_BUILD}${SYSTEMD}
 old=$checkout/test/fixtures/head-daa67a7
-plumpos() { "$checkout/plumpos" "$@"; }
 mkdir -p /usr/local/bin /usr/local/share/man /etc/systemd/system /tmp/answers
 pc >/tmp/before
 build /tmp/old && cp -r /tmp/tree/plumpos /usr/lib/plumpos
@@ -182,7 +181,6 @@ ls /run/plumpos/run.sock`);
 test('without systemd, an upgrade replaces the running agent and relay', async (t) => {
   const out = await run(`${HEAD_BUILD}
 pc >/tmp/before
-plumpos() { "$checkout/plumpos" "$@"; }
 build /tmp/old && build /tmp/new && cd /tmp/old
 plumpos key new && plumpos join
 loops=$(cat /run/plumpos/*.pid)
