@@ -42,7 +42,7 @@ export async function startAvaPc(
   const directories = [root, supplies.cacheFolder, ...APT].filter((directory) => existsSync(directory));
   const vm = await startRootPc({ ...supplies, accel }, directories, LIMIT_SECONDS);
   const environment = {
-    PATH: `${avaFolder(root)}:/usr/sbin:/usr/bin:/sbin:/bin`,
+    PATH: `${avaFolder(root)}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
     LD_LIBRARY_PATH: options.env['LD_LIBRARY_PATH'] ?? '',
     PLUMPOS_CACHE: supplies.cacheFolder,
     PLUMPOS_SUITE: options.env['PLUMPOS_SUITE'] ?? '',

@@ -1,6 +1,6 @@
 // Tests the overlay's network namespace and its nftables firewall against the real kernel.
 
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
@@ -149,14 +149,13 @@ test("a job's address is tied to the interfaces that it was last placed on", asy
 test.serial('on a kernel without WireGuard the overlay says so and leaves nothing behind', async (t) => {
   const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-ov-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-  // This `ip` answers as the real one does on such a kernel, so the test runs where WireGuard exists, too.
-  const searchPath = process.env['PATH'];
-  const refuse = 'case "$*" in *"type wireguard"*) echo "Error: Unknown device type." >&2; exit 2 ;; esac';
-  writeFileSync(path.join(directory, 'ip'), `#!/bin/sh\n${refuse}\nPATH='${searchPath}' exec ip "$@"\n`, {
-    mode: 0o755,
-  });
-  process.env['PATH'] = `${directory}:${searchPath}`;
-  t.teardown(() => void (process.env['PATH'] = searchPath));
+  // Every kernel refuses this type as it would refuse WireGuard, so the test runs where WireGuard exists, too.
+  const run: RunCommand = (program, args, options) =>
+    runCommand(
+      program,
+      args.map((word) => (word === 'wireguard' ? 'no-such-type' : word)),
+      options,
+    );
   const file = path.join(directory, 'plumpos');
   const overlay = await startOverlay(
     {
@@ -164,7 +163,7 @@ test.serial('on a kernel without WireGuard the overlay says so and leaves nothin
       nics: { list: () => [], onChange: () => ({ [Symbol.dispose]() {} }) },
       clock: systemClock(),
       log: makeLog({ write: () => {}, wall: () => 0 }),
-      system: { namespaceFile: file, keyFile: path.join(directory, 'key') },
+      system: { run, namespaceFile: file, keyFile: path.join(directory, 'key') },
     },
     new AbortController().signal,
   );
