@@ -90,4 +90,8 @@ test.serial('two hosts and home take turns with a SQLite database in WAL mode, a
   t.is(await inViews('wal', script), 'wal\nok 120\n');
 });
 
+test.serial('a host that takes over a database can map all of its shared memory while others open it', async (t) => {
+  t.is(await inViews('grown', ': >$H/x-shm; H=$H python3 fixtures/locks.py map-grown $A/x-shm'), '0\n');
+});
+
 test.serial('no server or client has reported an error', (t) => t.is(rig.log, ''));

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "holders.h"
 #include "names.h"
 #include "native/clock.h"
 #include "wire.h"
@@ -84,7 +85,7 @@ static uint8_t race_flag(long long *looked_up_at)
 	return may_race ? FLAG_MAY_RACE : 0;
 }
 
-static void invalidate_node(struct node *node)
+void changes_invalidate(struct node *node)
 {
 	struct {
 		struct fuse_out_header head;
@@ -92,13 +93,25 @@ static void invalidate_node(struct node *node)
 	} out = { { sizeof out, FUSE_NOTIFY_INVAL_INODE, 0 }, { .ino = node_id(node) } };
 	node->rights = 0;
 	node->content_epoch = NO_CONTENTS;
-	if (!node->is_cached)
-		return;
 	node->is_cached = 0;
 	struct frame frame = { .type = FRAME_INVALIDATE, .volume = node->volume, .node = node->slot };
 	frame.rights = known_rights(node);
 	frame.flags = race_flag(&node->looked_up_at);
 	wire_send(frame, &out, sizeof out, NULL, 0);
+}
+
+/*
+ * Nobody else changes the shared memory of a database that the host has to itself. An invalidation would even do harm:
+ * the kernel does not store the size from an fstat that one overtakes, and a mapping beyond its old size gives SIGBUS.
+ */
+static void invalidate_node(struct node *node)
+{
+	if (holders_have_database(node))
+		return;
+	if (node->is_cached)
+		changes_invalidate(node);
+	node->rights = 0;
+	node->content_epoch = NO_CONTENTS;
 }
 
 void changes_invalidate_name(struct node *directory, const char *text)

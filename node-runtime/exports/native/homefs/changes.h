@@ -21,6 +21,8 @@ void changes_invalidate_name(struct node *directory, const char *text);
 
 /* Invalidates the node if it has changed unnoticed, or with `drops_contents` if the host has any of its contents. */
 void changes_check(struct node *node, int drops_contents);
+/* Makes the host drop the node's attributes and contents, whether or not they have changed. */
+void changes_invalidate(struct node *node);
 
 /* Invalidates those of the node's names that have changed unnoticed. */
 void changes_check_names(struct node *node);

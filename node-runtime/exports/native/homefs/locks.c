@@ -37,8 +37,10 @@ static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job
 	if (result < 0 || in->lk.type == F_UNLCK)
 		return result;
 	changes_read(NULL);
-	if (!had_database)
+	if (!holders_have_database(node))
 		changes_check(node, 1);
+	else if (!had_database)
+		changes_invalidate(node);
 	ticket->flags |= FLAG_ORDERED;
 	return 0;
 }
