@@ -94,4 +94,17 @@ test.serial('a host that takes over a database can map all of its shared memory 
   t.is(await inViews('grown', ': >$H/x-shm; H=$H python3 fixtures/locks.py map-grown $A/x-shm'), '0\n');
 });
 
+test.serial('a host that closes a database sees what home has done to its shared memory meanwhile', async (t) => {
+  const program = `import fcntl, os, sys
+home, host = sys.argv[1:]
+with open(host, 'r+') as file:
+    fcntl.lockf(file, fcntl.LOCK_SH, 1, 128)
+    os.stat(host)
+    os.chmod(home, 0o600)
+    os.statvfs(host)
+os.statvfs(host)
+print(oct(os.stat(host).st_mode))`;
+  t.is(await inViews('closed', `: >$H/x-shm; python3 -c "${program}" $H/x-shm $A/x-shm`), '0o100600\n');
+});
+
 test.serial('no server or client has reported an error', (t) => t.is(rig.log, ''));

@@ -93,7 +93,7 @@ void changes_invalidate(struct node *node)
 	} out = { { sizeof out, FUSE_NOTIFY_INVAL_INODE, 0 }, { .ino = node_id(node) } };
 	node->rights = 0;
 	node->content_epoch = NO_CONTENTS;
-	node->is_cached = 0;
+	node->is_cached = node->is_invalidation_due = 0;
 	struct frame frame = { .type = FRAME_INVALIDATE, .volume = node->volume, .node = node->slot };
 	frame.rights = known_rights(node);
 	frame.flags = race_flag(&node->looked_up_at);
@@ -106,8 +106,10 @@ void changes_invalidate(struct node *node)
  */
 static void invalidate_node(struct node *node)
 {
-	if (holders_have_database(node))
+	if (holders_have_database(node)) {
+		node->is_invalidation_due = 1;
 		return;
+	}
 	if (node->is_cached)
 		changes_invalidate(node);
 	node->rights = 0;

@@ -15,6 +15,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "changes.h"
 #include "handles.h"
 #include "names.h"
 #include "native/homefs-calls.h"
@@ -144,8 +145,11 @@ static int conflicts(uint32_t held, uint32_t wanted)
 static void release_unused_database(struct node *node)
 {
 	struct holder *database = find(node, HOLDS_DATABASE, 0);
-	if (database != NULL && strongest_database_lock(node, NULL) == F_UNLCK)
-		drop(node, database);
+	if (database == NULL || strongest_database_lock(node, NULL) != F_UNLCK)
+		return;
+	drop(node, database);
+	if (node->is_invalidation_due)
+		changes_invalidate(node);
 }
 
 static int set_database_lock(struct node *node, struct holder *holder, const struct fuse_lk_in *in)

@@ -22,6 +22,8 @@ struct node {
 	uint8_t is_precious;
 	/* The value of `is_precious` when it was put into a list by `by_use`. */
 	uint8_t closable_kind;
+	/* An invalidation waits for the host to release the node's database. */
+	uint8_t is_invalidation_due;
 	int fd, watch;
 	/* The handles and lock holders that use it. */
 	unsigned handle_count;
