@@ -8,7 +8,8 @@ import { folderWith } from '../../../helpers/folder-with.ts';
 const PARTS = ['fuzz', 'i586', 'i586-boot', 'moves', 'hosts', 'head', 'web', 'roles'];
 
 const SCRIPTS = {
-  plumpos: `[ "$3 $4" != '--list --changed' ] || exec printf '%s   summary\\n' $CHANGED
+  plumpos: `[ "\${3:-gate}" != --list ] || [ "$FAILING" != list ] || exit 1
+[ "$3 $4" != '--list --changed' ] || exec printf '%s   summary\\n' $CHANGED
 [ "$3" != --list ] || exec printf '%s   summary\\n' ${PARTS.join(' ')}
 [ "$1" != build ] || exit 0
 echo "\${3:-gate}" >>ran
@@ -33,7 +34,7 @@ async function runCi(
     writeFileSync(path.join(cwd, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const times = { GATE_MINUTES: `${gateMinutes}`, BUILD_MINUTES: `${buildMinutes}` };
   const env = { PATH: `${cwd}/bin:/usr/bin:/bin`, COMMIT: commit, CHANGED: changed, FAILING: failing, ...times };
-  const { exitCode, stdout } = await execa('sh', ['.ci/run'], { cwd, env, reject: false });
+  const { exitCode, stdout } = await execa('bash', ['.ci/run'], { cwd, env, reject: false });
   return { exitCode, stdout, ran: readFileSync(path.join(cwd, 'ran'), 'utf8').trim().split('\n') };
 }
 
@@ -56,6 +57,7 @@ test('without the time to build its kernel, CI runs a job on a 586 only if that 
   const { exitCode, ran } = await runCi(t, { gateMinutes: 55 });
   t.deepEqual([exitCode, ran], [0, ['gate']]);
   t.deepEqual((await runCi(t, { gateMinutes: 55, buildMinutes: 1 })).ran, ['gate', 'i586']);
+  t.deepEqual((await runCi(t, { gateMinutes: 61, buildMinutes: 1 })).ran, ['gate']);
 });
 
 test('some commits repeat a share of the gate without root, and a failure there ends the run', async (t) => {
@@ -71,6 +73,10 @@ test('some commits repeat a share of the gate without root, and a failure there 
 
 test('a failed gate ends the run', async (t) => {
   t.like(await runCi(t, { failing: 'gate' }), { exitCode: 1, ran: ['gate'] });
+});
+
+test('the run fails if the parts cannot be listed', async (t) => {
+  t.like(await runCi(t, { failing: 'list' }), { exitCode: 1, ran: ['gate'] });
 });
 
 test('a failed part ends the run with the command that repeats it', async (t) => {
