@@ -5,9 +5,13 @@ import test, { type Implementation } from 'ava';
 
 const root = path.resolve(import.meta.dirname, '../..');
 let prefix = '';
+let testCount = 0;
 
 /** The tests run one at a time, so that one that computes does not delay the timers of another. */
-const declare = (title: string, run: Implementation<[]>) => test.serial(`${prefix} › ${title}`, run);
+function declare(title: string, run: Implementation<[]>): void {
+  testCount++;
+  test.serial(`${prefix} › ${title}`, run);
+}
 
 /** @public */
 // oxlint-disable-next-line import/no-default-export -- It stands in for ava's default export.
@@ -19,6 +23,8 @@ export function declareMergedTests(group: number): void {
   registerHooks({ resolve: (name, context, next) => next(name === 'ava' ? import.meta.url : name, context) });
   for (const file of groups[group] ?? []) {
     prefix = file.replace(/^test\/\w+\/|\.test\.ts$/g, '').replaceAll('/', ' › ');
+    testCount = 0;
     createRequire(import.meta.url)(path.join(root, file));
+    if (testCount === 0) throw new Error(`${file} declares no test`);
   }
 }
