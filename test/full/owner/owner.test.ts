@@ -72,7 +72,11 @@ test.serial('a guest that cannot move keeps to the CPU limit, and never stays fr
   t.is(await onN2(`${CGROUP_STATE} && kill -9 $(cat /run/plumpos/agent.pid)`), '1 100');
   await untilCgroup('0 100');
   await signalHome('CONT');
-  await lab.as('head', 'alice', `plumpos kill -9 ${pid}`);
+  // The signal is refused until n2's agent is back.
+  await lab.until(
+    () => lab.as('head', 'alice', `plumpos kill -9 ${pid}`),
+    (killed) => killed.status === 0,
+  );
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

@@ -10,6 +10,11 @@ const lab = labForBalancing();
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);
 
 test.serial('prove uses both nodes through the balancer alone, and every result is right', async (t) => {
+  // If an earlier part has expelled n1's guests, n1 takes no others for a minute.
+  await lab.until(
+    () => lab.as('head', 'alice', 'plumpos run --now --on n1 true'),
+    (ran) => ran.status === 0,
+  );
   // A loop must outlast its migration.
   const argv = `plumpos prove --seconds ${lab.isNative ? 12 : 40} --per-cpu 0 --json`.split(' ');
   const { status, stdout, stderr } = await lab.exec('n2', argv);
