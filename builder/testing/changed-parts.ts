@@ -6,7 +6,7 @@ import { OWNERS } from './owners.ts';
 
 /** Documentation, settings of tools, the test runner, and tests that are outside the full tier. */
 const NO_PART =
-  /\.md$|^\.|^docs\/[^/]*$|^builder\/testing\/|^test\/(unit|merged|integration|web|build|boot|cluster|bench|soak)\/|^(LICENSE|biome\.json|knip\.json|oxlint\.config\.ts|(test\/)?tsconfig\.json)$/;
+  /\.md$|^\.|^docs\/[^/]*$|^builder\/testing\/|^test\/(unit|merged|integration|web|build|boot|cluster|bench)\/|^(LICENSE|biome\.json|knip\.json|oxlint\.config\.ts|(test\/)?tsconfig\.json)$/;
 
 /**
  * The files that differ between a commit and the working tree, untracked ones included.

@@ -57,8 +57,9 @@ export const FULL_PARTS: readonly Part[] = [
   // The others run in virtual PCs.
   part('plain', 'cluster', 'prove --plain on a node', 'jobs'),
   part('isolation', 'cluster', 'guests see nothing of their host or of other users, and keep their terminal', 'jobs'),
-  part('precopy', 'cluster', 'pre-copy, its faults, incremental checkpoints, and firewalls between members', 'jobs'),
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names, ports and disks", 'jobs'),
+  part('shipped', 'cluster', 'samples of the native parts, on the shipped kernel and CRIU', 'jobs'),
+  part('precopy', 'cluster', 'pre-copy, its faults, incremental checkpoints, and firewalls between members', 'jobs'),
   part('addons', 'build', 'package add, list and remove, --firmware, sbatch and Java'),
   part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe'),
   part('netboot', 'boot', 'a USB NIC, a second network, an incomplete iPXE (needs root)'),

@@ -37,7 +37,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/commands/power': ['power'],
   'node-runtime/commands/prove': ['spread'],
   'node-runtime/commands/stress': ['stress'],
-  'node-runtime/criu/': ['moves', 'races'],
+  'node-runtime/criu/': ['races', 'shipped'],
   'node-runtime/discovery/': ['membership'],
   'node-runtime/display/': ['console'],
   'node-runtime/engine/': ['i586'],
@@ -86,4 +86,5 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'test/fixtures/mfs/': ['mfs'],
   'test/fuzz/': ['fuzz'],
   'test/helpers/': ['moves', 'hosts'],
+  'test/soak/': ['races', 'trouble'],
 };

@@ -6,18 +6,28 @@ import { untilAllCanMigrate } from './lab-fixtures.ts';
 import { LabUnderTest, nativeOr } from './lab.ts';
 import { zdtmPrograms } from './zdtm.ts';
 
-/** @param refused the programs that cannot migrate, each with its reason */
-export function testZdtm(moved: readonly string[], refused: Readonly<Record<string, RegExp>> = {}): void {
+type Refusals = Readonly<Record<string, RegExp>>;
+
+/** Like {@link testZdtmIn}, in a lab of its own, which is native for root. */
+export function testZdtm(moved: readonly string[], refused: Refusals = {}): void {
   const lab = new LabUnderTest();
   test.before(async () => {
-    const programs = await zdtmPrograms([...moved, ...Object.keys(refused)]);
     await upForJobs(lab, ['n1'], ...nativeOr());
     await lab.settle('head', ['head alive', 'n1 alive']);
     await untilAllCanMigrate(lab);
+  });
+  test.after.always(() => lab[Symbol.asyncDispose]());
+  testZdtmIn(lab, moved, refused);
+}
+
+/** @param refused the programs that cannot migrate, each with its reason */
+export function testZdtmIn(lab: LabUnderTest, moved: readonly string[], refused: Refusals = {}): void {
+  // A serial hook waits for the one that starts the lab.
+  test.serial.before(async () => {
+    const programs = await zdtmPrograms([...moved, ...Object.keys(refused)]);
     await lab.ok('copy', path.join(programs, 'programs.tar'), 'head:/home/alice/programs.tar');
     await lab.on('head', 'tar', '-C', '/home/alice', '-xf', '/home/alice/programs.tar');
   });
-  test.after.always(() => lab[Symbol.asyncDispose]());
 
   for (const name of moved)
     test.serial(`zdtm's ${name} passes after a capture and a migration`, async (t) => {

@@ -1,4 +1,4 @@
-// Turns one of the worst fault cases into a test on virtual PCs.
+// Turns one of the worst fault cases into a test in a lab.
 import test from 'ava';
 import type { LabUnderTest } from '../lab.ts';
 import { agentsThatFail } from './blows.ts';
