@@ -8,7 +8,7 @@ const CALL = /\btest(?:\.serial)?\(\s*(['"`])((?:\\.|(?!\1)[^\\])*)\1/g;
 
 /** Returns a function that maps a title to the path of its file in the repository. Template titles match too. */
 export function testFinder(): (title: string) => string | undefined {
-  const files = globSync(['test/**/*.test.ts', 'test/helpers/job-basics.ts'], { cwd: root })
+  const files = globSync(['test/**/*.test.ts', 'test/helpers/{job-basics,kernel-cases}.ts'], { cwd: root })
     .toSorted()
     .map((file) => ({ file, text: readFileSync(path.join(root, file), 'utf8') }));
   return (title) => files.find(({ text }) => has(text, title))?.file;
