@@ -123,7 +123,7 @@ test('under SELinux, a join and an upgrade restore the labels before the agent s
   const { code, out, err } = await inOwnRoot(`${BUILT}
 cat >/usr/local/bin/restorecon <<'END'
 #!/bin/sh
-if grep -qs plumpos "/proc/$(cat /run/plumpos/agent.pid)/cmdline"; then agent=runs; else agent=waits; fi
+if grep -qs plumpos "/proc/$(cat /run/plumpos/agent.pid || echo none)/cmdline"; then agent=runs; else agent=waits; fi
 echo "labelled $(cat /usr/lib/plumpos/tools.cjs) $agent $*" >>/tmp/labelled
 END
 chmod 755 /usr/local/bin/restorecon
