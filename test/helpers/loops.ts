@@ -5,6 +5,8 @@ import { lastSeq } from './lab-events.ts';
 import type { LabUnderTest } from './lab.ts';
 
 const USER = 'alice';
+/** Unless a setting or a role forbids it, the balancer starts a migration well within this time. */
+export const HOLD_SECONDS = 10;
 
 /** Endless loops that alice runs as jobs. */
 export class Loops implements AsyncDisposable {

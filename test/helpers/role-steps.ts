@@ -3,9 +3,6 @@ import type { ControlResult, SettingsChange } from '#runtime/model/member-contro
 import type { LabUnderTest } from './lab.ts';
 import { jobsOf } from './loops.ts';
 
-/** Without a role that forbids it, the balancer starts a migration well within this time. */
-export const HOLD_SECONDS = 10;
-
 export function roleSteps(lab: LabUnderTest) {
   return {
     /** Does what `plumpos ctl --on` does, without starting Node.js beside the busy loops. */

@@ -5,8 +5,8 @@ import { POOL_DEFAULTS } from '#runtime/model/roles.ts';
 import { script } from '../../helpers/job-scripts.ts';
 import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
 import { testNothingLeftBehind, virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
-import { Loops } from '../../helpers/loops.ts';
-import { HOLD_SECONDS, roleSteps } from '../../helpers/role-steps.ts';
+import { HOLD_SECONDS, Loops } from '../../helpers/loops.ts';
+import { roleSteps } from '../../helpers/role-steps.ts';
 
 /** Prints whether the only job on a node is frozen, and its CPU weight. */
 const CGROUP_STATE = 'cd /sys/fs/cgroup/plumpos-jobs/*/ && echo $(cat cgroup.freeze cpu.weight)';

@@ -3,8 +3,8 @@
 import test from 'ava';
 import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { Loops } from '../../helpers/loops.ts';
-import { HOLD_SECONDS, roleSteps } from '../../helpers/role-steps.ts';
+import { HOLD_SECONDS, Loops } from '../../helpers/loops.ts';
+import { roleSteps } from '../../helpers/role-steps.ts';
 
 const lab = new LabUnderTest();
 const { set, untilN2HasOne } = roleSteps(lab);

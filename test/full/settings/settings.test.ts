@@ -1,7 +1,7 @@
 // The settings of `plumpos ctl` steer the balancer of a real cluster.
 import test from 'ava';
 import { labForBalancing } from '../../helpers/lab-fixtures.ts';
-import { jobsOf, Loops, describeCounts } from '../../helpers/loops.ts';
+import { HOLD_SECONDS, jobsOf, Loops, describeCounts } from '../../helpers/loops.ts';
 
 const lab = labForBalancing();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
@@ -9,9 +9,6 @@ const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', 
 /** Does what `plumpos ctl` does on the head, without starting Node.js beside the busy loops. */
 const set = (settings: Readonly<Record<string, boolean | number | string>>) =>
   lab.answer('head', '/v1/ctl', { body: settings });
-
-/** Without a hold, the balancer starts a migration well within this time. */
-const HOLD_SECONDS = 10;
 
 test.afterEach.always(async (t) => {
   if (!t.passed) t.log((await lab.events('head')).map(({ time, text }) => `${time} ${text}`).join('\n'));
