@@ -1,4 +1,4 @@
-// Tests that depend much on the kernel and CRIU. They run in their native parts, and again in the part `shipped`.
+// Tests that depend on the kernel and on CRIU. They run in their native parts, and again in the part `shipped`.
 import { mkdtempDisposable } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';

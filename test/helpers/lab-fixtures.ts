@@ -57,7 +57,7 @@ export function labLikeARoom(home: 'ext4' | 'btrfs', ...options: string[]): LabW
 /** A head, n1 and n2, all with one CPU of the same speed, which are native for root. Alice has loop.awk. */
 export function labForBalancing(): LabUnderTest {
   const lab = startLab(() => upForBalancing(lab, nativeOr(...BALANCING_MEMORY)));
-  // An earlier part may have started it.
+  // An earlier part may have started this lab.
   lab.isNative = CAN_RUN_NATIVE;
   return lab;
 }

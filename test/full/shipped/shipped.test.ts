@@ -1,4 +1,4 @@
-// The native lab has this machine's kernel and a newer CRIU, so samples of its parts are repeated on the shipped ones.
+// Repeats some native tests on the shipped kernel and CRIU. The native lab has this machine's kernel and a newer CRIU.
 import test from 'ava';
 import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/checkpoint-steps.ts';
 import { expectKindsAfterMoves } from '../../helpers/job-basics.ts';
