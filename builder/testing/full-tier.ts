@@ -60,6 +60,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names, ports and disks", 'jobs'),
   part('shipped', 'cluster', 'samples of the native parts, on the shipped kernel and CRIU', 'jobs'),
   part('precopy', 'cluster', 'pre-copy, its faults, incremental checkpoints, and firewalls between members', 'jobs'),
+  part('shipped-faults', 'cluster', 'a partition and a power cut during migrations, on nodes with disks'),
   part('addons', 'build', 'package add, list and remove, --firmware, sbatch and Java'),
   part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe'),
   part('netboot', 'boot', 'a USB NIC, a second network, an incomplete iPXE (needs root)'),

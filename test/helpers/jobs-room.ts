@@ -30,10 +30,11 @@ export async function equallyFast(lab: LabUnderTest, names: readonly string[]): 
 
 /** Enables address randomisation on the head until disposal. See builder/lab/guest-arguments.ts. */
 export async function randomAddresses(lab: LabUnderTest): Promise<AsyncDisposable> {
-  // A native lab has the setting of this machine, and cannot change it.
-  if (lab.isNative) return new AsyncDisposableStack();
   const file = '/proc/sys/kernel/randomize_va_space';
   const before = await lab.on('head', 'cat', file);
+  if (before === '2') return new AsyncDisposableStack();
+  // A native lab has the setting of this machine, and cannot change it.
+  if (lab.isNative) throw new Error(`this test needs 2 in ${file}, and this machine has ${before}`);
   const set = async (value: string) => {
     await lab.on('head', 'sh', '-c', `echo ${value} >${file}`);
   };

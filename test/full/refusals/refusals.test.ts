@@ -33,11 +33,7 @@ test.serial('an idle member that refuses every job is asked less often, and all 
   /** Starts a job and reports whether home asked n1 to take it. */
   const isAsked = async () => {
     const before = await refusals();
-    t.deepEqual(await lab.as('head', 'alice', 'plumpos run --now echo ran'), {
-      status: 0,
-      stdout: 'ran\n',
-      stderr: '',
-    });
+    t.deepEqual(await lab.as('head', 'alice', 'plumpos run echo ran'), { status: 0, stdout: 'ran\n', stderr: '' });
     return (await refusals()) > before;
   };
   await using _ = await Loops.start(lab, 1, '--nomig');
