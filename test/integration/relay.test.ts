@@ -166,3 +166,37 @@ test.serial('a stalled reader blocks the writer, and a close command ends all co
     });
   t.true(Math.max(...sizes) < 1024 + SANITIZER_KB, `${sizes}`);
 });
+
+/** The local ports of home's connections to the host's relay. */
+function heldPorts(): string[] {
+  const ss = ['ss', '-Htn', 'state', 'established', 'dport', '=', ':51822'];
+  const lines = execFileSync('nsenter', [`--net=${directory}/overlay`, ...ss], { encoding: 'utf8' });
+  return [...lines.matchAll(/fd00::1\]:(\d+)/g)].map(([, port = '']) => port).toSorted();
+}
+
+test.serial('jobs use one connection in turn, and none gets bytes that were meant for another', async (t) => {
+  const flood = createServer((socket) => socket.on('error', () => {}).end(Buffer.alloc(4 << 20, 'old ')));
+  await once(flood.listen(path.join(directory, 'flood')), 'listening');
+  stop.push(() => flood.close());
+  write(home, 'out', `0 ${DEPUTY} peer ${host.address} 3 ${TOKEN}`);
+  const echo = async (text: string) => {
+    write(host, 'in', `${home.address} 3 ${TOKEN} ${directory}/shim`);
+    t.is(`${await request(`${ID} ${DEPUTY}\n`, Buffer.from(text))}`, `+\n${text}`);
+    await pause(100);
+  };
+  await echo('first');
+  const ports = heldPorts();
+  await echo('second');
+  t.not(ports.length, 0);
+  t.deepEqual(heldPorts(), ports);
+  for (let round = 0; round < 20; round++) {
+    write(host, 'in', `${home.address} 3 ${TOKEN} ${directory}/flood`);
+    const impatient = connect(path.join(home.run, 'relay.sock')).on('error', () => {});
+    impatient.write(`${ID} ${DEPUTY}\n`);
+    await once(impatient, 'data');
+    impatient.end(Buffer.alloc(round << 14, 'old ')).destroy();
+    await echo(`round ${round}`);
+  }
+  write(host, 'in', `${home.address} 4 ${TOKEN} ${directory}/shim`);
+  t.is(`${await request(`${ID} ${DEPUTY}\n`)}`, 'w\n', 'each job on a held connection needs its own token');
+});

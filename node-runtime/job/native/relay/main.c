@@ -17,6 +17,7 @@
 #include "native/clock.h"
 #include "native/io.h"
 #include "native/unix.h"
+#include "held.h"
 #include "overlay.h"
 #include "pair.h"
 
@@ -34,7 +35,8 @@ static struct pair *accept_one(int listener)
 	struct pair *pair = fd < 0 ? NULL : pair_new(fd, monotonic_ms());
 	if (pair == NULL)
 		return NULL;
-	if (from.sin6_family == AF_INET6)
+	pair->near.is_framed = from.sin6_family == AF_INET6;
+	if (pair->near.is_framed)
 		overlay_set_keepalive(fd);
 	else
 		pair->from_deputy = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0;
@@ -89,6 +91,7 @@ static void sweep(void)
 	long long now = monotonic_ms();
 	struct pair **oldest = NULL;
 	int ungreeted = 0;
+	held_expire(now);
 	for (struct pair **link = &pairs; *link != NULL;) {
 		struct pair *pair = *link;
 		if (pair->state == PAIR_WAITING && now > pair->deadline)

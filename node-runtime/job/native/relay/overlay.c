@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netinet/tcp.h>
 #include <sched.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 
 #include "native/io.h"
 #include "native/records.h"
+#include "held.h"
 #include "relay.h"
 
 static int listener = -1;
@@ -68,6 +70,7 @@ int overlay_listener(void)
 	line[n] = 0;
 	line[strcspn(line, "\n")] = 0;
 	close(listener);
+	held_expire(LLONG_MAX);
 	listener = listen_as_configured(line);
 	config_mtime = state.st_mtim;
 	return listener;

@@ -13,6 +13,8 @@
 #include "native/clock.h"
 #include "native/io.h"
 #include "native/unix.h"
+#include "forward.h"
+#include "held.h"
 #include "overlay.h"
 #include "route.h"
 
@@ -33,7 +35,8 @@ void pair_free(struct pair *pair)
 {
 	free(pair->near.rest);
 	free(pair->far.rest);
-	close(pair->near.fd);
+	if (pair->near.fd >= 0)
+		close(pair->near.fd);
 	if (pair->far.fd >= 0)
 		close(pair->far.fd);
 	free(pair);
@@ -46,7 +49,7 @@ void pair_poll(const struct pair *pair, struct pollfd fds[2])
 	fds[1] = (struct pollfd){ .fd = far->fd, .events = pair->state == PAIR_CONNECTING ? POLLOUT : POLLIN };
 	if (pair->state != PAIR_GREETING)
 		fds[0].events = 0;
-	if (pair->state != PAIR_OPEN)
+	if (pair->state != PAIR_OPEN && pair->state != PAIR_ENDING)
 		return;
 	fds[0].events = (near->length == 0 ? POLLIN : 0) | (far->length > 0 ? POLLOUT : 0);
 	fds[1].events = (far->length == 0 ? POLLIN : 0) | (near->length > 0 ? POLLOUT : 0);
@@ -74,6 +77,26 @@ static void answer_retry(struct pair *pair)
 	answer(pair, pair->from_deputy ? "w\n" : "-\n");
 }
 
+static void send_greeting(struct pair *pair)
+{
+	size_t length = strlen(pair->greeting);
+	if (send(pair->far.fd, pair->greeting, length, MSG_NOSIGNAL) != (ssize_t)length)
+		answer_retry(pair);
+	else
+		pair->state = PAIR_ASKING;
+}
+
+static void ask_peer(struct pair *pair, const struct route *route)
+{
+	memcpy(pair->greeting, route->greeting, sizeof pair->greeting);
+	pair->far.is_framed = 1;
+	pair->state = PAIR_CONNECTING;
+	if ((pair->far.fd = held_take(&route->address.sin6_addr)) >= 0)
+		send_greeting(pair);
+	else if ((pair->far.fd = overlay_connect(route->address)) < 0)
+		answer_retry(pair);
+}
+
 static void begin(struct pair *pair, const struct route *route)
 {
 	char text[MAX_LINE + 8];
@@ -86,11 +109,7 @@ static void begin(struct pair *pair, const struct route *route)
 		else
 			answer_retry(pair);
 	} else if (route->kind == ROUTE_PEER) {
-		memcpy(pair->greeting, route->greeting, sizeof pair->greeting);
-		pair->far.fd = overlay_connect(route->address);
-		pair->state = PAIR_CONNECTING;
-		if (pair->far.fd < 0)
-			answer_retry(pair);
+		ask_peer(pair, route);
 	} else if (route->kind == ROUTE_WAIT) {
 		/* The connection is held, so that the deputy's backoff does not add to the pause of a migration. */
 		pair->state = PAIR_WAITING;
@@ -104,18 +123,21 @@ static void begin(struct pair *pair, const struct route *route)
 }
 
 /*
- * Reads byte by byte, because the data after the line must be forwarded. Returns 1 for a complete line, 0 if more is
- * needed, and -1 on disconnect or if the line is too long.
+ * Reads no further than the line, because the data after it must be forwarded. Returns 1 for a complete line, 0 if more
+ * is needed, and -1 on disconnect or if the line is too long.
  */
 static int read_line(struct pair *pair, int fd)
 {
 	while (pair->length + 1 < sizeof pair->line) {
-		ssize_t n = read_some(fd, pair->line + pair->length, 1);
-		if (n < 0 && errno == EAGAIN)
+		char *start = pair->line + pair->length;
+		ssize_t n = recv(fd, start, sizeof pair->line - 1 - pair->length, MSG_PEEK);
+		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return 0;
-		if (n <= 0)
+		char *end = n <= 0 ? NULL : memchr(start, '\n', (size_t)n);
+		if (n <= 0 || (n = read_some(fd, start, end == NULL ? (size_t)n : (size_t)(end + 1 - start))) <= 0)
 			return -1;
-		if (pair->line[pair->length++] == '\n') {
+		pair->length += (size_t)n;
+		if (pair->line[pair->length - 1] == '\n') {
 			pair->line[pair->length - 1] = 0;
 			pair->length = 0;
 			return 1;
@@ -148,11 +170,10 @@ static void connected(struct pair *pair)
 	int error = 0;
 	socklen_t size = sizeof error;
 	getsockopt(pair->far.fd, SOL_SOCKET, SO_ERROR, &error, &size);
-	size_t length = strlen(pair->greeting);
-	if (error != 0 || send(pair->far.fd, pair->greeting, length, MSG_NOSIGNAL) != (ssize_t)length)
+	if (error != 0)
 		answer_retry(pair);
 	else
-		pair->state = PAIR_ASKING;
+		send_greeting(pair);
 }
 
 static void read_peer_answer(struct pair *pair)
@@ -164,60 +185,10 @@ static void read_peer_answer(struct pair *pair)
 		answer_retry(pair);
 }
 
-/* Sends buffered bytes to the other half. Returns -1 if it is gone. */
-static int flush_buffered(struct half *from, const struct half *to)
-{
-	ssize_t n = send(to->fd, from->rest, from->length, MSG_NOSIGNAL | MSG_DONTWAIT);
-	if (n < 0)
-		return errno == EAGAIN || errno == EINTR ? 0 : -1;
-	from->length -= (size_t)n;
-	memmove(from->rest, from->rest + n, from->length);
-	if (from->length == 0) {
-		free(from->rest);
-		from->rest = NULL;
-	}
-	return 0;
-}
-
-static int forward(struct half *from, const struct half *to)
-{
-	static unsigned char bytes[PIECE];
-	ssize_t n = read_some(from->fd, bytes, sizeof bytes);
-	if (n <= 0)
-		return n < 0 && errno == EAGAIN ? 0 : -1;
-	ssize_t sent = send(to->fd, bytes, (size_t)n, MSG_NOSIGNAL | MSG_DONTWAIT);
-	if (sent < 0 && errno != EAGAIN && errno != EINTR)
-		return -1;
-	size_t rest = (size_t)(n - (sent < 0 ? 0 : sent));
-	if (rest == 0)
-		return 0;
-	from->rest = malloc(rest);
-	if (from->rest == NULL)
-		return -1;
-	memcpy(from->rest, bytes + (size_t)n - rest, rest);
-	from->length = rest;
-	return 0;
-}
-
-static void splice_bytes(struct pair *pair, const struct pollfd fds[2])
-{
-	struct half *halves[2] = { &pair->near, &pair->far };
-	for (int i = 0; i < 2; i++) {
-		struct half *from = halves[i], *to = halves[1 - i];
-		int result = 0;
-		if (from->length > 0 && fds[1 - i].revents)
-			result = flush_buffered(from, to);
-		else if (from->length == 0 && fds[i].revents)
-			result = forward(from, to);
-		if (result < 0)
-			pair->state = PAIR_OVER;
-	}
-}
-
 void pair_handle_events(struct pair *pair, const struct pollfd fds[2])
 {
-	if (pair->state == PAIR_OPEN)
-		splice_bytes(pair, fds);
+	if (pair->state == PAIR_OPEN || pair->state == PAIR_ENDING)
+		forward_bytes(pair, fds);
 	else if (pair->state == PAIR_GREETING && fds[0].revents)
 		read_greeting(pair);
 	else if (pair->state != PAIR_GREETING && fds[0].revents & (POLLHUP | POLLERR))

@@ -11,16 +11,19 @@ struct half {
 	int fd;
 	unsigned char *rest; /* bytes from this half that the other could not take yet; reading pauses meanwhile */
 	size_t length;
+	int is_framed; /* it leads to another relay; see forward.h */
+	unsigned char header[4];
+	size_t header_length, payload_left; /* of the frame that is being read */
 };
 
 struct pair {
 	struct pair *next;
-	enum { PAIR_GREETING, PAIR_WAITING, PAIR_CONNECTING, PAIR_ASKING, PAIR_OPEN, PAIR_OVER } state;
+	enum { PAIR_GREETING, PAIR_WAITING, PAIR_CONNECTING, PAIR_ASKING, PAIR_OPEN, PAIR_ENDING, PAIR_OVER } state;
 	struct half near, far; /* the client and the destination */
 	int from_deputy;
 	uid_t user;            /* the uid, if the client is a deputy */
 	struct in6_addr home;  /* the source address, if the client is a relay */
-	long long deadline;    /* for reaching PAIR_OPEN, or for rerouting in PAIR_WAITING; in monotonic ms */
+	long long deadline;    /* for reaching PAIR_OPEN or leaving PAIR_ENDING, or for rerouting in PAIR_WAITING; in monotonic ms */
 	char id[16];
 	char line[MAX_LINE];  /* the greeting, and later the answer of the peer's relay */
 	size_t length;
