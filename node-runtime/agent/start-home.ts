@@ -1,5 +1,4 @@
 // Wires up this member as a home: its journal, the watch on its deputies, and the capture of ordinary processes.
-import { randomBytes } from 'node:crypto';
 import os from 'node:os';
 import path from 'node:path';
 import type { MemberBalance } from '../balance/member-balance.ts';
@@ -17,6 +16,7 @@ import { USER_FILES } from '../home/linux/user-files.ts';
 import { RelayFiles } from '../home/relay-files.ts';
 import type { HostRequestGuard } from '../host/core/host-request-guard.ts';
 import type { Job } from '../job/core/job.ts';
+import { newToken } from '../linux/new-token.ts';
 import type { HomeKernel } from '../model/guest-ops.ts';
 import type { MemberLoad } from '../model/guest.ts';
 import { PATHS } from '../model/paths.ts';
@@ -74,7 +74,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       places: (among) => places.get(among),
       settings: () => settings.forHome(),
       number: () => members().find((member) => member.self)?.number ?? 1,
-      newToken: () => randomBytes(16).toString('hex'),
+      newToken,
       recordEnd: (job) => deps.history?.recordEnd(job),
       event: (type, text, fields) => events.publish(type, text, fields),
     },

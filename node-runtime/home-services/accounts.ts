@@ -12,6 +12,11 @@ export interface Account {
   readonly texts: readonly HomeMount[];
 }
 
+interface AccountFile {
+  readonly text: string;
+  readonly entries: readonly Entry[];
+}
+
 const [ID_FIELD, MEMBERS_FIELD, HOME_FIELD] = [2, 3, 5];
 const MAX_MEMBERS = 256;
 /** For the user's own entry, and separately for her groups. */
@@ -28,6 +33,9 @@ export class Accounts {
   /** One wait for each user whose members are being looked up. */
   readonly #waits = new Map<string, Promise<void>>();
 
+  /** The entries of /etc/passwd and /etc/group, with the texts from which they were parsed. */
+  readonly #parsed = new Map<string, AccountFile>();
+
   constructor(clock: Clock, log: Pick<Log, 'warn'>) {
     this.#clock = clock;
     this.#users = new EntryCache('passwd', clock, log);
@@ -36,9 +44,9 @@ export class Accounts {
   }
 
   async of(user: JobUser): Promise<Account> {
-    const [passwd, group] = [readBytes('/etc/passwd'), readBytes('/etc/group')];
+    const [passwd, group] = [this.#read('/etc/passwd'), this.#read('/etc/group')];
     const gids = missing(group, [user.gid, ...user.groups]);
-    const local = entriesOf(passwd).find((entry) => entry[ID_FIELD] === `${user.uid}`);
+    const local = passwd.entries.find((entry) => entry[ID_FIELD] === `${user.uid}`);
     if (local !== undefined && gids.length === 0) return { home: local[HOME_FIELD], texts: [] };
     const groupsFound = this.#groups.refresh(gids, OWN_TIMEOUT_MS);
     const own = local ?? (await this.#ownEntry(`${user.uid}`));
@@ -48,6 +56,13 @@ export class Accounts {
     const groups = withKnownMembers(found, users);
     const texts = [...extended('/etc/passwd', passwd, users), ...extended('/etc/group', group, groups)];
     return { home: own?.[HOME_FIELD], texts };
+  }
+
+  #read(path: string): AccountFile {
+    const [text, before] = [readBytes(path), this.#parsed.get(path)];
+    const file = before?.text === text ? before : { text, entries: entriesOf(text) };
+    this.#parsed.set(path, file);
+    return file;
   }
 
   async #ownEntry(uid: string): Promise<Entry | undefined> {
@@ -88,17 +103,16 @@ function membersOf(group: Entry): string[] {
   return group[MEMBERS_FIELD]?.split(',').filter(Boolean) ?? [];
 }
 
-function missing(text: string, ids: readonly (number | string)[]): string[] {
-  const present = new Set(entriesOf(text).map((entry) => entry[ID_FIELD]));
-  return [...new Set(ids.map(String))].filter((id) => !present.has(id));
+function missing({ entries }: AccountFile, ids: readonly (number | string)[]): string[] {
+  return [...new Set(ids.map(String))].filter((id) => !entries.some((entry) => entry[ID_FIELD] === id));
 }
 
-function extended(path: string, before: string, found: readonly Entry[]): HomeMount[] {
+function extended(path: string, before: AccountFile, found: readonly Entry[]): HomeMount[] {
   const ids = missing(
     before,
     found.map((entry) => entry[ID_FIELD] ?? ''),
   );
   const lines = ids.map((id) => found.find((entry) => entry[ID_FIELD] === id)?.join(':'));
-  const text = `${before.trimEnd()}\n${lines.join('\n')}\n`;
+  const text = `${before.text.trimEnd()}\n${lines.join('\n')}\n`;
   return lines.length === 0 || text.length > MAX_TEXT_BYTES ? [] : [{ path, readOnly: true, noexec: true, text }];
 }

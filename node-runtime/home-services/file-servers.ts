@@ -15,7 +15,7 @@ import {
   isRunning,
   startHomefs,
 } from '../linux/homefs-process.ts';
-import { type MountEntry, readMounts } from '../linux/mount-table.ts';
+import { type MountEntry, mountsAtLastChange, readMounts } from '../linux/mount-table.ts';
 import { HOMEFS_PROGRAM } from '../linux/native-program.ts';
 import type { NetworkNamespace } from '../linux/netns.ts';
 import { runCommand } from '../linux/run-command.ts';
@@ -76,9 +76,9 @@ export class FileServers implements AsyncDisposable {
       const chosen = await readMountsAgain(user, mounts);
       const passable = await this.#deps.passable.of(user, chosen.followed);
       const before = this.#servers.get(key);
-      if (before !== undefined && isRunning(before.process)) continueHomefs(before.process);
-      if (this.#resting.delete(key)) await this.#tell(key, 'wake');
-      if (before === undefined || !isRunning(before.process)) await this.#start(member, user);
+      let isThere = before !== undefined && continueHomefs(before.process);
+      if (this.#resting.delete(key)) isThere = await this.#tell(key, 'wake');
+      if (!isThere) await this.#start(member, user);
       const volumes = await shareVolumes(
         passable.filter(isServed),
         (sources) => this.#deps.passable.of(user, sources),
@@ -126,14 +126,15 @@ export class FileServers implements AsyncDisposable {
     });
   }
 
-  /** A server that does not obey is killed. */
-  async #tell(key: string, command: 'rest' | 'wake'): Promise<void> {
+  /** A server that does not obey is killed. Returns whether it still runs. */
+  async #tell(key: string, command: 'rest' | 'wake'): Promise<boolean> {
     const { process } = this.#servers.get(key) ?? {};
-    if (process === undefined || !isRunning(process)) return;
+    if (process === undefined || !isRunning(process)) return false;
     const args = [command, `${process.port}`];
     await this.#deps.namespace
       .run(() => runCommand(HOMEFS_PROGRAM, args))
       .catch(() => haltHomefs(process, 'SIGKILL', this.#deps.clock));
+    return isRunning(process);
   }
 
   #start(member: string, user: JobUser): Promise<void> {
@@ -147,7 +148,7 @@ export class FileServers implements AsyncDisposable {
   /** Gives the server the mounts that it lacks. It keeps those that are gone, for the jobs that use them. */
   async #offer(key: string, wanted: readonly HomeMount[]): Promise<GrantedAccess['volumes']> {
     const server = this.#server(key);
-    const table = readMounts();
+    const table = mountsAtLastChange();
     const sources = wanted.map(({ path }) => ({ path, source: sourceOf(table, path) }));
     const numberIn = (volumes: readonly Volume[], { path, source }: (typeof sources)[number]) =>
       volumes.findIndex((volume) => volume.path === path && volume.identity === identityOf(source));

@@ -1,7 +1,7 @@
 // Lets a bind mount of home use the volume of the mount that contains its source.
 import { lstatSync, type BigIntStats } from 'node:fs';
 import { isServed } from '../job/core/home-mounts.ts';
-import { readMounts } from '../linux/mount-table.ts';
+import { mountsAtLastChange } from '../linux/mount-table.ts';
 import type { FileAccess, HomeMount } from '../model/job-spec.ts';
 import { type Bind, chooseBinds, possibleBinds, sourcePath } from './core/bind-mounts.ts';
 
@@ -17,7 +17,8 @@ export async function shareVolumes(
   passable: (mounts: readonly HomeMount[]) => Promise<readonly HomeMount[]>,
   offer: (mounts: readonly HomeMount[]) => Promise<Volumes>,
 ): Promise<Volumes> {
-  const possible = possibleBinds(readMounts(), served);
+  const possible = possibleBinds(mountsAtLastChange(), served);
+  if (possible.length === 0) return await offer(served);
   const reachable = await reachableSources(possible, passable);
   const binds = chooseBinds(possible.filter((bind) => reachable.has(sourcePath(bind))).flatMap(withType));
   const own = await offer(served.filter((mount) => !binds.some(({ path }) => path === mount.path)));

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { writeError } from '../base/write-error.ts';
+import { removeFile } from '../linux/remove-file.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { PATHS } from '../model/paths.ts';
 import type { Journal } from './core/job-table.ts';
@@ -118,7 +119,7 @@ export class JobFiles implements Journal {
   #remove(name: string): Promise<void> {
     const file = path.join(this.#directory, name);
     return this.#writes.run(name, async () => {
-      if (!this.#tryAtOnce(() => rmSync(file, { force: true }))) await rm(file, { force: true });
+      if (!this.#tryAtOnce(() => removeFile(file))) await rm(file, { force: true });
     });
   }
 

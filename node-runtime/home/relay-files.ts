@@ -1,11 +1,12 @@
 // Writes the files that tell home's relay where each job is.
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { writeError } from '../base/write-error.ts';
 import type { RelayTable } from './core/home-deps.ts';
 import type { Job } from '../job/core/job.ts';
 import { guestPaths } from '../model/guest-paths.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
+import { removeFile } from '../linux/remove-file.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { endOf } from '../job/core/job-state.ts';
 
@@ -40,7 +41,7 @@ export class RelayFiles implements RelayTable {
 
   async remove(job: Job): Promise<void> {
     const { id } = job;
-    rmSync(this.#file(id), { force: true });
+    removeFile(this.#file(id));
     // A deputy that has reported success has closed its connection in order.
     if (endOf(job)?.status !== 0) await relayClose(id);
   }

@@ -1,5 +1,4 @@
 // Validates a deputy's run request and turns it into a start request for the home.
-import { randomBytes } from 'node:crypto';
 import { is32Bit } from '../model/architecture.ts';
 import { PlumpError } from '../base/errors.ts';
 import type { HomeSettings } from './core/home-deps.ts';
@@ -16,6 +15,7 @@ import type { RunRequest } from './wire/decode.ts';
 import type { Caller } from './linux/caller.ts';
 import { homeNames } from '../job/linux/job-names.ts';
 import { readLimits, readNice } from '../job/linux/process-limits.ts';
+import { newToken } from '../linux/new-token.ts';
 import { processState } from '../linux/process-state.ts';
 import { programRemarks } from './linux/program-remarks.ts';
 import { firstUserPort } from './linux/user-ports.ts';
@@ -63,7 +63,7 @@ export async function runProgram(
   const cores = request.cores === undefined ? {} : { cores: request.cores };
   const options = { where, nomig, cpuBaseline, sameCpu, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
   return startAsAtHome(deps, request, { followed, unfollowed }, say, {
-    deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
+    deputy: { pid: caller.pid, start: caller.start, token: newToken() },
     spec: {
       ...request.program,
       ...permittedScheduling(deps, caller, request),
@@ -199,7 +199,7 @@ function checkRoot({ user }: Caller, where: RunRequest['where'], { members }: Ru
 
 /** Only root's jobs may publish a privileged port. */
 function checkPorts({ user }: Caller, { publish }: RunRequest): void {
-  const minPort = user.uid === 0 ? 1 : firstUserPort();
+  const minPort = user.uid === 0 || publish.length === 0 ? 1 : firstUserPort();
   const privileged = publish.find(({ port }) => port < minPort);
   if (privileged)
     throw new PlumpError('PLUMP_DENIED', `only root can publish port ${privileged.port}: use ${minPort} or higher`);

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { chmodSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { textOf } from '../base/byte-text.ts';
 import { messageOf, PlumpError } from '../base/errors.ts';
 import { FAILURE_STATUS } from '../job/core/job.ts';
@@ -47,6 +48,9 @@ export type Say = (
   kind: 'queued' | 'note' | 'warning' | 'waiting' | 'starting' | 'resumed' | 'output' | 'option',
   text: string,
 ) => void;
+
+/** Every connection ends with this, and a new error would cost a stack trace. */
+const DISCONNECTED = new PlumpError('PLUMP_STOPPED', 'the caller disconnected');
 
 const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** Must exceed the limits `jobs` and `queue` together, because each waiting deputy keeps a connection open. */
@@ -121,43 +125,49 @@ function chargeTo(uid: number, socket: Socket, all: Map<number, Usage>): (bytes:
 async function serve(deps: RunServerDeps, socket: Socket, usage: Map<number, Usage>): Promise<void> {
   const gone = new AbortController();
   socket.on('error', () => {});
-  socket.on('close', () => gone.abort(new PlumpError('PLUMP_STOPPED', 'the caller disconnected')));
-  const say = (kind: string, text: string) => void socket.write(`${kind} ${text.replaceAll('\n', ' ')}\n`);
+  socket.on('close', () => gone.abort(DISCONNECTED));
+  const say = (kind: string, text: string) => void socket.write(lineOf(kind, text));
   try {
     const caller = callerOf(socket);
     const request = await readRequest(socket, chargeTo(caller.user.uid, socket, usage));
     // A deputy sends nothing after its request, so end of file means that it has withdrawn the request.
     socket.on('end', () => socket.destroy()).resume();
-    await perform(deps, caller, request, gone.signal, say);
+    socket.end(await perform(deps, caller, request, gone.signal, say));
   } catch (error) {
-    say('fail', `${FAILURE_STATUS} ${errorLine(error)}`);
+    socket.end(lineOf('fail', `${FAILURE_STATUS} ${errorLine(error)}`));
   }
-  socket.end();
 }
 
+function lineOf(kind: string, text: string): string {
+  return `${kind} ${text.replaceAll('\n', ' ')}\n`;
+}
+
+/** Returns the lines of the answer, which are sent together. */
 async function perform(
   deps: RunServerDeps,
   caller: Caller,
   request: DeputyRequest,
   withdrawn: AbortSignal,
   say: (kind: string, text: string) => void,
-): Promise<void> {
+): Promise<string> {
   if ('ended' in request) {
     const { id, token, waitStatus, isOutlived, usage } = request.ended;
     const totals = deps.measured?.(id, token, { usage, isSignalled: (waitStatus & 0x7f) !== 0, isOutlived });
-    say('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
+    const advice = lineOf('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
+    // The deputy's exit would delay the request that frees the job's slot and lane, so that request goes first.
+    await setImmediate();
     // It follows the answer, because the deputies of earlier releases read only one line.
-    return totals && say('usage', `${totals.elapsedMs} ${totals.cpuMs} ${totals.peakBytes}`);
+    return advice + (totals ? lineOf('usage', `${totals.elapsedMs} ${totals.cpuMs} ${totals.peakBytes}`) : '');
   }
-  if ('progress' in request) return say('ok', (await checkpointsOf(deps).progress(request.progress)).join(' '));
+  if ('progress' in request) return lineOf('ok', (await checkpointsOf(deps).progress(request.progress)).join(' '));
   const answer = await ('run' in request
     ? deps.run(caller, request.run, withdrawn, say)
     : checkpointsOf(deps).resume(caller, request.resume, withdrawn, say));
   if ('job' in answer && canRewind(answer.job)) say('rewind', '');
-  if ('job' in answer) return say('ok', `${answer.job.id} ${answer.job.deputy.token}`);
+  if ('job' in answer) return lineOf('ok', `${answer.job.id} ${answer.job.deputy.token}`);
   const { exec = 0, text = 'it cannot be started' } = answer.exec;
   const program = 'run' in request ? (request.run.program.argv[0] ?? '') : '';
-  say('fail', `${execStatus(exec)} ${printable(program)}: ${text}`);
+  return lineOf('fail', `${execStatus(exec)} ${printable(program)}: ${text}`);
 }
 
 function checkpointsOf({ checkpoints }: RunServerDeps): NonNullable<RunServerDeps['checkpoints']> {

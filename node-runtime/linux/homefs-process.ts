@@ -65,6 +65,13 @@ export async function haltHomefs(process: HomefsProcess, signal: 'SIGKILL' | 'SI
     throw new PlumpError('PLUMP_TIMEOUT', `the process ${pid} of homefs is still waiting for a disk`);
 }
 
-export function continueHomefs({ pid, start }: HomefsProcess): void {
-  signalProcess(pid, start, constants.signals.SIGCONT);
+/** Returns whether the process exists. */
+export function continueHomefs(homefs: HomefsProcess): boolean {
+  if (!isRunning(homefs)) return false;
+  try {
+    // A stop may still be pending, so the state does not tell whether this is needed.
+    return process.kill(homefs.pid, 'SIGCONT');
+  } catch {
+    return false;
+  }
 }

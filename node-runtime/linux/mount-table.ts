@@ -28,8 +28,8 @@ const { functions: libc } = dlopen(null, { poll: { arguments: ['pointer', 'u32',
 let ownLines = new Map<string, MountEntry | undefined>();
 let own: { readonly text: string; readonly mounts: readonly MountEntry[] } = { text: '', mounts: [] };
 
-/** The descriptor on which the kernel reports changes, and the table after the last one. */
-let watched: { readonly fd: number; mounts: readonly MountEntry[] } | undefined;
+/** The descriptor on which the kernel reports changes. */
+let watched: number | undefined;
 
 /** Returns the mounts of a process, oldest first. Our own table is the same array for as long as it is unchanged. */
 export function readMounts(pid: number | 'self' = 'self'): readonly MountEntry[] {
@@ -43,13 +43,13 @@ export function readMounts(pid: number | 'self' = 'self'): readonly MountEntry[]
 
 /**
  * Returns our own mounts, for periodic checks. It reads the table only after the kernel has reported a mount
- * or an unmount, so it misses the renaming of a directory above a mount point.
+ * or an unmount, so it misses the renaming of a directory above a mount point since the last {@link readMounts}.
  */
 export function mountsAtLastChange(): readonly MountEntry[] {
-  watched ??= { fd: openSync('/proc/self/mountinfo', 'r'), mounts: readMounts() };
-  const request = new Uint8Array(Int32Array.of(watched.fd, POLLPRI).buffer);
-  if (libc.poll(request, 1, 0) !== 0) watched.mounts = readMounts();
-  return watched.mounts;
+  const isFirst = watched === undefined;
+  watched ??= openSync('/proc/self/mountinfo', 'r');
+  const request = new Uint8Array(Int32Array.of(watched, POLLPRI).buffer);
+  return libc.poll(request, 1, 0) !== 0 || isFirst ? readMounts() : own.mounts;
 }
 
 /** Parses the text of mountinfo and skips malformed lines. */

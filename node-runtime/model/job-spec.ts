@@ -215,7 +215,7 @@ export const decodeJobSpec = object({
   /** Missing if the job runs on home's own root, which happens only when it starts at home. */
   files: optional(decodeFileAccess),
   /** The job's own IPv4 address, or `host` for home's network. */
-  network: either(choice('host'), object({ address: text({ max: 15, pattern: /^[\d.]+$/ }) })),
+  network: either(object({ address: text({ max: 15, pattern: /^[\d.]+$/ }) }), choice('host')),
   /** Home's resolver is reachable only on home itself, so the job's queries to 127.0.0.0/8 are forwarded there. */
   ownResolver: optional(boolean),
   limits,

@@ -15,6 +15,8 @@ const { functions: libc } = dlopen(null, {
   getsockopt: { arguments: ['i32', 'i32', 'i32', 'pointer', 'pointer'], return: 'i32' },
 });
 
+let groupsBuffer: Buffer | undefined;
+
 export interface Caller {
   readonly pid: number;
   /** The start time from /proc/PID/stat. */
@@ -35,7 +37,7 @@ export function callerOf(socket: Socket): Caller {
 
 function groupsOf(socket: Socket): number[] {
   const fd = (socket as unknown as { _handle?: { fd?: number } })._handle?.fd ?? -1;
-  const groups = Buffer.alloc(4 * MAX_GROUPS);
+  const groups = (groupsBuffer ??= Buffer.alloc(4 * MAX_GROUPS));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(groups.length);
   if (libc.getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, length) !== 0)
