@@ -87,7 +87,8 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
     new SettingsReplication({ ...deps, boot: bootId(), tell: (member, own) => client.keep(member, own) }),
   );
   const keep = replication.exchange.bind(replication);
-  const expel = () => balance.keepClear(() => expelGuests(self, guests, client));
+  const expel = () =>
+    balance.keepClear(() => expelGuests(self, guests, client).finally(() => void guests.closeLanes()));
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
   const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
   const power = (sender: string) => ownPower.opsFor(sender);

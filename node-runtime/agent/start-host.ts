@@ -39,6 +39,7 @@ export function startHost(services: AsyncDisposableStack, deps: JobsDeps, connec
       send,
       cgroups: PATHS.jobCgroups,
       homeOf: peers.homeOf,
+      accepts: (home) => closedFor(home) === undefined,
       added: () => memoryGuard?.guestAdded(),
       ended: (ref) => peers.balance().ended(ref),
       moved: guestMoves(deps.events, self, nameOf),
@@ -54,12 +55,12 @@ export function startHost(services: AsyncDisposableStack, deps: JobsDeps, connec
   const unfit = () => pool.refusal ?? deps.unfit();
   const host = withReservations(withFaults('guests', guests), peers.balance);
   guestReceiver.set(host);
-  const guard = new HostRequestGuard(host, (home) => {
+  const closedFor = (home: string): string | undefined => {
     if (peers.isLeaving()) return LEAVING_REASON;
     if (home === self) return undefined;
     return settings.get().block === true ? 'takes no guests (plumpos ctl noblock)' : unfit();
-  });
-  return { guests, guard, receiver, checkpoints: store, unfit };
+  };
+  return { guests, guard: new HostRequestGuard(host, closedFor), receiver, checkpoints: store, unfit };
 }
 
 /** Returns a function that gives a home's time of silence. It is infinite once the home has left or rebooted. */

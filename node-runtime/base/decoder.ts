@@ -53,12 +53,12 @@ export function list<T>(item: Decoder<T>, max = MAX_ITEMS): Decoder<readonly T[]
   };
 }
 
-/** A list of fixed length, with one decoder per item. */
+/** A list with one decoder per item. Items that are optional may be missing at its end. */
 export function tuple<const D extends readonly Decoder<unknown>[]>(
   ...decoders: D
 ): Decoder<{ readonly [K in keyof D]: Decoded<D[K]> }> {
   return (value, where) => {
-    if (!Array.isArray(value) || value.length !== decoders.length)
+    if (!Array.isArray(value) || value.length > decoders.length)
       throw refuse(where, `a list of ${decoders.length}`, value);
     const decoded = decoders.map((decode, index) => decode(value[index], `${where}[${index}]`));
     return decoded as unknown as { readonly [K in keyof D]: Decoded<D[K]> };

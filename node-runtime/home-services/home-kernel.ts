@@ -46,6 +46,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     fence: (member, user) => files.fence(member, user),
     homeMounts: async (wanted) => readHomeMounts(wanted),
     route: (...rest) => network.route(...rest),
+    addresses: () => gate.ownAddresses(),
     publish: (id, address, ports) => network.publish(id, address, ports),
     release: (...rest) => network.release(...rest),
     async [Symbol.asyncDispose]() {

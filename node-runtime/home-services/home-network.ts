@@ -4,7 +4,7 @@ import type { Log } from '../base/log.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import type { PublishedPort, RouteTarget } from '../model/guest-ops.ts';
 import type { ExitForwards } from './linux/exit-forwards.ts';
-import type { JobLinks } from '../job/linux/job-links.ts';
+import { isVeth, type JobLinks } from '../job/linux/job-links.ts';
 import { HOME_EXIT } from '../overlay/linux/overlay-filter.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
 
@@ -27,12 +27,12 @@ export class HomeNetwork {
     this.#deps = deps;
   }
 
-  route(id: string, address: string, to: RouteTarget, uid: number): Promise<void> {
+  route(address: string, to: RouteTarget, uid: number): Promise<void> {
     return this.#queue.run(async () => {
       const { links, gate } = this.#deps;
       this.#startExit();
       const tunnel = typeof to === 'object' ? await links.tunnel(to.member) : undefined;
-      const device = to === 'here' ? links.vethsOf(id)[0] : tunnel;
+      const device = to === 'here' ? (await gate.jobInterfaces(address)).findLast(isVeth) : tunnel;
       await gate.placeOwnJob(address, device === undefined ? [] : [device], uid);
       await links.route(address, device === undefined ? 'nowhere' : { device });
     });

@@ -12,6 +12,15 @@ export function reservedRecord(ref: GuestRef, want: Reservation): GuestRecord {
 }
 
 /**
+ * The record of a guest whose lane waits for it. It has the specification of the previous job without its program.
+ * It is first saved when the job starts.
+ */
+export function waitingRecord(ref: GuestRef, { spec, want, laneId, ref: previous }: GuestRecord): GuestRecord {
+  const template = spec && { spec: { ...spec, argv: [], env: [] } };
+  return { ...reservedRecord(ref, want), ...template, laneId: laneId ?? previous.id };
+}
+
+/**
  * Home repeats a step whose answer it has missed, so each step decides for itself in which states it may begin. A
  * transition takes effect even if the record cannot be saved. It then throws PLUMP_DISK or PLUMP_SYSTEM.
  */
@@ -27,9 +36,9 @@ export class GuestLife {
     this.#change({ spec, state: 'starting' });
   }
 
-  /** starting → running. @param pid the host PID of the job's PID 1 */
-  started(pid: number): void {
-    this.#change({ started: {}, pid, state: 'running' });
+  /** starting → running. @param pid the host PID of the job's PID 1, unless that has exited already */
+  started(pid: number | undefined): void {
+    this.#change({ started: {}, ...(pid !== undefined && { pid }), state: 'running' });
   }
 
   /** starting → over. The record keeps the reason for a repeated request. */

@@ -1,6 +1,6 @@
 // The persistent record of a guest. It is stored as JSON, so its property names must not change.
 import { boolean, choice, type Decoded, integer, list, object, optional } from '../base/decoder.ts';
-import { decodeDumpRecord, decodeGuestRef, decodeReservation, decodeStarted } from '../model/guest.ts';
+import { decodeDumpRecord, decodeGuestRef, decodeReservation, decodeStarted, jobIdText } from '../model/guest.ts';
 import { decodeJobSpec, overlayAddressText, tokenText } from '../model/job-spec.ts';
 
 /** What a restarted agent needs to know about a guest. The host saves it before it begins each step. */
@@ -20,6 +20,8 @@ export const decodeGuestRecord = object({
     'prepared',
     'over',
   ),
+  /** The ID of the first job of the guest's lane, after which the network is named. That job does not have this. */
+  laneId: optional(jobIdText),
   spec: optional(decodeJobSpec),
   started: optional(decodeStarted),
   /** The host PID of the job's PID 1. */

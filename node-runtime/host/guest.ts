@@ -7,16 +7,16 @@ import { writeError } from '../base/write-error.ts';
 import type { Log } from '../base/log.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { HeldCriu } from '../criu/held-criu.ts';
-import type { GuestRef, ImageTarget } from '../model/guest.ts';
+import type { GuestRef, ImageTarget, Reservation } from '../model/guest.ts';
 import { type GuestPaths, guestPaths } from '../model/guest-paths.ts';
 import { type JobSpec, MAX_TASKS } from '../model/job-spec.ts';
 import { type CgroupLimits, GuestCgroup } from './linux/guest-cgroup.ts';
 import { removeMounts, usedBytes } from './linux/guest-dev.ts';
 import { PageTables } from './linux/page-tables.ts';
-import { type JobLinkNames, jobLinkNames, type JobLinks } from '../job/linux/job-links.ts';
+import { isVeth, type JobLinkNames, jobLinkNames, type JobLinks } from '../job/linux/job-links.ts';
 import { redirectNameLookups } from '../job/linux/job-names.ts';
-import type { NetworkUse } from '../job/linux/spare-networks.ts';
 import type { OverlayFirewall } from '../overlay/linux/overlay-firewall.ts';
+import { removeFile } from '../linux/remove-file.ts';
 import { replaceFile } from '../linux/replace-file.ts';
 import { saveState } from '../linux/state-file.ts';
 import type { CheckpointBase } from './source/checkpoint-base.ts';
@@ -25,6 +25,7 @@ import type { FileClients } from './files/file-clients.ts';
 import { ARRIVING_STATES, GuestLife } from './guest-life.ts';
 import type { GuestRecord } from './guest-record.ts';
 import { Restraint } from './resources/restraint.ts';
+import { Runner } from './lanes/runner.ts';
 import { killGuard } from './guard/guard-state.ts';
 
 /** What all guests of a host share. */
@@ -83,19 +84,24 @@ export class Guest {
   readonly pageTables = new PageTables();
   /** What the next checkpoint can build on. */
   base: CheckpointBase | undefined;
-  #record: GuestRecord;
+  readonly runner: Runner;
+  /** Describes the sandbox that waits for the guest's program, if there is one. */
+  sandboxShape: string | undefined;
   /** Set while the guest's network is fit for another job. A migration leaves CRIU's rules in it. */
-  #networkUse: NetworkUse | undefined;
+  mayLeaveLane = false;
+  #record: GuestRecord;
   #removed = false;
+  #isLanePassedOn = false;
   #isUnkillable = false;
   #isSaved = true;
 
-  constructor(context: HostContext, record: GuestRecord) {
+  constructor(context: HostContext, record: GuestRecord, runner = new Runner()) {
     const { id, generation } = record.ref;
     this.context = context;
     this.ref = record.ref;
     this.paths = guestPaths(record.ref);
-    this.names = jobLinkNames(id, generation);
+    this.names = jobLinkNames(record.laneId ?? id, generation);
+    this.runner = runner;
     this.cgroup = new GuestCgroup(context.cgroups, `${id}-${generation}`);
     this.restraint = new Restraint(this, this.atHome ? undefined : context.guestCpuPercent?.());
     this.criu = new HeldCriu(context.clock);
@@ -193,6 +199,12 @@ export class Guest {
     }
   }
 
+  /** Gives a guest whose lane waits for it the reservation of its job. */
+  enterLane(want: Reservation): void {
+    this.#record = { ...this.#record, want, token: want.token };
+    this.since = this.context.clock.now();
+  }
+
   /** Changes the record and saves it for the next agent. A late change to a removed guest is not saved. */
   update(change: Partial<GuestRecord> & { readonly state?: never }): void {
     this.#change(change);
@@ -208,7 +220,7 @@ export class Guest {
   #save(): void {
     this.#isSaved = false;
     try {
-      mkdirSync(this.paths.folder, { recursive: true, mode: 0o700 });
+      if (this.#record.laneId === undefined) mkdirSync(this.paths.folder, { recursive: true, mode: 0o700 });
       saveState(this.paths.record, this.#record);
       this.#isSaved = true;
     } catch (cause) {
@@ -240,7 +252,7 @@ export class Guest {
   }
 
   closeRelay(): void {
-    if (!this.isTrial) rmSync(this.paths.relay, { force: true });
+    if (!this.isTrial) removeFile(this.paths.relay);
   }
 
   /** Creates the guest's network namespace. A job without an address uses its home's network instead. */
@@ -248,16 +260,6 @@ export class Guest {
     if (address === undefined) return;
     await this.context.links.make(this.names, address);
     if (usesHomeResolver === true) await redirectNameLookups(this.names.namespace);
-  }
-
-  /** Like {@link makeNetwork} for a new job, which may take over the network of its user's previous job. */
-  async makeOrReuseNetwork(): Promise<void> {
-    const { address, spec } = this;
-    if (address === undefined) return;
-    const use = { owner: `${this.ref.home} ${spec.user.uid} ${spec.ownResolver === true}`, address };
-    if (!(await this.context.links.reuse(this.names, use))) await this.makeNetwork(address, spec.ownResolver);
-    // Root's jobs have the capabilities to reconfigure it.
-    if (spec.user.uid !== 0) this.#networkUse = use;
   }
 
   /** Admits the guest's address in the firewall and brings its veth up. */
@@ -271,7 +273,7 @@ export class Guest {
   }
 
   async disconnect(): Promise<void> {
-    this.#networkUse = undefined;
+    this.mayLeaveLane = false;
     if (this.address !== undefined) await this.context.links.linkDown(this.names);
   }
 
@@ -281,24 +283,37 @@ export class Guest {
     if (this.isTrial || !this.#record.spec || this.address === undefined) return;
     const interfaces = await gate.jobInterfaces(this.address);
     const remaining = interfaces.filter((name) => name !== this.names.veth);
-    const used = this.atHome || remaining.some((name) => name.startsWith('v'));
+    const used = this.atHome || remaining.some(isVeth);
     await gate.placeJob(this.address, used ? remaining : []);
+  }
+
+  /** @throws PlumpError PLUMP_TIMEOUT if some do not exit */
+  killTasks(): Promise<void> {
+    return this.cgroup.kill(this.context.clock, KILL_TIMEOUT_MS);
   }
 
   /**
    * Kills the guest and removes its resources. If some tasks do not exit, this throws and keeps the cgroup, mounts and
    * directory that they still use. It can then be called again.
+   * @param passOnLane is called when no task is left. It returns true if the next job has taken over the resources.
    */
-  async clear(): Promise<void> {
+  async clear(passOnLane?: () => boolean): Promise<void> {
+    if (this.#isLanePassedOn) return;
     this.closeRelay();
     void this.criu.cancel();
-    killGuard(this);
-    const failure = await this.cgroup.kill(this.context.clock, KILL_TIMEOUT_MS).then(
+    if (passOnLane === undefined) this.runner.close();
+    if (this.#record.spec?.guard !== undefined) killGuard(this);
+    const failure = await this.killTasks().then(
       () => undefined,
       (error: unknown) => ({ error }),
     );
+    if (failure === undefined && passOnLane?.() === true) {
+      this.#isLanePassedOn = this.#removed = true;
+      return;
+    }
+    this.runner.close();
     await this.#removeFromFirewall();
-    await this.context.links.remove(this.names, failure === undefined ? this.#networkUse : undefined);
+    await this.context.links.remove(this.names);
     if (failure !== undefined) {
       this.life.end();
       this.#isUnkillable = true;
@@ -310,8 +325,8 @@ export class Guest {
   }
 
   /** Like {@link clear}, but the record is never saved again. */
-  async remove(): Promise<void> {
-    await this.clear();
+  async remove(passOnLane?: () => boolean): Promise<void> {
+    await this.clear(passOnLane);
     this.#removed = true;
   }
 }

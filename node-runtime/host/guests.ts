@@ -4,15 +4,13 @@ import os from 'node:os';
 import { PlumpError } from '../base/errors.ts';
 import { sharesAddress } from '../job/core/addresses.ts';
 import type { HostOps, ImageReceiver, SendImages } from '../model/guest-ops.ts';
-import { controllersOf, type GuestExit, type GuestRef, type GuestView, type Reservation } from '../model/guest.ts';
+import type { GuestExit, GuestRef, GuestView, LaneOffer, Reservation } from '../model/guest.ts';
 import { type JobTraits, MAX_JOBS_PER_HOME } from '../model/job-spec.ts';
 import { GUESTS_FOLDER } from '../model/guest-paths.ts';
-import { missingControllers } from './linux/guest-cgroup.ts';
-import { guestUsage } from './linux/guest-usage.ts';
-import { sampledImageBytes } from './linux/image-bytes.ts';
 import { readState } from '../linux/state-file.ts';
 import { flushGuest, flushKilled } from './files/flush-guest.ts';
 import { Guest, type HostContext } from './guest.ts';
+import { IdleLanes, type LaneRules } from './lanes/idle-lanes.ts';
 import { assignCpus, spreadCpus } from './resources/guest-cpus.ts';
 import { exitOf } from './resources/guest-exit.ts';
 import { reservedRecord } from './guest-life.ts';
@@ -20,7 +18,6 @@ import { decodeGuestRecord } from './guest-record.ts';
 import { cantMove } from './source/cant-move.ts';
 import { dumpGuest, sendGuest } from './source/dump-guest.ts';
 import { unlockGuest } from './files/guest-locks.ts';
-import { usesMfs } from './files/mfs-blockers.ts';
 import { quiesceGuest } from './source/quiesce-guest.ts';
 import { linkGuest, precopyGuest } from './source/precopy-guest.ts';
 import { prepareGuest, receiveMemory, receiveRest } from './target/receive-images.ts';
@@ -28,12 +25,12 @@ import { activateGuest, freeImagesSoon, preparedGuest, restoreGuest } from './ta
 import { resumeGuest } from './source/resume-guest.ts';
 import { signalGuest } from './tasks/signal-guest.ts';
 import { startGuest } from './start/start-guest.ts';
-import { UsageCache } from './resources/usage-cache.ts';
+import { GuestViews, unenforcedOf } from './guest-views.ts';
 import { scanGuest } from './guard/adapt-guest.ts';
-import { dropHold, guardOf } from './guard/guard-state.ts';
+import { dropHold } from './guard/guard-state.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
-export interface HostRules {
+export interface HostRules extends LaneRules {
   /** Returns the reason to refuse a reservation, or undefined. */
   refusal(want: Reservation, promised: number): string | undefined;
   /** Returns the reason why a guest with this much shared memory cannot be dumped, or undefined. */
@@ -46,9 +43,10 @@ export class Guests implements HostOps, ImageReceiver {
   readonly #send: SendImages;
   readonly #rules: HostRules;
   readonly #guests = new Map<string, Guest>();
+  readonly #lanes: IdleLanes;
   /** The guests whose programs were still running when they were discarded. */
   readonly #killed = new WeakSet<Guest>();
-  readonly #usage = new UsageCache<ReturnType<typeof usageOf>>();
+  readonly #views = new GuestViews();
   /** Called when a guest is added. */
   onAdded: (() => void) | undefined;
 
@@ -56,10 +54,12 @@ export class Guests implements HostOps, ImageReceiver {
     this.#context = context;
     this.#send = send;
     this.#rules = rules;
+    this.#lanes = new IdleLanes(context, rules);
     mkdirSync(GUESTS_FOLDER, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(GUESTS_FOLDER)) {
       const record = readState(`${GUESTS_FOLDER}/${name}/record.json`, decodeGuestRecord);
-      if (record) this.#guests.set(name, new Guest(context, record));
+      if (record && keyOf(record.ref) === name) this.#guests.set(name, new Guest(context, record));
+      else if (record) this.#lanes.recover(name.replace(/-.*/, ''), record);
     }
     for (const guest of this.#guests.values()) freeImagesSoon(guest);
   }
@@ -69,6 +69,7 @@ export class Guests implements HostOps, ImageReceiver {
    * @throws PlumpError PLUMP_REFUSED with the reason
    */
   async reserve(ref: GuestRef, want: Reservation): Promise<void> {
+    for (let closing; (closing = this.#lanes.makeWayFor(ref, want)); ) await closing;
     const existing = this.#guests.get(keyOf(ref));
     if (existing?.record.token === want.token && existing.ref.home === ref.home)
       return this.#widen(existing, want.imageBytes);
@@ -80,8 +81,9 @@ export class Guests implements HostOps, ImageReceiver {
     const refusal =
       this.#homeRefusal(ref) ?? this.#sharedAddress(ref, want) ?? this.#rules.refusal(want, this.#promised());
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
-    const guest = new Guest(this.#context, reservedRecord(ref, want));
-    guest.begin();
+    const waiting = this.#lanes.take(ref, want);
+    const guest = waiting ?? new Guest(this.#context, reservedRecord(ref, want));
+    if (waiting === undefined) guest.begin();
     this.#guests.set(keyOf(ref), guest);
     this.onAdded?.();
   }
@@ -91,6 +93,7 @@ export class Guests implements HostOps, ImageReceiver {
     const others = this.all();
     if (others.some(({ ref }) => ref.id === id && ref.home !== home))
       return `a job of another home has the id ${id} here`;
+    if (this.#withLanes().some(({ record }) => record.laneId === id)) return `a lane has the id ${id} here`;
     return others.filter(({ ref }) => ref.home === home).length < MAX_JOBS_PER_HOME
       ? undefined
       : `this home has reached the maximum of ${MAX_JOBS_PER_HOME} guests here`;
@@ -184,25 +187,43 @@ export class Guests implements HostOps, ImageReceiver {
     guest.update({ spec: { ...guest.spec, traits } });
   }
 
-  async discard(ref: GuestRef): Promise<GuestExit> {
+  async discard(ref: GuestRef, lane?: LaneOffer): Promise<GuestExit> {
     const guest = this.#guests.get(keyOf(ref));
-    if (!guest || guest.ref.home !== ref.home) return {};
+    if (!guest || guest.ref.home !== ref.home) return await this.#lanes.discard(ref).then(() => ({}));
     const exit = exitOf(guest);
     const { state, target } = guest.record;
-    if (state === 'running' && guest.cgroup.pids().length > 1) this.#killed.add(guest);
+    const isAlive = state === 'running' && guest.cgroup.pids().length > 1;
+    if (isAlive) this.#killed.add(guest);
     guest.interrupt('the job was discarded');
-    await flushKilled(guest);
+    if (isAlive) await flushKilled(guest);
     // A restore that waits for a lock blocks the queue until its processes are killed.
     guest.cgroup.killNow();
+    let isLaneKept = false;
     await guest.queue.run(async () => {
-      await guest.remove();
+      await guest.remove(lane && (() => (isLaneKept = this.#keepLane(guest, lane))));
       // Its last writes must arrive before its next copy starts. One that has failed no longer matters.
       if (this.#killed.has(guest)) await flushGuest(guest).catch(() => {});
       this.#guests.delete(keyOf(ref));
     });
     if (guest.record.cpus !== undefined) spreadCpus(this.all());
     if (state === 'dumped') guest.reportMove(guest.context.self, target);
-    return exit;
+    return isLaneKept ? { ...exit, isLaneKept } : exit;
+  }
+
+  #keepLane(guest: Guest, offer: LaneOffer): boolean {
+    const isTaken = this.#withLanes().some(({ ref, record }) => ref.id === offer.id || record.laneId === offer.id);
+    return (
+      !isTaken && !this.#killed.has(guest) && this.#rules.accepts(guest.ref.home) && this.#lanes.keep(guest, offer)
+    );
+  }
+
+  #withLanes(): Guest[] {
+    return [...this.#guests.values(), ...this.#lanes.guests()];
+  }
+
+  /** Closes the lanes that wait for a job. */
+  closeLanes(): Promise<void> {
+    return this.#lanes.closeAll();
   }
 
   all(): Guest[] {
@@ -212,26 +233,12 @@ export class Guests implements HostOps, ImageReceiver {
   /** Discards all guests concurrently and ignores failures. It is used when this member leaves. */
   async discardAll(): Promise<void> {
     await Promise.allSettled([...this.#guests.values()].map(({ ref }) => this.discard(ref)));
+    await this.closeLanes();
   }
 
   async list(): Promise<readonly GuestView[]> {
     const now = this.#context.clock.now();
-    return [...this.#guests.values()].map((guest) => {
-      const { spec, want } = guest.record;
-      const hold = spec?.guard && guardOf(guest)?.hold;
-      return {
-        ref: guest.ref,
-        uid: want.uid,
-        state: guest.record.state,
-        command: spec?.argv.join(' ').slice(0, 4096) ?? '',
-        ...this.#usage.of(guest.cgroup, now, (cpuMs) => usageOf(guest, cpuMs)),
-        ...(guest.restraint.cpuPercent && { cpuShare: guest.restraint.cpuPercent }),
-        ...(usesMfs(guest) && { usesMfs: true }),
-        ...(guest.departure && { transfer: guest.departure.transfer }),
-        ...(hold && { hold }),
-        ...unenforcedOf(guest),
-      };
-    });
+    return this.all().map((guest) => this.#views.of(guest, now));
   }
 
   #sharedAddress({ home }: GuestRef, { address }: Reservation): string | undefined {
@@ -273,26 +280,6 @@ export class Guests implements HostOps, ImageReceiver {
       throw new PlumpError('PLUMP_REFUSED', `job ${ref.id} generation ${ref.generation} is not on this host`);
     return guest;
   }
-}
-
-function usageOf({ cgroup }: Guest, cpuMs: number) {
-  const pids = cgroup.pids();
-  const { memoryBytes, waitedMs } = cgroup;
-  const imageBytes = sampledImageBytes(pids, memoryBytes);
-  return {
-    tasks: pids.length,
-    memoryBytes,
-    imageBytes,
-    cpuMs,
-    waitedMs: Math.round(waitedMs),
-    usage: guestUsage(cgroup),
-  };
-}
-
-function unenforcedOf({ record: { spec }, context }: Guest): Pick<GuestView, 'unenforced'> {
-  const needed = spec === undefined ? [] : controllersOf(spec.limits);
-  const unenforced = needed.filter((name) => missingControllers(context.cgroups).includes(name));
-  return unenforced.length > 0 ? { unenforced } : {};
 }
 
 function checkSender(guest: Guest, sender: string, token: string): Guest {

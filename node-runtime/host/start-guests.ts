@@ -24,6 +24,8 @@ export interface GuestsOptions {
   homeOf(member: string): HomeOps;
   /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
+  /** Whether this member accepts new guests of the home now. Without it, it always does. */
+  readonly accepts?: (home: string) => boolean;
   /** Called when a guest has been reserved. */
   added?(): void;
   /** Called when a guest has exited on its own. */
@@ -38,8 +40,15 @@ export interface GuestsOptions {
   readonly log: Log;
 }
 
+/** A waiting lane takes about 1 MB, and there is at most one for this much of the machine's memory. */
+const BYTES_PER_LANE = 32 * 2 ** 20;
+const MAX_LANES = 64;
+const TOTAL_BYTES = os.totalmem();
+
 /** Recovers the guests of the previous agent and accepts new ones. Disposing it discards all guests. */
-export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & Pick<Guests, 'all'> & AsyncDisposable {
+export function startGuests(
+  options: GuestsOptions,
+): HostOps & ImageReceiver & Pick<Guests, 'all' | 'closeLanes'> & AsyncDisposable {
   const { network, cgroups, clock, log } = options;
   const { self, namespace, links, gate } = network;
   prepareGuestsCgroup(cgroups);
@@ -60,6 +69,8 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
     },
     options.send,
     {
+      maxLanes: Math.min(MAX_LANES, Math.floor(TOTAL_BYTES / BYTES_PER_LANE)),
+      accepts: options.accepts ?? (() => true),
       refusal: (want, promised) => mfsRefusal(want) ?? refusal(want, promised, hostState(options)),
       imageMemoryShortage: (bytes, promised) => imagesDoNotFit(bytes, promised, availableBytes()),
     },
@@ -81,5 +92,5 @@ export function startGuests(options: GuestsOptions): HostOps & ImageReceiver & P
 }
 
 function hostState({ cpuFlags }: GuestsOptions): HostState {
-  return { cpuFlags, availableBytes: availableBytes(), totalBytes: os.totalmem() };
+  return { cpuFlags, availableBytes: availableBytes(), totalBytes: TOTAL_BYTES };
 }

@@ -64,20 +64,9 @@ export function removeNamespace(file: string): void {
   }
 }
 
-/** Gives an open namespace a new name, as {@link openNamespace} gives one to a new namespace. */
-export function nameNamespace(namespace: NetworkNamespace, file: string): void {
-  createMountPoint(file);
-  if (namespace.run(() => libc.mount(CURRENT_NAMESPACE, file, 'none', MS_BIND, null)) !== 0)
-    throw failure('name', file);
-}
-
-function createMountPoint(file: string): void {
+function create(file: string): void {
   mkdirSync(path.dirname(file), { recursive: true });
   writeFileSync(file, '');
-}
-
-function create(file: string): void {
-  createMountPoint(file);
   const original = openSync(CURRENT_NAMESPACE, 'r');
   try {
     if (libc.unshare(CLONE_NEWNET) !== 0) throw failure('make', file);

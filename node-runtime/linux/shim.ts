@@ -13,6 +13,10 @@ export function userRecords({ uid, gid, groups }: JobUser): ShimRecord[] {
   return [['uid', String(uid)], ['gid', String(gid)], ...groups.map((group) => ['group', String(group)] as const)];
 }
 
+export function recordsText(records: readonly ShimRecord[]): string {
+  return records.map(([key, value]) => `${key}=${value}\0`).join('');
+}
+
 const MAX_OUTPUT = 4 * 2 ** 20;
 const OUTPUT_GRACE_MS = 1000;
 
@@ -35,6 +39,8 @@ export interface ShimStart {
   readonly records?: readonly ShimRecord[];
   /** Standard input, for subcommands that take no records. */
   readonly input?: string;
+  /** The shim reads what is written to its first stream, in place of the records and the input. */
+  readonly isInteractive?: boolean;
   /** Whether the shim gets a socket as its descriptor 3. */
   readonly hasChannel?: boolean;
   /** Replaces the installed shim. */
@@ -42,7 +48,7 @@ export interface ShimStart {
 }
 
 /** One invocation of the shim. */
-export interface ShimCall extends Omit<ShimStart, 'hasChannel'> {
+export interface ShimCall extends Omit<ShimStart, 'hasChannel' | 'isInteractive'> {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** Receives a socket to the shim's descriptor 3, which closes when the shim exits, and `alive`, which restarts the timeout. */
@@ -94,14 +100,15 @@ export async function runShim(call: ShimCall, started?: Child): Promise<ShimEnd>
 }
 
 /** @throws PlumpError PLUMP_SYSTEM */
-export function startShim({ args, records = [], input = '', hasChannel = false, program = SHIM }: ShimStart): Child {
+export function startShim(start: ShimStart): Child {
+  const { args, records = [], input = '', hasChannel = false, isInteractive = false, program = SHIM } = start;
   try {
     return spawnChild({
       file: program,
       args,
       env: { PATH: process.env['PATH'] ?? '' },
       cwd: '/',
-      input: Buffer.from(input + records.map(([key, value]) => `${key}=${value}\0`).join(''), 'latin1'),
+      input: isInteractive ? undefined : Buffer.from(input + recordsText(records), 'latin1'),
       streams: hasChannel ? 3 : 2,
     });
   } catch (cause) {

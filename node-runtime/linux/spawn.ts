@@ -9,8 +9,8 @@ import { posixSpawn, type Program, reap, socketPair } from './posix-spawn.ts';
 
 /** What to start. */
 export interface SpawnRequest extends Program {
-  /** The whole standard input. The child reads it from a memfd. */
-  readonly input: Uint8Array;
+  /** The whole standard input, which the child reads from a memfd. Without it, the child reads its first socket. */
+  readonly input: Uint8Array | undefined;
   /** The number of sockets that the child gets as its descriptors 1, 2 and 3. */
   readonly streams: number;
 }
@@ -48,8 +48,9 @@ const { functions: libc } = dlopen(null, {
  * @throws PlumpError PLUMP_SYSTEM with the reason alone, if the program cannot be started
  */
 export function spawnChild(request: SpawnRequest): Child {
+  const { input } = request;
   const ours: number[] = [];
-  const theirs = [memfdWith(request.input)];
+  const theirs = input === undefined ? [] : [memfdWith(input)];
   let pid: number;
   try {
     while (ours.length < request.streams) {
@@ -57,7 +58,7 @@ export function spawnChild(request: SpawnRequest): Child {
       ours.push(own);
       theirs.push(other);
     }
-    pid = posixSpawn(request, theirs);
+    pid = posixSpawn(request, input === undefined ? [...theirs.slice(0, 1), ...theirs] : theirs);
   } catch (error) {
     for (const fd of ours) libc.close(fd);
     throw error;
@@ -65,7 +66,7 @@ export function spawnChild(request: SpawnRequest): Child {
     for (const fd of theirs) libc.close(fd);
   }
   const streams = ours.map((fd, index) =>
-    index > 1 ? new BulkSocket(fd) : new Socket({ fd, readable: true, writable: false }),
+    index > 1 ? new BulkSocket(fd) : new Socket({ fd, readable: true, writable: input === undefined }),
   );
   const wake = (text = '') => streams[0]?.destroyed === false && sendAll(ours[0] as number, Buffer.from(`${text}\0`));
   return { ...watch(pid, streams), wake };

@@ -7,6 +7,7 @@ import type {
   GuestRef,
   GuestView,
   ImageTarget,
+  LaneOffer,
   PrecopyRecord,
   QuiesceRecord,
   Reservation,
@@ -26,7 +27,8 @@ import type { Finding } from './cpu-rules.ts';
 export interface HostOps {
   /** Reserves memory and registers the token. The reservation expires if no further request follows. */
   reserve(ref: GuestRef, want: Reservation): Promise<void>;
-  start(ref: GuestRef, spec: JobSpec, token: string): Promise<Started>;
+  /** @param want replaces the `reserve` call for the job for which this host has kept a lane */
+  start(ref: GuestRef, spec: JobSpec, token: string, want?: Reservation): Promise<Started>;
   /** Inspects the guest now and returns the reasons why it cannot migrate; empty if it can. */
   cantmove(ref: GuestRef): Promise<readonly string[]>;
   /** Returns the traits of the guest's code, which decide the unlike CPUs to which it can move. */
@@ -62,8 +64,9 @@ export interface HostOps {
   /**
    * Kills this generation, waits until its cgroup is empty and removes its resources. It may be called at any time; a
    * concurrent operation on the guest is rejected. Resolves to what the host knows about the guest's end.
+   * It also closes the lane that waits for this copy.
    */
-  discard(ref: GuestRef): Promise<GuestExit>;
+  discard(ref: GuestRef, lane?: LaneOffer): Promise<GuestExit>;
   /** Delivers a signal once per token. PLUMP_BUSY during a migration, which alone may continue the guest's tasks. */
   signal(ref: GuestRef, signal: number, token: string): Promise<void>;
   /** Fails with PLUMP_BUSY during a migration. */
@@ -162,7 +165,9 @@ export interface HomeKernel {
   /** Ends the access for good, and frees the member's locks. A later grant does not reach the tasks that had this one. */
   fence(member: string, user: JobUser): Promise<void>;
   /** Routes the packets for a job's address, which the other jobs with this uid can then reach. */
-  route(id: string, address: string, to: RouteTarget, uid: number): Promise<void>;
+  route(address: string, to: RouteTarget, uid: number): Promise<void>;
+  /** The addresses that have not been released, including those of an earlier agent. */
+  addresses(): Promise<readonly string[]>;
   /** Sets all ports on which home listens for the job. */
   publish(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
   /** Removes the route and ports of an ended job, including those that an earlier agent opened. */

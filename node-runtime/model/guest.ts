@@ -18,13 +18,27 @@ import { CODE_TRAITS } from './cpu-rules.ts';
 /** Text that is shown to users must not contain terminal control characters. */
 const NO_CONTROLS = /^\P{Cc}*$/u;
 
+export const jobIdText = text({ max: 8, pattern: /^[0-9a-f]{8}$/ });
+
 /** Identifies one copy of a job: its home's overlay address, its ID, and a generation that grows with each move. */
 export const decodeGuestRef = object({
   home: overlayAddressText,
-  id: text({ max: 8, pattern: /^[0-9a-f]{8}$/ }),
+  id: jobIdText,
   generation: integer(1, 999_999),
 });
 export type GuestRef = Decoded<typeof decodeGuestRef>;
+
+/** A lane waits for its next job for the time of the linger, but no longer than this. */
+export const MAX_LANE_IDLE_MS = 60_000;
+
+/** Asks a host to keep an ended job's lane for the job that will have this ID. */
+export const decodeLaneOffer = object({ id: jobIdText, keepMs: integer(1, MAX_LANE_IDLE_MS) });
+export type LaneOffer = Decoded<typeof decodeLaneOffer>;
+
+/** The copy for which a lane waits. */
+export function laneRef(home: string, { id }: Pick<LaneOffer, 'id'>): GuestRef {
+  return { home, id, generation: 1 };
+}
 
 /** The request that a host must accept before a job starts there or migrates there. */
 export const decodeReservation = object({
@@ -223,6 +237,8 @@ export const decodeGuestExit = object({
   /** Set if the kernel has killed it for memory: its peak, or 0 if that is unknown. */
   killedAtBytes: optional(integer()),
   usage: optional(decodeGuestUsage),
+  /** The answer to a {@link LaneOffer}. */
+  isLaneKept: optional(boolean),
 });
 export type GuestExit = Decoded<typeof decodeGuestExit>;
 

@@ -1,5 +1,5 @@
 // The RPC calls between members, with their decoders and timeouts.
-import { choice, type Decoder, integer, list, nothing, tuple } from '../base/decoder.ts';
+import { choice, type Decoder, integer, list, nothing, optional, tuple } from '../base/decoder.ts';
 import {
   decodeDumpRecord,
   decodeFindings,
@@ -9,6 +9,7 @@ import {
   decodeGuestRef,
   decodeGuestView,
   decodeImageTarget,
+  decodeLaneOffer,
   decodeMemberLoad,
   decodePrecopyRecord,
   decodeQuiesceRecord,
@@ -34,7 +35,7 @@ const done = { value: nothing };
 /** The calls from a home to a host of its jobs. */
 export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   reserve: { args: tuple(ref, decodeReservation), ...done, ms: 5000 },
-  start: { args: tuple(ref, decodeJobSpec, tokenText), value: decodeStarted, ms: 30_000 },
+  start: { args: tuple(ref, decodeJobSpec, tokenText, optional(decodeReservation)), value: decodeStarted, ms: 30_000 },
   cantmove: { args: tuple(ref), value: decodeReasons, ms: 30_000 },
   scan: { args: tuple(ref), value: decodeFindings, ms: 600_000 },
   dropHold: { args: tuple(ref), ...done, ms: 5000 },
@@ -54,7 +55,7 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   prepared: { args: tuple(ref), ...done, ms: 90_000 },
   go: { args: tuple(ref), ...done, ms: 15_000 },
   resume: { args: tuple(ref, move), ...done, ms: 90_000 },
-  discard: { args: tuple(ref), value: decodeGuestExit, ms: 30_000 },
+  discard: { args: tuple(ref, optional(decodeLaneOffer)), value: decodeGuestExit, ms: 30_000 },
   signal: { args: tuple(ref, integer(1, 64), tokenText), ...done, ms: 5000 },
   nice: { args: tuple(ref, integer(-20, 19)), ...done, ms: 5000 },
   steer: { args: tuple(ref, decodeJobTraits), ...done, ms: 5000 },

@@ -25,11 +25,15 @@ const MAX_MISSED = 2;
 /** A member that answers a ping within this time is alive, even if it is too slow to be of use. */
 const LIVENESS_TIMEOUT_MS = 90_000;
 
+/** Each boot of a member brings a new address. */
+const MAX_STUBS = 4096;
+
 /** Calls the API of other members. */
 export class MemberClient implements Disposable {
   readonly #deps: MemberClientDeps;
   readonly #pingMs: number;
   readonly #connections = new Map<string, MemberConnection>();
+  readonly #hosts = new Map<string, HostOps>();
   #disposed = false;
 
   constructor(deps: MemberClientDeps) {
@@ -38,7 +42,10 @@ export class MemberClient implements Disposable {
   }
 
   host(member: string): HostOps {
-    return this.#stub<HostOps>(member, HOST_CALLS);
+    const host = this.#hosts.get(member) ?? this.#stub<HostOps>(member, HOST_CALLS);
+    if (this.#hosts.size >= MAX_STUBS) this.#hosts.clear();
+    this.#hosts.set(member, host);
+    return host;
   }
 
   home(member: string): HomeOps {
@@ -89,7 +96,9 @@ export class MemberClient implements Disposable {
   }
 
   async #call(member: string, name: string, call: MemberCall, args: readonly unknown[]): Promise<unknown> {
-    return call.value(await this.#request(member, name, args, call.ms, call.ms > 2 * this.#pingMs), name);
+    // JSON would turn an optional argument that is left out into null.
+    const given = args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+    return call.value(await this.#request(member, name, given, call.ms, call.ms > 2 * this.#pingMs), name);
   }
 
   /** Pings the member during a long call. Otherwise a silent network failure would show only at the call's timeout. */

@@ -223,15 +223,21 @@ export class JobRig implements AsyncDisposable {
   async launch(records: readonly string[]): Promise<{ id: string; line: string }> {
     const id = randomBytes(4).toString('hex');
     this.#makeDev(id);
-    const line = await this.shim(['launch'], [...this.#place(id), 'host=somewhere', ...records]);
+    // The runner accepts every record in the first message, which is where it needs those for borrowed descriptors.
+    const sandbox = textOf([...this.#place(id), 'host=somewhere', ...records]);
+    const line = await this.#runShim(['runner'], Buffer.concat([withLength(sandbox), withLength(Buffer.alloc(0))]));
     if (line.startsWith('started ')) this.#jobs.set(id, Number(line.split(' ')[1]));
     return { id, line };
   }
 
   /** Runs `shim` with a specification and returns its reply. */
-  async shim(words: readonly string[], records: readonly string[]): Promise<string> {
+  shim(words: readonly string[], records: readonly string[]): Promise<string> {
+    return this.#runShim(words, textOf(records));
+  }
+
+  async #runShim(words: readonly string[], input: Buffer): Promise<string> {
     const child = spawn(path.join(this.programs, 'shim'), words, { stdio: ['pipe', 'pipe', 'inherit', LEAKED_FD] });
-    child.stdin?.end(Buffer.from(records.map((one) => `${one}\0`).join(''), 'latin1'));
+    child.stdin?.on('error', () => {}).end(input);
     return (await buffer(child.stdout as Readable)).toString('latin1').trimEnd();
   }
 
@@ -249,7 +255,7 @@ export class JobRig implements AsyncDisposable {
       'mask\t\t/proc/no-such-file\t\t',
       'sysfs\t\t/sys\tro,nosuid,nodev,noexec\t',
     ];
-    return [`id=${id}`, `root=${guest}/root`, 'socket=/dev/.plumpos/shim', ...mounts.map((one) => `mount=${one}`)];
+    return [`root=${guest}/root`, 'socket=/dev/.plumpos/shim', ...mounts.map((one) => `mount=${one}`)];
   }
 
   #makeDev(id: string): void {
@@ -275,6 +281,14 @@ export class JobRig implements AsyncDisposable {
     await this.killRelay();
     rmSync(this.folder, { recursive: true, force: true });
   }
+}
+
+function textOf(records: readonly string[]): Buffer {
+  return Buffer.from(records.map((one) => `${one}\0`).join(''), 'latin1');
+}
+
+function withLength(message: Buffer): Buffer {
+  return Buffer.concat([Buffer.from(Uint32Array.of(message.length).buffer), message]);
 }
 
 /** Reads one request: a length followed by NUL-terminated records. */

@@ -21,9 +21,10 @@ const CHECKS = [
 ];
 /** Finds processes of alice, who has no account on a node. */
 const NODE_CHECK = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
-/** Ends the linger of home's grants, which would otherwise delay each check by 30 s. */
+/** Ends the linger of home's grants and lanes, which would otherwise delay each check by 30 s. */
 const END_LINGER =
-  'if grep -qs token /run/plumpos/file-servers.json; then plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30; fi';
+  'if grep -qs token /run/plumpos/file-servers.json || ls /run/plumpos/guests | grep -q .; then ' +
+  'plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30; fi';
 const WAIT_SECONDS = 180;
 
 /** Waits until the members have cleaned up, and returns what is still there at the timeout. */

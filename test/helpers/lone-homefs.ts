@@ -24,10 +24,10 @@ export async function loneHomefs({ namespace, self }: JobNetwork, clock: Clock, 
   });
   const through = (host: HostOps): HostOps => ({
     ...host,
-    start: async (ref, spec, token) => {
-      if (spec.env.includes('WITHOUT_HOMEFS=1')) return host.start(ref, { ...spec, stays: false }, token);
+    start: async (ref, spec, ...rest) => {
+      if (spec.env.includes('WITHOUT_HOMEFS=1')) return host.start(ref, { ...spec, stays: false }, ...rest);
       const { fateOf: _, isCurrent: __, ...files } = await servers.grant(self, spec.user);
-      return host.start(ref, { ...spec, files, stays: false }, token);
+      return host.start(ref, { ...spec, files, stays: false }, ...rest);
     },
   });
   return { through, [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose]() };

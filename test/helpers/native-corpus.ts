@@ -12,7 +12,7 @@ function frame(type: string, channel: number, offset: number, payload = Buffer.a
 const HELLO = frame('H', 0, 0, Buffer.alloc(40));
 const EXITED = frame('X', 0, 0, Buffer.alloc(24, 255));
 
-const SPEC = `id=ab netns=/n root=/r uid=1000 gid=1000 group=4 group=5 pid=77 umask=022 nice=-5 rlimit=7:1024:4096
+const SPEC = `early=1 netns=/n root=/r uid=1000 gid=1000 group=4 group=5 pid=77 umask=022 nice=-5 rlimit=7:1024:4096
   rlimit=1:18446744073709551615:1 ignore=8000 fd=0:pipe fd=1:same:0 fd=2:file:1:0:/x tty=24:80:00
   mount=bind\t/\t/\tro\t cwd=/ host=h socket=/s arg=a arg=b env=A=1 `.replace(/[ \n]+/g, '\0');
 

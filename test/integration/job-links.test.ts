@@ -1,9 +1,10 @@
 // Tests the links, routes and rules of jobs in real network namespaces, by reading them back with `ip`.
-import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { JobLinks } from '#runtime/job/linux/job-links.ts';
+import { isNetworkUnused } from '#runtime/job/linux/unused-network.ts';
 import { openNamespace, removeNamespace } from '#runtime/linux/netns.ts';
 import { runCommand } from '#runtime/linux/run-command.ts';
 
@@ -17,15 +18,14 @@ function network(t: ExecutionContext, label: string) {
   t.teardown(() => {
     links[Symbol.dispose]();
     overlay[Symbol.dispose]();
-    for (const name of ['job', 'next', 'overlay']) removeNamespace(file(name));
+    for (const name of ['job', 'overlay']) removeNamespace(file(name));
   });
   const ip = (command: string) => overlay.run(() => runCommand('ip', command.split(' ')));
-  const ipInJob = (command: string, { namespace } = job) => {
-    using inside = openNamespace(namespace);
+  const ipInJob = (command: string) => {
+    using inside = openNamespace(job.namespace);
     return inside.run(() => runCommand('ip', command.split(' ')));
   };
-  const next = { namespace: file('next'), veth: 'v0badf00d-1' };
-  return { links, job, next, ip, ipInJob };
+  return { links, job, ip, ipInJob };
 }
 
 test('a job gets its address, gateway and MTU, and making its network again changes nothing', async (t) => {
@@ -63,7 +63,6 @@ test("a guest's packets are routed by one rule, and removing the guest leaves ne
   t.deepEqual((await ip('rule')).match(/iif .*/g), [`iif ${job.veth} lookup ${2 ** 30 + 1}`]);
   t.regex(await ip('route show table 100001'), /^198.18.0.7 dev v0badcafe-1 /);
   for (let round = 0; round < 2; round++) await links.remove(job);
-  t.deepEqual(links.vethsOf('0badcafe'), []);
   t.notRegex((await ip('rule')) + (await ip('route show table all')), /v0badcafe/);
   while ((await ip('link')).includes(job.veth)) await wait(50);
 });
@@ -78,42 +77,31 @@ test('the link of a removed job is deleted even if its namespace stays alive', a
   while ((await ip('link')).includes(job.veth)) await wait(200);
 });
 
-const USE = { owner: 'alice', address: ADDRESS };
-
-test("the next job of a user takes over an ended job's network, with its own name and address", async (t) => {
-  const { links, job, next, ip, ipInJob } = network(t, 'reuse');
+async function connected(t: ExecutionContext, label: string) {
+  const { links, job } = network(t, label);
   await links.make(job, ADDRESS);
   await links.linkUp(job, ADDRESS, undefined);
-  // The kernel frees the netlink socket that configured the namespace after an RCU grace period.
-  while (!isWithoutSockets(job.namespace)) await wait(20);
-  await links.remove(job, USE);
-  t.false(await links.reuse(next, { ...USE, owner: 'bob' }));
-  t.true(await links.reuse(next, { ...USE, address: '198.18.0.8' }));
-  await links.linkUp(next, '198.18.0.8', undefined);
-  t.deepEqual((await ipInJob('address show eth0', next)).match(/inet \S+/g), ['inet 198.18.0.8/32']);
-  t.regex(await ipInJob('route', next), /^default via 169.254.1.1 dev eth0 /);
-  t.regex(await ipInJob('neighbour', next), /^169.254.1.1 dev eth0 .* PERMANENT/);
-  t.regex(await ip('route'), /^198.18.0.8 dev v0badf00d-1 [^\n]*\n?$/);
-  t.deepEqual([links.vethsOf('0badcafe'), links.vethsOf('0badf00d')], [[], [next.veth]]);
-  await ip('address add 192.0.2.2/32 dev lo');
-  await ip('link set lo up');
-  using inside = openNamespace(next.namespace);
-  const probe = inside.run(() => runCommand('bash', ['-c', ': </dev/tcp/192.0.2.2/9']));
-  await t.throwsAsync(probe, { message: /refused/ }, 'packets pass in both directions');
-});
-
-test('a network in which a socket is left is not reused', async (t) => {
-  const { links, job, next } = network(t, 'socket');
-  await links.make(job, ADDRESS);
-  while (!isWithoutSockets(job.namespace)) await wait(20);
-  using inside = openNamespace(job.namespace);
-  const server = inside.run(() => createServer().listen({ port: 8080, exclusive: true }));
-  t.teardown(() => server.close());
-  await links.remove(job, USE);
-  t.false(await links.reuse(next, USE));
-});
-
-function isWithoutSockets(namespace: string): boolean {
-  using inside = openNamespace(namespace);
-  return inside.run(() => readFileSync('/proc/thread-self/net/sockstat', 'utf8')).startsWith('sockets: used 0');
+  t.true(isNetworkUnused(job.namespace));
+  return openNamespace(job.namespace);
 }
+
+test('a network is used while it has a socket, and while a closed connection keeps its port', async (t) => {
+  using inside = await connected(t, 'socket');
+  for (const place of [{ path: '\0name' }, { port: 8080, exclusive: true }]) {
+    const listener = inside.run(() => createServer().listen(place));
+    t.false(isNetworkUnused(inside.path));
+    await once(listener.close(), 'close');
+    t.true(isNetworkUnused(inside.path));
+  }
+  const server = inside.run(() => createServer((peer) => peer.end()).listen({ port: 8080, exclusive: true }));
+  await inside.run(() => runCommand('bash', ['-c', 'cat </dev/tcp/127.0.0.1/8080']));
+  await once(server.close(), 'close');
+  t.false(isNetworkUnused(inside.path));
+});
+
+test('a network is used once a packet has left it', async (t) => {
+  using inside = await connected(t, 'packet');
+  // The overlay's namespace has no route to this address, so the packet ends there.
+  await inside.run(() => runCommand('bash', ['-c', 'echo >/dev/udp/192.0.2.2/9']));
+  t.false(isNetworkUnused(inside.path));
+});

@@ -16,6 +16,8 @@ export interface AccessDeps extends LingerDeps {
   readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'hold' | 'rest' | 'fence'>;
   jobs(): readonly Job[];
   answers(member: string): boolean;
+  /** Called when the member's access is about to be held or to end. */
+  onWithdrawn(member: string, user: JobUser): void;
   /** Receives the failures of changes that no caller waits for. */
   readonly onError: (error: unknown) => void;
 }
@@ -79,6 +81,7 @@ export class Access implements JobHook {
       const key = userKey(member, user);
       if (this.#applied.get(key) === wanted) return;
       this.#applied.delete(key);
+      if (wanted !== 'granted') this.#deps.onWithdrawn(member, user);
       if (wanted === 'granted') await this.#grant(member, user);
       else if (wanted === 'held') await this.#deps.kernel.hold(member, user);
       else if (wanted === 'resting') await this.#deps.kernel.rest(member, user);

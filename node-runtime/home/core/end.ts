@@ -16,11 +16,13 @@ import { firstAnswer, type JobHook } from './hooks.ts';
 import type { HostLiveness } from './host-liveness.ts';
 import type { JobLife } from './job-life.ts';
 import type { JobTable } from './job-table.ts';
+import type { Lanes } from './lanes.ts';
 import { type RetryDeps, retryForever, tryThenRetryInBackground } from './retry.ts';
 import type { StaleCopies } from './stale-copies.ts';
 
 interface Deps extends RetryDeps, Pick<HomeDeps, 'kernel' | 'relay'> {
   readonly table: JobTable;
+  readonly lanes: Lanes;
   readonly life: JobLife;
   readonly hooks: readonly JobHook[];
   readonly access: Access;
@@ -72,8 +74,8 @@ export class Ending {
     if (end === undefined) return;
     const address = addressOf(job);
     // If a stale copy lingers for long, a new job may have been given the address.
-    const isReassigned = home.table.live().some((other) => addressOf(other) === address);
-    if (address !== undefined && !isReassigned)
+    const isReassigned = () => home.table.live().some((other) => addressOf(other) === address);
+    if (address !== undefined && !home.lanes.hasAddressOf(job) && !isReassigned())
       await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.options.publish));
     // A silent member is fenced first, without waiting for another request to time out.
     const silent = job.staleCopies.some(({ member }) => !home.liveness.answers(member));

@@ -10,6 +10,7 @@ import type { HostReport } from './host-reports.ts';
 import { JobLife } from './job-life.ts';
 import { JobRecords } from './job-records.ts';
 import { JobTable } from './job-table.ts';
+import { Lanes } from './lanes.ts';
 import { LimitNotices } from './limit-notices.ts';
 import { withLivenessTracking } from './liveness-tracking.ts';
 import { StaleCopies } from './stale-copies.ts';
@@ -26,15 +27,18 @@ export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hook
   const host = (member: string) => withLivenessTracking(given.host(member), () => liveness.heard(member));
   const onJournalError = (error: unknown) => event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
   const table = new JobTable(given.journal, recovered, onJournalError);
+  const isAlive = (member: string) => members().some(({ overlay, state }) => overlay === member && state === 'alive');
+  const lanes = new Lanes({ ...given, host, table, isAlive });
   const access = new Access({
     ...given,
     jobs: () => table.all(),
     answers: (member) => liveness.answers(member),
-    isAlive: (member) => members().some(({ overlay, state }) => overlay === member && state === 'alive'),
+    isAlive,
+    onWithdrawn: (member, user) => lanes.withdrawn(member, user),
     lingerMs: () => settings().lingerMs,
     onError: (error) => event('job.trouble', messageOf(error)),
   });
-  const base = { ...given, host, liveness, table, access, hooks, reports: new Map<string, HostReport>() };
+  const base = { ...given, host, liveness, table, lanes, access, hooks, reports: new Map<string, HostReport>() };
   const life = new JobLife(base);
   const records = new JobRecords(base);
   const staleCopies = new StaleCopies({ ...base, life, records });

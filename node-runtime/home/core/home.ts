@@ -82,6 +82,7 @@ export class Home implements Disposable {
       parts.records,
       this.#estimates,
       parts.access,
+      parts.lanes,
       new HostWatch(parts),
       this.#signals,
       this.#queue,
@@ -108,6 +109,7 @@ export class Home implements Disposable {
       else this.#inBackground(recoverJob(this.#parts, job));
     }
     this.#inBackground(this.#parts.access.recover());
+    this.#inBackground(this.#parts.lanes.recover());
     this.#tick();
   }
 
@@ -133,7 +135,7 @@ export class Home implements Disposable {
     const withdrawn = AbortSignal.any([request.withdrawn, this.#closing.signal]);
     using queued = this.#queue.add({ ...this.#estimates.withEarlierTry(request), withdrawn });
     const { job, slot } = await this.#queue
-      .enter(queued, (admitted) => this.#newJobs.create(admitted))
+      .enter(queued, (admitted, granted) => this.#newJobs.create(admitted, granted))
       .catch((error: unknown) => {
         this.#parts.records.leftQueue(request, queued.since, error);
         throw error;
@@ -247,7 +249,7 @@ export class Home implements Disposable {
     this.#closing.abort(new PlumpError('PLUMP_REFUSED', text));
     const all = new Set([...this.#parts.table.live(), ...this.#newJobs.pending]);
     await Promise.all([...all].map((job) => this.#parts.ending.fail(job, text)));
-    await this.#parts.access.endLingers();
+    await Promise.all([this.#parts.lanes.closeWhere(() => true), this.#parts.access.endLingers()]);
   }
 
   /** Resolves when the signal is delivered, or is queued for delivery after a start or migration. */

@@ -8,7 +8,7 @@ import { type RetryDeps, tryThenRetryInBackground } from './retry.ts';
 export async function routeToHost({ self, kernel }: Pick<HomeDeps, 'self' | 'kernel'>, job: Job): Promise<void> {
   const address = addressOf(job);
   const to = job.host === self ? 'here' : { member: job.host };
-  if (address !== undefined && !hasEnded(job)) await kernel.route(job.id, address, to, job.spec.user.uid);
+  if (address !== undefined && !hasEnded(job)) await kernel.route(address, to, job.spec.user.uid);
 }
 
 export async function publishPorts({ kernel }: Pick<HomeDeps, 'kernel'>, job: Job): Promise<void> {

@@ -71,7 +71,7 @@ export class JobQueue implements JobHook {
    * must use or release the slot.
    * @throws PlumpError PLUMP_BUSY if the queue is full; the reason of `withdrawn` if that aborts first
    */
-  async enter(entry: Queued, create: (request: StartRequest) => Promise<Job>) {
+  async enter(entry: Queued, create: (request: StartRequest, granted: string | undefined) => Promise<Job>) {
     const { request } = entry;
     const user = String(request.spec.user.uid);
     const waitFor = (what: Queued['waitsFor']) => {
@@ -93,7 +93,7 @@ export class JobQueue implements JobHook {
       if (request.options.resumes === undefined) request.onStart?.();
       const usage = request.usage ?? NO_USAGE;
       const queuedMs = usage.queuedMs + Math.max(0, Math.round(this.#home.clock.wall() - entry.since));
-      entry.job = await create({ ...request, spec, usage: { ...usage, queuedMs } });
+      entry.job = await create({ ...request, spec, usage: { ...usage, queuedMs } }, slot?.member);
     } catch (error) {
       slot?.release();
       this.#admitted.leave(user);

@@ -5,6 +5,7 @@ import type { HomeDeps } from './home-deps.ts';
 import type { JobTable } from './job-table.ts';
 import type { Deputy, Job, JobOptions } from '../../job/core/job.ts';
 import { type JobUsage, NO_USAGE } from '../../job/core/job-usage.ts';
+import type { Lane } from './lanes.ts';
 import { pinnedReasons, staysHome } from './placement.ts';
 
 type Deps = Pick<HomeDeps, 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
@@ -40,20 +41,21 @@ export interface StartRequest {
   onStart?(): void;
 }
 
-/** Returns a job that has no host yet. @param address allocates an IP address for it */
+/** Returns a job that has no host yet. @param address allocates an IP address for it, unless it gets the lane's */
 export function newJob(
   { table, newToken, clock, self }: Deps,
   { deputy, spec: requested, used, hostNetwork, options, isCapture, usedMs = 0, usage = NO_USAGE }: StartRequest,
   address: () => string,
+  lane?: Pick<Lane, 'id' | 'address'>,
 ): Job {
-  const network = hostNetwork ? 'host' : { address: address() };
+  const network = hostNetwork ? 'host' : { address: lane?.address ?? address() };
   const pinned = pinnedReasons({ ...requested, network }, options.nomig, used);
   const spec: JobSpec = {
     ...requested,
     network,
     stays: staysHome(pinned, options.where),
   };
-  let id = newToken().slice(0, 8);
+  let id = lane?.id ?? newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);
   const origin = isCapture === true ? 'capture' : options.resumes === undefined ? 'new' : 'checkpoint';
   const noHost = { host: self, local: true, generation: 0, lastGeneration: 0, token: '', cpuFlags: [] };

@@ -3,7 +3,7 @@ import { nextBackoffMs } from '../../base/backoff.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { CLEANUP_BACKOFF } from '../../job/core/cleanup-backoff.ts';
-import { isSameCopy, type Job, refOf, SIGKILL_STATUS, type StaleCopy, withStale } from '../../job/core/job.ts';
+import { isSameCopy, type Job, SIGKILL_STATUS, type StaleCopy, withStale } from '../../job/core/job.ts';
 import { endOf, hasEnded } from '../../job/core/job-state.ts';
 import type { GuestExit } from '../../model/guest.ts';
 import type { Access } from './access.ts';
@@ -12,14 +12,16 @@ import type { HostLiveness } from './host-liveness.ts';
 import type { JobLife } from './job-life.ts';
 import type { JobRecords } from './job-records.ts';
 import type { JobTable } from './job-table.ts';
+import type { Lanes } from './lanes.ts';
 
 /** Added to a job's `orphan-ttl`. After that time a host that cannot reach home has certainly killed the guest. */
 const ORPHAN_MARGIN_MS = 60_000;
 /** A host normally removes an ended job in a second or two. The timeout is the limit for a slow one. */
 const CLEAR_POLL = { intervalMs: 100, timeoutMs: 30_000 } as const;
 
-interface Deps extends Pick<HomeDeps, 'self' | 'clock' | 'stop' | 'host' | 'event'> {
+interface Deps extends Pick<HomeDeps, 'self' | 'clock' | 'stop' | 'event'> {
   readonly table: JobTable;
+  readonly lanes: Lanes;
   readonly life: JobLife;
   readonly records: JobRecords;
   readonly access: Access;
@@ -119,13 +121,13 @@ export class StaleCopies {
   }
 
   async #isGone(job: Job, copy: StaleCopy): Promise<boolean> {
-    const { liveness, clock, host, self, event } = this.#home;
-    const { member, generation } = copy;
+    const { liveness, clock, lanes, event } = this.#home;
+    const { member } = copy;
     if (liveness.statusOf(member) !== 'there') return true;
     const backoff = this.#backoffs.get(copy);
     if (backoff !== undefined && clock.now() < backoff.retryAtMs) return false;
     try {
-      this.copyEnded(job, copy, await host(member).discard(refOf(self, job, generation)));
+      this.copyEnded(job, copy, await lanes.discard(job, copy));
       return true;
     } catch (error) {
       // A copy that was running may have left pending writes, so its member stays fenced until it answers.

@@ -6,7 +6,8 @@ import { settleBoth } from '../../base/settle-both.ts';
 import { addressOf, currentRef, type Job } from '../../job/core/job.ts';
 import { endOf, hasEnded } from '../../job/core/job-state.ts';
 import { mathFlagsOf } from '../../model/cpu-rules.ts';
-import type { Started } from '../../model/guest.ts';
+import type { Reservation, Started } from '../../model/guest.ts';
+import type { JobSpec } from '../../model/job-spec.ts';
 import { isLiving } from '../../model/member.ts';
 import { isSentAway, mayBeOn } from './constraints.ts';
 import { baselineFeatures } from './cpu-baseline.ts';
@@ -23,7 +24,7 @@ const FILES_CHANGED = 'files changed';
 type Attempt = Started | typeof FILES_CHANGED;
 
 export type StartDeps = SpecDeps &
-  Uses<'limitNotices'> &
+  Uses<'limitNotices' | 'lanes'> &
   Uses<'stop' | 'event' | 'kernel' | 'host' | 'members' | 'files' | 'balance' | 'life' | 'liveness' | 'staleCopies'>;
 
 /**
@@ -65,17 +66,19 @@ class Start {
 
   /** Returns undefined if no member starts the job. */
   async #tryInOrder(offers: readonly Offer[]): Promise<Attempt | undefined> {
-    const [{ balance, files }, job] = [this.#home, this.#job];
+    const [{ balance, files, lanes }, job] = [this.#home, this.#job];
     const preferred = offers.find(({ reservationId }) => reservationId !== undefined)?.candidate;
     for (const { candidate, reservationId } of offers) {
       if (hasEnded(job)) break;
       await this.#choose(candidate);
-      if (!(await this.#tryReserve(reservationId))) {
+      const inLane = (await lanes.use(job)) ? await this.#tryInLane(candidate, reservationId) : undefined;
+      if (inLane === FILES_CHANGED) return inLane;
+      if (inLane === undefined && !(await this.#tryReserve(reservationId))) {
         // The balancer's reservation may have expired. Only a second refusal, without it, counts against the member.
         if (candidate === preferred && reservationId === undefined) this.#refused.add(candidate.overlay);
         continue;
       }
-      const started = await this.#tryStart();
+      const started = inLane ?? (await this.#tryStart());
       if (started !== undefined) {
         // Blame members only if another one could start the job, and only once for a burst of refusals.
         for (const member of this.#refused) if (balance?.allows(member)) balance.startEnded(member, false);
@@ -100,23 +103,42 @@ class Start {
     return life.chooseHost(this.#job, overlay, { local, isCleared: local, cpuFlags, xsave });
   }
 
+  /** Reserves and starts with one request. After a refusal, the member is chosen again for a start in a new lane. */
+  async #tryInLane(candidate: Offer['candidate'], reservationId: number | undefined): Promise<Attempt | undefined> {
+    const [{ life, files }, job] = [this.#home, this.#job];
+    const want = await this.#reservation(reservationId).catch((error: unknown) => this.#releaseHost(error));
+    if (want !== undefined) life.reserved(job);
+    const started = want && (await this.#tryStart(want));
+    if (started !== undefined) return started;
+    if (!hasEnded(job) && followFiles(files, job)) return FILES_CHANGED;
+    this.#refusals.pop();
+    await this.#choose(candidate);
+    return undefined;
+  }
+
+  /** Waits until the chosen member may get the job. */
+  async #reservation(reservationId: number | undefined): Promise<Reservation> {
+    const [{ self, staleCopies }, job] = [this.#home, this.#job];
+    const { spec, token, options } = job;
+    if (job.host !== self) await staleCopies.untilCleared(job, job.host);
+    const address = addressOf(job);
+    return {
+      token,
+      uid: spec.user.uid,
+      // At home a job starts like any local program, however little memory is free, unless it asked for `--mem`.
+      memoryBytes: job.host === self ? options.memoryBytes : bytesOf(job),
+      imageBytes: 0,
+      cpuFlags: [],
+      ...(address && { address }),
+      ...(reservationId !== undefined && { reservationId }),
+    };
+  }
+
   /** Asks the chosen member for a reservation. Returns false if it refuses or does not answer. */
   async #tryReserve(reservationId: number | undefined): Promise<boolean> {
-    const [{ self, host, life, staleCopies, clock, stop }, job] = [this.#home, this.#job];
-    const { spec, token, options } = job;
+    const [{ self, host, life, clock, stop }, job] = [this.#home, this.#job];
     try {
-      if (job.host !== self) await staleCopies.untilCleared(job, job.host);
-      const address = addressOf(job);
-      const reservation = {
-        token,
-        uid: spec.user.uid,
-        // At home a job starts like any local program, however little memory is free, unless it asked for `--mem`.
-        memoryBytes: job.host === self ? options.memoryBytes : bytesOf(job),
-        imageBytes: 0,
-        cpuFlags: [],
-        ...(address && { address }),
-        ...(reservationId !== undefined && { reservationId }),
-      };
+      const reservation = await this.#reservation(reservationId);
       const reserve = () => host(job.host).reserve(currentRef(self, job), reservation);
       const mayRetry = (error: unknown) => isUnreachable(error) && this.#hasOnlyThisHost() && !hasEnded(job);
       await retryUntil(reserve, mayRetry, { ...SLOW_MEMBER_POLL, clock, signal: stop });
@@ -135,16 +157,18 @@ class Start {
   }
 
   /** Returns undefined if the member refuses. Retries while it is unreachable, because it may have started the job. */
-  async #tryStart(): Promise<Started | undefined> {
+  async #tryStart(want?: Reservation): Promise<Started | undefined> {
     const [home, job] = [this.#home, this.#job];
     job.spec = { ...job.spec, mathFlags: mathFlagsOf(job.cpuFlags) };
     const cpus = home.members().find(({ overlay }) => overlay === job.host)?.cpus;
     // The program sizes itself by its first host, so later hosts need as many CPUs.
     if (job.options.cores === 'all' && cpus !== undefined) job.spec = { ...job.spec, cores: cpus };
+    let spec: JobSpec | undefined;
     while (!hasEnded(job)) {
       try {
-        const [spec] = await settleBoth(specFor(home, job, job.host), routeToHost(home, job));
-        const started = await home.host(job.host).start(currentRef(home.self, job), spec, job.token);
+        // Once the request has been sent, a failure at home must not count as the member's refusal.
+        spec ??= (await settleBoth(specFor(home, job, job.host), routeToHost(home, job)))[0];
+        const started = await home.host(job.host).start(currentRef(home.self, job), spec, job.token, want);
         job.spec = { ...job.spec, mounts: spec.mounts };
         home.limitNotices.reported(job, started);
         return started;

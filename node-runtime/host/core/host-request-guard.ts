@@ -1,6 +1,6 @@
 // Authorises the requests that homes send to a host, and rejects those that arrive too late.
 import { PlumpError } from '../../base/errors.ts';
-import type { GuestRef } from '../../model/guest.ts';
+import { type GuestExit, type GuestRef, type LaneOffer, laneRef } from '../../model/guest.ts';
 import type { HostOps } from '../../model/guest-ops.ts';
 
 /** Size of each history. Older entries can be dropped because no request is delayed that long. */
@@ -18,6 +18,9 @@ export class HostRequestGuard {
   readonly #aborted = new Map<string, number>();
   /** The last migration of each guest that has begun. */
   readonly #begun = new Map<string, number>();
+
+  /** The copies for which a lane was kept, each with the result of its reservation once its start has been requested. */
+  readonly #lanes = new Map<string, Promise<void> | undefined>();
 
   /** @param closed returns the reason if this member accepts no guests from that home now */
   constructor(ops: HostOps, closed: (home: string) => string | undefined) {
@@ -51,9 +54,13 @@ export class HostRequestGuard {
         if (closed !== undefined) throw new PlumpError('PLUMP_REFUSED', closed);
         return action();
       });
+    const reserve: HostOps['reserve'] = (ref, want) => ifAccepting(ref, () => ops.reserve(ref, want));
     return {
-      reserve: (ref, reservation) => ifAccepting(ref, () => ops.reserve(ref, reservation)),
-      start: (ref, ...rest) => ifNotDiscarded(ref, () => ops.start(ref, ...rest)),
+      reserve,
+      start: async (ref, spec, token, want) => {
+        await ifOwner(ref, async () => this.#reserveOnce(ref, want && (() => reserve(ref, want))));
+        return await ifNotDiscarded(ref, () => ops.start(ref, spec, token));
+      },
       cantmove: (ref) => ifNotDiscarded(ref, () => ops.cantmove(ref)),
       scan: (ref) => ifNotDiscarded(ref, () => ops.scan(ref)),
       dropHold: (ref) => ifNotDiscarded(ref, () => ops.dropHold(ref)),
@@ -70,22 +77,39 @@ export class HostRequestGuard {
       signal: (ref, ...rest) => ifNotDiscarded(ref, () => ops.signal(ref, ...rest)),
       nice: (ref, nice) => ifNotDiscarded(ref, () => ops.nice(ref, nice)),
       steer: (ref, traits) => ifNotDiscarded(ref, () => ops.steer(ref, traits)),
-      resume: (ref, move) =>
-        ifNotDiscarded(ref, async () => {
-          // A delayed abort must not resume a guest that is already in a later migration.
-          if (move < (this.#begun.get(keyOf(ref)) ?? 0)) throw migrationEndedError(ref, move);
-          evictOldest(this.#aborted);
-          this.#aborted.set(keyOf(ref), Math.max(move, this.#aborted.get(keyOf(ref)) ?? 0));
-          return ops.resume(ref, move);
-        }),
-      discard: (ref) =>
-        ifOwner(ref, () => {
-          evictOldest(this.#discarded);
-          this.#discarded.add(keyOf(ref));
-          return ops.discard(ref);
-        }),
+      resume: (ref, move) => ifNotDiscarded(ref, () => this.#resume(ref, move)),
+      discard: (ref, lane) => ifOwner(ref, () => this.#discard(ref, lane)),
       list: async () => (await ops.list()).filter(({ ref }) => ref.home === sender),
     };
+  }
+
+  /**
+   * Only the first request to start a copy in a kept lane may reserve it. Once one was refused, home starts the job
+   * elsewhere, so neither a delayed request nor one after the guest's removal may create a guest.
+   */
+  #reserveOnce(ref: GuestRef, reserve: (() => Promise<void>) | undefined): Promise<void> | undefined {
+    const key = keyOf(ref);
+    if (this.#lanes.has(key)) this.#lanes.set(key, this.#lanes.get(key) ?? reserve?.() ?? Promise.resolve());
+    return this.#lanes.get(key);
+  }
+
+  async #resume(ref: GuestRef, move: number): Promise<void> {
+    // A delayed abort must not resume a guest that is already in a later migration.
+    if (move < (this.#begun.get(keyOf(ref)) ?? 0)) throw migrationEndedError(ref, move);
+    evictOldest(this.#aborted);
+    this.#aborted.set(keyOf(ref), Math.max(move, this.#aborted.get(keyOf(ref)) ?? 0));
+    await this.#ops.resume(ref, move);
+  }
+
+  async #discard(ref: GuestRef, lane: LaneOffer | undefined): Promise<GuestExit> {
+    evictOldest(this.#discarded);
+    this.#discarded.add(keyOf(ref));
+    this.#lanes.delete(keyOf(ref));
+    const exit = await this.#ops.discard(ref, lane);
+    if (lane === undefined || exit.isLaneKept !== true) return exit;
+    evictOldest(this.#lanes);
+    this.#lanes.set(keyOf(laneRef(ref.home, lane)), undefined);
+    return exit;
   }
 
   /** Returns true if this copy was discarded, in which case its images must be refused. */
@@ -108,7 +132,7 @@ function keyOf({ home, id, generation }: GuestRef): string {
 }
 
 /** Makes space for one more entry by dropping the oldest. */
-function evictOldest(history: Set<string> | Map<string, number>): void {
-  const [oldest] = history.keys();
-  if (history.size >= MAX_HISTORY && oldest !== undefined) history.delete(oldest);
+function evictOldest(history: Set<string> | Map<string, unknown>): void {
+  const [oldest] = history.size < MAX_HISTORY ? [] : history.keys();
+  if (oldest !== undefined) history.delete(oldest);
 }

@@ -49,8 +49,14 @@ function memoryShortage(what: string, wanted: number, free: number): string | un
  * Returns true if a job may run on a member other than its home. It must use its home's files and network rather than
  * the host's, and must be neither root's nor able to use real-time scheduling, which would starve the host's programs.
  */
-export function mayRunAway({ files, network, user, stays, rlimits, extras = [] }: JobSpec): boolean {
+export function mayRunAway(spec: JobSpec): boolean {
+  const { files, network, user, stays, rlimits } = spec;
   // The shim would take such a descriptor from a process of this host.
-  if (extras.some(({ kind }) => typeof kind === 'object' && 'real' in kind)) return false;
+  if (borrowsDescriptors(spec)) return false;
   return files !== undefined && network !== 'host' && user.uid !== 0 && !stays && !mayBeRealTime(rlimits);
+}
+
+/** Whether the job gets descriptors of its deputy itself, rather than pipes and reopened files. */
+export function borrowsDescriptors({ extras = [] }: JobSpec): boolean {
+  return extras.some(({ kind }) => typeof kind === 'object' && 'real' in kind);
 }

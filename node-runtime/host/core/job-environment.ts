@@ -9,7 +9,12 @@ const RUNTIME_DIRECTORY = '/dev/shm/runtime';
 /** The port that stands for the ssh-agent in a `forward` record. */
 const SSH_AGENT_PORT = 0;
 
-/** Returns the shim's records for the job's descriptors above 2, its forwarded services and its variables. */
+/** Returns the shim's records for the job's descriptors above 2. */
+export function extraRecords({ extras = [] }: JobSpec): (readonly [key: string, value: string])[] {
+  return extras.map(({ fd, kind }) => ['extra', `${fd}:${descriptorText(kind)}`]);
+}
+
+/** Returns the shim's records for the job's forwarded services and its variables. */
 export function environmentRecords(spec: JobSpec): (readonly [key: string, value: string])[] {
   const valueOf = (key: string) => spec.env.find((entry) => entry.startsWith(`${key}=`))?.slice(key.length + 1);
   // Only a job that stays at home sees /run.
@@ -23,7 +28,6 @@ export function environmentRecords(spec: JobSpec): (readonly [key: string, value
   const kept = spec.env.filter((entry) => !replaced.some(([key]) => entry.startsWith(`${key}=`)));
   const ports = [...(spec.forward ?? []), ...(hasAgent ? [SSH_AGENT_PORT] : [])];
   return [
-    ...(spec.extras ?? []).map(({ fd, kind }) => ['extra', `${fd}:${descriptorText(kind)}`] as const),
     ...ports.map((port) => ['forward', String(port)] as const),
     ...(lacksRuntime ? [['runtime', RUNTIME_DIRECTORY] as const] : []),
     ...[...kept, ...replaced.map(([key, value]) => `${key}=${value}`)].map((variable) => ['env', variable] as const),

@@ -186,7 +186,7 @@ export function mountRecord({ kind, source, target, flags, data = '' }: JobMount
 }
 
 function escaped(field: string): string {
-  return field.replace(/[\t\\]/g, (character) => (character === '\t' ? String.raw`\t` : String.raw`\\`));
+  return field.replaceAll('\\', '\\\\').replaceAll('\t', '\\t');
 }
 
 function isMounted({ gone }: HomeMount): boolean {

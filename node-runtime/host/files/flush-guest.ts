@@ -45,9 +45,7 @@ function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
  * normally is flushed by its shim (host/native/shim/home-files.h).
  */
 export async function flushKilled(guest: Guest): Promise<void> {
-  const { cgroup, record, context } = guest;
-  const isAlive = record.state === 'running' && cgroup.pids().length > 1;
-  if (!isAlive) return;
+  const { cgroup, context } = guest;
   cgroup.freeze();
   await Promise.race([flushGuest(guest).catch(() => {}), sleep(context.clock, FINAL_FLUSH_TIMEOUT_MS)]);
 }

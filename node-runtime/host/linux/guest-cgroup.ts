@@ -192,7 +192,7 @@ export class GuestCgroup {
    * @throws PlumpError PLUMP_TIMEOUT if tasks remain. They wait for home's files until home answers or has fenced them.
    */
   async kill(clock: Clock, timeoutMs: number): Promise<void> {
-    if (!this.exists) return;
+    if (!this.populated) return;
     this.killNow();
     if (await pollUntil(() => !this.populated, { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs })) return;
     throw new PlumpError(

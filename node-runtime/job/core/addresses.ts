@@ -1,6 +1,5 @@
 // Allocates the IPv4 addresses of jobs, and detects address collisions between guests of different homes.
 import { PlumpError } from '../../base/errors.ts';
-import { addressOf, type Job } from './job.ts';
 
 /**
  * An address is 240.0.0.0/4, which no LAN uses (RFC 1112 §4), followed by the 16 bits of the home's node number and
@@ -16,12 +15,11 @@ export class Addresses {
   #last = 0;
 
   /**
-   * @param jobs the jobs that hold addresses, including ended jobs that may still have a copy somewhere
+   * @param taken the addresses of lanes and jobs, including ended jobs that may still have a copy somewhere
    * @param home the home's node number
    * @param preferred is returned if it is free and one of this home's
    */
-  next(jobs: readonly Job[], home: number, preferred?: string): string {
-    const taken = new Set(jobs.map(addressOf));
+  next(taken: ReadonlySet<string | undefined>, home: number, preferred?: string): string {
     if (preferred !== undefined && belongsTo(home, preferred) && !taken.has(preferred)) return preferred;
     for (let step = 1; step <= MAX_ADDRESSES; step++) {
       const job = ((this.#last + step - 1) % MAX_ADDRESSES) + 1;

@@ -3,24 +3,21 @@ import { dlopen } from 'node:ffi';
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { PlumpError } from '../../base/errors.ts';
 import { labLinkProgram } from '../../linux/lab-links.ts';
-import { nameNamespace, type NetworkNamespace, openNamespace, removeNamespace } from '../../linux/netns.ts';
+import { type NetworkNamespace, openNamespace, removeNamespace } from '../../linux/netns.ts';
 import { runCommand } from '../../linux/run-command.ts';
 import {
   addAddress,
   addRule,
   addTunnel,
   addVeth,
-  deleteAddress,
   deleteLink,
   deleteRoute,
   deleteRule,
-  renameLink,
   setLink,
   setNeighbour,
   setRoute,
 } from '../wire/rtnetlink.ts';
 import { RouteSocket } from './route-socket.ts';
-import { type NetworkUse, SpareNetworks } from './spare-networks.ts';
 
 /** The overlay's MTU minus the tunnel header. */
 const MTU = 1380;
@@ -52,6 +49,10 @@ export function jobLinkNames(id: string, generation: number): JobLinkNames {
   return { namespace: `/run/netns/j${id}-${generation}`, veth: `v${id}${separator}${generation}` };
 }
 
+export function isVeth(name: string): boolean {
+  return name.startsWith('v');
+}
+
 const TUNNEL = /^pj[0-9a-f]{12}$/;
 
 /** A tunnel is named after the last 48 bits of the member's overlay address. */
@@ -70,7 +71,6 @@ export class JobLinks implements Disposable {
   readonly #tunnels = new Set<string>();
   /** The removed veths that may still exist, with the timers that delete them. */
   readonly #removed = new Map<string, NodeJS.Timeout>();
-  readonly #spares = new SpareNetworks();
 
   constructor(overlay: NetworkNamespace, self: string) {
     this.#overlay = overlay;
@@ -93,7 +93,6 @@ export class JobLinks implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#spares[Symbol.dispose]();
     for (const veth of this.#removed.keys()) this.#deleteVeth(veth);
     this.#socket[Symbol.dispose]();
     closeSync(this.#overlayFd);
@@ -115,22 +114,6 @@ export class JobLinks implements Disposable {
     socket.send(setRoute(GATEWAY, { device }));
     socket.send(setRoute('default', { gateway: GATEWAY }));
     socket.send(setNeighbour(device, GATEWAY, OUTER_MAC));
-  }
-
-  /** Like {@link make}, but takes the network of an ended job of the same owner. Returns false if there is none. */
-  async reuse({ namespace, veth }: JobLinkNames, { owner, address }: NetworkUse): Promise<boolean> {
-    const spare = existsSync(namespace) ? undefined : this.#spares.take(owner);
-    if (spare === undefined) return false;
-    using inside = spare.inside;
-    this.#socket.send(renameLink(indexOf(this.#overlay, spare.veth), veth));
-    for (const name of [spare.veth, veth]) this.#forgetVeth(name);
-    nameNamespace(inside, namespace);
-    using socket = new RouteSocket(inside);
-    const device = indexOf(inside, 'eth0');
-    // The new address comes first, because an interface without any loses its routes.
-    socket.send(addAddress(device, address));
-    if (spare.address !== address) socket.send(deleteAddress(device, spare.address));
-    return true;
   }
 
   /**
@@ -155,13 +138,10 @@ export class JobLinks implements Disposable {
   /**
    * Deleting a link would block the agent for tens of milliseconds, so the veth is set down and the kernel deletes it
    * together with the namespace. A socket with unsent data can keep the namespace alive, hence the timer.
-   * @param use offers the network to {@link reuse}. No process may be left in it.
    */
-  async remove({ namespace, veth }: JobLinkNames, use?: NetworkUse): Promise<void> {
-    if (!this.#removed.has(veth) && this.#socket.send(setLink(veth, 'down'), 'ENODEV')) {
+  async remove({ namespace, veth }: JobLinkNames): Promise<void> {
+    if (!this.#removed.has(veth) && this.#socket.send(setLink(veth, 'down'), 'ENODEV'))
       this.#removed.set(veth, setTimeout(() => this.#deleteVeth(veth), DELETE_DELAY_MS).unref());
-      if (use !== undefined) this.#spares.keep(namespace, veth, use);
-    }
     this.#deleteRules(veth);
     removeNamespace(namespace);
   }
@@ -207,26 +187,14 @@ export class JobLinks implements Disposable {
     this.#socket.send(deleteRoute(address), 'ESRCH');
   }
 
-  /** The veth interfaces of a job's copies on this machine, newest generation first. */
-  vethsOf(id: string): string[] {
-    const generation = (name: string) => Number(name.split('-')[1]);
-    return this.#names()
-      .filter((name) => name.startsWith(`v${id}-`) && !this.#removed.has(name))
-      .toSorted((a, b) => generation(b) - generation(a));
-  }
-
   #names(): string[] {
     return this.#overlay.run(() => readdirSync('/proc/sys/net/ipv4/conf'));
   }
 
   #deleteVeth(veth: string): void {
-    this.#forgetVeth(veth);
-    this.#socket.send(deleteLink(veth), 'ENODEV');
-  }
-
-  #forgetVeth(veth: string): void {
     clearTimeout(this.#removed.get(veth));
     this.#removed.delete(veth);
+    this.#socket.send(deleteLink(veth), 'ENODEV');
   }
 
   /** An interface can have several rules: one for each tunnel that it has used. */

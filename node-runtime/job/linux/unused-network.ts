@@ -1,60 +1,21 @@
-// Keeps the network namespace of an ended job for a moment, because reusing one costs less than a new one and its end.
-import { readFileSync } from 'node:fs';
-import { type NetworkNamespace, openNamespace } from '../../linux/netns.ts';
+// Tells whether an ended job has left anything in its network namespace that the next job could find.
+import { openNamespace } from '../../linux/netns.ts';
+import { readBytes } from '../../linux/read-text.ts';
 
-/** The network of an ended job. It has no name, and the outer end of its veth pair is down. */
-export interface SpareNetwork {
-  readonly inside: NetworkNamespace & Disposable;
-  readonly veth: string;
-  readonly address: string;
-}
+/** The lines of /proc/net/protocols that count a socket. Netlink sockets of the kernel are always there. */
+const PROTOCOL_IN_USE = /^(?!NETLINK )\S+ +\d+ +[1-9]/m;
+/** The first and the ninth number are the bytes that were received and sent. */
+const NO_TRAFFIC = /^ *eth0: *0(?: +\d+){7} +0 /m;
 
-/** Who may reuse a network, and the address that it has. */
-export interface NetworkUse {
-  /** Jobs with the same owner belong to one user of one home, and need the same settings. */
-  readonly owner: string;
-  readonly address: string;
-}
-
-const KEEP_MS = 2000;
-
-/** A job has no capabilities, so all that it can leave in its namespace are sockets and traffic counters. */
-export class SpareNetworks implements Disposable {
-  readonly #spares = new Map<SpareNetwork, { readonly owner: string; readonly timer: NodeJS.Timeout }>();
-
-  /** @param file the namespace's name, which the caller may remove afterwards */
-  keep(file: string, veth: string, { owner, address }: NetworkUse): void {
-    const spare = { inside: openNamespace(file), veth, address };
-    this.#spares.set(spare, { owner, timer: setTimeout(() => this.#drop(spare), KEEP_MS).unref() });
-  }
-
-  /** Returns a network of this owner in which no socket is left. The caller must dispose `inside`. */
-  take(owner: string): SpareNetwork | undefined {
-    for (const [spare, entry] of this.#spares) {
-      if (entry.owner !== owner) continue;
-      if (hasSockets(spare.inside)) this.#drop(spare);
-      else return this.#forget(spare);
-    }
-    return undefined;
-  }
-
-  [Symbol.dispose](): void {
-    for (const spare of this.#spares.keys()) this.#drop(spare);
-  }
-
-  #drop(spare: SpareNetwork): void {
-    this.#forget(spare).inside[Symbol.dispose]();
-  }
-
-  #forget(spare: SpareNetwork): SpareNetwork {
-    clearTimeout(this.#spares.get(spare)?.timer);
-    this.#spares.delete(spare);
-    return spare;
-  }
-}
-
-/** A connection in TIME-WAIT counts, because it would keep the next job from binding its port. */
-function hasSockets(inside: NetworkNamespace): boolean {
-  const counts = inside.run(() => readFileSync('/proc/thread-self/net/sockstat', 'utf8'));
-  return !/^sockets: used 0$/m.test(counts) || !/^TCP: inuse 0 .* tw 0 /m.test(counts);
+/**
+ * A job has no capabilities, so it can leave only sockets and connections. One in TIME-WAIT would keep the next job
+ * from binding its port. After any packet to the outside, home's NAT may deliver answers to the job's address.
+ * @param namespace the path of a namespace in which no process is left
+ */
+export function isNetworkUnused(namespace: string): boolean {
+  using inside = openNamespace(namespace);
+  const read = (name: string) => readBytes(`/proc/thread-self/net/${name}`);
+  return inside.run(
+    () => NO_TRAFFIC.test(read('dev')) && !PROTOCOL_IN_USE.test(read('protocols')) && / tw 0 /.test(read('sockstat')),
+  );
 }

@@ -11,7 +11,6 @@ export interface RouteRequest {
 }
 
 const RTM = { newLink: 16, delLink: 17, newAddress: 20, newRoute: 24, delRoute: 25, newNeighbour: 28 } as const;
-const RTM_DELADDR = 21;
 const RTM_NEWRULE = 32;
 const RTM_DELRULE = 33;
 const CREATE = NLM_F.create | NLM_F.exclusive;
@@ -79,13 +78,6 @@ export function setLink(name: string, state: 'up' | 'down', mtu?: number): Route
   return request(`set link ${name} ${state}`, RTM.newLink, 0, header, attribute(IFLA.name, name), ...size);
 }
 
-/** Renames the link with this index, which must be down. */
-export function renameLink(device: number, name: string): RouteRequest {
-  const header = linkHeader();
-  header.writeUInt32LE(device, 4);
-  return request(`rename a link to ${name}`, RTM.newLink, 0, header, attribute(IFLA.name, name));
-}
-
 export function deleteLink(name: string): RouteRequest {
   return request(`delete link ${name}`, RTM.delLink, 0, linkHeader(), attribute(IFLA.name, name));
 }
@@ -93,10 +85,6 @@ export function deleteLink(name: string): RouteRequest {
 /** Gives the interface with this index a /32 address. */
 export function addAddress(device: number, address: string): RouteRequest {
   return request(`add address ${address}`, RTM.newAddress, REPLACE, ...addressOn(device, address));
-}
-
-export function deleteAddress(device: number, address: string): RouteRequest {
-  return request(`delete address ${address}`, RTM_DELADDR, 0, ...addressOn(device, address));
 }
 
 /** Sets a permanent ARP entry on the interface with this index. */

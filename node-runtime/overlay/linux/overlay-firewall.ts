@@ -34,6 +34,11 @@ export class OverlayFirewall {
     await this.#apply(assigned(address, owners, uid) + placed(address, allowed, interfaces));
   }
 
+  /** Returns the addresses that {@link placeOwnJob} has given to users. */
+  async ownAddresses(): Promise<string[]> {
+    return [...(await this.#owners.get()).keys()];
+  }
+
   /** Forwards a port at home to a job's address. */
   async publish(port: number, address: string): Promise<void> {
     const published = await this.#published.get();

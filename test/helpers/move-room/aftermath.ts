@@ -23,9 +23,12 @@ export async function violations(expected: Expectation): Promise<string[]> {
   const written = room.files.written(job.id).length;
   await room.clock.passGently(SETTLE_MS);
   const now = room.home.jobs().find(({ id }) => id === job.id);
-  if (!room.member('home').agent || now === undefined || hasEnded(now)) return violationsOfEndedJob(expected);
+  const waiting = [...room.members.values()].flatMap(({ host }) => host.lanes.waiting());
+  const lanes = mismatch('lanes', waiting, []);
+  if (!room.member('home').agent || now === undefined || hasEnded(now))
+    return [...lanes, ...violationsOfEndedJob(expected)];
   const lives = room.files.written(job.id).length > written;
-  return [...(lives ? [] : ['it does not run']), ...violationsOfLiveJob({ ...expected, job: now })];
+  return [...lanes, ...(lives ? [] : ['it does not run']), ...violationsOfLiveJob({ ...expected, job: now })];
 }
 
 function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[] {

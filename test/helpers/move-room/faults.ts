@@ -215,4 +215,7 @@ const SIGNALS: readonly Fault[] = [
   },
 ];
 
-export const FAULTS: readonly Fault[] = [...MESSAGES, ...CUTS, ...POWER, ...AGENTS, ...HOMES, ...PEOPLE, ...SIGNALS];
+/** The faults that are not aimed at a job. */
+export const MACHINE_FAULTS: readonly Fault[] = [...MESSAGES, ...CUTS, ...POWER, ...AGENTS, ...HOMES];
+
+export const FAULTS: readonly Fault[] = [...MACHINE_FAULTS, ...PEOPLE, ...SIGNALS];

@@ -1,5 +1,5 @@
 // The state of a guest on an in-memory host.
-import type { GuestExit, GuestRef, GuestUsage, GuestView, Hold } from '#runtime/model/guest.ts';
+import type { GuestExit, GuestRef, GuestUsage, GuestView, Hold, Reservation } from '#runtime/model/guest.ts';
 import type { JobSpec } from '#runtime/model/job-spec.ts';
 
 /** A copy of a job. `memory` is the program's counter, which must survive a migration. */
@@ -47,4 +47,20 @@ export type MemoryImage = Pick<MemoryGuest, 'memory' | 'heard' | 'stopped'> & {
 export function exitOf({ usage, killedAtBytes }: Partial<MemoryGuest> = {}): GuestExit {
   const killed = killedAtBytes !== undefined && { killedAtBytes, text: 'its memory was used up' };
   return { ...(usage && { usage }), ...killed };
+}
+
+export function reservedGuest(
+  ref: GuestRef,
+  want: Pick<Reservation, 'token' | 'uid' | 'imageBytes'>,
+  since: number,
+): MemoryGuest {
+  const fresh = {
+    state: 'reserved',
+    runs: false,
+    stopped: false,
+    memory: 0,
+    image: undefined,
+    spec: undefined,
+  } as const;
+  return { ref, ...want, ...fresh, heard: [], given: new Set<string>(), since };
 }

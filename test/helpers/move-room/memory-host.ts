@@ -9,6 +9,7 @@ import type {
   GuestRef,
   GuestView,
   ImageTarget,
+  LaneOffer,
   PrecopyRecord,
   Reservation,
 } from '#runtime/model/guest.ts';
@@ -16,7 +17,8 @@ import type { HostOps } from '#runtime/model/guest-ops.ts';
 import type { Finding } from '#runtime/model/cpu-rules.ts';
 import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
 import { type HostFault, type HostWorld, key, refused } from './host-world.ts';
-import { exitOf, type MemoryGuest, type MemoryImage } from './memory-guest.ts';
+import { type MemoryGuest, type MemoryImage, reservedGuest } from './memory-guest.ts';
+import { MemoryLanes } from './memory-lanes.ts';
 
 /** What a killed agent waits for. */
 export const NEVER = new Promise<never>(() => {});
@@ -37,6 +39,7 @@ export class MemoryHost implements HostOps {
   readonly name: string;
   readonly overlay: string;
   readonly guests = new Map<string, MemoryGuest>();
+  readonly lanes: MemoryLanes;
   readonly #world: HostWorld;
   /** Incremented when the agent is killed, so that its pending operations never return. */
   epoch = 0;
@@ -55,6 +58,7 @@ export class MemoryHost implements HostOps {
     this.name = name;
     this.overlay = overlay;
     this.#world = world;
+    this.lanes = new MemoryLanes(world.clock, () => this.epoch);
   }
 
   async reserve(
@@ -63,20 +67,12 @@ export class MemoryHost implements HostOps {
   ): Promise<void> {
     this.promised.push(want.reservationId);
     await this.#work('reserve');
+    this.lanes.take(ref);
     const { clock } = this.#world;
-    const fresh = {
-      state: 'reserved',
-      runs: false,
-      stopped: false,
-      memory: 0,
-      image: undefined,
-      spec: undefined,
-    } as const;
-    const signals = { heard: [], given: new Set<string>() };
     const existing = this.guests.get(key(ref));
     if ((existing?.state === 'reserved' || existing?.state === 'receiving') && existing.token === want.token)
       Object.assign(existing, { imageBytes: want.imageBytes, since: clock.now() });
-    if (!existing) this.guests.set(key(ref), { ref, ...want, ...fresh, ...signals, since: clock.now() });
+    if (!existing) this.guests.set(key(ref), reservedGuest(ref, want, clock.now()));
   }
 
   /** A launched program survives an agent restart. The next agent finds it and does not start it again. */
@@ -254,14 +250,14 @@ export class MemoryHost implements HostOps {
     Object.assign(guest, { state: 'running', runs: !guest.stopped, image: undefined });
   }
 
-  async discard(ref: GuestRef): Promise<GuestExit> {
+  async discard(ref: GuestRef, lane?: LaneOffer): Promise<GuestExit> {
     await this.#work('discard', undefined, 0);
     const guest = this.guests.get(key(ref));
     if (guest !== undefined) guest.runs = false;
     this.guests.delete(key(ref));
     this.#world.files.unlock(this.overlay, ref);
     await sleep(this.#world.clock, STEP_MS);
-    return exitOf(guest);
+    return this.lanes.discarded(ref, guest, lane);
   }
 
   /** As in the kernel, SIGCONT continues any stopped task, even one that should stay stopped. */

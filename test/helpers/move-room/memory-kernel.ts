@@ -8,6 +8,7 @@ export class MemoryKernel implements HomeKernel {
   readonly access = new Map<string, 'granted' | 'held'>();
   /** The members without access that keep their caches. */
   readonly resting = new Set<string>();
+  /** By address. */
   readonly routes = new Map<string, string>();
   /** The state of each mount point that home has unmounted. */
   readonly fates = new Map<string, MountFate>();
@@ -61,8 +62,12 @@ export class MemoryKernel implements HomeKernel {
     return Promise.resolve();
   }
 
-  route(id: string, _address: string, to: RouteTarget): Promise<void> {
-    this.routes.set(id, typeof to === 'string' ? to : to.member);
+  addresses(): Promise<string[]> {
+    return Promise.resolve([...this.routes.keys()]);
+  }
+
+  route(address: string, to: RouteTarget): Promise<void> {
+    this.routes.set(address, typeof to === 'string' ? to : to.member);
     return Promise.resolve();
   }
 
@@ -71,8 +76,8 @@ export class MemoryKernel implements HomeKernel {
     return Promise.resolve();
   }
 
-  release(id: string): Promise<void> {
-    this.routes.delete(id);
+  release(id: string, address: string): Promise<void> {
+    this.routes.delete(address);
     this.ports.delete(id);
     return Promise.resolve();
   }

@@ -30,6 +30,8 @@ export interface Program {
   readonly pid?: number;
   readonly uid?: number;
   readonly now?: boolean;
+  /** The default is one port, with which a job leaves no lane. */
+  readonly publish?: JobOptions['publish'];
   readonly memoryBytes?: number;
   readonly cores?: JobOptions['cores'];
   readonly hints?: JobOptions['hints'];
@@ -55,6 +57,7 @@ export function startRequest(
     pid = 4711,
     uid,
     now = false,
+    publish = [{ port: 8080 }],
     memoryBytes = 0,
     cores,
     hints,
@@ -95,7 +98,7 @@ export function startRequest(
       ...recovery,
       memoryBytes,
       lostTtlMs,
-      publish: [{ port: 8080 }],
+      publish,
     },
     now,
     retryOf,

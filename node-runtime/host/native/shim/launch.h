@@ -1,15 +1,13 @@
-/* `shim launch` starts a job from the specification on stdin, and prints a one-line result. */
+/* The part of a job's start that depends on its program. */
 #ifndef SHIM_LAUNCH_H
 #define SHIM_LAUNCH_H
 
 #include "spec.h"
 
-/* The descriptor to which a dump writes the job's memory, if it is open. */
-enum { FD_PAGES = 3 };
+/* Adds the agent's next message to `spec`, which points into the returned text. Returns NULL if the agent is gone. */
+char *read_message(struct spec *spec);
 
-int launch(struct spec *spec, char **args);
-
-/* `shim criu -- PROGRAM…` runs CRIU for a dump or a restore, with the state that CRIU does not restore itself. */
-int run_criu(struct spec *spec, char **args);
+/* Makes pid 1 wait for the program's records, start the program and become the job's `init`. */
+_Noreturn void launch_when_asked(struct spec *spec);
 
 #endif

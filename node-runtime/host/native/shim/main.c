@@ -1,6 +1,6 @@
 /*
  * shim: starts a job and is its pid 1 (inside the job, under the name `init`). Only the agent calls it.
- * - launch <SPEC: prints `started PID`, `exec ERRNO TEXT` or `failed STAGE ERRNO TEXT`.
+ * - runner: starts the jobs of a lane, one after another. See runner.h.
  * - criu -- PROGRAM… <SPEC: runs CRIU in the job's cgroup, groups and mounts, with the job's network namespace as
  *   descriptor 9. `tty=` names the terminal inside the job. Descriptor 3 is passed on.
  * - access <SPEC: prints which `arg=` files the job's user could not reopen.
@@ -31,8 +31,9 @@
 #include "home-files.h"
 #include "digest.h"
 #include "identify.h"
-#include "launch.h"
 #include "parent.h"
+#include "run-criu.h"
+#include "runner.h"
 #include "serve.h"
 #include "tasks.h"
 #include "with-spec.h"
@@ -50,8 +51,8 @@ int main(int argc, char **argv)
 		return with_spec(identify_files, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "digest") == 0)
 		return with_spec(digest_files, NULL, STDERR_FILENO);
-	if (argc == 2 && strcmp(command, "launch") == 0)
-		return with_spec(launch, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "runner") == 0)
+		return runner_serve();
 	if (argc == 2 && strcmp(command, "access") == 0)
 		return with_spec(access_check, NULL, STDERR_FILENO);
 	if (argc > 3 && strcmp(command, "criu") == 0 && strcmp(argv[2], "--") == 0)
@@ -76,6 +77,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim launch | criu -- PROGRAM... | access | describe | identify | digest | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

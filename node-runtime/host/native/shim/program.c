@@ -25,7 +25,6 @@
 #include "native/unix.h"
 #include "extras.h"
 #include "fds.h"
-#include "launch.h"
 #include "parent.h"
 
 int files_as_user(const struct spec *spec)

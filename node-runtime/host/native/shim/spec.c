@@ -142,19 +142,24 @@ static int apply_record(struct spec *spec, char *key, char *value)
 	       : strcmp(key, "pid") == 0   ? set_number(&spec->pid, value, 1 << 30)
 	       : strcmp(key, "parent") == 0 ? set_number(&spec->parent, value, 1 << 30)
 	       : strcmp(key, "homeipc") == 0 ? set_number(&spec->shares_ipc, value, 1)
+	       : strcmp(key, "early") == 0 ? set_number(&spec->is_early, value, 1)
 	       : strcmp(key, "umask") == 0 ? set_octal(&spec->umask, value)
 	       : strcmp(key, "nice") == 0  ? set_nice(&spec->nice, value)
 	       : strcmp(key, "ignore") == 0 ? set_mask(&spec->ignored, value)
-	       : strcmp(key, "id") == 0    ? 0
 	                                   : -1;
 }
 
 const char *spec_parse(struct spec *spec, char *text, size_t length)
 {
+	*spec = (struct spec){ .uid = (uid_t)-1, .gid = (gid_t)-1, .umask = 022 };
+	return spec_extend(spec, text, length);
+}
+
+const char *spec_extend(struct spec *spec, char *text, size_t length)
+{
 	struct records records = { text, text + length };
 	struct record record;
 	int got;
-	*spec = (struct spec){ .uid = (uid_t)-1, .gid = (gid_t)-1, .umask = 022 };
 	while ((got = records_next(&records, &record)) > 0)
 		if (apply_record(spec, record.key, record.value) < 0)
 			return record.key;

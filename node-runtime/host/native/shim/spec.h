@@ -39,6 +39,7 @@ struct spec {
 	long pid, umask;
 	long parent;     /* the pid of a stand-in for the program's parent (parent.h), or 0 */
 	long shares_ipc; /* the job sees this machine's System V objects */
+	long is_early;   /* the sandbox is made before its job is known */
 	int nice;
 	cpu_set_t cpus;   /* empty unless the job has CPUs of its own */
 	uint64_t ignored; /* bit n-1 is set if signal n is ignored, as under nohup */
@@ -53,5 +54,8 @@ struct spec {
 
 /* Fills `spec` with pointers into `text`. Returns NULL, or the key of the invalid record. */
 const char *spec_parse(struct spec *spec, char *text, size_t length);
+
+/* Like spec_parse, but keeps the records that `spec` has. */
+const char *spec_extend(struct spec *spec, char *text, size_t length);
 
 #endif

@@ -4,13 +4,16 @@ import test from 'ava';
 import type { Job } from '#runtime/job/core/job.ts';
 import type { StartAnswer } from '#runtime/home/core/hooks.ts';
 import { violations } from '../../../helpers/move-room/aftermath.ts';
-import { type Fault, FAULTS, type Scene } from '../../../helpers/move-room/faults.ts';
+import { type Fault, FAULTS, MACHINE_FAULTS, type Scene } from '../../../helpers/move-room/faults.ts';
+import { exit, leaveLane, runPlain } from '../../../helpers/move-room/lane-steps.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
 /** If `busy`, home is overloaded, so that `best` selects another member. */
 interface Start {
   readonly where: 'best' | 'home' | 'n1';
   readonly busy: boolean;
+  /** The previous job has left a lane. */
+  readonly inLane?: true;
 }
 
 const STARTS: readonly Start[] = [
@@ -19,16 +22,27 @@ const STARTS: readonly Start[] = [
   { where: 'best', busy: true },
 ];
 
+const LANE_STARTS: readonly Start[] = [
+  { where: 'home', busy: false, inLane: true },
+  { where: 'n1', busy: true, inLane: true },
+];
+
 function roomFor({ busy }: Start): MoveRoom {
   const room = new MoveRoom({ locks: true });
   if (busy) room.member('home').place = { runnable: 9 };
   return room;
 }
 
-/** The injection points of a start without faults, and the member on which the job starts. */
-async function stepsOf(start: Start): Promise<{ steps: string[]; to: string }> {
+async function readyRoom(start: Start): Promise<MoveRoom> {
   const room = roomFor(start);
   await room.clock.passGently(3000);
+  if (start.inLane) await leaveLane(room, start.where);
+  return room;
+}
+
+/** The injection points of a start without faults, and the member on which the job starts. */
+async function stepsOf(start: Start): Promise<{ steps: string[]; to: string }> {
+  const room = await readyRoom(start);
   const before = room.points.length;
   const job = await room.run(start.where);
   return { steps: room.points.slice(before), to: room.hostName(job) };
@@ -40,8 +54,7 @@ interface Outcome {
 }
 
 async function play(start: Start, fault: Fault, to: string, step: number): Promise<string[]> {
-  const room = roomFor(start);
-  await room.clock.passGently(3000);
+  const room = await readyRoom(start);
   let job: Job | undefined;
   const scene = (): Scene => ({ from: 'home', to, locks: true, room, job: (job ?? { id: 'none', host: '' }) as Job });
   const act = () => {
@@ -73,17 +86,46 @@ function mayBeRefused(start: Start, fault: Fault): Fault['mayEnd'] {
   return excuse ? () => /^/ : undefined;
 }
 
-for (const start of STARTS)
+for (const start of [...STARTS, ...LANE_STARTS])
   for (const fault of FAULTS) {
     if (fault.not?.({ from: 'home', to: start.where === 'home' ? 'home' : 'n1', locks: true }) === true) continue;
-    test(`run on ${start.where} starts at most once and leaves nothing at every step: ${fault.name}`, async (t) => {
+    const place = `${start.where}${start.inLane ? ' in a lane' : ''}`;
+    test(`run on ${place} starts at most once and leaves nothing at every step: ${fault.name}`, async (t) => {
       const { steps, to } = await stepsOf(start);
+      t.is(steps.includes('reserve is asked'), start.inLane === undefined);
       const bad: string[] = [];
       for (const [index, step] of steps.entries())
         for (const problem of await play(start, fault, to, index)) bad.push(`${index} when ${step}: ${problem}`);
       t.deepEqual(bad, []);
     });
   }
+
+/** Injects the fault while a job leaves its lane, and then starts the next job. Returns undefined after the last step. */
+async function playHandOver(where: string, fault: Fault, step: number): Promise<string[] | undefined> {
+  const room = new MoveRoom({ locks: true });
+  await room.clock.passGently(3000);
+  const scene = { from: 'home', to: where, locks: true, room, job: await runPlain(room, where) };
+  room.strike = { at: room.points.length + step, act: () => fault.strike(scene) };
+  await exit(room, scene.job);
+  if (room.strike !== undefined) return undefined;
+  const answer = room.member('home').power ? await room.outcome(room.ask(where).catch(() => undefined)) : undefined;
+  await room.clock.passGently(40_000);
+  const job = answer !== undefined && 'job' in answer ? answer.job : scene.job;
+  const mayEnd = () => (job === scene.job ? mayBeRefused({ where, busy: true } as Start, fault) : fault.mayEnd);
+  const left = await room.settled(() => violations({ ...scene, job, mayEnd: () => mayEnd()?.({ ...scene, job }) }));
+  return [...room.files.violations, ...left];
+}
+
+for (const { where } of LANE_STARTS)
+  for (const fault of MACHINE_FAULTS.filter(({ not }) => not?.({ from: 'home', to: where, locks: true }) !== true))
+    test(`a lane on ${where} is passed on or leaves nothing at every step: ${fault.name}`, async (t) => {
+      const bad: string[] = [];
+      let step = 0;
+      for (let found; (found = await playHandOver(where, fault, step)); step++)
+        bad.push(...found.map((problem) => `${step}: ${problem}`));
+      t.deepEqual(bad, []);
+      t.true(step >= 4);
+    });
 
 test('a failed start falls back to the next member, or is reported if the member was requested', async (t) => {
   for (const on of ['reserve', 'start'] as const)
