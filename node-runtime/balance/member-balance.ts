@@ -123,7 +123,11 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const { reservationId } = want;
     const claim = () =>
       from === undefined || reservationId === undefined ? undefined : this.#balancer.arriving(from, reservationId);
-    if (reservationId !== undefined) return this.#arrivals.reserve(guestKey(ref), claim, reserve);
+    const isShell = want.isShell === true && ref.home !== this.#deps.self;
+    if (reservationId !== undefined)
+      return this.#arrivals
+        .reserve(guestKey(ref), claim, reserve, isShell ? from : undefined)
+        .then(() => void (isShell && !this.#closed && this.#balancer.shellArrived()));
     // From now on the job shows up as a guest. Expire its entry, or a job that ends before the next reading would
     // keep counting.
     const isOwn = ref.home === this.#deps.self && this.#placed.has(ref.id);
@@ -133,6 +137,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   /** Records that a guest ended here or is being removed, which frees its slot. It may be called repeatedly. */
   ended(ref: GuestRef): void {
     const key = guestKey(ref);
+    this.#arrivals.keepShells((other) => other !== key);
     const job = this.jobs().find(({ reading }) => reading.key === key);
     if (job !== undefined) this.#balancer.finished(job);
     if (this.#meters.remove(key, this.#arrivals.end(key)) && !this.#closed) this.#balancer.emptier();
@@ -225,6 +230,10 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
 
   blockedWork(): number {
     return this.#meters.blockedWork(this.#isMetered);
+  }
+
+  shellsOf(home: Handle): number {
+    return this.#arrivals.shellsOf(home);
   }
 
   passingWork(): number {
@@ -355,6 +364,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
       guests.filter(({ ref }) => ref.home === this.#deps.self),
     );
     const there = new Map(guests.map((guest) => [guest.key, guest]));
+    this.#arrivals.keepShells((key) => there.has(key));
     this.#arrivals.settle((key) => there.get(key)?.coming === true || this.#isUnmeasured(there.get(key)));
     for (const [id, until] of this.#placed)
       if (until <= now || guests.some(({ ref }) => ref.id === id && ref.home === this.#deps.self))

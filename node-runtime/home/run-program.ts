@@ -89,6 +89,7 @@ export async function runProgram(
       ...cores,
       ...architectureOf(request, say),
       ...batchOf(caller, request),
+      ...(request.isShell && { isShell: true }),
       ...(mask.filter ? { mask } : {}),
     },
     now: request.now,

@@ -61,6 +61,8 @@ export const decodeReservation = object({
   usesMfs: optional(boolean),
   /** The copy only tests a checkpoint. It cannot change the job's files, and the host refuses to let it run. */
   isTrial: optional(boolean),
+  /** The job is a command of `plumpos sh`, which is expected to wait for its home's files a good part of the time. */
+  isShell: optional(boolean),
   /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
   reservationId: optional(integer(0, 2 ** 32 - 1)),
 });

@@ -130,6 +130,7 @@ class Start {
       imageBytes: 0,
       cpuFlags: [],
       ...(address && { address }),
+      ...(options.isShell === true && { isShell: true }),
       ...(reservationId !== undefined && { reservationId }),
     };
   }

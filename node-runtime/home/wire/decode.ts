@@ -27,6 +27,8 @@ export interface RunRequest {
   readonly retryOf?: number;
   /** When the deputy first sent this request, in milliseconds since 1970. */
   readonly askedAt?: number;
+  /** The command is `plumpos sh`. */
+  readonly isShell?: true;
   /** Whether the program and its interpreters are 32-bit, as the deputy reports it, and the value of `--needs`. */
   readonly architecture: { readonly abi?: Abi; readonly needs?: CpuLevel };
   /** The members of `--only` and `--not`, as the user named them. */
@@ -149,7 +151,7 @@ function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl checkpoint retries
   hostname cwdinode umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database
-  unreadable samecpu batch retryof cores interactive asked`.split(/\s+/),
+  unreadable samecpu batch retryof cores interactive shell asked`.split(/\s+/),
 );
 
 function runOf(records: Records): RunRequest {
@@ -171,6 +173,7 @@ function runOf(records: Records): RunRequest {
     batchPid: number(records, 'batch', 1, 2 ** 22),
     ...(retryOf !== undefined && { retryOf }),
     ...(askedAt !== undefined && { askedAt }),
+    ...(records.has('shell') && { isShell: true }),
     architecture: architectureOf(records),
     only: optional(records, 'only')?.split(','),
     not: optional(records, 'not')?.split(','),

@@ -48,6 +48,8 @@ export interface JobOptions extends ProgramNeeds {
   readonly publish: readonly PublishedPort[];
   /** The command's SQLite databases in WAL mode. */
   readonly databases?: readonly string[];
+  /** The job was started with `plumpos sh`. */
+  readonly isShell?: boolean;
   /** Identifies the `plumpos batch` to which the job belongs. */
   readonly batch?: string;
   /** The kernel has killed the batch's previous try at this job for memory: its peak, and the size of its host. */

@@ -39,6 +39,7 @@ export interface Program {
   readonly nomig?: boolean;
   readonly cpuBaseline?: boolean;
   readonly sameCpu?: boolean;
+  readonly isShell?: boolean;
   readonly batch?: string;
   readonly retryOf?: number;
   readonly mask?: JobMask;
@@ -65,6 +66,7 @@ export function startRequest(
     nomig = false,
     cpuBaseline,
     sameCpu,
+    isShell,
     batch,
     retryOf,
     mask,
@@ -90,6 +92,7 @@ export function startRequest(
       nomig,
       ...(cpuBaseline && { cpuBaseline }),
       ...(sameCpu && { sameCpu }),
+      ...(isShell && { isShell }),
       ...(batch && { batch }),
       ...(cores && { cores }),
       ...(hints && { hints }),

@@ -1,4 +1,5 @@
 import test from 'ava';
+import type { CpuSlot } from '#runtime/home/core/home-deps.ts';
 import { maskOf } from '#runtime/home/core/job-mask.ts';
 import { BalancedRoom } from '../../helpers/balanced-room.ts';
 import { memberEntry } from '../../helpers/member-room.ts';
@@ -200,3 +201,37 @@ test('a member that grants slots and then refuses the jobs does not drain the qu
   t.true(running(cluster).length <= 3, running(cluster).join(' '));
   t.is(running(cluster).length + queued(cluster).length, 20);
 });
+
+test('a host runs two commands of plumpos sh on each CPU, once every member has one', async (t) => {
+  const cluster = await idleCluster('n1', 'n2');
+  await submit(cluster, 100, 3, { isShell: true });
+  t.deepEqual(cluster.counts(), { home: 1, n1: 1, n2: 1 });
+  await submit(cluster, 103, 9, { isShell: true });
+  t.deepEqual(cluster.counts(), { home: 1, n1: 2, n2: 2 });
+  for (let pid = 100; pid < 106; pid++) {
+    await finish(cluster, pid);
+    t.deepEqual(cluster.counts(), { home: 1, n1: 2, n2: 2 });
+  }
+});
+
+test('a host with little free memory runs one command of plumpos sh on each CPU', async (t) => {
+  const cluster = await idleCluster('n1');
+  cluster.freeMB.set('n1', 200);
+  await cluster.room.clock.passGently(2000);
+  await submit(cluster, 100, 6, { isShell: true });
+  t.deepEqual(cluster.counts(), { home: 1, n1: 1 });
+});
+
+for (const other of ['n1', 'n2'])
+  test(`commands of plumpos sh leave a host to a waiting job of the home ${other}`, async (t) => {
+    const cluster = await idleCluster('n1', 'n2');
+    await submit(cluster, 100, 30, { isShell: true });
+    let slot: CpuSlot | undefined;
+    const request = { user: 'bob', userJobs: () => 2, onWait() {}, memoryBytes: 0 };
+    const onN1 = cluster.at(other).awaitSlot({ ...request, mayBeOn: ({ name }) => name === 'n1' }, AbortSignal.any([]));
+    void onN1.then((given) => (slot = given));
+    await cluster.room.clock.passGently(100);
+    for (const job of live(cluster).filter((each) => cluster.room.hostName(each) === 'n1'))
+      await finish(cluster, job.deputy.pid);
+    t.is(slot?.member, cluster.room.member('n1').host.overlay);
+  });

@@ -178,6 +178,8 @@ static int run_deputy(char *options, char **program)
 		local_release_pipes(&local, 0);
 	if (is_interactive(&local, tty, shell))
 		text_record(&request, "interactive=1");
+	if (shell)
+		text_record(&request, "shell=1");
 	local_describe(&local, &request);
 	clues_read(program);
 	jobserver_find();
