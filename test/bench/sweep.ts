@@ -8,6 +8,8 @@ import { HeadsLab } from './heads-lab.ts';
 
 /** Home comes first. The members get the machine's CPUs in turn, so that even on two no CPU is overbooked. */
 const SPEEDS = [0.45, 0.4, 0.3, 0.25, 0.15, 0.2];
+/** Both tools run at this nice value. It stands in for the CPU weight of PlumpOS's services, which the lab lacks. */
+const NICE = 10;
 const TRIAL_ROUNDS = 10_000_000;
 
 const values = await parseBenchOptions({
@@ -59,5 +61,7 @@ function shortestTime(count: number): number {
 
 async function secondsOf(part: string, rounds: number, count: number): Promise<number> {
   const addresses = hosts.map(({ address }) => address).join(' ');
-  return Number(await heads.as(home.name, `sh bench/makespan.sh ${part} ${rounds} ${count} ${addresses}`));
+  return Number(
+    await heads.as(home.name, `nice -n ${NICE} sh bench/makespan.sh ${part} ${rounds} ${count} ${addresses}`),
+  );
 }
