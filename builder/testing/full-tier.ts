@@ -28,6 +28,7 @@ export const FULL_PARTS: readonly Part[] = [
   part('at-home', 'cluster', 'deleted files, locks and background processes migrate'),
   part('moves', 'cluster', 'many kinds of jobs migrate'),
   part('guests', 'cluster', "a remote job has home's files and streams, and outlives the agents"),
+  part('lanes', 'cluster', 'jobs that follow each other in a lane find nothing of each other, and run once'),
   part('capture', 'cluster', 'ordinary processes migrate on request'),
   part('checkpoints', 'cluster', 'jobs outlive power cuts of their hosts'),
   part('trial-restore', 'cluster', 'checkpoints are tested without harm to the job'),

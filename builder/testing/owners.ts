@@ -50,6 +50,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/history/': ['web', 'upgrade'],
   'node-runtime/home/': ['aborts', 'room'],
   'node-runtime/home/core/checkpoints/': ['checkpoints', 'trial-restore'],
+  'node-runtime/home/core/lanes': ['lanes'],
   'node-runtime/home/core/migration/': ['aborts', 'faults'],
   'node-runtime/home/core/migration/outgrowth': ['memory'],
   'node-runtime/home/native/': ['guests', 'sanitizers'],
@@ -57,6 +58,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/host/': ['moves', 'hosts'],
   'node-runtime/host/guard/adapt': ['cpus'],
   'node-runtime/host/guard/': ['cpu-guard'],
+  'node-runtime/host/lanes/': ['lanes'],
   'node-runtime/host/native/': ['moves', 'sanitizers'],
   'node-runtime/host/native/guard/': ['cpu-guard', 'cpus'],
   'node-runtime/host/resources/guest-cpus': ['own-cpus'],
@@ -99,4 +101,5 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'test/helpers/': ['moves', 'hosts'],
   'test/helpers/kernel-cases.ts': ['at-home', 'capture'],
   'test/soak/': ['trouble'],
+  'test/soak/batch': ['lanes'],
 };

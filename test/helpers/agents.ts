@@ -17,6 +17,14 @@ export function killAgent(isHead: boolean): string {
 /** A shell script that kills a machine's relay. It retries, because the relay may be restarting. */
 export const KILL_RELAY = 'until pid=$(pidof relay) && kill -9 $pid; do sleep 0.2; done';
 
+/** The runners and the waiting sandboxes have the same name. Only a sandbox is PID 1 of a namespace. */
+const killShims = (test: string) => `for pid in $(pidof shim); do
+  if grep -qs runner /proc/$pid/cmdline && ${test} '^NSpid:.*[[:space:]]1$' /proc/$pid/status; then kill -9 $pid; fi
+done; true`;
+
+/** Shell scripts that kill the runners of all lanes on a machine, or their waiting sandboxes. */
+export const KILL_RUNNERS = { runners: killShims('! grep -qs'), sandboxes: killShims('grep -qs') } as const;
+
 export interface CriuKill {
   readonly command: 'pre-dump' | 'dump' | 'restore';
   /** The time from the start of CRIU's work. */
