@@ -61,7 +61,7 @@ export function tuple<const D extends readonly Decoder<unknown>[]>(
     if (!Array.isArray(value) || value.length > decoders.length)
       throw refuse(where, `a list of ${decoders.length}`, value);
     const decoded = decoders.map((decode, index) => decode(value[index], `${where}[${index}]`));
-    return decoded as unknown as { readonly [K in keyof D]: Decoded<D[K]> };
+    return decoded.slice(0, value.length) as unknown as { readonly [K in keyof D]: Decoded<D[K]> };
   };
 }
 

@@ -54,14 +54,15 @@ test("calls arrive with their arguments and the sender's address", async (t) => 
     discard: async (...args) => (calls.push(['discard', ...args]), { text: 'killed' }),
   });
   const spec = jobSpec({ env: ['A=\u00ff'] });
-  t.deepEqual(await client.host('::1').start(ref, spec, token), { exec: 2, text: 'no' });
-  t.deepEqual(await client.host('::1').discard(ref), { text: 'killed' });
+  t.deepEqual(await client.host('::1').start(ref, spec, token, undefined), { exec: 2, text: 'no' });
+  const lane = { id: '0badf00d', keepMs: 1000 };
+  t.deepEqual(await client.host('::1').discard(ref, lane), { text: 'killed' });
   await client.home('::1').exited(ref, {});
   t.deepEqual(calls, [
     ['sender', '::1'],
     ['start', ref, spec, token],
     ['sender', '::1'],
-    ['discard', ref],
+    ['discard', ref, lane],
     ['exited', ref, {}],
   ]);
   t.deepEqual(await client.load('::1'), { runnable: 1, cpus: 2, freeBytes: 3, figures: FIGURES });
