@@ -1,19 +1,18 @@
 // Tracks guests that are arriving on capacity that this member's balancer granted.
 import { PlumpError } from '../base/errors.ts';
-import type { Handle } from '../model/load-message.ts';
 
 /** A grant keeps counting as load until its guest runs and is measured. */
 export class Arrivals {
   readonly #arriving = new Map<string, { readonly finish: () => void; reserved: boolean }>();
-  /** The homes of the commands of `plumpos sh` that have arrived and are still here. */
-  readonly #shells = new Map<string, Handle>();
+  /** The commands of `plumpos sh` that have arrived and are still here. */
+  readonly #shells = new Set<string>();
 
-  shellsOf(home: Handle): number {
-    return [...this.#shells.values()].filter((other) => other === home).length;
+  shells(): string[] {
+    return [...this.#shells];
   }
 
   keepShells(isHere: (key: string) => boolean): void {
-    for (const key of this.#shells.keys()) if (!isHere(key)) this.#shells.delete(key);
+    for (const key of this.#shells) if (!isHere(key)) this.#shells.delete(key);
   }
 
   has(key: string): boolean {
@@ -23,14 +22,14 @@ export class Arrivals {
   /**
    * Claims a grant for a guest and then calls `reserve`. Repeated calls for one guest claim only once.
    * @param claim claims the grant and returns the function that ends it, or undefined if there is no such grant
-   * @param shellOf the guest's home, if it is a command of `plumpos sh`
+   * @param isShell the guest is a command of `plumpos sh` from another home
    * @throws PlumpError PLUMP_BUSY if there is no such grant
    */
   async reserve(
     key: string,
     claim: () => (() => void) | undefined,
     reserve: () => Promise<void>,
-    shellOf?: Handle,
+    isShell = false,
   ): Promise<void> {
     if (this.#arriving.has(key)) return reserve();
     const finish = claim();
@@ -40,7 +39,7 @@ export class Arrivals {
     try {
       await reserve();
       coming.reserved = true;
-      if (shellOf !== undefined) this.#shells.set(key, shellOf);
+      if (isShell) this.#shells.add(key);
     } catch (error) {
       this.end(key);
       throw error;

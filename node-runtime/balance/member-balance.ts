@@ -126,7 +126,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const isShell = want.isShell === true && ref.home !== this.#deps.self;
     if (reservationId !== undefined)
       return this.#arrivals
-        .reserve(guestKey(ref), claim, reserve, isShell ? from : undefined)
+        .reserve(guestKey(ref), claim, reserve, isShell)
         .then(() => void (isShell && !this.#closed && this.#balancer.shellArrived()));
     // From now on the job shows up as a guest. Expire its entry, or a job that ends before the next reading would
     // keep counting.
@@ -232,8 +232,8 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     return this.#meters.blockedWork(this.#isMetered);
   }
 
-  shellsOf(home: Handle): number {
-    return this.#arrivals.shellsOf(home);
+  shellDemands(): number[] {
+    return this.#arrivals.shells().map((key) => (this.#arrivals.has(key) ? 100 : this.#meters.slotDemand(key)));
   }
 
   passingWork(): number {

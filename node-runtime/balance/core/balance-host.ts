@@ -26,8 +26,8 @@ export interface BalanceHost {
   passingWork?(): number;
   /** Returns the further demand with which jobs that wait for I/O hold their slots. Default: 0. */
   blockedWork?(): number;
-  /** Returns the number of that home's commands of `plumpos sh` that have started here and not left. Default: 0. */
-  shellsOf?(home: Handle): number;
+  /** Returns the demand with which each command of `plumpos sh` from another home holds a slot. Default: none. */
+  shellDemands?(): readonly number[];
   /** Returns the part of the demand that is not from jobs. Default: 0. */
   backgroundWork?(): number;
   /** Returns whether a job here has reserved CPUs with `--cores`. Default: false. */

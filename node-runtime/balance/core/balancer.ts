@@ -36,7 +36,7 @@ export class Balancer implements Disposable {
     this.#activeMs = deps.clock.now();
     this.#prober = new LoadProber(this.#context);
     this.#offloader = new Offloader(this.#context, this.#prober);
-    this.#slots = new Slots(this.#context, () => !this.#queue.isEmpty);
+    this.#slots = new Slots(this.#context);
     this.#queue = new SlotQueue(this.#context, this.#slots);
     this.#admission = new Admission(this.#context, () => this.#slots.wanted || !this.#queue.isEmpty);
     this.#starter = new Starter(this.#context, this.#prober);
@@ -125,7 +125,7 @@ export class Balancer implements Disposable {
 
   /** Handles a command of `plumpos sh` that has arrived, beside which another job may fit. */
   shellArrived(): void {
-    this.#slots.serve();
+    this.#fillSlots();
   }
 
   /** Records the run time of a job that has ended here. */

@@ -169,6 +169,13 @@ export class JobMeters<T extends JobReading> {
     return work;
   }
 
+  /** Returns a job's part of {@link work} and {@link blockedWork} together. */
+  slotDemand(key: string): number {
+    const job = this.#jobs.get(key);
+    if (job === undefined || !(job.reading.runs || job.reading.coming)) return 0;
+    return Math.max(job.blocked === true ? UNMEASURED : 0, countedDemand(job.reading, job.demand));
+  }
+
   /** Returns the part of {@link work} that is background demand. */
   background(): number {
     return countedBackground(this.#background);

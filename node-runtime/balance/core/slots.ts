@@ -1,8 +1,7 @@
 // The host's side of the queue: counts this member's free slots and grants them to the homes that wait for one.
 import type { Handle, LoadMessage, SlotSize } from '../../model/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
-import { freeSlotsIn, ONE_CPU, slotsFor, weightOn } from './slot-count.ts';
-import type { CpuDemand } from './slowness.ts';
+import { freeSlotsIn, ONE_CPU, OVERFILL, slotsFor, weightOn } from './slot-count.ts';
 
 /** Nothing is known of the memory that such commands need, so this much must be free for each. */
 const SECOND_SLOT_MB = 256;
@@ -32,12 +31,8 @@ export class Slots {
   /** The homes that hold this member for a large job, which may include this one. Only the first gets slots. */
   readonly #holders = new Map<Handle, SlotSize>();
 
-  readonly #hasOwnQueue: () => boolean;
-
-  /** @param hasOwnQueue tells whether jobs of this member's own home wait for a slot */
-  constructor(context: BalanceContext, hasOwnQueue: () => boolean) {
+  constructor(context: BalanceContext) {
     this.#context = context;
-    this.#hasOwnQueue = hasOwnQueue;
   }
 
   /** Whether any other home waits for a slot here. */
@@ -73,7 +68,7 @@ export class Slots {
     // The kernel gives each job an equal share, so a job that wants more CPUs than are left can get up to half of all.
     const mayOverfill = !this.#context.hasReservedCpus || 2 * freeSlotsIn(own) >= own.cpus;
     const upTo = mayOverfill ? order.upTo : Math.min(order.upTo, own.cpus);
-    const free = Math.min(room, Math.max(slotsFor(own, order, upTo), this.#secondSlots(home, order, own)));
+    const free = Math.min(room, slotsFor({ ...own, work: own.work - this.#sharedWork(home, order) }, order, upTo));
     const count = Math.min(jobs, free, Math.floor((this.#context.freeMB() - settings.spareMB) / Math.max(1, memoryMB)));
     if (count <= 0) return 0;
     reservations.hold(home, seq, count, weight, memoryMB, clock.now() + settings.reserveMs);
@@ -82,27 +77,29 @@ export class Slots {
   }
 
   /**
-   * A command of `plumpos sh` waits for its home's files so often that a second job fits beside it on its CPU. Only its
-   * own home gets that slot, and only while no other home waits, which would otherwise never find a free CPU.
+   * A command of `plumpos sh` waits for its home's files so often that a second job fits beside it on its CPU. Every home
+   * gets that slot in its turn, because one that needed a free CPU would never find one. Returns the demand that
+   * therefore holds no slot against this order.
    */
-  #secondSlots(home: Handle, order: SlotOrder, { cpus, work }: Pick<CpuDemand, 'cpus' | 'work'>): number {
-    const { host, hasReservedCpus } = this.#context;
-    const shells = Math.min(cpus, host.shellsOf?.(home) ?? 0);
-    const isPlain = order.weight === ONE_CPU && !order.isReserved && order.upTo >= cpus && !hasReservedCpus;
-    if (shells === 0 || !isPlain || this.#standing.size > 1 || this.#hasOwnQueue()) return 0;
-    const byMemory = Math.floor(this.#context.freeMB() / (SECOND_SLOT_MB * shells));
-    return Math.min(byMemory, freeSlotsIn({ cpus, work: work - ONE_CPU * shells }));
+  #sharedWork(home: Handle, { isReserved, upTo }: SlotOrder): number {
+    const { host, self, hasReservedCpus } = this.#context;
+    const shells = host.shellDemands?.() ?? [];
+    // This member's own jobs take its free CPUs first, and must try those of the other members before they share one.
+    const hasNoBetter = upTo >= (home === self ? OVERFILL : host.cpus());
+    if (shells.length === 0 || isReserved || hasReservedCpus || !hasNoBetter) return 0;
+    if (shells.length >= 2 * host.cpus() || this.#context.freeMB() < SECOND_SLOT_MB * shells.length) return 0;
+    return Math.min(
+      ONE_CPU * host.cpus(),
+      shells.reduce((sum, demand) => sum + Math.min(ONE_CPU, demand), 0),
+    );
   }
 
   /** Answers a request at once, and keeps what it cannot grant. The request replaces the home's earlier one. */
   handleRequest(from: Handle, message: LoadMessage & { kind: 'queue' }): void {
-    const { clock, settings, host } = this.#context;
+    const { clock, settings } = this.#context;
     const request = { ...message, until: clock.now() + settings.standingMs };
     this.#standing.set(from, request);
     this.hold(from, message.holds ? message : undefined);
-    // A home that runs a second job on a CPU has had its next turn already.
-    const ahead = [...this.#standing].filter(([home]) => home !== from && (host.shellsOf?.(home) ?? 0) > host.cpus());
-    for (const [home, earlier] of ahead) if (this.#standing.delete(home)) this.#standing.set(home, earlier);
     // Homes that asked earlier go first, in case a slot became free since the last check.
     this.serve(request);
   }

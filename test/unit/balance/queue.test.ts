@@ -214,6 +214,15 @@ test('a host runs two commands of plumpos sh on each CPU, once every member has 
   }
 });
 
+test('a sleeping command of plumpos sh does not make two other jobs share a CPU', async (t) => {
+  const cluster = await idleCluster('n1');
+  await submit(cluster, 100, 2, { isShell: true });
+  cluster.sleeping.add(live(cluster).find((job) => cluster.room.hostName(job) === 'n1')?.id ?? '');
+  await cluster.room.clock.passGently(4000);
+  await submit(cluster, 102, 4);
+  t.deepEqual(queued(cluster), [103, 104, 105]);
+});
+
 test('a host with little free memory runs one command of plumpos sh on each CPU', async (t) => {
   const cluster = await idleCluster('n1');
   cluster.freeMB.set('n1', 200);
@@ -231,7 +240,8 @@ for (const other of ['n1', 'n2'])
     const onN1 = cluster.at(other).awaitSlot({ ...request, mayBeOn: ({ name }) => name === 'n1' }, AbortSignal.any([]));
     void onN1.then((given) => (slot = given));
     await cluster.room.clock.passGently(100);
-    for (const job of live(cluster).filter((each) => cluster.room.hostName(each) === 'n1'))
-      await finish(cluster, job.deputy.pid);
+    // As with one job for each CPU, a home that has asked earlier may have its turn first.
+    for (let turn = 0; turn < (other === 'n1' ? 1 : 2); turn++)
+      await finish(cluster, live(cluster).find((job) => cluster.room.hostName(job) === 'n1')?.deputy.pid ?? 0);
     t.is(slot?.member, cluster.room.member('n1').host.overlay);
   });
