@@ -33,8 +33,14 @@ export interface Lane {
   onAnswer?: () => void;
 }
 
+/** What decides which lanes a new job can use. */
+interface LaneNeed {
+  readonly spec: Pick<JobSpec, 'user' | 'ownResolver'>;
+  readonly hostNetwork: boolean;
+}
+
 const CHECK_INTERVAL_MS = 500;
-/** How long a job waits for the answer about its lane before it starts in a new one. */
+/** How long a job waits for the answer about a lane before it starts in a new one. */
 const ANSWER_TIMEOUT_MS = 1000;
 
 /** A lane holds no slot, so it keeps no other job waiting. The journal does not store lanes. */
@@ -92,21 +98,34 @@ export class Lanes implements JobHook {
       return (exit = await host(member).discard(ref, { id: lane.id, keepMs }));
     } finally {
       lane.state = exit?.isLaneKept === true ? 'kept' : 'refused';
+      if (!this.#idle.has(lane)) this.#closeOnHost(lane);
+      else if (lane.state === 'refused') void this.#close(lane);
       lane.onAnswer?.();
-      if (lane.state === 'refused') void this.#close(lane);
     }
   }
 
+  /** Returns the lane for a job on the member. The one that has waited longest is the likeliest to have its sandbox ready. */
+  find(member: string, need: LaneNeed): Lane | undefined {
+    return this.#lanesFor(member, need).find((lane) => lane.state === 'kept' && !this.#isOver(lane));
+  }
+
   /**
-   * Returns the lane for a job on the member. The one that has waited longest is the likeliest to have its sandbox ready.
-   * A host that has yet to answer about several lanes is busy, and a new lane would only add to its work.
+   * A host that has yet to answer about several lanes is busy, and a new lane would only add to its work. This then waits
+   * for one of the answers. No job may get the address before that, because the previous job may have used it.
    */
-  find(member: string, spec: Pick<JobSpec, 'user' | 'ownResolver'>, hostNetwork: boolean): Lane | undefined {
+  async untilAnswered(member: string, need: LaneNeed): Promise<void> {
+    const lanes = this.#lanesFor(member, need);
+    const [lane, another] = lanes.filter(({ state, onAnswer }) => state === 'offered' && onAnswer === undefined);
+    if (lane === undefined || another === undefined || lanes.some(({ state }) => state === 'kept')) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    using _timer = this.#home.clock.after(ANSWER_TIMEOUT_MS, resolve);
+    lane.onAnswer = resolve;
+    await promise;
+  }
+
+  #lanesFor(member: string, { spec, hostNetwork }: LaneNeed): Lane[] {
     const key = keyOf(member, spec, hostNetwork);
-    const lanes = [...this.#idle].filter((lane) => lane.key === key && this.#home.table.known(lane.id) === undefined);
-    const offered = lanes.filter(({ state }) => state === 'offered');
-    const candidates = [...lanes.filter(({ state }) => state === 'kept'), ...(offered.length > 1 ? offered : [])];
-    return candidates.find((lane) => !this.#isOver(lane));
+    return [...this.#idle].filter((lane) => lane.key === key && this.#home.table.known(lane.id) === undefined);
   }
 
   /** Records that the job has got the lane's ID and address. */
@@ -116,21 +135,11 @@ export class Lanes implements JobHook {
   }
 
   /** Returns whether the host that was just chosen has a lane for the job. Only the first choice can have one. */
-  async use(job: Job): Promise<boolean> {
-    const lane = this.#taken.get(job);
-    if (lane?.member !== job.host) {
-      this.#abandon(job);
-      return false;
-    }
-    // From now on the lane's copy is the job's own, and is discarded with it.
-    this.#taken.delete(job);
-    if (lane.state === 'offered') {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      using _timer = this.#home.clock.after(ANSWER_TIMEOUT_MS, resolve);
-      lane.onAnswer = resolve;
-      await promise;
-    }
-    return lane.state === 'kept';
+  use(job: Job): boolean {
+    const isThere = this.#taken.get(job)?.member === job.host;
+    if (isThere) this.#taken.delete(job);
+    else this.#abandon(job);
+    return isThere;
   }
 
   /** Closes the lanes that have needed this access to home's files. */
@@ -169,7 +178,6 @@ export class Lanes implements JobHook {
   /** A host that misses this closes the lane when its time is over. */
   #closeOnHost(lane: Lane): void {
     const { host, self } = this.#home;
-    lane.onAnswer = () => this.#closeOnHost(lane);
     if (lane.state !== 'kept') return;
     host(lane.member)
       .discard(laneRef(self, lane))
@@ -195,6 +203,6 @@ export class Lanes implements JobHook {
   }
 }
 
-function keyOf(member: string, spec: Pick<JobSpec, 'user' | 'ownResolver'>, hostNetwork: boolean): string {
+function keyOf(member: string, spec: LaneNeed['spec'], hostNetwork: boolean): string {
   return `${userKey(member, spec.user)}/${hostNetwork}/${spec.ownResolver === true}`;
 }

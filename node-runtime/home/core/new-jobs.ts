@@ -27,18 +27,19 @@ export class NewJobs {
    * job from {@link pending} after its launch.
    * @param granted the member whose slot the job has got
    */
-  create(request: StartRequest, granted: string | undefined): Promise<Job> {
+  async create(request: StartRequest, granted: string | undefined): Promise<Job> {
+    const member = mayUseLane(request) ? (granted ?? onlyMember(this.#home, request)) : undefined;
+    if (member !== undefined) await this.#home.lanes.untilAnswered(member, request);
     const isBusy = (error: unknown) => error instanceof PlumpError && error.code === 'PLUMP_BUSY';
     const poll = { clock: this.#home.clock, intervalMs: RETRY_DELAY_MS, signal: request.withdrawn };
-    return retryUntil(async () => this.#create(request, granted), isBusy, poll);
+    return await retryUntil(async () => this.#create(request, member), isBusy, poll);
   }
 
-  #create(request: StartRequest, granted: string | undefined): Job {
+  #create(request: StartRequest, member: string | undefined): Job {
     const { table, hooks, lanes } = this.#home;
     request.withdrawn.throwIfAborted();
     const others = [...table.all(), ...this.pending];
-    const member = mayUseLane(request) ? (granted ?? onlyMember(this.#home, request)) : undefined;
-    const lane = member === undefined ? undefined : lanes.find(member, request.spec, request.hostNetwork);
+    const lane = member === undefined ? undefined : lanes.find(member, request);
     const job = newJob(this.#home, request, () => this.#newAddress(request, others), lane);
     for (const hook of hooks) hook.admit?.(job, others);
     if (lane !== undefined) lanes.take(lane, job);

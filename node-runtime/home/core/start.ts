@@ -71,7 +71,7 @@ class Start {
     for (const { candidate, reservationId } of offers) {
       if (hasEnded(job)) break;
       await this.#choose(candidate);
-      const inLane = (await lanes.use(job)) ? await this.#tryInLane(candidate, reservationId) : undefined;
+      const inLane = lanes.use(job) ? await this.#tryInLane(candidate, reservationId) : undefined;
       if (inLane === FILES_CHANGED) return inLane;
       if (inLane === undefined && !(await this.#tryReserve(reservationId))) {
         // The balancer's reservation may have expired. Only a second refusal, without it, counts against the member.

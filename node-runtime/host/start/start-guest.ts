@@ -59,7 +59,7 @@ async function launch(guest: Guest): Promise<Started | string> {
     guest.mayLeaveLane = outcome === 'started' && spec.user.uid !== 0 && !borrowsDescriptors(spec);
     return {};
   }
-  if (outcome !== 'exec') return answer;
+  if (outcome !== 'exec') return outcome === 'started' ? 'its sandbox was killed' : answer;
   const started = { exec: Number(number), text: text.join(' ') };
   await guest.clear();
   guest.life.failExec(started);

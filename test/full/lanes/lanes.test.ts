@@ -88,6 +88,12 @@ test.serial('a job that has used its network leaves it to no other job', async (
   t.is(new Set(addresses.split(/\s+/)).size, 3);
 });
 
+test.serial('in a burst, no job gets the address of one that has sent a packet', async (t) => {
+  const job = `plumpos run --on n1 bash -c 'echo >/dev/udp/192.0.2.2/9; hostname -I'`;
+  const addresses = (await alice(`seq 48 | xargs -P 16 -I {} ${job}`)).split(/\s+/);
+  t.deepEqual([addresses.length, new Set(addresses).size], [48, 48]);
+});
+
 test.serial('jobs with other needs follow each other in one lane', async (t) => {
   const address = await leaveLane('n1');
   for (const [options, expected] of [

@@ -63,7 +63,7 @@ test('two jobs never share one lane', async (t) => {
 });
 
 test('jobs wait for the lanes of a host that is behind with its answers, but not for ever', async (t) => {
-  for (const what of [undefined, 'is slow'] as const) {
+  for (const what of [undefined, 'is slow', 'fails'] as const) {
     const room = roomWithLinger();
     const { host } = room.member('n1');
     const jobs = await Promise.all([4001, 4002].map((pid) => runPlain(room, 'n1', { pid })));
@@ -72,7 +72,7 @@ test('jobs wait for the lanes of a host that is behind with its answers, but not
     await room.clock.passGently(10);
     const asked = room.clock.now();
     const next = await runPlain(room, 'n1', { pid: 4003 });
-    t.true(jobs.map(addressOf).includes(addressOf(next)));
+    t.is(jobs.map(addressOf).includes(addressOf(next)), what === undefined, 'only a kept lane passes its address on');
     t.deepEqual(host.lanes.used, what ? [] : [next.id]);
     t.true(room.clock.now() - asked < 2000);
   }
