@@ -55,6 +55,8 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
   const recovered = journal.load(readFormerAddresses());
   if (journal.lost.length > 0) events.publish('job.lost', lostText(journal.lost));
   for (const job of journal.lost) deps.history?.recordEnd(recordAfterReboot(job, clock.wall()));
+  const relay = new RelayFiles(path.join(PATHS.run, 'relay'), self);
+  relay.keepOnly([...recovered, ...journal.ended()]);
   const home: Home = new Home(
     {
       self,
@@ -67,7 +69,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       ...(parts.checkpoints && { checkpoints: parts.checkpoints }),
       journal,
       memory: memberFileOf(deps),
-      relay: new RelayFiles(path.join(PATHS.run, 'relay'), self),
+      relay,
       host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
       ping: async (member) => (member === self ? undefined : client.ping(member)),
       members,

@@ -1,5 +1,5 @@
 // Writes the files that tell home's relay where each job is.
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { writeError } from '../base/write-error.ts';
 import type { RelayTable } from './core/home-deps.ts';
@@ -23,6 +23,13 @@ export class RelayFiles implements RelayTable {
     this.#directory = directory;
     this.#self = self;
     mkdirSync(directory, { recursive: true, mode: 0o700 });
+  }
+
+  /** Removes the entries of all other jobs. The previous agent may have been killed before it saw their deputies exit. */
+  keepOnly(jobs: readonly Job[]): void {
+    const kept = new Set(jobs.map(({ id }) => `out-${id}`));
+    for (const name of readdirSync(this.#directory))
+      if (name.startsWith('out-') && !kept.has(name)) removeFile(path.join(this.#directory, name));
   }
 
   wait(job: Job): Promise<void> {
