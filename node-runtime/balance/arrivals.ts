@@ -11,10 +11,6 @@ export class Arrivals {
     return [...this.#shells];
   }
 
-  keepShells(isHere: (key: string) => boolean): void {
-    for (const key of this.#shells) if (!isHere(key)) this.#shells.delete(key);
-  }
-
   has(key: string): boolean {
     return this.#arriving.has(key);
   }
@@ -22,14 +18,14 @@ export class Arrivals {
   /**
    * Claims a grant for a guest and then calls `reserve`. Repeated calls for one guest claim only once.
    * @param claim claims the grant and returns the function that ends it, or undefined if there is no such grant
-   * @param isShell the guest is a command of `plumpos sh` from another home
+   * @param onShell is given for a command of `plumpos sh` from another home, and called once that counts
    * @throws PlumpError PLUMP_BUSY if there is no such grant
    */
   async reserve(
     key: string,
     claim: () => (() => void) | undefined,
     reserve: () => Promise<void>,
-    isShell = false,
+    onShell?: () => void,
   ): Promise<void> {
     if (this.#arriving.has(key)) return reserve();
     const finish = claim();
@@ -39,21 +35,32 @@ export class Arrivals {
     try {
       await reserve();
       coming.reserved = true;
-      if (isShell) this.#shells.add(key);
     } catch (error) {
-      this.end(key);
+      this.#end(key);
       throw error;
     }
+    if (onShell !== undefined) this.#shells.add(key);
+    onShell?.();
   }
 
-  /** Stops counting a guest, because it is now measured or will not arrive. Returns whether it was counted. */
-  end(key: string): boolean {
+  /** Forgets a guest that has ended or left. Returns whether it was counted. */
+  left(key: string): boolean {
+    this.#shells.delete(key);
+    return this.#end(key);
+  }
+
+  /** Stops counting a guest, because it is now measured or will not arrive. */
+  #end(key: string): boolean {
     this.#arriving.get(key)?.finish();
     return this.#arriving.delete(key);
   }
 
-  /** Stops counting all guests that are no longer arriving. */
-  settle(isArriving: (key: string) => boolean): void {
-    for (const [key, { reserved }] of this.#arriving) if (reserved && !isArriving(key)) this.end(key);
+  /** Stops counting all guests that are gone or no longer arriving. @param guests those that are here, by their keys */
+  settle<Guest>(guests: ReadonlyMap<string, Guest>, isArriving: (guest: Guest) => boolean): void {
+    for (const key of this.#shells) if (!guests.has(key)) this.#shells.delete(key);
+    for (const [key, { reserved }] of this.#arriving) {
+      const guest = guests.get(key);
+      if (reserved && (guest === undefined || !isArriving(guest))) this.#end(key);
+    }
   }
 }

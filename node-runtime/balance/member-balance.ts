@@ -58,6 +58,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   readonly #placed = new Map<string, number>();
   /** Whether a guest counts by its readings, rather than by its reservation here or on another member. */
   readonly #isMetered = (key: string) => !this.#leaving.has(key) && !this.#arrivals.has(key);
+  readonly #shellArrived = () => void (this.#closed || this.#balancer.shellArrived());
   #memory: MemoryState = { somePercent: 0, freeMB: 0, totalMB: 0 };
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #blockedUntilMs = Number.NEGATIVE_INFINITY;
@@ -123,11 +124,8 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
     const { reservationId } = want;
     const claim = () =>
       from === undefined || reservationId === undefined ? undefined : this.#balancer.arriving(from, reservationId);
-    const isShell = want.isShell === true && ref.home !== this.#deps.self;
-    if (reservationId !== undefined)
-      return this.#arrivals
-        .reserve(guestKey(ref), claim, reserve, isShell)
-        .then(() => void (isShell && !this.#closed && this.#balancer.shellArrived()));
+    const onShell = want.isShell === true && ref.home !== this.#deps.self ? this.#shellArrived : undefined;
+    if (reservationId !== undefined) return this.#arrivals.reserve(guestKey(ref), claim, reserve, onShell);
     // From now on the job shows up as a guest. Expire its entry, or a job that ends before the next reading would
     // keep counting.
     const isOwn = ref.home === this.#deps.self && this.#placed.has(ref.id);
@@ -137,10 +135,9 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   /** Records that a guest ended here or is being removed, which frees its slot. It may be called repeatedly. */
   ended(ref: GuestRef): void {
     const key = guestKey(ref);
-    this.#arrivals.keepShells((other) => other !== key);
     const job = this.jobs().find(({ reading }) => reading.key === key);
     if (job !== undefined) this.#balancer.finished(job);
-    if (this.#meters.remove(key, this.#arrivals.end(key)) && !this.#closed) this.#balancer.emptier();
+    if (this.#meters.remove(key, this.#arrivals.left(key)) && !this.#closed) this.#balancer.emptier();
   }
 
   /** A quiet member knows nothing about the CPUs of the others, so its jobs do not wait. */
@@ -364,15 +361,9 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
       guests.filter(({ ref }) => ref.home === this.#deps.self),
     );
     const there = new Map(guests.map((guest) => [guest.key, guest]));
-    this.#arrivals.keepShells((key) => there.has(key));
-    this.#arrivals.settle((key) => there.get(key)?.coming === true || this.#isUnmeasured(there.get(key)));
+    this.#arrivals.settle(there, (guest) => guest.coming || (guest.runs && !this.#meters.isMeasured(guest.key)));
     for (const [id, until] of this.#placed)
       if (until <= now || guests.some(({ ref }) => ref.id === id && ref.home === this.#deps.self))
         this.#placed.delete(id);
-  }
-
-  /** Returns whether the guest runs but has not been measured for a whole period yet. */
-  #isUnmeasured(guest: GuestReading | undefined): boolean {
-    return guest?.runs === true && !this.#meters.isMeasured(guest.key);
   }
 }

@@ -5,6 +5,7 @@ import type { HomeSettings } from './core/home-deps.ts';
 import { checkMask, maskOfNames } from './core/job-mask.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { Home } from './core/home.ts';
+import type { JobOptions } from '../job/core/job.ts';
 import { jobLimits } from '../job/core/job-limits.ts';
 import type { StartAnswer } from './core/hooks.ts';
 import { findNode } from '../model/find-node.ts';
@@ -88,8 +89,7 @@ export async function runProgram(
       ...options,
       ...cores,
       ...architectureOf(request, say),
-      ...batchOf(caller, request),
-      ...(request.isShell && { isShell: true }),
+      ...originOf(caller, request),
       ...(mask.filter ? { mask } : {}),
     },
     now: request.now,
@@ -149,9 +149,9 @@ function architectureOf({ architecture, files }: RunRequest, say: Say): RunReque
 }
 
 /** The start time tells a batch from an earlier one with its PID. With the UID, no user can join another's batch. */
-function batchOf({ user }: Caller, { batchPid }: RunRequest): { readonly batch?: string } {
+function originOf({ user }: Caller, { batchPid, isShell }: RunRequest): Pick<JobOptions, 'batch' | 'isShell'> {
   const start = batchPid === undefined ? undefined : processState(batchPid)?.start;
-  return start === undefined ? {} : { batch: `${user.uid}-${batchPid}-${start}` };
+  return { ...(isShell && { isShell }), ...(start !== undefined && { batch: `${user.uid}-${batchPid}-${start}` }) };
 }
 
 /** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
