@@ -54,8 +54,8 @@ async function resident(name: string, pids: string): Promise<readonly number[]> 
 const MOVES = 4;
 const STREAM_BYTES = 16_000_000;
 
-/** Lists the job's pid 1 on this node, and the parent that a restored job has above it. */
-const FIRST = "$(grep -l '^NSpid:.*[0-9][[:space:]]1$' /proc/[0-9]*/status | grep -o '[0-9][0-9]*')";
+/** Lists the job's pid 1 on this node, and the parent that a restored job has above it. A `shim` waits in a lane. */
+const FIRST = `$(grep -L '^Name:.shim$' $(grep -l '^NSpid:.*[0-9][[:space:]]1$' /proc/[0-9]*/status) | grep -o '[0-9][0-9]*')`;
 
 test.serial(
   'a stream through a migrating job arrives whole, and deputy, shim and relay each use less than 1 MB',
