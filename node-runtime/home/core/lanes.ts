@@ -104,7 +104,7 @@ export class Lanes implements JobHook {
     }
   }
 
-  /** Returns the lane for a job on the member. The one that has waited longest is the likeliest to have its sandbox ready. */
+  /** Returns the job's oldest lane on the member, which is the likeliest to have its sandbox ready. */
   find(member: string, need: LaneNeed): Lane | undefined {
     return this.#lanesFor(member, need).find((lane) => lane.state === 'kept' && !this.#isOver(lane));
   }
