@@ -133,7 +133,7 @@ export class JobsApi {
   /** For a queued job the deputy gets the signal. SIGCONT also goes to the deputy, which stops with its job. */
   async signal(uid: number, pid: number, signal: number): Promise<void> {
     const queued = this.#queued(uid, pid);
-    if (queued) return signalProcess(pid, queued.request.deputy.start, signal);
+    if (queued) return void signalProcess(pid, queued.request.deputy.start, signal);
     const job = this.#find(uid, pid);
     await this.#jobs().home.signal(job, signal);
     const deputy = currentDeputy(job);

@@ -1,5 +1,5 @@
 // Validates the request of `plumpos resume` and turns it into a start request for the home.
-import { randomBytes } from 'node:crypto';
+import { newToken } from '../linux/new-token.ts';
 import { textOf } from '../base/byte-text.ts';
 import { durationText } from '../base/duration.ts';
 import { PlumpError } from '../base/errors.ts';
@@ -50,7 +50,7 @@ export async function resumeProgram(
   for (const note of notesOn(checkpoint, outputs)) say('note', note);
   for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
   const answer = await home.start({
-    deputy: { pid: caller.pid, start: caller.start, token: randomBytes(16).toString('hex') },
+    deputy: { pid: caller.pid, start: caller.start, token: newToken() },
     spec,
     used: [],
     hostNetwork: false,

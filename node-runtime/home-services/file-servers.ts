@@ -1,5 +1,5 @@
 // Runs one homefs server for each member and user that has access to the home's files. See docs/internals/files.md.
-import { randomBytes } from 'node:crypto';
+import { newToken } from '../linux/new-token.ts';
 import { textOf } from '../base/byte-text.ts';
 import type { Clock } from '../base/clock.ts';
 import { boolean, bytes, type Decoded, list, object, text } from '../base/decoder.ts';
@@ -139,7 +139,7 @@ export class FileServers implements AsyncDisposable {
 
   #start(member: string, user: JobUser): Promise<void> {
     const { namespace, self, log } = this.#deps;
-    const token = randomBytes(16).toString('hex');
+    const token = newToken();
     const args = ['serve', self, FILE_PORTS.first, member, accountOf(user)].map(String);
     const record = (process: Server['process']) => this.#store({ member, user, token, process, volumes: [] });
     return startHomefs({ namespace, args, token, log, record });

@@ -20,7 +20,7 @@ export const decodeGuestRecord = object({
     'prepared',
     'over',
   ),
-  /** The ID of the first job of the guest's lane, after which the network is named. That job does not have this. */
+  /** The ID of the lane's first job, after which the network is named. It is missing in that job's own record. */
   laneId: optional(jobIdText),
   spec: optional(decodeJobSpec),
   started: optional(decodeStarted),

@@ -66,12 +66,6 @@ export async function haltHomefs(process: HomefsProcess, signal: 'SIGKILL' | 'SI
 }
 
 /** Returns whether the process exists. */
-export function continueHomefs(homefs: HomefsProcess): boolean {
-  if (!isRunning(homefs)) return false;
-  try {
-    // A stop may still be pending, so the state does not tell whether this is needed.
-    return process.kill(homefs.pid, 'SIGCONT');
-  } catch {
-    return false;
-  }
+export function continueHomefs({ pid, start }: HomefsProcess): boolean {
+  return signalProcess(pid, start, constants.signals.SIGCONT);
 }

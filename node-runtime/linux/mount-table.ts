@@ -1,6 +1,7 @@
 // Parses /proc/PID/mountinfo.
 import { dlopen } from 'node:ffi';
 import { openSync } from 'node:fs';
+import { PATHS } from '../model/paths.ts';
 import { readBytes } from './read-text.ts';
 
 /** One line of mountinfo. Paths are byte strings (latin1). */
@@ -20,6 +21,9 @@ export interface MountEntry {
   /** The options of the file system. */
   readonly superOptions: readonly string[];
 }
+
+/** The mounts below these directories come and go with every job. */
+const JOB_MOUNT_PREFIXES = [`${PATHS.run}/`, '/run/netns/'];
 
 const POLLPRI = 2;
 const { functions: libc } = dlopen(null, { poll: { arguments: ['pointer', 'u32', 'i32'], return: 'i32' } });
@@ -50,6 +54,10 @@ export function mountsAtLastChange(): readonly MountEntry[] {
   watched ??= openSync('/proc/self/mountinfo', 'r');
   const request = new Uint8Array(Int32Array.of(watched, POLLPRI).buffer);
   return libc.poll(request, 1, 0) !== 0 || isFirst ? readMounts() : own.mounts;
+}
+
+export function withoutJobMounts(mounts: readonly MountEntry[]): MountEntry[] {
+  return mounts.filter(({ path }) => !JOB_MOUNT_PREFIXES.some((prefix) => path.startsWith(prefix)));
 }
 
 /** Parses the text of mountinfo and skips malformed lines. */

@@ -26,13 +26,14 @@ export function processState(pid: number): ProcessState | undefined {
   return { start: stat.start, stopped: stat.state === 'T', blocksChild: (stat.blockedSignals & CHILD_BIT) !== 0 };
 }
 
-/** Signals the process with this pid and start time. Does nothing if that process is gone. */
-export function signalProcess(pid: number, start: string, signal: number): void {
-  if (processState(pid)?.start !== start) return;
+/** Signals the process with this pid and start time. Returns false if that process is gone. */
+export function signalProcess(pid: number, start: string, signal: number): boolean {
+  if (processState(pid)?.start !== start) return false;
   try {
-    process.kill(pid, signal);
+    return process.kill(pid, signal);
   } catch {
     // The process exited after the check.
+    return false;
   }
 }
 

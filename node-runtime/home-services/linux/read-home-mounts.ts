@@ -3,13 +3,10 @@ import { existsSync } from 'node:fs';
 import { textOf } from '../../base/byte-text.ts';
 import { chooseMounts, isServed, mountOf, touchedMounts } from '../../job/core/home-mounts.ts';
 import { checkFileAccess, REAL_PATH } from '../../linux/access-check.ts';
-import { type MountEntry, readMounts } from '../../linux/mount-table.ts';
+import { type MountEntry, readMounts, withoutJobMounts } from '../../linux/mount-table.ts';
 import type { ChosenMounts, MountFate } from '../../model/guest-ops.ts';
 import type { HomeMount, JobUser } from '../../model/job-spec.ts';
-import { PATHS } from '../../model/paths.ts';
 
-/** The mounts below these directories come and go with every job. */
-const JOB_MOUNT_PREFIXES = [`${PATHS.run}/`, '/run/netns/'];
 /** The checkpoints of earlier releases have this directory as a mount, even where home has none there. */
 const FORMER_MOUNT = '/usr';
 
@@ -18,7 +15,7 @@ let last: { readonly mounts: readonly MountEntry[]; readonly chosen: ChosenMount
 
 /** @param wanted paths whose mounts are served even if they are `remote` */
 export function readHomeMounts(wanted: readonly string[] = []): ChosenMounts {
-  const mounts = readMounts().filter(({ path }) => !JOB_MOUNT_PREFIXES.some((prefix) => path.startsWith(prefix)));
+  const mounts = withoutJobMounts(readMounts());
   if (wanted.length > 0) return chooseMounts(mounts, wanted);
   const isSame = last?.mounts.length === mounts.length && last.mounts.every((mount, at) => mount === mounts[at]);
   if (last === undefined || !isSame) last = { mounts, chosen: chooseMounts(mounts, wanted) };

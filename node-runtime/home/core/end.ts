@@ -74,8 +74,7 @@ export class Ending {
     if (end === undefined) return;
     const address = addressOf(job);
     // If a stale copy lingers for long, a new job may have been given the address.
-    const isReassigned = () => home.table.live().some((other) => addressOf(other) === address);
-    if (address !== undefined && !home.lanes.hasAddressOf(job) && !isReassigned())
+    if (address !== undefined && !home.lanes.hasAddressOf(job) && !home.table.usesAddress(address))
       await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.options.publish));
     // A silent member is fenced first, without waiting for another request to time out.
     const silent = job.staleCopies.some(({ member }) => !home.liveness.answers(member));

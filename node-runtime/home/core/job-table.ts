@@ -1,5 +1,5 @@
 // The in-memory table of a home's jobs, backed by the journal.
-import type { Job } from '../../job/core/job.ts';
+import { addressOf, type Job } from '../../job/core/job.ts';
 import { endOf, hasEnded } from '../../job/core/job-state.ts';
 
 /** Persistent storage from which a restarted agent recovers its jobs. */
@@ -48,6 +48,11 @@ export class JobTable {
 
   live(): Job[] {
     return this.all().filter((job) => !hasEnded(job));
+  }
+
+  /** Whether a live job has this IP address. */
+  usesAddress(address: string): boolean {
+    return this.live().some((job) => addressOf(job) === address);
   }
 
   /** The recently ended jobs, oldest first. */

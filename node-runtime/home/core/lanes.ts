@@ -27,7 +27,7 @@ export interface Lane {
   readonly isLocal: boolean;
   /** When its last job ended, on the monotonic clock. */
   readonly since: number;
-  /** The host has yet to be asked, has yet to answer, or has agreed. */
+  /** `proposed` until home asks the host, and `offered` until the host answers. */
   state: 'proposed' | 'offered' | 'kept' | 'refused';
   /** Called with the host's answer. */
   onAnswer?: () => void;
@@ -162,7 +162,7 @@ export class Lanes implements JobHook {
   /** Leaves the route alone if a job or lane has the address by now. A job is in the table before it gets its route. */
   #release(address: string): Promise<void> {
     const { table, kernel } = this.#home;
-    const isUsed = () => this.addresses().includes(address) || table.live().some((job) => addressOf(job) === address);
+    const isUsed = () => this.addresses().includes(address) || table.usesAddress(address);
     return tryThenRetryInBackground(this.#home, async () => {
       if (!isUsed()) await kernel.release('', address, []);
     });

@@ -12,7 +12,7 @@ export class Runner {
   #answer = Promise.withResolvers<string>();
   #timer: NodeJS.Timeout | undefined;
 
-  /** Has a sandbox created, without waiting for it. The previous one must have been launched or closed. */
+  /** Asks for a sandbox, and does not wait for it. The previous one must have been launched or closed. */
   prepare(sandbox: readonly ShimRecord[]): void {
     clearTimeout(this.#timer);
     this.#child ??= this.#start();
@@ -29,7 +29,7 @@ export class Runner {
     return answer;
   }
 
-  /** The process is killed, so that it creates no sandbox later. A waiting sandbox ends too. A program that was started is not affected. */
+  /** Kills the runner, so that it creates no sandbox later. A waiting sandbox exits, and a started program runs on. */
   close(): void {
     clearTimeout(this.#timer);
     this.#answer.resolve('');

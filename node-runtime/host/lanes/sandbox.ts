@@ -1,8 +1,7 @@
-// Has a guest's sandbox created, either for a job that has arrived or ahead of time for the next job of a lane.
+// Creates a guest's sandbox, either for a job that has arrived or ahead of time for the next job of a lane.
 import { mkdirSync, rmSync } from 'node:fs';
 import { settleBoth } from '../../base/settle-both.ts';
-import { type MountEntry, mountsAtLastChange } from '../../linux/mount-table.ts';
-import { PATHS } from '../../model/paths.ts';
+import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../linux/mount-table.ts';
 import { borrowsDescriptors } from '../core/host-rules.ts';
 import type { Guest } from '../guest.ts';
 import { makeGuestDev, removeMounts } from '../linux/guest-dev.ts';
@@ -12,12 +11,10 @@ import { SANDBOX_FIELDS, sandboxRecords } from '../start/start-records.ts';
 
 /** The parent cgroup has the priority of its best guest, and a waiting sandbox must not raise it. */
 const WAITING_LIMITS = { nice: 19 } as const;
-/** The mounts below these directories come and go with other jobs. */
-const JOB_MOUNT_PREFIXES = [`${PATHS.run}/`, '/run/netns/'];
 
 const mountTexts = new WeakMap<readonly MountEntry[], string>();
 
-/** Sets up what the guest's job needs. Of a lane that does not fit the job, only the network stays. */
+/** Sets up what the guest's job needs. If the lane does not fit the job, only its network is kept. */
 export async function buildSandbox(guest: Guest, { hasNetwork }: { readonly hasNetwork: boolean }): Promise<void> {
   await dropSandbox(guest);
   // The file client waits for home, and the rest is prepared meanwhile.
@@ -48,7 +45,7 @@ async function dropSandbox(guest: Guest): Promise<void> {
   guest.cgroup.remove();
 }
 
-/** Has a sandbox wait for a job that is like the previous one of the lane. */
+/** Creates a sandbox that waits for a job like the lane's previous one. */
 export function prepareSandbox(guest: Guest): void {
   guest.cgroup.make(WAITING_LIMITS);
   guest.sandboxShape = shapeOf(guest);
@@ -67,9 +64,7 @@ function shapeOf({ spec }: Guest): string {
 /** A sandbox keeps the file systems of this machine that were mounted when it was created. */
 function mountsText(): string {
   const mounts = mountsAtLastChange();
-  const text =
-    mountTexts.get(mounts) ??
-    JSON.stringify(mounts.filter(({ path }) => !JOB_MOUNT_PREFIXES.some((prefix) => path.startsWith(prefix))));
+  const text = mountTexts.get(mounts) ?? JSON.stringify(withoutJobMounts(mounts));
   mountTexts.set(mounts, text);
   return text;
 }
