@@ -1,6 +1,6 @@
 /*
  * relay: runs once per member, under init. It connects deputies and other members' relays to the shims of jobs, and
- * forwards every byte so that the agent is not in the data path. It is stateless: the routes are in RELAY_DIR.
+ * forwards every byte so that the agent is not in the data path. The routes are in RELAY_DIR, so it can restart.
  */
 #define _GNU_SOURCE
 #include <errno.h>
