@@ -1,5 +1,6 @@
 // Opens the clients for other members, the network of jobs, and the servers of this home's files.
 import { startHomeKernel } from '../home-services/home-kernel.ts';
+import { UserLinks } from '../home-services/linux/user-links.ts';
 import { openJobNetwork } from '../job/linux/job-network.ts';
 import { PATHS } from '../model/paths.ts';
 import { OVERLAY_NAMESPACE } from '../overlay/overlay.ts';
@@ -17,8 +18,8 @@ export async function openConnections(services: AsyncDisposableStack, deps: Jobs
   const client = services.use(new MemberClient({ connectTcp, nameOf }));
   const images = services.use(new ImageClient({ connectTcp, nameOf, lanPathTo: lanPaths(deps), log }));
   const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, overlay.self.overlay));
-  const kernel = services.use(
-    startHomeKernel({ network, run: PATHS.run, clock, log: log.child({ service: 'home-services' }) }),
-  );
+  const homeLog = log.child({ service: 'home-services' });
+  const userLinks = services.use(new UserLinks(network.namespace, network.gate, homeLog));
+  const kernel = services.use(startHomeKernel({ network, userLinks, run: PATHS.run, clock, log: homeLog }));
   return { nameOf, client, images, network, kernel };
 }

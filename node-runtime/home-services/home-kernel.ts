@@ -9,12 +9,15 @@ import { exitCommand, HomeNetwork } from './home-network.ts';
 import { ExitForwards } from './linux/exit-forwards.ts';
 import { readHomeMounts } from './linux/read-home-mounts.ts';
 import { SupervisedProcess } from './linux/supervised-process.ts';
+import { isUserAddress, type UserLinks } from './linux/user-links.ts';
 import { PassableMounts } from './passable-mounts.ts';
 
 export interface HomeKernelOptions {
   readonly network: JobNetwork;
   /** The directory for state that lasts until the next boot. */
   readonly run: string;
+  /** Without it, the machine's own network stays as it is. */
+  readonly userLinks?: Pick<UserLinks, 'connect'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -45,8 +48,10 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     rest: (member, user) => files.rest(member, user),
     fence: (member, user) => files.fence(member, user),
     homeMounts: async (wanted) => readHomeMounts(wanted),
-    route: (...rest) => network.route(...rest),
-    addresses: () => gate.ownAddresses(),
+    async route(address, to, uid) {
+      await Promise.all([options.userLinks?.connect(uid, address), network.route(address, to, uid)]);
+    },
+    addresses: async () => (await gate.ownAddresses()).filter((address) => !isUserAddress(address)),
     publish: (id, address, ports) => network.publish(id, address, ports),
     release: (...rest) => network.release(...rest),
     async [Symbol.asyncDispose]() {

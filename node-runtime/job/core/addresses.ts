@@ -32,11 +32,22 @@ export class Addresses {
   }
 }
 
+/** Returns the network of all addresses of this address's home, as `ADDRESS/BITS`. */
+export function homeNetworkOf(address: string): string {
+  const value = valueOf(address);
+  const size = value < FIRST_ADDRESS ? 256 : ADDRESSES_PER_HOME;
+  return `${textOf(value - (value % size))}/${32 - Math.log2(size)}`;
+}
+
 /** The checkpoints of earlier releases have an address in 198.18.0.0/15, where 9 bits of the number chose a /24. */
 function belongsTo(home: number, address: string): boolean {
-  const value = address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
+  const value = valueOf(address);
   const formerPrefix = `198.${18 + ((home >> 8) & 1)}.${home & 255}.`;
   return Math.floor((value - FIRST_ADDRESS) / ADDRESSES_PER_HOME) === home || address.startsWith(formerPrefix);
+}
+
+function valueOf(address: string): number {
+  return address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
 }
 
 function textOf(address: number): string {

@@ -20,12 +20,12 @@ import {
 import { RouteSocket } from './route-socket.ts';
 
 /** The overlay's MTU minus the tunnel header. */
-const MTU = 1380;
+export const MTU = 1380;
 /** The MAC addresses are the same on every host, so that a migration changes nothing inside the job. */
-const OUTER_MAC = '02:00:00:00:00:01';
-const INNER_MAC = '02:00:00:00:00:02';
+export const OUTER_MAC = '02:00:00:00:00:01';
+export const INNER_MAC = '02:00:00:00:00:02';
 /** Every job's default gateway. The address exists on no real network. */
-const GATEWAY = '169.254.1.1';
+export const GATEWAY = '169.254.1.1';
 /** The base numbers of a tunnel's two routing tables. Its interface index is added, and indexes grow with every job. */
 const TO_JOBS = 100_000;
 const TO_PEER = 2 ** 30;
@@ -165,7 +165,7 @@ export class JobLinks implements Disposable {
   /** Removes all tunnels except those to these members. */
   async keepTunnels(members: readonly string[]): Promise<void> {
     const needed = new Set(members.map(tunnelName));
-    for (const name of this.#names()) {
+    for (const name of linkNames(this.#overlay)) {
       if (!TUNNEL.test(name) || needed.has(name)) continue;
       this.#tunnels.delete(name);
       this.#deleteRules(name);
@@ -187,10 +187,6 @@ export class JobLinks implements Disposable {
     this.#socket.send(deleteRoute(address), 'ESRCH');
   }
 
-  #names(): string[] {
-    return this.#overlay.run(() => readdirSync('/proc/sys/net/ipv4/conf'));
-  }
-
   #deleteVeth(veth: string): void {
     clearTimeout(this.#removed.get(veth));
     this.#removed.delete(veth);
@@ -203,8 +199,12 @@ export class JobLinks implements Disposable {
   }
 }
 
-function indexOf(namespace: NetworkNamespace, device: string): number {
+export function indexOf(namespace: NetworkNamespace, device: string): number {
   const index = namespace.run(() => libc.if_nametoindex(device));
   if (index === 0) throw new PlumpError('PLUMP_SYSTEM', `the interface ${device} does not exist in ${namespace.path}`);
   return index;
+}
+
+export function linkNames(namespace: NetworkNamespace): string[] {
+  return namespace.run(() => readdirSync('/proc/sys/net/ipv4/conf'));
 }

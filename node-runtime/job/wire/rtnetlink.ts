@@ -22,21 +22,27 @@ const IFLA_INFO = { kind: 1, data: 2 } as const;
 const IFLA_IPTUN = { local: 2, remote: 3, ttl: 4, flags: 8, protocol: 9 } as const;
 const VETH_INFO_PEER = 1;
 const IFF_UP = 1;
+const IFF_NOARP = 0x80;
 const IP6_TNL_F_IGN_ENCAP_LIMIT = 1;
 const IPPROTO_IPIP = 4;
 const HOP_LIMIT = 64;
 const IFA_LOCAL = 2;
 const NDA = { destination: 1, mac: 2 } as const;
 const NUD_PERMANENT = 0x80;
-const RTA = { destination: 1, device: 4, gateway: 5, table: 15 } as const;
-const RTN = { any: 0, unicast: 1, blackhole: 6 } as const;
-const RT_SCOPE = { universe: 0, link: 253, any: 255 } as const;
+const RTA = { destination: 1, device: 4, gateway: 5, source: 7, table: 15 } as const;
+const RTN = { any: 0, unicast: 1, local: 2, blackhole: 6 } as const;
+const RT_SCOPE = { universe: 0, link: 253, host: 254, any: 255 } as const;
+const RTPROT_KERNEL = 2;
 const RTPROT_BOOT = 3;
+const RTNH_F_ONLINK = 4;
 const RT_TABLE_MAIN = 254;
-const FRA = { inputName: 3, priority: 6, table: 15 } as const;
+const RT_TABLE_LOCAL = 255;
+const FRA = { source: 2, inputName: 3, priority: 6, table: 15, uids: 20, protocol: 21 } as const;
 const FR_ACT_TO_TBL = 1;
 /** All rules have one priority, because the kernel recognises a duplicate only then. It precedes the main table's. */
 const RULE_PRIORITY = 1000;
+/** The rules for users are among the machine's own, so their priority is one that other programs are unlikely to use. */
+const USER_RULE_PRIORITY = 2407;
 
 /** One end of a veth pair. */
 export interface VethEnd {
@@ -78,13 +84,27 @@ export function setLink(name: string, state: 'up' | 'down', mtu?: number): Route
   return request(`set link ${name} ${state}`, RTM.newLink, 0, header, attribute(IFLA.name, name), ...size);
 }
 
+/** Sets a link up without ARP. A packet to an address that has no permanent entry then gets the link's own MAC. */
+export function setLinkUpWithoutArp(name: string): RouteRequest {
+  const { body, ...rest } = setLink(name, 'up');
+  for (const offset of [8, 12]) body.writeUInt32LE(IFF_UP | IFF_NOARP, offset);
+  return { ...rest, body };
+}
+
 export function deleteLink(name: string): RouteRequest {
   return request(`delete link ${name}`, RTM.delLink, 0, linkHeader(), attribute(IFLA.name, name));
 }
 
 /** Gives the interface with this index a /32 address. */
 export function addAddress(device: number, address: string): RouteRequest {
-  return request(`add address ${address}`, RTM.newAddress, REPLACE, ...addressOn(device, address));
+  const header = [Buffer.from([AF_INET, 32, 0, RT_SCOPE.universe]), u32(device)];
+  return request(
+    `add address ${address}`,
+    RTM.newAddress,
+    REPLACE,
+    ...header,
+    attribute(IFA_LOCAL, ipv4Bytes(address)),
+  );
 }
 
 /** Sets a permanent ARP entry on the interface with this index. */
@@ -106,6 +126,24 @@ export function setRoute(to: string, hop: NextHop, table = RT_TABLE_MAIN): Route
   return parts(RTN.unicast, RT_SCOPE.link, attribute(RTA.device, u32(hop.device)));
 }
 
+/** Routes the network `ADDRESS/BITS` to a gateway that the interface with this index has no route to. */
+export function setRouteOnLink(
+  to: string,
+  { device, gateway, source }: { readonly device: number; readonly gateway: string; readonly source: string },
+  table: number,
+): RouteRequest {
+  const parts = route(to, table, [RTPROT_BOOT, RT_SCOPE.universe, RTN.unicast], RTNH_F_ONLINK);
+  const hop = [attribute(RTA.device, u32(device)), attribute(RTA.gateway, ipv4Bytes(gateway))];
+  const from = attribute(RTA.source, ipv4Bytes(source));
+  return request(`set the route to ${to}`, RTM.newRoute, REPLACE, ...parts, ...hop, from);
+}
+
+/** Makes an address local for as long as the interface with this index exists. Lists of addresses do not show it. */
+export function setLocalRoute(device: number, address: string): RouteRequest {
+  const parts = route(address, RT_TABLE_LOCAL, [RTPROT_BOOT, RT_SCOPE.host, RTN.local]);
+  return request(`make ${address} local`, RTM.newRoute, REPLACE, ...parts, attribute(RTA.device, u32(device)));
+}
+
 /** Deletes the main table's route to one IPv4 address, wherever it leads. */
 export function deleteRoute(to: string): RouteRequest {
   const parts = route(to, RT_TABLE_MAIN, [0, RT_SCOPE.any, RTN.any]);
@@ -123,6 +161,17 @@ export function deleteRule(device: string): RouteRequest {
   return request(`delete the rule for ${device}`, RTM_DELRULE, 0, ...rule(device));
 }
 
+/** Routes the packets of one user's sockets by a table. With `source`, it applies only to packets from that address. */
+export function addUserRule(uid: number, table: number, source?: string): RouteRequest {
+  const selectors = [attribute(FRA.uids, u32(uid), u32(uid)), attribute(FRA.table, u32(table))];
+  return request(`add the rule for user ${uid}`, RTM_NEWRULE, CREATE, ...userRule(source), ...selectors);
+}
+
+/** Deletes one of the rules of {@link addUserRule}. */
+export function deleteUserRule(): RouteRequest {
+  return request("delete a user's rule", RTM_DELRULE, 0, ...userRule());
+}
+
 function request(what: string, type: number, flags: number, ...parts: Buffer[]): RouteRequest {
   return { what, type, flags, body: Buffer.concat(parts) };
 }
@@ -136,21 +185,32 @@ function linkInfo(kind: string, ...data: Buffer[]): Buffer {
   return attribute(IFLA.linkInfo, attribute(IFLA_INFO.kind, kind), attribute(IFLA_INFO.data, ...data));
 }
 
-/** A `struct ifaddrmsg` with a /32 address. */
-function addressOn(device: number, address: string): Buffer[] {
-  return [Buffer.from([AF_INET, 32, 0, RT_SCOPE.universe]), u32(device), attribute(IFA_LOCAL, ipv4Bytes(address))];
-}
-
-/** A `struct rtmsg` with the table and the destination. */
-function route(to: string, table: number, fields: readonly [protocol: number, scope: number, kind: number]): Buffer[] {
-  const header = Buffer.from([AF_INET, to === 'default' ? 0 : 32, 0, 0, 0, ...fields, 0, 0, 0, 0]);
-  const destination = to === 'default' ? [] : [attribute(RTA.destination, ipv4Bytes(to))];
+/** A `struct rtmsg` with the table and the destination, which is `default`, an address or `ADDRESS/BITS`. */
+function route(
+  to: string,
+  table: number,
+  fields: readonly [protocol: number, scope: number, kind: number],
+  flags = 0,
+): Buffer[] {
+  const [address = '', bits = to === 'default' ? 0 : 32] = to.split('/');
+  const header = Buffer.from([AF_INET, Number(bits), 0, 0, 0, ...fields, flags, 0, 0, 0]);
+  const destination = to === 'default' ? [] : [attribute(RTA.destination, ipv4Bytes(address))];
   return [header, attribute(RTA.table, u32(table)), ...destination];
 }
 
 /** A `struct fib_rule_hdr` with the incoming interface. */
 function rule(device: string): Buffer[] {
   return [Buffer.from([AF_INET, 0, 0, 0, 0, 0, 0, FR_ACT_TO_TBL, 0, 0, 0, 0]), attribute(FRA.inputName, device)];
+}
+
+/** systemd-networkd deletes all rules that it does not know, unless their protocol is `kernel`. */
+function userRule(source?: string): Buffer[] {
+  return [
+    Buffer.from([AF_INET, 0, source === undefined ? 0 : 32, 0, 0, 0, 0, FR_ACT_TO_TBL, 0, 0, 0, 0]),
+    attribute(FRA.priority, u32(USER_RULE_PRIORITY)),
+    attribute(FRA.protocol, Buffer.from([RTPROT_KERNEL])),
+    ...(source === undefined ? [] : [attribute(FRA.source, ipv4Bytes(source))]),
+  ];
 }
 
 function u32(value: number): Buffer {

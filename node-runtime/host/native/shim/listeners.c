@@ -18,9 +18,10 @@ static struct listener {
 } listeners[MAX_LISTENERS];
 static int listener_count;
 
+/* It listens on all of the job's addresses, because home's host name can resolve to any: Debian uses 127.0.1.1. */
 int listener_create(unsigned port)
 {
-	struct sockaddr_in at = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	struct sockaddr_in at = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr = { htonl(INADDR_ANY) } };
 	if (port == PORT_SSH_AGENT)
 		return unix_listen(SSH_AGENT_SOCKET, 0666);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
